@@ -40,7 +40,9 @@ import { plainElements } from './nft/parse-nft.ts';
 import { nftTableOf } from './nft/render-nft.ts';
 import { planNetworks } from './plan/plan.ts';
 import { HostPorts } from './ports/host-ports.ts';
+import { relayIpv6Ports } from './ports/ipv6-ports.ts';
 import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
+import { overlayPools } from './state/ipv6-overlays.ts';
 import { LocalNetworkStore } from './state/local-network-store.ts';
 import { DEFAULT_NAMING } from './state/naming.ts';
 import type { Naming } from './state/naming.ts';
@@ -153,7 +155,11 @@ export class NetworkManager implements NetworkApi {
   }
 
   async setClusterState(state: ClusterNetworkState): Promise<void> {
+    const usedIpv6 = this.#host.usesIpv6;
     this.#host.setCluster(state);
+    if (this.#host.usesIpv6 !== usedIpv6) {
+      this.#observeIpv6();
+    }
     this.#persistClusterSoon(state);
     for (const clash of this.#host.conflictingNetworks().values()) {
       this.#logger.error(
@@ -393,7 +399,9 @@ export class NetworkManager implements NetworkApi {
     this.#onPortConflicts?.(this.#host.heldPorts);
     const hasFastPath = this.#host.cluster !== undefined && this.#fastPath.isSupported;
     this.#host.observed = { ...this.#host.observed, hasFastPath };
-    return planNetworks(this.#host.planInput());
+    const input = this.#host.planInput();
+    const heldIpv6Ports = relayIpv6Ports(this.#ports, input, this.#host.meshPorts());
+    return planNetworks({ ...input, host: { ...input.host, heldIpv6Ports } });
   }
 
   #newNetwork(spec: LocalNetworkSpec, isDefault: boolean): LocalNetwork {
@@ -407,7 +415,7 @@ export class NetworkManager implements NetworkApi {
       existing,
       taken: [
         ...existing.flatMap((network) => poolsOf(network)),
-        ...(this.#host.cluster?.networks ?? []).flatMap(({ subnets }) => subnets),
+        ...(this.#host.cluster?.networks ?? []).flatMap(overlayPools),
       ].map(({ subnet }) => subnet),
       nonBridges: parseNonBridges(this.#listing),
       hostSubnets: this.#foreignSubnets,
@@ -418,9 +426,8 @@ export class NetworkManager implements NetworkApi {
 
   /** The host forwards IPv6, and must know which devices accept router advertisements, only if a network uses IPv6. */
   #observeIpv6(): void {
-    const isUsed = [...this.#host.localNetworks.values()].some(({ ipv6 }) => ipv6 !== undefined);
     const { ipv6: _before, ...observed } = this.#host.observed;
-    const ipv6 = observeIpv6(isUsed ? parseForeignDevices(this.#naming, this.#listing) : []);
+    const ipv6 = observeIpv6(this.#host.usesIpv6 ? parseForeignDevices(this.#naming, this.#listing) : []);
     this.#host.observed = { ...observed, ...(ipv6 === undefined ? {} : { ipv6 }) };
   }
 
@@ -470,6 +477,7 @@ export class NetworkManager implements NetworkApi {
                 peers: [...cluster.peers],
                 services: [...cluster.services],
                 endpoints: [...cluster.endpoints],
+                publishIpv6: cluster.publishIpv6,
               },
       }),
       { isDurable: false },

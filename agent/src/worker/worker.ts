@@ -6,6 +6,7 @@ import { defined, hostOf } from '@skep/kernel';
 import { isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
 import {
   LOG_SETTINGS_ID,
+  PORT_SETTINGS_ID,
   SESSION_PROTOCOL_VERSION,
   type AgentMessage,
   type Assignments,
@@ -483,7 +484,7 @@ export class Worker {
 
   #networkState(): ClusterNetworkState {
     const { nodeId, advertiseAddr, dataPathAddr, dataPathPort, managers } = this.#options.state();
-    const { networks, peers, services, endpoints } = this.#assignments;
+    const { networks, peers, services, endpoints, portSettings } = this.#assignments;
     const hostname = this.#description?.hostname;
     return {
       self: { nodeId, hostname, dataPathAddr: dataPathAddr ?? advertiseAddr, dataPathPort },
@@ -491,6 +492,7 @@ export class Worker {
       peers: [...peers.values()],
       services: [...services.values()],
       endpoints: [...endpoints.values()],
+      publishIpv6: portSettings.get(PORT_SETTINGS_ID)?.publishIpv6,
       managers: managers.map(({ addr }) => hostOf(addr)),
     };
   }

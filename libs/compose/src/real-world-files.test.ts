@@ -44,11 +44,7 @@ describe('settings that behave differently in a cluster are reported at their li
     ['expose', 'expose: ["3000"]', []],
     ['links', 'links: [db]', []],
     ['a host address', 'ports: ["127.0.0.1:5432:5432"]', []],
-    [
-      'an IPv6 host address',
-      'ports: ["[::1]:5432:5432"]',
-      ['4:13 the port is not published on ::1, because tasks have no IPv6'],
-    ],
+    ['an IPv6 host address', 'ports: ["[::1]:5432:5432"]', []],
     ['privileged', 'privileged: true', []],
     ['a host namespace', 'pid: host', []],
     ['a namespace of another service', 'pid: "service:db"', ['4:10 pid: service:db has no effect']],

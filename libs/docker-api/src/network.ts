@@ -1,5 +1,5 @@
-import { SwarmError } from '@skep/kernel';
-import type { Network, NetworkSpec } from '@skep/model';
+import { isDeepEqual, parsePrefix, SwarmError } from '@skep/kernel';
+import type { IpamConfig, Network, NetworkSpec } from '@skep/model';
 import { z } from 'zod';
 
 import { compact, orOmit } from './body.ts';
@@ -173,9 +173,13 @@ export function networkToDocker(network: Network): DockerNetwork {
 
 function ipamConfigs(network: Network): DockerIpamConfig[] {
   const allocated = network.ipam ?? network.spec.ipam?.configs ?? [];
-  return allocated.map(({ subnet, range, gateway }, index) =>
+  const configOf = (subnet = ''): IpamConfig | undefined =>
+    network.spec.ipam?.configs?.find((config) =>
+      isDeepEqual(parsePrefix(config.subnet ?? ''), parsePrefix(subnet)),
+    );
+  return allocated.map(({ subnet, range, gateway }) =>
     compact<DockerIpamConfig>({
-      AuxiliaryAddresses: orOmit(network.spec.ipam?.configs?.[index]?.auxAddresses),
+      AuxiliaryAddresses: orOmit(configOf(subnet)?.auxAddresses),
       Subnet: orOmit(subnet),
       IPRange: orOmit(range),
       Gateway: orOmit(gateway),

@@ -53,5 +53,10 @@ export function withPort(address: string, port: number): string {
 
 /** Joins host and port: `10.0.0.1:2377`, `[fd00::1]:2377`. */
 export function formatHostPort(host: string, port: number): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${String(port)}`;
+  return `${formatHost(host)}:${String(port)}`;
+}
+
+/** Puts an IPv6 address in brackets, so that a port can follow it. */
+export function formatHost(host: string): string {
+  return host.includes(':') ? `[${host}]` : host;
 }

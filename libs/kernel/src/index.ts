@@ -29,6 +29,7 @@ export {
 } from './errors.ts';
 export { decodeFileName, encodeFileName } from './file-name.ts';
 export {
+  formatHost,
   formatHostPort,
   hostOf,
   parseHostPort,

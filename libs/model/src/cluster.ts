@@ -57,6 +57,11 @@ export const Cluster = z.strictObject({
    */
   restrictLoopback: z.boolean().optional(),
   /**
+   * Whether the published ports of services are also open on the nodes' IPv6 addresses. True in new clusters. Absent in
+   * clusters created by 0.1.0 and 0.2.0, where it means false.
+   */
+  publishIpv6: z.boolean().optional(),
+  /**
    * Whether the API masks environment values, command lines and config contents for viewers and operators. True in new
    * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means false.
    */

@@ -27,6 +27,8 @@ export const VERSION_GATES = {
   /** The cluster's log settings, and the logs of removed tasks. */
   retainedLogs: { session: 9 },
   nodeConditions: { session: 9 },
+  /** Dual-stack overlay networks, and published ports of services on IPv6. */
+  ipv6: { session: 9 },
   dataPathProbes: { session: 9 },
   /** tmpfs options, image mounts, AppArmor profiles and unconfined system paths. */
   containerOptions: { session: 9 },
@@ -61,6 +63,7 @@ export const VERSION_GATES = {
   storedSecretVariables: { manager: 7 },
   storedPeerDiscovery: { manager: 7 },
   scheduledJobs: { manager: 7 },
+  storedIpv6: { manager: 7 },
   oneOffTasks: { manager: 7 },
   autoscaling: { manager: 7 },
   /** `Service.stopped` and `Task.isInterrupted`. */

@@ -24,6 +24,7 @@ export const en = {
     'sched.maxreplicas': 'Every node has reached the maximum replicas per node ({n}).',
     'sched.drained': 'All matching nodes are drained or paused.',
     'sched.plugin': 'No node has the plugin {plugin}.',
+    'sched.ipv6': 'The task needs IPv6, which is disabled on the nodes.',
     'sched.version': 'The Skep version on the nodes is too old for this task.',
     'sched.network': 'Network {net} has no free IP addresses.',
     'sched.networkUnnamed': 'One of the task’s networks has no free IP addresses.',
@@ -153,6 +154,7 @@ export const en = {
     'sched.maxreplicas': 'Raise the limit, scale the service down, or add a node.',
     'sched.drained': 'Activate a node, or add one.',
     'sched.plugin': 'Use a driver that is available on the nodes.',
+    'sched.ipv6': 'Enable IPv6 on a node, or use a network and a host address without IPv6.',
     'sched.version': 'Upgrade the nodes.',
     'sched.network':
       'Disconnect unused services and containers from the network, or use a network with a larger subnet.',
@@ -274,6 +276,7 @@ export const en = {
   lacks: {
     'sched.resources': 'Not enough {res}: {need} required, {max} available.',
     'sched.plugin': 'Missing plugin {plugin}.',
+    'sched.ipv6': 'IPv6 is disabled.',
     'sched.version': 'Skep version is too old.',
     'sched.constraint': 'Does not satisfy {constraint}.',
     'sched.platform': 'The image does not support {platform}.',

@@ -20,6 +20,7 @@ export const fr: Texts = {
     'sched.maxreplicas': 'Tous les nœuds ont atteint le maximum de réplicas par nœud ({n}).',
     'sched.drained': 'Tous les nœuds éligibles sont drainés ou en pause.',
     'sched.plugin': 'Aucun nœud ne dispose du plugin {plugin}.',
+    'sched.ipv6': 'La tâche a besoin d’IPv6, qui est désactivé sur les nœuds.',
     'sched.version': 'La version de Skep des nœuds est trop ancienne pour cette tâche.',
     'sched.network': 'Le réseau {net} n’a plus d’adresse IP libre.',
     'sched.networkUnnamed': 'Un des réseaux de la tâche n’a plus d’adresse IP libre.',
@@ -160,6 +161,7 @@ export const fr: Texts = {
     'sched.maxreplicas': 'Augmentez la limite, réduisez le nombre de réplicas ou ajoutez un nœud.',
     'sched.drained': 'Activez un nœud, ou ajoutez-en un.',
     'sched.plugin': 'Utilisez un driver disponible sur les nœuds.',
+    'sched.ipv6': 'Activez IPv6 sur un nœud, ou utilisez un réseau et une adresse d’hôte sans IPv6.',
     'sched.version': 'Mettez les nœuds à niveau.',
     'sched.network':
       'Déconnectez du réseau les services et conteneurs inutiles, ou utilisez un réseau avec un sous-réseau plus grand.',
@@ -286,6 +288,7 @@ export const fr: Texts = {
   lacks: {
     'sched.resources': 'Pas assez de {res} : {need} requis, {max} disponibles.',
     'sched.plugin': 'Plugin {plugin} absent.',
+    'sched.ipv6': 'IPv6 est désactivé.',
     'sched.version': 'Version de Skep trop ancienne.',
     'sched.constraint': 'Ne satisfait pas {constraint}.',
     'sched.platform': 'L’image ne prend pas en charge {platform}.',

@@ -10,7 +10,7 @@ import { fill, placeholdersOf } from './texts.ts';
 
 /** Extracts reason codes from the manager and agent sources, so that a code or parameter without a message fails. */
 const ROOT = join(import.meta.dirname, '../../..');
-const REASON_CODE = /^(?:sched|image|start|run|node|engine|volume)\.[a-z]+$/;
+const REASON_CODE = /^(?:sched|image|start|run|node|engine|volume)\.[a-z\d]+$/;
 
 interface Report {
   readonly code: string;

@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { ConfigSpec, LogSettings, Task } from '@skep/model';
 
-import { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
+import { WireEndpoint, WireNetwork, WirePeer, WirePortSettings, WireService } from './network-state.ts';
 import { WireCertificate, WireProxy, WireRoutes } from './proxy.ts';
 
 /** The content of a secret or config, sent to a node whose tasks use it. Never logged. */
@@ -30,6 +30,7 @@ export const ASSIGNMENT_KINDS = [
   'routes',
   'certificate',
   'logSettings',
+  'portSettings',
 ] as const;
 export type AssignmentKind = (typeof ASSIGNMENT_KINDS)[number];
 
@@ -48,6 +49,8 @@ export const AssignmentChange = z.union([
   put('certificate', WireCertificate),
   // Only for agents with the gate `retainedLogs`.
   put('logSettings', LogSettings),
+  // Only for agents with the gate `ipv6`.
+  put('portSettings', WirePortSettings),
   z.strictObject({ op: z.literal('remove'), kind: z.enum(ASSIGNMENT_KINDS), id: z.string() }),
 ]);
 export type AssignmentChange = z.infer<typeof AssignmentChange>;

@@ -26,7 +26,14 @@ export {
 } from './host-request.ts';
 export { IMAGE_PORT_DEFAULT, ImageReport, ImageSource, NodeImage } from './images.ts';
 export { EXEC_BUFFER_BYTES, ExecEnded, ExecOffsets, ResumableExecOptions } from './resumable-exec.ts';
-export { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
+export {
+  PORT_SETTINGS_ID,
+  WireEndpoint,
+  WireNetwork,
+  WirePeer,
+  WirePortSettings,
+  WireService,
+} from './network-state.ts';
 export {
   LOG_SETTINGS_ID,
   RETAINED_TASKS_MAX,

@@ -9,12 +9,21 @@ export const WireNetwork = z.strictObject({
   vni: z.int(),
   /** Each subnet in CIDR notation, with the gateway address that is reserved for the hosts. */
   subnets: z.array(z.strictObject({ subnet: z.string(), gateway: z.string() })),
+  /** The IPv6 subnet of a dual-stack network; see `dualStackOf`. Only for agents with the gate `ipv6`. */
+  ipv6: z.strictObject({ subnet: z.string(), gateway: z.string(), range: z.string().optional() }).optional(),
   isInternal: z.boolean(),
   isIngress: z.boolean(),
   isAttachable: z.boolean(),
   driverOpts: z.record(z.string(), z.string()).optional(),
 });
 export type WireNetwork = z.infer<typeof WireNetwork>;
+
+/** The ID of the `portSettings` assignment. */
+export const PORT_SETTINGS_ID = 'cluster';
+
+/** The cluster's settings for published ports. They are sent only while IPv6 is on. */
+export const WirePortSettings = z.strictObject({ publishIpv6: z.boolean() });
+export type WirePortSettings = z.infer<typeof WirePortSettings>;
 
 /** Another node of the cluster, as the VXLAN tunnel endpoint for its tasks. */
 export const WirePeer = z.strictObject({

@@ -26,7 +26,8 @@ const NETWORKS: readonly Entry[] = [
       'Driver Scope',
       '`bridge` and `macvlan` are local, `overlay` has swarm scope; others are rejected',
     ),
-    honoured('EnableIPv4 EnableIPv6 ConfigOnly', 'an overlay accepts only the defaults'),
+    honoured('EnableIPv4 ConfigOnly', 'an overlay accepts only the defaults'),
+    honoured('EnableIPv6', 'not for the ingress network'),
     noEffect('CheckDuplicate', 'names are always unique'),
     under('ConfigFrom', honoured('Network', 'rejected for an overlay')),
     under(

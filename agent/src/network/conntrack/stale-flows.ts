@@ -1,3 +1,4 @@
+import { dualStacksOf } from '../state/ipv6-overlays.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 import type { Flow } from './conntrack-message.ts';
 
@@ -14,14 +15,16 @@ export interface Stale {
   readonly gone: ReadonlySet<string>;
 }
 
-export function flowTargets({ self, peers, endpoints }: ClusterNetworkState): FlowTargets {
+export function flowTargets({ self, peers, networks, endpoints }: ClusterNetworkState): FlowTargets {
   const ready = new Set([self.nodeId, ...peers.filter(({ isReady }) => isReady).map(({ nodeId }) => nodeId)]);
   const targets = new Map<string, 'serving' | 'ending'>();
-  for (const { address, nodeId, isServing } of endpoints) {
-    if (isServing) {
-      targets.set(address, 'serving');
-    } else if (ready.has(nodeId)) {
-      targets.set(address, 'ending');
+  const mappings = dualStacksOf(networks);
+  for (const { address, networkId, nodeId, isServing } of endpoints) {
+    if (isServing || ready.has(nodeId)) {
+      const ipv6 = mappings.get(networkId)?.toIpv6(address);
+      for (const one of ipv6 === undefined ? [address] : [address, ipv6]) {
+        targets.set(one, isServing ? 'serving' : 'ending');
+      }
     }
   }
   return targets;

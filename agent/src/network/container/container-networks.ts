@@ -459,10 +459,10 @@ export class ContainerNetworks implements NetworkProvider {
     return joinableNetworks(host.usableLocalNetworks(), host.cluster?.networks ?? []);
   }
 
-  /** @throws SwarmError `failed_precondition` for a network whose subnet conflicts with this host. */
+  /** @throws SwarmError `failed_precondition` for a network that this host cannot join. */
   #findNetwork(networks: readonly JoinableNetwork[], reference: string): JoinableNetwork {
     const network = findNetwork(networks, reference);
-    const conflict = this.#options.host.conflictingNetworks().get(network.id);
+    const conflict = this.#options.host.joinProblem(network.id);
     if (conflict !== undefined) {
       throw new SwarmError('failed_precondition', conflict);
     }

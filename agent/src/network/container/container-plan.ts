@@ -9,7 +9,7 @@ import {
   requirePrefix,
   type IpFamily,
 } from '@skep/kernel';
-import { BRIDGE_OPTION, isEncryptedNetwork } from '@skep/model';
+import { BRIDGE_OPTION, dualStackOf, isEncryptedNetwork } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
 
 import { parseLink } from '../../engine/api/link.ts';
@@ -22,10 +22,12 @@ import type {
   PreparedNetwork,
   TransportProtocol,
 } from '../../engine/api/network-provider.ts';
+import { familyOf } from '../address/ipam-checks.ts';
 import { chooseAddress } from '../address/pools.ts';
 import type { AddressPool } from '../address/pools.ts';
 import { findByReference } from '../host/network-views.ts';
 import { overlayMtu } from '../plan/plan.ts';
+import { overlayPools } from '../state/ipv6-overlays.ts';
 import { containerMac, endpointIdOf } from '../state/naming.ts';
 import { poolsOf, type LocalAttachment, type LocalContainer, type LocalNetwork } from '../state/state.ts';
 import { parseEndpointOptions } from './endpoint-options.ts';
@@ -67,7 +69,7 @@ function poolsOfFamily({ kind, network }: JoinableNetwork, family: IpFamily): re
   if (kind === 'local') {
     return poolsOf(network, family);
   }
-  return family === 4 ? network.subnets : [];
+  return overlayPools(network).filter((pool) => familyOf(pool) === family);
 }
 
 function poolFor(network: JoinableNetwork, address: string): AddressPool | undefined {
@@ -130,7 +132,7 @@ export function planAttachment(input: AttachmentInput): LocalAttachment {
     );
   }
   const ipv4 = allocateAddress(input, 4);
-  const ipv6 = allocateAddress(input, 6);
+  const ipv6 = derivedIpv6(input, ipv4?.address) ?? allocateAddress(input, 6);
   const address = (ipv4 ?? ipv6)?.address;
   if (address === undefined) {
     throw new SwarmError(
@@ -151,6 +153,30 @@ export function planAttachment(input: AttachmentInput): LocalAttachment {
     aliases: request.aliases ?? [],
     ...linksOf(request),
   });
+}
+
+/** On a dual-stack overlay network, the IPv4 address determines the IPv6 address. */
+function derivedIpv6(
+  { network: { kind, network }, request }: AttachmentInput,
+  ipv4 = '',
+): LocalAttachment['ipv6'] {
+  const mapping = kind === 'overlay' ? dualStackOf(overlayPools(network)) : undefined;
+  const address = mapping?.toIpv6(ipv4);
+  if (address === undefined || network.ipv6 === undefined) {
+    return undefined;
+  }
+  const requested = request.ipv6Address;
+  if (requested !== undefined && mapping?.toIpv4(requested) !== ipv4) {
+    const counterpart = mapping?.toIpv4(requested);
+    throw new SwarmError(
+      'invalid_argument',
+      `network ${network.name}: the IPv6 address of a container is derived from its IPv4 address; ` +
+        (counterpart === undefined
+          ? `remove --ip6 ${requested}`
+          : `use --ip ${counterpart} to get ${requested}`),
+    );
+  }
+  return { address, prefixLength: requirePrefix(network.ipv6.subnet).prefixLength };
 }
 
 function linkLocalOf(

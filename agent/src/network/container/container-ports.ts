@@ -1,3 +1,4 @@
+import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { NetworkRequest, PublishedPort } from '../../engine/api/network-provider.ts';
 import type { HostNetwork } from '../host/host-network.ts';
 import type { HostPorts, PortRequest } from '../ports/host-ports.ts';
@@ -28,9 +29,15 @@ export class ContainerPorts {
     if (defaultAddress === undefined) {
       return [];
     }
+    // The IPv6 ports of tasks follow a cluster setting; see `ipv6-ports.ts`.
+    const isTask = state.request.labels[TASK_ID_LABEL] !== undefined;
     return requestedPublications(state.request).flatMap((port) => {
       const first = port.hostPort ?? 0;
-      const hostAddresses = hostAddressesOf(port, ipv6 !== undefined, defaultAddress);
+      const hostAddresses = hostAddressesOf(
+        port,
+        ipv6 !== undefined,
+        defaultAddress || (isTask ? '0.0.0.0' : ''),
+      );
       return this.#reserve(state, port, {
         hostAddresses,
         first,

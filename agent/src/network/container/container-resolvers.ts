@@ -1,6 +1,7 @@
 import { containsIp, parseIp, requirePrefix } from '@skep/kernel';
 
 import { areReachableByContainers } from '../dns/resolv-conf.ts';
+import { overlayPools } from '../state/ipv6-overlays.ts';
 import type { ClusterNetworkState, LocalAttachment } from '../state/state.ts';
 import { findNetwork, gatewayFor, isMacvlan, type JoinableNetwork } from './container-plan.ts';
 import type { GatewayNetworks } from './container-state.ts';
@@ -16,8 +17,9 @@ export function isOnOverlay(
   return (
     address !== undefined &&
     networks.some(
-      ({ id, subnets }) =>
-        joined.has(id) && subnets.some(({ subnet }) => containsIp(requirePrefix(subnet), address)),
+      (network) =>
+        joined.has(network.id) &&
+        overlayPools(network).some(({ subnet }) => containsIp(requirePrefix(subnet), address)),
     )
   );
 }

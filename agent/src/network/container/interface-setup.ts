@@ -1,4 +1,4 @@
-import { lastOf, prefixOf, requireIp, requirePrefix } from '@skep/kernel';
+import { lastOf, prefixOf, requireIp, requirePrefix, type IpAddress } from '@skep/kernel';
 
 import {
   addAddress,
@@ -105,13 +105,7 @@ export function containerRequests(plan: InterfacePlan, deviceIndex: number): Net
   const addressing =
     bridgeName !== undefined || plan.macvlan !== undefined
       ? [addAddress({ ...addressSpec, broadcast: { family: 4, value: lastOf(subnet) } }), up]
-      : [
-          addAddress(addressSpec),
-          up,
-          addNeighbour({ deviceIndex, address: gateway, macAddress: VETH_HOST_MAC }),
-          addRoute({ deviceIndex, destination: prefixOf(gateway, 32), source: address }),
-          addRoute({ deviceIndex, destination: subnet, gateway, source: address }),
-        ];
+      : [addAddress({ ...addressSpec, isRouted: true }), up, ...routedRequests(addressSpec, gateway)];
   return [
     ...addressing,
     ...linkLocal,
@@ -120,22 +114,33 @@ export function containerRequests(plan: InterfacePlan, deviceIndex: number): Net
   ];
 }
 
-function ipv6Requests({ attachment, ipv6 }: InterfacePlan, deviceIndex: number): NetlinkRequest[] {
+function routedRequests(
+  spec: { readonly deviceIndex: number; readonly address: IpAddress; readonly prefixLength: number },
+  gateway: IpAddress,
+): NetlinkRequest[] {
+  const { deviceIndex, address: source, prefixLength } = spec;
+  return [
+    addNeighbour({ deviceIndex, address: gateway, macAddress: VETH_HOST_MAC }),
+    addRoute({ deviceIndex, destination: prefixOf(gateway, gateway.family === 4 ? 32 : 128), source }),
+    addRoute({ deviceIndex, destination: prefixOf(source, prefixLength), gateway, source }),
+  ];
+}
+
+function ipv6Requests(
+  { attachment, ipv6, bridgeName, macvlan }: InterfacePlan,
+  deviceIndex: number,
+): NetlinkRequest[] {
   if (attachment.ipv6 === undefined || ipv6 === undefined) {
     return [];
   }
   const { address, prefixLength } = attachment.ipv6;
+  const spec = { deviceIndex, address: requireIp(address, 'address', 6), prefixLength };
+  const gateway = requireIp(ipv6.gateway, 'gateway', 6);
+  const isRouted = (bridgeName ?? macvlan) === undefined;
   return [
-    addAddress({ deviceIndex, address: requireIp(address, 'address', 6), prefixLength }),
-    ...(ipv6.isDefaultRoute
-      ? [
-          addRoute({
-            deviceIndex,
-            destination: DEFAULT_ROUTE[6],
-            gateway: requireIp(ipv6.gateway, 'gateway', 6),
-          }),
-        ]
-      : []),
+    addAddress({ ...spec, isRouted }),
+    ...(isRouted ? routedRequests(spec, gateway) : []),
+    ...(ipv6.isDefaultRoute ? [addRoute({ deviceIndex, destination: DEFAULT_ROUTE[6], gateway })] : []),
   ];
 }
 

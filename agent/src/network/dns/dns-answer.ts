@@ -44,10 +44,11 @@ export function decideDns(question: DnsQuestion, view: DnsView): DnsDecision {
   if (found === undefined) {
     return { type: 'forward' };
   }
-  return { type: 'addresses', addresses: recordsOf(found, question.type, view.rotation) };
+  return { type: 'addresses', addresses: recordsOf(found, question.type, view) };
 }
 
-function recordsOf(found: FoundName, type: string, rotation: number): readonly string[] {
+function recordsOf(found: FoundName, type: string, view: DnsView): readonly string[] {
+  const { index, rotation } = view;
   const { network, key, self, slot } = found;
   switch (type) {
     case 'A':
@@ -58,20 +59,25 @@ function recordsOf(found: FoundName, type: string, rotation: number): readonly s
           ...rotate(slot ?? network.addresses.get(key) ?? network.hostnames.get(key) ?? [], rotation),
         ]),
       ];
-    case 'AAAA':
-      return rotate(network.ipv6Addresses.get(key) ?? [], rotation);
+    case 'AAAA': {
+      const mapping = index.dualStacks.get(network.id);
+      return mapping === undefined
+        ? rotate(network.ipv6Addresses.get(key) ?? [], rotation)
+        : recordsOf(found, 'A', view).flatMap((address) => mapping.toIpv6(address) ?? []);
+    }
     default:
       return [];
   }
 }
 
 function decidePointer(name: string, view: DnsView): DnsDecision {
-  const address = addressOfPointer(name);
-  if (address === undefined) {
+  const queried = addressOfPointer(name);
+  if (queried === undefined) {
     return { type: 'forward' };
   }
   for (const { networkId } of view.attachments) {
     const network = view.index.networks.get(networkId);
+    const address = view.index.dualStacks.get(networkId)?.toIpv4(queried) ?? queried;
     const found = network?.reverse.get(address);
     if (network !== undefined && found !== undefined) {
       return { type: 'pointer', name: slotNameOf(address, network, view) ?? `${found}.${network.name}` };
@@ -85,7 +91,7 @@ function slotNameOf(address: string, network: NetworkNames, view: DnsView): stri
   const names = network.reverseSlots.get(address) ?? [];
   return [...names, ...names.map((name) => `${name}.${network.name.toLowerCase()}`)].find((name) => {
     const found = lookUp(name, view);
-    return found !== undefined && recordsOf(found, 'A', 0).includes(address);
+    return found !== undefined && recordsOf(found, 'A', view).includes(address);
   });
 }
 

@@ -1,5 +1,7 @@
+import type { DualStack } from '@skep/model';
 import type { WireEndpoint, WireService } from '@skep/wire';
 
+import { dualStacksOf } from '../state/ipv6-overlays.ts';
 import { startingEndpoints } from '../state/starting-endpoints.ts';
 import type { ClusterNetworkState, LocalContainer, LocalNetwork } from '../state/state.ts';
 import {
@@ -13,9 +15,12 @@ import {
 /** The names and addresses of all networks on this host. Built once per state change. */
 export interface NameIndex {
   readonly networks: ReadonlyMap<string, NetworkNames>;
+  /** By the ID of a dual-stack overlay network. Its IPv6 records are derived from its IPv4 records. */
+  readonly dualStacks: ReadonlyMap<string, DualStack>;
 }
 
 export interface NetworkNames {
+  readonly id: string;
   readonly name: string;
   /** IPv4 addresses by lower-case name. An empty list means that the name exists but has no address. */
   readonly addresses: ReadonlyMap<string, readonly string[]>;
@@ -40,6 +45,7 @@ export interface NameSources {
 }
 
 interface NamesBuilder {
+  readonly id: string;
   readonly name: string;
   readonly addresses: Map<string, string[]>;
   readonly ipv6Addresses: Map<string, string[]>;
@@ -59,6 +65,7 @@ export function buildNameIndex(sources: NameSources): NameIndex {
   const networks = new Map<string, NamesBuilder>();
   const open = (id: string, name: string): void => {
     networks.set(id, {
+      id,
       name,
       addresses: new Map(),
       ipv6Addresses: new Map(),
@@ -88,7 +95,7 @@ export function buildNameIndex(sources: NameSources): NameIndex {
     addHostnames(sources.cluster, sources.containers, networks);
     addOwnNames(sources.cluster, sources.containers, networks);
   }
-  return { networks };
+  return { networks, dualStacks: dualStacksOf(sources.cluster?.networks ?? []) };
 }
 
 function addContainers(

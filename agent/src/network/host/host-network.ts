@@ -2,6 +2,7 @@ import { defined } from '@skep/kernel';
 
 import { buildNameIndex } from '../dns/dns-names.ts';
 import type { NameIndex } from '../dns/dns-names.ts';
+import { overlayIpv6Problem } from '../plan/plan.ts';
 import { NODE_INDEX_MAX } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
 import type { HostFacts, PlanInput } from '../state/plan-input.ts';
@@ -118,6 +119,21 @@ export class HostNetwork {
    */
   conflictingNetworks(): ReadonlyMap<string, string> {
     return this.#cluster === undefined ? new Map() : subnetConflicts(this.#cluster, this.observed);
+  }
+
+  /** Returns why containers cannot join a network on this host, if so. */
+  joinProblem(networkId: string): string | undefined {
+    const overlay = this.#cluster?.networks.find(({ id }) => id === networkId);
+    return (
+      overlay && (this.conflictingNetworks().get(networkId) ?? overlayIpv6Problem(overlay, this.observed))
+    );
+  }
+
+  /** Whether a network has IPv6, so that the host may have to forward it. */
+  get usesIpv6(): boolean {
+    return [...this.localNetworks.values(), ...(this.#cluster?.networks ?? [])].some(
+      ({ ipv6 }) => ipv6 !== undefined,
+    );
   }
 
   /** Mesh ports of all services, as `tcp/8080`. */

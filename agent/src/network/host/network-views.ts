@@ -3,6 +3,7 @@ import type { WireNetwork } from '@skep/wire';
 
 import type { PoolSpec } from '../address/ipam-checks.ts';
 import type { AttachedContainer, NetworkDetails, ServiceView } from '../api/network-api.ts';
+import { overlayPools } from '../state/ipv6-overlays.ts';
 import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from '../state/state.ts';
 import type { HostNetwork } from './host-network.ts';
 
@@ -32,8 +33,8 @@ export function clusterView(network: WireNetwork): NetworkDetails {
     isInternal: network.isInternal,
     isAttachable: network.isAttachable,
     isIngress: network.isIngress,
-    isIpv6: false,
-    ipam: network.subnets,
+    isIpv6: network.ipv6 !== undefined,
+    ipam: overlayPools(network),
     options: {
       'com.docker.network.driver.overlay.vxlanid_list': String(network.vni),
       ...network.driverOpts,

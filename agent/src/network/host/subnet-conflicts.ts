@@ -1,6 +1,7 @@
 import { containsIp, formatIp, parseIp, parsePrefix, type IpAddress } from '@skep/kernel';
 import type { WireNetwork } from '@skep/wire';
 
+import { overlayPools } from '../state/ipv6-overlays.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 
 /**
@@ -35,15 +36,15 @@ const named =
   (address: string): { readonly address: string; readonly what: string } => ({ address, what });
 
 function describeConflict(
-  { name, subnets }: WireNetwork,
+  network: WireNetwork,
   needed: readonly { readonly address: IpAddress; readonly what: string }[],
 ): string | undefined {
-  for (const { subnet } of subnets) {
+  for (const { subnet } of overlayPools(network)) {
     const prefix = parsePrefix(subnet);
     const found = prefix === undefined ? undefined : needed.find((one) => containsIp(prefix, one.address));
     if (found !== undefined) {
       return (
-        `network ${name}: subnet ${subnet} contains ${found.what} ${formatIp(found.address)}; ` +
+        `network ${network.name}: subnet ${subnet} contains ${found.what} ${formatIp(found.address)}; ` +
         'recreate it with a subnet that no host uses'
       );
     }

@@ -92,6 +92,8 @@ export interface Route {
 
 export interface PolicyRule {
   readonly kind: 'rule';
+  /** Absent for IPv4. */
+  readonly isIpv6?: true;
   readonly priority: number;
   readonly mark?: { readonly value: number; readonly mask: number };
   readonly action:
@@ -143,7 +145,7 @@ export function keyOf(object: KernelObject): string {
     case 'route':
       return `route ${String(object.table)} ${object.destination}`;
     case 'rule':
-      return `rule ${String(object.priority)}`;
+      return `rule${object.isIpv6 === true ? '6' : ''} ${String(object.priority)}`;
     case 'sysctl':
       return `sysctl ${object.path}`;
     case 'shortcut':

@@ -50,7 +50,12 @@ describe('a new interface', () => {
 });
 
 describe('netlink messages', () => {
-  const address = addAddress({ deviceIndex: 2, address: requireIp('10.0.1.11'), prefixLength: 24 });
+  const address = addAddress({
+    deviceIndex: 2,
+    address: requireIp('10.0.1.11'),
+    prefixLength: 24,
+    isRouted: true,
+  });
   const route = addRoute({
     deviceIndex: 2,
     destination: requirePrefix('0.0.0.0/0'),

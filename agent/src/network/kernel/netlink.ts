@@ -160,7 +160,7 @@ export function removeLink(name: string): NetlinkRequest {
 }
 
 /**
- * Adds an address, with the subnet route except for IPv4 without `broadcast`. Duplicate address detection is skipped,
+ * Adds an address, with the subnet route except if `isRouted`. Duplicate address detection is skipped,
  * because a single allocator assigns the addresses.
  */
 export function addAddress(options: {
@@ -168,19 +168,21 @@ export function addAddress(options: {
   readonly address: IpAddress;
   readonly prefixLength: number;
   readonly broadcast?: IpAddress;
+  readonly isRouted?: boolean;
 }): NetlinkRequest {
-  const { deviceIndex, address, prefixLength, broadcast } = options;
+  const { deviceIndex, address, prefixLength, broadcast, isRouted = false } = options;
   const header = Buffer.alloc(8);
   header.writeUInt8(AF[address.family], 0);
   header.writeUInt8(prefixLength, 1);
-  header.writeUInt8(address.family === 6 ? IFA_F_NODAD : 0, 2);
+  const flags = address.family === 6 ? IFA_F_NODAD : 0;
+  header.writeUInt8(flags, 2);
   header.writeInt32LE(deviceIndex, 4);
   const body = Buffer.concat([
     header,
     ip(IFA.local, address),
     ip(IFA.address, address),
     ...(broadcast === undefined ? [] : [ip(IFA.broadcast, broadcast)]),
-    ...(broadcast === undefined && address.family === 4 ? [uint32(IFA.flags, IFA_F_NOPREFIXROUTE)] : []),
+    ...(isRouted ? [uint32(IFA.flags, flags | IFA_F_NOPREFIXROUTE)] : []),
   ]);
   return { type: RTM_NEWADDR, flags: NLM_F_CREATE | NLM_F_EXCL, body, what: `give ${formatIp(address)}` };
 }

@@ -21,15 +21,16 @@ test('decodes removed addresses, routes and rules into object keys', () => {
     message(25, '02 00 00 00 fe 03 00 01 00000000'),
     // fib_rule_hdr; FRA_PRIORITY 9396
     message(33, '02 00 00 00 00 00 00 01 00000000  0800 0600 b4240000'),
-    // Additions and non-IPv4 messages are ignored.
+    // Additions are ignored.
     message(24, '02 18 00 00 fc 02 00 07 00000000  0800 0100 0a000100'),
-    message(25, '0a 40 00 00 fe 02 00 01 00000000'),
+    message(25, '0a 40 00 00 fe 02 00 01 00000000 1400 0100 fd000001 00000000 00000000 00000000'),
   ]);
   expect(decodeRemovals(datagram)).toEqual([
     'address skb0 172.17.0.1/16',
     'route 5300 10.0.1.0/24',
     'route 254 0.0.0.0/0',
     'rule 9396',
+    'route 254 fd00:1::/64',
   ]);
 });
 

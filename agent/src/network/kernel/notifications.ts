@@ -2,15 +2,18 @@
  * Decodes netlink notifications: removed addresses, routes and rules (rtnetlink), and changes to nftables
  * (linux/netfilter/nf_tables.h).
  */
+import { formatIp } from '@skep/kernel';
+
 import { keyOf } from './kernel-object.ts';
 import { attributesOf, messagesOf } from './netlink-reader.ts';
 
-/** Multicast group masks: IPv4 addresses, routes and rules; and nftables. */
-export const ROUTE_GROUPS = (1 << 4) | (1 << 6) | (1 << 7);
+/** Multicast group masks: IPv4 addresses, routes and rules, and IPv6 routes and rules; and nftables. */
+export const ROUTE_GROUPS = (1 << 4) | (1 << 6) | (1 << 7) | (1 << 10) | (1 << 18);
 export const FILTER_GROUPS = 1 << 6;
 
 const RTM = { removeAddress: 21, removeRoute: 25, removeRule: 33 } as const;
 const AF_INET = 2;
+const AF_INET6 = 10;
 const IFA = { local: 2, label: 3 } as const;
 const RTA = { destination: 1, table: 15 } as const;
 const FRA_PRIORITY = 6;
@@ -31,7 +34,7 @@ const FAMILIES: Readonly<Record<number, string>> = { 1: 'inet', 2: 'ip', 10: 'ip
 /** Returns the {@link keyOf} keys of the removed objects. */
 export function decodeRemovals(datagram: Buffer): string[] {
   return messagesOf(datagram).flatMap(({ type, body }) => {
-    if (body.length < 8 || body[0] !== AF_INET) {
+    if (body.length < 8 || (body[0] !== AF_INET && body[0] !== AF_INET6)) {
       return [];
     }
     switch (type) {
@@ -49,7 +52,8 @@ export function decodeRemovals(datagram: Buffer): string[] {
       }
       case RTM.removeRule: {
         const priority = attributesOf(body.subarray(12)).get(FRA_PRIORITY)?.value.readUInt32LE(0) ?? 0;
-        return [keyOf({ kind: 'rule', priority, action: { type: 'goto', priority } })];
+        const family = body[0] === AF_INET6 ? ({ isIpv6: true } as const) : {};
+        return [keyOf({ kind: 'rule', ...family, priority, action: { type: 'goto', priority } })];
       }
       default:
         return [];
@@ -105,5 +109,8 @@ function textOf(value: Buffer | undefined): string {
 }
 
 function addressOf(value: Buffer | undefined): string {
+  if (value?.length === 16) {
+    return formatIp({ family: 6, value: BigInt(`0x${value.toString('hex')}`) });
+  }
   return value === undefined ? '0.0.0.0' : value.join('.');
 }

@@ -13,11 +13,12 @@ import type { IpListings } from './parse-ip.ts';
 
 const LISTINGS = 'address show\nroute show table all\nrule show\nneigh show nud permanent\n';
 
-/** Reads all listings with two child processes. */
+/** Reads all listings with three child processes. */
 export async function observeListings(): Promise<IpListings> {
-  const [ip, bridge] = await Promise.all([
+  const [ip, bridge, rules6] = await Promise.all([
     runChild({ command: 'ip', args: ['-d', '-j', '-batch', '-'], input: LISTINGS }),
     runChild({ command: 'bridge', args: ['-j', 'fdb', 'show'] }),
+    runChild({ command: 'ip', args: ['-6', '-d', '-j', 'rule', 'show'] }),
   ]);
   if (ip.exitCode !== 0 || bridge.exitCode !== 0) {
     throw new SwarmError(
@@ -30,6 +31,8 @@ export async function observeListings(): Promise<IpListings> {
     addresses: addresses ?? '',
     routes: routes ?? '',
     rules: rules ?? '',
+    // The command fails on a kernel without IPv6.
+    rules6: rules6.exitCode === 0 ? rules6.stdout : '',
     neighbours: neighbours ?? '',
     fdb: bridge.stdout,
   };

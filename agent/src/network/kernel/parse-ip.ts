@@ -3,7 +3,7 @@ import { z } from 'zod';
 
 import { BRIDGE_GROUP_MASK, BRIDGE_LINK_LOCAL, NODE_INDEX_MAX, bridgeGroup } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
-import type { KernelObject, VethLink, VxlanLink } from './kernel-object.ts';
+import type { KernelObject, PolicyRule, VethLink, VxlanLink } from './kernel-object.ts';
 
 /** The output of `ip -j` and `bridge -j` for one observation, each a JSON array. */
 export interface IpListings {
@@ -13,6 +13,8 @@ export interface IpListings {
   readonly routes: string;
   /** `ip -d -j rule show` */
   readonly rules: string;
+  /** `ip -6 -d -j rule show` */
+  readonly rules6?: string;
   /** `ip -j neigh show nud permanent` */
   readonly neighbours: string;
   /** `bridge -j fdb show` */
@@ -79,8 +81,11 @@ export function parseListings(naming: Naming, listings: IpListings): KernelObjec
     ...links.flatMap((link) => linkObjects(link)),
     ...parseArray(RouteEntry, listings.routes, 'ip route').flatMap((route) => routeObject(naming, route)),
     ...parseArray(RuleEntry, listings.rules, 'ip rule').flatMap((rule) => ruleObject(naming, rule)),
+    ...parseArray(RuleEntry, listings.rules6 ?? '', 'ip -6 rule')
+      .flatMap((rule) => ruleObject(naming, rule))
+      .map((rule): KernelObject => ({ ...rule, isIpv6: true })),
     ...parseArray(NeighbourEntry, listings.neighbours, 'ip neigh').flatMap((entry): KernelObject[] =>
-      devices.has(entry.dev) && !entry.dst.includes(':') && entry.lladdr !== undefined
+      devices.has(entry.dev) && entry.lladdr !== undefined
         ? [{ kind: 'neighbour', device: entry.dev, address: entry.dst, macAddress: entry.lladdr }]
         : [],
     ),
@@ -108,16 +113,21 @@ export function parseForeignSubnets(naming: Naming, addresses: string): string[]
 const HOST_NETWORKS_MAX = 64;
 
 /**
- * Returns the IPv4 networks of the host's interfaces and static routes, except container, loopback and link-local ones.
+ * Returns the networks of the host's interfaces and static routes, except container, loopback and link-local ones.
  */
 export function parseHostNetworks(naming: Naming, listings: IpListings): string[] {
   const links = parseArray(LinkEntry, listings.addresses, 'ip address');
   const ours = new Set(links.filter((link) => isOurLink(naming, link)).map(({ ifname }) => ifname));
   const networks = parseArray(RouteEntry, listings.routes, 'ip route')
     .filter(({ table, type, dev }) => table === 'main' && type === 'unicast' && !ours.has(dev ?? ''))
-    .map(({ dst }) => (dst.includes('/') ? dst : `${dst}/32`))
-    .filter((dst) => /^[\d.]+\/\d+$/.test(dst) && !dst.startsWith('127.') && !dst.startsWith('169.254.'));
-  return [...new Set(networks)].sort().slice(0, HOST_NETWORKS_MAX);
+    .map(({ dst }) => withPrefixLength(dst))
+    .filter((dst) => !/^(?:default|127\.|169\.254\.|::1\/)/.test(dst) && !isLinkLocal(dst));
+  // IPv4 comes first, so that IPv6 routes cannot displace it.
+  const rank = (dst: string): number => Number(dst.includes(':'));
+  return [...new Set(networks)]
+    .sort()
+    .sort((a, b) => rank(a) - rank(b))
+    .slice(0, HOST_NETWORKS_MAX);
 }
 
 export function parseGateways(routes: string): string[] {
@@ -205,9 +215,9 @@ function portOf(link: LinkEntry): Pick<VethLink, 'master' | 'isHairpin' | 'isIso
     : { master: link.master, isHairpin: hairpin, ...(isolated ? { isIsolated: true } : {}) };
 }
 
-/** Returns a bridge's IPv6 addresses, without the link-local ones that the kernel assigns. */
+/** Returns the IPv6 addresses of a bridge or VXLAN device, without the link-local ones that the kernel assigns. */
 function ipv6Of(link: LinkEntry): LinkEntry['addr_info'] {
-  return link.linkinfo?.info_kind === 'bridge'
+  return link.linkinfo?.info_kind !== 'veth'
     ? link.addr_info.filter(
         ({ family, local = '', prefixlen = 0 }) =>
           family === 'inet6' &&
@@ -226,14 +236,13 @@ function ipv4Of(link: LinkEntry): LinkEntry['addr_info'] {
 
 function routeObject(naming: Naming, route: z.infer<typeof RouteEntry>): KernelObject[] {
   const table = Number(route.table);
-  if (route.dst.includes(':')) {
+  if (isLinkLocal(route.dst)) {
     return [];
   }
   if (!(table >= naming.routeTable && table <= naming.routeTable + NODE_INDEX_MAX)) {
     return [];
   }
-  const destination =
-    route.dst === 'default' ? '0.0.0.0/0' : route.dst.includes('/') ? route.dst : `${route.dst}/32`;
+  const destination = route.dst === 'default' ? '0.0.0.0/0' : withPrefixLength(route.dst);
   return [
     {
       kind: 'route',
@@ -247,7 +256,14 @@ function routeObject(naming: Naming, route: z.infer<typeof RouteEntry>): KernelO
   ];
 }
 
-function ruleObject(naming: Naming, rule: z.infer<typeof RuleEntry>): KernelObject[] {
+/** `ip route` omits the prefix length of a host route. */
+function withPrefixLength(destination: string): string {
+  return destination.includes('/')
+    ? destination
+    : `${destination}/${destination.includes(':') ? '128' : '32'}`;
+}
+
+function ruleObject(naming: Naming, rule: z.infer<typeof RuleEntry>): PolicyRule[] {
   if (!(rule.priority >= naming.routeTable && rule.priority <= naming.routeTable + NODE_INDEX_MAX + 1)) {
     return [];
   }

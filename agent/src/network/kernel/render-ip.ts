@@ -38,7 +38,12 @@ export function renderOps(ops: readonly KernelOp[]): RenderedOps {
 }
 
 function isIpv6({ object }: KernelOp): boolean {
-  return object.kind === 'address' && object.address.includes(':');
+  if (object.kind === 'rule') {
+    return object.isIpv6 === true;
+  }
+  return object.kind === 'route'
+    ? object.destination.includes(':')
+    : (object.kind === 'address' || object.kind === 'neighbour') && object.address.includes(':');
 }
 
 function linesOf(op: KernelOp): string[] {

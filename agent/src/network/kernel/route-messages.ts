@@ -12,14 +12,14 @@ import type { KernelOp } from './reconcile.ts';
 const RTM = { add: 24, remove: 25 } as const;
 const CREATE_OR_REPLACE = 0x400 | 0x100;
 const RTA = { destination: 1, device: 4, gateway: 5, table: 15 } as const;
-const AF_INET = 2;
+const AF = { 4: 2, 6: 10 } as const;
 const RTPROT_KERNEL = 2;
 const RTN = { any: 0, unicast: 1, unreachable: 7 } as const;
 const SCOPE = { universe: 0, link: 253, any: 255 } as const;
 const RTNH_F_ONLINK = 4;
 
 /**
- * Returns the requests for these operations, or undefined if one is not an IPv4 route or its device does not exist.
+ * Returns the requests for these operations, or undefined if one is not a route or its device does not exist.
  * `indexOf` returns a device's index.
  */
 export function routeRequests(
@@ -52,7 +52,7 @@ function addition(route: Route, deviceIndex: number | undefined): NetlinkRequest
         type: RTN[route.type],
         flags: via === undefined ? 0 : RTNH_F_ONLINK,
       }),
-      ...(via === undefined ? [] : [ip(RTA.gateway, requireIp(via, 'gateway', 4))]),
+      ...(via === undefined ? [] : [ip(RTA.gateway, requireIp(via, 'gateway'))]),
       ...(deviceIndex === undefined ? [] : [uint32(RTA.device, deviceIndex)]),
     ]),
     what: `set the route to ${route.destination}`,
@@ -76,13 +76,13 @@ function header(
     readonly flags: number;
   },
 ): Buffer {
-  const { first, prefixLength } = requirePrefix(destination);
+  const { family, first, prefixLength } = requirePrefix(destination);
   const fixed = Buffer.alloc(12);
-  fixed.set([AF_INET, prefixLength, 0, 0, 0, rest.protocol, rest.scope, rest.type]);
+  fixed.set([AF[family], prefixLength, 0, 0, 0, rest.protocol, rest.scope, rest.type]);
   fixed.writeUInt32LE(rest.flags, 8);
   return Buffer.concat([
     fixed,
     uint32(RTA.table, table),
-    ...(prefixLength === 0 ? [] : [ip(RTA.destination, { family: 4, value: first })]),
+    ...(prefixLength === 0 ? [] : [ip(RTA.destination, { family, value: first })]),
   ]);
 }

@@ -9,9 +9,9 @@ const KEYWORDS = {
 
 type Sets = Readonly<Record<string, Omit<NftSet, 'elements'>>>;
 
-/** Returns the set and map definitions of a family's table. Overlay networks and the routing mesh have no IPv6. */
+/** Returns the set and map definitions of a family's table. The routing mesh has rules only for IPv4. */
 export function baseSets(family: IpFamily, hasNumberedMaps: boolean): Sets {
-  const { type } = KEYWORDS[family];
+  const { ip, type } = KEYWORDS[family];
   return {
     /** Pairs of input and output device groups that belong to the same network. */
     same_network: { kind: 'set', definition: 'type devgroup . devgroup' },
@@ -24,34 +24,37 @@ export function baseSets(family: IpFamily, hasNumberedMaps: boolean): Sets {
       kind: 'map',
       definition: `type ${type} . inet_proto . inet_service : ${type} . inet_service`,
     },
-    ...(family === 4 ? CLUSTER_SETS : {}),
-    ...(family === 4 && hasNumberedMaps ? NUMBERED_MAPS : {}),
+    gateways: { kind: 'map', definition: `type ${type} : ${type}; flags interval` },
+    /** Each local container's address paired with itself, to detect hairpin connections. */
+    hairpin: { kind: 'set', definition: `type ${type} . ${type}` },
+    vip_addresses: { kind: 'set', definition: `type ${type}` },
+    service_vips: { kind: 'map', definition: `type devgroup . ${type} : verdict` },
+    /** Maps a starting task and its service's VIP to the task itself. */
+    own_service: { kind: 'map', definition: `type ${type} . ${type} : ${type}` },
+    ...(family === 4 ? MESH_SETS : {}),
+    // Maps a VIP and a backend index to the backend's address.
+    ...(hasNumberedMaps
+      ? {
+          service_targets: {
+            kind: 'map',
+            definition: `typeof ${ip} daddr . numgen random mod 2 : ${ip} daddr`,
+          },
+        }
+      : {}),
   };
 }
 
-const CLUSTER_SETS: Sets = {
+const MESH_SETS: Sets = {
   ingress_groups: { kind: 'set', definition: 'type devgroup' },
-  gateways: { kind: 'map', definition: 'type ipv4_addr : ipv4_addr; flags interval' },
-  /** Each local container's address paired with itself, to detect hairpin connections. */
-  hairpin: { kind: 'set', definition: 'type ipv4_addr . ipv4_addr' },
   /** Hosts paired with their tasks. A mesh reply between such a pair would bypass the entry host. */
   mesh_returns: { kind: 'set', definition: 'type ipv4_addr . ipv4_addr' },
   /** Local tasks whose mesh connections use one conntrack zone per entry host. */
   told_apart: { kind: 'set', definition: 'type ipv4_addr' },
   /** Address and target port of each task behind a UDP port of the mesh that is starting or stopping. */
   udp_not_serving: { kind: 'set', definition: 'type ipv4_addr . inet_service' },
-  vip_addresses: { kind: 'set', definition: 'type ipv4_addr' },
-  service_vips: { kind: 'map', definition: 'type devgroup . ipv4_addr : verdict' },
-  /** Maps a starting task and its service's VIP to the task itself. */
-  own_service: { kind: 'map', definition: 'type ipv4_addr . ipv4_addr : ipv4_addr' },
   mesh_ports: { kind: 'map', definition: 'type inet_proto . inet_service : verdict' },
   /** Maps the MAC address of a peer's VXLAN device to the connection mark for that entry host. */
   entry_marks: { kind: 'map', definition: 'type ether_addr : mark' },
-};
-
-const NUMBERED_MAPS: Sets = {
-  /** Maps a VIP and a backend index to the backend's address. */
-  service_targets: { kind: 'map', definition: 'typeof ip daddr . numgen random mod 2 : ip daddr' },
 };
 
 /** Handles connections to a service without serving tasks. */
@@ -92,17 +95,15 @@ type Chains = Readonly<Record<string, NftChain>>;
 export function baseChains(family: IpFamily, base: BaseParameters): Chains {
   const { ip, icmp } = KEYWORDS[family];
   const { isOurs, isNotOurs } = groupTests(base);
-  const cluster = (...rules: readonly string[]): readonly string[] => (family === 4 ? rules : []);
+  const ipv4Only = (...rules: readonly string[]): readonly string[] => (family === 4 ? rules : []);
   const vxlan = `"${base.prefix}x*"`;
   return {
     prerouting_nat: {
       hook: 'type nat hook prerouting priority dstnat; policy accept;',
       rules: [
-        ...cluster(
-          ...entryMarkRules(base),
-          `iifname "${base.prefix}v*" dnat to ip saddr . ip daddr map @own_service`,
-          'meta iifgroup . ip daddr vmap @service_vips',
-        ),
+        ...entryMarkRules(base),
+        `iifname "${base.prefix}v*" dnat to ${ip} saddr . ${ip} daddr map @own_service`,
+        `meta iifgroup . ${ip} daddr vmap @service_vips`,
         // A LAN neighbour must not reach ports published only on the loopback. For IPv6 the kernel enforces this.
         `${family === 4 ? 'ip daddr != 127.0.0.0/8 ' : ''}fib daddr type local jump ports`,
       ],
@@ -114,7 +115,7 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
     },
     ports: {
       rules: [
-        ...cluster('meta l4proto . th dport vmap @mesh_ports'),
+        ...ipv4Only('meta l4proto . th dport vmap @mesh_ports'),
         `dnat ${ip} to ${ip} daddr . meta l4proto . th dport map @published_on`,
         `dnat ${ip} to meta l4proto . th dport map @published`,
       ],
@@ -123,8 +124,8 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
       hook: 'type filter hook forward priority filter; policy accept;',
       rules: [
         // The outer packet inherits the mark and would take the mesh's return path itself.
-        ...cluster(`meta mark and ${base.markMask} != 0 oifname ${vxlan} meta mark set 0`),
-        ...cluster(...fastPathRules(base)),
+        ...ipv4Only(`meta mark and ${base.markMask} != 0 oifname ${vxlan} meta mark set 0`),
+        ...ipv4Only(...fastPathRules(base)),
         'ct state established,related accept',
         `${isOurs('iifgroup')} jump forward_ours`,
         `${isOurs('oifgroup')} jump forward_ours`,
@@ -132,11 +133,9 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
     },
     forward_ours: {
       rules: [
-        ...cluster(
-          // Hosts do not forward from one tunnel into another.
-          `iifname ${vxlan} oifname ${vxlan} drop`,
-          'meta oifgroup @ingress_groups ip saddr @subnets jump forward_ingress',
-        ),
+        // Hosts do not forward from one tunnel into another.
+        `iifname ${vxlan} oifname ${vxlan} drop`,
+        ...ipv4Only('meta oifgroup @ingress_groups ip saddr @subnets jump forward_ingress'),
         // Port isolation stops bridged frames. This stops packets that are routed through the gateway.
         ...base.isolatedGroups.map((group) => `meta iifgroup ${group} meta oifgroup ${group} drop`),
         'meta iifgroup . meta oifgroup @same_network accept',
@@ -150,10 +149,8 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
     input: {
       hook: 'type filter hook input priority filter; policy accept;',
       rules: [
-        ...cluster(
-          'ct status dnat ct original ip daddr @vip_addresses meta l4proto tcp reject with tcp reset',
-          'ct status dnat ct original ip daddr @vip_addresses reject',
-        ),
+        `ct status dnat ct original ${ip} daddr @vip_addresses meta l4proto tcp reject with tcp reset`,
+        `ct status dnat ct original ${ip} daddr @vip_addresses reject`,
         `meta iifgroup @internal ct state new meta l4proto != ${icmp} drop`,
       ],
     },
@@ -161,7 +158,24 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
       hook: 'type nat hook postrouting priority srcnat; policy accept;',
       rules: sourceNatRules(family, base),
     },
-    ...(family === 4 ? clusterChains(base) : {}),
+    // DNAT to this host, whose input chain rejects the connection. ICMP errors for an unreachable address are
+    // rate-limited.
+    [NO_TASKS_CHAIN]: { rules: [`dnat to ${ip} daddr map @gateways`] },
+    ...(family === 4 ? clusterChains(base) : ipv6Chains(base)),
+  };
+}
+
+function ipv6Chains({ prefix }: BaseParameters): Chains {
+  return {
+    prerouting_guard: {
+      hook: 'type filter hook prerouting priority raw; policy accept;',
+      rules: [
+        // Routed links need no neighbour discovery, and a container must not send router advertisements to the host.
+        `iifname "${prefix}v*" ip6 saddr fe80::/10 drop`,
+        // Prevents source address spoofing. IPv6 has no rp_filter.
+        `iifname "${prefix}v*" fib saddr . iif oif missing drop`,
+      ],
+    },
   };
 }
 
@@ -224,9 +238,6 @@ function clusterChains(base: BaseParameters): Chains {
               `icmp type { destination-unreachable, time-exceeded } oifname ${vxlan} ip saddr set ${base.nodeAddress}`,
             ],
     },
-    // DNAT to this host, whose input chain rejects the connection. ICMP errors for an unreachable address are
-    // rate-limited.
-    [NO_TASKS_CHAIN]: { rules: ['dnat to ip daddr map @gateways'] },
     // Tasks of other networks are reachable only through their published ports.
     forward_ingress: { rules: ['ct status dnat return', 'drop'] },
   };
@@ -240,14 +251,16 @@ function sourceNatRules(family: IpFamily, base: BaseParameters): readonly string
   // Masquerade, because a reply to a container on the same bridge would bypass NAT.
   const neighbours = (published: string): string => `${published} ${bridge} masquerade`;
   const egress = `${ip} saddr @masqueraded ${isNotOurs('oifgroup')} masquerade`;
+  const fromPublished = `${fromSubnets} ct original ${ip} daddr != @vip_addresses`;
+  const toGateway = `snat to ${ip} daddr map @gateways`;
+  // A container that reaches itself through a VIP must not see its own address as the source.
+  const hairpin = `ct status dnat ${ip} saddr . ${ip} daddr @hairpin ${toGateway}`;
   if (family === 6) {
-    return [neighbours(fromSubnets), egress];
+    return [hairpin, neighbours(fromPublished), `${fromPublished} ${toGateway}`, egress];
   }
-  const fromPublished = `${fromSubnets} ct original ip daddr != @vip_addresses`;
   const toNode = base.nodeAddress === undefined ? 'masquerade' : `snat to ${base.nodeAddress}`;
   return [
-    // A container that reaches itself through a VIP must not see its own address as the source.
-    'ct status dnat ip saddr . ip daddr @hairpin snat to ip daddr map @gateways',
+    hairpin,
     neighbours(fromPublished),
     `${fromPublished} ${toNode}`,
     // The task's host would deliver the reply locally. This is the only case in which the client address is not

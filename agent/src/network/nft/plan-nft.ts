@@ -3,6 +3,7 @@ import type { WireService } from '@skep/wire';
 
 import { usablePeers } from '../state/active-overlays.ts';
 import type { ActiveOverlay } from '../state/active-overlays.ts';
+import type { Ipv6View } from '../state/ipv6-overlays.ts';
 import {
   BRIDGE_GROUP_MASK,
   GROUP_MASK,
@@ -72,10 +73,18 @@ export function planNft(input: PlanInput, overlays: readonly ActiveOverlay[], pr
   });
 }
 
-/** Plans the IPv6 table, which covers local networks only. */
-export function planNft6(input: PlanInput): NftModel {
-  return tableOf(6, input, undefined, (into) => {
+/** Plans the IPv6 table, which has no routing mesh. */
+export function planNft6(input: PlanInput, { input: view, overlays }: Ipv6View): NftModel {
+  return tableOf(6, input, undefined, (into, chains) => {
     planLocal(6, input, into);
+    planOverlays(view, overlays, into);
+    planServices(view, overlays, {
+      into,
+      chains,
+      problems: [],
+      serving: new ServingEndpoints(view, overlays),
+    });
+    planOwnService(view, overlays, into);
   });
 }
 
@@ -141,7 +150,7 @@ function planServices(input: PlanInput, overlays: readonly ActiveOverlay[], sink
   for (const service of servicesById(input)) {
     for (const { networkId, address } of service.mode === 'vip' ? service.virtualIps : []) {
       const overlay = active.get(networkId);
-      if (overlay === undefined || overlay.attachments.length === 0 || parseIp(address)?.family !== 4) {
+      if (overlay === undefined || overlay.attachments.length === 0 || parseIp(address) === undefined) {
         continue;
       }
       // The ingress network carries only published ports, so it has no VIPs.
@@ -162,7 +171,8 @@ function sharedChain(address: string, targets: readonly string[], { into, chains
   const count = String(targets.length);
   const chain = `one_of_${count}`;
   if (!chains.has(chain)) {
-    chains.set(chain, { rules: [`dnat to ip daddr . numgen random mod ${count} map @service_targets`] });
+    const ip = address.includes(':') ? 'ip6' : 'ip';
+    chains.set(chain, { rules: [`dnat to ${ip} daddr . numgen random mod ${count} map @service_targets`] });
   }
   const numbered = into('service_targets');
   targets.forEach((target, index) => numbered.set(`${address} . ${String(index)}`, target));
@@ -171,7 +181,7 @@ function sharedChain(address: string, targets: readonly string[], { into, chains
 
 /** The same for an older nft: one chain per virtual address. */
 function perVipChain(address: string, targets: readonly string[], { chains }: Sink): string {
-  const chain = `vip_${address.replaceAll('.', '_')}`;
+  const chain = `vip_${address.replaceAll(/[.:]/g, '_')}`;
   chains.set(chain, { rules: [`dnat to ${balanceOver(targets)}`] });
   return chain;
 }

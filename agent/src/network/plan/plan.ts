@@ -1,3 +1,4 @@
+import { IPV6_MTU_MIN } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
 
 import { planUdpPorts, type UdpPorts } from '../conntrack/udp-ports.ts';
@@ -5,8 +6,10 @@ import { toKernelState } from '../kernel/kernel-object.ts';
 import type { KernelObject, KernelState } from '../kernel/kernel-object.ts';
 import { planNft, planNft6 } from '../nft/plan-nft.ts';
 import type { NftModel } from '../nft/render-nft.ts';
+import { withIpv6Publications } from '../ports/ipv6-ports.ts';
 import { activeOverlays, usablePeers } from '../state/active-overlays.ts';
 import type { ActiveOverlay } from '../state/active-overlays.ts';
+import { ipv6View } from '../state/ipv6-overlays.ts';
 import {
   BRIDGE_LINK_LOCAL,
   IPV6_FORWARDING,
@@ -21,8 +24,9 @@ import {
   routedVethName,
 } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
-import type { PlanInput } from '../state/plan-input.ts';
+import type { HostFacts, PlanInput } from '../state/plan-input.ts';
 import { hasBridge, type LocalNetwork } from '../state/state.ts';
+import { enableIpv6, ipv6OverlayObjects } from './ipv6-overlay-plan.ts';
 
 /** Bytes VXLAN over IPv4 adds: outer IPv4 20, UDP 8, VXLAN 8, inner Ethernet 14 (RFC 7348). */
 export const VXLAN_OVERHEAD_BYTES = 50;
@@ -41,9 +45,10 @@ export interface NetworkPlan {
 /** Computes the desired kernel state of this host's networks. Pure and deterministic. */
 export function planNetworks(rawInput: PlanInput): NetworkPlan {
   const problems: string[] = [];
-  const input = withUsableIpv6(withHostSideOnly(rawInput), problems);
-  const hasIpv6 = input.localNetworks.some(({ ipv6 }) => ipv6 !== undefined);
+  const input = withIpv6Publications(withUsableIpv6(withHostSideOnly(rawInput), problems), problems);
   const overlays = activeOverlays(input, problems);
+  const dualStack = ipv6View(input, withoutIpv6Problem(input, overlays, problems));
+  const hasIpv6 = dualStack.overlays.length > 0 || input.localNetworks.some(({ ipv6 }) => ipv6 !== undefined);
   const objects: KernelObject[] = [
     { kind: 'sysctl', path: 'ipv4/ip_forward', value: '1' },
     ...(hasIpv6 ? ipv6Objects(input) : []),
@@ -51,13 +56,14 @@ export function planNetworks(rawInput: PlanInput): NetworkPlan {
     ...vethObjects(input),
     ...overlays.flatMap((overlay) => overlayObjects(input, overlay)),
     ...policyObjects(input, overlays, problems),
+    ...ipv6OverlayObjects(dualStack, containerRulePriority(input.naming)),
   ];
   const nft = planNft(input, overlays, problems);
   return {
     kernel: toKernelState(objects),
     nft,
-    ...(hasIpv6 ? { nft6: planNft6(input) } : {}),
-    udpPorts: planUdpPorts(input, overlays),
+    ...(hasIpv6 ? { nft6: planNft6(input, dualStack) } : {}),
+    udpPorts: planUdpPorts(input, [...overlays, ...dualStack.overlays]),
     problems,
   };
 }
@@ -95,6 +101,38 @@ function withUsableIpv6(input: PlanInput, problems: string[]): PlanInput {
       return network;
     }),
   };
+}
+
+/** Returns why this host cannot carry the IPv6 traffic of a dual-stack overlay network, if so. */
+export function overlayIpv6Problem(
+  network: WireNetwork,
+  host: Pick<HostFacts, 'ipv6' | 'underlayMtu'>,
+): string | undefined {
+  if (network.ipv6 === undefined) {
+    return undefined;
+  }
+  if (host.ipv6 === undefined) {
+    return `network ${network.name} has IPv6, which is disabled on this host; enable it, or use a network without IPv6`;
+  }
+  const mtu = overlayMtu(network, host.underlayMtu);
+  return mtu >= IPV6_MTU_MIN
+    ? undefined
+    : `network ${network.name} has an MTU of ${mtu} on this host, and IPv6 requires ${IPV6_MTU_MIN}; raise the MTU of the host's interface, or use a network without IPv6`;
+}
+
+/** The running containers of the other overlays keep IPv4. */
+function withoutIpv6Problem(
+  { host }: PlanInput,
+  overlays: readonly ActiveOverlay[],
+  problems: string[],
+): ActiveOverlay[] {
+  return overlays.filter(({ network }) => {
+    const problem = overlayIpv6Problem(network, host);
+    if (problem !== undefined) {
+      problems.push(problem);
+    }
+    return problem === undefined;
+  });
 }
 
 /** Enables IPv6 forwarding without losing the routes learned from router advertisements. */
@@ -152,8 +190,7 @@ function bridgeIpv6Objects({ bridgeName: device, ipv6 }: LocalNetwork): KernelOb
     return [];
   }
   return [
-    // The host may disable IPv6 on new devices by default.
-    { kind: 'sysctl', path: `ipv6/conf/${device}/disable_ipv6`, value: '0', device },
+    enableIpv6(device),
     { kind: 'address', device, address: `${ipv6.gateway}/${ipv6.subnet.split('/')[1] ?? '64'}` },
     // Neighbour solicitations for forwarded packets need a link-local source address (RFC 4861, 7.2.2).
     { kind: 'address', device, address: BRIDGE_LINK_LOCAL },

@@ -1,5 +1,5 @@
 import { ERRNO } from '@skep/io/libc/errno';
-import { SwarmError, isSwarmError, parseIp, requireIp } from '@skep/kernel';
+import { SwarmError, formatHost, isSwarmError, parseIp, requireIp } from '@skep/kernel';
 
 import type { TransportProtocol } from '../../engine/api/network-provider.ts';
 import { closeFd, openSocket } from '../kernel/libc.ts';
@@ -92,10 +92,14 @@ export class HostPorts {
   }
 
   /**
-   * Sets the ports (`tcp/8080`) that `owner` reserves on all addresses. Returns those that another process or owner
-   * holds.
+   * Sets the ports (`tcp/8080`) that `owner` reserves on all IPv4 addresses, or as `binding` specifies. Returns those that
+   * another process or owner holds.
    */
-  reserveExactly(owner: string, desired: ReadonlySet<string>): Set<string> {
+  reserveExactly(
+    owner: string,
+    desired: ReadonlySet<string>,
+    binding: Pick<PortRequest, 'hostAddresses' | 'relayTo'> = { hostAddresses: ['0.0.0.0'] },
+  ): Set<string> {
     for (const [key, list] of this.#reservations) {
       const mine = list.find((held) => held.owner === owner);
       if (mine !== undefined && !desired.has(key)) {
@@ -110,7 +114,7 @@ export class HostPorts {
     for (const key of desired) {
       const isMine = this.#reservations.get(key)?.some((held) => held.owner === owner) ?? false;
       const [protocol, port] = key.split('/');
-      const request = { owner, hostAddresses: ['0.0.0.0'], first: Number(port), last: Number(port) };
+      const request = { owner, ...binding, first: Number(port), last: Number(port) };
       if (
         !isMine &&
         !this.#tryReserve({ ...request, protocol: protocol as TransportProtocol }, Number(port))
@@ -239,10 +243,6 @@ function tryOpen(binding: Binding & Pick<SocketRequest, 'mode'>): number | undef
     }
     throw error;
   }
-}
-
-function formatHost(address: string): string {
-  return address.includes(':') ? `[${address}]` : address;
 }
 
 function errnoOf(error: unknown): unknown {

@@ -1,4 +1,4 @@
-import { parseIp, sha256Hex } from '@skep/kernel';
+import { formatIp, parseIp, requireIp, sha256Hex } from '@skep/kernel';
 
 /** The names and numbers of our kernel objects. Different values own disjoint sets of objects. */
 export interface Naming {
@@ -99,6 +99,11 @@ export function vlanGroup(naming: Naming): number {
 /** Derives the MAC address of a host's VXLAN devices from its underlay address, so every host can compute it. */
 export function nodeMac(dataPathAddr: string): string {
   return `02:53:${addressHex(dataPathAddr)}`;
+}
+
+/** Derives the link-local address that represents a host as the next hop of IPv6 routes. No device has this address. */
+export function nodeLinkLocal(dataPathAddr: string): string {
+  return formatIp({ family: 6, value: (0xfe80n << 112n) + requireIp(dataPathAddr).value });
 }
 
 /** Derives a container's MAC address from its IP address, as Docker does, so a reused address stays reachable. */

@@ -29,6 +29,8 @@ export interface HostFacts {
   readonly earlierContainers: ReadonlySet<string>;
   /** Mesh ports, as `tcp/8080`, that a host process holds. They are skipped. */
   readonly heldPorts: ReadonlySet<string>;
+  /** Ports of services that a host process holds on IPv6. They are published only on IPv4. */
+  readonly heldIpv6Ports?: ReadonlySet<string>;
 }
 
 /** Facts that matter once this host forwards IPv6. */

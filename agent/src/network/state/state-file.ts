@@ -25,6 +25,7 @@ export const ClusterFile = z.strictObject({
       peers: z.array(WirePeer),
       services: z.array(WireService),
       endpoints: z.array(WireEndpoint),
+      publishIpv6: z.boolean().optional(),
       managers: z.array(z.string()).optional(),
     })
     .optional(),

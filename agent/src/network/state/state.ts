@@ -18,6 +18,8 @@ export interface ClusterNetworkState {
   readonly services: readonly WireService[];
   /** One per running task and network, those of this host included. */
   readonly endpoints: readonly WireEndpoint[];
+  /** Whether the published ports of services are also open on IPv6. */
+  readonly publishIpv6?: boolean | undefined;
   /** IP addresses of the managers. */
   readonly managers?: readonly string[] | undefined;
 }

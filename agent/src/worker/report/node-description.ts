@@ -2,6 +2,7 @@ import { machine } from 'node:os';
 
 import {
   HOST_NETWORKS_LABEL,
+  IPV6_DISABLED_LABEL,
   LOG_DRIVER_NAMES,
   SESSION_LEVEL_LABEL,
   SESSION_LEVEL,
@@ -9,6 +10,7 @@ import {
 } from '@skep/model';
 
 import type { EngineApi } from '../../engine/api/engine-api.ts';
+import { ipv6Obstacle } from '../../network/kernel/observe.ts';
 
 const NANO = 1_000_000_000;
 
@@ -39,6 +41,7 @@ export async function describeNode(
         ...host.labels,
         [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL),
         ...(host.networks.length === 0 ? {} : { [HOST_NETWORKS_LABEL]: host.networks.join(',') }),
+        ...(ipv6Obstacle() === undefined ? {} : { [IPV6_DISABLED_LABEL]: 'true' }),
       },
       plugins: PLUGINS,
     },

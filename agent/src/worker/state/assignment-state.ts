@@ -8,6 +8,7 @@ import {
   type WireNetwork,
   type WirePayload,
   type WirePeer,
+  type WirePortSettings,
   type WireProxy,
   type WireRoutes,
   type WireService,
@@ -26,6 +27,7 @@ export interface AssignmentState {
   readonly routes: Map<string, WireRoutes>;
   readonly certificates: Map<string, WireCertificate>;
   readonly logSettings: Map<string, LogSettings>;
+  readonly portSettings: Map<string, WirePortSettings>;
 }
 
 /** The changes that one update made. */
@@ -49,6 +51,7 @@ export function emptyAssignmentState(): AssignmentState {
     routes: new Map(),
     certificates: new Map(),
     logSettings: new Map(),
+    portSettings: new Map(),
   };
 }
 
@@ -76,6 +79,8 @@ export function tableOf(state: AssignmentState, kind: AssignmentChange['kind']):
       return state.certificates;
     case 'logSettings':
       return state.logSettings;
+    case 'portSettings':
+      return state.portSettings;
   }
 }
 

@@ -22,6 +22,7 @@ const PERSISTED_KINDS: ReadonlySet<string> = new Set([
   'service',
   'endpoint',
   'logSettings',
+  'portSettings',
 ]);
 
 /**

@@ -14,6 +14,7 @@ interface CreateOptions {
   readonly subnet?: readonly string[];
   readonly gateway?: string;
   readonly internal?: boolean;
+  readonly ipv6?: boolean;
   readonly attachable?: boolean;
   readonly opt?: readonly string[];
   readonly label?: readonly string[];
@@ -29,6 +30,7 @@ export function registerNetwork(program: Command): void {
     .option('--subnet <cidr>', 'subnet in CIDR notation (repeatable; default: the next free subnet)', collect)
     .option('--gateway <ip>', 'gateway address of the first subnet')
     .option('--internal', 'restrict external access')
+    .option('--ipv6', 'enable IPv6 in addition to IPv4')
     .option('--attachable', 'allow standalone containers to attach')
     .option('-o, --opt <key=value>', 'set a driver option (repeatable)', collect)
     .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
@@ -91,6 +93,7 @@ export function toSpec(name: string, options: CreateOptions): NetworkSpec {
     name,
     driver: 'overlay' as const,
     ...(options.internal === true ? { internal: true } : {}),
+    ...(options.ipv6 === true ? { ipv6: true } : {}),
     ...(options.attachable === true ? { attachable: true } : {}),
     ...(options.opt === undefined ? {} : { driverOpts: keyValues(options.opt) }),
     ...(options.label === undefined ? {} : { labels: keyValues(options.label) }),

@@ -2,6 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
+import { formatHost } from '@skep/kernel/host-port';
 import type { ServiceSummary } from '@skep/reasons';
 
 import { splitImage, type ServiceRow } from '../../live/rows.ts';
@@ -61,7 +62,7 @@ interface PortsCellProps {
 
 function portText(port: Port): string {
   const published = port.publishedPort ?? 0;
-  return `${port.hostIp ?? ''}${published === 0 ? '' : `:${String(published)}`}→${String(port.targetPort)}${port.protocol === 'tcp' ? '' : `/${port.protocol}`}`;
+  return `${formatHost(port.hostIp ?? '')}${published === 0 ? '' : `:${String(published)}`}→${String(port.targetPort)}${port.protocol === 'tcp' ? '' : `/${port.protocol}`}`;
 }
 
 /** Shows published ports. Ingress TCP ports link to the host that serves the console. */

@@ -19,7 +19,7 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { AlertPanel } from './alert-panel.tsx';
 import { optionLines, type LogFields } from './log-form.ts';
-import { ValueMasking, VolumeFailover } from './toggle-panels.tsx';
+import { Ipv6Ports, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
 const ClusterDialog = lazyDialog(async () => (await import('./cluster-dialog.tsx')).ClusterDialog);
 const JoinTokens = lazyDialog(async () => (await import('./join-tokens.tsx')).JoinTokens);
@@ -40,6 +40,7 @@ export function ClusterScreen() {
             <Settings spec={cluster.spec} />
             <VolumeFailover cluster={cluster} />
             <ValueMasking cluster={cluster} />
+            <Ipv6Ports cluster={cluster} />
             <AlertPanel cluster={cluster} />
           </div>
           <div className="min-w-0 space-y-4">

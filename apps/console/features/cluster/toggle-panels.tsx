@@ -12,7 +12,11 @@ import { Panel } from '../../ui/layout/panel.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
-const FLAGS = { maskSensitiveValues: '--mask-sensitive-values', volumeFailover: '--volume-failover' };
+const FLAGS = {
+  maskSensitiveValues: '--mask-sensitive-values',
+  publishIpv6: '--publish-ipv6',
+  volumeFailover: '--volume-failover',
+};
 
 interface TogglePanelProps {
   readonly setting: keyof typeof FLAGS;
@@ -56,6 +60,21 @@ export function ValueMasking({ cluster }: { readonly cluster: Pick<ClusterView, 
     ? { family: 'ok', glyph: 'complete', label: 'masking.enabled' }
     : { family: 'warn', glyph: 'attention', label: 'masking.disabled' };
   return <TogglePanel setting="maskSensitiveValues" t={t} isEnabled={isEnabled} state={state} />;
+}
+
+/** The setting that opens the published ports of services on the nodes' IPv6 addresses. */
+export function Ipv6Ports({ cluster }: { readonly cluster: Pick<ClusterView, 'publishIpv6'> }) {
+  const t = useTranslations('settings.ipv6Ports');
+  const isEnabled = cluster.publishIpv6 === true;
+  const label = isEnabled ? 'ipv6Ports.enabled' : 'ipv6Ports.disabled';
+  return (
+    <TogglePanel
+      setting="publishIpv6"
+      t={t}
+      isEnabled={isEnabled}
+      state={{ family: 'ok', glyph: 'complete', label }}
+    />
+  );
 }
 
 /** The setting that lets a task start without its data while the node of its volume is unavailable. */

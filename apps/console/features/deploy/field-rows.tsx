@@ -3,6 +3,7 @@
 import { Plus, X } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
+import { formatHost } from '@skep/kernel/host-port';
 import { VARIABLE_TARGET_PREFIX, secretVariableOf } from '@skep/model/secret-variables';
 
 import type { MountRow, PayloadRow, PortRow } from '../../edit/service/service-form.ts';
@@ -43,7 +44,9 @@ export function PortRows({
       <div className="space-y-1.5">
         {ports.map((port, index) => (
           <div key={index} className="flex flex-wrap items-center gap-1.5">
-            {port.hostIp === undefined || port.mode !== 'host' ? null : <code>{port.hostIp}:</code>}
+            {port.hostIp === undefined || port.mode !== 'host' ? null : (
+              <code>{formatHost(port.hostIp)}:</code>
+            )}
             <TextInput
               mono
               inputMode="numeric"

@@ -14,16 +14,22 @@ export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
   const syncedCall = useSyncedCall();
   const [name, setName] = useState('');
   const [subnet, setSubnet] = useState('');
+  const [isIpv6, setIpv6] = useState(false);
+  const [ipv6Subnet, setIpv6Subnet] = useState('');
   const [isAttachable, setAttachable] = useState(true);
   const [isInternal, setInternal] = useState(false);
   const action = useMutation(async () => {
+    const subnets = [subnet, isIpv6 ? ipv6Subnet : '']
+      .map((text) => text.trim())
+      .filter((text) => text !== '');
     await syncedCall('createNetwork', {
       body: {
         name: name.trim(),
         driver: 'overlay',
         ...(isAttachable ? { attachable: true } : {}),
         ...(isInternal ? { internal: true } : {}),
-        ...(subnet.trim() === '' ? {} : { ipam: { configs: [{ subnet: subnet.trim() }] } }),
+        ...(isIpv6 ? { ipv6: true } : {}),
+        ...(subnets.length === 0 ? {} : { ipam: { configs: subnets.map((one) => ({ subnet: one })) } }),
       },
     });
     onClose();
@@ -39,6 +45,17 @@ export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
         value={subnet}
         onChange={setSubnet}
       />
+      <Checkbox label={t('ipv6')} hint={t('ipv6Hint')} checked={isIpv6} onChange={setIpv6} />
+      {isIpv6 ? (
+        <TextField
+          label={t('ipv6Subnet')}
+          hint={t('ipv6SubnetHint')}
+          mono
+          example="fd00:7::/64"
+          value={ipv6Subnet}
+          onChange={setIpv6Subnet}
+        />
+      ) : null}
       <Checkbox
         label={t('attachable')}
         hint={t('attachableHint')}

@@ -1,3 +1,4 @@
+import { dualStackOf } from '@skep/model/dual-stack';
 import { isEnded } from '@skep/reasons';
 
 import type { NetworkRow, ServiceRow, TaskRow } from '../../live/rows.ts';
@@ -16,12 +17,18 @@ function attachmentOf(service: ServiceRow, network: NetworkRow) {
   );
 }
 
+/** Returns an IPv4 address on a network without its prefix length, and its IPv6 counterpart if there is one. */
+function bothAddresses({ ipam = [] }: NetworkRow, cidr: string): string[] {
+  const address = cidr.replace(/\/\d+$/, '');
+  return [address, dualStackOf(ipam)?.toIpv6(address) ?? []].flat();
+}
+
 /** A service on a network, with its service discovery details. */
 export interface Member {
   readonly service: ServiceRow;
   /** Additional DNS names. */
   readonly aliases: readonly string[];
-  /** The VIP. Undefined with DNS round robin. */
+  /** The VIP, or both VIPs of a dual-stack network. Undefined with DNS round robin. */
   readonly address: string | undefined;
   /** Services that it can resolve on other networks. */
   readonly otherNetworks: readonly {
@@ -53,8 +60,8 @@ export function membersOf(
       service,
       aliases: attachmentOf(service, network)?.aliases ?? [],
       address: service.endpoint?.virtualIps
-        .find(({ networkId }) => networkId === network.id)
-        ?.address.replace(/\/\d+$/, ''),
+        .filter(({ networkId }) => networkId === network.id)
+        .map(({ address }) => bothAddresses(network, address).join(', '))[0],
       otherNetworks: others
         .filter((other) => other.services.length > 1 && other.services.includes(service))
         .map((other) => ({ ...other, services: other.services.filter((each) => each !== service) })),
@@ -76,7 +83,7 @@ export function addressesOn(network: NetworkRow, tasks: readonly TaskRow[]): rea
           {
             task,
             nodeId: task.nodeId,
-            addresses: attached.addresses.map((each) => each.replace(/\/\d+$/, '')),
+            addresses: attached.addresses.flatMap((each) => bothAddresses(network, each)),
           },
         ];
   });

@@ -2,6 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
+import { formatHost } from '@skep/kernel/host-port';
 import { hasPeerDiscovery } from '@skep/model/peer-discovery';
 import { hasSecretVariables, secretVariableOf } from '@skep/model/secret-variables';
 
@@ -49,7 +50,7 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
             key={`${port.hostIp ?? ''} ${String(port.publishedPort)} ${String(port.targetPort)} ${port.protocol}`}
             name={
               <code>
-                {port.hostIp === undefined ? '' : `${port.hostIp}:`}
+                {port.hostIp === undefined ? '' : `${formatHost(port.hostIp)}:`}
                 {port.publishedPort ?? t('anyPort')}
               </code>
             }

@@ -16,6 +16,7 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
   'sched.resources': ['resources', 'nodes'],
   'sched.port': ['ports'],
   'sched.platform': ['image', 'nodes'],
+  'sched.ipv6': ['nodes'],
   'sched.drained': ['nodes'],
   'sched.plugin': ['storage'],
   'image.notfound': ['image'],

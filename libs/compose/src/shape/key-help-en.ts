@@ -230,7 +230,7 @@ export const keyHelp: KeyHelp = {
   'networks.internal': '`true`: block external access from this network',
   'networks.attachable': '`true`: standalone containers can attach to this network',
   'networks.enable_ipv4': 'No effect; IPv4 is always enabled',
-  'networks.enable_ipv6': 'No effect; overlay networks are IPv4 only',
+  'networks.enable_ipv6': 'Give tasks and VIPs an IPv6 address in addition to their IPv4 address',
   'networks.ipam': 'IP address management; by default the cluster assigns a subnet',
   'networks.ipam.options': 'No effect',
   'networks.ipam.config': 'Subnets of the network',

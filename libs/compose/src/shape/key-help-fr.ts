@@ -243,7 +243,7 @@ export const keyHelp: KeyHelp = {
   'networks.internal': '`true` : bloque l’accès à l’extérieur depuis ce réseau',
   'networks.attachable': '`true` : les conteneurs autonomes peuvent se connecter à ce réseau',
   'networks.enable_ipv4': 'Sans effet ; IPv4 est toujours activé',
-  'networks.enable_ipv6': 'Sans effet ; les réseaux overlay sont en IPv4 uniquement',
+  'networks.enable_ipv6': 'Attribue aux tâches et aux VIP une adresse IPv6 en plus de leur adresse IPv4',
   'networks.ipam': 'Gestion des adresses IP ; par défaut, le cluster attribue un sous-réseau',
   'networks.ipam.options': 'Sans effet',
   'networks.ipam.config': 'Sous-réseaux du réseau',

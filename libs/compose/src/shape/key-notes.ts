@@ -150,10 +150,7 @@ export const DEPENDENCY_NOTES: Notes = {
 
 export const PORT_NOTES: Notes = {
   host_ip: valueDependent(
-    changed(
-      'differs',
-      'publishes the port in host mode, on that address of the nodes that run the service; IPv4 only',
-    ),
+    changed('differs', 'publishes the port in host mode, on that address of the nodes that run the service'),
   ),
   app_protocol: quiet('no effect', 'informational only'),
 };
@@ -205,7 +202,6 @@ export const NETWORK_NOTES: Notes = {
     changed('partial', 'encrypted, and bridge options that restrict access, are rejected'),
   ),
   enable_ipv4: quiet('no effect', 'IPv4 is always enabled'),
-  enable_ipv6: valueDependent(ignored('overlay networks are IPv4 only')),
 };
 
 export const IPAM_NOTES: Notes = {

@@ -2,6 +2,7 @@ import { defined } from '@skep/kernel';
 import {
   BRIDGE_OPTION,
   STACK_LABEL,
+  isIpv6Pool,
   staticAddressProblem,
   overlayOptionProblem,
   type IpamConfig,
@@ -93,7 +94,7 @@ function toAddress(
   if (declared?.external?.isExternal === true) {
     return address;
   }
-  const subnets = toIpamConfigs(declared?.ipam)?.filter(({ subnet }) => subnet !== undefined) ?? [];
+  const subnets = toIpamConfigs(declared?.ipam, false)?.filter(({ subnet }) => subnet !== undefined) ?? [];
   if (subnets.length === 0) {
     reportAddress(
       'warning',
@@ -108,9 +109,9 @@ function toAddress(
   return problem === undefined ? address : undefined;
 }
 
-function toIpamConfigs(ipam: ComposeNetwork['ipam']): IpamConfig[] | undefined {
+function toIpamConfigs(ipam: ComposeNetwork['ipam'], hasIpv6: boolean): IpamConfig[] | undefined {
   return ipam?.config
-    ?.filter(({ subnet = '' }) => !subnet.includes(':'))
+    ?.filter((config) => hasIpv6 || !isIpv6Pool(config))
     .map((config) =>
       defined<IpamConfig>({
         subnet: config.subnet,
@@ -170,13 +171,13 @@ function toNetwork(key: string, network: ComposeNetwork, context: StackContext):
     driverOpts: network.driver_opts === undefined || !isOverlay ? undefined : toRecord(network.driver_opts),
     internal: network.internal,
     attachable: network.attachable,
-    ipv6: network.enable_ipv6 === true ? undefined : network.enable_ipv6,
+    ipv6: network.enable_ipv6,
     ipam:
       ipam === undefined
         ? undefined
         : defined({
             driver: ipam.driver,
-            configs: toIpamConfigs(ipam),
+            configs: toIpamConfigs(ipam, network.enable_ipv6 === true),
             options: ipam.options === undefined ? undefined : toRecord(ipam.options),
           }),
   });
@@ -204,13 +205,8 @@ function hasOverlay(key: string, network: ComposeNetwork, context: StackContext)
     return true;
   }
   checkDriverOptions(key, network, context);
-  if (network.enable_ipv6 === true || network.ipam?.config?.length !== toIpamConfigs(network.ipam)?.length) {
-    report(
-      noEffect(
-        [...path, 'enable_ipv6'],
-        'the network has only IPv4, because overlay networks do not support IPv6',
-      ),
-    );
+  if (network.enable_ipv6 !== true && network.ipam?.config?.some(isIpv6Pool) === true) {
+    report(noEffect([...path, 'ipam'], 'the IPv6 subnet is not used; set enable_ipv6: true'));
   }
   if (options?.has('encrypted') === true && options.get('encrypted') !== 'false') {
     const message =

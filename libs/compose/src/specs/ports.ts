@@ -21,12 +21,6 @@ export function toPorts(service: ComposeService, path: DocumentPath, { report }:
     if (!parsed.ok) {
       return reject(parsed.error.message);
     }
-    const hostIp = parsed.value[0]?.hostIp;
-    if (hostIp?.includes(':') === true) {
-      const message = `the port is not published on ${hostIp}, because tasks have no IPv6 address; use an IPv4 address such as 127.0.0.1`;
-      report({ severity: 'warning', path: at, message });
-      return [];
-    }
     for (const config of parsed.value.filter(({ publishedPort = 0 }) => publishedPort !== 0)) {
       const target = targets.get(listenerOf(config)) ?? config.targetPort;
       if (target !== config.targetPort) {

@@ -48,6 +48,7 @@ export const ClusterView = z.strictObject({
   deployerPermissions: renamedFrom('deployerRights', clusterShape.deployerRights),
   volumeFailover: clusterShape.volumeFailover,
   restrictLoopback: clusterShape.restrictLoopback,
+  publishIpv6: clusterShape.publishIpv6,
   maskSensitiveValues: clusterShape.maskSensitiveValues,
   logDriver: clusterShape.logDriver,
   logRetention: clusterShape.logRetention,

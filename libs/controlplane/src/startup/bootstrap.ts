@@ -157,6 +157,7 @@ function createFirstObjects(
       deployerRights: [],
       volumeFailover: false,
       restrictLoopback: true,
+      publishIpv6: true,
       maskSensitiveValues: true,
       logDriver: DEFAULT_LOG_DRIVER,
     },

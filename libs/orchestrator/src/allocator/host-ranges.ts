@@ -1,4 +1,13 @@
-import { containsIp, formatPrefix, hostOf, parseIp, parsePrefix, type IpPrefix } from '@skep/kernel';
+import {
+  containsIp,
+  formatIp,
+  formatPrefix,
+  hostOf,
+  lastOf,
+  parseIp,
+  parsePrefix,
+  type IpPrefix,
+} from '@skep/kernel';
 import { HOST_NETWORKS_LABEL, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
@@ -15,7 +24,9 @@ export interface HostRange {
 export function hostRanges(tx: ReadTx): HostRange[] {
   return tx.list('node').flatMap((node) => {
     const owner = `host ${node.description?.hostname ?? node.id}`;
-    const addresses = [hostOf(node.status.addr), node.dataPathAddr ?? ''].map((address) => `${address}/32`);
+    const addresses = [hostOf(node.status.addr), node.dataPathAddr ?? ''].map(
+      (address) => `${address}/${address.includes(':') ? '128' : '32'}`,
+    );
     const reported = (node.description?.engine.labels?.[HOST_NETWORKS_LABEL] ?? '').split(',');
     return rangesOf([...addresses, ...reported], owner);
   });
@@ -39,7 +50,7 @@ export function rangesOf(texts: readonly string[], owner: string): HostRange[] {
 }
 
 export function describeRange({ subnet, owner }: HostRange): string {
-  return subnet.prefixLength === 32
-    ? `the address ${formatPrefix(subnet).slice(0, -'/32'.length)} of ${owner}`
+  return lastOf(subnet) === subnet.first
+    ? `the address ${formatIp({ family: subnet.family, value: subnet.first })} of ${owner}`
     : `the network ${formatPrefix(subnet)} of ${owner}`;
 }

@@ -13,10 +13,11 @@ import {
   type IpPrefix,
   type Result,
 } from '@skep/kernel';
-import type { IpamConfig, Network, NetworkSpec } from '@skep/model';
+import { isIpv6Pool, type IpamConfig, type Network, type NetworkSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { describeRange, hostRanges, type HostRange } from './host-ranges.ts';
+import { assertValidIpv6, freeIpv6Subnet, ipv6PoolFor } from './ipv6-pool.ts';
 
 /** The allocated subnets of a network, each with its gateway and range. */
 export type NetworkIpam = NonNullable<Network['ipam']>;
@@ -46,6 +47,7 @@ function hasSubnet(config: IpamConfig): config is IpamConfig & { subnet: string 
  * Chooses a network's subnets: those in its spec, or the first free one in the cluster's address pools. A subnet must
  * not overlap `hosts`, which would become unreachable from the network.
  * The first subnet of a pool is reserved for the ingress network, so the first overlay gets 10.0.1.0/24, as in Swarm.
+ * The IPv6 subnet of a dual-stack network comes last.
  */
 export function chooseSubnets(
   tx: ReadTx,
@@ -54,9 +56,31 @@ export function chooseSubnets(
 ): Result<NetworkIpam> {
   const used = usedSubnets(tx, network.id);
   const configs = (network.spec.ipam?.configs ?? []).filter(hasSubnet);
-  if (configs.length === 0) {
-    return chooseFromPools(tx, network.spec.ingress === true, { used, hosts });
+  const requested = checkRequested(configs, used, hosts);
+  if (!requested.ok) {
+    return requested;
   }
+  const explicit = requested.value.filter((pool) => !isIpv6Pool(pool));
+  const ipv4 =
+    explicit.length > 0 ? ok(explicit) : chooseFromPools(tx, network.spec.ingress === true, { used, hosts });
+  if (!ipv4.ok || network.spec.ipv6 !== true) {
+    return ipv4;
+  }
+  const config = configs.find(isIpv6Pool);
+  const subnet =
+    config === undefined
+      ? freeIpv6Subnet(tx.cluster()?.id ?? '', [...used, ...hosts.map((host) => host.subnet)])
+      : ok(config.subnet);
+  const ipv6 = subnet.ok ? ipv6PoolFor(ipv4.value, { ...config, subnet: subnet.value }) : subnet;
+  return ipv6.ok ? ok([...ipv4.value, ipv6.value]) : ipv6;
+}
+
+/** Returns the pools of the requested subnets if they overlap nothing, and adds the subnets to `used`. */
+function checkRequested(
+  configs: readonly (IpamConfig & { subnet: string })[],
+  used: IpPrefix[],
+  hosts: readonly HostRange[],
+): Result<NetworkIpam> {
   const ipam: NetworkIpam = [];
   for (const config of configs) {
     const subnet = requirePrefix(config.subnet);
@@ -74,7 +98,7 @@ export function chooseSubnets(
       );
     }
     used.push(subnet);
-    const gateway = config.gateway ?? firstAddressOf(subnet);
+    const gateway = config.gateway || firstAddressOf(subnet);
     ipam.push({
       subnet: formatPrefix(subnet),
       gateway,
@@ -143,12 +167,9 @@ function firstFree(
 
 /**
  * Validates the IPAM options of a network.
- * @throws SwarmError `invalid_argument` with Swarm's message, `unimplemented` for IPv6.
+ * @throws SwarmError `invalid_argument` with Swarm's message.
  */
 export function assertValidIpam(spec: NetworkSpec): void {
-  if (spec.ipv6 === true) {
-    throw new SwarmError('unimplemented', 'IPv6 networks are not supported yet; remove enable_ipv6');
-  }
   const driver = spec.ipam?.driver;
   if (driver !== undefined && driver !== '' && driver !== 'default') {
     throw new SwarmError('invalid_argument', 'invalid IPAM specified');
@@ -156,6 +177,7 @@ export function assertValidIpam(spec: NetworkSpec): void {
   for (const config of spec.ipam?.configs ?? []) {
     assertValidConfig(config);
   }
+  assertValidIpv6(spec);
 }
 
 function assertValidConfig(config: IpamConfig): void {
@@ -164,10 +186,7 @@ function assertValidConfig(config: IpamConfig): void {
   };
   const text = config.subnet ?? '';
   const subnet = parsePrefix(text) ?? reject(`invalid subnet ${text}`);
-  if (subnet.family === 6) {
-    throw new SwarmError('unimplemented', `IPv6 networks are not supported yet; remove the subnet ${text}`);
-  }
-  if (subnet.prefixLength > 29) {
+  if (subnet.family === 4 && subnet.prefixLength > 29) {
     reject(`subnet ${text} is too small; use /29 or larger`);
   }
   if (config.range !== undefined && config.range !== '') {
@@ -198,10 +217,10 @@ function assertValidConfig(config: IpamConfig): void {
 export class AddressAllocator {
   readonly #cursors = new Map<string, bigint>();
 
-  /** Returns a free address of the network in CIDR notation, such as `10.0.1.7/24`. */
+  /** Returns a free IPv4 address of the network in CIDR notation, such as `10.0.1.7/24`. */
   choose(tx: ReadTx, network: Network): Result<string> {
     for (const pool of network.ipam ?? []) {
-      const address = this.#next(tx, network, pool);
+      const address = isIpv6Pool(pool) ? undefined : this.#next(tx, network, pool);
       if (address !== undefined) {
         return ok(`${address}/${pool.subnet.split('/')[1] ?? ''}`);
       }

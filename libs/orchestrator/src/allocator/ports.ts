@@ -68,6 +68,10 @@ export function hostModePorts(spec: Service['spec']): PortConfig[] {
   return (spec.endpoint?.ports ?? []).filter((port) => port.publishMode === 'host');
 }
 
+export function hasIpv6HostAddress(spec: Service['spec']): boolean {
+  return hostModePorts(spec).some(({ hostIp = '' }) => hostIp.includes(':'));
+}
+
 /** Returns the host IPs that a node needs to publish a service's ports, excluding wildcard and loopback addresses. */
 export function hostAddressesOf(spec: Service['spec']): string[] {
   const addresses = hostModePorts(spec).flatMap(({ hostIp }) => specificAddress(hostIp) ?? []);

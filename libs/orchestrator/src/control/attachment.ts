@@ -1,5 +1,11 @@
 import { SwarmError, isDeepEqual, isSwarmError, unwrap } from '@skep/kernel';
-import { staticAddressProblem, type Attachment, type Network, type NetworkAttachment } from '@skep/model';
+import {
+  staticAddressProblem,
+  supports,
+  type Attachment,
+  type Network,
+  type NetworkAttachment,
+} from '@skep/model';
 import { addressOf, attachmentsOn, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { AddressAllocator } from '../allocator/ipam.ts';
@@ -71,7 +77,7 @@ export function setAttachments(
       return { results, isComplete: false };
     }
     const before = existing.get(container.containerId);
-    const allocated = allocateAddresses(tx, container, { before, allocator: env.allocator });
+    const allocated = allocateAddresses(tx, container, { nodeId, before, allocator: env.allocator });
     results.push(...allocated.results);
     changes += writeAttachment(tx, { nodeId, container, before, networks: allocated.networks }, env) ? 1 : 0;
   }
@@ -110,7 +116,11 @@ function writeAttachment(
 function allocateAddresses(
   tx: ReadTx,
   { containerId, networks }: NodeContainer,
-  context: { readonly before: Attachment | undefined; readonly allocator: AddressAllocator },
+  context: {
+    readonly nodeId: string;
+    readonly before: Attachment | undefined;
+    readonly allocator: AddressAllocator;
+  },
 ): { readonly results: AttachmentResult[]; readonly networks: NetworkAttachment[] } {
   const results: AttachmentResult[] = [];
   const joined = new Map<string, NetworkAttachment>();
@@ -137,6 +147,7 @@ function addressFor(
   tx: ReadTx,
   network: Network,
   context: {
+    readonly nodeId: string;
     readonly request: AttachmentRequest;
     readonly before: Attachment | undefined;
     readonly allocator: AddressAllocator;
@@ -152,6 +163,12 @@ function addressFor(
     throw new SwarmError('permission_denied', `network ${name} not manually attachable`);
   }
   assertManagersSupport(tx, 'attachments', 'standalone containers on overlay networks');
+  if (network.spec.ipv6 === true && !supports(tx.get('node', context.nodeId), 'ipv6')) {
+    throw new SwarmError(
+      'failed_precondition',
+      `network ${name} has IPv6, which requires a newer version of Skep; upgrade this node`,
+    );
+  }
   if (network.ipam === undefined) {
     throw new SwarmError('failed_precondition', `network ${name} has no subnet yet; try again in a moment`);
   }

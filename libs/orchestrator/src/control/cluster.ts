@@ -67,6 +67,7 @@ export interface UpdateClusterInput extends LogFields {
   readonly volumeFailover?: boolean | undefined;
   readonly maskSensitiveValues?: boolean | undefined;
   readonly restrictLoopback?: boolean | undefined;
+  readonly publishIpv6?: boolean | undefined;
   readonly caForceRotate?: number | undefined;
   readonly alertThresholds?: Cluster['alertThresholds'];
   readonly version?: number | undefined;
@@ -99,6 +100,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     changedFrom: cluster.version,
     spec: input.spec,
     ...loopbackSetting(tx, input.restrictLoopback),
+    ...ipv6Setting(tx, input),
     ...logSettings(tx, input),
     ...alertSettings(tx, input),
     ...(input.caForceRotate === undefined ? {} : { caForceRotate: input.caForceRotate }),
@@ -120,6 +122,13 @@ function loopbackSetting(tx: ReadTx, restrictLoopback?: boolean): Pick<Cluster, 
     assertManagersSupport(tx, 'loopbackRestrictions', 'loopback restrictions');
   }
   return restrictLoopback === undefined ? {} : { restrictLoopback };
+}
+
+function ipv6Setting(tx: ReadTx, { publishIpv6 }: UpdateClusterInput): Pick<Cluster, 'publishIpv6'> {
+  if (publishIpv6 === true) {
+    assertManagersSupport(tx, 'storedIpv6', 'published ports on IPv6');
+  }
+  return defined({ publishIpv6 });
 }
 
 function alertSettings(

@@ -94,11 +94,6 @@ describe('services', () => {
       "invalid_argument: port '7070' is already in use by service 'taken' (id00000000000000000000003) as a host-published port",
     ],
     [
-      'a port on an IPv6 address',
-      () => withPorts('b', port(1, { publishMode: 'host', hostIp: '::1' })),
-      'invalid_argument: EndpointSpec: cannot publish on ::1 because tasks have no IPv6 address; publish the port on an IPv4 address',
-    ],
-    [
       'an ingress port on one address',
       () => withPorts('b', port(1, { hostIp: '127.0.0.1' })),
       'invalid_argument: EndpointSpec: the routing mesh listens on all addresses; use host mode to publish a port on one address',
@@ -341,11 +336,6 @@ describe('networks', () => {
       { name: 'n', driver: 'bridge' as const },
       'invalid_argument: invalid driver specified: bridge; cluster networks must use the overlay driver',
     ],
-    [
-      'IPv6',
-      { name: 'n', ipv6: true },
-      'unimplemented: IPv6 networks are not supported yet; remove enable_ipv6',
-    ],
     ['a name in use', { name: 'Taken' }, 'name_conflict: network with name Taken already exists'],
     [
       'a second ingress',
@@ -358,9 +348,9 @@ describe('networks', () => {
       'invalid_argument: ipam configuration: invalid subnet x',
     ],
     [
-      'an IPv6 subnet',
+      'an IPv6 subnet without IPv6',
       { name: 'n', ipam: { configs: [{ subnet: '2001:db8::1/64' }] } },
-      'unimplemented: IPv6 networks are not supported yet; remove the subnet 2001:db8::1/64',
+      'invalid_argument: ipam configuration: subnet 2001:db8::1/64 requires IPv6; add --ipv6, or remove the subnet',
     ],
     [
       'a gateway outside the subnet',

@@ -12,6 +12,7 @@ import { servicesReferencing, type WriteTx } from '@skep/store';
 import { assertValidIpam, chooseSubnets, isOverlay } from '../allocator/ipam.ts';
 import { needsIngress } from '../allocator/ports.ts';
 import { chooseVni } from '../allocator/vni.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { containersOn } from './attachment.ts';
 import { invalidField, type ControlEnv } from './env.ts';
 import { resolveNetwork } from './resolve.ts';
@@ -19,7 +20,7 @@ import { resolveNetwork } from './resolve.ts';
 /**
  * Creates an overlay network. The allocator assigns its VNI and subnet afterwards.
  * @throws SwarmError `invalid_argument` (name, driver, IPAM), `name_conflict`, `failed_precondition` if a subnet
- * overlaps another, `unimplemented` for IPv6.
+ * overlaps another.
  */
 export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): Network {
   // Docker clients use `default` for the default bridge. Lookups by name ignore case.
@@ -52,6 +53,9 @@ export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): 
     }
   }
   assertValidIpam(spec);
+  if (spec.ipv6 === true) {
+    assertManagersSupport(tx, 'storedIpv6', 'overlay networks with IPv6');
+  }
   const id = env.newId();
   unwrap(chooseSubnets(tx, { id, spec }));
   unwrap(chooseVni(tx, spec.driverOpts));

@@ -16,7 +16,7 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { hasStaticPort, needsIngress } from '../allocator/ports.ts';
+import { hasIpv6HostAddress, hasStaticPort, needsIngress } from '../allocator/ports.ts';
 import { ingressNetwork } from '../allocator/vip.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertAutoscale } from './autoscale.ts';
@@ -49,6 +49,9 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   assertPorts(spec);
   if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
     assertManagersSupport(tx, 'staticAddresses', 'ports published on a specific host IP');
+  }
+  if (hasIpv6HostAddress(spec)) {
+    assertManagersSupport(tx, 'storedIpv6', 'ports published on an IPv6 address');
   }
   if (hasTmpfsOptions(spec.task.container)) {
     assertManagersSupport(tx, 'storedContainerOptions', 'tmpfs options');
@@ -137,12 +140,6 @@ function assertPorts(spec: ServiceSpec): void {
       throw invalidField(
         `${path}.hostIp`,
         'EndpointSpec: the routing mesh listens on all addresses; use host mode to publish a port on one address',
-      );
-    }
-    if (port.hostIp?.includes(':') === true) {
-      throw invalidField(
-        `${path}.hostIp`,
-        `EndpointSpec: cannot publish on ${port.hostIp} because tasks have no IPv6 address; publish the port on an IPv4 address`,
       );
     }
     if (!hasStaticPort(port)) {

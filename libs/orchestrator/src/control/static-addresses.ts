@@ -1,5 +1,5 @@
 import type { SwarmError } from '@skep/kernel';
-import { staticAddressProblem, type Network, type ServiceSpec } from '@skep/model';
+import { isIpv6Pool, staticAddressProblem, type Network, type ServiceSpec } from '@skep/model';
 import type { Owner, ReadTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
@@ -45,9 +45,9 @@ export function assertStaticAddresses(tx: ReadTx, spec: ServiceSpec, ownId: stri
   });
 }
 
-/** Returns the user-configured subnets. A dynamic subnet can change when the network is recreated. */
+/** Returns the user-configured IPv4 subnets. A dynamic subnet can change when the network is recreated. */
 function configuredSubnets({ spec }: Network): NonNullable<NonNullable<Network['spec']['ipam']>['configs']> {
-  return (spec.ipam?.configs ?? []).filter(({ subnet = '' }) => subnet !== '');
+  return (spec.ipam?.configs ?? []).filter(({ subnet = '' }) => subnet !== '' && !isIpv6Pool({ subnet }));
 }
 
 export function describeOwner(tx: ReadTx, { kind, id }: Owner): string {

@@ -3,7 +3,7 @@ import { isNodeLocal, levelOf, type Service, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
-import { demandOf, type Demand } from '../scheduler/demand.ts';
+import { fullDemandOf, type Demand } from '../scheduler/demand.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, type GroupResult, type Placement } from '../scheduler/schedule.ts';
 import { byNewest, isActive, isAlive } from '../tasks/slot.ts';
@@ -35,7 +35,7 @@ export function placeOneOff(tx: WriteTx, request: Request): Placement {
     throw noNode(request, WAIT.missing(missing.name).text);
   }
   const attempt = (candidate: string | undefined): GroupResult => {
-    const demand = demandFor(request, candidate);
+    const demand = demandFor(tx, request, candidate);
     if (claims.length === 0) {
       return scheduleGroup(context.nodes, demand, [task.id], tx.nowMs);
     }
@@ -58,9 +58,9 @@ export function placeOneOff(tx: WriteTx, request: Request): Placement {
 
 const hasCopy = (index: VolumeIndex, name: string): boolean => index.copies(name).length > 0;
 
-function demandFor({ service, task }: Request, nodeId: string | undefined): Demand {
+function demandFor(tx: WriteTx, { service, task }: Request, nodeId: string | undefined): Demand {
   return {
-    ...demandOf(service, task),
+    ...fullDemandOf(tx, service, task),
     serviceId: task.id,
     hostPorts: [],
     hostAddresses: [],

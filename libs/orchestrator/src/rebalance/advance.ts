@@ -98,7 +98,7 @@ function reserve(tx: ReadTx, nodes: NodeSet, { serviceId, taskId, toNodeId }: Ta
   if (service === undefined || info === undefined) {
     return false;
   }
-  const demand = moveDemandOf(nodes, service);
+  const demand = moveDemandOf(tx, nodes, service);
   const fits = FILTERS.every((filter) => !filter.appliesTo(demand) || filter.fits(demand, info));
   if (fits) {
     nodes.place(`${taskId}/new`, info, demand);

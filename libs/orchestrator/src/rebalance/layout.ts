@@ -1,14 +1,15 @@
 import { levelOf, type Service, type Task } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
-import { demandOf, type Demand } from '../scheduler/demand.ts';
+import { fullDemandOf, type Demand } from '../scheduler/demand.ts';
 import { FILTERS, type Filter } from '../scheduler/filters.ts';
 import type { NodeInfo } from '../scheduler/node-info.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { attributeReader } from '../scheduler/spread.ts';
 
 /** The scheduler's requirements for a task that moves. Its new node must report anonymous volumes. */
-export function moveDemandOf(nodes: NodeSet, service: Service): Demand {
-  const demand = nodes.withAddressHolders(demandOf(service, { spec: service.spec.task }));
+export function moveDemandOf(tx: ReadTx, nodes: NodeSet, service: Service): Demand {
+  const demand = nodes.withAddressHolders(fullDemandOf(tx, service, { spec: service.spec.task }));
   return { ...demand, sessionLevel: Math.max(demand.sessionLevel, levelOf('anonymousVolumeStatus')) };
 }
 

@@ -89,7 +89,7 @@ function layoutOf(
     tasks.forEach((task) => reasons.set(task, common));
     return undefined;
   }
-  const demand = moveDemandOf(nodes, service);
+  const demand = moveDemandOf(tx, nodes, service);
   // A single task satisfies every spread preference.
   const layout = new ServiceLayout(tasks.length > 1 ? demand : { ...demand, spread: [] }, paths);
   for (const task of tasks.toSorted((a, b) => a.slot - b.slot)) {

@@ -12,8 +12,9 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
-import { hasStaticPort, hostAddressesOf, hostModePorts } from '../allocator/ports.ts';
+import { hasIpv6HostAddress, hasStaticPort, hostAddressesOf, hostModePorts } from '../allocator/ports.ts';
 import { compileConstraint } from '../nodes/node-fitness.ts';
 import { hostPortText } from './host-ports.ts';
 
@@ -33,6 +34,8 @@ export interface Demand {
   readonly hostAddresses: readonly string[];
   /** For each host IP that is a known node address, the IDs of the nodes that have it. See `withAddressHolders`. */
   readonly addressHolders?: readonly ReadonlySet<string>[];
+  /** Whether the task is on a dual-stack network, or publishes a port on an IPv6 address. */
+  readonly needsIpv6?: boolean;
   /** The minimum session level of the node's agent. */
   readonly sessionLevel: number;
   /** 0 means unlimited. */
@@ -105,6 +108,15 @@ export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
     logDriver: task.spec.logDriver?.name,
     spread: (placement.preferences ?? []).map((preference) => preference.spread),
   };
+}
+
+/** Like {@link demandOf}, with the requirements of the task's networks. */
+export function fullDemandOf(tx: ReadTx, service: Service, task: Pick<Task, 'spec'>): Demand {
+  const networks = (task.spec.networks ?? []).flatMap(({ target }) => tx.get('network', target) ?? []);
+  const needsIpv6 = networks.some(({ spec }) => spec.ipv6 === true) || hasIpv6HostAddress(service.spec);
+  const demand = demandOf(service, task);
+  const sessionLevel = Math.max(demand.sessionLevel, needsIpv6 ? levelOf('ipv6') : 0);
+  return { ...demand, needsIpv6, sessionLevel };
 }
 
 function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean): number {

@@ -1,5 +1,11 @@
 import { formatBytes } from '@skep/kernel';
-import { conditionOf, sessionLevelOf, type Platform, type TaskReason } from '@skep/model';
+import {
+  IPV6_DISABLED_LABEL,
+  conditionOf,
+  sessionLevelOf,
+  type Platform,
+  type TaskReason,
+} from '@skep/model';
 
 import { hasDiskPressure } from '../nodes/disk-pressure.ts';
 import type { Demand } from './demand.ts';
@@ -14,6 +20,7 @@ export interface Filter {
     | 'version'
     | 'constraint'
     | 'platform'
+    | 'ipv6'
     | 'host-address'
     | 'host-port'
     | 'disk'
@@ -192,6 +199,15 @@ const platform: Filter = {
   },
 };
 
+const ipv6: Filter = {
+  name: 'ipv6',
+  isDynamic: false,
+  appliesTo: (demand) => demand.needsIpv6 === true,
+  fits: (_demand, info) => info.node.description?.engine.labels?.[IPV6_DISABLED_LABEL] === undefined,
+  explain: onNodes('IPv6 disabled'),
+  reason: () => ({ code: 'sched.ipv6' }),
+};
+
 const hostAddress: Filter = {
   name: 'host-address',
   isDynamic: false,
@@ -253,6 +269,7 @@ export const FILTERS: readonly Filter[] = [
   version,
   constraint,
   platform,
+  ipv6,
   hostAddress,
   hostPort,
   maxReplicas,

@@ -23,6 +23,7 @@ interface SettingsOptions {
   readonly logRetention?: string;
   readonly logRetentionSize?: string;
   readonly maskSensitiveValues?: string;
+  readonly publishIpv6?: string;
   readonly restrictLoopback?: string;
   readonly taskHistoryLimit?: string;
   readonly volumeFailover?: string;
@@ -73,6 +74,10 @@ export function registerSettings(program: Command): void {
     .option(
       '--mask-sensitive-values <true|false>',
       'hide environment values, command lines and config contents from viewers and operators',
+    )
+    .option(
+      '--publish-ipv6 <true|false>',
+      "open the published ports of services on the nodes' IPv6 addresses",
     )
     .option(
       '--restrict-loopback <true|false>',
@@ -157,6 +162,7 @@ export function settingsPatch(
     maskSensitiveValues: parseBoolean(options.maskSensitiveValues),
     orchestration:
       taskHistoryLimit === undefined ? undefined : { taskHistoryRetentionLimit: Number(taskHistoryLimit) },
+    publishIpv6: parseBoolean(options.publishIpv6),
     restrictLoopback: parseBoolean(options.restrictLoopback),
     volumeFailover: parseBoolean(options.volumeFailover),
   });

@@ -20,6 +20,7 @@ import { checkCertificates } from './certificates.ts';
 import { checkConditions, checkHostConditions, failedCheck } from './conditions.ts';
 import { checkDomains } from './domains.ts';
 import type { Finding } from './finding.ts';
+import { checkIpv6Ports } from './ipv6.ts';
 import { checkLogLimit } from './logs.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
 import { checkVolumes } from './volumes.ts';
@@ -86,6 +87,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   backups: async (connection) => (await checkBackups(connection).catch(ignoreNotFound)) ?? [],
   access: checkMasking,
   loopback: checkLoopback,
+  ipv6: checkIpv6Ports,
   logs: checkLogLimit,
   history: async ({ client }) => {
     const { deps } = await client.call('getHealth', {});

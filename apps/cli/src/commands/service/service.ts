@@ -1,5 +1,5 @@
 import { allPages, type ServiceView } from '@skep/contract';
-import { SwarmError } from '@skep/kernel';
+import { formatHost, SwarmError } from '@skep/kernel';
 import type { PortConfig, ServiceMode, Task } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -147,7 +147,7 @@ function formatPort({
   publishMode,
   hostIp = 'host',
 }: PortConfig): string {
-  const from = publishMode === 'ingress' ? '*' : hostIp;
+  const from = publishMode === 'ingress' ? '*' : formatHost(hostIp);
   return `${from}:${String(publishedPort ?? 0)}->${String(targetPort)}/${protocol}`;
 }
 

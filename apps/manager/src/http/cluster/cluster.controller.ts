@@ -27,6 +27,7 @@ import { toClusterView } from '../../views/views.ts';
 const ExtraSettings = Cluster.pick({
   volumeFailover: true,
   restrictLoopback: true,
+  publishIpv6: true,
   maskSensitiveValues: true,
   caForceRotate: true,
 })
@@ -47,6 +48,7 @@ function settingsOf(cluster: ClusterView): unknown {
     deployerPermissions,
     volumeFailover,
     restrictLoopback,
+    publishIpv6: cluster.publishIpv6,
     maskSensitiveValues,
     logDriver,
     logRetention,

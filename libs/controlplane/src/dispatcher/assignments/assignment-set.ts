@@ -9,9 +9,11 @@ import {
 } from '@skep/model';
 import {
   LOG_SETTINGS_ID,
+  PORT_SETTINGS_ID,
   PROXY_ASSIGNMENT_ID,
   type AssignmentChange,
   type AssignmentKind,
+  type WireNetwork,
   type WirePayload,
 } from '@skep/wire';
 
@@ -34,6 +36,7 @@ import {
 /** The order of puts: dependencies come before tasks. Removals use the reverse order. */
 const PUT_ORDER: readonly AssignmentKind[] = [
   'logSettings',
+  'portSettings',
   'secret',
   'config',
   'network',
@@ -135,6 +138,7 @@ export class AssignmentSet {
     this.#scope = scopeOf(view, this.nodeId);
     const keys = new Keys();
     keys.add('logSettings', LOG_SETTINGS_ID);
+    keys.add('portSettings', PORT_SETTINGS_ID);
     for (const task of view.tasks.onNode(this.nodeId)) {
       keys.add('task', task.id);
     }
@@ -204,6 +208,7 @@ export class AssignmentSet {
         return false;
       case 'cluster':
         keys.add('logSettings', LOG_SETTINGS_ID);
+        keys.add('portSettings', PORT_SETTINGS_ID);
         keys.add('proxy', PROXY_ASSIGNMENT_ID);
         keys.add('routes', CONSOLE_ROUTE_ID);
         return false;
@@ -353,17 +358,34 @@ export class AssignmentSet {
       case 'endpoint':
         return this.#desiredEndpoint(view, id);
       case 'logSettings':
-        return sessionSupports(this.#sessionLevel, 'retainedLogs')
-          ? withFingerprint({ op: 'put', kind, id, value: logSettingsOf(view.cluster()) })
-          : undefined;
+      case 'portSettings':
+        return this.#desiredSettings(view, kind, id);
       default:
         return this.#runsProxy ? desiredProxyObject(view, kind, id) : undefined;
     }
   }
 
+  #desiredSettings(
+    view: AssignmentView,
+    kind: 'logSettings' | 'portSettings',
+    id: string,
+  ): DesiredObject | undefined {
+    if (kind === 'logSettings') {
+      return sessionSupports(this.#sessionLevel, 'retainedLogs')
+        ? withFingerprint({ op: 'put', kind, id, value: logSettingsOf(view.cluster()) })
+        : undefined;
+    }
+    return view.cluster()?.publishIpv6 === true && sessionSupports(this.#sessionLevel, 'ipv6')
+      ? withFingerprint({ op: 'put', kind, id, value: { publishIpv6: true } })
+      : undefined;
+  }
+
   #desiredNetwork(view: AssignmentView, id: string): DesiredObject | undefined {
     const network = this.#scope.networkIds.has(id) ? view.networks.get(id) : undefined;
-    const value = network === undefined ? undefined : toWireNetwork(network);
+    // A node that was downgraded may still have a task on a dual-stack network.
+    const isKnown = network?.spec.ipv6 !== true || sessionSupports(this.#sessionLevel, 'ipv6');
+    const wire = network === undefined ? undefined : toWireNetwork(network);
+    const value = wire === undefined || isKnown ? wire : defined<WireNetwork>({ ...wire, ipv6: undefined });
     return value === undefined ? undefined : withFingerprint({ op: 'put', kind: 'network', id, value });
   }
 

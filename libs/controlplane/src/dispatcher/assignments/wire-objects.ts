@@ -5,6 +5,7 @@ import {
   stopSettingsOf,
   evenPortsOf,
   hasPeerDiscovery,
+  isIpv6Pool,
   isServingTask,
   isTerminalState,
   originServiceIdOf,
@@ -48,7 +49,10 @@ export function toWireNetwork(network: Network): WireNetwork | undefined {
     id: network.id,
     name: network.spec.name,
     vni: network.vni,
-    subnets: network.ipam.map(({ subnet, gateway }) => ({ subnet, gateway })),
+    subnets: network.ipam
+      .filter((pool) => !isIpv6Pool(pool))
+      .map(({ subnet, gateway }) => ({ subnet, gateway })),
+    ipv6: network.ipam.find(isIpv6Pool),
     isInternal: network.spec.internal === true,
     isIngress: network.spec.ingress === true,
     isAttachable: network.spec.attachable === true,
