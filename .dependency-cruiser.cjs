@@ -206,6 +206,7 @@ const folderLayers = {
     'conntrack',
     'fastpath',
     'macvlan',
+    'encryption',
     'plan',
     'firewall',
     'probe',

@@ -110,6 +110,8 @@ function configOf(flags: FlagValues, environment: Readonly<Record<string, string
     imageGc: parseWatermarks(flags['image-gc']),
     /** Port that serves images to other nodes. 0 disables it. */
     imagePort: flags['image-port'],
+    /** UDP port for encrypted overlay networks. 0 disables them on this node. */
+    wireguardPort: flags['wireguard-port'],
     /** Total bandwidth for serving images. 0 is unlimited. */
     imageBytesPerSecond: bytesOf(flags['image-rate']),
     /** User whose subordinate IDs containers use. Undefined disables user namespaces. */

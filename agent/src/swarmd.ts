@@ -109,6 +109,7 @@ export class Swarmd {
       stateDir: join(dataRoot, 'network'),
       runDir: join(runRoot, 'network'),
       nameservers: this.#config.dns,
+      wireguard: { port: this.#config.wireguardPort, adopt: (pid) => this.#cgroup?.move(pid) },
       logger: this.#log,
     });
     this.#networks = networks;
@@ -454,7 +455,7 @@ export class Swarmd {
           hostname,
           version: this.#version(),
           labels: method === undefined ? labels : { ...labels, [UPGRADE_LABEL]: method },
-          networks: parts.networks.hostNetworks(),
+          networks: parts.networks,
         }),
       identity: () => identity.readTls(),
       ...newNodeData({

@@ -126,10 +126,14 @@ async function taskEndpoint(lab: Lab, cluster: BenchCluster, host: string): Prom
 }
 
 /** Creates one service on each host. The second publishes a port. Returns the VIP of the second. */
-async function createServices(cluster: BenchCluster): Promise<string> {
+async function createServices(
+  cluster: BenchCluster,
+  options: Readonly<Record<string, string>>,
+): Promise<string> {
   const { Id } = await cluster.call<{ readonly Id: string }>('POST', '/networks/create', {
     Name: NETWORK,
     Driver: 'overlay',
+    Options: options,
   });
   const ids: string[] = [];
   for (const host of HOSTS) {
@@ -200,14 +204,24 @@ async function createMinimalEndpoint(lab: Lab, index: number): Promise<TrafficEn
   return { enter: ['nsenter', `--net=/run/netns/${netns}`], address: addressAt(index) };
 }
 
-/** Creates all paths in a two-host lab, and waits until the service is reachable. */
-export async function createNetworkPaths(lab: Lab): Promise<NetworkPaths> {
+/** Creates an overlay network with these driver options, and a task on each host. */
+export async function createOverlayPath(
+  lab: Lab,
+  options: Readonly<Record<string, string>> = {},
+): Promise<Pick<NetworkPaths, 'overlay' | 'serviceAddress'>> {
   const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
-  const serviceAddress = await createServices(cluster);
+  const serviceAddress = await createServices(cluster, options);
   const [near, far] = [
     await taskEndpoint(lab, cluster, HOSTS[0]),
     await taskEndpoint(lab, cluster, HOSTS[1]),
   ];
+  return { overlay: { near, far }, serviceAddress };
+}
+
+/** Creates all paths in a two-host lab, and waits until the service is reachable. */
+export async function createNetworkPaths(lab: Lab): Promise<NetworkPaths> {
+  const { overlay, serviceAddress } = await createOverlayPath(lab);
+  const { near, far } = overlay;
   const bare = { near: await createBareEndpoint(lab, 0), far: await createBareEndpoint(lab, 1) };
   const least = { near: await createMinimalEndpoint(lab, 0), far: await createMinimalEndpoint(lab, 1) };
   const client = { enter: lab.client([]), address: '' };
@@ -224,5 +238,5 @@ export async function createNetworkPaths(lab: Lab): Promise<NetworkPaths> {
       { timeoutMs: 30_000, everyMs: 200 },
     ),
   );
-  return { overlay: { near, far }, bare, least, serviceAddress, client };
+  return { overlay, bare, least, serviceAddress, client };
 }

@@ -12,6 +12,7 @@ export const DEFAULT_TESTS: readonly string[] = [
   'agent/src/engine/features.itest.ts',
   'agent/src/engine/processes.itest.ts',
   'agent/src/engine/recovery.itest.ts',
+  'agent/src/network/encryption.itest.ts',
   'agent/src/volume/nfs.itest.ts',
 ];
 

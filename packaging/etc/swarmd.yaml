@@ -48,6 +48,8 @@ docker-socket: auto
 #parallel-starts: 6
 # Disk usage in percent at which image garbage collection starts and stops, or "off".
 #image-gc: 90:80
+# UDP port for encrypted overlay networks. 0 keeps their containers off this node.
+#wireguard-port: 7947
 # Port that serves images and volume data to other nodes. 0 disables it.
 #image-port: 7946
 # Total bandwidth for serving images, in bytes per second, such as 50m. 0 is unlimited.

@@ -11,7 +11,7 @@ export type MachineArchitecture = keyof typeof KERNELS;
 const PACKAGES: readonly string[] = [
   ...['systemd-sysv', 'udev', 'kmod', 'e2fsprogs', 'openssh-server', 'ca-certificates', 'zstd'],
   ...['bzip2', 'xz-utils'],
-  ...['crun', 'conmon', 'nftables', 'iproute2', 'procps', 'apparmor', 'git', 'haproxy'],
+  ...['crun', 'conmon', 'nftables', 'iproute2', 'procps', 'apparmor', 'git', 'haproxy', 'wireguard-tools'],
 ];
 
 /** Drivers that a QEMU guest may need. The others would take half of the disk. */

@@ -181,6 +181,16 @@ const SINGLE = {
       scale: positive('multiply the number of requests and services', 1),
     },
   },
+  encryption: {
+    entry: 'docker-dev/bench/encryption-bench.ts',
+    summary: 'Compare the throughput of an encrypted overlay network with a bare WireGuard link',
+    needsRoot: true,
+    options: {
+      json,
+      rounds: integer('rounds of the throughput test', 7),
+      seconds: positive('duration of each round', 2),
+    },
+  },
   ingress: {
     entry: 'docker-dev/bench/ingress-bench.ts',
     summary: 'Compare the ingress proxy with HAProxy, Traefik and Caddy; measure route changes and memory',

@@ -142,6 +142,7 @@ const SUITES: readonly Suite[] = [
       'planted-secrets',
       'builds',
       'autoscale',
+      'encrypted-networks',
       'housekeeping',
       'swarm-cli',
       'lost-cluster',

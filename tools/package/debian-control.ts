@@ -28,6 +28,9 @@ const RECOMMENDS: readonly string[] = [
   // The ingress proxy. Debian's own service listens on no port, so it is not in the way.
   'haproxy',
   'openssh-client',
+  // For encrypted overlay networks. wireguard-go is used only if the kernel has no WireGuard.
+  'wireguard-go',
+  'wireguard-tools',
   // For archives in these formats.
   'bzip2',
   'xz-utils',

@@ -107,6 +107,11 @@ export const OPTION_HELP: Readonly<Record<OptionName, OptionHelp>> = {
       'Disk usage thresholds in percent for image garbage collection. At HIGH, unused images are removed until usage falls to LOW. ' +
       'A node at or above HIGH with less than 4 GiB free receives no new tasks',
   },
+  'wireguard-port': {
+    value: 'PORT',
+    description:
+      'UDP port of this node for encrypted overlay networks. `0` keeps their containers off this node',
+  },
   'image-port': {
     value: 'PORT',
     description:

@@ -7,6 +7,14 @@ import { parseBytes, parseListenAddress } from '@skep/kernel';
 import { LOG_DRIVER_NAMES } from '@skep/model';
 import { IMAGE_PORT_DEFAULT } from '@skep/wire';
 
+const WIREGUARD_PORT_DEFAULT = 7947;
+
+const OptionalPort = z
+  .string()
+  .regex(/^\d{1,5}$/, 'must be a port number, or 0 to disable')
+  .transform(Number)
+  .refine((port) => port <= 65_535, 'must be a port number of at most 65535');
+
 const ListenAddress = z
   .string()
   .refine((text) => parseListenAddress(text).ok, 'must be HOST:PORT, with a port of at most 65535');
@@ -68,12 +76,8 @@ export const Flags = z.strictObject({
       (text) => text === 'off' || areWatermarks(text),
       'must be off or HIGH:LOW, with 0 < LOW < HIGH <= 100',
     ),
-  'image-port': z
-    .string()
-    .regex(/^\d{1,5}$/, 'must be a port number, or 0 to disable')
-    .transform(Number)
-    .refine((port) => port <= 65_535, 'must be a port number of at most 65535')
-    .default(IMAGE_PORT_DEFAULT),
+  'wireguard-port': OptionalPort.default(WIREGUARD_PORT_DEFAULT),
+  'image-port': OptionalPort.default(IMAGE_PORT_DEFAULT),
   'image-rate': z
     .string()
     .refine(

@@ -77,6 +77,7 @@ const LINKS: Readonly<Partial<Record<OptionName, string>>> = {
   'https-proxy': '[HTTP proxies](../containers.md#http-proxies)',
   'log-driver': '[Log drivers](../operations/log-drivers.md#node-defaults)',
   'image-gc': '[Garbage collection](../images.md#garbage-collection)',
+  'wireguard-port': '[Encrypted networks](../networking.md#encrypted-networks)',
   'image-port': '[Image port and bandwidth](../images.md#image-port-and-bandwidth)',
   'userns-remap': '[User namespaces](../containers.md#user-namespaces---userns-remap)',
   'upgrade-command': '[Upgrade](../operations/upgrade.md)',

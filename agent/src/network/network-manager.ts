@@ -19,6 +19,7 @@ import { decideDns } from './dns/dns-answer.ts';
 import { DnsServer } from './dns/dns-server.ts';
 import { HostResolvers } from './dns/host-resolvers.ts';
 import type { ResolverConfig } from './dns/resolv-conf.ts';
+import { NetworkEncryption } from './encryption/network-encryption.ts';
 import { FastPath } from './fastpath/fast-path.ts';
 import { HostNetwork } from './host/host-network.ts';
 import { findByReference, listViews, serviceViews } from './host/network-views.ts';
@@ -44,8 +45,7 @@ import { relayIpv6Ports } from './ports/ipv6-ports.ts';
 import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
 import { overlayPools } from './state/ipv6-overlays.ts';
 import { LocalNetworkStore } from './state/local-network-store.ts';
-import { DEFAULT_NAMING } from './state/naming.ts';
-import type { Naming } from './state/naming.ts';
+import { DEFAULT_NAMING, type Naming } from './state/naming.ts';
 import { ClusterFile, ClusterFileSelf, StateFile } from './state/state-file.ts';
 import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from './state/state.ts';
 import { writeDelayMs } from './state/write-delay.ts';
@@ -59,6 +59,8 @@ export interface NetworkManagerOptions {
   /** DNS servers for containers that set none. If absent or empty, containers use those of the host. */
   readonly nameservers?: readonly string[];
   readonly naming?: Naming;
+  /** Without a port, this host cannot join encrypted networks. */
+  readonly wireguard?: { readonly port: number; readonly adopt?: (pid: number) => void };
   /** Defaults to the running kernel's. Some features require a minimum release. */
   readonly kernelRelease?: string;
   /** Output of `nft --version`. Tests set it to get the rules for an older nft. */
@@ -71,6 +73,7 @@ const MESH_OWNER = 'routing mesh';
 /** Manages all networks of one host. Open it, pass `provider` to the engine, then set the cluster state. */
 export class NetworkManager implements NetworkApi {
   readonly provider: NetworkProvider;
+  readonly encryption: NetworkEncryption;
   readonly #options: NetworkManagerOptions;
   readonly #naming: Naming;
   readonly #logger: Logger;
@@ -97,12 +100,16 @@ export class NetworkManager implements NetworkApi {
 
   private constructor(options: NetworkManagerOptions) {
     this.#options = options;
-    this.#naming = options.naming ?? DEFAULT_NAMING;
+    const tunnelNetns = join(options.runDir, 'tunnel', 'wireguard');
+    this.#naming = { ...(options.naming ?? DEFAULT_NAMING), tunnelNetns };
     this.#logger = options.logger.child({ component: 'network' });
     this.#flows = new ConntrackCleaner(this.#logger);
     this.#fastPath = new FastPath(this.#logger, options.kernelRelease ?? release());
     this.#resolvers = new HostResolvers(this.#logger);
-    this.#host = new HostNetwork({ naming: this.#naming });
+    const tunnel = { ...this.#naming, port: 0, ...options.wireguard };
+    this.encryption = new NetworkEncryption({ ...tunnel, stateDir: options.stateDir, logger: this.#logger });
+    const encryptionObstacle = (): string | undefined => this.encryption.obstacle;
+    this.#host = new HostNetwork({ naming: this.#naming, encryptionObstacle });
     this.#netns = new NetnsDirectory(join(options.runDir, 'netns'));
     this.#localStore = new LocalNetworkStore(options.stateDir, this.#logger);
     this.#clusterFile = new StateFile(options.stateDir, 'cluster.json', ClusterFile);
@@ -110,6 +117,7 @@ export class NetworkManager implements NetworkApi {
       naming: this.#naming,
       logger: this.#logger,
       fastPath: this.#fastPath,
+      encryption: this.encryption,
       monotonicMs: () => performance.now(),
       plan: () => this.#plan(),
       onObserved: (observation) => {
@@ -157,6 +165,7 @@ export class NetworkManager implements NetworkApi {
   async setClusterState(state: ClusterNetworkState): Promise<void> {
     const usedIpv6 = this.#host.usesIpv6;
     this.#host.setCluster(state);
+    this.encryption.setCluster(state);
     if (this.#host.usesIpv6 !== usedIpv6) {
       this.#observeIpv6();
     }
@@ -175,6 +184,7 @@ export class NetworkManager implements NetworkApi {
 
   async clearClusterState(): Promise<void> {
     this.#host.setCluster(undefined);
+    this.encryption.setCluster(undefined);
     this.#flows.begin(undefined);
     this.#persistCluster();
     if (this.#isAdopted) {
@@ -287,6 +297,7 @@ export class NetworkManager implements NetworkApi {
       this.#persistCluster();
     }
     await this.#reconciler.close();
+    await this.encryption.close();
     this.#fastPath.close();
     this.#dns.close();
     this.#ports.close();
@@ -302,6 +313,7 @@ export class NetworkManager implements NetworkApi {
     this.#dns.close();
     this.#netns.removeAll();
     await this.#reconciler.removeAll();
+    await this.encryption.removeAll();
     await releaseParents(this.#naming, [...this.#host.localNetworks.values()], new Map());
     await this.close();
   }
@@ -314,6 +326,7 @@ export class NetworkManager implements NetworkApi {
       hasNumberedMaps,
       allRpFilter: Number((await readSysctl('ipv4/conf/all/rp_filter')) ?? '0'),
     };
+    await this.encryption.start();
     this.#loadLocal();
     this.#loadCluster();
     this.#flows.begin(this.#host.cluster);

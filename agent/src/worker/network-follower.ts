@@ -1,11 +1,31 @@
 import type { Logger } from 'pino';
 
 import { processTimers, sleep } from '@skep/io/timers';
-import { errorMessage, type Timers } from '@skep/kernel';
+import { errorMessage, hostOf, type Timers } from '@skep/kernel';
+import { PORT_SETTINGS_ID } from '@skep/wire';
 
+import type { MembershipState } from '../cluster/identity-store.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
+import type { AssignmentState } from './state/assignment-state.ts';
+
+export function networkStateOf(
+  { nodeId, advertiseAddr, dataPathAddr, dataPathPort, managers }: MembershipState,
+  { networks, peers, wireguardPeers, services, endpoints, portSettings }: AssignmentState,
+  hostname: string | undefined,
+): ClusterNetworkState {
+  return {
+    self: { nodeId, hostname, dataPathAddr: dataPathAddr ?? advertiseAddr, dataPathPort },
+    networks: [...networks.values()],
+    peers: [...peers.values()],
+    wireguardPeers: [...wireguardPeers.values()],
+    services: [...services.values()],
+    endpoints: [...endpoints.values()],
+    publishIpv6: portSettings.get(PORT_SETTINGS_ID)?.publishIpv6,
+    managers: managers.map(({ addr }) => hostOf(addr)),
+  };
+}
 
 /**
  * Applies the latest cluster network state to the host, one update at a time. Updates that arrive in the meantime are

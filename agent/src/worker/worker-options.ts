@@ -47,7 +47,10 @@ type WorkerImages = Pick<NodeImages, 'start' | 'stop' | 'connected' | 'disconnec
 
 export interface WorkerOptions {
   readonly engine: EngineApi;
-  readonly networks: Pick<NetworkApi, 'watchPortConflicts' | 'setClusterState' | 'clearClusterState'>;
+  readonly networks: Pick<
+    NetworkApi,
+    'watchPortConflicts' | 'encryption' | 'setClusterState' | 'clearClusterState'
+  >;
   readonly store: WorkerStorage;
   /** Defaults to the real process. */
   readonly runtime?: WorkerRuntime;

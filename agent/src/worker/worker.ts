@@ -2,11 +2,10 @@ import type { Logger } from 'pino';
 
 import { limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
-import { defined, hostOf } from '@skep/kernel';
+import { defined } from '@skep/kernel';
 import { isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
 import {
   LOG_SETTINGS_ID,
-  PORT_SETTINGS_ID,
   SESSION_PROTOCOL_VERSION,
   type AgentMessage,
   type Assignments,
@@ -19,9 +18,10 @@ import type { ContainerSummary } from '../engine/api/container-api.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
 import { OneOffTasks } from './exec/one-off-tasks.ts';
-import { NetworkFollower } from './network-follower.ts';
+import { NetworkFollower, networkStateOf } from './network-follower.ts';
 import { ProxyFollower } from './proxy-follower.ts';
 import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
+import { reportEncryption } from './report/encryption-reporter.ts';
 import { portConflictParams } from './report/node-conditions.ts';
 import { StatusReporter } from './report/status-reporter.ts';
 import { UsageReporter } from './report/usage-reporter.ts';
@@ -87,6 +87,7 @@ export class Worker {
     options.networks.watchPortConflicts?.((held) => {
       options.conditions?.set('portConflict', portConflictParams(held));
     });
+    reportEncryption(options, this.#send);
     this.#oneOffTasks = new OneOffTasks({
       containers: options.engine.containers,
       log: options.log,
@@ -483,17 +484,6 @@ export class Worker {
   }
 
   #networkState(): ClusterNetworkState {
-    const { nodeId, advertiseAddr, dataPathAddr, dataPathPort, managers } = this.#options.state();
-    const { networks, peers, services, endpoints, portSettings } = this.#assignments;
-    const hostname = this.#description?.hostname;
-    return {
-      self: { nodeId, hostname, dataPathAddr: dataPathAddr ?? advertiseAddr, dataPathPort },
-      networks: [...networks.values()],
-      peers: [...peers.values()],
-      services: [...services.values()],
-      endpoints: [...endpoints.values()],
-      publishIpv6: portSettings.get(PORT_SETTINGS_ID)?.publishIpv6,
-      managers: managers.map(({ addr }) => hostOf(addr)),
-    };
+    return networkStateOf(this.#options.state(), this.#assignments, this.#description?.hostname);
   }
 }

@@ -70,11 +70,6 @@ describe('settings that behave differently in a cluster are reported at their li
       '5:15 volume driver "glusterfs" is not supported',
     ],
     [
-      'an encrypted network',
-      'networks:\n  a:\n    driver_opts: {encrypted: ""}\n',
-      '6:19 encrypted overlay networks are not supported',
-    ],
-    [
       'a bridge option that keeps ports private',
       'networks:\n  a:\n    driver_opts: {com.docker.network.bridge.host_binding_ipv4: 127.0.0.1}\n',
       '6:19 .*host_binding_ipv4=127.0.0.1 is not supported on an overlay network',

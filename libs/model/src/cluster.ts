@@ -4,6 +4,7 @@ import { AlertThresholds } from './alert-thresholds.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
+import { NetworkKeyIntervalMs } from './network-encryption.ts';
 import { NotificationChannel, NotificationState } from './notification.ts';
 import { ProxySettings } from './proxy-settings.ts';
 import { RebalanceState } from './rebalance.ts';
@@ -71,6 +72,12 @@ export const Cluster = z.strictObject({
    * and 0.2.0, where it means `json-file` without a size limit.
    */
   logDriver: LogDriver.optional(),
+  /** Whether new overlay networks without the option `encrypted` are encrypted. Existing networks never change. */
+  encryptNetworks: z.boolean().optional(),
+  /** Absent until it is changed; see `DEFAULT_NETWORK_KEY_INTERVAL_MS`. */
+  networkKeyIntervalMs: NetworkKeyIntervalMs.optional(),
+  /** Incremented to make every node replace its WireGuard key. */
+  networkKeyGeneration: z.int().nonnegative().optional(),
   /** Absent until it is changed; see `logSettingsOf`. */
   logRetention: LogRetention.optional(),
   /** Absent until a user changes a default. */

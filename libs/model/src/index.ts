@@ -170,6 +170,16 @@ export {
 } from './bridge-options.ts';
 export { evenPortsOf, meshLabelProblem } from './mesh-spread.ts';
 export { ObjectName, PayloadName } from './name.ts';
+export {
+  DEFAULT_NETWORK_KEY_INTERVAL_MS,
+  ENCRYPTED_OPTION,
+  WIREGUARD_LABEL,
+  WIREGUARD_OVERHEAD_BYTES,
+  WIREGUARD_PROBLEM_LABEL,
+  encryptionProblemOf,
+  formatWireGuardLabel,
+  wireGuardIdentityOf,
+} from './network-encryption.ts';
 export { IpamConfig, Network, NetworkSpec, isEncryptedNetwork, isPredefinedNetwork } from './network.ts';
 export {
   HOST_NETWORKS_LABEL,

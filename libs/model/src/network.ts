@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { Labels, objectMetaShape } from './meta.ts';
 import { ObjectName } from './name.ts';
+import { ENCRYPTED_OPTION } from './network-encryption.ts';
 
 export const IpamConfig = z.strictObject({
   subnet: z.string().optional(),
@@ -49,7 +50,7 @@ export function isPredefinedNetwork(target: string): boolean {
   return target === 'host' || target === 'bridge' || target === 'none';
 }
 
-/** Whether driver options ask for encryption, which is not supported. Only `encrypted=false` does not. */
+/** Whether driver options request encryption. Any value but `false` does, so that a typo never results in plain text. */
 export function isEncryptedNetwork(driverOpts: NetworkSpec['driverOpts']): boolean {
-  return (driverOpts?.['encrypted'] ?? 'false') !== 'false';
+  return (driverOpts?.[ENCRYPTED_OPTION] ?? 'false') !== 'false';
 }

@@ -44,6 +44,8 @@ export const VERSION_GATES = {
   diskUsage: { session: 9 },
   /** `Task.oneOff` and the stream `run`. */
   oneOffStreams: { session: 9 },
+  /** The assignment `wireguardPeer`, and networks with the option `encrypted`. */
+  encryptedNetworks: { session: 9 },
   /** Port forwarding and file copies. */
   taskStreams: { session: 9 },
   /** `STARTED_WITH_ANONYMOUS_VOLUMES`. */
@@ -76,6 +78,8 @@ export const VERSION_GATES = {
   rolloutState: { manager: 7 },
   /** `Cluster.logDriver` and `Cluster.logRetention`. */
   logSettings: { manager: 7 },
+  /** The leader distributes WireGuard keys, and keeps tasks on encrypted networks off nodes without one. */
+  networkEncryption: { manager: 7 },
   alertThresholds: { manager: 7 },
   caRotationCounter: { manager: 7 },
   loopbackRestrictions: { manager: 7 },

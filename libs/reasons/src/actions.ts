@@ -86,6 +86,7 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   logs: text('logs', 'les logs'),
   me: text('own account', 'son propre compte'),
   network: text('a network', 'un réseau'),
+  networkKeys: text('the network encryption keys', 'les clés de chiffrement des réseaux'),
   networks: text('networks', 'les réseaux'),
   networkContainers: text('containers on networks', 'les conteneurs des réseaux'),
   node: text('a node', 'un nœud'),

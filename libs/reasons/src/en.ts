@@ -25,6 +25,7 @@ export const en = {
     'sched.drained': 'All matching nodes are drained or paused.',
     'sched.plugin': 'No node has the plugin {plugin}.',
     'sched.ipv6': 'The task needs IPv6, which is disabled on the nodes.',
+    'sched.encryption': 'Network {net} is encrypted, and {node} cannot encrypt: {cause}.',
     'sched.version': 'The Skep version on the nodes is too old for this task.',
     'sched.network': 'Network {net} has no free IP addresses.',
     'sched.networkUnnamed': 'One of the task’s networks has no free IP addresses.',
@@ -120,6 +121,8 @@ export const en = {
     'node.logsDropped': '{node} has dropped log lines of {names} in the last 10 minutes.',
     'node.addressLost':
       '{node} lost its {setting} {address} on {iface} and found no unambiguous replacement.',
+    'node.encryptionFailed': '{node} has no working tunnel for its encrypted networks: {cause}.',
+    'node.encryptionBlocked': '{node} (UDP port {port}) has no WireGuard handshake with {peers}.',
     'node.dataPathBlocked': '{node} ({address}) receives no overlay traffic from {peers} on UDP port {port}.',
     'node.dataPathMtu':
       '{node} ({address}) receives only small overlay packets from {peers}: packets of {lost} bytes are lost, packets of {passed} bytes arrive.',
@@ -155,6 +158,7 @@ export const en = {
     'sched.drained': 'Activate a node, or add one.',
     'sched.plugin': 'Use a driver that is available on the nodes.',
     'sched.ipv6': 'Enable IPv6 on a node, or use a network and a host address without IPv6.',
+    'sched.encryption': 'Make WireGuard available on a node that the task can use.',
     'sched.version': 'Upgrade the nodes.',
     'sched.network':
       'Disconnect unused services and containers from the network, or use a network with a larger subnet.',
@@ -251,6 +255,10 @@ export const en = {
     'node.logsDropped': 'Check the log receiver, or raise max-buffer-size. The log of swarmd has the counts.',
     'node.addressLost':
       'Restore the address on the host, or set {setting} in the swarmd configuration and restart swarmd.',
+    'node.encryptionFailed':
+      'Fix the cause on that node. It retries every 15 seconds, and sends no plain text.',
+    'node.encryptionBlocked':
+      'Allow the WireGuard ports between these nodes in host firewalls and security groups.',
     'node.dataPathBlocked':
       'Allow UDP port {port} between these nodes in host firewalls and security groups, and check that the addresses are current. On VMware, see docs/firewalls.md.',
     'node.dataPathMtu':
@@ -277,6 +285,7 @@ export const en = {
     'sched.resources': 'Not enough {res}: {need} required, {max} available.',
     'sched.plugin': 'Missing plugin {plugin}.',
     'sched.ipv6': 'IPv6 is disabled.',
+    'sched.encryption': 'Cannot join the encrypted network {net}: {cause}.',
     'sched.version': 'Skep version is too old.',
     'sched.constraint': 'Does not satisfy {constraint}.',
     'sched.platform': 'The image does not support {platform}.',

@@ -21,6 +21,7 @@ export const fr: Texts = {
     'sched.drained': 'Tous les nœuds éligibles sont drainés ou en pause.',
     'sched.plugin': 'Aucun nœud ne dispose du plugin {plugin}.',
     'sched.ipv6': 'La tâche a besoin d’IPv6, qui est désactivé sur les nœuds.',
+    'sched.encryption': 'Le réseau {net} est chiffré, et {node} ne peut pas chiffrer : {cause}.',
     'sched.version': 'La version de Skep des nœuds est trop ancienne pour cette tâche.',
     'sched.network': 'Le réseau {net} n’a plus d’adresse IP libre.',
     'sched.networkUnnamed': 'Un des réseaux de la tâche n’a plus d’adresse IP libre.',
@@ -120,6 +121,8 @@ export const fr: Texts = {
     'node.logsDropped': '{node} a abandonné des lignes de logs de {names} au cours des 10 dernières minutes.',
     'node.addressLost':
       '{node} a perdu son {setting} {address} sur {iface} et n’a pas trouvé d’adresse de remplacement unique.',
+    'node.encryptionFailed': '{node} n’a pas de tunnel fonctionnel pour ses réseaux chiffrés : {cause}.',
+    'node.encryptionBlocked': '{node} (port UDP {port}) n’a pas de handshake WireGuard avec {peers}.',
     'node.dataPathBlocked':
       '{node} ({address}) ne reçoit aucun trafic overlay de {peers} sur le port UDP {port}.',
     'node.dataPathMtu':
@@ -162,6 +165,7 @@ export const fr: Texts = {
     'sched.drained': 'Activez un nœud, ou ajoutez-en un.',
     'sched.plugin': 'Utilisez un driver disponible sur les nœuds.',
     'sched.ipv6': 'Activez IPv6 sur un nœud, ou utilisez un réseau et une adresse d’hôte sans IPv6.',
+    'sched.encryption': 'Rendez WireGuard disponible sur un nœud que la tâche peut utiliser.',
     'sched.version': 'Mettez les nœuds à niveau.',
     'sched.network':
       'Déconnectez du réseau les services et conteneurs inutiles, ou utilisez un réseau avec un sous-réseau plus grand.',
@@ -263,6 +267,10 @@ export const fr: Texts = {
       'Vérifiez le collecteur de logs, ou augmentez max-buffer-size. Le log de swarmd indique les quantités.',
     'node.addressLost':
       'Rétablissez l’adresse sur l’hôte, ou définissez {setting} dans la configuration de swarmd et redémarrez-le.',
+    'node.encryptionFailed':
+      'Corrigez la cause sur ce nœud. Il réessaie toutes les 15 secondes et n’envoie rien en clair.',
+    'node.encryptionBlocked':
+      'Autorisez les ports WireGuard entre ces nœuds dans les pare-feu et les groupes de sécurité.',
     'node.dataPathBlocked':
       'Autorisez le port UDP {port} entre ces nœuds dans les pare-feu et les groupes de sécurité, et vérifiez que les adresses sont à jour. Sous VMware, voir docs/firewalls.md.',
     'node.dataPathMtu':
@@ -289,6 +297,7 @@ export const fr: Texts = {
     'sched.resources': 'Pas assez de {res} : {need} requis, {max} disponibles.',
     'sched.plugin': 'Plugin {plugin} absent.',
     'sched.ipv6': 'IPv6 est désactivé.',
+    'sched.encryption': 'Ne peut pas rejoindre le réseau chiffré {net} : {cause}.',
     'sched.version': 'Version de Skep trop ancienne.',
     'sched.constraint': 'Ne satisfait pas {constraint}.',
     'sched.platform': 'L’image ne prend pas en charge {platform}.',

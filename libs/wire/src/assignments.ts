@@ -2,7 +2,14 @@ import { z } from 'zod';
 
 import { ConfigSpec, LogSettings, Task } from '@skep/model';
 
-import { WireEndpoint, WireNetwork, WirePeer, WirePortSettings, WireService } from './network-state.ts';
+import {
+  WireEndpoint,
+  WireGuardPeer,
+  WireNetwork,
+  WirePeer,
+  WirePortSettings,
+  WireService,
+} from './network-state.ts';
 import { WireCertificate, WireProxy, WireRoutes } from './proxy.ts';
 
 /** The content of a secret or config, sent to a node whose tasks use it. Never logged. */
@@ -24,6 +31,7 @@ export const ASSIGNMENT_KINDS = [
   'config',
   'network',
   'peer',
+  'wireguardPeer',
   'service',
   'endpoint',
   'proxy',
@@ -41,6 +49,7 @@ export const AssignmentChange = z.union([
   put('config', WirePayload),
   put('network', WireNetwork),
   put('peer', WirePeer),
+  put('wireguardPeer', WireGuardPeer),
   put('service', WireService),
   put('endpoint', WireEndpoint),
   // Only for agents with the gate `ingressProxy`.

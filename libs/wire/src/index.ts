@@ -29,6 +29,7 @@ export { EXEC_BUFFER_BYTES, ExecEnded, ExecOffsets, ResumableExecOptions } from 
 export {
   PORT_SETTINGS_ID,
   WireEndpoint,
+  WireGuardPeer,
   WireNetwork,
   WirePeer,
   WirePortSettings,

@@ -35,6 +35,16 @@ export const WirePeer = z.strictObject({
 });
 export type WirePeer = z.infer<typeof WirePeer>;
 
+/** The WireGuard identity of a node. Only for agents with the gate `encryptedNetworks`. */
+export const WireGuardPeer = z.strictObject({
+  nodeId: z.string(),
+  publicKey: z.base64().length(44),
+  port: z.int().min(1).max(65_535),
+  /** Only in the receiver's own entry. It replaces a key that has another generation or is older than the interval. */
+  rotation: z.strictObject({ generation: z.int().nonnegative(), intervalMs: z.int().positive() }).optional(),
+});
+export type WireGuardPeer = z.infer<typeof WireGuardPeer>;
+
 /** A service that is reachable on one of this node's networks, or through the routing mesh. */
 export const WireService = z.strictObject({
   id: z.string(),

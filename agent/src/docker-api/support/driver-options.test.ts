@@ -1,5 +1,5 @@
 import { unwrap } from '@skep/kernel';
-import { isEncryptedNetwork, isLogReadable, overlayOptionProblem } from '@skep/model';
+import { isLogReadable, overlayOptionProblem } from '@skep/model';
 import { expect, test } from 'vitest';
 
 import { resolveLogging } from '../../engine/container/config/log-config.ts';
@@ -52,8 +52,8 @@ const PARSERS: Readonly<Record<Kind, Parser>> = {
   'Macvlan network': localNetwork('macvlan'),
   'Overlay network': (options) => {
     const [problem] = Object.entries(options).map(([key, value]) => overlayOptionProblem(key, value));
-    if (problem !== undefined || isEncryptedNetwork(options)) {
-      throw new Error(problem ?? 'encrypted');
+    if (problem !== undefined) {
+      throw new Error(problem);
     }
   },
   'Network endpoint': parseEndpointOptions,

@@ -29,8 +29,7 @@ export const DRIVER_OPTIONS = {
     noEffect('*', 'only stored'),
   ),
   'Overlay network': fields(
-    network('driver.mtu driver.overlay.vxlanid_list'),
-    rejectedLater('encrypted', 'overlay traffic is not encrypted'),
+    `encrypted ${network('driver.mtu driver.overlay.vxlanid_list')}`,
     rejectedLater(network('bridge.* host_ipv4 host_ipv6'), DEFAULT_ONLY),
     noEffect(`${network('bridge.name')} *`, 'only stored'),
   ),

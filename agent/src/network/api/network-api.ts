@@ -46,6 +46,12 @@ export interface NetworkApi {
    */
   watchPortConflicts?(listener: (ports: ReadonlySet<string>) => void): void;
 
+  /** Absent in a simulation. */
+  readonly encryption?: {
+    labels(): EncryptionStatus['labels'];
+    watch(listener: (status: EncryptionStatus) => void): void;
+  };
+
   /** Returns the IPv4 CIDRs that this host is on or has routes to, excluding container networks. */
   hostNetworks(): readonly string[];
 
@@ -53,6 +59,17 @@ export interface NetworkApi {
   close(): Promise<void>;
   /** Removes all our objects from the kernel, then closes. Used by `leave`, `lab down` and Ctrl-C. */
   removeAll(): Promise<void>;
+}
+
+/** The state of this node's WireGuard tunnel. */
+export interface EncryptionStatus {
+  /** The engine labels that publish the public key. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** The leader distributes another key, so the labels must be sent again. */
+  readonly isUnpublished: boolean;
+  /** The parameters of the conditions `encryptionFailed` and `encryptionBlocked`. */
+  readonly failed: Readonly<Record<string, string>> | undefined;
+  readonly blocked: Readonly<Record<string, string>> | undefined;
 }
 
 /** `docker network create` for a network of this host. */

@@ -9,7 +9,7 @@ import {
   requirePrefix,
   type IpFamily,
 } from '@skep/kernel';
-import { BRIDGE_OPTION, dualStackOf, isEncryptedNetwork } from '@skep/model';
+import { BRIDGE_OPTION, dualStackOf } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
 
 import { parseLink } from '../../engine/api/link.ts';
@@ -123,12 +123,6 @@ export function planAttachment(input: AttachmentInput): LocalAttachment {
       'unimplemented',
       `network ${network.name} is an overlay network, and the managers have not allocated an address on it; ` +
         'the host must be part of the cluster to attach containers',
-    );
-  }
-  if (network.kind === 'overlay' && isEncryptedNetwork(network.network.driverOpts)) {
-    throw new SwarmError(
-      'unimplemented',
-      `network ${network.name}: encrypted overlay networks are not supported`,
     );
   }
   const ipv4 = allocateAddress(input, 4);

@@ -21,8 +21,8 @@ const FAMILIES: readonly IpFamily[] = [4, 6];
 interface Requirements {
   readonly devices: readonly string[];
   readonly hasIpv6: boolean;
-  /** The UDP port for VXLAN. Absent without peers. */
-  readonly vxlanPort?: number;
+  /** The UDP ports for VXLAN and WireGuard, if they have peers. */
+  readonly udpPorts: readonly number[];
 }
 
 /**
@@ -32,6 +32,7 @@ interface Requirements {
 export class Firewalls {
   readonly #naming: Naming;
   readonly #logger: Logger;
+  readonly #wireguardPort: number;
   readonly #chainName: string;
   readonly #ourTables: ReadonlySet<string>;
   /** As of the last observation. */
@@ -43,7 +44,8 @@ export class Firewalls {
   #appliedKey: string | undefined;
   #problems: readonly string[] = [];
 
-  constructor(naming: Naming, logger: Logger) {
+  constructor(naming: Naming, logger: Logger, wireguardPort: number) {
+    this.#wireguardPort = wireguardPort;
     this.#naming = naming;
     this.#logger = logger;
     this.#chainName = `${naming.nftTable}-forward`;
@@ -142,21 +144,20 @@ export class Firewalls {
     return problem;
   }
 
-  #closedPorts(table: string, content: ForeignTable, { vxlanPort }: Requirements): string[] {
-    if (vxlanPort === undefined) {
-      return [];
-    }
-    return [...content.values()]
-      .filter((chain) => chain.hook === 'input')
-      .filter((chain) => isPortClosed(content, chain, { protocol: 'udp', number: vxlanPort }))
-      .map(
-        ({ name }) =>
-          `chain "${table} ${name}" of the host firewall drops overlay network traffic: allow UDP port ` +
-          `${String(vxlanPort)} from the other nodes, and on managers also TCP port 2377`,
-      );
+  #closedPorts(table: string, content: ForeignTable, { udpPorts }: Requirements): string[] {
+    return udpPorts.flatMap((port) =>
+      [...content.values()]
+        .filter((chain) => chain.hook === 'input')
+        .filter((chain) => isPortClosed(content, chain, { protocol: 'udp', number: port }))
+        .map(
+          ({ name }) =>
+            `chain "${table} ${name}" of the host firewall drops overlay network traffic: allow UDP port ` +
+            `${String(port)} from the other nodes, and on managers also TCP port 2377`,
+        ),
+    );
   }
 
-  #requirementsOf({ kernel, nft6 }: NetworkPlan): Requirements {
+  #requirementsOf({ kernel, nft6, tunnel }: NetworkPlan): Requirements {
     const patterns = this.#patterns();
     const objects = [...kernel.values()];
     const links = objects.flatMap((object) => (object.kind === 'link' ? [object] : []));
@@ -166,12 +167,17 @@ export class Firewalls {
     const named = links
       .filter(({ type, name }) => type === 'bridge' && !isCovered(name))
       .map(({ name }) => name);
-    const tunnel = links.find((link) => link.type === 'vxlan');
+    const plain = links
+      .filter((link) => link.type === 'vxlan')
+      .find((link) => link.underlayNetns === undefined);
     const hasPeers = objects.some(({ kind }) => kind === 'fdb');
     return {
       devices: [...patterns, ...named.sort()],
       hasIpv6: nft6 !== undefined,
-      ...(tunnel === undefined || !hasPeers ? {} : { vxlanPort: tunnel.port }),
+      udpPorts: [
+        ...(plain === undefined || !hasPeers ? [] : [plain.port]),
+        ...((tunnel?.peers ?? []).length === 0 || this.#wireguardPort === 0 ? [] : [this.#wireguardPort]),
+      ],
     };
   }
 

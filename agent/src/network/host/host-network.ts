@@ -1,4 +1,5 @@
 import { defined } from '@skep/kernel';
+import { isEncryptedNetwork } from '@skep/model';
 
 import { buildNameIndex } from '../dns/dns-names.ts';
 import type { NameIndex } from '../dns/dns-names.ts';
@@ -11,6 +12,8 @@ import { subnetConflicts } from './subnet-conflicts.ts';
 
 export interface HostNetworkOptions {
   readonly naming: Naming;
+  /** Returns why this host cannot encrypt, if it cannot. */
+  readonly encryptionObstacle?: () => string | undefined;
 }
 
 /** Facts observed on the host that the plan needs. */
@@ -124,6 +127,12 @@ export class HostNetwork {
   /** Returns why containers cannot join a network on this host, if so. */
   joinProblem(networkId: string): string | undefined {
     const overlay = this.#cluster?.networks.find(({ id }) => id === networkId);
+    const obstacle = isEncryptedNetwork(overlay?.driverOpts)
+      ? this.#options.encryptionObstacle?.()
+      : undefined;
+    if (overlay !== undefined && obstacle !== undefined) {
+      return `network ${overlay.name} is encrypted, and this node cannot encrypt: ${obstacle}`;
+    }
     return (
       overlay && (this.conflictingNetworks().get(networkId) ?? overlayIpv6Problem(overlay, this.observed))
     );

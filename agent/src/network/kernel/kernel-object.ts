@@ -22,6 +22,8 @@ export interface VxlanLink {
   /** Underlay address of this host. */
   readonly local: string;
   readonly port: number;
+  /** The file of the network namespace that holds the UDP socket. Absent for the host's namespace. */
+  readonly underlayNetns?: string;
   readonly macAddress: string;
   readonly mtu: number;
   readonly group: number;

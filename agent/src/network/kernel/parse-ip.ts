@@ -28,6 +28,7 @@ const LinkEntry = z.looseObject({
   group: z.string().default('default'),
   flags: z.array(z.string()).default([]),
   master: z.string().optional(),
+  link_netnsid: z.int().optional(),
   linkinfo: z
     .looseObject({
       info_kind: z.string().optional(),
@@ -78,7 +79,7 @@ export function parseListings(naming: Naming, listings: IpListings): KernelObjec
   );
   const devices = new Set(links.map((link) => link.ifname));
   return [
-    ...links.flatMap((link) => linkObjects(link)),
+    ...links.flatMap((link) => linkObjects(naming, link)),
     ...parseArray(RouteEntry, listings.routes, 'ip route').flatMap((route) => routeObject(naming, route)),
     ...parseArray(RuleEntry, listings.rules, 'ip rule').flatMap((rule) => ruleObject(naming, rule)),
     ...parseArray(RuleEntry, listings.rules6 ?? '', 'ip -6 rule')
@@ -179,7 +180,7 @@ function isOurLink(naming: Naming, link: LinkEntry): boolean {
   }
 }
 
-function linkObjects(link: LinkEntry): KernelObject[] {
+function linkObjects(naming: Naming, link: LinkEntry): KernelObject[] {
   const base = { name: link.ifname, group: groupOf(link), isUp: link.flags.includes('UP') } as const;
   const macAddress = link.address ?? '';
   const addresses = [...ipv4Of(link), ...ipv6Of(link)].flatMap((info): KernelObject[] =>
@@ -190,7 +191,7 @@ function linkObjects(link: LinkEntry): KernelObject[] {
   switch (link.linkinfo?.info_kind) {
     case 'vxlan':
       return [
-        { kind: 'link', type: 'vxlan', ...base, ...tunnelOf(link), macAddress, mtu: link.mtu },
+        { kind: 'link', type: 'vxlan', ...base, ...tunnelOf(naming, link), macAddress, mtu: link.mtu },
         ...addresses,
       ];
     case 'bridge':
@@ -203,9 +204,13 @@ function linkObjects(link: LinkEntry): KernelObject[] {
   }
 }
 
-function tunnelOf(link: LinkEntry): Pick<VxlanLink, 'vni' | 'local' | 'port'> {
+function tunnelOf(
+  naming: Naming,
+  link: LinkEntry,
+): Pick<VxlanLink, 'vni' | 'local' | 'port' | 'underlayNetns'> {
   const data = link.linkinfo?.info_data;
-  return { vni: data?.id ?? 0, local: data?.local ?? '', port: data?.port ?? 0 };
+  const underlay = link.link_netnsid === undefined ? {} : { underlayNetns: naming.tunnelNetns };
+  return { vni: data?.id ?? 0, local: data?.local ?? '', port: data?.port ?? 0, ...underlay };
 }
 
 function portOf(link: LinkEntry): Pick<VethLink, 'master' | 'isHairpin' | 'isIsolated'> {

@@ -130,7 +130,10 @@ function canChange(from: KernelObject, to: KernelObject): boolean {
   return !(
     from.type === 'vxlan' &&
     to.type === 'vxlan' &&
-    (from.vni !== to.vni || from.local !== to.local || from.port !== to.port)
+    (from.vni !== to.vni ||
+      from.local !== to.local ||
+      from.port !== to.port ||
+      from.underlayNetns !== to.underlayNetns)
   );
 }
 

@@ -94,8 +94,9 @@ function linkLines(op: KernelOp, object: Extract<KernelObject, { kind: 'link' }>
     case 'vxlan': {
       const settings = `mtu ${String(object.mtu)} address ${object.macAddress} ${group}`;
       const tunnel = `id ${String(object.vni)} local ${object.local} dstport ${String(object.port)} nolearning`;
+      const underlay = object.underlayNetns === undefined ? '' : ` link-netns "${object.underlayNetns}"`;
       return op.type === 'add'
-        ? [`link add ${object.name} ${settings} type vxlan ${tunnel}`, ...up]
+        ? [`link add ${object.name} ${settings}${underlay} type vxlan ${tunnel}`, ...up]
         : [`link set dev ${object.name} ${settings}`, ...up];
     }
     case 'bridge': {

@@ -16,6 +16,7 @@ import {
 import type { PlanInput } from '../state/plan-input.ts';
 import { startingEndpoints } from '../state/starting-endpoints.ts';
 import { poolsOf } from '../state/state.ts';
+import { encryptionGuard } from './encryption-guard.ts';
 import { ENTRY_ZONES_CHAIN, NO_TASKS_CHAIN, baseChains, baseSets, type BaseParameters } from './nft-base.ts';
 import type { NftChain, NftModel } from './render-nft.ts';
 import { ServingEndpoints } from './serving-endpoints.ts';
@@ -70,6 +71,7 @@ export function planNft(input: PlanInput, overlays: readonly ActiveOverlay[], pr
     planOwnService(input, overlays, into);
     planMesh(input, overlays, sink);
     planUdpNotServing(input, ingress, into);
+    encryptionGuard(4, overlays).forEach(([name, chain]) => chains.set(name, chain));
   });
 }
 
@@ -85,6 +87,7 @@ export function planNft6(input: PlanInput, { input: view, overlays }: Ipv6View):
       serving: new ServingEndpoints(view, overlays),
     });
     planOwnService(view, overlays, into);
+    encryptionGuard(6, overlays).forEach(([name, chain]) => chains.set(name, chain));
   });
 }
 

@@ -1,7 +1,8 @@
-import { IPV6_MTU_MIN } from '@skep/model';
+import { IPV6_MTU_MIN, WIREGUARD_OVERHEAD_BYTES, isEncryptedNetwork } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
 
 import { planUdpPorts, type UdpPorts } from '../conntrack/udp-ports.ts';
+import { planTunnel, type TunnelPlan } from '../encryption/tunnel-plan.ts';
 import { toKernelState } from '../kernel/kernel-object.ts';
 import type { KernelObject, KernelState } from '../kernel/kernel-object.ts';
 import { planNft, planNft6 } from '../nft/plan-nft.ts';
@@ -38,6 +39,8 @@ export interface NetworkPlan {
   /** The IPv6 table. Absent if no network has IPv6. */
   readonly nft6?: NftModel;
   readonly udpPorts: UdpPorts;
+  /** Undefined if this host is on no encrypted network. */
+  readonly tunnel: TunnelPlan | undefined;
   /** One message for each omitted part of the input. */
   readonly problems: readonly string[];
 }
@@ -64,6 +67,7 @@ export function planNetworks(rawInput: PlanInput): NetworkPlan {
     nft,
     ...(hasIpv6 ? { nft6: planNft6(input, dualStack) } : {}),
     udpPorts: planUdpPorts(input, [...overlays, ...dualStack.overlays]),
+    tunnel: planTunnel(input, overlays),
     problems,
   };
 }
@@ -153,7 +157,9 @@ export function overlayMtu(network: WireNetwork, underlayMtu: number): number {
   const requested = Number(network.driverOpts?.['com.docker.network.driver.mtu'] ?? Number.NaN);
   return Number.isInteger(requested) && requested >= 576 && requested <= 65_535
     ? requested
-    : underlayMtu - VXLAN_OVERHEAD_BYTES;
+    : underlayMtu -
+        VXLAN_OVERHEAD_BYTES -
+        (isEncryptedNetwork(network.driverOpts) ? WIREGUARD_OVERHEAD_BYTES : 0);
 }
 
 function bridgeObjects(input: PlanInput): KernelObject[] {
@@ -262,6 +268,7 @@ function overlayObjects(input: PlanInput, overlay: ActiveOverlay): KernelObject[
       vni: network.vni,
       local: cluster.self.dataPathAddr,
       port: cluster.self.dataPathPort,
+      ...(isEncryptedNetwork(network.driverOpts) ? { underlayNetns: naming.tunnelNetns } : {}),
       macAddress: nodeMac(cluster.self.dataPathAddr),
       mtu: overlayMtu(network, host.underlayMtu),
       group: overlay.group,

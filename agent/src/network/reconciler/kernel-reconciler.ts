@@ -2,6 +2,7 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { CoalescingRunner } from '../../process/coalescing-runner.ts';
+import type { NetworkEncryption } from '../encryption/network-encryption.ts';
 import type { FastPath } from '../fastpath/fast-path.ts';
 import { Firewalls } from '../firewall/firewalls.ts';
 import { applyKernelOps } from '../kernel/apply.ts';
@@ -28,6 +29,7 @@ export interface KernelReconcilerOptions {
   /** Called after each successful pass, including retries. `isNewTable`: the pass replaced the nft tables. */
   readonly onReconciled: (plan: NetworkPlan, isNewTable: boolean) => void;
   readonly fastPath: FastPath;
+  readonly encryption: Pick<NetworkEncryption, 'apply' | 'port'>;
   readonly monotonicMs: () => number;
 }
 
@@ -76,7 +78,7 @@ export class KernelReconciler {
   constructor(options: KernelReconcilerOptions) {
     this.#options = options;
     this.#nft = new NftTables(options.naming.nftTable);
-    this.#firewalls = new Firewalls(options.naming, options.logger);
+    this.#firewalls = new Firewalls(options.naming, options.logger, options.encryption.port);
   }
 
   /** Resolves when a pass that started after this call has applied the plan. Rejects if that pass fails. */
@@ -130,6 +132,8 @@ export class KernelReconciler {
       }
       const observed = this.#observed;
       const ops = reconcile(plan.kernel, observed);
+      // First, because the VXLAN devices of encrypted networks need the tunnel's namespace.
+      await this.#options.encryption.apply(plan.tunnel);
       const failures = await applyKernelOps(ops.additions);
       const isNewTable = this.#nft.isUnknown;
       await this.#nft.apply(plan);

@@ -12,6 +12,8 @@ export interface Naming {
   readonly routeTable: number;
   /** The top 7 bits of all our device groups, as a multiple of 2^25. */
   readonly groupBase: number;
+  /** The file of the network namespace that holds the WireGuard device. */
+  readonly tunnelNetns: string;
 }
 
 /** The names of a host that runs one agent. */
@@ -20,6 +22,7 @@ export const DEFAULT_NAMING: Naming = {
   nftTable: 'skep',
   routeTable: 5300,
   groupBase: 0x52000000,
+  tunnelNetns: '/run/skep/network/tunnel/wireguard',
 };
 
 /** The bits that all our device groups share with the base. */

@@ -1,4 +1,13 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { isDiskFull, isErrno } from '@skep/io/fs';
@@ -79,6 +88,11 @@ export class StateFile<T> {
         this.#replace(value, options);
       });
     }
+  }
+
+  remove(): void {
+    this.#retry.cancel();
+    rmSync(this.#path, { force: true });
   }
 
   #replace(value: T, options: { readonly isDurable: boolean }): void {

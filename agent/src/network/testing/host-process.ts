@@ -24,6 +24,7 @@ export interface HostCommands {
   running(input: { readonly containerId: string; readonly isRunning: boolean; readonly pid: number }): void;
   createLocalNetwork(spec: LocalNetworkSpec): { readonly id: string; readonly subnet: string };
   stats(input: null): { readonly problems: readonly string[]; readonly reconciles: number };
+  encryptionLabels(input: null): Readonly<Record<string, string>>;
   removeAll(input: null): void;
   close(input: null): void;
 }
@@ -95,6 +96,8 @@ async function run(call: HostCall): Promise<unknown> {
     }
     case 'stats':
       return opened().stats();
+    case 'encryptionLabels':
+      return opened().encryption.labels();
     case 'removeAll':
       return opened().removeAll();
     case 'close':

@@ -11,8 +11,10 @@ import { until } from '@skep/kernel/testing';
 
 import type { LiveNetwork, NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
 import { mountsBelow } from '../../engine/testing/leftovers.ts';
+import { TunnelDevice } from '../encryption/tunnel-device.ts';
 import { runChild } from '../kernel/child.ts';
 import { NetnsDirectory } from '../kernel/netns.ts';
+import { DEFAULT_NAMING } from '../state/naming.ts';
 import { ClusterFile, StateFile } from '../state/state-file.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 import type { HostResponse, HostCall, HostCommand, HostCommands } from './host-process.ts';
@@ -58,6 +60,11 @@ export class TestHosts {
     return this.#hosts;
   }
 
+  /** Runs `inside` in the switch's namespace. The bridge is `sw`. */
+  onSwitch<T>(inside: () => T): T {
+    return this.#netns.enter('switch', inside);
+  }
+
   /** Runs a command in the client's namespace. */
   client(command: string): Promise<string> {
     return shell(this.#netns, 'client', command);
@@ -65,6 +72,7 @@ export class TestHosts {
 
   async close(): Promise<void> {
     for (const host of this.#hosts) {
+      await host.removeTunnel();
       host.kill();
     }
     for (const name of this.#netns.list()) {
@@ -90,6 +98,8 @@ export class TestHost {
   readonly name: string;
   readonly address: string;
   readonly containers = new Map<string, LiveNetwork>();
+  /** For the next {@link start}. */
+  wireguardPort = 0;
   readonly #netns: NetnsDirectory;
   readonly #root: string;
   readonly #programs: ChildProcess[] = [];
@@ -128,7 +138,10 @@ export class TestHost {
       this.#waiting.clear();
     });
     const [stateDir, runDir] = [join(this.#root, 'data'), join(this.#root, 'run')];
-    await this.call('open', defined({ stateDir, runDir, kernelRelease, nftVersion }));
+    await this.call(
+      'open',
+      defined({ stateDir, runDir, kernelRelease, nftVersion, wireguard: { port: this.wireguardPort } }),
+    );
     await this.call('adopt', [...this.containers.values()]);
   }
 
@@ -141,7 +154,7 @@ export class TestHost {
   /** Kills the network manager with SIGKILL. The containers keep running. */
   async crash(): Promise<void> {
     const child = this.#process;
-    if (child !== undefined) {
+    if (child?.exitCode === null && child.signalCode === null) {
       const ended = new Promise((resolve) => child.once('exit', resolve));
       child.kill('SIGKILL');
       await ended;
@@ -227,6 +240,19 @@ export class TestHost {
     this.#programs.push(
       this.#netns.enter(this.name, () => spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'] })),
     );
+  }
+
+  /** The file of the namespace that holds the WireGuard device. */
+  get tunnelNetns(): string {
+    return join(this.#root, 'run', 'tunnel', 'wireguard');
+  }
+
+  /** Ends wireguard-go, which outlives the network manager. */
+  async removeTunnel(): Promise<void> {
+    await this.crash();
+    const device = new TunnelDevice({ ...DEFAULT_NAMING, tunnelNetns: this.tunnelNetns });
+    await device.removeAll();
+    device.close();
   }
 
   kill(): void {

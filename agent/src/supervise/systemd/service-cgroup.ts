@@ -15,6 +15,8 @@ import { parseMemberships, type CgroupHost } from '../../engine/runtime/cgroup-h
  */
 const MONITOR_CGROUP = 'monitors';
 const MONITOR = 'conmon';
+/** At boot, it starts with the networks, before anything can move it. */
+const TUNNEL = 'wireguard-go';
 /** Debounce delay. Containers often start together, and moving many processes costs about as much as moving one. */
 const DEBOUNCE_MS = 200;
 
@@ -49,8 +51,8 @@ export function planCgroupMoves(
 }
 
 /**
- * Returns the conmon processes among `pids`. Their children are skipped, because the runtime is about to move them to
- * the container's cgroup.
+ * Returns the conmon and wireguard-go processes among `pids`. The children of conmon are skipped, because the runtime is
+ * about to move them to the container's cgroup.
  */
 export function selectMonitors(
   pids: readonly number[],
@@ -58,7 +60,7 @@ export function selectMonitors(
 ): readonly number[] {
   return pids.filter((pid) => {
     const info = infoOf(pid);
-    return info?.name === MONITOR && infoOf(info.parent)?.name !== MONITOR;
+    return info?.name === TUNNEL || (info?.name === MONITOR && infoOf(info.parent)?.name !== MONITOR);
   });
 }
 

@@ -10,6 +10,7 @@ import {
 } from '@skep/model';
 
 import type { EngineApi } from '../../engine/api/engine-api.ts';
+import type { NetworkApi } from '../../network/api/network-api.ts';
 import { ipv6Obstacle } from '../../network/kernel/observe.ts';
 
 const NANO = 1_000_000_000;
@@ -26,11 +27,11 @@ export async function describeNode(
     readonly hostname: string;
     readonly version: string;
     readonly labels: Readonly<Record<string, string>>;
-    /** Networks that the host is on, in CIDR form. */
-    readonly networks: readonly string[];
+    readonly networks: Pick<NetworkApi, 'hostNetworks' | 'encryption'>;
   },
 ): Promise<NodeDescription> {
   const info = await engine.info();
+  const hostNetworks = host.networks.hostNetworks();
   return {
     hostname: host.hostname,
     platform: { os: 'linux', architecture: machine() },
@@ -40,7 +41,8 @@ export async function describeNode(
       labels: {
         ...host.labels,
         [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL),
-        ...(host.networks.length === 0 ? {} : { [HOST_NETWORKS_LABEL]: host.networks.join(',') }),
+        ...(hostNetworks.length === 0 ? {} : { [HOST_NETWORKS_LABEL]: hostNetworks.join(',') }),
+        ...host.networks.encryption?.labels(),
         ...(ipv6Obstacle() === undefined ? {} : { [IPV6_DISABLED_LABEL]: 'true' }),
       },
       plugins: PLUGINS,

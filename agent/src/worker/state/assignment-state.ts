@@ -5,6 +5,7 @@ import {
   type Assignments,
   type WireCertificate,
   type WireEndpoint,
+  type WireGuardPeer,
   type WireNetwork,
   type WirePayload,
   type WirePeer,
@@ -21,6 +22,7 @@ export interface AssignmentState {
   readonly configs: Map<string, WirePayload>;
   readonly networks: Map<string, WireNetwork>;
   readonly peers: Map<string, WirePeer>;
+  readonly wireguardPeers: Map<string, WireGuardPeer>;
   readonly services: Map<string, WireService>;
   readonly endpoints: Map<string, WireEndpoint>;
   readonly proxy: Map<string, WireProxy>;
@@ -45,6 +47,7 @@ export function emptyAssignmentState(): AssignmentState {
     configs: new Map(),
     networks: new Map(),
     peers: new Map(),
+    wireguardPeers: new Map(),
     services: new Map(),
     endpoints: new Map(),
     proxy: new Map(),
@@ -67,6 +70,8 @@ export function tableOf(state: AssignmentState, kind: AssignmentChange['kind']):
       return state.networks;
     case 'peer':
       return state.peers;
+    case 'wireguardPeer':
+      return state.wireguardPeers;
     case 'service':
       return state.services;
     case 'endpoint':

@@ -19,6 +19,7 @@ const PERSISTED_KINDS: ReadonlySet<string> = new Set([
   'task',
   'network',
   'peer',
+  'wireguardPeer',
   'service',
   'endpoint',
   'logSettings',

@@ -1,11 +1,12 @@
 import type { NetworkView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import type { NetworkSpec } from '@skep/model';
+import { isEncryptedNetwork, type NetworkSpec } from '@skep/model';
 
 import { keyValues } from '../flags/parse.ts';
 import { print, printList, shortId, type ListOptions } from '../terminal/output.ts';
 import { collect, type Command } from './command.ts';
 import { toQuery } from './filters.ts';
+import { registerRotateKeys } from './network-keys.ts';
 
 const FILTERS = ['name', 'id', 'label'];
 
@@ -16,6 +17,7 @@ interface CreateOptions {
   readonly internal?: boolean;
   readonly ipv6?: boolean;
   readonly attachable?: boolean;
+  readonly ingress?: boolean;
   readonly opt?: readonly string[];
   readonly label?: readonly string[];
 }
@@ -25,14 +27,15 @@ export function registerNetwork(program: Command): void {
   network
     .command('create <name>')
     .description('create an overlay network')
-    .examples('swarm network create front')
+    .examples('swarm network create front', 'swarm network create --opt encrypted payments')
     .option('-d, --driver <name>', 'network driver; only overlay is supported', 'overlay')
     .option('--subnet <cidr>', 'subnet in CIDR notation (repeatable; default: the next free subnet)', collect)
     .option('--gateway <ip>', 'gateway address of the first subnet')
     .option('--internal', 'restrict external access')
     .option('--ipv6', 'enable IPv6 in addition to IPv4')
     .option('--attachable', 'allow standalone containers to attach')
-    .option('-o, --opt <key=value>', 'set a driver option (repeatable)', collect)
+    .option('--ingress', 'create the network of the routing mesh')
+    .option('-o, --opt <key=value>', 'set a driver option, such as encrypted (repeatable)', collect)
     .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
     .handle<CreateOptions>(async ({ connection, options, args }) => {
       const { item } = await connection.client.call('createNetwork', {
@@ -52,13 +55,14 @@ export function registerNetwork(program: Command): void {
       printList<NetworkView>(
         {
           items,
-          header: ['ID', 'NAME', 'DRIVER', 'SUBNET', 'VNI'],
+          header: ['ID', 'NAME', 'DRIVER', 'SUBNET', 'VNI', 'ENCRYPTED'],
           row: ({ id, spec, ipam, vni }) => [
             shortId(id),
             spec.name,
             spec.driver ?? 'overlay',
             (ipam ?? []).map(({ subnet }) => subnet).join(', '),
             String(vni ?? ''),
+            isEncryptedNetwork(spec.driverOpts) ? 'yes' : 'no',
           ],
           id: ({ id }) => id,
         },
@@ -75,6 +79,7 @@ export function registerNetwork(program: Command): void {
     .description('remove networks that are not in use')
     .examples('swarm network rm front')
     .handleRemove(({ client }, name) => client.call('removeNetwork', { params: { network: name } }));
+  registerRotateKeys(network);
 }
 
 /** Converts flags to a network spec. @throws SwarmError `invalid_argument` for a driver other than overlay. */
@@ -95,6 +100,7 @@ export function toSpec(name: string, options: CreateOptions): NetworkSpec {
     ...(options.internal === true ? { internal: true } : {}),
     ...(options.ipv6 === true ? { ipv6: true } : {}),
     ...(options.attachable === true ? { attachable: true } : {}),
+    ...(options.ingress === true ? { ingress: true } : {}),
     ...(options.opt === undefined ? {} : { driverOpts: keyValues(options.opt) }),
     ...(options.label === undefined ? {} : { labels: keyValues(options.label) }),
     ...(configs.length === 0 ? {} : { ipam: { configs } }),

@@ -18,6 +18,7 @@ import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { AlertPanel } from './alert-panel.tsx';
+import { EncryptionPanel } from './encryption-panel.tsx';
 import { optionLines, type LogFields } from './log-form.ts';
 import { Ipv6Ports, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
@@ -41,6 +42,7 @@ export function ClusterScreen() {
             <VolumeFailover cluster={cluster} />
             <ValueMasking cluster={cluster} />
             <Ipv6Ports cluster={cluster} />
+            <EncryptionPanel cluster={cluster} />
             <AlertPanel cluster={cluster} />
           </div>
           <div className="min-w-0 space-y-4">

@@ -13,6 +13,7 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
 const FLAGS = {
+  encryptNetworks: '--encrypt-networks',
   maskSensitiveValues: '--mask-sensitive-values',
   publishIpv6: '--publish-ipv6',
   volumeFailover: '--volume-failover',
@@ -23,11 +24,13 @@ interface TogglePanelProps {
   readonly t: (key: 'title' | 'enable' | 'disable' | 'enabledText' | 'disabledText') => string;
   readonly isEnabled: boolean;
   readonly state: ComponentProps<typeof StateBadge>['state'];
+  /** Further buttons. */
+  readonly actions?: ReactNode;
   readonly children?: ReactNode;
 }
 
 /** Shows a boolean cluster setting, with a button that changes it after a confirmation. */
-function TogglePanel({ setting, t, isEnabled, state, children }: TogglePanelProps) {
+export function TogglePanel({ setting, t, isEnabled, state, actions, children }: TogglePanelProps) {
   const blocked = useBlocked('cluster.write');
   const syncedCall = useSyncedCall();
   const toggle = useConfirmation((enable: boolean) => ({
@@ -44,9 +47,12 @@ function TogglePanel({ setting, t, isEnabled, state, children }: TogglePanelProp
       <StateBadge state={state} />
       <p className="text-muted">{isEnabled ? t('enabledText') : t('disabledText')}</p>
       {children}
-      <Button blocked={blocked} onClick={() => toggle.open(!isEnabled)}>
-        {isEnabled ? t('disable') : t('enable')}
-      </Button>
+      <div className="flex flex-wrap gap-2">
+        <Button blocked={blocked} onClick={() => toggle.open(!isEnabled)}>
+          {isEnabled ? t('disable') : t('enable')}
+        </Button>
+        {actions}
+      </div>
       {toggle.dialog}
     </Panel>
   );

@@ -5,6 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
+import { useRows } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
@@ -18,6 +19,9 @@ export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
   const [ipv6Subnet, setIpv6Subnet] = useState('');
   const [isAttachable, setAttachable] = useState(true);
   const [isInternal, setInternal] = useState(false);
+  const isEncryptedByDefault = useRows('cluster')[0]?.encryptNetworks === true;
+  const [encryptedChoice, setEncrypted] = useState<boolean>();
+  const isEncrypted = encryptedChoice ?? isEncryptedByDefault;
   const action = useMutation(async () => {
     const subnets = [subnet, isIpv6 ? ipv6Subnet : '']
       .map((text) => text.trim())
@@ -28,6 +32,7 @@ export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
         driver: 'overlay',
         ...(isAttachable ? { attachable: true } : {}),
         ...(isInternal ? { internal: true } : {}),
+        ...(isEncrypted || isEncryptedByDefault ? { driverOpts: { encrypted: String(isEncrypted) } } : {}),
         ...(isIpv6 ? { ipv6: true } : {}),
         ...(subnets.length === 0 ? {} : { ipam: { configs: subnets.map((one) => ({ subnet: one })) } }),
       },
@@ -63,6 +68,12 @@ export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
         onChange={setAttachable}
       />
       <Checkbox label={t('internal')} hint={t('internalHint')} checked={isInternal} onChange={setInternal} />
+      <Checkbox
+        label={t('encrypted')}
+        hint={t('encryptedHint')}
+        checked={isEncrypted}
+        onChange={setEncrypted}
+      />
     </ActionDialog>
   );
 }

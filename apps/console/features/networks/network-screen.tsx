@@ -4,6 +4,8 @@ import { useSearchParams } from 'next/navigation';
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { isEncryptedNetwork } from '@skep/model';
+
 import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
@@ -121,7 +123,7 @@ function NetworkFacts({ network }: { readonly network: NetworkRow }) {
     spec.ingress === true ? t('mesh') : '',
     spec.attachable === true ? t('attachable') : '',
     spec.internal === true ? t('internal') : '',
-    spec.driverOpts?.['encrypted'] === undefined ? '' : t('encrypted'),
+    isEncryptedNetwork(spec.driverOpts) ? t('encrypted') : '',
   ].filter((part) => part !== '');
   return (
     <FactsPanel title={t('overview')}>

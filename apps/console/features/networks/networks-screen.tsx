@@ -4,6 +4,8 @@ import { Plus } from 'lucide-react';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { isEncryptedNetwork } from '@skep/model';
+
 import { useSyncedCall } from '../../api/call.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
@@ -164,6 +166,7 @@ function useColumns(): readonly Column<NetworkItem>[] {
         cell: ({ network }) => (
           <span className="text-muted">
             {[
+              isEncryptedNetwork(network.spec.driverOpts) ? t('encrypted') : '',
               network.spec.attachable === true ? t('attachable') : '',
               network.spec.internal === true ? t('internal') : '',
             ]

@@ -198,9 +198,7 @@ export const NETWORK_NOTES: Notes = {
   driver: valueDependent(
     changed('partial', 'overlay is supported; bridge becomes an overlay network; other drivers are rejected'),
   ),
-  driver_opts: valueDependent(
-    changed('partial', 'encrypted, and bridge options that restrict access, are rejected'),
-  ),
+  driver_opts: valueDependent(changed('partial', 'bridge options that restrict access are rejected')),
   enable_ipv4: quiet('no effect', 'IPv4 is always enabled'),
 };
 

@@ -199,7 +199,7 @@ function checkDriverOptions(key: string, network: ComposeNetwork, { report }: St
 
 function hasOverlay(key: string, network: ComposeNetwork, context: StackContext): boolean {
   const { report } = context;
-  const { driver = 'overlay', driver_opts: options, external } = network;
+  const { driver = 'overlay', external } = network;
   const path = ['networks', key];
   if (external?.isExternal === true) {
     return true;
@@ -207,11 +207,6 @@ function hasOverlay(key: string, network: ComposeNetwork, context: StackContext)
   checkDriverOptions(key, network, context);
   if (network.enable_ipv6 !== true && network.ipam?.config?.some(isIpv6Pool) === true) {
     report(noEffect([...path, 'ipam'], 'the IPv6 subnet is not used; set enable_ipv6: true'));
-  }
-  if (options?.has('encrypted') === true && options.get('encrypted') !== 'false') {
-    const message =
-      'encrypted overlay networks are not supported; remove this option, and connect the hosts over a trusted network or a VPN';
-    report({ severity: 'error', path: [...path, 'driver_opts', 'encrypted'], atKey: true, message });
   }
   if (['overlay', 'default', ''].includes(driver)) {
     return true;

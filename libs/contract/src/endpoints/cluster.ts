@@ -33,7 +33,7 @@ export const clusterEndpoints = {
     path: '/cluster',
     tag: 'cluster',
     summary:
-      'Update cluster settings with a merge patch of the spec, `deployerPermissions`, `volumeFailover`, `restrictLoopback`, `publishIpv6`, `maskSensitiveValues`, `logDriver`, `logRetention` and `alertThresholds`',
+      'Update cluster settings with a merge patch of the spec, `deployerPermissions`, `volumeFailover`, `restrictLoopback`, `publishIpv6`, `maskSensitiveValues`, `encryptNetworks`, `networkKeyIntervalMs`, `logDriver`, `logRetention` and `alertThresholds`',
     access: 'cluster.write',
     query: z.strictObject({ version: Version.optional() }),
     body: ClusterPatch,
@@ -57,6 +57,15 @@ export const clusterEndpoints = {
     body: z.strictObject({ role: NodeRole }),
     response: JoinTokensView,
     example: { role: 'worker' },
+  }),
+  rotateNetworkKeys: endpoint({
+    method: 'POST',
+    path: '/cluster/network-keys/rotate',
+    tag: 'cluster',
+    summary:
+      'Request a new WireGuard key from every node. A node has finished when its engine label `skep.wireguard` ends with the new `networkKeyGeneration`',
+    access: 'cluster.write',
+    response: changed(ClusterView),
   }),
   getUnlockKey: endpoint({
     method: 'GET',

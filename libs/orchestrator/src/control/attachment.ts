@@ -1,5 +1,7 @@
 import { SwarmError, isDeepEqual, isSwarmError, unwrap } from '@skep/kernel';
 import {
+  encryptionProblemOf,
+  isEncryptedNetwork,
   staticAddressProblem,
   supports,
   type Attachment,
@@ -167,6 +169,15 @@ function addressFor(
     throw new SwarmError(
       'failed_precondition',
       `network ${name} has IPv6, which requires a newer version of Skep; upgrade this node`,
+    );
+  }
+  const problem = isEncryptedNetwork(network.spec.driverOpts)
+    ? encryptionProblemOf(tx.get('node', context.nodeId))
+    : undefined;
+  if (problem !== undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `network ${name} is encrypted, and this node cannot encrypt: ${problem}`,
     );
   }
   if (network.ipam === undefined) {

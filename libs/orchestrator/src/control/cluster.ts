@@ -68,6 +68,8 @@ export interface UpdateClusterInput extends LogFields {
   readonly maskSensitiveValues?: boolean | undefined;
   readonly restrictLoopback?: boolean | undefined;
   readonly publishIpv6?: boolean | undefined;
+  readonly encryptNetworks?: boolean | undefined;
+  readonly networkKeyIntervalMs?: number | undefined;
   readonly caForceRotate?: number | undefined;
   readonly alertThresholds?: Cluster['alertThresholds'];
   readonly version?: number | undefined;
@@ -101,6 +103,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     spec: input.spec,
     ...loopbackSetting(tx, input.restrictLoopback),
     ...ipv6Setting(tx, input),
+    ...encryptionSettings(tx, input),
     ...logSettings(tx, input),
     ...alertSettings(tx, input),
     ...(input.caForceRotate === undefined ? {} : { caForceRotate: input.caForceRotate }),
@@ -129,6 +132,23 @@ function ipv6Setting(tx: ReadTx, { publishIpv6 }: UpdateClusterInput): Pick<Clus
     assertManagersSupport(tx, 'storedIpv6', 'published ports on IPv6');
   }
   return defined({ publishIpv6 });
+}
+
+function encryptionSettings(
+  tx: ReadTx,
+  { encryptNetworks, networkKeyIntervalMs }: UpdateClusterInput,
+): Pick<Cluster, 'encryptNetworks' | 'networkKeyIntervalMs'> {
+  if (encryptNetworks === true || networkKeyIntervalMs !== undefined) {
+    assertManagersSupport(tx, 'networkEncryption', 'encrypted networks');
+  }
+  return defined({ encryptNetworks, networkKeyIntervalMs });
+}
+
+/** Requests a new WireGuard key from every node. A node that is offline replaces its key when it returns. */
+export function rotateNetworkKeys(tx: WriteTx): Cluster {
+  assertManagersSupport(tx, 'networkEncryption', 'encrypted networks');
+  const cluster = requireCluster(tx);
+  return tx.update('cluster', { ...cluster, networkKeyGeneration: (cluster.networkKeyGeneration ?? 0) + 1 });
 }
 
 function alertSettings(

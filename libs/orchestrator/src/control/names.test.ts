@@ -16,13 +16,6 @@ test.each(['host', 'bridge', 'none', 'default', 'Host', 'BRIDGE'])(
   },
 );
 
-test.each(['', 'true'])('rejects a network with encrypted=%j', (encrypted) => {
-  const spec = { name: 'front', driverOpts: { encrypted } };
-  expect(() => new TestStore().run((tx) => createNetwork(tx, spec, env))).toThrow(
-    'encrypted overlay networks are not supported',
-  );
-});
-
 test.each(['a\nb', 'a\u001b[2J', 'a\u009b', 'a\u202e'])('rejects %j as a cluster or node name', (name) => {
   const cluster = new TestStore();
   cluster.addNode('n1');

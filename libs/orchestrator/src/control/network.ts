@@ -1,5 +1,6 @@
 import { SwarmError, unwrap } from '@skep/kernel';
 import {
+  ENCRYPTED_OPTION,
   isEncryptedNetwork,
   isPredefinedNetwork,
   overlayOptionProblem,
@@ -7,7 +8,7 @@ import {
   type NetworkSpec,
   type Service,
 } from '@skep/model';
-import { servicesReferencing, type WriteTx } from '@skep/store';
+import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import { assertValidIpam, chooseSubnets, isOverlay } from '../allocator/ipam.ts';
 import { needsIngress } from '../allocator/ports.ts';
@@ -27,12 +28,6 @@ export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): 
   const name = spec.name.toLowerCase();
   if (isPredefinedNetwork(name) || name === 'default') {
     throw invalidField('name', `${spec.name} is a predefined network on every host; use another name`);
-  }
-  if (isEncryptedNetwork(spec.driverOpts)) {
-    throw invalidField(
-      'driverOpts.encrypted',
-      'encrypted overlay networks are not supported; remove the option, and encrypt traffic between the hosts if needed, for example with WireGuard',
-    );
   }
   if (!isOverlay(spec)) {
     throw invalidField(
@@ -59,7 +54,19 @@ export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): 
   const id = env.newId();
   unwrap(chooseSubnets(tx, { id, spec }));
   unwrap(chooseVni(tx, spec.driverOpts));
-  return tx.create('network', { id, spec });
+  return tx.create('network', { id, spec: withEncryption(tx, spec) });
+}
+
+/** Stores the cluster's default as the option, so that every client shows it and a later change has no effect. */
+function withEncryption(tx: ReadTx, spec: NetworkSpec): NetworkSpec {
+  const isDefault =
+    tx.cluster()?.encryptNetworks === true && spec.driverOpts?.[ENCRYPTED_OPTION] === undefined;
+  const driverOpts = isDefault ? { ...spec.driverOpts, [ENCRYPTED_OPTION]: 'true' } : spec.driverOpts;
+  if (!isEncryptedNetwork(driverOpts)) {
+    return spec;
+  }
+  assertManagersSupport(tx, 'networkEncryption', 'encrypted networks');
+  return { ...spec, driverOpts };
 }
 
 /**

@@ -4,6 +4,7 @@ import {
   hasSecretVariables,
   hasTmpfsOptions,
   constraintsOf,
+  isEncryptedNetwork,
   levelOf,
   type ConstraintSubject,
   type GenericResource,
@@ -14,7 +15,13 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { hasIpv6HostAddress, hasStaticPort, hostAddressesOf, hostModePorts } from '../allocator/ports.ts';
+import {
+  hasIpv6HostAddress,
+  hasStaticPort,
+  hostAddressesOf,
+  hostModePorts,
+  needsIngress,
+} from '../allocator/ports.ts';
 import { compileConstraint } from '../nodes/node-fitness.ts';
 import { hostPortText } from './host-ports.ts';
 
@@ -38,6 +45,8 @@ export interface Demand {
   readonly needsIpv6?: boolean;
   /** The minimum session level of the node's agent. */
   readonly sessionLevel: number;
+  /** The name of an encrypted network that the task joins. */
+  readonly encryptedNetwork?: string | undefined;
   /** 0 means unlimited. */
   readonly maxReplicasPerNode: number;
   readonly volumeDrivers: readonly string[];
@@ -116,7 +125,11 @@ export function fullDemandOf(tx: ReadTx, service: Service, task: Pick<Task, 'spe
   const needsIpv6 = networks.some(({ spec }) => spec.ipv6 === true) || hasIpv6HostAddress(service.spec);
   const demand = demandOf(service, task);
   const sessionLevel = Math.max(demand.sessionLevel, needsIpv6 ? levelOf('ipv6') : 0);
-  return { ...demand, needsIpv6, sessionLevel };
+  const ingress = needsIngress(service.spec)
+    ? tx.list('network').filter(({ spec }) => spec.ingress === true)
+    : [];
+  const encrypted = [...networks, ...ingress].find(({ spec }) => isEncryptedNetwork(spec.driverOpts));
+  return { ...demand, needsIpv6, sessionLevel, encryptedNetwork: encrypted?.spec.name };
 }
 
 function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean): number {

@@ -2,6 +2,7 @@ import { formatBytes } from '@skep/kernel';
 import {
   IPV6_DISABLED_LABEL,
   conditionOf,
+  encryptionProblemOf,
   sessionLevelOf,
   type Platform,
   type TaskReason,
@@ -19,6 +20,7 @@ export interface Filter {
     | 'plugin'
     | 'version'
     | 'constraint'
+    | 'encryption'
     | 'platform'
     | 'ipv6'
     | 'host-address'
@@ -169,6 +171,23 @@ const constraint: Filter = {
   },
 };
 
+/** Follows the constraints, so that its reason names a node that the task may use. */
+const encryption: Filter = {
+  name: 'encryption',
+  isDynamic: false,
+  appliesTo: (demand) => demand.encryptedNetwork !== undefined,
+  fits: (_demand, info) => encryptionProblemOf(info.node) === undefined,
+  explain: onNodes('network encryption not available'),
+  reason: (demand, [info]) => ({
+    code: 'sched.encryption',
+    params: {
+      net: demand.encryptedNetwork ?? '',
+      node: info === undefined ? '' : nameOf(info),
+      cause: encryptionProblemOf(info?.node) ?? '',
+    },
+  }),
+};
+
 /** Maps kernel architecture names to OCI names. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
 
@@ -268,6 +287,7 @@ export const FILTERS: readonly Filter[] = [
   plugin,
   version,
   constraint,
+  encryption,
   platform,
   ipv6,
   hostAddress,

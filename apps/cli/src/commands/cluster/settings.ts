@@ -18,6 +18,8 @@ interface SettingsOptions {
   readonly certExpiry?: string;
   readonly deployerPermissions?: string;
   readonly dispatcherHeartbeat?: string;
+  readonly encryptNetworks?: string;
+  readonly networkKeyInterval?: string;
   readonly logDriver?: string;
   readonly logOpt?: readonly string[];
   readonly logRetention?: string;
@@ -33,13 +35,14 @@ const NS_PER_MS = 1_000_000;
 
 /** Registers `swarm update`. */
 export function registerSettings(program: Command): void {
-  addAlertOptions(program.command('update'))
+  addEncryptionOptions(addAlertOptions(program.command('update')))
     .description('update the cluster settings')
     .examples(
       'swarm update --dispatcher-heartbeat 5s',
       'swarm update --autolock true',
       'swarm update --alert-memory 85 --alert-duration 5m',
       'swarm update --volume-failover false',
+      'swarm update --encrypt-networks true',
       'swarm update --log-opt max-size=50m --log-opt max-file=3',
       'swarm update --log-retention 30d --log-retention-size 5g',
       'swarm update --deployer-permissions host.paths,host.network',
@@ -99,10 +102,22 @@ export function registerSettings(program: Command): void {
           'The log settings apply to new containers. To recreate the tasks of a service, run "swarm service update --force SERVICE".',
         );
       }
+      if (options.encryptNetworks !== undefined) {
+        print('The default applies to new networks. Existing networks, including ingress, do not change.');
+      }
       if (options.autolock === 'true') {
         await printUnlockKey(connection);
       }
     });
+}
+
+function addEncryptionOptions(command: Command): Command {
+  return command
+    .option('--encrypt-networks <true|false>', 'encrypt new overlay networks by default (initially false)')
+    .option(
+      '--network-key-interval <duration>',
+      'age at which a node rotates its WireGuard key (initially 12h)',
+    );
 }
 
 function addAlertOptions(command: Command): Command {
@@ -154,6 +169,8 @@ export function settingsPatch(
       deployerPermissions === undefined ? undefined : parseHostPermissions(deployerPermissions),
     dispatcher:
       dispatcherHeartbeat === undefined ? undefined : { heartbeatPeriodNs: nanoseconds(dispatcherHeartbeat) },
+    encryptNetworks: parseBoolean(options.encryptNetworks),
+    networkKeyIntervalMs: parseMilliseconds('--network-key-interval', options.networkKeyInterval),
     logDriver: logDriverPatch(options, currentDriver),
     logRetention: compact({
       periodMs: parseMilliseconds('--log-retention', options.logRetention),

@@ -19,6 +19,7 @@ import { checkAutoscalers } from './autoscale.ts';
 import { checkCertificates } from './certificates.ts';
 import { checkConditions, checkHostConditions, failedCheck } from './conditions.ts';
 import { checkDomains } from './domains.ts';
+import { checkEncryption } from './encryption.ts';
 import type { Finding } from './finding.ts';
 import { checkIpv6Ports } from './ipv6.ts';
 import { checkLogLimit } from './logs.ts';
@@ -85,6 +86,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   },
   // A 0.1.0 manager has no backup schedule endpoint.
   backups: async (connection) => (await checkBackups(connection).catch(ignoreNotFound)) ?? [],
+  encryption: checkEncryption,
   access: checkMasking,
   loopback: checkLoopback,
   ipv6: checkIpv6Ports,

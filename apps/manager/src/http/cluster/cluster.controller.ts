@@ -9,9 +9,10 @@ import {
   ClusterSpec,
   DEFAULT_ALERT_THRESHOLDS,
   DEFAULT_LOG_DRIVER,
+  DEFAULT_NETWORK_KEY_INTERVAL_MS,
   logSettingsOf,
 } from '@skep/model';
-import { requireCluster, updateCluster } from '@skep/orchestrator/control/cluster';
+import { requireCluster, rotateNetworkKeys, updateCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';
@@ -29,6 +30,8 @@ const ExtraSettings = Cluster.pick({
   restrictLoopback: true,
   publishIpv6: true,
   maskSensitiveValues: true,
+  encryptNetworks: true,
+  networkKeyIntervalMs: true,
   caForceRotate: true,
 })
   .extend({ deployerPermissions: Cluster.shape.deployerRights })
@@ -50,6 +53,8 @@ function settingsOf(cluster: ClusterView): unknown {
     restrictLoopback,
     publishIpv6: cluster.publishIpv6,
     maskSensitiveValues,
+    encryptNetworks: cluster.encryptNetworks ?? false,
+    networkKeyIntervalMs: cluster.networkKeyIntervalMs ?? DEFAULT_NETWORK_KEY_INTERVAL_MS,
     logDriver,
     logRetention,
     alertThresholds: cluster.alertThresholds ?? DEFAULT_ALERT_THRESHOLDS,
@@ -129,6 +134,19 @@ export class ClusterController {
         });
         return syncUnlockKey(tx, cluster, this.randomBytes);
       },
+    );
+    return { rev, item: this.get() };
+  }
+
+  @Handles('rotateNetworkKeys')
+  async rotateNetworkKeys(@From() caller: Caller): Promise<ResponseOf<'rotateNetworkKeys'>> {
+    const { rev } = await this.writer.write<Cluster>(
+      caller,
+      {
+        action: 'networkKeys.rotate',
+        target: (cluster) => ({ kind: 'cluster', id: cluster.id, name: cluster.spec.name }),
+      },
+      rotateNetworkKeys,
     );
     return { rev, item: this.get() };
   }

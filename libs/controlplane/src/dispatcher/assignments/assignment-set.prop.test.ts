@@ -182,3 +182,20 @@ test('a standalone container attaches its node to the network, and its endpoint 
   expect(sentTo('n3', 7)).toContainEqual(['name-attachment1', undefined]);
   expect(sentTo('n1', SESSION_LEVEL)).toEqual([]);
 });
+
+test('only the nodes on an encrypted network get the keys of others, and an older agent gets neither', () => {
+  const cluster = new MemoryCluster();
+  // From value 32 on, a network is encrypted and a node has a key.
+  cluster.apply({ kind: 'network', index: 1, value: 33, isGone: false });
+  NODES.forEach((_, index) => cluster.apply({ kind: 'node', index, value: 32 + index, isGone: false }));
+  cluster.apply({ kind: 'task', index: 1, value: 2, isGone: false });
+  const sentTo = (nodeId: string, level: number) =>
+    new AssignmentSet(nodeId, level)
+      .complete(cluster.view)
+      .filter(({ kind }) => kind === 'network' || kind === 'wireguardPeer')
+      .map(({ id }) => id)
+      .sort();
+  expect(sentTo('n3', SESSION_LEVEL)).toEqual(['n1', 'n2', 'n3', 'net1']);
+  expect(sentTo('n1', SESSION_LEVEL)).toEqual(['n1']);
+  expect(sentTo('n3', 8)).toEqual([]);
+});

@@ -1,6 +1,7 @@
 import { defined } from '@skep/kernel';
 import {
   CONSOLE_ROUTE_ID,
+  isEncryptedNetwork,
   logSettingsOf,
   stopSettingsOf,
   sessionSupports,
@@ -32,6 +33,7 @@ import {
   toWireService,
   toWireTask,
 } from './wire-objects.ts';
+import { desiredWireGuardPeer, hasEncryptedNetwork } from './wireguard-assignments.ts';
 
 /** The order of puts: dependencies come before tasks. Removals use the reverse order. */
 const PUT_ORDER: readonly AssignmentKind[] = [
@@ -41,6 +43,7 @@ const PUT_ORDER: readonly AssignmentKind[] = [
   'config',
   'network',
   'peer',
+  'wireguardPeer',
   'service',
   'endpoint',
   ...PROXY_KINDS,
@@ -118,6 +121,7 @@ export class AssignmentSet {
   readonly #peers: SentPeers;
   #scope: NodeScope = { networkIds: new Set(), secretIds: new Set(), configIds: new Set() };
   #runsProxy = false;
+  #needsPeerKeys = false;
 
   constructor(nodeId: string, sessionLevel: number) {
     this.nodeId = nodeId;
@@ -148,6 +152,9 @@ export class AssignmentSet {
     this.#addScopeKeys(view, this.#scope, keys);
     this.#runsProxy = false;
     this.#updateProxyRole(view, keys);
+    this.#needsPeerKeys = false;
+    keys.add('wireguardPeer', this.nodeId);
+    this.#updatePeerKeys(view, keys);
     const peers = view.peers();
     this.#peers.rebase(peers);
     return this.#changes(
@@ -166,6 +173,7 @@ export class AssignmentSet {
     }
     if (isScopeStale) {
       this.#updateScope(view, keys);
+      this.#updatePeerKeys(view, keys);
     }
     this.#updateProxyRole(view, keys);
     const changes = this.#changes(view, keys, []);
@@ -191,6 +199,7 @@ export class AssignmentSet {
         return view.networks.get(object.id)?.spec.ingress === true || this.#scope.networkIds.has(object.id);
       case 'node':
         keys.add('peer', object.id);
+        keys.add('wireguardPeer', object.id);
         return false;
       case 'service':
         keys.add('service', object.id);
@@ -209,6 +218,7 @@ export class AssignmentSet {
       case 'cluster':
         keys.add('logSettings', LOG_SETTINGS_ID);
         keys.add('portSettings', PORT_SETTINGS_ID);
+        keys.add('wireguardPeer', this.nodeId);
         keys.add('proxy', PROXY_ASSIGNMENT_ID);
         keys.add('routes', CONSOLE_ROUTE_ID);
         return false;
@@ -222,6 +232,19 @@ export class AssignmentSet {
       for (const kind of PROXY_KINDS) {
         const ids = this.#runsProxy ? proxyIdsOf(view, kind) : [...this.#sent(kind).keys()];
         ids.forEach((id) => keys.add(kind, id));
+      }
+    }
+  }
+
+  /** Adds the public keys of all nodes if this node joins its first encrypted network or leaves its last. */
+  #updatePeerKeys(view: AssignmentView, keys: Keys): void {
+    if (hasEncryptedNetwork(view, this.#scope.networkIds) !== this.#needsPeerKeys) {
+      this.#needsPeerKeys = !this.#needsPeerKeys;
+      for (const id of (this.#needsPeerKeys
+        ? view.peers().fingerprints
+        : this.#sent('wireguardPeer')
+      ).keys()) {
+        keys.add('wireguardPeer', id);
       }
     }
   }
@@ -346,15 +369,12 @@ export class AssignmentSet {
         const node = id === this.nodeId ? undefined : view.nodes.get(id);
         return node === undefined ? undefined : view.shared.peer(node);
       }
-      case 'service': {
-        const service = view.services.get(id);
-        const { networkIds } = this.#scope;
-        const value =
-          service === undefined
-            ? undefined
-            : toWireService(service, { networkIds, sessionLevel: this.#sessionLevel });
-        return value === undefined ? undefined : withFingerprint({ op: 'put', kind, id, value });
-      }
+      case 'wireguardPeer':
+        return sessionSupports(this.#sessionLevel, 'encryptedNetworks')
+          ? desiredWireGuardPeer(view, id, { nodeId: this.nodeId, needsPeerKeys: this.#needsPeerKeys })
+          : undefined;
+      case 'service':
+        return this.#desiredService(view, id);
       case 'endpoint':
         return this.#desiredEndpoint(view, id);
       case 'logSettings':
@@ -380,8 +400,22 @@ export class AssignmentSet {
       : undefined;
   }
 
+  #desiredService(view: AssignmentView, id: string): DesiredObject | undefined {
+    const service = view.services.get(id);
+    const { networkIds } = this.#scope;
+    const value = service && toWireService(service, { networkIds, sessionLevel: this.#sessionLevel });
+    return value && withFingerprint({ op: 'put', kind: 'service', id, value });
+  }
+
   #desiredNetwork(view: AssignmentView, id: string): DesiredObject | undefined {
     const network = this.#scope.networkIds.has(id) ? view.networks.get(id) : undefined;
+    // An older agent would ignore the option and send plain text.
+    if (
+      isEncryptedNetwork(network?.spec.driverOpts) &&
+      !sessionSupports(this.#sessionLevel, 'encryptedNetworks')
+    ) {
+      return undefined;
+    }
     // A node that was downgraded may still have a task on a dual-stack network.
     const isKnown = network?.spec.ipv6 !== true || sessionSupports(this.#sessionLevel, 'ipv6');
     const wire = network === undefined ? undefined : toWireNetwork(network);

@@ -4,6 +4,7 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { defaultHostnameOf } from './task-hostnames.ts';
 import { EVERYWHERE, ROUTED, isAssigned, isLive, reachOf } from './wire-objects.ts';
+import { keyRotationOf, wireGuardLabelOf } from './wireguard-assignments.ts';
 
 /** A node that receives changes, with its networks as of the last assignments sent. */
 export interface Subscriber {
@@ -76,10 +77,7 @@ export class SubscriberIndex<L extends Subscriber> {
       case 'node':
         return isSamePeer(event.old, event.new) ? this.#ofLabels(event) : this.#byNode.values();
       case 'cluster':
-        return isSameProxy(event.old, event.new) &&
-          isDeepEqual(logSettingsOf(event.old), logSettingsOf(event.new))
-          ? []
-          : this.#byNode.values();
+        return hasSameSettings(event.old, event.new) ? [] : this.#byNode.values();
       case 'certificate':
         return event.old?.bundle?.chainPem === event.new?.bundle?.chainPem ? [] : this.#byNode.values();
       default:
@@ -166,13 +164,20 @@ function isSamePeer(before: Node | undefined, after: Node | undefined): boolean 
     after !== undefined &&
     before.status.addr === after.status.addr &&
     before.dataPathAddr === after.dataPathAddr &&
+    wireGuardLabelOf(before) === wireGuardLabelOf(after) &&
     before.description?.hostname === after.description?.hostname &&
     (before.status.state === 'ready') === (after.status.state === 'ready')
   );
 }
 
-function isSameProxy(before: Cluster | undefined, after: Cluster | undefined): boolean {
-  return isDeepEqual(before?.proxy, after?.proxy) && before?.acmeThumbprint === after?.acmeThumbprint;
+/** Whether the cluster settings that nodes receive are unchanged. */
+function hasSameSettings(before: Cluster | undefined, after: Cluster | undefined): boolean {
+  return (
+    isDeepEqual(before?.proxy, after?.proxy) &&
+    before?.acmeThumbprint === after?.acmeThumbprint &&
+    isDeepEqual(keyRotationOf(before), keyRotationOf(after)) &&
+    isDeepEqual(logSettingsOf(before), logSettingsOf(after))
+  );
 }
 
 /** Whether a task change can alter any assignment. Most changes are status reports, which cannot. */

@@ -2,7 +2,14 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { Mutex } from '@skep/io/concurrency';
 import { defined, errorMessage, hostOf } from '@skep/kernel';
-import { DATA_PATH_CONDITIONS, type Node, type ObservedCondition } from '@skep/model';
+import {
+  DATA_PATH_CONDITIONS,
+  WIREGUARD_OVERHEAD_BYTES,
+  isEncryptedNetwork,
+  wireGuardIdentityOf,
+  type Node,
+  type ObservedCondition,
+} from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 import type { DataPathResult } from '@skep/wire';
@@ -36,15 +43,26 @@ function conditionsOf(tx: ReadTx, node: Node, { silent, limited }: DataPathResul
     };
   };
   const conditions: ObservedCondition[] = [];
-  const blocked = readyPeers(silent).filter(({ status }) => status.isDataPathProbed === true);
+  if (silent.length + limited.length === 0) {
+    return conditions;
+  }
+  // The probes use the ingress network. If it is encrypted, nodes without a key are not on it.
+  const isEncrypted = tx
+    .list('network')
+    .some(({ spec }) => spec.ingress === true && isEncryptedNetwork(spec.driverOpts));
+  const isOnIngress = (each: Node): boolean => !isEncrypted || wireGuardIdentityOf(each) !== undefined;
+  const blocked = readyPeers(isOnIngress(node) ? silent : []).filter(
+    (peer) => peer.status.isDataPathProbed === true && isOnIngress(peer),
+  );
   if (blocked.length > 0) {
-    const port = String(tx.cluster()?.dataPathPort ?? 4789);
+    const port = String((isEncrypted ? wireGuardIdentityOf(node)?.port : tx.cluster()?.dataPathPort) ?? 4789);
     conditions.push({ kind: 'dataPathBlocked', params: { ...describe(blocked), port } });
   }
   const narrow = readyPeers(limited.map(({ nodeId }) => nodeId));
   if (narrow.length > 0) {
-    const lost = String(Math.min(...limited.map(({ lostBytes }) => lostBytes)));
-    const passed = String(Math.min(...limited.map(({ passedBytes }) => passedBytes)));
+    const overhead = isEncrypted ? WIREGUARD_OVERHEAD_BYTES : 0;
+    const lost = String(overhead + Math.min(...limited.map(({ lostBytes }) => lostBytes)));
+    const passed = String(overhead + Math.min(...limited.map(({ passedBytes }) => passedBytes)));
     conditions.push({ kind: 'dataPathMtu', params: { ...describe(narrow), lost, passed } });
   }
   return conditions;

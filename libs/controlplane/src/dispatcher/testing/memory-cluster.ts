@@ -1,4 +1,5 @@
 import { defined } from '@skep/kernel';
+import { WIREGUARD_LABEL } from '@skep/model';
 import type {
   Attachment,
   Certificate,
@@ -171,7 +172,11 @@ export class MemoryCluster {
   #network(id: string, step: Step): Network {
     return {
       ...meta(id, this.#version),
-      spec: { name: id, ingress: id === 'ingress' },
+      spec: {
+        name: id,
+        ingress: id === 'ingress',
+        ...(step.value >= 32 ? { driverOpts: { encrypted: '' } } : {}),
+      },
       ...(step.value % 4 === 0
         ? {}
         : { vni: 4096 + step.index, ipam: [{ subnet: '10.1.0.0/24', gateway: '10.1.0.1' }] }),
@@ -179,7 +184,15 @@ export class MemoryCluster {
   }
 
   #node(id: string, step: Step): Node {
+    const labels = { [WIREGUARD_LABEL]: `${String(step.value % 10).repeat(42)}A=,7947,0` };
+    const description = {
+      hostname: id,
+      platform: {},
+      resources: { nanoCpus: 0, memoryBytes: 0 },
+      engine: { version: '', labels },
+    };
     return {
+      ...(step.value >= 32 ? { description } : {}),
       ...meta(id, this.#version),
       spec: { role: 'worker', availability: 'active', labels: step.value % 3 === 0 ? { edge: '' } : {} },
       status: { state: step.value % 2 === 0 ? 'ready' : 'down', addr: `10.0.0.${String(step.index)}:1` },
@@ -255,7 +268,12 @@ function clusterOf({ value, isGone }: Step): Cluster {
     nodeLabel: value % 3 === 0 ? 'edge' : undefined,
     consoleDomain: isGone ? undefined : 'skep.test',
   });
-  return { ca: { keyPem: 'key' }, proxy, acmeThumbprint: String(value % 5) } as unknown as Cluster;
+  return {
+    ca: { keyPem: 'key' },
+    proxy,
+    acmeThumbprint: String(value % 5),
+    networkKeyGeneration: value >> 5,
+  } as unknown as Cluster;
 }
 
 export interface Step {

@@ -1,6 +1,7 @@
 import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
 import {
   STACK_LABEL,
+  isEncryptedNetwork,
   type Config,
   type ConfigSpec,
   type Network,
@@ -173,6 +174,16 @@ const CHANGES_MAX = ENTRY_CHANGES_MAX - 1;
 
 function deployNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): StackChange {
   const existing = tx.byName('network', spec.name);
+  if (
+    existing !== undefined &&
+    isEncryptedNetwork(spec.driverOpts) &&
+    !isEncryptedNetwork(existing.spec.driverOpts)
+  ) {
+    throw new SwarmError(
+      'failed_precondition',
+      `network ${spec.name} exists without encryption, and a deploy cannot change that; give the network a new name in the file, or remove the stack first`,
+    );
+  }
   const network = existing ?? createNetwork(tx, spec, env);
   return { kind: 'network', op: existing === undefined ? 'create' : 'none', id: network.id, name: spec.name };
 }

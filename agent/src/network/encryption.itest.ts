@@ -1,0 +1,222 @@
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+
+import { present } from '@skep/kernel';
+import { until } from '@skep/kernel/testing';
+import { wireGuardIdentityOf, type NodeDescription } from '@skep/model';
+import type { WireGuardPeer } from '@skep/wire';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+
+import { nodeMac } from './state/naming.ts';
+import { TestHosts, type TestHost } from './testing/hosts.ts';
+import { sampleEndpoint, sampleNetwork } from './testing/sample-cluster.ts';
+
+/** Encrypted networks on a real kernel: with its WireGuard in the virtual machine, and otherwise with wireguard-go. */
+const SECRET_VNI = 4097;
+const NETWORKS = [
+  sampleNetwork('secret', SECRET_VNI, '10.0.1.0/24', { driverOpts: { encrypted: '' } }),
+  sampleNetwork('plain', 4098, '10.0.2.0/24'),
+];
+const ENDPOINTS = ['1', '2'].flatMap((host) =>
+  NETWORKS.map(({ id }, net) =>
+    sampleEndpoint(`h${host}`, `h${host}`, id, `10.0.${String(net + 1)}.1${host}`),
+  ),
+);
+const SERVER = fileURLToPath(new URL('./testing/line-server.mjs', import.meta.url));
+const DEVICE = '$(ip -o link | grep -o "skw[0-9a-f]*")';
+const WAIT = { timeout: 60_000, interval: 100 };
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
+
+let hosts: TestHosts;
+let h1: TestHost;
+let h2: TestHost;
+const containerIds = new Map<TestHost, string>();
+let captured = '';
+let stopCapture = (): void => undefined;
+
+async function publishedKeyOf(host: TestHost, generation: number): Promise<WireGuardPeer> {
+  const labels = await host.call('encryptionLabels', null);
+  const identity = wireGuardIdentityOf({ description: { engine: { labels } } as NodeDescription });
+  const { publicKey, port } = present(identity, `the key of ${host.name}: ${JSON.stringify(labels)}`);
+  return { nodeId: host.name, publicKey, port, rotation: { generation, intervalMs: 3_600_000 } };
+}
+
+/** Acts as the leader: distributes the keys that the hosts publish. */
+async function distribute({ generation = 0, keysOf = hosts.all } = {}): Promise<WireGuardPeer[]> {
+  const wireguardPeers = await Promise.all(keysOf.map((host) => publishedKeyOf(host, generation)));
+  const peers = hosts.all.map(({ name, address }) => ({
+    nodeId: name,
+    hostname: name,
+    addr: address,
+    isReady: true,
+  }));
+  for (const host of hosts.all) {
+    const self = { nodeId: host.name, dataPathAddr: host.address, dataPathPort: 4789 };
+    await host.call('setClusterState', {
+      self,
+      networks: NETWORKS,
+      peers,
+      wireguardPeers,
+      services: [],
+      endpoints: ENDPOINTS,
+    });
+  }
+  return wireguardPeers;
+}
+
+const inside = (host: TestHost, command: string): Promise<string> =>
+  host.inside(containerIds.get(host) ?? '', command);
+const inTunnel = (host: TestHost, command: string): Promise<string> =>
+  host.shell(`nsenter --net=${host.tunnelNetns} sh -c '${command}'`);
+const wgShow = (host: TestHost, field: string): Promise<string> =>
+  inTunnel(host, `wg show ${DEVICE} ${field}`);
+
+/** Sends a datagram from h1's container to h2's, and returns the reply. */
+const send = (address: string, text: string): Promise<string> =>
+  inside(h1, `echo ${text} | socat -t 0.2 - UDP:${address}:7000`);
+const untilConnected = (): Promise<void> =>
+  vi.waitFor(async () => expect(await send('10.0.1.12', 'confidential')).toBe('h2'), WAIT);
+
+/** The plain network is the control: once its datagram is in the capture, all earlier packets are too. */
+async function expectNoPlainText(marker: string): Promise<void> {
+  await vi.waitFor(async () => {
+    await send('10.0.2.12', marker);
+    expect(captured).toContain(marker);
+  }, WAIT);
+  expect(captured.includes('confidential')).toBe(false);
+}
+
+beforeAll(async () => {
+  hosts = await TestHosts.create(2);
+  [h1, h2] = [hosts.host(1), hosts.host(2)];
+  [h1.wireguardPort, h2.wireguardPort] = [7947, 7950];
+  const tcpdump = hosts.onSwitch(() => spawn('tcpdump', ['-i', 'sw', '--immediate-mode', '-U', '-w', '-']));
+  tcpdump.stdout.on('data', (data: Buffer) => (captured += data.toString('latin1')));
+  stopCapture = () => tcpdump.kill();
+  await Promise.all(hosts.all.map((host) => host.start()));
+  await distribute();
+  await Promise.all(
+    hosts.all.map(async (host) => {
+      const attachments = ENDPOINTS.filter(({ nodeId }) => nodeId === host.name).map(
+        ({ networkId, address }) => ({ network: networkId, ipv4Address: address }),
+      );
+      containerIds.set(host, (await host.run({ name: host.name, taskId: host.name, attachments })).id);
+    }),
+  );
+  h2.serve(containerIds.get(h2) ?? '', process.execPath, [SERVER, '7000', 'h2']);
+  await expectNoPlainText('capture-started');
+});
+
+afterAll(async () => {
+  stopCapture();
+  await hosts.close();
+});
+
+test('carries packets of the full MTU, and the switch sees no payload', async () => {
+  await untilConnected();
+  expect(await inside(h1, 'ip link show eth0')).toContain('mtu 1390');
+  expect(await inside(h1, 'busybox ping -c 1 -W 20 -s 1362 10.0.1.12')).toContain('1 packets received');
+  await expectNoPlainText('first');
+  const fragments = await h1.shell(
+    `nstat -asz IpFragCreates; nsenter --net=${h1.tunnelNetns} nstat -asz IpFragCreates`,
+  );
+  expect(fragments.match(/IpFragCreates +\d+/g)?.map((line) => line.split(/ +/)[1])).toEqual(['0', '0']);
+});
+
+test('uses the WireGuard of the kernel if there is one', async () => {
+  const kind = existsSync('/sys/module/wireguard') ? 'wireguard' : 'tun';
+  expect(await inTunnel(h1, 'ip -d -j link')).toContain(`"info_kind":"${kind}"`);
+});
+
+test('accepts no plain packet for the encrypted network, with or without VXLAN', async () => {
+  const counters = (): Promise<string> => h2.shell('grep skx1001 /proc/net/dev');
+  const received = async (): Promise<string | undefined> =>
+    (await inside(h2, 'grep eth0 /proc/net/dev')).split(/ +/)[2];
+  // An established flow, which the forward chain accepts from any device.
+  await vi.waitFor(
+    async () =>
+      expect(await inside(h1, 'echo confidential | socat -t 0.2 - UDP:10.0.1.12:7000,sp=7001')).toBe('h2'),
+    WAIT,
+  );
+  const before = [await counters(), await received()];
+  // The client acts as a node that ignores the option, and then sends the same datagram without VXLAN.
+  const datagram = 'echo forged | socat -u - UDP:10.0.1.12:7000,bind=10.0.1.11:7001';
+  const output = await hosts.client(`set -e
+    ip link add old0 type vxlan id ${String(SECRET_VNI)} remote ${h2.address} dstport 4789
+    ip link set old0 addrgenmode none up
+    ip address add 10.0.1.11/24 dev old0
+    ip neigh add 10.0.1.12 lladdr ${nodeMac(h2.address)} dev old0
+    ${datagram}
+    ip route add 10.0.1.12 via ${h2.address}
+    ${datagram}`);
+  expect(output).toBe('');
+  await vi.waitFor(() => expect(captured.match(/forged/g)).toHaveLength(2), WAIT);
+  await expectNoPlainText('second');
+  expect([await counters(), await received()]).toEqual(before);
+});
+
+test('rotates both keys, and forgets the old ones', async () => {
+  const old = await distribute({ generation: 1 });
+  // The new keys are published, but not in use until the leader distributes them.
+  expect(await wgShow(h1, 'public-key')).toContain(old[0]?.publicKey);
+  const keys = await distribute({ generation: 1 });
+  expect(keys[1]?.publicKey).not.toBe(old[1]?.publicKey);
+  await untilConnected();
+  expect(await wgShow(h1, 'peers')).toBe(keys[1]?.publicKey);
+});
+
+test('keeps the tunnel while the daemon is down, and adopts it afterwards', async () => {
+  const state = (): Promise<string[]> =>
+    Promise.all([
+      inTunnel(h2, 'ip -o link'),
+      wgShow(h2, 'public-key'),
+      wgShow(h2, 'peers'),
+      h2.shell('ip -o link show skx1001'),
+    ]);
+  const before = await state();
+  await h2.untilWritten({ endpoints: ENDPOINTS });
+  await h2.crash();
+  await untilConnected();
+  await h2.start();
+  expect(await state()).toEqual(before);
+  await distribute({ generation: 1 });
+  await untilConnected();
+});
+
+test('sends nothing to a node whose key is unknown', async () => {
+  await distribute({ generation: 1, keysOf: [h1] });
+  expect(await send('10.0.1.12', 'confidential')).not.toBe('h2');
+  await expectNoPlainText('third');
+  await distribute({ generation: 1 });
+});
+
+test('sends nothing without the device and the firewall rules, and restores both', async () => {
+  await h1.crash();
+  await inTunnel(h1, `ip link del ${DEVICE}`);
+  await h1.shell('nft flush ruleset');
+  expect(await send('10.0.1.12', 'confidential')).not.toBe('h2');
+  await expectNoPlainText('fourth');
+  await h1.start();
+  await distribute({ generation: 1 });
+  await untilConnected();
+});
+
+test('recreates a device that is deleted while the daemon runs', async () => {
+  await inTunnel(h2, `ip link del ${DEVICE}`);
+  await untilConnected();
+});
+
+test('removes the tunnel with the last container, and rejects containers on a node that cannot encrypt', async () => {
+  await h1.remove(containerIds.get(h1) ?? '');
+  await until('the tunnel is removed', () => !existsSync(h1.tunnelNetns));
+  await h1.crash();
+  h1.wireguardPort = 0;
+  await h1.start();
+  await distribute({ generation: 1, keysOf: [h2] });
+  const attachments = [{ network: 'secret', ipv4Address: '10.0.1.11' }];
+  await expect(h1.run({ name: 'late', attachments })).rejects.toThrow(
+    'network secret is encrypted, and this node cannot encrypt: wireguard-port of swarmd is 0',
+  );
+});

@@ -1,0 +1,60 @@
+import { WIREGUARD_OVERHEAD_BYTES, isEncryptedNetwork } from '@skep/model';
+
+import { usablePeers, type ActiveOverlay } from '../state/active-overlays.ts';
+import type { PlanInput } from '../state/plan-input.ts';
+
+/** The desired WireGuard device, which carries the VXLAN packets of all encrypted networks. */
+export interface TunnelPlan {
+  /** The data path address of this host. It is also its address inside the tunnel. */
+  readonly address: string;
+  readonly mtu: number;
+  /** Undefined until the assignments are loaded. The device then keeps its peers. */
+  readonly peers: readonly TunnelPeer[] | undefined;
+}
+
+export interface TunnelPeer {
+  readonly hostname: string;
+  readonly publicKey: string;
+  readonly address: string;
+  readonly port: number;
+  /** Whether the peer must have its tunnel by now, so that a missing handshake is a fault. */
+  readonly isExpected: boolean;
+}
+
+/**
+ * Plans the tunnel, or nothing if this host is on no encrypted network. Its peers are the nodes that share such a
+ * network and have published a key. WireGuard drops packets for any other node.
+ */
+export function planTunnel(
+  { cluster, host }: PlanInput,
+  overlays: readonly ActiveOverlay[],
+): TunnelPlan | undefined {
+  const networks = overlays.filter(({ network }) => isEncryptedNetwork(network.driverOpts));
+  if (cluster === undefined || networks.length === 0) {
+    return undefined;
+  }
+  const hasIngress = networks.some(({ network }) => network.isIngress);
+  const endpoints = networks.flatMap((overlay) => overlay.endpoints);
+  const hosting = new Set(endpoints.map(({ nodeId }) => nodeId));
+  const serving = new Set(endpoints.filter(({ isServing }) => isServing).map(({ nodeId }) => nodeId));
+  const keys = new Map(cluster.wireguardPeers?.map((peer) => [peer.nodeId, peer]));
+  const byAddress = new Map<string, TunnelPeer>();
+  // A host that was installed again has two nodes with one address. The ready one comes last and wins.
+  for (const peer of usablePeers(cluster).sort((a, b) => Number(a.isReady) - Number(b.isReady))) {
+    const key = keys.get(peer.nodeId);
+    if (key !== undefined && (hasIngress || hosting.has(peer.nodeId))) {
+      byAddress.set(peer.addr, {
+        hostname: peer.hostname,
+        publicKey: key.publicKey,
+        address: peer.addr,
+        port: key.port,
+        isExpected: peer.isReady && (hasIngress || serving.has(peer.nodeId)),
+      });
+    }
+  }
+  return {
+    address: cluster.self.dataPathAddr,
+    mtu: host.underlayMtu - WIREGUARD_OVERHEAD_BYTES,
+    peers: cluster.wireguardPeers && [...byAddress.values()],
+  };
+}

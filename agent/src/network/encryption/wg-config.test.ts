@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+
+import { SilentPeers } from './silent-peers.ts';
+import { parseDump, planCommands } from './wg-config.ts';
+
+const peers = Array.from({ length: 500 }, (_, at) => ({
+  hostname: `h${String(at)}`,
+  publicKey: `key${String(at)}`,
+  address: `10.1.${String(at >> 8)}.${String(at & 255)}`,
+  port: 7947,
+  isExpected: true,
+}));
+const config = { privateKey: 'PRIVATE', publicKey: 'own', port: 7947, peers };
+/** All peers but the first had a handshake at second 1000. */
+const state = parseDump(
+  [
+    'PRIVATE\town\t7947\toff',
+    ...peers.map(({ publicKey, address }, at) =>
+      [publicKey, '(none)', `${address}:7947`, `${address}/32`, at === 0 ? 0 : 1000, 0, 0, 25].join('\t'),
+    ),
+  ].join('\n'),
+);
+
+test.each([peers, undefined].map((each) => [each]))('an unchanged device needs no command', (each) => {
+  expect(planCommands(state, { ...config, peers: each }).commands).toEqual([]);
+});
+
+test('the new key of one peer leaves the other 499 untouched', () => {
+  const rotated = peers.map((peer, at) => (at === 7 ? { ...peer, publicKey: 'new' } : peer));
+  const plan = planCommands(state, { ...config, peers: rotated });
+  expect(plan.commands).toEqual([
+    {
+      verb: 'addconf',
+      args: ['/dev/stdin'],
+      input:
+        '[Peer]\nPublicKey = new\nEndpoint = 10.1.0.7:7947\nAllowedIPs = 10.1.0.7/32\nPersistentKeepalive = 25\n',
+    },
+    { verb: 'set', args: ['peer', 'key7', 'remove'] },
+  ]);
+  expect(planCommands(plan.state, { ...config, peers: rotated }).commands).toEqual([]);
+});
+
+test('the private key is only in the input', () => {
+  const plan = planCommands(state, { ...config, publicKey: 'next' });
+  expect(plan.commands[0]?.input).toContain('PrivateKey = PRIVATE\n');
+  expect(JSON.stringify([state, plan.state, plan.commands.map(({ args }) => args)])).not.toContain('PRIVATE');
+});
+
+test('a peer is silent once it has had no session for the grace period', () => {
+  const silent = new SilentPeers();
+  const namesAt = (seconds: number, isExpected = true): string[] =>
+    silent
+      .observe(
+        peers.slice(0, 2).map((peer) => ({ ...peer, isExpected })),
+        state,
+        seconds * 1000,
+      )
+      .map(({ hostname }) => hostname);
+  expect([1000, 1015, 1181, 1196].map((seconds) => namesAt(seconds))).toEqual([
+    [],
+    ['h0'],
+    ['h0'],
+    ['h0', 'h1'],
+  ]);
+  expect(namesAt(1211, false)).toEqual([]);
+});

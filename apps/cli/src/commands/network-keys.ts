@@ -1,0 +1,57 @@
+import { allPages } from '@skep/contract';
+import { wireGuardIdentityOf, type Node } from '@skep/model';
+
+import { print } from '../terminal/output.ts';
+import { pollUntilDone } from '../wait/poll.ts';
+import type { Command } from './command.ts';
+import { formatNodeNames } from './doctor/network.ts';
+
+const WAIT_MS = 120_000;
+
+/** Registers `swarm network rotate-keys`. */
+export function registerRotateKeys(network: Command): void {
+  network
+    .command('rotate-keys')
+    .description('replace the WireGuard key of every node')
+    .examples('swarm network rotate-keys')
+    .handle(async ({ connection: { client } }) => {
+      const { item } = await client.call('rotateNetworkKeys', {});
+      let shown = '';
+      const show = (line: string): void => {
+        if (line !== shown) {
+          print(line);
+        }
+        shown = line;
+      };
+      const offline = await pollUntilDone({
+        limitMs: WAIT_MS,
+        detachHint: 'The rotation continues on the remaining nodes.',
+        onOutage: ({ message }) => show(`Retrying: ${message}`),
+        check: async () => {
+          const nodes = await allPages((query) => client.call('listNodes', { query }));
+          const progress = rotationProgress(nodes, item.networkKeyGeneration ?? 0);
+          show(progress.text);
+          return progress.isDone ? progress.offline : undefined;
+        },
+      });
+      if (offline.length > 0) {
+        print(`Offline, and rotated when they reconnect: ${formatNodeNames(offline)}`);
+      }
+    });
+}
+
+/** A rotation is done when every node with a key has published one of this generation, or is down. */
+export function rotationProgress(
+  nodes: readonly Node[],
+  generation: number,
+): { readonly text: string; readonly isDone: boolean; readonly offline: readonly Node[] } {
+  const keyed = nodes.filter((node) => wireGuardIdentityOf(node) !== undefined);
+  const outdated = keyed.filter((node) => (wireGuardIdentityOf(node)?.generation ?? 0) < generation);
+  const pending = outdated.filter(({ status }) => status.state !== 'down');
+  const count = `New keys: ${String(keyed.length - outdated.length)} of ${String(keyed.length)} nodes`;
+  return {
+    text: pending.length === 0 ? count : `${count}; waiting for ${formatNodeNames(pending)}`,
+    isDone: pending.length === 0,
+    offline: outdated.filter(({ status }) => status.state === 'down'),
+  };
+}

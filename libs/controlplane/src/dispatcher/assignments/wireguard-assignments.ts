@@ -1,0 +1,51 @@
+import {
+  DEFAULT_NETWORK_KEY_INTERVAL_MS,
+  WIREGUARD_LABEL,
+  isEncryptedNetwork,
+  wireGuardIdentityOf,
+  type Cluster,
+  type Node,
+} from '@skep/model';
+import type { WireGuardPeer } from '@skep/wire';
+
+import type { AssignmentView } from './assignment-view.ts';
+import type { DesiredObject } from './change-cache.ts';
+
+export function wireGuardLabelOf(node: Node | undefined): string | undefined {
+  return node?.description?.engine.labels?.[WIREGUARD_LABEL];
+}
+
+export function keyRotationOf(cluster: Cluster | undefined): NonNullable<WireGuardPeer['rotation']> {
+  return {
+    generation: cluster?.networkKeyGeneration ?? 0,
+    intervalMs: cluster?.networkKeyIntervalMs ?? DEFAULT_NETWORK_KEY_INTERVAL_MS,
+  };
+}
+
+export function hasEncryptedNetwork(view: AssignmentView, networkIds: ReadonlySet<string>): boolean {
+  return [...networkIds].some((id) => isEncryptedNetwork(view.networks.get(id)?.spec.driverOpts));
+}
+
+/**
+ * Returns the public key of the node `id` for a receiving node. Each node gets its own entry, which confirms its key
+ * and has the rotation settings. Only the nodes on an encrypted network get the entries of the others.
+ */
+export function desiredWireGuardPeer(
+  view: AssignmentView,
+  id: string,
+  receiver: { readonly nodeId: string; readonly needsPeerKeys: boolean },
+): DesiredObject | undefined {
+  const isSelf = id === receiver.nodeId;
+  const node = isSelf || receiver.needsPeerKeys ? view.nodes.get(id) : undefined;
+  const identity = wireGuardIdentityOf(node);
+  if (identity === undefined) {
+    return undefined;
+  }
+  const peer = { nodeId: id, publicKey: identity.publicKey, port: identity.port };
+  const value = isSelf ? { ...peer, rotation: keyRotationOf(view.cluster()) } : peer;
+  return {
+    change: { op: 'put', kind: 'wireguardPeer', id, value },
+    // All receivers share the label's string.
+    fingerprint: isSelf ? JSON.stringify(value) : (wireGuardLabelOf(node) ?? ''),
+  };
+}

@@ -1,0 +1,55 @@
+import { z } from 'zod';
+
+import type { Node } from './node.ts';
+
+/** The driver option that encrypts an overlay network, as in Docker. */
+export const ENCRYPTED_OPTION = 'encrypted';
+
+/** The engine label with a node's WireGuard public key, port and key generation. Absent if the node cannot encrypt. */
+export const WIREGUARD_LABEL = 'skep.wireguard';
+
+/** The engine label with the reason that a node cannot encrypt, and the remedy. */
+export const WIREGUARD_PROBLEM_LABEL = 'skep.wireguard-problem';
+
+/** Bytes that WireGuard over IPv4 adds: IPv4 20, UDP 8, header 16, authentication tag 16. */
+export const WIREGUARD_OVERHEAD_BYTES = 60;
+
+const MINUTE_MS = 60_000;
+export const DEFAULT_NETWORK_KEY_INTERVAL_MS = 12 * 60 * MINUTE_MS;
+
+/** The age at which a node replaces its WireGuard key. */
+export const NetworkKeyIntervalMs = z
+  .int()
+  .min(10 * MINUTE_MS, 'must be at least 10 minutes')
+  .max(365 * 24 * 60 * MINUTE_MS, 'must be at most 365 days');
+
+export interface WireGuardIdentity {
+  readonly publicKey: string;
+  readonly port: number;
+  /** The `networkKeyGeneration` of the cluster when the key was created. */
+  readonly generation: number;
+}
+
+export function formatWireGuardLabel({ publicKey, port, generation }: WireGuardIdentity): string {
+  return `${publicKey},${String(port)},${String(generation)}`;
+}
+
+type DescribedNode = Pick<Node, 'description'>;
+
+/** Returns what a node has published, or undefined if it cannot encrypt. Other nodes configure it, so it is validated. */
+export function wireGuardIdentityOf(node: DescribedNode | undefined): WireGuardIdentity | undefined {
+  const label = node?.description?.engine.labels?.[WIREGUARD_LABEL] ?? '';
+  const [, publicKey, port, generation] =
+    /^([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=),([1-9]\d{0,4}),(\d{1,15})$/.exec(label) ?? [];
+  return publicKey === undefined || Number(port) > 65_535
+    ? undefined
+    : { publicKey, port: Number(port), generation: Number(generation) };
+}
+
+/** Returns why a node cannot join encrypted networks, with the remedy, or undefined if it can. */
+export function encryptionProblemOf(node: DescribedNode | undefined): string | undefined {
+  return wireGuardIdentityOf(node) === undefined
+    ? (node?.description?.engine.labels?.[WIREGUARD_PROBLEM_LABEL] ??
+        'its Skep version is too old; upgrade it')
+    : undefined;
+}
