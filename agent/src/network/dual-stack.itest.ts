@@ -204,6 +204,28 @@ describe('published ports on IPv6', () => {
     },
   );
 
+  test('a UDP reply comes from the address that the client used', async () => {
+    await hosts.host(2).shell('ip address add fd00:88::22/64 dev eth0 nodad preferred_lft 0');
+    await push({ publishIpv6: false });
+    await push();
+    expect(await hosts.client(udp('fd00:88::22', 8080))).toMatch(/^legacy/);
+  });
+
+  test('a port that another process holds on IPv6 is reported', async () => {
+    const host = hosts.host(2);
+    await push({ publishIpv6: false });
+    const other = host.serveOnHost(process.execPath, [SERVER, '8080', 'other', 'fd00:88::2']);
+    await expect.poll(() => hosts.client(tcp('fd00:88::2', 8080)), EVENTUALLY).toMatch(/^other/);
+    await push();
+    expect((await host.call('stats', null)).problems).toContainEqual(
+      expect.stringContaining('tcp/8080 is published only on IPv4'),
+    );
+    other.kill();
+    await expect
+      .poll(() => push().then(() => hosts.client(tcp('fd00:88::2', 8080))), EVENTUALLY)
+      .toMatch(/^legacy/);
+  });
+
   test('host mode preserves the client address for a dual-stack task, and is relayed for others', async () => {
     expect(await hosts.client(tcp('fd00:88::1', 8081))).toBe('web.1.a fd00:88::200');
     expect(await inside('web.1.a', tcp('fd00:88::1', 8081))).toBe('web.1.a fd00:1::1');

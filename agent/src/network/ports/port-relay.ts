@@ -1,6 +1,7 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { connect, createServer } from 'node:net';
 import type { Server, Socket } from 'node:net';
+import { networkInterfaces } from 'node:os';
 
 /** The container address and port behind a published port. */
 export interface RelayTarget {
@@ -13,6 +14,9 @@ const CONNECTIONS_MAX = 1024;
 const UDP_IDLE_MS = 90_000;
 /** Datagrams beyond this backlog of a socket are dropped. */
 const UDP_QUEUE_MAX = 64;
+/** Limits on the sockets for single host addresses behind a UDP port on `::`. */
+const ADDRESSES_MAX = 32;
+const ADDRESS_SCAN_INTERVAL_MS = 5000;
 
 /**
  * Userland proxy for a published TCP port. It carries only what NAT cannot: connections to ::1, and connections whose
@@ -71,36 +75,88 @@ interface UdpFlow {
 
 /** Userland proxy for a published UDP port. Each client gets its own socket, which identifies the replies to it. */
 export class UdpRelay {
-  readonly #listener: UdpSocket;
+  /** By bound address. */
+  readonly #listeners = new Map<string, UdpSocket>();
   /** Least recently used first. */
   readonly #flows = new Map<string, UdpFlow>();
+  readonly #targetOf: () => RelayTarget | undefined;
+  #scannedAtMs = Number.NEGATIVE_INFINITY;
 
   /** @param fd a socket bound to `hostAddress`, which is closed with the relay. */
   constructor(fd: number, hostAddress: string, targetOf: () => RelayTarget | undefined) {
-    this.#listener = udpSocketFor(hostAddress);
-    this.#listener.on('message', (message, client) => {
-      const target = targetOf();
+    this.#targetOf = targetOf;
+    const listener = this.#listen(hostAddress, udpSocketFor(hostAddress)).bind({ fd });
+    if (hostAddress === '::') {
+      listener.on('message', () => {
+        this.#bindHostAddresses(listener.address().port);
+      });
+    }
+  }
+
+  close(): void {
+    for (const listener of this.#listeners.values()) {
+      listener.close();
+    }
+    this.#listeners.clear();
+    for (const key of this.#flows.keys()) {
+      this.#drop(key);
+    }
+  }
+
+  #listen(address: string, listener: UdpSocket): UdpSocket {
+    this.#listeners.set(address, listener);
+    return listener.on('message', (message, client) => {
+      const target = this.#targetOf();
       // Source port 0 is valid, but Node.js throws on a reply to it.
       if (target !== undefined && client.port !== 0 && target.port !== 0) {
-        const key = `${client.address} ${client.port} ${target.address}`;
-        const flow = this.#flows.get(key) ?? this.#open(key, client, target);
+        const key = `${address} ${client.address} ${client.port} ${target.address}`;
+        const flow = this.#flows.get(key) ?? this.#open(key, { address, client }, target);
         this.#flows.delete(key);
         this.#flows.set(key, flow);
         flow.timer.refresh();
         send(flow.socket, message, target);
       }
     });
-    this.#listener.bind({ fd });
   }
 
-  close(): void {
-    this.#listener.close();
-    for (const key of this.#flows.keys()) {
-      this.#drop(key);
+  /**
+   * A wildcard socket replies from the address that the kernel prefers, and a client that sent to another one drops the
+   * reply. Node.js does not report the destination of a datagram, so each address gets a socket once the port is in use.
+   */
+  #bindHostAddresses(port: number): void {
+    if (performance.now() - this.#scannedAtMs < ADDRESS_SCAN_INTERVAL_MS) {
+      return;
+    }
+    this.#scannedAtMs = performance.now();
+    const addresses = Object.values(networkInterfaces())
+      .flatMap((list = []) => list.filter(({ family, scopeid }) => family === 'IPv6' && scopeid === 0))
+      .map(({ address }) => address)
+      .slice(0, ADDRESSES_MAX);
+    for (const address of this.#listeners.keys()) {
+      if (address !== '::' && !addresses.includes(address)) {
+        this.#unbind(address);
+      }
+    }
+    for (const address of new Set(addresses.filter((one) => !this.#listeners.has(one)))) {
+      const listener = this.#listen(address, udpSocketFor(address, true));
+      // An address cannot be bound during duplicate address detection. The next scan tries again.
+      const onFailure = (): void => {
+        this.#unbind(address);
+      };
+      listener.once('error', onFailure).bind(port, address, () => listener.off('error', onFailure));
     }
   }
 
-  #open(key: string, client: RemoteInfo, target: RelayTarget): UdpFlow {
+  #unbind(address: string): void {
+    this.#listeners.get(address)?.close();
+    this.#listeners.delete(address);
+  }
+
+  #open(
+    key: string,
+    from: { readonly address: string; readonly client: RemoteInfo },
+    target: RelayTarget,
+  ): UdpFlow {
     const [oldest] = this.#flows.keys();
     if (oldest !== undefined && this.#flows.size >= CONNECTIONS_MAX) {
       this.#drop(oldest);
@@ -110,9 +166,10 @@ export class UdpRelay {
       this.#drop(key);
     }, UDP_IDLE_MS).unref();
     socket.on('message', (message, sender) => {
-      if (sender.address === target.address && sender.port === target.port) {
+      const listener = this.#listeners.get(from.address);
+      if (listener !== undefined && sender.address === target.address && sender.port === target.port) {
         timer.refresh();
-        send(this.#listener, message, client);
+        send(listener, message, from.client);
       }
     });
     return { socket, timer };
@@ -127,8 +184,8 @@ export class UdpRelay {
 }
 
 /** A socket error loses one datagram, which UDP allows. */
-function udpSocketFor(address: string): UdpSocket {
-  return createSocket(address.includes(':') ? 'udp6' : 'udp4')
+function udpSocketFor(address: string, reuseAddr = false): UdpSocket {
+  return createSocket({ type: address.includes(':') ? 'udp6' : 'udp4', reuseAddr })
     .on('error', () => undefined)
     .unref();
 }

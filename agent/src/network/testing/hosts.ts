@@ -236,10 +236,12 @@ export class TestHost {
   }
 
   /** Like {@link serve}, in the host's namespace. */
-  serveOnHost(command: string, args: readonly string[]): void {
-    this.#programs.push(
-      this.#netns.enter(this.name, () => spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'] })),
+  serveOnHost(command: string, args: readonly string[]): ChildProcess {
+    const child = this.#netns.enter(this.name, () =>
+      spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'] }),
     );
+    this.#programs.push(child);
+    return child;
   }
 
   /** The file of the namespace that holds the WireGuard device. */

@@ -5,7 +5,11 @@ import { createSocket } from 'node:dgram';
 const [ownPort, address, port, timeoutMs] = process.argv.slice(2);
 const socket = createSocket({ type: address.includes(':') ? 'udp6' : 'udp4', reuseAddr: true });
 const send = (done) => socket.send('x', Number(port), address, done);
-socket.on('message', (message) => {
+socket.on('message', (message, sender) => {
+  // As a connected socket would.
+  if (sender.address !== address) {
+    return;
+  }
   console.log(message.toString());
   process.exit(0);
 });
