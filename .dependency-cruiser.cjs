@@ -216,7 +216,7 @@ const folderLayers = {
     'container',
     'attachable',
   ],
-  'agent/src/volume': ['local', 'sync', 'transfer'],
+  'agent/src/volume': ['plugin', 'local', 'sync', 'transfer'],
 };
 const folderOf = (name) => (name === 'agent' || name.includes('/') ? name : `libs/${name}`);
 const allFolders = [...Object.keys(mayImport), 'tests', 'tools'];

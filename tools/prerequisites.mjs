@@ -43,6 +43,8 @@ const TESTS = {
   sshd: 'openssh-server',
   'systemd-socket-activate': 'systemd',
   pgbouncer: 'pgbouncer',
+  rclone: 'rclone',
+  fusermount3: 'fuse3',
   pebble: 'pebble',
   knotd: 'knot',
   knsupdate: 'knot-dnsutils',

@@ -98,6 +98,7 @@ function configOf(flags: FlagValues, environment: Readonly<Record<string, string
     /** Mirror URLs by registry domain, in the order in which they are tried. */
     registryMirrors: parseMirrors(flags['registry-mirror']),
     registryCertificates: flags['registry-certs'],
+    pluginDirectories: flags['plugin-dir'],
     /** Proxies for registry requests. */
     proxies: proxiesOf(
       environment,
@@ -140,6 +141,7 @@ export function engineSettings(config: AgentConfig) {
       certificateDirectory: config.registryCertificates,
       proxies: config.proxies,
     },
+    pluginDirectories: config.pluginDirectories,
     imageWatermarks: config.imageGc,
     logging: config.logging,
   };

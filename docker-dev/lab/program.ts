@@ -56,7 +56,8 @@ export interface HostEngine {
 
 export const SKEP_ENGINE: HostEngine = {
   pathsOf: (host) => host,
-  argvOf: (host) => agentArgv(host, prepareForManager(host)),
+  // The volume plugins of this machine do not belong to the lab's hosts.
+  argvOf: (host) => [...agentArgv(host, prepareForManager(host)), `--plugin-dir=${host.runRoot}/plugins`],
 };
 
 export const SKEP_WITHOUT_DATABASE: HostEngine = {

@@ -42,6 +42,9 @@ docker-socket: auto
 #https-proxy:
 #no-proxy:
 
+# Directories with the sockets and spec files of volume plugins.
+#plugin-dir: [/run/docker/plugins, /etc/docker/plugins, /usr/lib/docker/plugins]
+
 # DNS servers for containers. Default: the host's DNS servers.
 #dns: []
 # Maximum number of task containers that start concurrently.

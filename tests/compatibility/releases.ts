@@ -38,7 +38,7 @@ export const RELEASES: readonly Release[] = [
     storeLevel: 0,
     hasHistoryInBackups: false,
     hasVolumeBackups: false,
-    unknownAgentFlags: ['--config', '--no-proxy', '--upgrade-command'],
+    unknownAgentFlags: ['--config', '--no-proxy', '--plugin-dir', '--upgrade-command'],
     unbundledPackages: ['@prisma/client', '@prisma/adapter-pg', 'pg'],
     // The text of a stack can contain the values of variables.
     raisedRoles: { getStackSource: 'deployer', planStack: 'deployer' },
@@ -71,7 +71,7 @@ export const RELEASES: readonly Release[] = [
     storeLevel: 6,
     hasHistoryInBackups: true,
     hasVolumeBackups: true,
-    unknownAgentFlags: [],
+    unknownAgentFlags: ['--plugin-dir'],
     unbundledPackages: [],
     raisedRoles: {},
     knownDifferences: [

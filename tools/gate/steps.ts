@@ -144,6 +144,7 @@ const SUITES: readonly Suite[] = [
       'autoscale',
       'encrypted-networks',
       'housekeeping',
+      'volume-plugins',
       'swarm-cli',
       'lost-cluster',
     ),

@@ -141,7 +141,7 @@ describe('the packaged file', () => {
     for (const { name, value, isComment } of lines.filter((commandLine) => commandLine.isComment)) {
       const fallback = defaults[name] ?? (name === 'no-database' ? false : '');
       expect(`${name}: ${value}`, String(isComment)).toBe(
-        `${name}: ${Array.isArray(fallback) ? '[]' : (fallback as string)}`,
+        `${name}: ${Array.isArray(fallback) ? `[${fallback.join(', ')}]` : (fallback as string)}`,
       );
     }
     expect(await effective(text)).toMatchObject({ dockerSocketLink: 'auto' });

@@ -80,6 +80,11 @@ export const OPTION_HELP: Readonly<Record<OptionName, OptionHelp>> = {
     value: 'DIR',
     description: 'Directory with the CA certificates of registries, as `DIR/HOST:PORT/*.crt`',
   },
+  'plugin-dir': {
+    value: 'DIR',
+    description: 'Directory with the `.sock`, `.spec` and `.json` files of volume plugins',
+    fallback: '`/run/docker/plugins`, `/etc/docker/plugins`, `/usr/lib/docker/plugins`',
+  },
   'http-proxy': {
     value: 'URL',
     description: 'Proxy for HTTP requests to registries and for downloads in builds and imports',

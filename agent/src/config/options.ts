@@ -63,6 +63,9 @@ export const Flags = z.strictObject({
     .array(z.string().regex(MIRROR, 'must be URL or DOMAIN=URL, without credentials or a query string'))
     .default([]),
   'registry-certs': AbsolutePath.default('/etc/docker/certs.d'),
+  'plugin-dir': z
+    .array(AbsolutePath)
+    .default(['/run/docker/plugins', '/etc/docker/plugins', '/usr/lib/docker/plugins']),
   'http-proxy': ProxyAddress.optional(),
   'https-proxy': ProxyAddress.optional(),
   'no-proxy': z.string().optional(),

@@ -74,6 +74,7 @@ const LINKS: Readonly<Partial<Record<OptionName, string>>> = {
   'socket-group': '[The local socket](../security.md#the-local-socket)',
   'insecure-registry': '[Insecure registries](../registries.md#private-cas-and-insecure-registries)',
   'registry-mirror': '[Mirrors](../registries.md#mirrors)',
+  'plugin-dir': '[Volume plugins](../volume-plugins.md#discovery)',
   'https-proxy': '[HTTP proxies](../containers.md#http-proxies)',
   'log-driver': '[Log drivers](../operations/log-drivers.md#node-defaults)',
   'image-gc': '[Garbage collection](../images.md#garbage-collection)',

@@ -19,7 +19,8 @@ import type { HostMetrics } from '@skep/wire';
 import { pino, type Logger } from 'pino';
 
 import { readFileOrEmpty } from '../process/optional-files.ts';
-import { LocalVolumes, directoryBytes } from '../volume/local/local-volumes.ts';
+import { directoryBytes } from '../volume/local/directory-bytes.ts';
+import type { LocalVolumes } from '../volume/local/local-volumes.ts';
 import type { ContainerApi } from './api/container-api.ts';
 import type {
   DiskUsage,
@@ -46,6 +47,7 @@ import { ensureInitLayer } from './container/rootfs/init-layer.ts';
 import { VolumeFreezer } from './container/volume-freezer.ts';
 import { recover } from './engine-recovery.ts';
 import { chooseRuntime, findRuntimes, requireConmon } from './engine-runtimes.ts';
+import { openVolumes } from './engine-volumes.ts';
 import { ExecManager } from './exec/exec-manager.ts';
 import type { Watermarks } from './image/gc-policy.ts';
 import { ImageCollector, WATERMARKS_DEFAULT } from './image/image-collector.ts';
@@ -88,6 +90,8 @@ export interface EngineOptions {
   /** Without a provider, only the network modes `none`, `host` and `container:` work. */
   readonly networks?: NetworkProvider | undefined;
   readonly registries?: RegistryConfig;
+  /** Directories with the sockets and spec files of volume plugins. Default: none. */
+  readonly pluginDirectories?: readonly string[];
   /** Socket of the Docker API that this engine is served on. */
   readonly apiSocket?: string;
   readonly log?: Logger;
@@ -230,13 +234,7 @@ export class Engine implements EngineApi {
       privateDirectories: [paths.dataRoot, paths.containers, paths.runRoot, paths.bundles, paths.secrets],
       probe: { source: paths.initLayer, target: join(paths.mapped, 'probe') },
     });
-    const volumes = await LocalVolumes.open({
-      root: `${options.dataRoot}/volumes`,
-      db,
-      events,
-      pool: transferPool,
-      usersOf: (name) => volumeUsers(containers, name),
-    });
+    const volumes = await openVolumes(options, { db, events, transferPool, containers, log });
     const cgroups = observeCgroups();
     const context: EngineContext = {
       log,
@@ -308,6 +306,8 @@ export class Engine implements EngineApi {
       runtimes: Object.fromEntries(versions),
       defaultRuntime: this.#context.defaultRuntime,
       defaultLogDriver: this.#context.logging?.driver ?? 'json-file',
+      volumePlugins: this.volumes.plugins.drivers(),
+      volumePluginProblems: this.volumes.plugins.problems(),
       conmonVersion: conmon === undefined ? '' : versionText(conmon),
       containers: statuses.length,
       containersRunning: count('running', 'restarting'),
@@ -449,13 +449,6 @@ export class Engine implements EngineApi {
       await this.#lifecycle.declareLost(entry);
     }
   }
-}
-
-function volumeUsers(containers: ContainerStore, name: string): readonly string[] {
-  return containers
-    .list()
-    .filter(({ record }) => record.mounts.some((mount) => mount.type === 'volume' && mount.name === name))
-    .map(({ record }) => record.id);
 }
 
 function openAppArmor(log: Logger): AppArmor {

@@ -59,7 +59,7 @@ class TestNode {
     const options = { routes, bytesPerSecond: 0, timers: processTimers, nowMs: () => Date.now(), log };
     this.#server = new PeerImageServer(this.#tls, { ...options, images: this.fixture.engine.shared });
     this.#port = await this.#server.listen(0, '127.0.0.1');
-    this.volumes.start((report) => this.reports.push(report));
+    this.volumes.start((report) => report.t === 'volumes' && this.reports.push(report));
     this.volumes.connected(9);
   }
 

@@ -1,7 +1,8 @@
 import type { Readable } from 'node:stream';
 
 import { SwarmError, errorMessage, type Timers } from '@skep/kernel';
-import type { HostResponse, VolumeReport, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
+import type { NodeDescription } from '@skep/model';
+import type { AgentMessage, HostResponse, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { NodeTls } from '../cluster/identity-store.ts';
@@ -10,7 +11,7 @@ import type { Engine } from '../engine/engine.ts';
 import type { NodeRoute } from '../images/peer-image-server.ts';
 import { runBackupHook } from './backup-hook.ts';
 import { DirectoryFinder } from './find-directory.ts';
-import { isMountNeeded } from './local/mount-options.ts';
+import { isStoredElsewhere } from './local/mount-options.ts';
 import type { CommitRequest } from './local/volume-records.ts';
 import { snapshotVolumes, type SnapshotPorts } from './sync/snapshot.ts';
 import { TreeSync } from './sync/tree-sync.ts';
@@ -40,7 +41,10 @@ export class NodeVolumes {
   readonly #target: TransferTarget;
   readonly #inventory: VolumeInventory;
   readonly #directories: DirectoryFinder;
-  #send: (report: VolumeReport) => void = () => undefined;
+  #send: (message: AgentMessage) => void = () => undefined;
+  #unsubscribe: () => void = () => undefined;
+  /** Set once the volume plugins have changed, because the description in a `hello` may then be outdated. */
+  #sendDescription: (() => void) | undefined;
   #cleanup: Promise<void> = Promise.resolve();
 
   constructor(options: NodeVolumesOptions) {
@@ -66,9 +70,18 @@ export class NodeVolumes {
     this.route = { prefix: PATH_PREFIX, serve: (...request) => this.#source.serve(...request) };
   }
 
-  /** `send` delivers a report to the leader. */
-  start(send: (report: VolumeReport) => void): void {
+  /** `send` delivers a message to the leader. The node's description is sent when its volume plugins change. */
+  start(send: (message: AgentMessage) => void, describe?: () => Promise<NodeDescription>): void {
     this.#send = send;
+    this.#unsubscribe = this.#options.engine.volumes.plugins.registry.onChange(() => {
+      this.#sendDescription ??= () =>
+        void describe?.().then(
+          (description) => send({ t: 'description', description }),
+          (error: unknown) =>
+            this.#options.log.warn({ err: errorMessage(error) }, 'failed to describe the node'),
+        );
+      this.#sendDescription();
+    });
     this.#cleanup = this.#store.removeLeftovers().catch((error: unknown) => {
       this.#options.log.warn({ err: errorMessage(error) }, 'failed to delete temporary volume files');
     });
@@ -76,6 +89,7 @@ export class NodeVolumes {
 
   /** Aborts all transfers. Their files stay, so they can be resumed. */
   async stop(): Promise<void> {
+    this.#unsubscribe();
     this.disconnected();
     this.#source.revoke();
     await Promise.all([this.#store.stop(), this.#sync.close()]);
@@ -83,6 +97,7 @@ export class NodeVolumes {
 
   connected(managerLevel: number): void {
     this.#inventory.connected(managerLevel, this.#send);
+    this.#sendDescription?.();
   }
 
   disconnected(): void {
@@ -136,8 +151,9 @@ export class NodeVolumes {
       tempDir: await this.#store.snapshotDirectory(),
       log,
       volume: async (name) => {
-        const { mountpoint, labels, options, dataId = '' } = await engine.volumes.inspect(name);
-        if (isMountNeeded(options)) {
+        const volume = await engine.volumes.inspect(name);
+        const { mountpoint, labels, dataId = '' } = volume;
+        if (isStoredElsewhere(volume)) {
           const message = `volume ${name} is mounted from a device or server; back it up there`;
           throw new SwarmError('failed_precondition', message);
         }

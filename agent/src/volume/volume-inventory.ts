@@ -109,13 +109,20 @@ export class VolumeInventory {
     }
   }
 
-  #describe({ name, options, labels, copyId }: VolumeRecord): NodeVolume {
+  #describe({ name, options, labels, copyId, plugin }: VolumeRecord): NodeVolume {
     const optionsDigest = volumeOptionsDigest(options);
-    // A volume with options is never read here: its server may be down.
+    // A volume with options or a plugin is never read here: its server may be down.
     const hasData =
+      plugin !== undefined ||
       optionsDigest !== undefined ||
       (this.#hasData.get(name) ?? hasEntries(this.#ports.volumes.mountpoint(name)));
     this.#hasData.set(name, hasData);
-    return defined({ name, storage: volumeStorageOf(options, labels), copyId, hasData, optionsDigest });
+    return defined({
+      name,
+      storage: volumeStorageOf(options, labels, plugin?.driver),
+      copyId,
+      hasData,
+      optionsDigest,
+    });
   }
 }

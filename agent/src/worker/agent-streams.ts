@@ -17,7 +17,7 @@ import type { NodeBuilds } from '../builds/node-builds.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
 import { loadImage, saveImage } from '../volume/image-archives.ts';
-import { isMountNeeded } from '../volume/local/mount-options.ts';
+import { isStoredElsewhere } from '../volume/local/mount-options.ts';
 import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import { ExecSessions, type ExecSessionStore } from './exec/exec-sessions.ts';
@@ -266,7 +266,7 @@ async function pumpOut(stream: OpenStream, source: Readable): Promise<void> {
 /** Returns the named volumes whose data is on this host. Remote mounts are not backed up here. */
 function localVolumeNames(volumes: readonly VolumeDetails[]): string[] {
   return volumes
-    .filter(({ isAnonymous, options }) => !isAnonymous && !isMountNeeded(options))
+    .filter((volume) => !volume.isAnonymous && !isStoredElsewhere(volume))
     .map(({ name }) => name)
     .sort();
 }

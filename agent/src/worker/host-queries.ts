@@ -18,7 +18,7 @@ import type { ContainerApi, ContainerSummary } from '../engine/api/container-api
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { ImageApi, ImageSummary } from '../engine/api/image-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
-import { isMountNeeded, type VolumeOptions } from '../volume/local/mount-options.ts';
+import { isStoredElsewhere } from '../volume/local/mount-options.ts';
 import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import { measureDiskUsage } from './disk-usage.ts';
@@ -259,10 +259,10 @@ export class HostQueryHandler {
   }
 
   async #measureAll(volumes: readonly VolumeDetails[]): Promise<void> {
-    for (const { name, options } of volumes) {
+    for (const volume of volumes) {
       // Remote mounts use no local space.
-      if (!isMountNeeded(options)) {
-        await this.#measure(name);
+      if (!isStoredElsewhere(volume)) {
+        await this.#measure(volume.name);
       }
     }
   }
@@ -354,7 +354,7 @@ function toHostVolume(
   users: ReadonlyMap<string, ContainerReference>,
   measured: Measured | undefined,
 ): HostVolume {
-  const { name, driver, createdAtMs, labels, options, isAnonymous } = volume;
+  const { name, driver, createdAtMs, labels, isAnonymous } = volume;
   return defined({
     name,
     driver,
@@ -362,15 +362,15 @@ function toHostVolume(
     labels: { ...labels },
     isAnonymous,
     dataId: volume.dataId,
-    mountedFrom: isMountNeeded(options) ? describeMountSource(options) : undefined,
+    mountedFrom: isStoredElsewhere(volume) ? describeMountSource(volume) : undefined,
     ...measured,
     usedBy: volume.usedBy.flatMap((id) => users.get(id) ?? []),
   });
 }
 
-/** Omits the `o` option, which may contain a password. */
-function describeMountSource({ type = '', device = '' }: VolumeOptions): string {
-  return `${type} ${device}`.trim();
+/** Omits the `o` option and the options of a plugin, which may contain a password. */
+function describeMountSource({ driver, options: { type = '', device = '' } }: VolumeDetails): string {
+  return driver === 'local' ? `${type} ${device}`.trim() : `plugin ${driver}`;
 }
 
 const S_IFMT = 0o170000;

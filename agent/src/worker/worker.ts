@@ -175,7 +175,7 @@ export class Worker {
     this.#runners.forEach((runner) => {
       runner.reconcile();
     });
-    this.#options.volumes?.start(this.#send);
+    this.#options.volumes?.start(this.#send, this.#options.describe);
     this.#options.images?.start(this.#send);
     this.#session.start();
   }

@@ -36,6 +36,7 @@ const FAILURES: readonly Pick<TaskStatus, 'err' | 'reason'>[] = [
     reason: { code: 'start.command', params: { cmd: `/run ${MARKER}` } },
   },
   { err: `failed to mount local volume: mount //nas/share:/v, data: pass=${MARKER}: permission denied` },
+  { err: `VolumeDriver.Create of volume plugin rclone returned: invalid remote :sftp,pass=${MARKER}:` },
 ];
 const CONTAINER = {
   id: 'c1',

@@ -65,9 +65,9 @@ describe('settings that behave differently in a cluster are reported at their li
 
   test.each<[string, string, string]>([
     [
-      'a volume driver that no node has',
-      'volumes:\n  a: {driver: glusterfs}\n',
-      '5:15 volume driver "glusterfs" is not supported',
+      'a managed volume plugin',
+      'volumes:\n  a: {driver: rclone/docker-volume-rclone:latest}\n',
+      '5:15 volume driver "rclone/docker-volume-rclone:latest" is a managed plugin.*"rclone serve docker"',
     ],
     [
       'a bridge option that keeps ports private',

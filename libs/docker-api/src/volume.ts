@@ -20,6 +20,6 @@ export interface DockerVolume {
   readonly CreatedAt: string;
   readonly Labels: Readonly<Record<string, string>> | null;
   readonly Options: Readonly<Record<string, string>> | null;
-  readonly Scope: 'local';
+  readonly Scope: 'local' | 'global';
   readonly UsageData?: { readonly Size: number; readonly RefCount: number };
 }

@@ -99,6 +99,13 @@ export const SavedVolume = z.strictObject({
 });
 export type SavedVolume = z.infer<typeof SavedVolume>;
 
+export const SkippedVolume = z.strictObject({
+  name: z.string(),
+  /** Such as `nfs :/share` or `plugin rclone`. */
+  mountedFrom: z.string(),
+});
+export type SkippedVolume = z.infer<typeof SkippedVolume>;
+
 export const SavedImage = z.strictObject({
   /** The reference that a service uses. */
   name: z.string(),
@@ -156,6 +163,8 @@ export const BackupRecord = z.strictObject({
   checkedAtMs: z.int().optional(),
   contents: z.record(z.string(), z.int()).optional(),
   volumes: z.array(SavedVolume).optional(),
+  /** Volumes that were not saved because a server, device or plugin stores them. At most 100. */
+  skippedVolumes: z.array(SkippedVolume).optional(),
   images: z.array(SavedImage).optional(),
   /** The retention rules have expired it. It remains because `volumes` lists the newest copies of those volumes. */
   isKeptForVolumes: z.boolean().optional(),

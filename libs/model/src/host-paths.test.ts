@@ -63,3 +63,13 @@ test('a template in the mount options of a volume needs host.paths', () => {
   const spec = service({ type: 'volume', source: 'v', target: '/v', volume: { driver } });
   expect(addedHostRequirements(undefined, spec)).toMatchObject([{ right: 'host.paths' }]);
 });
+
+test('any option of a volume plugin needs host.paths, and a grant covers only the same options', () => {
+  const using = (options: Record<string, string>): ServiceSpec =>
+    service({ type: 'volume', source: 'v', target: '/v', volume: { driver: { name: 'rclone', options } } });
+  const granted = using({ type: 'nfs', path: '/srv' });
+  expect(addedHostRequirements(undefined, using({}))).toEqual([]);
+  expect(addedHostRequirements(undefined, granted)).toMatchObject([{ right: 'host.paths', isNew: true }]);
+  expect(addedHostRequirements(granted, using({ path: '/srv', type: 'nfs' }))).toEqual([]);
+  expect(addedHostRequirements(granted, using({ type: 'nfs', path: '/etc' }))).toHaveLength(1);
+});

@@ -4,6 +4,7 @@ import type { Mount } from './container-spec.ts';
 import { truncate, type HostRequirement } from './host-requirement.ts';
 import type { ServiceSpec } from './service.ts';
 import { expandTemplate } from './task-template.ts';
+import { isPluginDriver } from './volume-storage.ts';
 
 /** The parts of a service's spec that its templates can read. */
 type TemplateInputs = Pick<ServiceSpec, 'name' | 'labels'>;
@@ -74,15 +75,23 @@ function displayedSource(source: string, { name, labels = {} }: TemplateInputs):
   }
 }
 
-/** The driver options of a `local` volume can mount a directory or disk of the host. */
+/** The driver options of a volume can mount a directory or disk of the host. */
 function volumeRequirements({ volume, readOnly }: Mount, path: string): HostRequirement[] {
-  const options = volume?.driver?.options ?? {};
-  if (!isHostVolume(options)) {
+  const { name = '', options = {} } = volume?.driver ?? {};
+  if (!isHostVolume(options, name)) {
     return [];
   }
+  const grantsOf = (source: readonly unknown[]): string[] => {
+    // As with bind mounts, a grant covers only the same subpath.
+    const key = JSON.stringify([...source, volume?.subpath ?? '']);
+    return [`volume:${key}`, ...(readOnly === true ? [] : [`write:${key}`])];
+  };
+  if (isPluginDriver(name)) {
+    const what = `passes options to volume plugin ${truncate(name)}, which can expose host files`;
+    const grants = grantsOf([name, Object.entries(options).sort(([a], [b]) => (a < b ? -1 : 1))]);
+    return [{ right: 'host.paths', what, path, grants, isNew: true }];
+  }
   const { type = '', device = '', o = '' } = options;
-  // As with bind mounts, a grant covers only the same subpath.
-  const key = JSON.stringify([type, device, o, volume?.subpath ?? '']);
   return [
     {
       right: 'host.paths',
@@ -90,7 +99,7 @@ function volumeRequirements({ volume, readOnly }: Mount, path: string): HostRequ
         ? `mounts host path ${truncate(device)}`
         : `mounts a volume of type ${truncate(type)}, which can expose host files`,
       path,
-      grants: [`volume:${key}`, ...(readOnly === true ? [] : [`write:${key}`])],
+      grants: grantsOf([type, device, o]),
     },
   ];
 }
@@ -98,8 +107,12 @@ function volumeRequirements({ volume, readOnly }: Mount, path: string): HostRequ
 /** File system types that expose no host files. */
 const NON_HOST_TYPES: ReadonlySet<string> = new Set(['nfs', 'nfs4', 'cifs', 'tmpfs']);
 
-/** Whether the driver options of a `local` volume can expose host files. */
-export function isHostVolume({ type = '', device = '', o = '' }: Readonly<Record<string, string>>): boolean {
+/** Whether the driver options of a volume can expose host files. Only a plugin knows what its options mean. */
+export function isHostVolume(options: Readonly<Record<string, string>>, driver?: string): boolean {
+  if (isPluginDriver(driver)) {
+    return Object.keys(options).length > 0;
+  }
+  const { type = '', device = '', o = '' } = options;
   const isPlain = type === '' && device === '';
   // For a bind mount, the kernel ignores the type and uses only the device.
   const isBind = o.split(',').some((option) => option === 'bind' || option === 'rbind');

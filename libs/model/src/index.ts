@@ -25,6 +25,7 @@ export {
   SavedHistory,
   SavedImage,
   SavedVolume,
+  type SkippedVolume,
   formatBackupDestination,
   isTimeZone,
 } from './backup.ts';
@@ -318,6 +319,11 @@ export {
   isNodeLocal,
   needsExclusiveWriter,
   volumeStorageOf,
+  PLUGIN_STORAGE_LABEL,
+  isNetworkFileSystem,
+  isPluginDriver,
+  pluginStorageProblem,
+  volumeDriverProblem,
 } from './volume-storage.ts';
 export {
   MANAGER_LEVEL,

@@ -10,8 +10,37 @@ export const DISPOSABLE_LABEL = 'skep.disposable';
 export const CONCURRENT_WRITES_LABEL = 'skep.concurrent-writes';
 /** On a service: the host paths that hold its data, separated by commas. Compose files set it for `./data` mounts. */
 export const DATA_DIRECTORIES_LABEL = 'skep.data-directories';
+/** On a plugin volume: where the plugin stores the data. `node` and `directory` bind tasks to the node. */
+export const PLUGIN_STORAGE_LABEL = 'skep.plugin.storage';
 
 const NETWORK_TYPES = /^(?:nfs4?|cifs|smb3|smbfs|ceph|glusterfs|lustre|9p|virtiofs|fuse\..+)$/;
+
+export const isNetworkFileSystem = (type: string): boolean => NETWORK_TYPES.test(type);
+
+/** Whether a volume driver is a plugin, unlike the built-in `local` driver. */
+export const isPluginDriver = (driver = ''): boolean => !['', 'local', 'default'].includes(driver);
+
+/** Returns why no node can ever have a volume driver. Only managed plugins have a repository or a tag in their name. */
+export function volumeDriverProblem(driver: string): string | undefined {
+  const quoted = JSON.stringify(driver.slice(0, 100));
+  if (/[/:]/.test(driver)) {
+    const example = driver.includes('rclone')
+      ? '"rclone serve docker" and driver "rclone"'
+      : 'driver "NAME" for /run/docker/plugins/NAME.sock';
+    return `volume driver ${quoted} is a managed plugin, which Skep cannot run; run the plugin as a host service and use the name of its socket, such as ${example}`;
+  }
+  return driver === '' || /^[a-zA-Z0-9][\w.-]{0,99}$/.test(driver)
+    ? undefined
+    : `volume driver ${quoted} is not a valid name; use up to 100 letters, digits, "_", "." and "-"`;
+}
+
+/** Returns why the value of {@link PLUGIN_STORAGE_LABEL} is invalid. */
+export function pluginStorageProblem(labels: Labels | undefined): string | undefined {
+  const value = labels?.[PLUGIN_STORAGE_LABEL];
+  return value === undefined || ['shared', 'node', 'directory'].includes(value)
+    ? undefined
+    : `label ${PLUGIN_STORAGE_LABEL} must be shared, node or directory, not ${JSON.stringify(value.slice(0, 60))}`;
+}
 
 /** Whether a label is present and not switched off. */
 export function isLabelSet(labels: Labels | undefined, name: string): boolean {
@@ -19,13 +48,17 @@ export function isLabelSet(labels: Labels | undefined, name: string): boolean {
   return value !== undefined && !['false', '0', 'no', 'off'].includes(value.toLowerCase());
 }
 
-/** Classifies a volume of the `local` driver by its options and labels. */
+/** Classifies a volume. That of a plugin counts as network storage, unless its label says otherwise. */
 export function volumeStorageOf(
   options: Readonly<Record<string, string>> = {},
   labels?: Labels,
+  driver?: string,
 ): VolumeStorage {
+  if (isPluginDriver(driver)) {
+    return (labels?.[PLUGIN_STORAGE_LABEL] ?? 'shared') === 'shared' ? 'network' : 'device';
+  }
   const { type } = options;
-  if (type !== undefined && NETWORK_TYPES.test(type)) {
+  if (type !== undefined && isNetworkFileSystem(type)) {
     return 'network';
   }
   if (type === 'tmpfs' || type === 'ramfs' || isLabelSet(labels, DISPOSABLE_LABEL)) {
@@ -38,11 +71,10 @@ export function volumeStorageOf(
 export const isNodeLocal = ({ storage }: { readonly storage: VolumeStorage }): boolean =>
   storage === 'local' || storage === 'device';
 
-/** Classifies the storage behind a mount. A volume plugin counts as network storage. */
+/** Classifies the storage behind a mount. */
 export function mountStorageOf({ volume = {} }: Mount, serviceLabels: Labels | undefined): VolumeStorage {
   const { labels, driver } = volume;
-  const isPlugin = driver !== undefined && !['', 'local', 'default'].includes(driver.name);
-  const storage = isPlugin ? 'network' : volumeStorageOf(driver?.options, labels);
+  const storage = volumeStorageOf(driver?.options, labels, driver?.name);
   return isNodeLocal({ storage }) && isLabelSet(serviceLabels, DISPOSABLE_LABEL) ? 'disposable' : storage;
 }
 

@@ -71,6 +71,7 @@ export function containerConfigOf(
     healthcheck: body.Healthcheck && healthcheckOf(body.Healthcheck),
     mounts: orOmit(mountsOf(host, options.version)),
     anonymousVolumes: body.Volumes && Object.keys(body.Volumes),
+    volumeDriver: orOmit(host.VolumeDriver),
     restartPolicy: restartPolicyOf(host.RestartPolicy),
     autoRemove: host.AutoRemove,
     resources: resourcesOf(host),

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 
 import type { DockerContainerCreate, DockerHostConfig } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
+import { volumeDriverProblem } from '@skep/model';
 import { parseBooleanOption } from '@skep/model';
 
 const MAC_PATTERN = /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/i;
@@ -87,10 +88,8 @@ function optionError({ Annotations = {}, VolumeDriver = 'local' }: DockerHostCon
   if ('' in Annotations) {
     return 'invalid Annotations: the empty string is not permitted as an annotation key';
   }
-  if (VolumeDriver !== 'local') {
-    return `HostConfig.VolumeDriver: plugin "${VolumeDriver}" not found; use local`;
-  }
-  return undefined;
+  const problem = volumeDriverProblem(VolumeDriver);
+  return problem && `HostConfig.VolumeDriver: ${problem}`;
 }
 
 /** Returns a warning for each setting that is discarded because the container works without it. */

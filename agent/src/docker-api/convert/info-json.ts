@@ -23,6 +23,7 @@ const UNAME_BY_GO_ARCHITECTURE: Readonly<Record<string, string>> = { amd64: 'x86
 export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>> {
   const { host } = parts;
   const { http = '', https = '', none = '' } = parts.proxies;
+  const problems = [...parts.networkProblems, ...(host.volumePluginProblems ?? [])];
   return {
     ID: host.engineId,
     Containers: host.containers,
@@ -33,7 +34,7 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
     Driver: host.storageDriver,
     DriverStatus: [['Backing Filesystem', 'overlayfs']],
     Plugins: {
-      Volume: ['local'],
+      Volume: ['local', ...(host.volumePlugins ?? [])],
       Network: ['bridge', 'host', 'macvlan', 'null', 'overlay'],
       Authorization: null,
       Log: LOG_DRIVER_NAMES,
@@ -91,8 +92,7 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
       ...(host.usersAreRemapped ? ['name=userns'] : []),
     ],
     CDISpecDirs: [],
-    Warnings:
-      parts.networkProblems.length === 0 ? null : parts.networkProblems.map((text) => `WARNING: ${text}`),
+    Warnings: problems.length === 0 ? null : problems.map((text) => `WARNING: ${text}`),
   };
 }
 

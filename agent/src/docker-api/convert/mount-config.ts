@@ -56,7 +56,7 @@ export function mountsOf(host: DockerHostConfig, version?: ApiVersion): MountCon
 export function parseBind(text: string, volumeDriver?: string): MountConfig {
   if (text.startsWith('/') && !text.includes(':')) {
     checkTarget(text, text);
-    return { type: 'volume', target: text, modeText: '' };
+    return defined({ type: 'volume', target: text, modeText: '', driver: orOmit(volumeDriver) });
   }
   return parsePair(text, volumeDriver);
 }

@@ -11,7 +11,7 @@ export function volumeLabels({ isAnonymous, labels }: VolumeDetails): Readonly<R
   return isAnonymous ? { [ANONYMOUS_LABEL]: '', ...labels } : labels;
 }
 
-/** `sizeBytes` is set only for `docker system df`. */
+/** `sizeBytes` is set only for `docker system df`. As in Docker, the size of a plugin volume is -1. */
 export function volumeToDocker(volume: VolumeDetails, sizeBytes?: number): DockerVolume {
   const labels = volumeLabels(volume);
   return defined({
@@ -21,7 +21,10 @@ export function volumeToDocker(volume: VolumeDetails, sizeBytes?: number): Docke
     Mountpoint: volume.mountpoint,
     Name: volume.name,
     Options: Object.keys(volume.options).length === 0 ? null : volume.options,
-    Scope: 'local',
-    UsageData: sizeBytes === undefined ? undefined : { Size: sizeBytes, RefCount: volume.usedBy.length },
+    Scope: volume.scope ?? 'local',
+    UsageData:
+      sizeBytes === undefined
+        ? undefined
+        : { Size: volume.driver === 'local' ? sizeBytes : -1, RefCount: volume.usedBy.length },
   });
 }

@@ -78,10 +78,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
         'create x: volume name is too short, names should be at least two alphanumeric characters',
       ],
       [['create', 'a b'], 'create a b: "a b" includes invalid characters for a local volume name'],
-      [
-        ['create', '-d', 'rexray', 'far'],
-        'create far: error looking up volume plugin rexray: plugin "rexray" not found',
-      ],
+      [['create', '-d', 'rexray', 'far'], 'error looking up volume plugin rexray: plugin "rexray" not found'],
       [['create', '-o', 'colour=red', 'odd'], 'create odd: invalid option: "colour"'],
       [['create', '-o', 'type=tmpfs', 'half'], 'create half: missing required option: "device"'],
       [['create', '-o', 'o=ro', 'half'], 'create half: missing required option: "device"'],

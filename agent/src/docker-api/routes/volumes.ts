@@ -34,7 +34,7 @@ export function volumeRoutes(context: DockerApiContext): Route[] {
 async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
   const filters = exchange.filters(['dangling', 'driver', 'label', 'name']);
   const isDangling = booleanFilter(filters, 'dangling');
-  const found = await engine.volumes.list();
+  const [found, { volumePluginProblems = [] }] = await Promise.all([engine.volumes.list(), engine.info()]);
   exchange.sendJson(200, {
     Volumes: found
       .filter(
@@ -45,7 +45,7 @@ async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<v
           matchesLabels(filters, volumeLabels(volume)),
       )
       .map((volume) => volumeToDocker(volume)),
-    Warnings: null,
+    Warnings: volumePluginProblems.length === 0 ? null : volumePluginProblems,
   });
 }
 

@@ -52,7 +52,7 @@ const VOLUMES: readonly Entry[] = [
   served(
     'POST /volumes/create',
     'Name DriverOpts Labels',
-    honoured('Driver', '`local` only; plugins are rejected'),
+    honoured('Driver', '`local` or a [volume plugin](../volume-plugins.md)'),
     rejected('ClusterVolumeSpec', 'cluster volumes (CSI) are not available; use a local volume'),
   ),
   served('DELETE /volumes/{name}', query('force')),
@@ -74,12 +74,15 @@ const SYSTEM: readonly Entry[] = [
   ),
   served('GET /system/df', query('type')),
   served('GET /_ping, GET /info, GET /version'),
-  served('GET /plugins', filters(noEffect('capability enable', 'the list is empty without plugins'))),
+  served(
+    'GET /plugins',
+    filters(noEffect('capability enable', 'the list is empty: as in Docker, it has only managed plugins')),
+  ),
   unserved(
     `GET /plugins/privileges, POST /plugins/pull, POST /plugins/create, GET /plugins/{name*}/json,
      DELETE /plugins/{name*}, POST /plugins/{name*}/enable, POST /plugins/{name*}/disable,
      POST /plugins/{name*}/push, POST /plugins/{name*}/set, POST /plugins/{name*}/upgrade`,
-    'plugins are not supported: drivers are built in',
+    'managed plugins are not supported; run a volume plugin as a host service with a socket in /run/docker/plugins, such as "rclone serve docker"',
   ),
 ];
 

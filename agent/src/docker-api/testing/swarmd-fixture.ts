@@ -143,6 +143,7 @@ export class SwarmdFixture {
         `--data-root=${join(this.root, 'data')}`,
         `--run-root=${join(this.root, 'run')}`,
         `--cgroup-parent=${this.#cgroup}`,
+        `--plugin-dir=${join(this.root, 'plugins')}`,
         '--hostname=d1',
         '--log-level=warn',
         ...this.#flags,

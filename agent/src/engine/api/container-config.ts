@@ -42,6 +42,8 @@ export interface ContainerConfig {
   readonly mounts?: readonly MountConfig[];
   /** Mount points that get an anonymous volume, in addition to those of the image. */
   readonly anonymousVolumes?: readonly string[];
+  /** The driver of those anonymous volumes. */
+  readonly volumeDriver?: string;
   /** Files whose content never touches a disk: secrets and configs. */
   readonly files?: readonly InjectedFile[];
   readonly restartPolicy?: RestartPolicy;

@@ -54,6 +54,9 @@ export interface EngineInfo {
   readonly runtimes: Readonly<Record<string, { readonly path: string; readonly version: string }>>;
   readonly defaultRuntime: string;
   readonly defaultLogDriver: string;
+  /** The volume plugins that respond, and a message for each one that does not. */
+  readonly volumePlugins?: readonly string[];
+  readonly volumePluginProblems?: readonly string[];
   readonly conmonVersion: string;
   readonly containers: number;
   readonly containersRunning: number;

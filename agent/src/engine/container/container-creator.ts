@@ -263,7 +263,7 @@ async function resolveMounts(
       resolved.push(
         await resolveVolume(
           context,
-          { type: 'volume', target: destination, modeText: '' },
+          defined({ type: 'volume', target: destination, modeText: '', driver: config.volumeDriver }),
           destination,
           config,
         ),
@@ -327,7 +327,7 @@ async function resolveVolume(
     name: volume.name,
     source: volume.mountpoint,
     destination,
-    driver: 'local',
+    driver: volume.driver,
     isReadOnly: mount.readOnly ?? false,
     propagation: '',
     isAnonymous,

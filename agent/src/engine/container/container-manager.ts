@@ -3,7 +3,7 @@ import type { Readable } from 'node:stream';
 import { SwarmError, unwrap } from '@skep/kernel';
 import type { TaskMetrics } from '@skep/wire';
 
-import { directoryBytes } from '../../volume/local/local-volumes.ts';
+import { directoryBytes } from '../../volume/local/directory-bytes.ts';
 import type {
   AttachOptions,
   AttachedStreams,

@@ -46,6 +46,8 @@ const MOUNT_FLAG_NAMES: readonly (readonly [number, string])[] = [
   [1024, 'noatime'],
   [2048, 'nodiratime'],
 ];
+/** The flags that {@link mountFlagsOf} reports. */
+export const KEPT_FLAGS: readonly string[] = MOUNT_FLAG_NAMES.map(([, name]) => name);
 /** The offset of `f_flag` in struct statvfs on 64-bit Linux. */
 const STATVFS_FLAG_OFFSET = 72;
 const STATVFS_BYTES = 256;

@@ -27,9 +27,11 @@ export function originOf({ options, labels }: VolumeSpec, creator: 'mount' | 'us
  * Whether every task may mount a volume by its name alone. A volume that shows files of the host is shared only if an
  * administrator created it on purpose, not as part of a container, stack or Compose project.
  */
-function isSharedVolume({ options, labels, origin }: VolumeRecord): boolean {
+function isSharedVolume({ options, labels, origin, plugin }: VolumeRecord): boolean {
   const belongsToProject = labels[STACK_LABEL] !== undefined || labels[COMPOSE_LABEL] !== undefined;
-  return !isHostVolume(options) || origin === 'user' || (origin === undefined && !belongsToProject);
+  return (
+    !isHostVolume(options, plugin?.driver) || origin === 'user' || (origin === undefined && !belongsToProject)
+  );
 }
 
 /**

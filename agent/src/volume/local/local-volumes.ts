@@ -1,22 +1,27 @@
 import { randomBytes } from 'node:crypto';
-import { lstat, mkdir, readdir, rm } from 'node:fs/promises';
-import { join, posix } from 'node:path';
+import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError, defined, newHexId } from '@skep/kernel';
-import type { ArchivePool, DirectoryListing } from '@skep/oci';
+import { isPluginDriver } from '@skep/model';
+import type { ArchivePool } from '@skep/oci';
 import type { ContainerConfig, VolumeMountConfig } from '../../engine/api/container-config.ts';
 import type { EventApi } from '../../engine/api/engine-api.ts';
 import { unmount } from '../../engine/runtime/system-calls.ts';
 import type { StateDb } from '../../engine/state/state-db.ts';
+import type { PluginVolume, VolumePlugin } from '../plugin/plugin-storage.ts';
+import { PluginVolumes, type PluginOptions } from '../plugin/plugin-volumes.ts';
+import { directoryBytes } from './directory-bytes.ts';
 import { checkHostVolume, hasOptions, originOf } from './host-volumes.ts';
 import { isMountNeeded } from './mount-options.ts';
 import { SubpathMounts } from './subpath-mounts.ts';
 import type { VolumeApi, VolumeDetails, VolumeSpec } from './volume-api.ts';
+import { VolumeFiles } from './volume-files.ts';
 import { VolumeGate } from './volume-gate.ts';
 import { isMountPoint, mountVolume } from './volume-mount.ts';
 import { VolumeRecords, newCopyId, type CommitRequest, type VolumeRecord } from './volume-records.ts';
-import { checkVolumeSpec, isSameVolume } from './volume-spec.ts';
+import { acceptsAnyDriver, checkVolumeSpec, isVolumeName, reuseVolume } from './volume-spec.ts';
 
 export interface LocalVolumesOptions {
   /** Each volume is `<root>/<name>/_data`. */
@@ -27,13 +32,19 @@ export interface LocalVolumesOptions {
   readonly pool: ArchivePool;
   /** Returns the IDs of the containers that use a volume, running or not. */
   readonly usersOf: (name: string) => readonly string[];
+  readonly plugins: PluginOptions;
 }
 
+const isOfPlugin = (record: VolumeRecord): record is VolumeRecord & PluginVolume =>
+  record.plugin !== undefined;
+
 /**
- * The `local` volume driver: directories under the data root, optionally mounted according to `type`, `device` and `o`.
+ * The volumes of this host. Each is a directory under the data root. The `local` driver may mount a file system on it
+ * according to `type`, `device` and `o`, and the storage of a plugin is mounted on it while the volume is held.
  */
-export class LocalVolumes implements VolumeApi {
+export class LocalVolumes extends VolumeFiles implements VolumeApi {
   readonly gate = new VolumeGate();
+  readonly plugins: PluginVolumes;
   readonly #options: LocalVolumesOptions;
   readonly #records: VolumeRecords;
   readonly #subpaths: SubpathMounts;
@@ -42,9 +53,24 @@ export class LocalVolumes implements VolumeApi {
   readonly #heldBy = new Map<string, Set<string>>();
 
   private constructor(options: LocalVolumesOptions) {
+    super(options.pool);
     this.#options = options;
     this.#records = new VolumeRecords(options.root, options.db);
     this.#subpaths = new SubpathMounts(options.root);
+    this.plugins = new PluginVolumes({
+      ...options.plugins,
+      db: options.db,
+      mountpoint: (name) => this.mountpoint(name),
+      records: () => this.records().filter(isOfPlugin),
+      add: async (name, find) => this.has(name) || this.#mutex.run(name, () => this.#discover(name, find)),
+      drop: (name, isGone) =>
+        this.#mutex.run(name, async () => {
+          const isUnused = !this.#heldBy.has(name) && options.usersOf(name).length === 0;
+          if (isUnused && this.#records.get(name)?.plugin?.isDiscovered === true && (await isGone())) {
+            await this.#delete(this.#get(name));
+          }
+        }),
+    });
   }
 
   static async open(options: LocalVolumesOptions): Promise<LocalVolumes> {
@@ -78,7 +104,7 @@ export class LocalVolumes implements VolumeApi {
       const isNew = !this.has(name);
       await this.#records.commit(request);
       if (isNew) {
-        this.#publish('create', name);
+        this.#publish('create', { name });
       }
     });
   }
@@ -99,6 +125,7 @@ export class LocalVolumes implements VolumeApi {
 
   /** Aborts the archive operations in progress. */
   async close(): Promise<void> {
+    this.plugins.close();
     await this.#options.pool.close();
   }
 
@@ -134,35 +161,57 @@ export class LocalVolumes implements VolumeApi {
     const isAnonymous = spec.name === undefined || spec.name === '';
     const name = isAnonymous ? newHexId(randomBytes) : (spec.name ?? '');
     checkVolumeSpec(name, spec);
+    const { driver = '', options = {}, labels = {} } = spec;
     return this.#mutex.run(name, async () => {
-      const existing = this.#records.get(name);
-      if (existing !== undefined) {
-        if (!isSameVolume(existing.options, spec.options)) {
-          throw new SwarmError(
-            'already_exists',
-            `create ${name}: volume ${name} already exists with other options; remove it first or use another name`,
-          );
-        }
-        checkExisting?.(existing);
-        if (origin !== undefined && origin !== existing.origin && existing.origin !== 'user') {
-          await this.#records.put({ ...existing, origin });
-        }
-        return this.#details(existing);
+      if (!isAnonymous && acceptsAnyDriver(spec)) {
+        // A request with labels declares the volume, as a stack does, so it does not refer to another node's volume.
+        await this.#discover(name, () => this.plugins.find(name, { isStrict: !hasOptions(labels) }));
       }
-      const record: VolumeRecord = {
-        name,
-        createdAtMs: Date.now(),
-        labels: spec.labels ?? {},
-        options: spec.options ?? {},
-        isAnonymous,
-        copyId: newCopyId(),
-        ...(origin === undefined ? {} : { origin }),
-      };
-      await mkdir(this.mountpoint(name), { recursive: true, mode: 0o755 });
-      await this.#records.put(record);
-      this.#publish('create', name);
-      return this.#details(record);
+      const existing = this.#records.get(name);
+      if (existing === undefined) {
+        const plugin = isPluginDriver(driver) ? await this.plugins.create(driver, name, options) : undefined;
+        return this.#add(defined({ name, labels, options, isAnonymous, origin, plugin }));
+      }
+      const reused = reuseVolume(existing, spec);
+      checkExisting?.(existing);
+      const hasNewOrigin = origin !== undefined && origin !== existing.origin && existing.origin !== 'user';
+      if (hasNewOrigin || reused !== existing) {
+        await this.#records.put(hasNewOrigin ? { ...reused, origin } : reused);
+      }
+      return this.#details(reused);
     });
+  }
+
+  async #add(fields: Omit<VolumeRecord, 'createdAtMs' | 'copyId'>): Promise<VolumeDetails> {
+    const record = { ...fields, createdAtMs: Date.now(), copyId: newCopyId() };
+    if (record.plugin === undefined) {
+      await mkdir(this.mountpoint(record.name), { recursive: true, mode: 0o755 });
+    }
+    await this.#records.put(record);
+    this.#publish('create', record);
+    return this.#details(record);
+  }
+
+  /** Adds the record of a volume that only a plugin has. The caller locks the volume. */
+  async #discover(name: string, find: () => Promise<VolumePlugin | undefined>): Promise<void> {
+    const plugin = this.has(name) || !isVolumeName(name) ? undefined : await find();
+    if (plugin !== undefined) {
+      await this.#add({ name, labels: {}, options: {}, isAnonymous: false, plugin });
+    }
+  }
+
+  async #delete(record: VolumeRecord): Promise<void> {
+    const directory = join(this.#options.root, record.name);
+    await this.#records.delete(record.name);
+    if (record.plugin === undefined) {
+      await rm(directory, { recursive: true, force: true });
+    } else {
+      // Never recursive: if the directory were still mounted, that would delete the plugin's data.
+      await rmdir(this.mountpoint(record.name))
+        .then(() => rmdir(directory))
+        .catch(() => undefined);
+    }
+    this.#publish('destroy', record);
   }
 
   /** Directory of a volume on the host. */
@@ -179,7 +228,12 @@ export class LocalVolumes implements VolumeApi {
   }
 
   async inspect(name: string): Promise<VolumeDetails> {
-    return Promise.resolve(this.#details(this.#get(name)));
+    if (!this.has(name)) {
+      await this.#mutex.run(name, () =>
+        this.#discover(name, () => this.plugins.find(name, { isStrict: false })),
+      );
+    }
+    return this.#details(this.#get(name));
   }
 
   async remove(name: string, options: { readonly force?: boolean } = {}): Promise<void> {
@@ -187,7 +241,7 @@ export class LocalVolumes implements VolumeApi {
       if (!this.has(name) && options.force === true) {
         return;
       }
-      this.#get(name);
+      const record = this.#get(name);
       const users = this.#options.usersOf(name);
       if (users.length > 0) {
         throw new SwarmError(
@@ -198,10 +252,12 @@ export class LocalVolumes implements VolumeApi {
           },
         );
       }
-      unmount(this.mountpoint(name));
-      await this.#records.delete(name);
-      await rm(join(this.#options.root, name), { recursive: true, force: true });
-      this.#publish('destroy', name);
+      if (isOfPlugin(record)) {
+        await this.plugins.remove(record, { force: options.force === true });
+      } else {
+        unmount(this.mountpoint(name));
+      }
+      await this.#delete(record);
     });
   }
 
@@ -213,7 +269,7 @@ export class LocalVolumes implements VolumeApi {
     for (const record of this.records()) {
       const details = this.#details(record);
       const isUnused = details.usedBy.length === 0;
-      const isKept = !record.isAnonymous && options.all !== true;
+      const isKept = isOfPlugin(record) || (!record.isAnonymous && options.all !== true);
       if (!isUnused || isKept || options.isPrunable?.(details) === false) {
         continue;
       }
@@ -231,64 +287,7 @@ export class LocalVolumes implements VolumeApi {
   }
 
   async sizeBytes(name: string): Promise<number> {
-    this.#get(name);
-    return await directoryBytes(this.mountpoint(name));
-  }
-
-  pack(name: string): Promise<Readable> {
-    return this.#streamWhileHeld(name, (root) =>
-      this.#options.pool.pack({ kind: 'pack', root, path: '/', name: '.', asLayer: false }),
-    );
-  }
-
-  files(name: string, path: string, entriesMax: number): Promise<DirectoryListing> {
-    return this.#whileHeld(name, (root) => this.#options.pool.list({ kind: 'list', root, path, entriesMax }));
-  }
-
-  async readFile(
-    name: string,
-    { path, asTar }: { readonly path: string; readonly asTar: boolean },
-  ): Promise<Readable> {
-    const { pool } = this.#options;
-    if (!asTar) {
-      return this.#streamWhileHeld(name, (root) => pool.content({ kind: 'content', root, path }));
-    }
-    const [found] = await this.#whileHeld(name, (root) => pool.stat({ kind: 'stat', root, paths: [path] }));
-    if (found === undefined || found.resolvedPath === '') {
-      throw new SwarmError('not_found', `${path} not found in this volume`);
-    }
-    const { resolvedPath } = found;
-    const base = posix.basename(resolvedPath) || '.';
-    return this.#streamWhileHeld(name, (root) =>
-      pool.pack({ kind: 'pack', root, path: resolvedPath, name: base, asLayer: false }),
-    );
-  }
-
-  async writeFile(name: string, path: string, source: Readable): Promise<void> {
-    await this.#whileHeld(name, (root) =>
-      this.#options.pool.replace({ kind: 'replace', root, path }, source),
-    );
-  }
-
-  /** Holds a volume while `work` accesses its files. */
-  async #whileHeld<T>(name: string, work: (root: string) => Promise<T>): Promise<T> {
-    const holder = newHexId(randomBytes);
-    try {
-      return await work(await this.acquire(name, holder));
-    } finally {
-      await this.release(name, holder);
-    }
-  }
-
-  /** Holds a volume until the stream closes. */
-  async #streamWhileHeld(name: string, open: (root: string) => Readable): Promise<Readable> {
-    const holder = newHexId(randomBytes);
-    try {
-      return open(await this.acquire(name, holder)).on('close', () => void this.release(name, holder));
-    } catch (error) {
-      await this.release(name, holder);
-      throw error;
-    }
+    return isOfPlugin(this.#get(name)) ? 0 : await directoryBytes(this.mountpoint(name));
   }
 
   async unpack(name: string, tar: Readable): Promise<void> {
@@ -347,7 +346,9 @@ export class LocalVolumes implements VolumeApi {
       const record = this.#get(name);
       const path = this.mountpoint(name);
       const holders = this.#heldBy.get(name) ?? new Set();
-      if (holders.size === 0 && isMountNeeded(record.options) && !isMountPoint(path)) {
+      if (isOfPlugin(record)) {
+        await this.plugins.mount(record);
+      } else if (holders.size === 0 && isMountNeeded(record.options) && !isMountPoint(path)) {
         await mountVolume(record.options, path);
       }
       this.#heldBy.set(name, holders.add(containerId));
@@ -363,17 +364,20 @@ export class LocalVolumes implements VolumeApi {
 
   /** Undoes {@link acquire}. The last release unmounts the volume. Idempotent: returns false if it was not held. */
   release(name: string, containerId: string): Promise<boolean> {
-    return this.#mutex.run(name, () => {
+    return this.#mutex.run(name, async () => {
       this.#subpaths.release({ volume: name, holder: containerId });
       const holders = this.#heldBy.get(name);
       const isHeld = holders?.delete(containerId) === true;
       if (isHeld && holders.size === 0) {
         this.#heldBy.delete(name);
-        if (isMountNeeded(this.#records.get(name)?.options ?? {})) {
+        const record = this.#records.get(name);
+        if (record?.plugin !== undefined) {
+          await this.plugins.mounts.unmount(name);
+        } else if (isMountNeeded(record?.options ?? {})) {
           unmount(this.mountpoint(name));
         }
       }
-      return Promise.resolve(isHeld);
+      return isHeld;
     });
   }
 
@@ -384,8 +388,9 @@ export class LocalVolumes implements VolumeApi {
         this.#subpaths.release(use);
       }
     }
-    for (const { name, options } of this.records()) {
-      if (isMountNeeded(options)) {
+    await this.plugins.start();
+    for (const { name, options, plugin } of this.records()) {
+      if (plugin === undefined && isMountNeeded(options)) {
         await this.#mutex.run(name, () => {
           if (!this.#heldBy.has(name)) {
             unmount(this.mountpoint(name));
@@ -400,6 +405,9 @@ export class LocalVolumes implements VolumeApi {
   adopt(name: string, containerId: string): void {
     if (this.has(name)) {
       this.#heldBy.set(name, (this.#heldBy.get(name) ?? new Set()).add(containerId));
+      if (isOfPlugin(this.#get(name))) {
+        this.plugins.mounts.adopt(name);
+      }
     }
   }
 
@@ -414,7 +422,8 @@ export class LocalVolumes implements VolumeApi {
   #details(record: VolumeRecord): VolumeDetails {
     return {
       name: record.name,
-      driver: 'local',
+      driver: record.plugin?.driver ?? 'local',
+      ...(record.plugin === undefined ? {} : { scope: record.plugin.scope }),
       mountpoint: this.mountpoint(record.name),
       createdAtMs: record.createdAtMs,
       labels: record.labels,
@@ -425,33 +434,12 @@ export class LocalVolumes implements VolumeApi {
     };
   }
 
-  #publish(action: string, name: string): void {
+  #publish(action: string, { name, plugin }: Pick<VolumeRecord, 'name' | 'plugin'>): void {
     this.#options.events.publish({
       kind: 'volume',
       action,
       actorId: name,
-      attributes: { driver: 'local' },
+      attributes: { driver: plugin?.driver ?? 'local' },
     });
   }
-}
-
-/** Returns the total size of the regular files below a directory. Files that vanish meanwhile count as zero. */
-export async function directoryBytes(directory: string): Promise<number> {
-  let total = 0;
-  const pending = [directory];
-  for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
-    const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
-    for (const entry of entries) {
-      const child = join(path, entry.name);
-      if (entry.isDirectory()) {
-        pending.push(child);
-      } else if (entry.isFile()) {
-        total += await lstat(child).then(
-          (stats) => stats.size,
-          () => 0,
-        );
-      }
-    }
-  }
-  return total;
 }

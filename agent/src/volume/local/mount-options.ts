@@ -1,5 +1,7 @@
 import { isIP } from 'node:net';
 
+import { isPluginDriver } from '@skep/model';
+
 /** Options of a `local` volume as the user gave them: `type`, `device`, `o`, `size`. */
 export type VolumeOptions = Readonly<Record<string, string>>;
 
@@ -91,7 +93,15 @@ export interface MountStep {
 /** File systems whose server may be a host name, which the kernel cannot resolve. */
 const REMOTE_TYPES: readonly string[] = ['nfs', 'nfs4', 'cifs'];
 
-/** Whether a volume needs a mount, unlike a plain directory. */
+/** Whether the files of a volume are outside the node's data directory. */
+export function isStoredElsewhere(volume: {
+  readonly driver: string;
+  readonly options: VolumeOptions;
+}): boolean {
+  return isPluginDriver(volume.driver) || isMountNeeded(volume.options);
+}
+
+/** Whether a volume of the `local` driver needs a mount, unlike a plain directory. */
 export function isMountNeeded(options: VolumeOptions): boolean {
   return (options['device'] ?? '') !== '' || (options['type'] ?? '') !== '';
 }

@@ -6,6 +6,8 @@ import type { DirectoryListing } from '@skep/oci';
 export interface VolumeDetails {
   readonly name: string;
   readonly driver: string;
+  /** `global`: the plugin has the same volume on every host. Default: `local`. */
+  readonly scope?: 'local' | 'global';
   /** Directory on the host. */
   readonly mountpoint: string;
   readonly createdAtMs: number;
@@ -22,9 +24,9 @@ export interface VolumeDetails {
 export interface VolumeSpec {
   /** Defaults to 64 random hexadecimal digits. */
   readonly name?: string;
-  /** Only `local` is built in. */
+  /** `local` or a plugin. Without a driver and options, a plugin that has the name takes precedence. */
   readonly driver?: string;
-  /** Options of the local driver: `type`, `device` and `o`, as for mount(8). They take effect on first use. */
+  /** For the local driver: `type`, `device` and `o`, as for mount(8). They take effect on first use. */
   readonly options?: Readonly<Record<string, string>>;
   readonly labels?: Readonly<Record<string, string>>;
 }
@@ -37,8 +39,12 @@ export interface VolumeApi {
   create(spec: VolumeSpec): Promise<VolumeDetails>;
   list(): Promise<readonly VolumeDetails[]>;
   inspect(name: string): Promise<VolumeDetails>;
-  /** Fails with `failed_precondition` (Docker status 409) while a container uses the volume. */
+  /**
+   * Fails with `failed_precondition` (Docker status 409) while a container uses the volume. `force` ignores a missing
+   * volume, and removes only the record if its plugin is not installed.
+   */
   remove(name: string, options?: { readonly force?: boolean }): Promise<void>;
+  /** Keeps the volumes of plugins, which other hosts may use. */
   prune(options?: {
     /** Also prunes named volumes. */
     readonly all?: boolean;

@@ -5,6 +5,7 @@ import { getSystemErrorMessage } from 'node:util';
 import { limitConcurrency } from '@skep/io/concurrency';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import { mountInBackground, unmount } from '../../engine/runtime/system-calls.ts';
+import { parseMountTable } from '../plugin/mount-table.ts';
 import { mountErrorText, planMount, serverName, type VolumeOptions } from './mount-options.ts';
 
 /** Mounts that block on a dead server must not use up the thread pool. */
@@ -55,16 +56,5 @@ export function isMountPoint(path: string): boolean {
 
 /** Parses the mount points in /proc/<pid>/mountinfo (proc(5)). */
 export function mountPoints(mountinfo: string): ReadonlySet<string> {
-  return new Set(
-    mountinfo
-      .split('\n')
-      .map((line) => line.split(' ')[4] ?? '')
-      .filter((path) => path !== '')
-      // Whitespace and backslashes are escaped in octal.
-      .map((path) =>
-        path.replaceAll(/\\([0-7]{3})/g, (_, octal: string) =>
-          String.fromCharCode(Number.parseInt(octal, 8)),
-        ),
-      ),
-  );
+  return new Set(parseMountTable(mountinfo).map(({ point }) => point));
 }

@@ -20,7 +20,14 @@ let volumes: LocalVolumes;
 
 async function open(): Promise<void> {
   const events = new EventBus(pino({ level: 'silent' }));
-  volumes = await LocalVolumes.open({ root, db, events, pool: new ArchivePool(), usersOf: () => [] });
+  volumes = await LocalVolumes.open({
+    root,
+    db,
+    events,
+    pool: new ArchivePool(),
+    usersOf: () => [],
+    plugins: { directories: [], log: pino({ level: 'silent' }) },
+  });
 }
 
 function stage(content: string, transferId = 't1'): void {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { SwarmError } from '@skep/kernel';
 
 import type { StateDb } from '../../engine/state/state-db.ts';
+import type { VolumePlugin } from '../plugin/plugin-storage.ts';
 import {
   completeSwap,
   hasEntries,
@@ -20,6 +21,8 @@ export interface VolumeRecord {
   readonly labels: Readonly<Record<string, string>>;
   readonly options: Readonly<Record<string, string>>;
   readonly isAnonymous: boolean;
+  /** Absent for the `local` driver. */
+  readonly plugin?: VolumePlugin;
   /**
    * The source of the driver options: a container's mount, or a user who created the volume directly. Absent without
    * options, and in records of versions up to 0.2.0.
@@ -44,6 +47,10 @@ export interface CommitRequest extends TransferredVolume {
   readonly dataId?: string | undefined;
 }
 
+/** Versions up to 0.2.0 would treat the record of a plugin volume as an empty local volume, so they must not see it. */
+const kindOf = (record: VolumeRecord | undefined): 'volume' | 'plugin-volume' =>
+  record?.plugin === undefined ? 'volume' : 'plugin-volume';
+
 export const newCopyId = (): string => randomBytes(16).toString('hex');
 
 /** The durable records of the volumes, and the commit of staged copies. The caller locks the volume. */
@@ -56,7 +63,7 @@ export class VolumeRecords {
     this.#root = root;
     this.#db = db;
     const engineId = db.load('meta').get('engine-id');
-    for (const [name, value] of db.load('volume')) {
+    for (const [name, value] of [...db.load('plugin-volume'), ...db.load('volume')]) {
       const record = value as StoredRecord;
       // The tasks of a global service can create their volumes in the same millisecond, hence the engine id.
       const copyId =
@@ -82,12 +89,12 @@ export class VolumeRecords {
   }
 
   async put(record: VolumeRecord): Promise<void> {
-    await this.#db.put('volume', record.name, record);
+    await this.#db.put(kindOf(record), record.name, record);
     this.#records.set(record.name, record);
   }
 
   async delete(name: string): Promise<void> {
-    await this.#db.remove('volume', name);
+    await this.#db.remove(kindOf(this.get(name)), name);
     this.#records.delete(name);
   }
 
@@ -144,10 +151,10 @@ export class VolumeRecords {
         `the target node has no complete copy of volume ${name}; start the move or restore again`,
       );
     }
-    if (Object.keys(existing?.options ?? {}).length > 0) {
+    if (existing?.plugin !== undefined || Object.keys(existing?.options ?? {}).length > 0) {
       throw new SwarmError(
         'failed_precondition',
-        `volume ${name} on the target node has driver options and cannot be replaced; remove it from that node first`,
+        `volume ${name} on the target node has driver options or a plugin and cannot be replaced; remove it from that node first`,
       );
     }
     if (!replace && existing?.transferId !== transferId && hasEntries(this.mountpoint(name))) {

@@ -4,6 +4,7 @@ import { checkVolumeSpec, isSameVolume } from './volume-spec.ts';
 
 test.each([
   ['data', {}],
+  ['remote', { driver: 'rclone', options: { type: 's3', path: 'bucket' } }],
   ['a.b_c-1', { driver: 'local', options: {} }],
   ['fast', { options: { type: 'tmpfs', device: 'tmpfs', o: 'size=1m' } }],
   ['nfs', { options: { type: 'nfs', device: ':/a', o: 'addr=10.0.0.9' } }],
@@ -18,11 +19,8 @@ test.each([
   ['a b', {}, 'create a b: "a b" includes invalid characters for a local volume name, only "[a-zA-Z0-9]'],
   ['../up', {}, 'includes invalid characters'],
   ['x'.repeat(256), {}, 'volume name is too long, it has 256 characters; use at most 255'],
-  [
-    'data',
-    { driver: 'rexray' },
-    'create data: error looking up volume plugin rexray: plugin "rexray" not found',
-  ],
+  ['data', { driver: 'rexray/ebs' }, 'volume driver "rexray/ebs" is a managed plugin'],
+  ['data', { driver: 'lvm', labels: { 'skep.plugin.storage': 'x' } }, 'must be shared, node or directory'],
   ['data', { options: { colour: 'red' } }, 'create data: invalid option: "colour"'],
   ['data', { options: { type: 'tmpfs' } }, 'create data: missing required option: "device"'],
   ['data', { options: { device: '/a' } }, 'create data: missing required option: "type"'],

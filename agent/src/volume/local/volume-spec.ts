@@ -1,6 +1,9 @@
 import { SwarmError } from '@skep/kernel';
+import { PLUGIN_STORAGE_LABEL, isPluginDriver, pluginStorageProblem, volumeDriverProblem } from '@skep/model';
+import { hasOptions } from './host-volumes.ts';
 import type { VolumeOptions } from './mount-options.ts';
 import type { VolumeSpec } from './volume-api.ts';
+import type { VolumeRecord } from './volume-records.ts';
 
 const NAME_PATTERN = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/;
 /** The limit for a directory name (NAME_MAX). */
@@ -13,18 +16,22 @@ const REQUIRED_OPTIONS: readonly (readonly [string, readonly string[]])[] = [
   ['o', ['device', 'type']],
 ];
 
-/** Validates a new volume, with Docker's error messages. @throws SwarmError `invalid_argument`, `not_found`. */
+/** Validates a new volume, with Docker's error messages. @throws SwarmError `invalid_argument`. */
 export function checkVolumeSpec(name: string, spec: VolumeSpec): void {
   const { driver = '', options = {} } = spec;
-  if (driver !== '' && driver !== 'local') {
-    throw new SwarmError(
-      'not_found',
-      `create ${truncated(name)}: error looking up volume plugin ${driver}: plugin "${driver}" not found`,
-    );
-  }
   checkName(name);
   const invalid = (reason: string): SwarmError =>
     new SwarmError('invalid_argument', `create ${name}: ${reason}`);
+  const problem = volumeDriverProblem(driver) ?? pluginStorageProblem(spec.labels);
+  if (problem !== undefined) {
+    throw invalid(problem);
+  }
+  if (!isPluginDriver(driver)) {
+    checkLocalOptions(options, invalid);
+  }
+}
+
+function checkLocalOptions(options: VolumeOptions, invalid: (reason: string) => SwarmError): void {
   for (const key of Object.keys(options)) {
     if (!OPTION_NAMES.includes(key)) {
       throw invalid(`invalid option: ${JSON.stringify(key.slice(0, 60))}`);
@@ -42,6 +49,9 @@ export function checkVolumeSpec(name: string, spec: VolumeSpec): void {
     throw invalid("port not allowed in CIFS device URL, include 'port' in 'o='");
   }
 }
+
+export const isVolumeName = (name: string): boolean =>
+  NAME_PATTERN.test(name) && name.length <= NAME_LENGTH_MAX;
 
 function checkName(name: string): void {
   if (name.length === 1) {
@@ -78,4 +88,36 @@ export function isSameVolume(existing: VolumeOptions, requested: VolumeOptions |
     (entries.length === Object.keys(existing).length &&
       entries.every(([key, value]) => existing[key] === value))
   );
+}
+
+/** Whether a request accepts a volume of any driver. Options without a driver are those of `local`. */
+export const acceptsAnyDriver = ({ driver = '', options }: VolumeSpec): boolean =>
+  driver === '' && !hasOptions(options);
+
+/**
+ * Returns the record of an existing volume after another create request.
+ * @throws SwarmError `already_exists` for another driver or other options.
+ */
+export function reuseVolume(existing: VolumeRecord, spec: VolumeSpec): VolumeRecord {
+  const { name, plugin, labels } = existing;
+  const conflict = (what: string): SwarmError =>
+    new SwarmError(
+      'already_exists',
+      `create ${name}: volume ${name} already exists with ${what}; remove it first or use another name`,
+    );
+  if (!acceptsAnyDriver(spec) && plugin?.driver !== (isPluginDriver(spec.driver) ? spec.driver : undefined)) {
+    throw conflict(`driver ${plugin?.driver ?? 'local'}`);
+  }
+  if (plugin?.isDiscovered === true && hasOptions(spec.options)) {
+    const declared = { options: spec.options ?? {}, labels: { ...labels, ...spec.labels } };
+    return { ...existing, ...declared, plugin: { ...plugin, isDiscovered: false } };
+  }
+  if (!isSameVolume(existing.options, spec.options)) {
+    throw conflict('other options');
+  }
+  // Users add this label after a failed start, and removing the volume to set it could delete its data.
+  const storage = plugin && spec.labels?.[PLUGIN_STORAGE_LABEL];
+  return storage === undefined || storage === labels[PLUGIN_STORAGE_LABEL]
+    ? existing
+    : { ...existing, labels: { ...labels, [PLUGIN_STORAGE_LABEL]: storage } };
 }

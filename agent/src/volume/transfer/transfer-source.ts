@@ -101,10 +101,10 @@ export class TransferSource {
 
   async #checkMovable({ volume: name, isFinal }: Offer): Promise<VolumeDetails> {
     const volume = await this.#ports.volumes.inspect(name);
-    if (Object.keys(volume.options).length > 0) {
+    if (volume.driver !== 'local' || Object.keys(volume.options).length > 0) {
       throw new SwarmError(
         'failed_precondition',
-        `volume ${name} has driver options, so its files are not in the node's data directory and cannot be moved`,
+        `volume ${name} has ${volume.driver === 'local' ? 'driver options' : `driver ${volume.driver}`}, so its files are not in the node's data directory and cannot be moved`,
       );
     }
     await this.#ports.checkUnused(name, { allowTasks: !isFinal });

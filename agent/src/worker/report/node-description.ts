@@ -45,7 +45,7 @@ export async function describeNode(
         ...host.networks.encryption?.labels(),
         ...(ipv6Obstacle() === undefined ? {} : { [IPV6_DISABLED_LABEL]: 'true' }),
       },
-      plugins: PLUGINS,
+      plugins: [...PLUGINS, ...(info.volumePlugins ?? []).map((name) => ({ type: 'Volume', name }))],
     },
   };
 }

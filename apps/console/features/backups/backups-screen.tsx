@@ -216,11 +216,13 @@ function BackupsTable({ backups, blocked, onCheck, onDelete }: BackupsTableProps
     );
   const noteOf = (backup: Backup) => {
     const volumeNames = (backup.volumes ?? []).map(({ node, name }) => `${node}/${name}`).join(', ');
+    const skipped = (backup.skippedVolumes ?? []).map(({ name, mountedFrom }) => `${name} (${mountedFrom})`);
+    const notes = skipped.length === 0 ? [] : [t('skippedVolumes', { list: skipped.join(', ') })];
     return (
       backup.error ??
       (backup.isKeptForVolumes === true
         ? t('retainedFor', { list: volumeNames })
-        : failedParts(backup).join('; '))
+        : [...failedParts(backup), ...notes].join('; '))
     );
   };
   return backups.length === 0 ? (

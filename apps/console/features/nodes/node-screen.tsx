@@ -193,6 +193,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
               <Fact name={t('version')}>
                 <code>{node.description.engine.version}</code>
               </Fact>
+              <Fact name={t('volumeDrivers')}>{volumeDriversOf(node.description.engine.plugins)}</Fact>
             </>
           )}
           <Fact name={t('onHost')}>
@@ -275,4 +276,8 @@ function NodeConditions({ node }: { readonly node: NodeRow }) {
         </p>
       </Banner>
     ));
+}
+
+function volumeDriversOf(plugins: readonly { readonly type: string; readonly name: string }[] = []): string {
+  return plugins.flatMap(({ type, name }) => (type === 'Volume' ? name : [])).join(', ');
 }

@@ -4,7 +4,7 @@ import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { VolumePlacementView } from '@skep/contract';
-import { isNodeLocal } from '@skep/model/volume-storage';
+import { isNodeLocal, isPluginDriver } from '@skep/model/volume-storage';
 
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
@@ -232,9 +232,11 @@ function RemoveDialog({ copy, others, onClose, onDone }: CopyDialogProps) {
     <ConfirmRemoval
       title={t('removeTitle', { name, node })}
       text={
-        host?.sizeBytes === undefined
-          ? t('removeUnmeasured')
-          : t('removeText', { size: bytes(host.sizeBytes) })
+        host !== undefined && isPluginDriver(host.driver)
+          ? t('removeFromPlugin', { driver: host.driver })
+          : host?.sizeBytes === undefined
+            ? t('removeUnmeasured')
+            : t('removeText', { size: bytes(host.sizeBytes) })
       }
       typeName={name}
       command={`swarm volume rm ${name} --node ${node}`}

@@ -86,6 +86,7 @@ function maskMessage(text: string): string {
     .replace(/(\b(?:post_start|pre_stop)\b[^"]*")(?:.*"|.*)/s, `$1${MASKED_VALUE}"`)
     .replace(/(\bexec: ")(?:\\.|[^"\s\\])*\s.*/s, `$1${MASKED_VALUE}"`)
     .replace(/(^[^`]*`)[^`\s]*\s.*/s, `$1${MASKED_VALUE}\``)
+    .replace(/(\bvolume plugin \S+ returned: ).*/s, `$1${MASKED_VALUE}`)
     .replace(/(, data: )(?:.*(?=: )|.*)/s, `$1${MASKED_VALUE}`);
 }
 

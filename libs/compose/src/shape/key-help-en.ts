@@ -238,8 +238,9 @@ export const keyHelp: KeyHelp = {
   'networks.ipam.config.gateway': 'Gateway address of the subnet',
   'networks.ipam.config.ip_range': 'Range from which addresses are allocated',
   'networks.ipam.config.aux_addresses': 'Reserved addresses that are never allocated',
-  'volumes.driver': 'Only `local`; it mounts NFS and other file systems through `driver_opts`',
-  'volumes.driver_opts': 'Arguments for mount(8): `type`, `device` and `o`',
+  'volumes.driver': '`local`, or the name of a volume plugin on the nodes, such as `rclone`',
+  'volumes.driver_opts':
+    'Options of the plugin; for `local`, the mount(8) arguments `type`, `device` and `o`',
   'secrets.file': 'File that contains the secret',
   'secrets.content': 'Inline value; prefer `environment` or `file` to keep it out of this file',
   'secrets.environment': 'Variable that contains the secret',

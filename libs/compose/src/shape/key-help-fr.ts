@@ -251,8 +251,9 @@ export const keyHelp: KeyHelp = {
   'networks.ipam.config.gateway': 'Adresse de la passerelle du sous-réseau',
   'networks.ipam.config.ip_range': 'Plage dans laquelle les adresses sont attribuées',
   'networks.ipam.config.aux_addresses': 'Adresses réservées, jamais attribuées',
-  'volumes.driver': '`local` uniquement ; il monte NFS et d’autres systèmes de fichiers via `driver_opts`',
-  'volumes.driver_opts': 'Arguments de mount(8) : `type`, `device` et `o`',
+  'volumes.driver': '`local`, ou le nom d’un plugin de volume des nœuds, comme `rclone`',
+  'volumes.driver_opts':
+    'Options du plugin ; pour `local`, les arguments `type`, `device` et `o` de mount(8)',
   'secrets.file': 'Fichier contenant le secret',
   'secrets.content':
     'Valeur en clair ; préférez `environment` ou `file` pour ne pas l’écrire dans ce fichier',

@@ -209,7 +209,10 @@ export const IPAM_NOTES: Notes = {
 
 export const VOLUME_NOTES: Notes = {
   driver: valueDependent(
-    changed('partial', 'only local is supported; it mounts NFS and other file systems through driver_opts'),
+    changed(
+      'partial',
+      'local and volume plugins that run as host services are supported; managed plugins are rejected',
+    ),
   ),
 };
 

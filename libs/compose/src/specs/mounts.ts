@@ -1,5 +1,12 @@
 import { defined, parseBytes } from '@skep/kernel';
-import { STACK_LABEL, bindRecursion, type ImageMount, type Mount, type ServiceSpec } from '@skep/model';
+import {
+  STACK_LABEL,
+  bindRecursion,
+  volumeDriverProblem,
+  type ImageMount,
+  type Mount,
+  type ServiceSpec,
+} from '@skep/model';
 
 import { isImageName } from '../builds/image-name.ts';
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
@@ -253,14 +260,14 @@ function driverOf({ driver, driver_opts: options }: ComposeVolume) {
       });
 }
 
-/** Rejects unsupported volume drivers, whose tasks would stay pending forever. */
+/** Rejects volume drivers that no node can have, whose tasks would stay pending forever. */
 export function checkVolumes(services: readonly ServiceSpec[], { file, report }: StackContext): void {
   const used = new Set(
     services.flatMap(({ task }) => (task.container.mounts ?? []).map(({ volume }) => volume?.driver?.name)),
   );
   for (const [key, { driver }] of file.volumes ?? []) {
-    if (driver !== undefined && used.has(driver) && !['local', 'default', ''].includes(driver)) {
-      const message = `volume driver "${driver}" is not supported; use the local driver with driver_opts (type, device, o), or bind mount a path that is mounted on the nodes`;
+    const message = driver !== undefined && used.has(driver) ? volumeDriverProblem(driver) : undefined;
+    if (message !== undefined) {
       report({ severity: 'error', path: ['volumes', key, 'driver'], message });
     }
   }

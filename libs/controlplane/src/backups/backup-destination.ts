@@ -4,6 +4,7 @@ import type {
   SavedHistory,
   SavedImage,
   SavedVolume,
+  SkippedVolume,
 } from '@skep/model';
 import type { BackupDamage, StoredImageCopy, StoredVolumeCopy } from '@skep/orchestrator';
 
@@ -50,7 +51,11 @@ export interface BackupDestination {
     backup: string,
     selection: BackupVolumes,
     state: VerifiedState,
-  ): Promise<{ readonly volumes: readonly SavedVolume[]; readonly hookError?: string | undefined }>;
+  ): Promise<{
+    readonly volumes: readonly SavedVolume[];
+    readonly skippedVolumes?: readonly SkippedVolume[];
+    readonly hookError?: string | undefined;
+  }>;
   saveImages(
     backup: string,
     images: readonly ImageToSave[],

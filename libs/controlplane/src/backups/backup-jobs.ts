@@ -38,6 +38,7 @@ export async function writeBackup(operation: BackupOperation, attempt: BackupAtt
     checkedAtMs: nowMs,
     endedAtMs: nowMs,
     volumes: saved && [...saved.volumes],
+    skippedVolumes: saved?.skippedVolumes && [...saved.skippedVolumes],
     images: images && [...images],
     ...(saved?.hookError === undefined ? {} : hookFailure(saved.hookError)),
   });

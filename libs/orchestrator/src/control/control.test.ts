@@ -162,6 +162,16 @@ describe('services', () => {
       'invalid_argument: ContainerSpec: duplicate mount point: /a',
     ],
     [
+      'a managed volume plugin',
+      () => {
+        const volume = { driver: { name: 'rexray/ebs' } };
+        return aSpec('b', {
+          task: { container: { image: 'x', mounts: [{ type: 'volume', target: '/a', volume }] } },
+        });
+      },
+      'invalid_argument: volume driver "rexray/ebs" is a managed plugin, which Skep cannot run; run the plugin as a host service and use the name of its socket, such as driver "NAME" for /run/docker/plugins/NAME.sock',
+    ],
+    [
       'a bad constraint',
       () =>
         aSpec('b', { task: { container: { image: 'x' }, placement: { constraints: ['node.colour==red'] } } }),

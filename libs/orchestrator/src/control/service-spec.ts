@@ -8,6 +8,8 @@ import {
   logDriverProblem,
   meshLabelProblem,
   parseConstraints,
+  pluginStorageProblem,
+  volumeDriverProblem,
   type NetworkAttachmentConfig,
   type PortConfig,
   type Service,
@@ -40,6 +42,7 @@ import { assertStaticAddresses } from './static-addresses.ts';
 export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string): ServiceSpec {
   const stored = ownId === undefined ? undefined : tx.get('service', ownId);
   assertMounts(spec.task);
+  assertVolumeDrivers(spec.task, stored?.spec.task);
   assertContainer(spec.task);
   assertPlacement(spec.task);
   assertMode(spec);
@@ -95,6 +98,19 @@ function assertMounts(task: TaskSpec): void {
       targets.add(mount.target);
     });
   }
+}
+
+/** Earlier versions accepted any driver. A service keeps such a mount, so that it can still be scaled or updated. */
+function assertVolumeDrivers(task: TaskSpec, stored: TaskSpec | undefined): void {
+  task.container.mounts?.forEach(({ volume }, index) => {
+    const path = `task.container.mounts[${String(index)}].volume`;
+    const isStored = stored?.container.mounts?.some((mount) => isDeepEqual(mount.volume, volume)) === true;
+    const driverProblem = volumeDriverProblem(volume?.driver?.name ?? '');
+    const problem = driverProblem ?? pluginStorageProblem(volume?.labels);
+    if (problem !== undefined && !isStored) {
+      throw invalidField(`${path}.${driverProblem === undefined ? 'labels' : 'driver.name'}`, problem);
+    }
+  });
 }
 
 function assertPlacement(task: TaskSpec): void {

@@ -3,6 +3,7 @@ import {
   IPV6_DISABLED_LABEL,
   conditionOf,
   encryptionProblemOf,
+  isPluginDriver,
   sessionLevelOf,
   type Platform,
   type TaskReason,
@@ -113,7 +114,7 @@ interface NeededPlugin {
 function pluginsOf({ volumeDrivers, logDriver }: Demand): NeededPlugin[] {
   return [
     ...volumeDrivers
-      .filter((name) => name !== 'local' && name !== '')
+      .filter((name) => isPluginDriver(name))
       .map((name) => ({ type: 'Volume' as const, name })),
     ...(logDriver === undefined || BUILT_IN_LOG_DRIVERS.has(logDriver)
       ? []

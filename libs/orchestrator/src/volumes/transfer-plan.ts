@@ -77,8 +77,11 @@ export function transferBlockerOf(index: VolumeIndex, copy: Volume): string | un
   if (isDataDirectory(name)) {
     return `${name} is a host directory on ${nodeName}; stop its services, copy it to the other node, then run "swarm volume use ${name} --node NODE"`;
   }
-  if (observed !== undefined && (observed.storage === 'network' || observed.optionsDigest !== undefined)) {
-    return `volume ${name} has driver options, so its files are not in the data directory of ${nodeName}`;
+  if (
+    observed !== undefined &&
+    (['network', 'device'].includes(observed.storage) || observed.optionsDigest !== undefined)
+  ) {
+    return `volume ${name} has driver options or a plugin, so its files are not in the data directory of ${nodeName}`;
   }
   const perNode = boundSlots(index, [copy]).find(({ service, slot }) =>
     claimsOf(service, { spec: service.spec.task, slot }, { id: copy.nodeId, hostname: nodeName }).some(

@@ -4,6 +4,7 @@ import {
   isNodeLocal,
   volumeOptionsDigest,
   volumeStorageOf,
+  type ObservedVolume,
   type Mount,
   type Service,
   type Volume,
@@ -96,7 +97,9 @@ export function optionWarnings(
     const previous = before && mountsOf(before).find((mount) => isSameSource(mount, claim.mount));
     const isChanged = previous !== undefined && digestOf(previous) !== requested;
     const differing = copies.filter(({ observed }) =>
-      observed === undefined ? isChanged : observed.optionsDigest !== requested,
+      observed === undefined || hasUnknownOptions(observed)
+        ? isChanged
+        : observed.optionsDigest !== requested,
     );
     const isAffected = copies.length === 0 ? isChanged : differing.length > 0;
     if (!isAffected || (requested === undefined && !isChanged)) {
@@ -112,6 +115,10 @@ export function optionWarnings(
   });
 }
 
+/** A node does not know the options of a volume that it found in the list of a plugin. */
+const hasUnknownOptions = ({ storage, optionsDigest }: ObservedVolume): boolean =>
+  storage === 'network' && optionsDigest === undefined;
+
 /** The paths at which the tasks of a service get an anonymous volume, each with a description of it. */
 function anonymousVolumes(service: Service, { imageVolumes }: WarningContext): Map<string, string> {
   if (isLabelSet(service.spec.labels, DISPOSABLE_LABEL)) {
@@ -123,7 +130,9 @@ function anonymousVolumes(service: Service, { imageVolumes }: WarningContext): M
       type === 'volume' &&
       source === '' &&
       readOnly !== true &&
-      isNodeLocal({ storage: volumeStorageOf(volume?.driver?.options, volume?.labels) }),
+      isNodeLocal({
+        storage: volumeStorageOf(volume?.driver?.options, volume?.labels, volume?.driver?.name),
+      }),
   );
   // A mount of a parent directory does not help: the engine mounts the anonymous volume over it.
   const targets = new Set(mounts.map(({ target }) => normalizePath(target)));

@@ -6,7 +6,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { z } from 'zod';
 
 import { isDiskFull, isErrno, moveAside, writeFileAtomically } from '@skep/io/fs';
-import { directoryBytes } from '../../../volume/local/local-volumes.ts';
+import { directoryBytes } from '../../../volume/local/directory-bytes.ts';
 import type { BuildCacheRecord } from '../../api/build-api.ts';
 
 const indexSchema = z.record(

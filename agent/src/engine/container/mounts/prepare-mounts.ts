@@ -2,9 +2,11 @@ import { existsSync, statSync } from 'node:fs';
 import { release } from 'node:os';
 
 import { SwarmError, unwrap } from '@skep/kernel';
+import { isPluginDriver } from '@skep/model';
 
+import { mountAt } from '../../../volume/plugin/bind-mounts.ts';
 import type { OciMount } from '../../runtime/oci-types.ts';
-import { mountFlagsOf } from '../../runtime/system-calls.ts';
+import { KEPT_FLAGS, mountFlagsOf } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
 import { runtimeOf, type EngineContext } from '../../state/engine-context.ts';
 import { bindOptions } from './bind-options.ts';
@@ -46,12 +48,20 @@ export async function prepareMounts(
 function optionsOf(
   context: EngineContext,
   record: ContainerRecord,
-  { mount, source }: { readonly mount: ResolvedMount; readonly source: string },
+  {
+    mount,
+    source,
+    flags,
+  }: {
+    readonly mount: ResolvedMount;
+    readonly source: string;
+    readonly flags?: readonly string[] | undefined;
+  },
 ): readonly string[] {
   return unwrap(
     bindOptions(mount, {
-      sourceFlags: mountFlagsOf(source),
-      isDirectory: statSync(source).isDirectory(),
+      sourceFlags: flags ?? mountFlagsOf(source),
+      isDirectory: (mount.type === 'volume' && mount.subpath === undefined) || statSync(source).isDirectory(),
       kernelRelease: release(),
       runtimeProtectsSubmounts: runtimeOf(context, record).features.protectsSubmounts,
     }),
@@ -70,10 +80,14 @@ async function prepareVolume(
     mount.subpath === undefined
       ? directory
       : context.volumes.mountSubpath(mount.name ?? '', record.id, mount.subpath);
+  // statvfs(3) on the storage of a plugin could block the event loop.
+  const flags = isPluginDriver(mount.driver)
+    ? (await mountAt(directory))?.flags.filter((flag) => KEPT_FLAGS.includes(flag))
+    : undefined;
   return {
     destination: mount.destination,
     type: 'bind',
     source,
-    options: optionsOf(context, record, { mount, source }),
+    options: optionsOf(context, record, { mount, source, flags }),
   };
 }

@@ -1,6 +1,7 @@
 import { chownSync, readdirSync, statSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 
-import { isHostVolume } from '@skep/model';
+import { isHostVolume, isPluginDriver } from '@skep/model';
 
 import { isTaskContainer } from '../../../volume/local/host-volumes.ts';
 import { existsInRoot } from '../../runtime/system-calls.ts';
@@ -19,13 +20,16 @@ export async function acquireVolume(
 ): Promise<string> {
   const { mount, rootfs, holder } = use;
   const name = mount.name ?? '';
-  const { options } = await context.volumes.inspect(name);
+  const { driver, options, isAnonymous } = await context.volumes.inspect(name);
   return context.volumes.acquire(name, holder, async (directory) => {
-    if (options['device'] === undefined) {
+    if (!isPluginDriver(driver) && options['device'] === undefined) {
       chownNewVolume(directory, record);
     }
+    if (isPluginDriver(driver) && !isAnonymous && isTaskContainer(record.config)) {
+      await context.volumes.plugins.checkForTask(name);
+    }
     // Copying the image's files would write to a host directory that the task may only read.
-    const isProtected = mount.isReadOnly && isHostVolume(options) && isTaskContainer(record.config);
+    const isProtected = mount.isReadOnly && isHostVolume(options, driver) && isTaskContainer(record.config);
     if (mount.noCopy !== true && mount.subpath === undefined && !isProtected) {
       await populateVolume(context, { rootfs, target: mount.destination, directory });
     }
@@ -58,7 +62,11 @@ export function publishVolumeEvent(
     kind: 'volume',
     action,
     actorId: mount.name ?? '',
-    attributes: { container, driver: 'local', ...(action === 'mount' ? mountAttributes : {}) },
+    attributes: {
+      container,
+      driver: mount.driver ?? 'local',
+      ...(action === 'mount' ? mountAttributes : {}),
+    },
   });
 }
 
@@ -76,7 +84,7 @@ async function populateVolume(
   copy: { readonly rootfs: string; readonly target: string; readonly directory: string },
 ): Promise<void> {
   const { rootfs, target, directory } = copy;
-  if (readdirSync(directory).length > 0 || !existsInRoot(rootfs, target)) {
+  if (!existsInRoot(rootfs, target) || (await readdir(directory)).length > 0) {
     return;
   }
   const [stat] = await context.pool.stat({ kind: 'stat', root: rootfs, paths: [target] });
@@ -109,9 +117,12 @@ export async function removeAnonymousVolumes(
 ): Promise<void> {
   for (const mount of mounts) {
     if (mount.type === 'volume' && mount.isAnonymous === true && mount.name !== undefined) {
-      await context.volumes.remove(mount.name, { force: true }).catch((err: unknown) => {
-        context.log.warn({ err, volume: mount.name }, 'failed to remove an anonymous volume');
-      });
+      // With `force`, the volume of a stopped plugin would lose its record.
+      await context.volumes
+        .remove(mount.name, { force: !isPluginDriver(mount.driver) })
+        .catch((err: unknown) => {
+          context.log.warn({ err, volume: mount.name }, 'failed to remove an anonymous volume');
+        });
     }
   }
 }

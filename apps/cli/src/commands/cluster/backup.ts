@@ -296,6 +296,9 @@ function printContents(backup: Backup, volumePrefix: string): void {
   backup.volumes?.forEach((each) =>
     print(`  ${volumePrefix}${each.node}/${each.name}: ${describeSaved(each)}`),
   );
+  backup.skippedVolumes?.forEach(({ name, mountedFrom }) =>
+    print(`  ${volumePrefix}${name}: skipped, mounted from ${mountedFrom}`),
+  );
   backup.images?.forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
   if (backup.history !== undefined) {
     print(`  history: ${describeHistory(backup.history)}`);

@@ -105,8 +105,9 @@ interface EngineContainer {
 
 async function hostWarning(connection: Connection): Promise<string[]> {
   const volumes = (await listEngineVolumes(connection)).filter(
-    ({ Name, Options, Labels }) =>
-      !isAnonymousVolumeName(Name) && isNodeLocal({ storage: volumeStorageOf(Options ?? {}, Labels ?? {}) }),
+    ({ Name, Driver, Options, Labels }) =>
+      !isAnonymousVolumeName(Name) &&
+      isNodeLocal({ storage: volumeStorageOf(Options ?? {}, Labels ?? {}, Driver) }),
   );
   const names = new Set(volumes.map(({ Name }) => Name));
   const containers = (await connection.engine('GET', '/containers/json')) as readonly EngineContainer[];

@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { isNodeLocal } from '@skep/model';
+import { isNodeLocal, isPluginDriver } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { note, noteWarnings, print } from '../../terminal/output.ts';
@@ -56,6 +56,10 @@ async function removeFromCluster(
     await removeRecord(connection, copy, options);
     return;
   }
+  if (isPluginDriver(copy.driver)) {
+    await removeFromPlugin(connection, copy, options);
+    return;
+  }
   const risks = await risksOf(connection, copy);
   const isImplicit = options.node === undefined && inventory.localNodeId !== undefined;
   const isLocal = copy.nodeId === inventory.localNodeId;
@@ -70,6 +74,26 @@ async function removeFromCluster(
     await confirmOnTerminal(`Delete ${copyTitle(copy)} and all of its files?`);
   }
   await remove(connection, copy, isImplicit && isLocal ? options : undefined);
+}
+
+async function removeFromPlugin(
+  connection: Connection,
+  copy: Copy,
+  { force = false }: RemoveOptions,
+): Promise<void> {
+  noteWarnings([
+    `plugin ${copy.driver ?? ''} may delete the data of ${copy.name} for every node that uses it`,
+  ]);
+  if (!force && !isInteractive()) {
+    throw new SwarmError(
+      'failed_precondition',
+      `removing ${copyTitle(copy)} requires confirmation; add --force`,
+    );
+  }
+  if (!force) {
+    await confirmOnTerminal(`Remove ${copyTitle(copy)}?`);
+  }
+  await remove(connection, copy, undefined);
 }
 
 /** Throws for a missing volume unless `--force` is set, and always if the named node did not respond. */

@@ -158,6 +158,18 @@ describe('volume rm', () => {
     expect({ exitCode, writes: manager.writes }).toEqual({ exitCode: exit, writes });
     expect(stderr).toMatch(message);
   });
+
+  test.each([
+    ['', 6, []],
+    [' --force', 0, [REST]],
+  ])('removes a plugin volume without a terminal only by force (%j)', async (flags, exit, writes) => {
+    const copy = placed('h2', { storage: 'network', state: 'unused', users: [] });
+    const items = [{ ...reported(copy), driver: 'rclone' }];
+    const manager = await fakeManager({ ...cluster([copy]), 'GET /volumes': { rev: 1, items, missing: [] } });
+    const { exitCode, stderr } = await manager.swarm(`volume rm data${flags}`);
+    expect({ exitCode, writes: manager.writes }).toEqual({ exitCode: exit, writes });
+    expect(stderr).toContain('plugin rclone may delete the data');
+  });
 });
 
 test.each(['volume rm data', 'node drain h1', 'node update --availability drain h1', 'node rm h1', 'leave'])(

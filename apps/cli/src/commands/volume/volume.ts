@@ -35,8 +35,8 @@ function registerVolumeCreate(volume: Command): void {
   volume
     .command('create [name]')
     .description('create a volume on this host (default name: random)')
-    .examples('swarm volume create data')
-    .option('-d, --driver <name>', 'volume driver', 'local')
+    .examples('swarm volume create data', 'swarm volume create --driver rclone --opt remote=s3:media media')
+    .option('-d, --driver <name>', 'volume driver: local, or the name of a plugin', 'local')
     .option('-o, --opt <key=value>', 'set a driver option (repeatable)', collect)
     .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
     .handle<VolumeOptions>(async ({ connection, options, args }) => {

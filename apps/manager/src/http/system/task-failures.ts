@@ -18,6 +18,7 @@ export const FAILURE_REASONS = [
   'start.command',
   'start.mount',
   'start.permission',
+  'start.plugin',
   'start.port',
   'start.runtime',
   'other',

@@ -1,5 +1,5 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
-import type { BackupRecord, BackupVolumes, Labels, SavedImage, SavedVolume } from '@skep/model';
+import type { BackupRecord, BackupVolumes, Labels, SavedImage } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import { encodeTreeRecord, type TreeRecord } from '@skep/wire';
 
@@ -14,7 +14,7 @@ import { imageCopy, saveImage } from './image-saver.ts';
 import { NodeClient } from './node-client.ts';
 import { checkTarCopy, readTarCopy } from './tar-copies.ts';
 import { volumeFileName } from './tar-names.ts';
-import { saveVolumes, type ArchivePorts } from './volume-saver.ts';
+import { saveVolumes, type ArchivePorts, type SavedVolumes } from './volume-saver.ts';
 import { supportsSnapshots } from './volume-selection.ts';
 
 export type { ArchivedVolume };
@@ -40,12 +40,8 @@ export class VolumeArchive {
     this.#ports = { files, nodes, view, client: new NodeClient(nodes, options.signal) };
   }
 
-  /** Throws only when the signal aborts. `hookError` is the first failure of a backup hook. */
-  saveVolumes(
-    backup: string,
-    selection: BackupVolumes,
-    stamp: BackupStamp,
-  ): Promise<{ volumes: SavedVolume[]; hookError?: string }> {
+  /** Throws only when the signal aborts. */
+  saveVolumes(backup: string, selection: BackupVolumes, stamp: BackupStamp): Promise<SavedVolumes> {
     return saveVolumes({ ...this.#ports, backup, selection, stamp });
   }
 

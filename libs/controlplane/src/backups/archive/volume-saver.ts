@@ -1,5 +1,5 @@
 import { errorMessage, isSwarmError } from '@skep/kernel';
-import type { BackupVolumes, SavedVolume } from '@skep/model';
+import type { BackupVolumes, SavedVolume, SkippedVolume } from '@skep/model';
 import { TreeRecordReader } from '@skep/wire';
 
 import type { NodeVolumes } from '../../broker/node-volumes.ts';
@@ -19,6 +19,15 @@ import {
   type VolumeGroup,
 } from './volume-selection.ts';
 
+const SKIPPED_MAX = 100;
+
+export interface SavedVolumes {
+  readonly volumes: SavedVolume[];
+  readonly skippedVolumes?: SkippedVolume[];
+  /** The first failure of a backup hook. */
+  readonly hookError?: string;
+}
+
 export interface ArchivePorts extends ReadsState {
   readonly files: ArchiveFiles;
   readonly nodes: NodeVolumes;
@@ -29,10 +38,13 @@ interface Job extends ArchivePorts {
   readonly backup: string;
   readonly selection: BackupVolumes;
   readonly stamp: BackupStamp;
+  /** Collects the source of each volume that is stored outside its node's data directory, by name. */
+  readonly elsewhere: Map<string, string>;
 }
 
 /** Saves the volumes of all nodes, one snapshot after the other. A failure is reported in the entry of each affected volume. */
-export async function saveVolumes(job: Job): Promise<{ volumes: SavedVolume[]; hookError?: string }> {
+export async function saveVolumes(request: Omit<Job, 'elsewhere'>): Promise<SavedVolumes> {
+  const job = { ...request, elsewhere: new Map<string, string>() };
   const saved: SavedVolume[] = [];
   for (const node of job.view(backupNodes)) {
     saved.push(...(await saveNode(job, node)));
@@ -41,11 +53,19 @@ export async function saveVolumes(job: Job): Promise<{ volumes: SavedVolume[]; h
   const missing =
     job.selection === 'all' ? [] : job.selection.filter((name) => !saved.some((each) => each.name === name));
   const hookError = saved.find(({ errorCode }) => errorCode === 'hook_failed')?.error;
+  const errorOf = (source: string | undefined): string =>
+    source === undefined
+      ? 'no node has a local volume with this name'
+      : `it is mounted from ${source}; back it up there`;
+  const skippedVolumes = (job.selection === 'all' ? [...job.elsewhere] : [])
+    .slice(0, SKIPPED_MAX)
+    .map(([name, mountedFrom]) => ({ name, mountedFrom }));
   return {
     volumes: [
       ...saved,
-      ...missing.map((name) => ({ node: '', name, error: 'no node has a local volume with this name' })),
+      ...missing.map((name) => ({ node: '', name, error: errorOf(job.elsewhere.get(name)) })),
     ],
+    ...(skippedVolumes.length === 0 ? {} : { skippedVolumes }),
     ...(hookError === undefined ? {} : { hookError }),
   };
 }
@@ -68,6 +88,11 @@ async function saveSnapshots(job: Job, node: BackupNode): Promise<SavedVolume[]>
     volumes: await job.client.request(nodeId, { ask: 'volumes', measure: false }),
     containers: await job.client.request(nodeId, { ask: 'containers' }),
   };
+  for (const { name, isAnonymous, mountedFrom } of host.volumes) {
+    if (!isAnonymous && mountedFrom !== undefined) {
+      job.elsewhere.set(name, mountedFrom);
+    }
+  }
   for (const group of job.view((tx) => volumeGroups(tx, { nodeId, wanted: job.selection }, host))) {
     const names = group.volumes.map(({ name }) => name);
     saved.push(

@@ -29,10 +29,14 @@ test('skips anonymous, network, moved and disposable volumes, but saves a dispos
   for (const reason of ['moved', 'replaced']) {
     fixture.put('volume', { id: `n1/${reason}`, stale: { reason } });
   }
-  expect((await fixture.save(1)).volumes.map(({ name }) => name)).toEqual(['data', 'replaced']);
-  expect((await fixture.save(2, ['cache', 'nfs'])).volumes).toMatchObject([
+  expect(await fixture.save(1)).toMatchObject({
+    volumes: [{ name: 'data' }, { name: 'replaced' }],
+    skippedVolumes: [{ name: 'nfs', mountedFrom: 'nfs :/share' }],
+  });
+  expect((await fixture.save(2, ['cache', 'nfs', 'typo'])).volumes).toMatchObject([
     { node: 'h1', name: 'cache', sizeBytes: 0 },
-    { node: '', name: 'nfs', error: 'no node has a local volume with this name' },
+    { node: '', name: 'nfs', error: 'it is mounted from nfs :/share; back it up there' },
+    { node: '', name: 'typo', error: 'no node has a local volume with this name' },
   ]);
 });
 
