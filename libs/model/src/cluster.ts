@@ -4,7 +4,6 @@ import { AlertThresholds } from './alert-thresholds.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
-import { NetworkKeyIntervalMs } from './network-encryption.ts';
 import { NotificationChannel, NotificationState } from './notification.ts';
 import { ProxySettings } from './proxy-settings.ts';
 import { RebalanceState } from './rebalance.ts';
@@ -74,8 +73,12 @@ export const Cluster = z.strictObject({
   logDriver: LogDriver.optional(),
   /** Whether new overlay networks without the option `encrypted` are encrypted. Existing networks never change. */
   encryptNetworks: z.boolean().optional(),
-  /** Absent until it is changed; see `DEFAULT_NETWORK_KEY_INTERVAL_MS`. */
-  networkKeyIntervalMs: NetworkKeyIntervalMs.optional(),
+  /** The age at which a node replaces its WireGuard key. Absent until it is changed; see `DEFAULT_NETWORK_KEY_INTERVAL_MS`. */
+  networkKeyIntervalMs: z
+    .int()
+    .min(600_000, 'must be at least 10 minutes')
+    .max(365 * 86_400_000, 'must be at most 365 days')
+    .optional(),
   /** Incremented to make every node replace its WireGuard key. */
   networkKeyGeneration: z.int().nonnegative().optional(),
   /** Absent until it is changed; see `logSettingsOf`. */

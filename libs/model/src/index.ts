@@ -179,9 +179,10 @@ export {
   WIREGUARD_PROBLEM_LABEL,
   encryptionProblemOf,
   formatWireGuardLabel,
+  isEncryptedNetwork,
   wireGuardIdentityOf,
 } from './network-encryption.ts';
-export { IpamConfig, Network, NetworkSpec, isEncryptedNetwork, isPredefinedNetwork } from './network.ts';
+export { IpamConfig, Network, NetworkSpec, isPredefinedNetwork } from './network.ts';
 export {
   HOST_NETWORKS_LABEL,
   SESSION_LEVEL_LABEL,

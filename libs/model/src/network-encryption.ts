@@ -1,5 +1,5 @@
-import { z } from 'zod';
-
+// The console imports this file, so it must not load the schemas.
+import type { NetworkSpec } from './network.ts';
 import type { Node } from './node.ts';
 
 /** The driver option that encrypts an overlay network, as in Docker. */
@@ -14,14 +14,12 @@ export const WIREGUARD_PROBLEM_LABEL = 'skep.wireguard-problem';
 /** Bytes that WireGuard over IPv4 adds: IPv4 20, UDP 8, header 16, authentication tag 16. */
 export const WIREGUARD_OVERHEAD_BYTES = 60;
 
-const MINUTE_MS = 60_000;
-export const DEFAULT_NETWORK_KEY_INTERVAL_MS = 12 * 60 * MINUTE_MS;
+export const DEFAULT_NETWORK_KEY_INTERVAL_MS = 12 * 3_600_000;
 
-/** The age at which a node replaces its WireGuard key. */
-export const NetworkKeyIntervalMs = z
-  .int()
-  .min(10 * MINUTE_MS, 'must be at least 10 minutes')
-  .max(365 * 24 * 60 * MINUTE_MS, 'must be at most 365 days');
+/** Whether driver options request encryption. Any value but `false` does, so that a typo never results in plain text. */
+export function isEncryptedNetwork(driverOpts: NetworkSpec['driverOpts']): boolean {
+  return (driverOpts?.[ENCRYPTED_OPTION] ?? 'false') !== 'false';
+}
 
 export interface WireGuardIdentity {
   readonly publicKey: string;

@@ -2,7 +2,6 @@ import { z } from 'zod';
 
 import { Labels, objectMetaShape } from './meta.ts';
 import { ObjectName } from './name.ts';
-import { ENCRYPTED_OPTION } from './network-encryption.ts';
 
 export const IpamConfig = z.strictObject({
   subnet: z.string().optional(),
@@ -48,9 +47,4 @@ export type Network = z.infer<typeof Network>;
 /** Whether `target` is one of the networks that exist on every host. */
 export function isPredefinedNetwork(target: string): boolean {
   return target === 'host' || target === 'bridge' || target === 'none';
-}
-
-/** Whether driver options request encryption. Any value but `false` does, so that a typo never results in plain text. */
-export function isEncryptedNetwork(driverOpts: NetworkSpec['driverOpts']): boolean {
-  return (driverOpts?.[ENCRYPTED_OPTION] ?? 'false') !== 'false';
 }

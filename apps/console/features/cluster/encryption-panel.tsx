@@ -3,7 +3,7 @@
 import { useTranslations } from 'use-intl';
 
 import type { ClusterView } from '@skep/contract';
-import { encryptionProblemOf, isEncryptedNetwork, wireGuardIdentityOf } from '@skep/model';
+import { encryptionProblemOf, isEncryptedNetwork, wireGuardIdentityOf } from '@skep/model/network-encryption';
 
 import { useSyncedCall } from '../../api/call.ts';
 import { useRows } from '../../live/live.tsx';

@@ -4,7 +4,7 @@ import { useSearchParams } from 'next/navigation';
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { isEncryptedNetwork } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 
 import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';

@@ -4,7 +4,7 @@ import { Plus } from 'lucide-react';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { isEncryptedNetwork } from '@skep/model';
+import { isEncryptedNetwork } from '@skep/model/network-encryption';
 
 import { useSyncedCall } from '../../api/call.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
