@@ -61,6 +61,15 @@ test.each<[string, Partial<Demand>, string, object]>([
     { code: 'sched.resources' },
   ],
   [
+    'encryption, ahead of a constraint that rules out the other node',
+    {
+      encryptedNetwork: 'secret',
+      constraints: [compileConstraint({ key: 'node.labels.disk', operator: '!=', value: 'ssd' })],
+    },
+    'no suitable node (1 node not available for new tasks; scheduling constraints not satisfied on 1 node; network encryption not available on 1 node)',
+    { code: 'sched.encryption', params: { net: 'secret' } },
+  ],
+  [
     'platform',
     { platforms: [{ os: 'linux', architecture: 'arm64' }] },
     'no suitable node (unsupported platform on 2 nodes; 1 node not available for new tasks)',

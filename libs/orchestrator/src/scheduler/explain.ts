@@ -29,9 +29,10 @@ export function explainRejections(
       b.length - a.length || FILTERS.indexOf(filterA) - FILTERS.indexOf(filterB),
   );
   const counts = Object.fromEntries(ranked.map(([filter, infos]) => [filter.name, infos.length]));
-  // A node that only lacks disk space is the closest to a fit.
+  // A node that only lacks disk space is the closest to a fit, and then one that meets the constraints but cannot encrypt.
   const main =
     ranked.find(([filter]) => filter.name === 'disk') ??
+    ranked.find(([filter]) => filter.name === 'encryption') ??
     ranked.find(([filter]) => filter.name !== 'ready') ??
     ranked[0];
   const texts = ranked.map(([filter, infos]) => filter.explain(infos.length));
