@@ -28,9 +28,6 @@ const RECOMMENDS: readonly string[] = [
   // The ingress proxy. Debian's own service listens on no port, so it is not in the way.
   'haproxy',
   'openssh-client',
-  // For encrypted overlay networks. wireguard-go is used only if the kernel has no WireGuard.
-  'wireguard-go',
-  'wireguard-tools',
   // For archives in these formats.
   'bzip2',
   'xz-utils',
@@ -55,7 +52,8 @@ export function controlFile({ version, maintainer, architecture, bytes }: Contro
     `Installed-Size: ${String(Math.ceil(bytes / 1024))}`,
     `Depends: ${DEPENDS.join(', ')}`,
     `Recommends: ${RECOMMENDS.join(', ')}`,
-    'Suggests: docker-cli | docker.io, knot-dnsutils | bind9-dnsutils',
+    // wireguard-tools is not recommended, because apt would install a kernel for it on hosts that run another vendor's.
+    'Suggests: docker-cli | docker.io, knot-dnsutils | bind9-dnsutils, wireguard-tools, wireguard-go',
     'Section: admin',
     'Priority: optional',
     'Description: Docker-compatible container orchestrator with a web console',
