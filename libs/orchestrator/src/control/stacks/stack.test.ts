@@ -65,6 +65,14 @@ describe('stacks', () => {
     expect(store.errorOf((tx) => removeStack(tx, 'demo'))).toBe('not_found: Nothing found in stack: demo');
   });
 
+  test('keeps its own network and secret when the file declares them as external', () => {
+    const store = new TestStore();
+    store.run((tx) => deployStack(tx, stack('a', ['demo_web']), store));
+    const external = { ...stack('a', ['demo_web']), networks: [], secrets: [] };
+    const { changes } = store.run((tx) => deployStack(tx, external, store));
+    expect(changes.map(({ op, name }) => `${op} ${name}`)).toEqual(['none demo_web']);
+  });
+
   test('redeploying the same file applies a new local build without undoing manual changes', () => {
     const store = new TestStore();
     const deploy = (digest: string): string | undefined => {

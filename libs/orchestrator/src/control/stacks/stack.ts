@@ -144,13 +144,22 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     );
   }
   if (input.prune === true) {
-    yield* prune(
-      tx,
-      input.name,
-      new Set([...changes.map(({ id }) => id), ...(input.deployed?.values() ?? [])]),
-    );
+    const kept = [...changes.map(({ id }) => id), ...(input.deployed?.values() ?? []), ...usedIds(tx, input)];
+    yield* prune(tx, input.name, new Set(kept));
   }
   assertStackDomains(tx, input.name);
+}
+
+/** Returns the objects that the services use. One with the stack's label can be `external` in the Compose file. */
+function usedIds(tx: ReadTx, { services }: DeployStackInput): string[] {
+  return services.flatMap(({ name }) => {
+    const { networks = [], container } = tx.byName('service', name)?.spec.task ?? {};
+    return [
+      ...networks.map(({ target }) => target),
+      ...(container?.secrets ?? []).map(({ secretId }) => secretId),
+      ...(container?.configs ?? []).map(({ configId }) => configId),
+    ];
+  });
 }
 
 function servicesToDeploy({ services, deployed }: DeployStackInput): ServiceSpec[] {
