@@ -1,4 +1,5 @@
 import { SwarmError } from '@skep/kernel';
+import { encodeDevice } from './device.ts';
 import { ERRNO, callInBackground, errnoName, lastErrno } from './libc/errno.ts';
 import {
   AT_FDCWD,
@@ -40,21 +41,6 @@ function check(result: number, call: string, path: string): void {
 /** Creates a device node or FIFO (mknod(2)). `mode` includes the file type. */
 export function makeNode(path: string, mode: number, device: { major: number; minor: number }): void {
   check(mknod(cPath(path), mode, encodeDevice(device)), 'mknod', path);
-}
-
-/** Encodes a device number (glibc's makedev). */
-export function encodeDevice({ major, minor }: { major: number; minor: number }): number {
-  const low = (minor & 0xff) | ((major & 0xfff) << 8);
-  return low + Math.floor(minor / 256) * 2 ** 20 + Math.floor(major / 4096) * 2 ** 44;
-}
-
-/** The inverse of {@link encodeDevice}. */
-export function decodeDevice(device: number): { major: number; minor: number } {
-  const wide = BigInt(device);
-  return {
-    major: Number(((wide >> 8n) & 0xfffn) | ((wide >> 32n) & ~0xfffn)),
-    minor: Number((wide & 0xffn) | ((wide >> 12n) & ~0xffn)),
-  };
 }
 
 /** Whether a file or directory is mounted at a path. Always false before Linux 5.8. */

@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { decodeDevice } from '@skep/io/syscalls';
+import { decodeDevice } from '@skep/io/device';
 import { SwarmError } from '@skep/kernel';
 
 import type { BlockIoLimit, DeviceMapping } from '../api/container-config.ts';

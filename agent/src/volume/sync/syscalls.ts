@@ -1,9 +1,9 @@
 import { constants } from 'node:fs';
 
+import { encodeDevice } from '@skep/io/device';
 import { errnoOf } from '@skep/io/fs';
 import { ERRNO, errnoName, lastErrno } from '@skep/io/libc/errno';
 import * as libc from '@skep/io/libc/file';
-import { encodeDevice } from '@skep/io/syscalls';
 import type { TreeEntry } from '@skep/wire';
 
 /*

@@ -12,8 +12,9 @@ import {
   type Stats,
 } from 'node:fs';
 
+import { decodeDevice } from '@skep/io/device';
 import { rawPath, readLink } from '@skep/io/raw-path';
-import { decodeDevice, makeNode, setXattr } from '@skep/io/syscalls';
+import { makeNode, setXattr } from '@skep/io/syscalls';
 import { SwarmError } from '@skep/kernel';
 import { readXattrs } from '@skep/oci/confined';
 

@@ -1,6 +1,7 @@
 import { closeSync, lstatSync, openSync, readSync, type Stats } from 'node:fs';
+import { decodeDevice } from '@skep/io/device';
 import { rawPath, readLink, readNames } from '@skep/io/raw-path';
-import { decodeDevice, getXattr, listXattrs } from '@skep/io/syscalls';
+import { getXattr, listXattrs } from '@skep/io/syscalls';
 import { capabilityToContainer } from '../../core/file-capability.ts';
 import { toContainerOwner, toHostId, type IdMap } from '../../core/id-map.ts';
 import { opaqueName, whiteoutName } from '../../core/layer-entry.ts';
