@@ -19,6 +19,7 @@ import { PATH_PREFIX } from './transfer/transfer-protocol.ts';
 import { TransferSource } from './transfer/transfer-source.ts';
 import { TransferStore } from './transfer/transfer-store.ts';
 import { TransferTarget, type StageRequest } from './transfer/transfer-target.ts';
+import { VolumeImports, isImport } from './transfer/volume-imports.ts';
 import { VolumeInventory } from './volume-inventory.ts';
 
 export interface NodeVolumesOptions {
@@ -31,9 +32,10 @@ export interface NodeVolumesOptions {
   readonly log: Logger;
 }
 
-/** The volumes of this node as part of a cluster: inventory, moves, snapshots and restores. */
+/** The volumes of this node as part of a cluster: inventory, moves, snapshots, restores and imports. */
 export class NodeVolumes {
   readonly route: NodeRoute;
+  readonly imports: Pick<VolumeImports, 'list' | 'write'>;
   readonly #options: NodeVolumesOptions;
   readonly #sync = new TreeSync();
   readonly #store: TransferStore;
@@ -65,7 +67,9 @@ export class NodeVolumes {
       checkUnused: (name, how) => this.#checkUnused(name, how),
     });
     this.#target = new TransferTarget({ volumes, store, sync, identity });
-    this.#inventory = new VolumeInventory({ volumes, events, timers, transferIds: () => store.ids() });
+    this.imports = new VolumeImports(store, sync);
+    const transferIds = (): string[] => store.ids().filter((id) => !isImport(id));
+    this.#inventory = new VolumeInventory({ volumes, events, timers, transferIds });
     this.#directories = new DirectoryFinder(options.nodeId);
     this.route = { prefix: PATH_PREFIX, serve: (...request) => this.#source.serve(...request) };
   }

@@ -244,6 +244,12 @@ export class AgentStreams {
       case 'stageVolume':
         await requireVolumes(volumes).stage(open, inputOf(stream));
         return;
+      case 'listImport':
+        await pumpOut(stream, await requireVolumes(volumes).imports.list(open));
+        return;
+      case 'writeImport':
+        await requireVolumes(volumes).imports.write(open, inputOf(stream));
+        return;
       case 'saveImage':
         await pumpOut(stream, await saveImage(engine.images, open.image));
         return;

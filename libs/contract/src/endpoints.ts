@@ -27,6 +27,7 @@ import { upgradeEndpoints } from './endpoints/upgrade.ts';
 import { usageHistoryEndpoints } from './endpoints/usage-history.ts';
 import { usageTrendEndpoints } from './endpoints/usage-trends.ts';
 import { usageEndpoints } from './endpoints/usage.ts';
+import { volumeImportEndpoints } from './endpoints/volume-imports.ts';
 import { volumePlacementEndpoints } from './endpoints/volume-placements.ts';
 import { volumeTransferEndpoints } from './endpoints/volume-transfers.ts';
 import { volumeEndpoints } from './endpoints/volumes.ts';
@@ -51,6 +52,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof imageEndpoints &
   typeof buildEndpoints &
   typeof volumeEndpoints &
+  typeof volumeImportEndpoints &
   typeof volumePlacementEndpoints &
   typeof volumeTransferEndpoints &
   typeof pruneEndpoints &
@@ -86,6 +88,7 @@ export const ENDPOINTS: Endpoints = {
   ...imageEndpoints,
   ...buildEndpoints,
   ...volumeEndpoints,
+  ...volumeImportEndpoints,
   ...volumePlacementEndpoints,
   ...volumeTransferEndpoints,
   ...pruneEndpoints,

@@ -24,6 +24,7 @@ export const VERSION_GATES = {
   bindSubmounts: { session: 8 },
   volumeInventory: { session: 9 },
   volumeTransfers: { session: 9 },
+  volumeImports: { session: 9 },
   /** The cluster's log settings, and the logs of removed tasks. */
   retainedLogs: { session: 9 },
   nodeConditions: { session: 9 },

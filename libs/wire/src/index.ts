@@ -89,6 +89,7 @@ export { isTaskStream, type TaskStreamOpen } from './task-streams.ts';
 export { PACKAGE_PART_BYTES } from './upgrade.ts';
 export {
   BackupHooks,
+  IMPORT_ID_PREFIX,
   NodeVolume,
   VOLUME_REPORT_MAX,
   VolumeReport,

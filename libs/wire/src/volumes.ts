@@ -5,6 +5,9 @@ import { Labels, ObservedVolume } from '@skep/model';
 /** Maximum volumes in one report. A report of this length may be incomplete. */
 export const VOLUME_REPORT_MAX = 10_000;
 
+/** Starts the transfer ID of an import. A client drives it, so the leader neither tracks nor discards it. */
+export const IMPORT_ID_PREFIX = 'import-';
+
 const Name = z.string().regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/);
 const Id = z.string().regex(/^[a-zA-Z0-9-]{1,64}$/);
 const transferFields = { transferId: Id, volume: Name };
@@ -82,7 +85,7 @@ export const BackupHooks = z.strictObject({
 });
 export type BackupHooks = z.infer<typeof BackupHooks>;
 
-/** Streams for backups and restores, as members of `HostStreamOpen`. */
+/** Streams for backups, restores and imports, as members of `HostStreamOpen`. */
 export const VOLUME_STREAMS = [
   /** Input: the SHA-256 of each chunk that the manager has. Output: tree records of the volumes at one instant. */
   z.strictObject({
@@ -93,6 +96,10 @@ export const VOLUME_STREAMS = [
   }),
   /** Input: tree records, or the tar archive of a backup by 0.2.0. `commitVolume` follows. */
   z.strictObject({ kind: z.literal('stageVolume'), ...transferFields, format: z.enum(['tree', 'tar']) }),
+  /** Output: an `entry` record for each path of an import's staged copy. It starts each pass. */
+  z.strictObject({ kind: z.literal('listImport'), ...transferFields }),
+  /** Input: tree records that change that copy. `commitVolume` follows the last pass. */
+  z.strictObject({ kind: z.literal('writeImport'), ...transferFields }),
   /** The archive of `docker save`, as output and as input. */
   z.strictObject({ kind: z.literal('saveImage'), image: z.string().min(1).max(1024) }),
   z.strictObject({ kind: z.literal('loadImage') }),

@@ -20,6 +20,8 @@ export interface StagingPaths {
   /** On the target: the catalog of the staged copy, and the key of its checksums. */
   readonly catalog: string;
   readonly key: string;
+  /** On the target of an import: the boot in which the staged copy was last written. */
+  readonly bootId: string;
   /** On the source: the catalog of what the target has. */
   readonly baseCatalog: string;
 }
@@ -35,6 +37,7 @@ export function stagingPaths(root: string, { transferId, volume }: TransferredVo
     complete: join(directory, 'complete'),
     catalog: join(directory, 'catalog'),
     key: join(directory, 'key'),
+    bootId: join(directory, 'boot-id'),
     baseCatalog: join(directory, 'base-catalog'),
   };
 }

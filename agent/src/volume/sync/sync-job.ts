@@ -23,5 +23,5 @@ export type SyncJob =
   | ({ readonly kind: 'diff' | 'scan' } & PassOptions)
   | ({ readonly kind: 'capture' } & PassOptions & CloneOptions)
   | ({ readonly kind: 'readClones' } & CloneOptions)
-  | { readonly kind: 'apply'; readonly root: string }
+  | { readonly kind: 'apply' | 'list'; readonly root: string }
   | { readonly kind: 'catalogDigest'; readonly catalogPath: string };

@@ -18,7 +18,7 @@ import type { ApplyProgress, CloneOptions, PassOptions, SyncJob } from './sync-j
 import { displayPath } from './syscalls.ts';
 import { TreeApplier } from './tree-apply.ts';
 import { TreeDiffer } from './tree-diff.ts';
-import { UsageCounter } from './tree-walk.ts';
+import { UsageCounter, listEntries } from './tree-walk.ts';
 
 /*
  * The worker thread of TreeSync. Each job opens its catalogs and then confines itself (chroot) to the tree, so neither
@@ -63,6 +63,8 @@ async function perform(job: SyncJob, defer: Defer): Promise<unknown> {
       return readClones(job, defer);
     case 'apply':
       return apply(job.root, defer);
+    case 'list':
+      return listTree(job.root);
     case 'catalogDigest':
       return closing(defer, new CatalogReader(job.catalogPath)).digest;
   }
@@ -221,6 +223,16 @@ function* diffClones(list: CatalogReader, blocks: BlockDiffer, output: RecordOut
     rmSync(path);
     list.nextItem();
   }
+}
+
+async function listTree(root: string): Promise<void> {
+  chrootThread(root);
+  const output = new RecordOutput();
+  await drive(
+    listEntries((entry) => output.add({ type: 'entry', entry, isFresh: false })),
+    output,
+  );
+  await sendEnd(output, '');
 }
 
 async function apply(root: string, defer: Defer): Promise<string> {

@@ -54,6 +54,11 @@ export class TreeSync {
     return this.#stream({ kind: 'readClones', cloneDir, key });
   }
 
+  /** Returns an `entry` record for each path, without contents, link targets and attributes. */
+  list(root: string): Readable {
+    return this.#stream({ kind: 'list', root });
+  }
+
   /** Updates the catalog of a tree that has no other writers. Reads only the files that changed. */
   async scan({
     root,

@@ -1,6 +1,8 @@
 import { constants, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
 
-import { fsPath, hasVanished, inodeKey, statFile } from './syscalls.ts';
+import type { TreeEntry } from '@skep/wire';
+
+import { fsPath, hasVanished, inodeKey, mtimeNsOf, statFile } from './syscalls.ts';
 
 /** Returns the paths in a directory in descending order, so that `pop` yields them sorted. */
 export function listChildren(path: string): string[] {
@@ -12,6 +14,24 @@ export function listChildren(path: string): string[] {
       return [];
     }
     throw error;
+  }
+}
+
+/** Emits the basic metadata of each path in the working directory, one path per step. */
+export function* listEntries(emit: (entry: TreeEntry) => void): Generator<void> {
+  const pending = [''];
+  for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
+    const stat = statFile(path);
+    if (stat !== undefined) {
+      const { type, mode, uid, gid, device } = stat;
+      const size = type === constants.S_IFREG ? stat.size : 0;
+      const omitted = { linkTarget: '', hardLinkTo: '', isSparse: false, xattrs: [] };
+      emit({ path, mode, uid, gid, mtimeNs: mtimeNsOf(stat), size, device, ...omitted });
+      for (const child of type === constants.S_IFDIR ? listChildren(path) : []) {
+        pending.push(child);
+      }
+    }
+    yield;
   }
 }
 

@@ -21,6 +21,8 @@ const SENSITIVE_READS: ReadonlySet<Operation> = new Set([
   'downloadVolume',
   'downloadVolumeFile',
   'uploadVolumeFile',
+  'listVolumeImport',
+  'writeVolumeImport',
   'statTaskPath',
   'downloadTaskArchive',
   'downloadTaskFile',

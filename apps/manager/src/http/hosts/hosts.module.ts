@@ -4,10 +4,17 @@ import { AgentsModule } from '../../agents/agents.module.ts';
 import { ContainersController } from './containers.controller.ts';
 import { ImagesController } from './images.controller.ts';
 import { PruneController } from './prune.controller.ts';
+import { VolumeImportsController } from './volume-imports.controller.ts';
 import { VolumesController } from './volumes.controller.ts';
 
 @Module({
   imports: [AgentsModule],
-  controllers: [ContainersController, ImagesController, PruneController, VolumesController],
+  controllers: [
+    ContainersController,
+    ImagesController,
+    PruneController,
+    VolumeImportsController,
+    VolumesController,
+  ],
 })
 export class HostsModule {}
