@@ -40,6 +40,7 @@ const TESTS = {
   faketime: 'faketime',
   tinyproxy: 'tinyproxy-bin',
   runc: 'runc',
+  iptables: 'iptables',
   sshd: 'openssh-server',
   'systemd-socket-activate': 'systemd',
   pgbouncer: 'pgbouncer',

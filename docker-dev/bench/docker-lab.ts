@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
-import type { Lab } from '../lab/lab.ts';
+import { Lab } from '../lab/lab.ts';
 import { mustCall } from '../lab/local-api.ts';
 import { REGISTRY } from '../lab/paths.ts';
 import type { HostEngine } from '../lab/program.ts';
@@ -43,6 +43,16 @@ export async function withDockerLab<T>(
     await formSwarm(lab, size.managers);
     return work(lab);
   });
+}
+
+/** Starts a Docker Swarm cluster. The caller removes the lab. */
+export async function startDockerLab(hosts: number, name: string): Promise<Lab> {
+  const lab = await Lab.up({ hosts, managers: 1, isBare: true, engine: DOCKER_ENGINE }, name);
+  await formSwarm(lab, 1).catch(async (error: unknown) => {
+    await lab.down();
+    throw error;
+  });
+  return lab;
 }
 
 async function formSwarm(lab: Lab, managers: number): Promise<void> {

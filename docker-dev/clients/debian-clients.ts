@@ -18,7 +18,7 @@ interface DebianClient {
   readonly version: RegExp;
 }
 
-/** Docker API clients, both older and newer than the installed one. */
+/** Docker API clients, both older and newer than the installed one, and the engine that `swarm migrate` is tested with. */
 const CLIENTS = {
   'docker-20.10': {
     suite: 'bookworm',
@@ -51,6 +51,8 @@ const CLIENTS = {
     program: `${PLUGINS}/docker-buildx`,
     version: / v?0\.([2-9]\d)\./,
   },
+  dockerd: { suite: 'trixie', package: 'docker.io', program: 'usr/sbin/dockerd', version: / 26\.1\./ },
+  containerd: { suite: 'trixie', package: 'containerd', program: 'usr/bin/containerd', version: / v?1\.7\./ },
 } satisfies Readonly<Record<string, DebianClient>>;
 
 type ClientName = keyof typeof CLIENTS;

@@ -1,3 +1,4 @@
+export { startDockerLab } from '../bench/docker-lab.ts';
 export { run, must, type CommandResult } from '../lab/command.ts';
 export { Host } from '../lab/host.ts';
 export { Lab, type HostReport, type LabReport, type UpOptions } from '../lab/lab.ts';

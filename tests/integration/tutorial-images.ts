@@ -19,16 +19,21 @@ exec su postgres -c '
   exec "$BIN/postgres" -c listen_addresses=0.0.0.0 -c shared_buffers=1MB -c jit=off'
 `;
 
+/** Copies programs of the host with their libraries, and other files, to the same paths below `root`. */
+export function copyPrograms(root: string, programs: readonly string[], files: readonly string[] = []): void {
+  const libraries = execFileSync('ldd', programs, { encoding: 'utf8' }).match(/\/\S+(?= \(0x)/g) ?? [];
+  mkdirSync(root, { recursive: true });
+  execFileSync('cp', ['-rL', '--parents', ...new Set([...programs, ...libraries, ...files]), root]);
+}
+
 /** Writes the context of an image with the host's PostgreSQL package. */
 export function writePostgresContext(directory: string, baseImage: string): void {
   const bin = postgresBinaries();
   const programs = ['postgres', 'initdb', 'psql', 'pg_isready'].map((name) => join(bin, name));
   const modules = ['plpgsql.so', 'dict_snowball.so'].map((name) => join(bin, '../lib', name));
   const share = join(bin, '..').replace('/lib/', '/share/');
-  const libraries = execFileSync('ldd', programs, { encoding: 'utf8' }).match(/\/\S+(?= \(0x)/g) ?? [];
   const root = join(directory, 'root');
-  mkdirSync(root, { recursive: true });
-  execFileSync('cp', ['-rL', '--parents', ...new Set([...programs, ...modules, ...libraries, share]), root]);
+  copyPrograms(root, programs, [...modules, share]);
   writeFileSync(join(root, 'entrypoint'), POSTGRES_ENTRYPOINT, { mode: 0o755 });
   writeFileSync(
     join(directory, 'Dockerfile'),

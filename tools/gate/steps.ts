@@ -169,7 +169,7 @@ const SUITES: readonly Suite[] = [
     ...IN_LAB,
     step: 'cluster',
     needs: ['programs', 'clients'],
-    paths: itests('tests/integration', 'network'),
+    paths: itests('tests/integration', 'migrate', 'network'),
   },
   {
     ...IN_LAB,

@@ -12,6 +12,7 @@ import { registerCp } from './commands/cp/cp.ts';
 import { registerDomain } from './commands/domain.ts';
 import { registerEngine } from './commands/engine/engine.ts';
 import { registerMachine } from './commands/machine/machine.ts';
+import { registerMigrate } from './commands/migrate.ts';
 import { registerNetwork } from './commands/network.ts';
 import { registerNode } from './commands/node/node.ts';
 import { registerRebalance } from './commands/node/rebalance.ts';
@@ -86,6 +87,7 @@ export function createProgram(): Command {
   registerCp(program);
   registerSystem(program);
   registerUpgrade(program);
+  registerMigrate(program);
   registerAccess(program);
   registerContext(program);
   registerMachine(program);

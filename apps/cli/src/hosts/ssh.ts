@@ -1,6 +1,6 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Readable } from 'node:stream';
+import { Duplex, Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -166,6 +166,24 @@ export class SshHost implements RemoteHost {
       stdout: Buffer.concat(out).toString(),
       stderr,
     };
+  }
+
+  /** Runs a command as the SSH user, and returns its stdin and stdout. A failure destroys the stream with its stderr. */
+  dial(command: string): Duplex {
+    const child = spawn('ssh', [...this.#argv, command], { stdio: ['pipe', 'pipe', 'pipe'] });
+    const exited = waitForExit(child);
+    const output = async function* (): AsyncGenerator<Buffer> {
+      yield* child.stdout as AsyncIterable<Buffer>;
+      const { exitCode, stderr } = await exited;
+      if (exitCode !== 0) {
+        throw new SwarmError('unavailable', `"${command}" failed: ${lastLines(stderr)}`);
+      }
+    };
+    // Ignore EPIPE from a command that has exited. Its exit code gives the reason.
+    child.stdin.on('error', () => undefined);
+    const input = new Writable({ write: (chunk: Buffer, _, done) => child.stdin.write(chunk, () => done()) });
+    const readable = Readable.from(output(), { objectMode: false });
+    return Duplex.from({ readable, writable: input }).once('close', () => child.kill());
   }
 
   close(): void {

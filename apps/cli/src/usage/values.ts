@@ -19,6 +19,8 @@ import {
   parseUlimit,
   splitWords,
 } from '../flags/parse.ts';
+import { parseDockerAddress } from '../migrate/docker/endpoint.ts';
+import { RISKS } from '../migrate/plan/findings.ts';
 import { compileFormat } from '../terminal/output.ts';
 import { allCommands } from './tree.ts';
 
@@ -79,6 +81,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   cpus: between(0, 100_000),
   cron: nonEmpty,
   days: (text) => integer(text) ?? between(1, 366)(text),
+  'docker-host': (text) => void parseDockerAddress(text),
   domain: nonEmpty,
   duration: parses(parseDurationMs),
   email: nonEmpty,
@@ -117,7 +120,9 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   network: parseNetworkFlag,
   networks: matches(/^[\da-f.:/,\s]*$/i, 'addresses or subnets such as 192.0.2.1,10.5.0.0/24'),
   node: nonEmpty,
+  'node=docker-host': (text) => Object.values(keyValues([text])).forEach(parseDockerAddress),
   number: matches(/^\d{1,15}$/, 'an integer'),
+  'old=new': matches(/^[^=\s]+=[^=\s]+$/, 'two node names, such as docker-1=skep-1'),
   option: nonEmpty,
   output: (text) => void parseOutput(text),
   path: nonEmpty,
@@ -127,6 +132,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   port: parsePublishFlag,
   ratio: between(0, 1),
   repository: matches(/^[^\s-]\S*$/, 'a Git URL such as https://git.example/team/shop.git'),
+  risk: (text) => (RISKS.some((risk) => risk === text) ? undefined : `use ${RISKS.join(', ')}`),
   secret: (text) => parseFileFlag(text, ''),
   sha256: matches(/^(sha256:)?([\da-f]{2}:?){32}$/i, '64 hex digits, as shown by "swarm ca --fingerprint"'),
   signal: matches(/^(SIG)?[A-Z][A-Z\d+-]*$|^\d{1,2}$/i, 'a signal such as SIGTERM'),

@@ -1,5 +1,5 @@
-import type { Client, ResponseOf } from '@skep/contract';
-import { SwarmError } from '@skep/kernel';
+import type { BodyOf, Client, ResponseOf } from '@skep/contract';
+import { SwarmError, defined } from '@skep/kernel';
 
 import { note, print } from '../../terminal/output.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
@@ -38,7 +38,11 @@ export function registerImagePush(image: Command): void {
           `specify the target nodes for ${name} with either --node or --all-nodes. To push to a registry: docker push ${name}`,
         );
       }
-      const failed = await pushToNodes(connection.client, name, options);
+      const failed = await pullOnNodes(
+        connection.client,
+        defined({ image: name, from: options.from ?? '*', nodes: options.node && [...options.node] }),
+        new ProgressLine(options.quiet !== true),
+      );
       if (failed.length > 0) {
         failed.forEach(({ node, error }) => note(`${node}: failed: ${error?.message ?? ''}`));
         process.exitCode = 1;
@@ -49,13 +53,15 @@ export function registerImagePush(image: Command): void {
 }
 
 /** Polls until every node has the image or has failed. Returns the failures. */
-async function pushToNodes(client: Client, image: string, options: PushOptions): Promise<readonly Pull[]> {
-  const line = new ProgressLine(options.quiet !== true);
+export async function pullOnNodes(
+  client: Client,
+  request: BodyOf<'pullImage'>,
+  line: ProgressLine,
+): Promise<readonly Pull[]> {
   const failed: Pull[] = [];
-  let targets = options.node === undefined ? {} : { nodes: [...options.node] };
+  let body = request;
   try {
     for (;;) {
-      const body = { image, from: options.from ?? '*', ...targets };
       const { nodes } = await client.call('pullImage', { body });
       failed.push(...nodes.filter(({ error }) => error !== undefined));
       nodes
@@ -66,7 +72,7 @@ async function pushToNodes(client: Client, image: string, options: PushOptions):
         return failed;
       }
       line.show(pending.map(progressOf).join(', '));
-      targets = { nodes: pending.map(({ nodeId }) => nodeId) };
+      body = { ...request, nodes: pending.map(({ nodeId }) => nodeId) };
     }
   } finally {
     line.clear();

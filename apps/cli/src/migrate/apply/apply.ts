@@ -1,0 +1,229 @@
+import { limitConcurrency } from '@skep/io/concurrency';
+import { SwarmError, errorMessage, formatDurationMs, isDeepEqual, isSwarmError } from '@skep/kernel';
+
+import { note, noteWarnings, print } from '../../terminal/output.ts';
+import { composeFileOf } from '../plan/compose-file.ts';
+import type { Finding } from '../plan/findings.ts';
+import type { VolumePlan, WorkloadPlan } from '../plan/plan.ts';
+import { keyOfCopy } from '../plan/volumes.ts';
+import { startInDocker, stopInDocker } from './docker-switch.ts';
+import { readTarget, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
+import { copyNodeLabels, createObjects, prepareImages } from './prepare.ts';
+import { deployInSkep, dryRun, saveFile, waitInSkep, type Deploy } from './skep-switch.ts';
+import { VolumeMove } from './volumes.ts';
+
+const CONCURRENT_VOLUMES = 4;
+
+interface StepState extends Snapshot {
+  /** The workloads of the step that have not moved yet. */
+  readonly step: readonly WorkloadPlan[];
+  readonly volumes: readonly VolumePlan[];
+}
+
+/** Carries out a plan step by step. Each step reads both clusters again, so a run can start anywhere. */
+export async function applyPlan(
+  migration: Migration,
+  { source, plan }: Snapshot,
+  { isPrepareOnly }: { readonly isPrepareOnly: boolean },
+): Promise<void> {
+  const cleanUp = (): Promise<void> => migration.helpers.removeAll({ isSwarm: !migration.options.isCompose });
+  await cleanUp();
+  try {
+    await copyNodeLabels(migration, plan.nodes);
+    for (const step of plan.steps) {
+      const names = step.map(({ workload }) => workload.name);
+      if (step.every(({ phase }) => phase === 'moved')) {
+        await waitInSkep(
+          migration,
+          step.map(({ workload }) => workload),
+        );
+        await Promise.all(
+          step.flatMap(({ volumes }) => volumes).map((volume) => new VolumeMove(migration, volume).discard()),
+        );
+        print(`${names.join(', ')}: already moved`);
+      } else {
+        await new Step(migration, names).run(isPrepareOnly);
+      }
+    }
+    await createObjects(migration, source, [plan.leftovers]);
+  } finally {
+    migration.line.clear();
+    await cleanUp().catch((error: unknown) =>
+      noteWarnings([`cannot remove the helper containers: ${errorMessage(error)}`]),
+    );
+  }
+}
+
+function assertUnblocked(subject: string, findings: readonly Finding[]): void {
+  const blockers = findings.filter(({ kind }) => kind === 'blocker').map(({ message }) => message);
+  if (blockers.length > 0) {
+    throw new SwarmError('failed_precondition', `cannot move ${subject}: ${blockers.join('\n')}`);
+  }
+}
+
+/** Moves the workloads that stop and start together. */
+class Step {
+  readonly #migration: Migration;
+  readonly #names: readonly string[];
+  readonly #title: string;
+  readonly #moves = new Map<string, VolumeMove>();
+
+  constructor(migration: Migration, names: readonly string[]) {
+    this.#migration = migration;
+    this.#names = names;
+    this.#title = names.join(', ');
+  }
+
+  async run(isPrepareOnly: boolean): Promise<void> {
+    const migration = this.#migration;
+    const planned = await this.#read();
+    const deploys = await this.#prepare(planned);
+    const live = planned.volumes.filter(({ origin }) => origin === undefined);
+    await this.#forEach(live, (move) => move.copyAhead());
+    // Jobs are neither stopped nor deployed.
+    if (isPrepareOnly || deploys.every(({ specs }) => specs.length === 0)) {
+      print(`${this.#title}: prepared`);
+      return;
+    }
+    // The copy may have taken hours.
+    const current = await this.#read();
+    const specsOf = ({ step }: StepState): unknown =>
+      step.map(({ services }) => services.map(({ spec }) => spec));
+    if (!isDeepEqual(specsOf(planned), specsOf(current))) {
+      throw new SwarmError(
+        'failed_precondition',
+        `${this.#title} changed in Docker during the copy; run the command again`,
+      );
+    }
+    const startedMs = performance.now();
+    await this.#switchOver(current, deploys);
+    await waitInSkep(
+      migration,
+      deploys.map(({ workload }) => workload),
+    ).catch((error: unknown) => {
+      const hint = `${this.#title} is deployed in Skep and stopped in Docker; fix it in Skep, or run "swarm migrate undo ${this.#names.join(' ')}"`;
+      throw new SwarmError(isSwarmError(error) ? error.code : 'internal', `${errorMessage(error)}\n${hint}`, {
+        cause: error,
+      });
+    });
+    const downtime = formatDurationMs(performance.now() - startedMs);
+    await this.#forEach(current.volumes, (move) => move.discard());
+    print(`${this.#title}: moved, ${downtime} from the stop in Docker until all tasks ran in Skep`);
+  }
+
+  async #read({ isChecked = true } = {}): Promise<StepState> {
+    const snapshot = await takeSnapshot(this.#migration, { names: this.#names, isTogether: true });
+    const step = snapshot.plan.steps.flat().filter(({ phase }) => phase !== 'moved');
+    assertUnblocked(this.#title, isChecked ? step.flatMap(({ findings }) => findings) : []);
+    const volumes = [
+      ...new Map(step.flatMap((plan) => plan.volumes).map((volume) => [keyOfCopy(volume), volume])).values(),
+    ];
+    return { ...snapshot, step, volumes };
+  }
+
+  /** Does everything that can fail before the downtime starts. */
+  async #prepare({ source, step }: StepState): Promise<Deploy[]> {
+    const migration = this.#migration;
+    const { client } = migration.connection;
+    await createObjects(
+      migration,
+      source,
+      step.map(({ objects }) => objects),
+    );
+    const target = await readTarget(client);
+    const deploys: Deploy[] = [];
+    for (const plan of step) {
+      const { workload, jobs } = plan;
+      const deploy = { workload, target, specs: await prepareImages(migration, plan) };
+      for (const [name, specs] of [
+        [workload.name, deploy.specs],
+        [`${workload.name}.jobs`, jobs],
+      ] as const) {
+        if (specs.length > 0) {
+          migration.line.end(
+            `${workload.name}: wrote ${await saveFile(migration, name, composeFileOf(workload.name, specs, target))}`,
+          );
+        }
+      }
+      assertUnblocked(workload.name, await dryRun(client, deploy));
+      deploys.push(deploy);
+    }
+    return deploys;
+  }
+
+  async #switchOver(current: StepState, deploys: readonly Deploy[]): Promise<void> {
+    const migration = this.#migration;
+    const onInterrupt = (): void => {
+      note(
+        `\n${this.#title} may be stopped in both clusters. Run the same command to continue, or "swarm migrate undo ${this.#names.join(' ')}".`,
+      );
+      process.exit(130);
+    };
+    process.once('SIGINT', onInterrupt);
+    try {
+      const { volumes } = await this.#stopAndCopy(current);
+      await this.#forEach(volumes, (move, { origin = '' }) => move.commit(origin));
+      await this.#forEach(volumes, (move) => move.waitUntilKnown());
+      for (const deploy of deploys) {
+        await deployInSkep(migration, deploy);
+      }
+    } catch (error) {
+      throw await this.#recover(error);
+    } finally {
+      process.off('SIGINT', onInterrupt);
+    }
+  }
+
+  async #stopAndCopy(current: StepState): Promise<StepState> {
+    await stopInDocker(this.#migration, current, current.step);
+    const stopped = await this.#read();
+    if (stopped.volumes.some(({ origin }) => origin === undefined)) {
+      throw new SwarmError('failed_precondition', `${this.#title} was started again in Docker`);
+    }
+    await this.#forEach(stopped.volumes, (move, volume) => move.copyRest(volume));
+    return stopped;
+  }
+
+  /**
+   * Ends the downtime after a failure, by starting the old services. That is safe only if Skep is known to run none of
+   * them, and no request is still in flight.
+   */
+  async #recover(error: unknown): Promise<SwarmError> {
+    const code = isSwarmError(error) ? error.code : 'internal';
+    const withHint = (hint: string): SwarmError =>
+      new SwarmError(code, `${errorMessage(error)}\n${hint}`, { cause: error });
+    const manual = `${this.#title} may be stopped in both clusters; run the command again, or "swarm migrate undo ${this.#names.join(' ')}"`;
+    try {
+      const { source, plan, step, volumes } = await this.#read({ isChecked: false });
+      if (
+        step.length < plan.steps.flat().length ||
+        volumes.some(({ isCommitted }) => isCommitted) ||
+        code === 'unavailable'
+      ) {
+        return withHint(manual);
+      }
+      for (const { workload } of step) {
+        await startInDocker(this.#migration, source, workload);
+      }
+      return withHint(`${this.#title} runs in Docker again`);
+    } catch (recoveryError) {
+      return withHint(`${errorMessage(recoveryError)}\n${manual}`);
+    }
+  }
+
+  /** Runs `work` for each volume. After a failure, it waits for the others. */
+  async #forEach(
+    volumes: readonly VolumePlan[],
+    work: (move: VolumeMove, volume: VolumePlan) => Promise<void>,
+  ): Promise<void> {
+    const limit = limitConcurrency(CONCURRENT_VOLUMES);
+    const running = volumes.map((volume) => {
+      const key = `${keyOfCopy(volume)} ${volume.move.to.id}`;
+      const move = this.#moves.get(key) ?? new VolumeMove(this.#migration, volume);
+      this.#moves.set(key, move);
+      return limit(() => work(move, volume));
+    });
+    await Promise.allSettled(running);
+    await Promise.all(running);
+  }
+}

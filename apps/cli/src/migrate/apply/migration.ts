@@ -1,0 +1,71 @@
+import { LINEARIZABLE, allPages, type Client } from '@skep/contract';
+
+import type { Connection } from '../../connection/connection.ts';
+import type { ProgressLine } from '../../terminal/progress-line.ts';
+import type { DockerHelpers } from '../docker/helpers.ts';
+import type { SourceState } from '../docker/objects.ts';
+import type { DockerSource } from '../docker/source.ts';
+import { planMigration, type MigrationPlan, type PlanOptions } from '../plan/plan.ts';
+import type { TargetState } from '../plan/target.ts';
+
+/** Both clusters, and the options of one run. */
+export interface Migration {
+  readonly connection: Connection;
+  readonly docker: DockerSource;
+  readonly helpers: DockerHelpers;
+  readonly line: ProgressLine;
+  readonly options: PlanOptions & {
+    readonly isCompose: boolean;
+    readonly outputDir: string;
+    readonly isQuiet: boolean;
+    readonly timeoutMs: number | undefined;
+  };
+}
+
+export interface Snapshot {
+  readonly source: SourceState;
+  readonly target: TargetState;
+  readonly plan: MigrationPlan;
+}
+
+/** Reads both clusters, and plans what is left to do. */
+export async function takeSnapshot(
+  { connection, docker, options }: Migration,
+  { withSizes = false, ...selection }: Partial<PlanOptions> & { readonly withSizes?: boolean } = {},
+): Promise<Snapshot> {
+  const [source, target] = await Promise.all([
+    docker.read({ isCompose: options.isCompose, withSizes }),
+    readTarget(connection.client),
+  ]);
+  return { source, target, plan: planMigration(source, target, { ...options, ...selection }) };
+}
+
+export async function readTarget(client: Client): Promise<TargetState> {
+  const headers = LINEARIZABLE;
+  const missing: TargetState['missing'][number][] = [];
+  const [cluster, nodes, services, networks, secrets, configs, volumes, placements] = await Promise.all([
+    client.call('getCluster', {}),
+    allPages((query) => client.call('listNodes', { query, headers })),
+    allPages((query) => client.call('listServices', { query, headers })),
+    allPages((query) => client.call('listNetworks', { query, headers })),
+    allPages((query) => client.call('listSecrets', { query, headers })),
+    allPages((query) => client.call('listConfigs', { query, headers })),
+    allPages(async (query) => {
+      const page = await client.call('listVolumes', { query });
+      missing.push(...page.missing);
+      return page;
+    }),
+    client.call('listVolumePlacements', { headers }),
+  ]);
+  return {
+    clusterId: cluster.id,
+    nodes,
+    services,
+    networks,
+    secrets,
+    configs,
+    volumes,
+    missing,
+    placements: placements.items,
+  };
+}

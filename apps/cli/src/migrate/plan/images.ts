@@ -1,0 +1,73 @@
+import { isDeepEqual } from '@skep/kernel';
+import { imageRepositoryOf } from '@skep/model';
+
+import { blocker, difference, type Finding } from './findings.ts';
+import type { NodePlan } from './nodes.ts';
+import type { SourceService } from './workloads.ts';
+
+/** How the image of a service gets to Skep. It has `pull`, `copy` or both; the copy is then the fallback. */
+export interface ImagePlan {
+  /** The reference to pull, pinned to what runs in Docker if that is known. */
+  readonly pull?: string;
+  /** A Docker node on which `tag` is the image that runs. */
+  readonly copy?: {
+    readonly nodeId: string;
+    readonly tag: string;
+    readonly imageId: string;
+    readonly sizeBytes: number;
+  };
+  /** The Skep nodes that should have it before the old service stops. */
+  readonly nodeIds: readonly string[];
+}
+
+const withoutDigest = (image: string): string => image.replace(/@.*$/, '');
+
+/** Returns a reference as Docker lists it. */
+function familiarTag(image: string): string {
+  const name = withoutDigest(image)
+    .replace(/^(?:index\.)?docker\.io\//, '')
+    .replace(/^library\//, '');
+  return /:[^/]+$/.test(name) ? name : `${name}:latest`;
+}
+
+export function planImage(
+  { spec, instances }: SourceService,
+  moves: NodePlan['moves'],
+): { readonly image: ImagePlan; readonly findings: readonly Finding[] } {
+  const { image } = spec.task.container;
+  const tag = familiarTag(image);
+  const nodeIds = [...new Set(instances.flatMap(({ nodeId }) => moves.get(nodeId)?.to.id ?? []))];
+  const imageId = instances.find((instance) => instance.imageId !== undefined)?.imageId;
+  const held = [...moves.values()].flatMap(({ from }) =>
+    (from.engine?.images ?? [])
+      .filter(({ Id, RepoTags }) =>
+        imageId === undefined ? image === withoutDigest(image) && RepoTags?.includes(tag) : Id === imageId,
+      )
+      .map((found) => ({ ...found, nodeId: from.id })),
+  );
+  const tagged = held.find(({ RepoTags }) => RepoTags?.includes(tag));
+  const copy = tagged && { copy: { nodeId: tagged.nodeId, tag, imageId: tagged.Id, sizeBytes: tagged.Size } };
+  // Without the digest, a tag such as `latest` could start a newer version on the copied data.
+  const digest = held
+    .flatMap(({ RepoDigests }) => RepoDigests ?? [])
+    .find((reference) => isDeepEqual(imageRepositoryOf(reference), imageRepositoryOf(image)))
+    ?.replace(/^.*@/, '@');
+  if (image !== withoutDigest(image) || digest !== undefined) {
+    return {
+      image: { pull: image.includes('@') ? image : `${image}${digest ?? ''}`, nodeIds, ...copy },
+      findings: [],
+    };
+  }
+  if (copy !== undefined) {
+    return { image: { nodeIds, ...copy }, findings: [] };
+  }
+  const finding =
+    imageId === undefined || held.length === 0
+      ? difference(
+          `${spec.name} gets the image that ${tag} names in its registry, because no reachable Docker node has it`,
+        )
+      : blocker(
+          `${spec.name} runs a local image that ${tag} no longer names; run "docker tag ${imageId.slice(7, 19)} ${tag}", or update the service`,
+        );
+  return { image: { pull: image, nodeIds }, findings: [finding] };
+}

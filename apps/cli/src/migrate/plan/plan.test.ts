@@ -1,0 +1,367 @@
+import type { VolumePlacementView } from '@skep/contract';
+import type { DockerNetwork, DockerPayload, DockerService, DockerServiceSpec } from '@skep/docker-api';
+import { STACK_LABEL, type Node } from '@skep/model';
+import { describe, expect, test } from 'vitest';
+
+import type { EngineContainer, EngineState, SourceNode, SourceState, SwarmTask } from '../docker/objects.ts';
+import { originalSpec, stoppedSpec } from './markers.ts';
+import { planMigration, type PlanOptions } from './plan.ts';
+import { blockersOf, toReport } from './report.ts';
+import type { TargetState } from './target.ts';
+
+const IMAGE = { Id: 'sha256:aa', RepoTags: ['app:1'], RepoDigests: [], Size: 1 };
+const volume = (Name: string, Options: Record<string, string> | null = null) => ({
+  Name,
+  Driver: 'local',
+  Labels: null,
+  Options,
+});
+const mounting = (Source: string, Type = 'volume') => ({ Mounts: [{ Type, Source, Target: '/data' }] });
+
+function dockerNode(number: number, engine: Partial<EngineState> = {}): SourceNode {
+  const state = { containers: [], volumes: [volume('data')], images: [IMAGE], ...engine };
+  return {
+    id: `d${number}`,
+    hostname: `old${number}`,
+    address: `10.1.0.${number}`,
+    spec: { Role: 'worker' },
+    engine: state,
+  };
+}
+
+const skepNode = (number: number, addr = `10.2.0.${number}`): Node =>
+  ({
+    id: `s${number}`,
+    spec: { role: 'worker', availability: 'active' },
+    status: { state: 'ready', addr },
+    description: { hostname: `new${number}`, platform: {}, engine: {} },
+  }) as Node;
+
+function service(
+  name: string,
+  container: object = {},
+  task: object = {},
+  rest: DockerServiceSpec = {},
+): DockerService {
+  const Labels = { [STACK_LABEL]: name.split('_')[0] ?? '' };
+  const TaskTemplate = { ContainerSpec: { Image: 'app:1', ...container }, ...task };
+  return {
+    ID: name,
+    Endpoint: { Spec: {} },
+    Spec: { Name: name, Labels, TaskTemplate, Mode: { Replicated: { Replicas: 1 } }, ...rest },
+  } as unknown as DockerService;
+}
+
+const task = (ServiceID: string, NodeID = 'd1', Slot = 1): SwarmTask => ({
+  ...{
+    ID: `${ServiceID}.${Slot}`,
+    ServiceID,
+    NodeID,
+    Slot,
+    CreatedAt: '2026-01-01T00:00:00Z',
+    DesiredState: 'running',
+  },
+  Status: { State: 'running', ContainerStatus: { ContainerID: 'c1' } },
+});
+
+const container = (changes: Partial<EngineContainer>): EngineContainer => ({
+  ...{
+    Id: 'c1',
+    Names: ['/one'],
+    ImageID: IMAGE.Id,
+    State: 'running',
+    Labels: { 'com.docker.swarm.service.id': 'x' },
+    Mounts: [],
+  },
+  ...changes,
+});
+
+const network = (Name: string, Subnet: string, rest: object = {}) =>
+  ({
+    Id: `id-${Name}`,
+    Name,
+    Driver: 'overlay',
+    Labels: { [STACK_LABEL]: 'a' },
+    IPAM: { Config: [{ Subnet }] },
+    ...rest,
+  }) as unknown as DockerNetwork;
+
+function plan(
+  source: Partial<SourceState>,
+  target: Partial<TargetState> = {},
+  options: Partial<PlanOptions> = {},
+) {
+  const tasks = source.services?.map(({ ID }) => task(ID)) ?? [];
+  const info = { ID: 'e', Name: 'old1', ServerVersion: '26.1.5' };
+  const result = planMigration(
+    {
+      info,
+      localNodeId: 'd1',
+      nodes: [dockerNode(1)],
+      services: [],
+      tasks,
+      networks: [],
+      secrets: [],
+      configs: [],
+      projects: [],
+      ...source,
+    },
+    {
+      clusterId: 'c',
+      nodes: [skepNode(1)],
+      services: [],
+      networks: [],
+      secrets: [],
+      configs: [],
+      volumes: [],
+      missing: [],
+      placements: [],
+      ...target,
+    },
+    { names: [], nodes: {}, allowed: [], isTogether: false, ...options },
+  );
+  const report = toReport(result);
+  return { ...result, report, first: result.steps[0]![0]!, blockers: blockersOf(report).join('\n') };
+}
+
+const twoNodes = [dockerNode(1), dockerNode(2)];
+const twoReplicas = { Mode: { Replicated: { Replicas: 2 } } };
+const db = service('a_db', mounting('data'));
+const placement = (nodeId: string) =>
+  ({ name: 'data', nodeId, node: nodeId, state: 'unused', hasData: true }) as VolumePlacementView;
+const secret = (Spec: object) => ({ ID: 'sid', Spec: { Name: 'key', ...Spec } }) as DockerPayload;
+const secretUser = service('a_web', {
+  Secrets: [{ SecretID: 'sid', SecretName: 'key', File: { Name: 'key' } }],
+});
+
+describe('nodes', () => {
+  test('pair by choice, then by address, then in order, and constraints follow', () => {
+    const source = {
+      nodes: [...twoNodes, dockerNode(3)],
+      services: [
+        service(
+          'a_web',
+          {},
+          { Placement: { Constraints: ['node.id==d1', 'node.hostname != old2', 'node.role==worker'] } },
+        ),
+      ],
+    };
+    const { report, first } = plan(
+      source,
+      { nodes: [skepNode(1), skepNode(2), skepNode(3, '10.1.0.1')] },
+      { nodes: { old3: 'new1' } },
+    );
+    expect(report.nodes.map(({ from, to }) => `${from} ${to}`)).toEqual([
+      'old1 new3',
+      'old2 new2',
+      'old3 new1',
+    ]);
+    expect(first.services[0]?.spec.task.placement?.constraints).toEqual([
+      'node.hostname == new3',
+      'node.hostname != new2',
+      'node.role==worker',
+    ]);
+  });
+
+  test('an unknown name is an error that lists the known ones', () => {
+    expect(() => plan({ services: [db] }, {}, { names: ['b'] })).toThrow('named b; it has: a');
+    expect(() => plan({ services: [db] }, {}, { nodes: { x: 'new1' } })).toThrow('its nodes are old1');
+  });
+});
+
+describe('blockers', () => {
+  const { engine: _, ...unreachable } = dockerNode(1);
+  test.each<[string, Partial<SourceState>, Partial<TargetState>]>([
+    ['--source-node old1=', { services: [db], nodes: [unreachable] }, {}],
+    ['--allow replace-volumes', { services: [db] }, { placements: [placement('s1')] }],
+    ['another volume data on s2', { services: [db] }, { placements: [placement('s2')] }],
+    ['--allow bind-mounts', { services: [service('a_db', mounting('/srv/db', 'bind'))] }, {}],
+    [
+      '--allow bind-mounts',
+      {
+        services: [db],
+        nodes: [dockerNode(1, { volumes: [volume('data', { type: 'ext4', device: '/dev/sdb' })] })],
+      },
+      {},
+    ],
+    [
+      '--allow anonymous-volumes',
+      {
+        services: [db],
+        nodes: [
+          dockerNode(1, { containers: [container({ Mounts: [{ Type: 'volume', Destination: '/x' }] })] }),
+        ],
+      },
+      {},
+    ],
+    [
+      'container one on old1 also uses',
+      {
+        services: [db],
+        nodes: [
+          dockerNode(1, {
+            containers: [
+              container({
+                Id: 'c2',
+                Labels: null,
+                Mounts: [{ Type: 'volume', Name: 'data', Destination: '/x' }],
+              }),
+            ],
+          }),
+        ],
+      },
+      {},
+    ],
+    [
+      'two different copies',
+      {
+        services: [service('a_db', mounting('data'), {}, twoReplicas)],
+        nodes: twoNodes,
+        tasks: [task('a_db'), task('a_db', 'd2', 2)],
+      },
+      {},
+    ],
+    ['which copies of volume data are current', { services: [db], nodes: twoNodes, tasks: [] }, {}],
+    [
+      'would not use volume data-3',
+      {
+        services: [service('a_db', mounting('data-{{.Task.Slot}}'), {}, twoReplicas)],
+        tasks: [task('a_db'), task('a_db', 'd1', 3)],
+      },
+      {},
+    ],
+    [
+      'does not satisfy "node.role==manager"',
+      {
+        services: [service('a_db', mounting('data'), { Placement: { Constraints: ['node.role==manager'] } })],
+      },
+      {},
+    ],
+    [
+      'no longer names',
+      {
+        services: [service('a_web')],
+        nodes: [dockerNode(1, { containers: [container({})], images: [{ ...IMAGE, RepoTags: null }] })],
+      },
+      {},
+    ],
+    ['is a template', { services: [secretUser], secrets: [secret({ Templating: { Name: 'golang' } })] }, {}],
+    [
+      '--allow existing-objects',
+      { services: [secretUser], secrets: [secret({})] },
+      { secrets: [{ id: 'x', spec: { name: 'key' } }] },
+    ],
+    [
+      'network driver "macvlan"',
+      {
+        services: [service('a_web', {}, { Networks: [{ Target: 'id-lan' }] })],
+        networks: [network('lan', '192.0.2.0/24', { Driver: 'macvlan' })],
+      },
+      {},
+    ],
+    ['job a_job is running', { services: [service('a_job', {}, {}, { Mode: { ReplicatedJob: {} } })] }, {}],
+  ])('%s', (message, source, target) => {
+    expect(plan(source, target).blockers).toContain(message);
+  });
+
+  test('a host path blocks neither on the same host nor when it is allowed', () => {
+    const services = [service('a_db', mounting('/srv/db', 'bind'))];
+    expect(plan({ services }, { nodes: [skepNode(1, '10.1.0.1')] }).blockers).toBe('');
+    const { blockers, report } = plan({ services }, {}, { allowed: ['bind-mounts'] });
+    expect(blockers).toBe('');
+    expect(report.workloads[0]?.differences.join()).toContain('/srv/db, which is not copied');
+  });
+});
+
+test('only the copy of the running task moves, and stacks that share it move together', () => {
+  const source = {
+    nodes: twoNodes,
+    services: [db, service('b_job', mounting('data')), service('c_web')],
+    tasks: [task('a_db', 'd2'), task('b_job', 'd2')],
+  };
+  const { steps, first } = plan(source);
+  expect(steps.map((step) => step.map(({ workload }) => workload.name))).toEqual([['a', 'b'], ['c']]);
+  expect(first.volumes.map(({ move }) => move.from.id)).toEqual(['d2']);
+  expect(plan(source, {}, { names: ['a'] }).blockers).toContain('shares a volume with b');
+});
+
+test('a network keeps a chosen subnet, and belongs to no stack if several use it', () => {
+  const Networks = [{ Target: 'id-auto' }, { Target: 'id-chosen' }];
+  const services = [
+    service('a_web', {}, { Networks }),
+    service('b_web', {}, { Networks: Networks.slice(1) }),
+  ];
+  const { first } = plan({
+    services,
+    networks: [network('auto', '10.0.3.0/24'), network('chosen', '172.30.0.0/24')],
+  });
+  expect(first.objects.networks).toEqual([
+    { name: 'auto', driver: 'overlay', labels: { [STACK_LABEL]: 'a' } },
+    { name: 'chosen', driver: 'overlay', labels: {}, ipam: { configs: [{ subnet: '172.30.0.0/24' }] } },
+  ]);
+  expect(first.findings.map(({ message }) => message).join()).toContain('cannot reach b on network chosen');
+});
+
+test('a deploy cannot prune the secret of a job', () => {
+  const job = { ...secretUser, Spec: { ...secretUser.Spec, Mode: { ReplicatedJob: {} } } };
+  const { first } = plan({
+    services: [job],
+    tasks: [],
+    secrets: [secret({ Labels: { [STACK_LABEL]: 'a' } })],
+  });
+  expect(first.objects.secrets[0]?.Spec.Labels).toEqual({ 'skep.migrate.origin': 'sid' });
+});
+
+test('a tag is pinned to the digest that runs, and an NFS volume is mounted again', () => {
+  const images = [{ ...IMAGE, RepoDigests: ['other@sha256:00', 'app@sha256:11'] }];
+  const Options = { type: 'nfs', device: ':/x' };
+  const { first } = plan({
+    services: [db],
+    nodes: [dockerNode(1, { images, containers: [container({})], volumes: [volume('data', Options)] })],
+  });
+  expect(first.services[0]?.image.pull).toBe('app:1@sha256:11');
+  expect(first.volumes).toEqual([]);
+  expect(first.services[0]?.spec.task.container.mounts?.[0]?.volume?.driver).toEqual({
+    name: 'local',
+    options: Options,
+  });
+});
+
+describe('a stopped service', () => {
+  const marker = { clusterId: 'c', stopId: 'one', instances: [{ nodeId: 'd2', slot: 1 }] };
+  const EndpointSpec = { Ports: [{ TargetPort: 80 }] };
+  const published = [{ TargetPort: 80, PublishedPort: 30_000 }];
+  const Endpoint = { Spec: {}, Ports: published };
+  const stopped = { ...db, Spec: stoppedSpec({ Spec: { ...db.Spec, EndpointSpec }, Endpoint }, marker) };
+  const source = { nodes: twoNodes, services: [stopped], tasks: [] };
+
+  test.each([{ Replicated: { Replicas: 3 } }, { Global: {} }])('gets its spec back: %j', (Mode) => {
+    const { Spec } = service('a_web', {}, { Placement: { Constraints: ['a==b'] } }, { Mode, EndpointSpec });
+    const stop = (from: DockerServiceSpec) => stoppedSpec({ Spec: from, Endpoint }, marker);
+    expect(stop(Spec).EndpointSpec?.Ports).toEqual([]);
+    expect(originalSpec({ Spec: stop(stop(Spec)), Endpoint })).toEqual({
+      ...Spec,
+      EndpointSpec: { Ports: published },
+    });
+  });
+
+  test('is planned with the replicas, port and node that it had', () => {
+    const { first } = plan(source);
+    expect(first).toMatchObject({ phase: 'stopped', volumes: [{ origin: 'd2 one', isCommitted: false }] });
+    expect(first.services[0]?.spec).toMatchObject({
+      mode: { replicas: 1 },
+      endpoint: { ports: [{ publishedPort: 30_000 }] },
+    });
+  });
+
+  test('has moved once Skep has it, unless it runs in Docker again or moved elsewhere', () => {
+    const services = [{ id: 'x', spec: plan(source).first.services[0]!.spec }];
+    expect(plan(source, { services, placements: [placement('s1')] })).toMatchObject({
+      first: { phase: 'moved' },
+      blockers: '',
+    });
+    const restarted = { ...stopped, Spec: { ...stopped.Spec, ...twoReplicas } };
+    expect(plan({ services: [restarted] }, { services }).blockers).toContain('Docker runs a again');
+    expect(plan(source, { clusterId: 'other' }).blockers).toContain('another Skep cluster');
+  });
+});

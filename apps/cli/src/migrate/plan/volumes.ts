@@ -1,0 +1,312 @@
+import { defined } from '@skep/kernel';
+import {
+  STACK_LABEL,
+  constraintSubject,
+  constraintsOf,
+  expandTemplate,
+  matchesConstraint,
+  volumeStorageOf,
+  type Labels,
+  type Mount,
+  type ServiceSpec,
+} from '@skep/model';
+
+import { containerName, usersOf, PROJECT_LABEL, type EngineVolume } from '../docker/objects.ts';
+import { blocker, difference, risk, type Finding, type Risk } from './findings.ts';
+import type { Instance } from './markers.ts';
+import { hostnameOf, unreachable, type NodeMove, type NodePlan } from './nodes.ts';
+import type { SourceService, Workload } from './workloads.ts';
+
+/** Paths that every host has, and that hold no data of a service. */
+const SYSTEM_PATH =
+  /^\/(?:$|(?:dev|proc|sys|run|var\/run|var\/log|lib\/modules)(?:\/|$)|etc\/(?:localtime|timezone|hostname|machine-id|os-release)$)/;
+const DOCKER_DATA = /^\/var\/lib\/docker(?:\/|$)/;
+const SWARM_SERVICE_LABEL = 'com.docker.swarm.service.id';
+
+/** A volume on one Docker node whose files are copied. */
+export interface SourceCopy {
+  readonly name: string;
+  readonly move: NodeMove;
+  readonly labels: Labels;
+  readonly sizeBytes: number | undefined;
+}
+
+export interface MountPlan {
+  readonly copies: readonly SourceCopy[];
+  readonly findings: readonly Finding[];
+}
+
+interface Context {
+  readonly workload: Workload;
+  readonly moves: NodePlan['moves'];
+  readonly allowed: readonly Risk[];
+}
+
+export const keyOfCopy = ({ name, move }: SourceCopy): string => `${move.from.id}/${name}`;
+
+const isLocal = ({ Driver, Options }: EngineVolume): boolean =>
+  Driver === 'local' && Options?.['type'] === undefined;
+
+/** Finds the data of a service. `spec` is its spec in Skep. */
+export function planMounts(service: SourceService, spec: ServiceSpec, context: Context): MountPlan {
+  const mounts = service.spec.task.container.mounts ?? [];
+  const plans = mounts.map((mount): MountPlan => {
+    if (mount.type === 'volume' && mount.source !== undefined) {
+      return planVolume({ ...service, spec }, { ...mount, source: mount.source }, context);
+    }
+    return {
+      copies: [],
+      findings: mount.type === 'bind' ? checkHostPath(service, mount.source ?? '', context) : [],
+    };
+  });
+  return {
+    copies: plans.flatMap(({ copies }) => copies),
+    findings: [...plans.flatMap(({ findings }) => findings), ...checkAnonymous(service, context)],
+  };
+}
+
+function checkHostPath(
+  { spec, instances }: SourceService,
+  path: string,
+  { moves, allowed }: Context,
+): Finding[] {
+  if (DOCKER_DATA.test(path)) {
+    return [difference(`${spec.name} mounts ${path}, which has none of Skep's containers or volumes`)];
+  }
+  const elsewhere = instances
+    .flatMap(({ nodeId }) => moves.get(nodeId) ?? [])
+    .filter(({ isSameHost }) => !isSameHost);
+  if (SYSTEM_PATH.test(path) || elsewhere.length === 0) {
+    return [];
+  }
+  const hosts = [
+    ...new Set(elsewhere.map(({ from, to }) => `from ${from.hostname} to ${hostnameOf(to)}`)),
+  ].join(', ');
+  return [
+    risk(
+      'bind-mounts',
+      `${spec.name} mounts the host path ${path}, which is not copied ${hosts}`,
+      'move its files into a named volume',
+      allowed,
+    ),
+  ];
+}
+
+/** Docker deletes the anonymous volumes of a task when it scales its service down. */
+function checkAnonymous(
+  { spec, instances, containers }: SourceService,
+  { workload, moves, allowed }: Context,
+): Finding[] {
+  const named = new Set(
+    spec.task.container.mounts
+      ?.filter(({ source }) => source !== undefined)
+      .map(({ target }) => target.replace(/(.)\/$/, '$1')),
+  );
+  const paths = containers
+    .flatMap(({ Mounts }) => Mounts ?? [])
+    .filter(({ Type, Destination }) => Type === 'volume' && !named.has(Destination))
+    .map(({ Destination }) => Destination);
+  const unchecked = instances
+    .flatMap(({ nodeId }) => moves.get(nodeId)?.from ?? [])
+    .filter(({ engine }) => engine === undefined);
+  return [
+    ...paths.map((path) =>
+      risk(
+        'anonymous-volumes',
+        `${spec.name} has an anonymous volume at ${path}, which Docker deletes when the task stops`,
+        'move its files into a named volume',
+        allowed,
+      ),
+    ),
+    ...(workload.isStopped ? [] : unchecked).map(({ hostname }) =>
+      difference(
+        `${spec.name} was not checked for anonymous volumes on ${hostname}, which cannot be reached; Docker deletes them when the task stops`,
+      ),
+    ),
+  ];
+}
+
+/** Returns the name that a task gets. What identifies a task, service or node differs between the clusters. */
+function volumeName(
+  template: string,
+  spec: ServiceSpec,
+  { slot }: Instance,
+  node: { readonly id: string; readonly hostname: string },
+): string {
+  const context = {
+    Service: { ID: node.id, Name: spec.name, Labels: spec.labels ?? {} },
+    Node: { ID: node.id, Hostname: node.hostname, Platform: { Architecture: '', OS: 'linux' } },
+    Task: { ID: node.id, Name: node.id, Slot: slot === 0 ? node.id : String(slot) },
+  };
+  return expandTemplate(template, context, `the volume of ${spec.name}`);
+}
+
+function planVolume(
+  service: SourceService,
+  mount: Mount & { readonly source: string },
+  context: Context,
+): MountPlan {
+  const { spec } = service;
+  const copies: SourceCopy[] = [];
+  const findings: Finding[] = [];
+  const { moves } = context;
+  const holders = [...moves.values()].filter(({ from }) =>
+    from.engine?.volumes.some((volume) => volume.Name === mount.source && isLocal(volume)),
+  );
+  const instances =
+    service.instances.length > 0
+      ? service.instances
+      : holders.map(({ from }) => ({ nodeId: from.id, slot: 1 }));
+  if (service.instances.length === 0 && (holders.length > 1 || mount.source.includes('{{'))) {
+    return {
+      copies,
+      findings: [
+        blocker(
+          `${spec.name} has no task, so it is unknown which copies of volume ${mount.source} are current; start the service in Docker`,
+        ),
+      ],
+    };
+  }
+  instances
+    .toSorted((a, b) => a.slot - b.slot)
+    .forEach((instance, index) => {
+      const move = moves.get(instance.nodeId);
+      if (move?.from.engine === undefined) {
+        findings.push(
+          move === undefined
+            ? blocker(`the Docker node with volume ${mount.source} has left the swarm`)
+            : unreachable(move.from, `volume ${mount.source}`),
+        );
+        return;
+      }
+      const name = volumeName(mount.source, spec, instance, move.from);
+      // Skep numbers the slots from 1, without gaps.
+      const slot = instance.slot === 0 ? 0 : index + 1;
+      if (
+        name !==
+        volumeName(
+          mount.source,
+          spec,
+          { ...instance, slot },
+          { id: move.to.id, hostname: hostnameOf(move.to) },
+        )
+      ) {
+        findings.push(
+          blocker(
+            `${spec.name} would not use volume ${name} in Skep, where ${mount.source} gives another name; use a name that depends only on consecutive slots`,
+          ),
+        );
+        return;
+      }
+      const volume = move.from.engine.volumes.find(({ Name }) => Name === name);
+      if (volume !== undefined && isLocal(volume)) {
+        const size = volume.UsageData?.Size ?? -1;
+        copies.push({ name, move, labels: volume.Labels ?? {}, sizeBytes: size < 0 ? undefined : size });
+        findings.push(...checkCopy(spec, { name, move }, context));
+      } else if (volume !== undefined) {
+        findings.push(...checkMountedVolume({ ...service, instances: [instance] }, volume, context));
+      }
+    });
+  const left = holders
+    .filter((move) => !copies.some((copy) => copy.move === move))
+    .map(({ from }) => from.hostname);
+  if (left.length > 0) {
+    findings.push(
+      difference(
+        `no task of ${spec.name} uses the volume ${mount.source} on ${left.join(', ')}, so that copy does not move with it`,
+      ),
+    );
+  }
+  return { copies, findings };
+}
+
+function checkCopy(
+  spec: ServiceSpec,
+  { name, move: { from, to } }: Pick<SourceCopy, 'name' | 'move'>,
+  { workload }: Context,
+): Finding[] {
+  const strangers = usersOf(from.engine?.containers ?? [], name).filter(
+    ({ Labels }) => Labels?.[workload.kind === 'project' ? PROJECT_LABEL : SWARM_SERVICE_LABEL] === undefined,
+  );
+  const { constraints = [] } = spec.task.placement ?? {};
+  const unmet = constraintsOf(spec.task.placement).findIndex(
+    (constraint) => !matchesConstraint(constraint, constraintSubject(to)),
+  );
+  const remedy = `choose another node with --node ${from.hostname}=NODE`;
+  const state = to.status.state === 'ready' ? to.spec.availability : to.status.state;
+  return [
+    ...strangers.map((container) =>
+      blocker(
+        `container ${containerName(container)} on ${from.hostname} also uses volume ${name}; stop it first`,
+      ),
+    ),
+    ...(unmet < 0
+      ? []
+      : [
+          blocker(
+            `volume ${name} would move to ${hostnameOf(to)}, which does not satisfy "${constraints[unmet] ?? ''}" of ${spec.name}; ${remedy}`,
+          ),
+        ]),
+    ...(state === 'active'
+      ? []
+      : [blocker(`volume ${name} would move to ${hostnameOf(to)}, whose state is ${state}; ${remedy}`)]),
+  ];
+}
+
+/** The files of such a volume are outside Docker, so Skep mounts them again. */
+function checkMountedVolume(
+  service: SourceService,
+  { Name, Driver, Options }: EngineVolume,
+  context: Context,
+): Finding[] {
+  if (Driver !== 'local') {
+    return [
+      difference(
+        `volume ${Name} is not copied; its tasks wait until a Skep node has the volume plugin ${Driver}`,
+      ),
+    ];
+  }
+  const storage = volumeStorageOf(Options ?? {});
+  if (storage === 'device') {
+    // A disk is under /dev, which is otherwise a system path.
+    return checkHostPath(
+      service,
+      (Options?.['device'] ?? '').replace(/^\/dev\//, 'of the disk /dev/'),
+      context,
+    );
+  }
+  return storage === 'network'
+    ? [
+        difference(
+          `volume ${Name} is not copied; Skep's nodes must be able to mount ${Options?.['device'] ?? ''}`,
+        ),
+      ]
+    : [];
+}
+
+/** Declares each volume in its mount, as Docker has it, so that Skep can create it. */
+export function withDeclaredVolumes(
+  spec: ServiceSpec,
+  { instances }: Pick<SourceService, 'instances'>,
+  { workload, moves }: Context,
+): ServiceSpec {
+  const volumes = instances.flatMap(({ nodeId }) => moves.get(nodeId)?.from.engine?.volumes ?? []);
+  const mounts = spec.task.container.mounts?.map((mount): Mount => {
+    if (mount.type !== 'volume' || mount.source === undefined) {
+      return mount;
+    }
+    const found = volumes.find(({ Name }) => Name === mount.source);
+    const driver =
+      found === undefined
+        ? mount.volume?.driver
+        : isLocal(found)
+          ? undefined
+          : { name: found.Driver, options: found.Options ?? {} };
+    const labels =
+      workload.kind === 'service'
+        ? mount.volume?.labels
+        : { ...mount.volume?.labels, [STACK_LABEL]: workload.name };
+    return { ...mount, volume: defined({ ...mount.volume, driver, labels }) };
+  });
+  return { ...spec, task: { ...spec.task, container: defined({ ...spec.task.container, mounts }) } };
+}
