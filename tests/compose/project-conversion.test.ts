@@ -282,6 +282,28 @@ describe('a project of Compose v2', () => {
     expect(blockers).toEqual([]);
   });
 
+  test('keeps IPv6 on networks and ports', () => {
+    const bindings = ['::1', '0.0.0.0', '::'].map((HostIp) => ({
+      HostIp,
+      HostPort: HostIp === '::1' ? '81' : '80',
+    }));
+    const { services, networks, blockers } = convert('shop', {
+      ...webHost({ PortBindings: { '80/tcp': bindings } }),
+      shop_back: { EnableIPv6: true },
+    });
+    const ports = services.find(({ name }) => name === 'shop_web')?.endpoint?.ports;
+    expect(
+      ports
+        ?.filter(({ targetPort }) => targetPort === 80)
+        .map(({ hostIp, publishedPort }) => [hostIp, publishedPort]),
+    ).toEqual([
+      ['::1', 81],
+      [undefined, 80],
+    ]);
+    expect(networks.find(({ name }) => name === 'shop_back')?.ipv6).toBe(true);
+    expect(blockers).toEqual([]);
+  });
+
   test.each<[string, Patches]>([
     ['network namespace', webHost({ NetworkMode: 'container:abc' })],
     ['PID namespace', webHost({ PidMode: 'container:abc' })],
@@ -290,7 +312,6 @@ describe('a project of Compose v2', () => {
     ['seccomp', webHost({ SecurityOpt: ['seccomp={"defaultAction":"SCMP_ACT_ALLOW"}'] })],
     ['writable-cgroups', webHost({ SecurityOpt: ['writable-cgroups=true'] })],
     ['tuning.cpuShares', webHost({ CpuShares: 1 })],
-    ['::1', webHost({ PortBindings: { '80/tcp': [{ HostIp: '::1', HostPort: '80' }] } })],
     ['fd00::5', webEndpoint({ IPAMConfig: { IPv6Address: 'fd00::5' } })],
     ['container redis', webEndpoint({ Links: ['redis:cache'] })],
     ['also a name of shop_migrate', webEndpoint({ Links: ['postgres:migrate'] })],

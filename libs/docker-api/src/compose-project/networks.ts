@@ -46,6 +46,7 @@ export function networksOf(
         driver: 'overlay',
         driverOpts: optionsOf(network, report),
         internal: network.Internal,
+        ipv6: orOmit(network.EnableIPv6),
         // Any container can join a bridge network.
         attachable: true,
         ipam: configs && { configs },
@@ -65,7 +66,7 @@ function reportUnsupported(network: Network, { containers }: Project, report: Re
     report.blocker(`has the IPAM driver ${ipamDriver}, which is not supported; use the default driver`);
   }
   if (network.EnableIPv6 === true) {
-    report.difference('has IPv6, and is converted with IPv4 only; make the services listen on IPv4');
+    report.difference('gets a new IPv6 subnet; update what depends on its addresses');
   }
   // Docker lists the load balancer of an overlay network as `lb-NAME`.
   const outsiders = Object.entries(network.Containers)

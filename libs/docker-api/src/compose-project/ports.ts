@@ -24,19 +24,7 @@ export function portsOf(service: ProjectService, networks: readonly Network[]): 
     );
     return [];
   }
-  const ports = bindings.flatMap((binding) => {
-    const { port, hostIp, hostPort } = binding;
-    if (hostIp?.includes(':') !== true) {
-      return [portOf(binding, service)];
-    }
-    const hasIpv4 = bindings.some(
-      (other) => other.port === port && other.hostPort === hostPort && other.hostIp?.includes(':') !== true,
-    );
-    (hasIpv4 ? report.difference : report.blocker)(
-      `publishes port ${port} on the IPv6 address ${hostIp}, which is not converted; publish it on an IPv4 address or on all addresses`,
-    );
-    return [];
-  });
+  const ports = bindings.map((binding) => portOf(binding, service));
   return ports.filter((port, index) => ports.findIndex((other) => isDeepEqual(other, port)) === index);
 }
 

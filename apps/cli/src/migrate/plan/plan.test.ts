@@ -174,6 +174,11 @@ describe('blockers', () => {
   test.each<[string, Partial<SourceState>, Partial<TargetState>]>([
     ['--source-node old1=', { services: [db], nodes: [unreachable] }, {}],
     ['--allow replace-volumes', { services: [db] }, { placements: [placement('s1')] }],
+    [
+      'needs the plugin rclone',
+      { services: [db], nodes: [dockerNode(1, { volumes: [{ ...volume('data'), Driver: 'rclone' }] })] },
+      {},
+    ],
     ['another volume data on s2', { services: [db] }, { placements: [placement('s2')] }],
     ['--allow bind-mounts', { services: [service('a_db', mounting('/srv/db', 'bind'))] }, {}],
     [

@@ -8,6 +8,7 @@ import {
   volumeStorageOf,
   type Labels,
   type Mount,
+  type Node,
   type ServiceSpec,
 } from '@skep/model';
 
@@ -15,6 +16,7 @@ import { containerName, usersOf, PROJECT_LABEL, type EngineVolume } from '../doc
 import { blocker, difference, risk, type Finding, type Risk } from './findings.ts';
 import type { Instance } from './markers.ts';
 import { hostnameOf, unreachable, type NodeMove, type NodePlan } from './nodes.ts';
+import type { TargetState } from './target.ts';
 import type { SourceService, Workload } from './workloads.ts';
 
 /** Paths that every host has, and that hold no data of a service. */
@@ -38,6 +40,7 @@ export interface MountPlan {
 
 interface Context {
   readonly workload: Workload;
+  readonly target: TargetState;
   readonly moves: NodePlan['moves'];
   readonly allowed: readonly Risk[];
 }
@@ -260,11 +263,19 @@ function checkMountedVolume(
   context: Context,
 ): Finding[] {
   if (Driver !== 'local') {
-    return [
-      difference(
-        `volume ${Name} is not copied; its tasks wait until a Skep node has the volume plugin ${Driver}`,
-      ),
-    ];
+    const hasPlugin = ({ description }: Node): boolean =>
+      description?.engine.plugins?.some(({ type, name }) => type === 'Volume' && name === Driver) === true;
+    return context.target.nodes.some(hasPlugin)
+      ? [
+          difference(
+            `volume ${Name} is not copied; the plugin ${Driver} on Skep's nodes must provide the same storage`,
+          ),
+        ]
+      : [
+          blocker(
+            `volume ${Name} needs the plugin ${Driver}, which no Skep node has; run it there as a host service`,
+          ),
+        ];
   }
   const storage = volumeStorageOf(Options ?? {});
   if (storage === 'device') {
