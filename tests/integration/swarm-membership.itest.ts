@@ -1,5 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -124,9 +124,46 @@ describe('docker swarm init', () => {
     await on('h1', 'swarm', 'leave', '--force');
   });
 
-  test('rejects an unsupported flag and creates no swarm', async () => {
+  test('rotates the root CA without restarting a task, and then rejects the old root', async () => {
+    const initOutput = await on('h1', 'swarm', 'init', '--advertise-addr', 'eth0');
+    await runPrintedJoin('h2', initOutput);
+    const create = 'service create --detach --name idle --constraint node.role==worker --stop-signal SIGKILL';
+    await on('h1', create, fixture.image, 'sleep', '999');
+    await fixture.waitReplicas('h1', 'idle', '1/1');
+    const [container, oldRoot] = [await on('h2', 'ps', '--quiet'), await on('h1', 'swarm', 'ca')];
+    const nodeDir = (host: string): string => join(fixture.lab.host(host).paths.dataRoot, 'node');
+    cpSync(nodeDir('h2'), join(folder, 'old'), { recursive: true });
+    /** Returns the HTTP status of a request to renew a certificate. Without a WebSocket key, 400 means authenticated. */
+    const renewalStatus = async (dir: string): Promise<string> => {
+      const tls = ['-k', '--cert', join(dir, 'node.crt'), '--key', join(dir, 'node.key')];
+      const upgrade = ['-H', 'Connection: Upgrade', '-H', 'Upgrade: websocket'];
+      const output = ['-so', '/dev/null', '-w', '%{http_code}', '--noproxy', '*'];
+      return (await fixture.client('curl', ...tls, ...upgrade, ...output, 'https://10.88.0.1:2377/ca/renew'))
+        .stdout;
+    };
+
+    const output = await on('h1', 'swarm', 'ca', '--rotate');
+
+    const root = await on('h1', 'swarm', 'ca');
+    expect(root).not.toBe(oldRoot);
+    expect(output).toContain(root);
+    for (const host of ['h1', 'h2']) {
+      expect(readFileSync(join(nodeDir(host), 'ca.crt'), 'utf8').trim()).toBe(root);
+    }
+    expect([await renewalStatus(join(folder, 'old')), await renewalStatus(nodeDir('h2'))]).toEqual([
+      '401',
+      '400',
+    ]);
+    expect(await on('h2', 'ps', '--quiet')).toBe(container);
+    await expect(runPrintedJoin('h3', initOutput)).rejects.toThrow('remote CA does not match fingerprint');
+    await runPrintedJoin('h3', await on('h1', 'swarm', 'join-token', 'worker'));
+    await Promise.all(['h2', 'h3'].map((host) => on(host, 'swarm', 'leave')));
+    await on('h1', 'swarm', 'leave', '--force');
+  });
+
+  test('rejects an external CA without its root, and creates no swarm', async () => {
     const flags = ['--advertise-addr', 'eth0', '--external-ca', 'protocol=cfssl,url=https://ca.example'];
-    expect(await errorOf('h1', 'swarm', 'init', ...flags)).toContain('omit --external-ca');
+    expect(await errorOf('h1', 'swarm', 'init', ...flags)).toContain('add cacert=FILE');
     await expectClean('h1');
   });
 });

@@ -86,6 +86,7 @@ const SEEDS = {
   stacks: { from: 5, test: 4, soak: 500 },
   oneoff: { from: 3, test: 2, soak: 500 },
   rebalance: { from: 3, test: 2, soak: 500 },
+  ca: { from: 3, test: 2, soak: 500 },
 };
 
 function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {

@@ -7,13 +7,14 @@ import {
   RpcClient,
   caDigest,
   digestOfToken,
+  isIssuedBy,
   isOnlyExpired,
   toPem,
   type RpcRequest,
   type RpcResponse,
 } from '@skep/wire';
 
-import type { NodeTls } from './identity-store.ts';
+import { parseRoots, type NodeTls } from './identity-store.ts';
 import { managerTlsOptions, openManagerSocket } from './manager-client.ts';
 
 export type IssuedIdentity = RpcResponse<'join'>;
@@ -111,7 +112,7 @@ export async function renewCertificate(
 }
 
 function hasMerelyExpired(certificate: string | Buffer, caPem: string): boolean {
-  return isOnlyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
+  return isOnlyExpired(new X509Certificate(certificate), parseRoots(caPem), Date.now());
 }
 
 /**
@@ -139,7 +140,7 @@ function checkRenewed({ certificatePem, role }: IssuedIdentity, before: NodeTls)
   const certificate = new X509Certificate(certificatePem);
   const { subject } = certificate.toLegacyObject();
   const own = new X509Certificate(before.certificatePem).toLegacyObject().subject;
-  const isSigned = certificate.verify(new X509Certificate(before.caPem).publicKey);
+  const isSigned = isIssuedBy(certificate, parseRoots(before.caPem));
   if (!isSigned || subject.CN !== own.CN || subject.OU !== `swarm-${role}`) {
     throw new SwarmError(
       'unauthenticated',

@@ -8,7 +8,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { isDiskFull, isErrno } from '@skep/io/fs';
 import { WriteRetry } from '@skep/io/write-retry';
 import { errorMessage, SwarmError, tryParseJson } from '@skep/kernel';
-import { ManagerAddress, NODE_FILE, type BootstrapSettings } from '@skep/wire';
+import { ManagerAddress, NODE_FILE, splitCertificates, type BootstrapSettings } from '@skep/wire';
 import { z } from 'zod';
 
 /** `state.json`: this node's cluster membership. */
@@ -34,13 +34,18 @@ export const MembershipState = z.strictObject({
 });
 export type MembershipState = z.infer<typeof MembershipState>;
 
-/** The node certificate, its key and the root CA, in PEM format. */
+/** The node certificate, its key and the trusted roots, in PEM format. */
 const TlsFiles = z.strictObject({ certificatePem: z.string(), keyPem: z.string(), caPem: z.string() });
 export type NodeTls = Readonly<z.infer<typeof TlsFiles>>;
 
 /** Returns the options for mutual TLS 1.3 with this identity, as a client or as a server. */
 export function tlsOptionsOf({ certificatePem, keyPem, caPem }: NodeTls): SecureContextOptions {
   return { ca: caPem, cert: certificatePem, key: keyPem, minVersion: 'TLSv1.3' };
+}
+
+/** Parses the roots that a node trusts. There are two during a CA rotation. */
+export function parseRoots(caPem: string): X509Certificate[] {
+  return splitCertificates(caPem).map((pem) => new X509Certificate(pem));
 }
 
 /** Journal that holds all files of a new identity while they are replaced one by one. */
@@ -126,6 +131,11 @@ export class IdentityStore {
       throw new SwarmError('failed_precondition', `${this.#dir} does not contain a complete node identity`);
     }
     return { certificatePem, keyPem, caPem };
+  }
+
+  /** Whether the identity is only in memory, because the disk is full. */
+  get isTlsDeferred(): boolean {
+    return this.#deferredTls !== undefined;
   }
 
   async writeKey(keyPem: string): Promise<void> {

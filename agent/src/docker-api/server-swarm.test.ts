@@ -111,14 +111,14 @@ describe('membership', () => {
     expect(harness.node.lastInit).toEqual({});
   });
 
-  test('init rejects unsupported settings before it creates the swarm', async () => {
+  test('init rejects an external CA without its root before it creates the swarm', async () => {
     const ExternalCAs = [{ Protocol: 'cfssl', URL: 'https://ca.example' }];
     const response = await harness.call('POST', '/swarm/init', {
       body: { Spec: { CAConfig: { ExternalCAs } } },
     });
     expect([response.status, response.json.message]).toEqual([
-      501,
-      'Spec.CAConfig.ExternalCAs is not supported: omit --external-ca; the cluster uses its built-in CA',
+      400,
+      expect.stringContaining('add cacert=FILE'),
     ]);
     expect(harness.node.lastInit).toBeUndefined();
   });
@@ -153,13 +153,16 @@ describe('membership', () => {
     }
   });
 
-  test('the ForceRotate counter of init is returned, and an update may repeat it', async () => {
+  test('the ForceRotate counter of init is returned, and only a change of it rotates the CA', async () => {
     await harness.call('POST', '/swarm/init', { body: { Spec: { CAConfig: { ForceRotate: 6 } } } });
     const { json } = await harness.call('GET', '/swarm');
     expect(json.Spec.CAConfig.ForceRotate).toBe(6);
     const path = `/swarm/update?version=${String(json.Version.Index)}`;
-    expect((await harness.call('POST', path, { body: { CAConfig: { ForceRotate: 7 } } })).status).toBe(501);
     expect((await harness.call('POST', path, { body: json.Spec })).status).toBe(200);
+    expect(harness.swarm.caChanges).toEqual([]);
+    expect((await harness.call('POST', path, { body: { CAConfig: { ForceRotate: 7 } } })).status).toBe(200);
+    expect(harness.swarm.caChanges).toEqual([{}]);
+    expect((await harness.call('GET', '/swarm')).json.Spec.CAConfig.ForceRotate).toBe(7);
   });
 
   test('info lists each insecure registry once, and shows only runc as the runc version', async () => {

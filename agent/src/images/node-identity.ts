@@ -3,8 +3,9 @@ import type { TLSSocket } from 'node:tls';
 
 import { SwarmError } from '@skep/kernel';
 import type { ImagePeer } from '@skep/oci';
+import { isIssuedBy } from '@skep/wire';
 
-import { tlsOptionsOf, type NodeTls } from '../cluster/identity-store.ts';
+import { parseRoots, tlsOptionsOf, type NodeTls } from '../cluster/identity-store.ts';
 
 const NODE_UNITS: readonly unknown[] = ['swarm-manager', 'swarm-worker'];
 
@@ -18,8 +19,7 @@ export function nodeIdOf(
   own: Pick<NodeTls, 'caPem' | 'certificatePem'>,
   nowMs: number,
 ): string {
-  const ca = new X509Certificate(own.caPem);
-  if (certificate === undefined || !certificate.checkIssued(ca) || !certificate.verify(ca.publicKey)) {
+  if (certificate === undefined || !isIssuedBy(certificate, parseRoots(own.caPem))) {
     throw new SwarmError('unauthenticated', "the peer's certificate was not issued by this cluster's CA");
   }
   if (certificate.validToDate.getTime() < nowMs || certificate.validFromDate.getTime() > nowMs) {

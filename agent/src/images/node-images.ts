@@ -271,6 +271,13 @@ export class NodeImages implements ClusterImages {
     return sleep(durationMs, { timers: this.#options.timers });
   }
 
+  /** Makes the server use the current certificate and roots. A server that is not listening reads them when it opens. */
+  async reloadIdentity(): Promise<void> {
+    await this.#opening.run(async () =>
+      this.#listener?.server.setCertificate(await this.#options.identity()),
+    );
+  }
+
   /** Serialized, because an attempt may take longer than the check interval. */
   #ensureServer(): void {
     if (this.#options.port === 0) {

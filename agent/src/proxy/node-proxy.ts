@@ -187,9 +187,11 @@ export class NodeProxy {
   async #apply(assignment: ProxyAssignment, listeners: Listeners): Promise<Problem | undefined> {
     const before = this.#process.pid === undefined ? undefined : this.#applied;
     const planned = planProxy(assignment, listeners, before?.plan);
-    this.#files.write(planned, { user: this.#options.user(), caPem: await this.#caPem() });
+    const caPem = await this.#caPem();
+    this.#files.write(planned, { user: this.#options.user(), caPem });
     this.#files.writeRecord({ listeners: this.#held });
-    let draining = before && !planned.needsReload ? await this.#tryLiveUpdate(before, planned) : undefined;
+    const isLive = before?.caPem === caPem && !planned.needsReload;
+    let draining = isLive ? await this.#tryLiveUpdate(before, planned) : undefined;
     if (draining === undefined) {
       this.#applied = undefined;
       if (before !== undefined) {
@@ -201,7 +203,7 @@ export class NodeProxy {
       }
       draining = [];
     }
-    this.#applied = { plan: planned.plan, draining };
+    this.#applied = { plan: planned.plan, draining, caPem };
     this.#held = listeners;
     this.#files.writeRecord({ listeners, applied: this.#applied });
     return undefined;

@@ -51,6 +51,7 @@ export interface AgentStreamPorts {
   readonly connectPort?: TaskStreamPorts['connect'];
   readonly retainedLogs?: RetainedLogs | undefined;
   readonly oneOffTasks?: Pick<OneOffTasks, 'serve'>;
+  readonly applyTrust?: (caPem: string) => Promise<void>;
   readonly isTaskEnded?: (taskId: string) => boolean;
 }
 

@@ -1,5 +1,5 @@
 import { resolvesWithin } from '@skep/io/timers';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined, isSwarmError, present } from '@skep/kernel';
 import {
   FILES_MAX,
   isBuildRequest,
@@ -32,7 +32,7 @@ type Engine = Pick<EngineApi, 'builds' | 'containers' | 'diskUsage' | 'images' |
 type RequestOf<Name> = Extract<HostRequest, { readonly ask: Name }>;
 
 type DelegatedRequest =
-  | RequestOf<'diskUsage' | 'pruneBuildCache' | 'removeRetainedLogs' | 'retainedLogs'>
+  | RequestOf<'applyTrust' | 'diskUsage' | 'pruneBuildCache' | 'removeRetainedLogs' | 'retainedLogs'>
   | Parameters<NodeBuilds['handle']>[0]
   | Parameters<NodeVolumes['handle']>[0];
 
@@ -48,6 +48,7 @@ interface HostQueryOptions {
   readonly volumes?: NodeVolumes | undefined;
   readonly builds?: NodeBuilds | undefined;
   readonly retainedLogs?: Pick<RetainedLogs, 'list' | 'remove' | 'retain'> | undefined;
+  readonly applyTrust?: (caPem: string) => Promise<void>;
   /** Whether a task will not start or run again. */
   readonly isTaskEnded?: (taskId: string) => boolean;
 }
@@ -140,6 +141,10 @@ export class HostQueryHandler {
   async #delegate(query: DelegatedRequest): Promise<HostResponse<HostRequest['ask']>> {
     if (query.ask === 'retainedLogs') {
       return this.#worker.retainedLogs?.list(query.filter) ?? { tasks: [], total: 0 };
+    }
+    if (query.ask === 'applyTrust') {
+      await present(this.#worker.applyTrust, 'a handler for CA rotations')(query.caPem);
+      return null;
     }
     if (query.ask === 'diskUsage') {
       return measureDiskUsage(this.#engine, this.#worker.retainedLogs);

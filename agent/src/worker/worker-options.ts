@@ -43,7 +43,10 @@ export type WorkerStorage = Pick<
 >;
 
 /** The worker's interface to peer-to-peer image distribution. */
-type WorkerImages = Pick<NodeImages, 'start' | 'stop' | 'connected' | 'disconnected' | 'obtain'>;
+type WorkerImages = Pick<
+  NodeImages,
+  'start' | 'stop' | 'connected' | 'disconnected' | 'obtain' | 'reloadIdentity'
+>;
 
 export interface WorkerOptions {
   readonly engine: EngineApi;
@@ -64,6 +67,8 @@ export interface WorkerOptions {
   readonly managersChanged: (managers: readonly ManagerAddress[]) => void;
   readonly roleRequested: (role: NodeRole) => void;
   readonly removed: () => void;
+  /** Stores the roots of a CA rotation, and renews the certificate if needed. Absent in a simulation. */
+  readonly updateTrust?: (caPem: string) => Promise<void>;
   /** Called when the leader has an upgrade order for this node. */
   readonly upgradeRequested?: () => void;
   /** Absent in a simulation: images are pulled from registries and not served to peers. */

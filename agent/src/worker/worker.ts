@@ -17,6 +17,7 @@ import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { ContainerSummary } from '../engine/api/container-api.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
+import { applyTrust } from './apply-trust.ts';
 import { OneOffTasks } from './exec/one-off-tasks.ts';
 import { NetworkFollower, networkStateOf } from './network-follower.ts';
 import { ProxyFollower } from './proxy-follower.ts';
@@ -95,19 +96,14 @@ export class Worker {
       assignmentOf: (taskId) => this.#assignments.tasks.get(taskId),
     });
     this.#streams = new AgentStreams({
+      ...options,
       oneOffTasks: this.#oneOffTasks,
-      engine: options.engine,
-      log: options.log,
       containerOf: (taskId) => this.#runners.get(taskId)?.containerId,
       send: this.#send,
       isConnected: () => this.#session.isOpen,
       timers,
-      store: options.store,
       obtainImage: options.images?.obtain,
-      volumes: options.volumes,
-      builds: options.builds,
-      connectPort: options.connectPort,
-      retainedLogs: options.retainedLogs,
+      applyTrust: (caPem) => applyTrust(options, this.#proxy, caPem),
       isTaskEnded: (taskId) => isTerminalState(this.#runners.get(taskId)?.status.state ?? 'shutdown'),
     });
     this.#writers = new VolumeWriters({

@@ -162,6 +162,7 @@ const COMPUTED = [
   'me.keys.',
   'me.densities.',
   'me.times.',
+  'cluster.rotation.phases.',
   'domains.acme.hints.',
   'domains.acme.labels.',
   'domains.sources.',

@@ -384,7 +384,8 @@ export class FakeManager implements ControlPlane {
   };
 
   serverCertificate(): ServerCertificate {
-    throw new Error('the tests use plain HTTP');
+    // The tests use plain HTTP.
+    return { certificatePem: '', keyPem: '', caPem: '' };
   }
 
   onCertificate(): () => void {

@@ -145,7 +145,7 @@ test('two managers encrypt the rows of a released version and leave no plaintext
 
 test('only the key of the cluster reads the rows, until they are decrypted for a rollback', async () => {
   const records = recordsWith('rollback', 25);
-  const otherKey = new HistoryCipher('cluster', 'another CA');
+  const otherKey = new HistoryCipher(Buffer.alloc(32, 'another key'));
   await database.write(toStatements('back', records, cipher));
   expect(JSON.stringify(await read('back', otherKey))).not.toContain('rollback');
   await convert('back', false);

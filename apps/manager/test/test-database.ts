@@ -11,7 +11,7 @@ import { postgresInstallation } from '../src/history/postgres-process.ts';
 
 export const silent = pino({ level: 'silent' });
 
-export const cipher = new HistoryCipher('cluster', 'the private key of its CA');
+export const cipher = new HistoryCipher(Buffer.alloc(32, 'key'));
 export const ENCRYPTED = { cipher, isEncrypted: true, hasOlderWriter: false };
 
 const NOBODY = { uid: 65_534, gid: 65_534 };

@@ -4,6 +4,7 @@ import { accessEndpoints } from './endpoints/access.ts';
 import { autoscaleEndpoints } from './endpoints/autoscale.ts';
 import { backupEndpoints } from './endpoints/backups.ts';
 import { buildEndpoints } from './endpoints/builds.ts';
+import { caEndpoints } from './endpoints/ca.ts';
 import { certificateEndpoints } from './endpoints/certificates.ts';
 import { clusterEndpoints } from './endpoints/cluster.ts';
 import { containerEndpoints } from './endpoints/containers.ts';
@@ -34,6 +35,7 @@ import { volumeEndpoints } from './endpoints/volumes.ts';
 
 export type Endpoints = typeof sessionEndpoints &
   typeof clusterEndpoints &
+  typeof caEndpoints &
   typeof backupEndpoints &
   typeof notificationEndpoints &
   typeof nodeEndpoints &
@@ -70,6 +72,7 @@ export type Endpoints = typeof sessionEndpoints &
 export const ENDPOINTS: Endpoints = {
   ...sessionEndpoints,
   ...clusterEndpoints,
+  ...caEndpoints,
   ...backupEndpoints,
   ...notificationEndpoints,
   ...nodeEndpoints,

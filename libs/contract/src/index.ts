@@ -176,3 +176,4 @@ export { SOCKETS } from './sockets/sockets.ts';
 export { VolumePlacementView } from './endpoints/volume-placements.ts';
 export { SkippedVolume, VolumeTransferView } from './endpoints/volume-transfers.ts';
 export type { LOGIN_TOKEN_PREFIX } from '@skep/model';
+export { CaStatusView } from './endpoints/ca.ts';

@@ -38,5 +38,5 @@ export type { EventDraft, UpdateContext, UpdateResult } from './state/state-acce
 export { controlsOf, unwrapNodeError } from './transport/byte-pipe.ts';
 export { isMetadataAddress } from './transport/metadata-address.ts';
 export { streamFileDurably } from './wal/durable-file.ts';
-export { consoleProxyKeyOf } from './ca/console-proxy-key.ts';
+export { consoleProxyKeyOf, historyKeyOf } from './ca/derived-keys.ts';
 export type { RouteTraffic } from './dispatcher/nodes/route-traffic.ts';

@@ -127,7 +127,6 @@ export {
   DockerSwarmJoin,
   DockerSwarmSpec,
   DockerSwarmUnlock,
-  assertNoCaRotation,
   clusterToDocker,
   logDriverPatch,
   mergeSwarmSpec,
@@ -140,3 +139,4 @@ export { DockerTaskSpec } from './task-spec.ts';
 export { taskToDocker, type DockerTask } from './task.ts';
 export { ZERO_TIME, formatTimeMs, formatTimeNs, parseRequestTimeMs } from './timestamps.ts';
 export { DockerVolumeCreate, type DockerVolume } from './volume.ts';
+export { caChangeOf, type CaChange } from './ca-config.ts';

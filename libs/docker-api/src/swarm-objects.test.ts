@@ -185,7 +185,6 @@ describe('the cluster', () => {
         autoLockManagers: false,
       });
     }
-    expect(() => updateSwarmSpec(spec, { CAConfig: { ForceRotate: 1 } })).toThrow(/rotating the root CA/);
   });
 
   test('zero and omitted values change nothing', () => {
@@ -201,6 +200,7 @@ describe('the cluster', () => {
 
   test('is converted without secrets', () => {
     const converted = clusterToDocker({
+      ca: { certificatePem: '' },
       ...meta,
       spec: defaultClusterSpec(),
       tls: { TrustRoot: 'PEM' },

@@ -1,8 +1,9 @@
-import { SwarmError, isDeepEqual, replacingPatch } from '@skep/kernel';
+import { isDeepEqual, replacingPatch } from '@skep/kernel';
 import type { Cluster, ClusterSpec, ObjectMeta } from '@skep/model';
 import { z } from 'zod';
 
 import { compact } from './body.ts';
+import { DockerCaConfig, externalCasToDocker, type ClusterRoots } from './ca-config.ts';
 import { pointer } from './go-json.ts';
 import { metaToDocker, type DockerMeta } from './meta.ts';
 import type { DockerTlsInfo } from './node.ts';
@@ -23,15 +24,7 @@ export const DockerSwarmSpec = z.object({
     })
     .optional(),
   Dispatcher: z.object({ HeartbeatPeriod: z.number().optional() }).optional(),
-  CAConfig: z
-    .object({
-      NodeCertExpiry: z.number().optional(),
-      ExternalCAs: z.array(z.unknown()).optional(),
-      SigningCACert: z.string().optional(),
-      SigningCAKey: z.string().optional(),
-      ForceRotate: z.number().optional(),
-    })
-    .optional(),
+  CAConfig: DockerCaConfig.optional(),
   TaskDefaults: z.object({ LogDriver: DockerDriver.optional() }).optional(),
   EncryptionConfig: z.object({ AutoLockManagers: z.boolean().optional() }).optional(),
 });
@@ -66,9 +59,9 @@ export type DockerSwarmJoin = z.infer<typeof DockerSwarmJoin>;
 export const DockerSwarmUnlock = z.object({ UnlockKey: z.string().optional() });
 
 /** The cluster object as a manager reports it, without its secrets. */
-export interface ClusterSummary extends Pick<ObjectMeta, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs'> {
+export interface ClusterSummary
+  extends ClusterRoots, Pick<ObjectMeta, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs'> {
   readonly spec: ClusterSpec;
-  readonly caForceRotate?: number | undefined;
   readonly logDriver?: Cluster['logDriver'];
   readonly tls: DockerTlsInfo;
   readonly addressPools: readonly string[];
@@ -87,7 +80,7 @@ export interface DockerClusterInfo extends DockerMeta {
   readonly DataPathPort: number;
 }
 
-export function swarmSpecToDocker(spec: ClusterSpec, caForceRotate?: number): DockerSwarmSpec {
+export function swarmSpecToDocker(spec: ClusterSpec, roots?: ClusterRoots): DockerSwarmSpec {
   return {
     Name: spec.name,
     Labels: spec.labels ?? {},
@@ -100,7 +93,11 @@ export function swarmSpecToDocker(spec: ClusterSpec, caForceRotate?: number): Do
       HeartbeatTick: spec.raft.heartbeatTick,
     },
     Dispatcher: { HeartbeatPeriod: spec.dispatcher.heartbeatPeriodNs },
-    CAConfig: compact({ NodeCertExpiry: spec.ca.nodeCertExpiryNs, ForceRotate: caForceRotate }),
+    CAConfig: compact({
+      NodeCertExpiry: spec.ca.nodeCertExpiryNs,
+      ExternalCAs: roots && externalCasToDocker(roots),
+      ForceRotate: roots?.caForceRotate,
+    }),
     TaskDefaults: {},
     EncryptionConfig: { AutoLockManagers: spec.autoLockManagers },
   };
@@ -127,14 +124,8 @@ export function mergeSwarmSpec(current: ClusterSpec, requested: DockerSwarmSpec)
 /**
  * Applies an update, which is a full spec: absent labels and autolock are cleared. Absent numbers that must not be zero
  * are unchanged.
- * @throws SwarmError `unimplemented` for a CA rotation.
  */
-export function updateSwarmSpec(
-  current: ClusterSpec,
-  update: DockerSwarmSpec,
-  caForceRotate?: number,
-): ClusterSpec {
-  assertNoCaRotation(update, caForceRotate);
+export function updateSwarmSpec(current: ClusterSpec, update: DockerSwarmSpec): ClusterSpec {
   return {
     ...mergeSwarmSpec({ ...current, autoLockManagers: false }, update),
     labels: update.Labels,
@@ -156,16 +147,6 @@ export function logDriverPatch(current: Cluster['logDriver'], spec: DockerSwarmS
     : { logDriver: replacingPatch(current ?? {}, desired) };
 }
 
-/** @throws SwarmError `unimplemented` if `spec` changes the `ForceRotate` counter, which requests a new root CA. */
-export function assertNoCaRotation(spec: DockerSwarmSpec, counter = 0): void {
-  if ((spec.CAConfig?.ForceRotate ?? counter) !== counter) {
-    throw new SwarmError(
-      'unimplemented',
-      'CAConfig.ForceRotate: rotating the root CA is not supported; node certificates are renewed automatically',
-    );
-  }
-}
-
 function mergeRaft(
   current: ClusterSpec['raft'],
   update: NonNullable<DockerSwarmSpec['Raft']>,
@@ -185,14 +166,14 @@ export function clusterToDocker(cluster: ClusterSummary): DockerClusterInfo {
     ID: cluster.id,
     ...metaToDocker(cluster),
     Spec: {
-      ...swarmSpecToDocker(cluster.spec, cluster.caForceRotate),
+      ...swarmSpecToDocker(cluster.spec, cluster),
       TaskDefaults:
         logDriver === undefined
           ? {}
           : { LogDriver: compact({ Name: logDriver.name, Options: logDriver.options }) },
     },
     TLSInfo: cluster.tls,
-    RootRotationInProgress: false,
+    RootRotationInProgress: cluster.caRotation !== undefined,
     DefaultAddrPool: cluster.addressPools,
     SubnetSize: cluster.subnetPrefixLength,
     DataPathPort: cluster.dataPathPort,

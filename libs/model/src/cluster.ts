@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { AlertThresholds } from './alert-thresholds.ts';
+import { CaRotation, ClusterCa } from './cluster-ca.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
@@ -27,14 +28,20 @@ export const ClusterSpec = z.strictObject({
 export type ClusterSpec = z.infer<typeof ClusterSpec>;
 
 /**
- * The cluster singleton. `joinTokens`, `unlockKey` and `ca.keyPem` are secrets, and are returned only on explicit
- * request.
+ * The cluster singleton. `joinTokens` and `unlockKey` are secrets, and are returned only on explicit request. The other
+ * keys are never returned.
  */
 export const Cluster = z.strictObject({
   ...objectMetaShape,
   ...changedFromShape,
   spec: ClusterSpec,
-  ca: z.strictObject({ certificatePem: z.string(), keyPem: z.string(), fingerprint: z.string() }),
+  /** The root that signs node certificates. */
+  ca: ClusterCa,
+  /** Present during a rotation of the root. */
+  caRotation: CaRotation.optional(),
+  /** In hex. This and the next key are derived from `ca.keyPem` until that changes for the first time. */
+  historyKey: z.string().optional(),
+  consoleProxyKey: z.string().optional(),
   joinTokens: z.strictObject({ worker: z.string(), manager: z.string() }),
   /** The key that wraps the managers' data encryption keys. Present while `spec.autoLockManagers` is set. */
   unlockKey: z.string().optional(),
@@ -85,7 +92,7 @@ export const Cluster = z.strictObject({
   logRetention: LogRetention.optional(),
   /** Absent until a user changes a default. */
   alertThresholds: AlertThresholds.optional(),
-  /** Docker's `CAConfig.ForceRotate` counter, as given at init. Clients compare it with the value that they sent. */
+  /** Docker's `CAConfig.ForceRotate` counter. Docker clients change it to request a new root. */
   caForceRotate: z.int().min(0).optional(),
   /** Set from a restore of the cluster until its volumes are back. Volume failover and scheduled backups are suspended. */
   recovery: z.strictObject({ sinceMs: z.int() }).optional(),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import { CaRotationResult } from './cluster-ca.ts';
 import { Labels, changedFromShape, objectMetaShape } from './meta.ts';
 import { NodeCondition } from './node-condition.ts';
 import { GenericResource } from './resources.ts';
@@ -87,6 +88,7 @@ export const Node = z.strictObject({
   certificate: z
     .strictObject({ issuedAtMs: z.int(), expiresAtMs: z.int(), fingerprint: z.string() })
     .optional(),
+  caRotation: CaRotationResult.optional(),
   /** A fencing token, incremented for each session. An agent with an older epoch is rejected. */
   sessionEpoch: z.int().nonnegative().optional(),
 });

@@ -30,6 +30,8 @@ export const VERSION_GATES = {
   nodeConditions: { session: 9 },
   /** Dual-stack overlay networks, and published ports of services on IPv6. */
   ipv6: { session: 9 },
+  /** The host request `applyTrust`. */
+  trustUpdates: { session: 9 },
   dataPathProbes: { session: 9 },
   /** tmpfs options, image mounts, AppArmor profiles and unconfined system paths. */
   containerOptions: { session: 9 },
@@ -83,6 +85,8 @@ export const VERSION_GATES = {
   networkEncryption: { manager: 7 },
   alertThresholds: { manager: 7 },
   caRotationCounter: { manager: 7 },
+  /** `Cluster.caRotation` and external CAs. */
+  caRotation: { manager: 7 },
   loopbackRestrictions: { manager: 7 },
   /** Masked values and the `metrics` role. */
   masking: { manager: 7 },

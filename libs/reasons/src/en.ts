@@ -142,6 +142,7 @@ export const en = {
     'cluster.recovery': 'Scheduled backups are paused until the cluster recovery is finished.',
     'cluster.certificate': 'The certificate of {node} expires in {days} days and has not been renewed.',
     'cluster.root': 'The root CA certificate of the cluster expires in {days} days.',
+    'cluster.caRotation': 'The CA rotation is waiting for {nodes}, so two roots are still trusted.',
     ...USAGE_EN.headlines,
     'cluster.disk': 'Low disk space on {node}: {free} of {size} free.',
     'cluster.files': 'Low on inodes on {node}: {free} of {size} free.',
@@ -277,7 +278,8 @@ export const en = {
     'cluster.recovery': 'Restore the remaining volumes, or finish the recovery without them.',
     'cluster.certificate':
       'Check that the host can reach the managers. It then renews its certificate automatically.',
-    'cluster.root': 'Create a new cluster before the certificate expires, and deploy your stacks there.',
+    'cluster.root': 'Rotate the CA before the certificate expires: swarm ca --rotate.',
+    'cluster.caRotation': 'Start, repair or remove these nodes. For details, run swarm ca --status.',
     ...USAGE_EN.next,
     'cluster.disk': 'Remove unused images and volumes, or enlarge the disk.',
     'cluster.files': 'Remove unused images or small files to free inodes.',

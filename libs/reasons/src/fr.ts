@@ -147,6 +147,7 @@ export const fr: Texts = {
       'Les sauvegardes planifiées sont en pause jusqu’à la fin de la reprise après sinistre.',
     'cluster.certificate': 'Le certificat de {node} expire dans {days} jours et n’a pas été renouvelé.',
     'cluster.root': 'Le certificat de la CA racine du cluster expire dans {days} jours.',
+    'cluster.caRotation': 'La rotation de la CA attend {nodes}, donc deux racines sont encore approuvées.',
     ...USAGE_FR.headlines,
     'cluster.disk': 'Espace disque faible sur {node} : {free} libres sur {size}.',
     'cluster.files': 'Inodes bientôt épuisés sur {node} : {free} libres sur {size}.',
@@ -291,7 +292,9 @@ export const fr: Texts = {
     'cluster.recovery': 'Restaurez les volumes restants, ou terminez la reprise sans eux.',
     'cluster.certificate':
       'Vérifiez que l’hôte peut joindre les managers. Il renouvellera alors son certificat automatiquement.',
-    'cluster.root': 'Créez un nouveau cluster avant l’expiration du certificat et déployez-y vos stacks.',
+    'cluster.root': 'Renouvelez la CA avant l’expiration du certificat avec swarm ca --rotate.',
+    'cluster.caRotation':
+      'Démarrez, réparez ou supprimez ces nœuds. Pour les détails, lancez swarm ca --status.',
     ...USAGE_FR.next,
     'cluster.disk': 'Supprimez les images et volumes inutilisés, ou agrandissez le disque.',
     'cluster.files': 'Supprimez des images inutilisées ou de petits fichiers pour libérer des inodes.',

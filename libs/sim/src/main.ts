@@ -9,6 +9,8 @@ import {
   ONE_OFF_PLANTS,
   isRaftPlant,
   isRebalancePlant,
+  isCaPlant,
+  CA_PLANTS,
   REBALANCE_PLANTS,
   isStoragePlant,
   isSwarmPlant,
@@ -33,6 +35,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 schedules: a cluster with scheduled jobs;
                 stacks: a cluster with a stack that is stopped and started;
                 rebalance: a cluster that moves tasks;
+                ca: a cluster that rotates its root CA;
                 oneoff: a cluster with one-off tasks (default: all)
   --seed N      run one seed, and print its scenario and result
   --seeds N     run N seeds of each world, and print a summary (default 100)
@@ -47,6 +50,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 ${SCHEDULES_PLANTS.join(', ')},
                 ${STACKS_PLANTS.join(', ')},
                 ${REBALANCE_PLANTS.join(', ')},
+                ${CA_PLANTS.join(', ')},
                 ${ONE_OFF_PLANTS.join(', ')}
   --verbose     print a line for each run`;
 
@@ -110,6 +114,7 @@ function worldsOf(world: string | undefined, plant: string | undefined): readonl
     stacks: isStacksPlant(plant),
     oneoff: isOneOffPlant(plant),
     rebalance: isRebalancePlant(plant),
+    ca: isCaPlant(plant),
   };
   const found = named.find((each) => hasPlant[each]);
   return found === undefined ? undefined : [found];

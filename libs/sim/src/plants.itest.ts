@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import {
+  CA_PLANTS,
   CONTROLLERS_PLANTS,
   ONE_OFF_PLANTS,
   RAFT_PLANTS,
@@ -9,6 +10,7 @@ import {
   STACKS_PLANTS,
   STORAGE_PLANTS,
   SWARM_PLANTS,
+  type CaPlant,
   type ControllersPlant,
   type OneOffPlant,
   type RaftPlant,
@@ -27,6 +29,7 @@ type Plant =
   | ControllersPlant
   | SchedulesPlant
   | RebalancePlant
+  | CaPlant
   | StacksPlant
   | OneOffPlant;
 
@@ -40,6 +43,7 @@ const SEEDS_MAX: Readonly<Record<World, number>> = {
   stacks: 8,
   oneoff: 8,
   rebalance: 8,
+  ca: 12,
 };
 
 /**
@@ -112,6 +116,9 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   moveIgnoresMounts: ['rebalance', 1, 'anytime_dataBoundTaskStays'],
   forgetMoveBudget: ['rebalance', 1, 'anytime_moveBudgetHolds'],
   moveStopsFirst: ['rebalance', 1, 'anytime_movingSlotHasRunningTask'],
+  skipOfflineNodes: ['ca', 1, 'anytime_nodesTrustEachOther'],
+  skipRetirePhase: ['ca', 1, 'anytime_oldRootIsUntrusted'],
+  failoverStallsRotation: ['ca', 1, 'eventually_caRotationEnds'],
   forgetTick: ['schedules', 1, 'anytime_oneRunPerTick'],
   startUnrecordedRun: ['schedules', 1, 'anytime_runIsRecordedFirst'],
   dropNextTick: ['schedules', 1, 'eventually_schedulesContinue'],
@@ -129,6 +136,7 @@ describe('detects the planted bug', () => {
     ...STACKS_PLANTS,
     ...ONE_OFF_PLANTS,
     ...REBALANCE_PLANTS,
+    ...CA_PLANTS,
   ])(
     '%s',
     async (plant) => {

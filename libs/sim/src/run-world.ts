@@ -1,8 +1,10 @@
 import { Prng, errorMessage } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 
+import { drawCaScenario, runCaWorld } from './ca-rotation/ca-rotation-world.ts';
 import { drawControllersScenario, runControllersWorld } from './controllers/controllers-world.ts';
 import {
+  isCaPlant,
   isControllersPlant,
   isOneOffPlant,
   isRaftPlant,
@@ -32,6 +34,7 @@ export const WORLDS = [
   'stacks',
   'oneoff',
   'rebalance',
+  'ca',
 ] as const;
 export type World = (typeof WORLDS)[number];
 
@@ -82,6 +85,7 @@ function simulate(world: World, seed: number, plant: string): Promise<RaftRun | 
     stacks: () => runStacksWorld(seed, isStacksPlant(plant) ? plant : undefined),
     oneoff: () => runOneOffWorld(seed, isOneOffPlant(plant) ? plant : undefined),
     rebalance: () => runRebalanceWorld(seed, isRebalancePlant(plant) ? plant : undefined),
+    ca: () => runCaWorld(seed, isCaPlant(plant) ? plant : undefined),
   };
   return runners[world]();
 }
@@ -117,6 +121,9 @@ export function scenarioOf(world: World, seed: number): object {
   }
   if (world === 'rebalance') {
     return drawRebalanceScenario(root.fork('rebalance scenario'));
+  }
+  if (world === 'ca') {
+    return drawCaScenario(root.fork('ca scenario'));
   }
   return world === 'raft'
     ? drawScenario(root.fork('scenario'))

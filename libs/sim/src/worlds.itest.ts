@@ -15,6 +15,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   // Its many controllers share the events of a seed, so each needs more seeds to be exercised.
   controllers: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
   rebalance: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
+  ca: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   oneoff: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
 };
 const TIMEOUT_MS = 600_000;
@@ -35,6 +36,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   schedules: { committed: 40, leaders: 1, scheduledRuns: 5, missedRuns: 0, skippedRuns: 0 },
   stacks: { committed: 20, leaders: 1, interruptedTasks: 1 },
   rebalance: { movesStarted: 1, automaticMoves: 0, movesCompleted: 0 },
+  ca: { rotations: 0, cancelledRotations: 0, trustFailures: 1 },
   oneoff: { oneOffTasks: 5, oneOffStarts: 2, oneOffFailovers: 0 },
   controllers: {
     committed: 20,
@@ -100,7 +102,9 @@ function regressions(): (readonly [World, number])[] {
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
-      const match = /^(raft|swarm|storage|controllers|schedules|stacks|oneoff|rebalance) (\d+) \S/.exec(line);
+      const match = /^(raft|swarm|storage|controllers|schedules|stacks|oneoff|rebalance|ca) (\d+) \S/.exec(
+        line,
+      );
       if (match === null) {
         throw new Error(`regressions.txt: "${line}" does not begin with world, seed and property`);
       }

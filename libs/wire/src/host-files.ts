@@ -13,7 +13,12 @@ export const NODE_FILE = {
 } as const;
 
 /** Files in `<data root>/raft`: written by the manager, read by both. */
-export const RAFT_FILE = { identity: 'identity.json', removed: 'removed.json' } as const;
+export const RAFT_FILE = {
+  identity: 'identity.json',
+  removed: 'removed.json',
+  /** During a CA rotation, the `identityDigest` of the files that the manager has loaded. */
+  loadedIdentity: 'loaded-identity',
+} as const;
 
 /** {@link NODE_FILE}`.bootstrap`: settings of a new cluster, written before the manager is started with `--bootstrap`. */
 export const BootstrapSettings = z.strictObject({

@@ -68,6 +68,8 @@ export const HostRequest = z.discriminatedUnion('ask', [
   ...VOLUME_REQUESTS,
   ...BUILD_REQUESTS,
   ...DISK_REQUESTS,
+  /** A phase of a CA rotation: trust exactly these roots, and use a certificate from the first. */
+  z.strictObject({ ask: z.literal('applyTrust'), caPem: z.string().max(65_536) }),
 ]);
 export type HostRequest = z.infer<typeof HostRequest>;
 
@@ -204,6 +206,7 @@ export const HOST_RESPONSES = {
   imageVolumes: z.object({ paths: z.array(z.string()) }),
   removeImage: z.object({ untagged: z.array(z.string()), deleted: z.array(z.string()) }),
   removeVolume: z.null(),
+  applyTrust: z.null(),
   ...VOLUME_RESPONSES,
   ...BUILD_RESPONSES,
   ...DISK_RESPONSES,

@@ -2,17 +2,33 @@ import { X509Certificate } from 'node:crypto';
 
 import type { ClusterView } from '@skep/contract';
 import type { ClusterSummary, DockerTlsInfo } from '@skep/docker-api';
+import type { Node } from '@skep/model';
 
 import { subjectOfCertificate } from '../convert/certificate-subject.ts';
 
-let cached: { readonly pem: string; readonly info: DockerTlsInfo } | undefined;
+/** Node lists need the same one or two roots for every node. */
+const cache = new Map<string, DockerTlsInfo>();
+const CACHED_MAX = 4;
 
-/** Returns the `TLSInfo` of the cluster CA. The last result is cached, because node lists need it for every node. */
-export function tlsInfoOf(certificatePem: string): DockerTlsInfo {
-  if (cached?.pem !== certificatePem) {
-    cached = { pem: certificatePem, info: readTlsInfo(certificatePem) };
+function tlsInfoOf({ certificatePem }: ClusterView['ca']): DockerTlsInfo {
+  if (cache.size > CACHED_MAX) {
+    cache.clear();
   }
-  return cached.info;
+  const info = cache.get(certificatePem) ?? readTlsInfo(certificatePem);
+  cache.set(certificatePem, info);
+  return info;
+}
+
+/** The docker CLI shows a rotation's progress by comparing this with the `TLSInfo` of the cluster. */
+export function nodeTlsInfoOf(node: Node, { ca, caRotation }: ClusterView): DockerTlsInfo {
+  if (caRotation === undefined) {
+    return tlsInfoOf(ca);
+  }
+  const { phase, stepId, from, to } = caRotation;
+  const isDone = node.caRotation?.stepId === stepId && node.caRotation.error === undefined;
+  const isRenewed = phase === 'retire' || (phase === 'issue' && isDone);
+  const { certificatePem } = phase === 'retire' && isDone ? to : from;
+  return { ...tlsInfoOf(isRenewed ? to : from), TrustRoot: certificatePem };
 }
 
 function readTlsInfo(certificatePem: string): DockerTlsInfo {
@@ -32,5 +48,7 @@ function readTlsInfo(certificatePem: string): DockerTlsInfo {
 }
 
 export function clusterSummaryOf(cluster: ClusterView): ClusterSummary {
-  return { ...cluster, tls: tlsInfoOf(cluster.ca.certificatePem) };
+  const { ca, caRotation } = cluster;
+  // As in Docker, the issuer is the new root from the start of a rotation.
+  return { ...cluster, tls: { ...tlsInfoOf(caRotation?.to ?? ca), TrustRoot: ca.certificatePem } };
 }

@@ -14,7 +14,7 @@ import type { Node } from '@skep/model';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
-import { tlsInfoOf } from './cluster-summary.ts';
+import { nodeTlsInfoOf } from './cluster-summary.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
 
@@ -26,7 +26,7 @@ export function nodeRoutes(context: DockerApiContext): Route[] {
       const [node, cluster] = await onManager(context, { kind: 'node', ref }, (swarm) =>
         Promise.all([swarm.call('getNode', { params: { node: ref } }), swarm.call('getCluster')]),
       );
-      exchange.sendJson(200, nodeToDocker(node, tlsInfoOf(cluster.ca.certificatePem)));
+      exchange.sendJson(200, nodeToDocker(node, nodeTlsInfoOf(node, cluster)));
     }),
     route('POST /nodes/{id}/update', async (exchange) => {
       const body = parseBody(DockerNodeSpec, await exchange.requiredJson());
@@ -64,7 +64,6 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
   const [nodes, cluster] = await onManager(context, { kind: 'node' }, (swarm) =>
     Promise.all([allPages((query) => swarm.call('listNodes', { query })), swarm.call('getCluster')]),
   );
-  const tls = tlsInfoOf(cluster.ca.certificatePem);
   const isListed = (node: Node): boolean =>
     matchesPrefix(filters, 'id', node.id) &&
     matchesPrefix(filters, 'name', node.description?.hostname ?? node.spec.name ?? '') &&
@@ -72,5 +71,5 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
     matchesExactly(filters, 'membership', 'accepted') &&
     matchesLabels(filters, node.description?.engine.labels) &&
     matchesLabels(filters, node.spec.labels, 'node.label');
-  await exchange.sendList(nodes.filter(isListed), (node) => nodeToDocker(node, tls));
+  await exchange.sendList(nodes.filter(isListed), (node) => nodeToDocker(node, nodeTlsInfoOf(node, cluster)));
 }

@@ -1,15 +1,18 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
 import {
   DockerSwarmInit,
   DockerSwarmJoin,
   DockerSwarmSpec,
   DockerSwarmUnlock,
   SWARM_MESSAGES,
-  assertNoCaRotation,
+  caChangeOf,
   clusterToDocker,
   logDriverPatch,
   mergeSwarmSpec,
   parseBody,
   updateSwarmSpec,
+  type CaChange,
 } from '@skep/docker-api';
 import { SwarmError, defined, isDeepEqual, replacingPatch } from '@skep/kernel';
 import { describeLogDriverProblem, logDriverProblem } from '@skep/model';
@@ -21,6 +24,8 @@ import { route, type Route } from '../http/router.ts';
 import { clusterSummaryOf } from './cluster-summary.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
+
+const INIT_ROTATION_TIMEOUT_MS = 60_000;
 
 /** Routes for this node's membership and the swarm's settings. */
 export function swarmRoutes(context: DockerApiContext): Route[] {
@@ -90,10 +95,14 @@ async function init(context: DockerApiContext, exchange: Exchange): Promise<void
   const body = parseBody(DockerSwarmInit, await exchange.requiredJson());
   assertLogDriver(body.Spec);
   const isForced = body.ForceNewCluster === true;
-  if (isForced) {
-    assertNoCaRotation(body.Spec ?? {});
-  } else {
+  const caChange = caChangeOf(body.Spec?.CAConfig);
+  if (!isForced) {
     await assertNotInSwarm(context);
+  } else if (caChange !== undefined || body.Spec?.CAConfig?.ForceRotate) {
+    throw new SwarmError(
+      'invalid_argument',
+      'Spec.CAConfig: the root CA cannot be changed with ForceNewCluster; run "docker swarm ca --rotate" afterwards',
+    );
   }
   const spec: DockerSwarmSpec = {
     ...body.Spec,
@@ -108,6 +117,9 @@ async function init(context: DockerApiContext, exchange: Exchange): Promise<void
   });
   try {
     await applySpec(context, spec);
+    if (caChange !== undefined) {
+      await replaceFirstRoot(context, caChange);
+    }
   } catch (error) {
     if (!isForced) {
       await context.node.leave({ force: true });
@@ -115,6 +127,22 @@ async function init(context: DockerApiContext, exchange: Exchange): Promise<void
     throw error;
   }
   exchange.sendJson(200, nodeId);
+}
+
+/** A new cluster starts with a generated root. Waits for the rotation, because it changes the join tokens. */
+async function replaceFirstRoot(context: DockerApiContext, body: CaChange): Promise<void> {
+  const deadlineMs = performance.now() + INIT_ROTATION_TIMEOUT_MS;
+  await onManager(context, { kind: 'swarm' }, async (swarm) => {
+    let { rotation } = await swarm.call('rotateCa', { body });
+    while (rotation !== undefined) {
+      if (performance.now() > deadlineMs) {
+        const reason = rotation.nodes[0]?.error ?? 'see the log of swarmd';
+        throw new SwarmError('deadline_exceeded', `timed out switching to the root CA: ${reason}`);
+      }
+      await delay(100);
+      ({ rotation } = await swarm.call('getCaStatus'));
+    }
+  });
 }
 
 /** Rejects an invalid default log driver before the request has changed anything. */
@@ -168,9 +196,14 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     if (cluster.version !== version) {
       throw new SwarmError('version_conflict', SWARM_MESSAGES.outOfSequence);
     }
-    const desired = updateSwarmSpec(cluster.spec, body, cluster.caForceRotate);
+    const desired = updateSwarmSpec(cluster.spec, body);
     assertLogDriver(body);
     const logs = logDriverPatch(cluster.logDriver, body);
+    const caChange = caChangeOf(body.CAConfig, cluster);
+    if (caChange !== undefined) {
+      await swarm.call('rotateCa', { body: caChange });
+    }
+    const counter = defined({ caForceRotate: caChange && body.CAConfig?.ForceRotate });
     for (const role of ['worker', 'manager'] as const) {
       if (exchange.flag(role === 'worker' ? 'rotateWorkerToken' : 'rotateManagerToken')) {
         await swarm.call('rotateJoinToken', { body: { role } });
@@ -179,12 +212,10 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     if (exchange.flag('rotateManagerUnlockKey')) {
       await swarm.call('rotateUnlockKey');
     }
-    if (!isDeepEqual(desired, cluster.spec) || logs.logDriver !== undefined) {
-      // A token rotation increments the cluster's version. The client's version was checked above.
-      const { version: current } = await swarm.call('getCluster');
+    if (!isDeepEqual(desired, cluster.spec) || Object.keys({ ...logs, ...counter }).length > 0) {
+      // Rotations increment the cluster's version. The client's version was checked above.
       await swarm.call('patchCluster', {
-        query: { version: current },
-        body: { ...replacingPatch(cluster.spec, desired), ...logs },
+        body: { ...replacingPatch(cluster.spec, desired), ...logs, ...counter },
       });
     }
   });

@@ -36,9 +36,9 @@ const SWARM_SPEC = fields(
   ),
   under(
     'CAConfig',
-    'NodeCertExpiry',
-    rejected('ExternalCAs', 'omit --external-ca; the cluster uses its built-in CA'),
-    rejected('SigningCACert SigningCAKey', 'omit --ca-cert and --ca-key; the cluster creates its own CA'),
+    'NodeCertExpiry ForceRotate SigningCAKey',
+    differs('SigningCACert', 'must be a self-signed root with another subject than the current one'),
+    under('ExternalCAs[]', 'Protocol URL CACert', noEffect('Options', 'as in Docker')),
   ),
 );
 
@@ -47,17 +47,13 @@ export const SWARM: readonly Entry[] = [
   served(
     'POST /swarm/init',
     'AutoLockManagers DataPathPort DefaultAddrPool ForceNewCluster SubnetSize',
-    under('Spec', SWARM_SPEC, under('CAConfig', 'ForceRotate')),
+    under('Spec', SWARM_SPEC),
   ),
   served('POST /swarm/join', 'RemoteAddrs JoinToken'),
   served(
     'POST /swarm/update',
     query('version rotateWorkerToken rotateManagerToken rotateManagerUnlockKey'),
     SWARM_SPEC,
-    under(
-      'CAConfig',
-      rejectedLater('ForceRotate', 'the root CA cannot be rotated; the current value is accepted'),
-    ),
   ),
   served('POST /swarm/unlock', 'UnlockKey'),
   served('POST /swarm/leave, DELETE /nodes/{id}', query('force')),

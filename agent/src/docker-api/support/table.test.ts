@@ -28,6 +28,7 @@ const MISMATCHES: readonly (readonly [RegExp, RegExp])[] = [
   [/query:link/, /default link name|No such container/],
   [/query:detachKeys/, /detach keys/i],
   [/(secrets|configs).*update body:(Name|Data)/, /only updates to Labels/],
+  [/ExternalCAs\[].Protocol/, /invalid protocol/],
   [/body:password/, /login attempt/],
   [/body:IPAM.Driver/, /sample/],
 ];

@@ -158,6 +158,9 @@ export class FakeSwarm implements SwarmApi {
     return { items: [...table.values()], rev: this.#index };
   }
 
+  /** The bodies of the calls to `rotateCa`. */
+  readonly caChanges: unknown[] = [];
+
   #changed<T>(item: T): { item: T; rev: number } {
     return { item, rev: this.#index };
   }
@@ -181,6 +184,10 @@ export class FakeSwarm implements SwarmApi {
         spec: ClusterSpec.parse(mergePatch(this.#cluster.spec, patch)),
       };
       return this.#changed(this.#cluster);
+    },
+    rotateCa: ({ body }) => {
+      this.caChanges.push(body);
+      return { root: this.#cluster.ca };
     },
     getJoinTokens: () => this.tokens,
     rotateJoinToken: ({ body: { role } }) => {

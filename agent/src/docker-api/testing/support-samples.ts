@@ -56,6 +56,8 @@ const CONTEXTS: Rules<ProbeRequest> = [
   [/events /, { query: { until: '1800000000' } }],
   [/VolumeDriver/, { body: { HostConfig: { Binds: ['data:/data'] } } }],
   [/create .*ConsoleSize|exec .*ConsoleSize/, { body: { Tty: true } }],
+  [/init body:.*SigningCAKey/, { body: { Spec: { CAConfig: { SigningCACert: 'a' } } } }],
+  [/update body:.*SigningCAKey/, { body: { CAConfig: { SigningCACert: 'a' } } }],
   [/body:Ingress/, { body: { Driver: 'overlay' } }],
   [/body:EnableIPv4/, { body: { EnableIPv6: true } }],
 ];
@@ -74,6 +76,7 @@ const SIBLINGS: Rules<object> = [
   [/Configs\[] >/, { ConfigID: 'a', ConfigName: 'a', File: {} }],
   [/Networks\[] >/, { Target: 'host' }],
   [/IPAM\.Config\[] >/, { Subnet: '10.1.0.0/24' }],
+  [/ExternalCAs\[] >/, { Protocol: 'cfssl', URL: 'https://ca.test', CACert: 'a' }],
   [/> Profile/, { Mode: 'custom' }],
 ];
 

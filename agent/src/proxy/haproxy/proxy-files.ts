@@ -27,6 +27,8 @@ export interface AppliedState {
   readonly plan: ProxyPlan;
   /** Disabled servers, as `backend/server`, that still had connections. */
   readonly draining: readonly string[];
+  /** The cluster's roots. HAProxy reads them only when it starts or reloads. */
+  readonly caPem?: string;
 }
 
 /** What is known about the running process. */

@@ -1,10 +1,19 @@
+import { X509Certificate } from 'node:crypto';
+
 import type { Logger } from 'pino';
 
-import { errorMessage } from '@skep/kernel';
+import { Mutex } from '@skep/io/concurrency';
+import { SwarmError, errorMessage } from '@skep/kernel';
+import { isIssuedBy, splitCertificates } from '@skep/wire';
 
 import { renewCertificate, type IssuedIdentity } from '../../cluster/certificate-client.ts';
 import { generateKeyAndCsr } from '../../cluster/certificate-request.ts';
-import { certificateTimes, type IdentityStore } from '../../cluster/identity-store.ts';
+import {
+  certificateTimes,
+  parseRoots,
+  type IdentityStore,
+  type NodeTls,
+} from '../../cluster/identity-store.ts';
 
 const CHECK_MS = 60_000;
 /** Shorter interval for an expired certificate, which cuts this host off from the cluster. */
@@ -15,12 +24,16 @@ export interface CertificateRenewerOptions {
   readonly hostname: string;
   /** Returns the current manager addresses. */
   readonly managers: () => readonly string[];
+  /** Called when a root is no longer trusted, so that connections that relied on it can be closed. */
+  readonly onRootRemoved: () => void;
   readonly log: Logger;
 }
 
-/** Renews this node's certificate at half its lifetime, with a new key each time. */
+/** Renews this node's certificate at half its lifetime, with a new key each time, and during a CA rotation. */
 export class CertificateRenewer {
   readonly #options: CertificateRenewerOptions;
+  /** An identity is read, changed and written by one caller at a time. */
+  readonly #lock = new Mutex();
   #timer: NodeJS.Timeout | undefined;
   #isRunning = false;
 
@@ -49,12 +62,53 @@ export class CertificateRenewer {
   }
 
   /** Renews immediately. The new certificate carries the role that the managers have assigned. */
-  async renew(): Promise<IssuedIdentity> {
+  renew(): Promise<IssuedIdentity> {
+    return this.#lock.run(() => this.#renew());
+  }
+
+  /**
+   * Trusts exactly the roots in `caPem`, and renews the certificate unless the first of them issued it. Idempotent.
+   * Returns the identity, which is on disk.
+   */
+  trust(caPem: string): Promise<NodeTls> {
+    const { identity, log } = this.#options;
+    const isCurrent = ({ certificatePem }: NodeTls): boolean =>
+      isIssuedBy(new X509Certificate(certificatePem), parseRoots(caPem).slice(0, 1));
+    return this.#lock.run(async () => {
+      const before = await identity.readTls();
+      if (!isCurrent(before)) {
+        await this.#renew();
+      } else if (before.caPem !== caPem) {
+        await this.#store({ ...before, caPem }, before);
+        log.info({ roots: splitCertificates(caPem).length }, 'updated the trusted root CAs');
+      }
+      const after = await identity.readTls();
+      if (!isCurrent(after) || after.caPem !== caPem) {
+        throw new SwarmError('unavailable', 'the root CA changed during the renewal');
+      }
+      if (identity.isTlsDeferred) {
+        throw new SwarmError(
+          'resource_exhausted',
+          'the disk is full, so the certificates cannot be stored; free some space',
+        );
+      }
+      return after;
+    });
+  }
+
+  async #store(tls: NodeTls, before: NodeTls): Promise<void> {
+    await this.#options.identity.writeTls(tls);
+    if (splitCertificates(before.caPem).some((root) => !tls.caPem.includes(root))) {
+      this.#options.onRootRemoved();
+    }
+  }
+
+  async #renew(): Promise<IssuedIdentity> {
     const { identity, hostname, managers, log } = this.#options;
     const tls = await identity.readTls();
     const { keyPem, csrPem } = generateKeyAndCsr();
     const issued = await renewCertificate(managers(), tls, { csrPem, hostname });
-    await identity.writeTls({ certificatePem: issued.certificatePem, caPem: issued.caPem, keyPem });
+    await this.#store({ certificatePem: issued.certificatePem, caPem: issued.caPem, keyPem }, tls);
     log.info({ role: issued.role, expiresAtMs: issued.expiresAtMs }, 'renewed the node certificate');
     return issued;
   }

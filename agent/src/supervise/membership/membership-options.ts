@@ -29,7 +29,7 @@ export interface MembershipOptions {
 
 export interface WorkerCallbacks extends Pick<
   WorkerOptions,
-  'state' | 'welcomed' | 'managersChanged' | 'roleRequested' | 'removed'
+  'state' | 'welcomed' | 'managersChanged' | 'roleRequested' | 'updateTrust' | 'removed'
 > {
   /** A manager has announced a new address. Returns whether it is used. */
   readonly managerMoved: (manager: ManagerAddress) => boolean;

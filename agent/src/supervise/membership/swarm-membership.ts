@@ -29,6 +29,7 @@ import type {
 } from './node-control.ts';
 import { retireRaftLog } from './retire-raft-log.ts';
 import { RoleFollower } from './role-follower.ts';
+import { waitForManagerToLoad } from './trust-update.ts';
 
 const MANAGER_READY_TIMEOUT_MS = 60_000;
 /** Docker's timeout for a join, which continues in the background afterwards. */
@@ -60,6 +61,7 @@ export class SwarmMembership implements NodeControl {
       identity: parts.identity,
       hostname: parts.hostname,
       managers: () => this.#current().managers.map(({ addr }) => addr),
+      onRootRemoved: () => this.#worker?.reconnect(),
       log: parts.log,
     });
   }
@@ -381,6 +383,12 @@ export class SwarmMembership implements NodeControl {
       },
       roleRequested: (role) => {
         this.#roles.follow(role);
+      },
+      updateTrust: async (caPem) => {
+        const tls = await this.#certificate.trust(caPem);
+        if (this.#state?.role === 'manager') {
+          await waitForManagerToLoad(this.#options.raftDir, tls);
+        }
       },
       removed: () => {
         this.#handleRemoval();

@@ -279,7 +279,7 @@ export function unreachable(target: Target, error: unknown): SwarmError {
   const remedy =
     target.kind === 'socket'
       ? 'check that swarmd is running and that you are root or in the group set by its socket-group setting'
-      : 'check the address, and provide the CA certificate with --ca-file or "swarm login"';
+      : 'check the address, and provide the CA certificate with --ca-file or "swarm login" (again after a CA rotation)';
   return new SwarmError('unavailable', `cannot reach ${address}: ${errorMessage(error)}; ${remedy}`, {
     cause: error,
   });

@@ -26,6 +26,7 @@ const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   duration: ['1m30s', 'soon'],
   email: ['ops@example.com', ''],
   expression: ['node.role==worker', 'node.role'],
+  'external-ca': ['protocol=cfssl,url=https://ca.test/sign', 'url=http://ca.test'],
   file: ['/etc/hostname', '/no/such/file'],
   filter: ['name=web', 'web'],
   format: ['{{.Name}}', 'wide'],

@@ -8,6 +8,7 @@ import { parseDomain, parseHostName, parseConstraint } from '@skep/model';
 
 import { parseHost } from '../connection/target.ts';
 import { parseContexts, parseOutput, parseSecrets } from '../flags/build.ts';
+import { parseExternalCa } from '../flags/external-ca.ts';
 import { parseHostPermissions } from '../flags/host-permissions.ts';
 import {
   hostLine,
@@ -86,6 +87,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   duration: parses(parseDurationMs),
   email: nonEmpty,
   expression: parses(parseConstraint),
+  'external-ca': parseExternalCa,
   file: readable,
   format,
   group: nonEmpty,

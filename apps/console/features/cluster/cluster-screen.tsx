@@ -24,6 +24,8 @@ import { Ipv6Ports, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
 const ClusterDialog = lazyDialog(async () => (await import('./cluster-dialog.tsx')).ClusterDialog);
 const JoinTokens = lazyDialog(async () => (await import('./join-tokens.tsx')).JoinTokens);
+const CaRotationProgress = lazyDialog(async () => (await import('./ca-rotation.tsx')).CaRotationProgress);
+const RotateCaDialog = lazyDialog(async () => (await import('./rotate-ca-dialog.tsx')).RotateCaDialog);
 const LogDialog = lazyDialog(async () => (await import('./log-dialog.tsx')).LogDialog);
 const LockDialog = lazyDialog(async () => (await import('./lock-dialog.tsx')).LockDialog);
 
@@ -49,7 +51,7 @@ export function ClusterScreen() {
             <AutolockPanel isOn={cluster.spec.autoLockManagers} />
             <JoinTokensPanel />
             <LogSettings cluster={cluster} />
-            <RootCertificate ca={cluster.ca} />
+            <RootCertificate cluster={cluster} />
           </div>
         </div>
       )}
@@ -208,16 +210,31 @@ function JoinTokensPanel() {
   );
 }
 
-function RootCertificate({ ca }: { readonly ca: ClusterView['ca'] }) {
+function RootCertificate({ cluster: { ca, caRotation } }: { readonly cluster: ClusterView }) {
+  const blocked = useBlocked('cluster.write');
+  const [isRotating, setRotating] = useState(false);
   const t = useTranslations('cluster');
   const format = useFormatter();
   const expiries = useRows('nodes').flatMap(({ certificate }) =>
     certificate === undefined ? [] : [certificate.expiresAtMs],
   );
   return (
-    <Panel title={t('rootCa')} isSpaced>
+    <Panel
+      title={t('rootCa')}
+      isSpaced
+      actions={
+        <Button blocked={blocked ?? (caRotation && t('rotation.running'))} onClick={() => setRotating(true)}>
+          {t('rotation.rotate')}
+        </Button>
+      }
+    >
       <p className="text-muted">{t('rootCaText')}</p>
+      {caRotation === undefined ? null : <CaRotationProgress />}
+      {isRotating ? <RotateCaDialog onClose={() => setRotating(false)} /> : null}
       <Facts>
+        {ca.externalUrls === undefined ? null : (
+          <Fact name={t('rotation.external')}>{ca.externalUrls.join(' ')}</Fact>
+        )}
         {ca.expiresAtMs === undefined ? null : (
           <Fact name={t('expires')}>{format.dateTime(ca.expiresAtMs, { dateStyle: 'long' })}</Fact>
         )}

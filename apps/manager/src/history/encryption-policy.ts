@@ -1,4 +1,4 @@
-import type { ControlPlane } from '@skep/controlplane';
+import { historyKeyOf, type ControlPlane } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { supports, type Cluster, type Node, type Upgrade } from '@skep/model';
 
@@ -50,8 +50,7 @@ type StateReader = Pick<ControlPlane, 'view'>;
 
 /** @throws SwarmError `unavailable` until a joining manager has received the cluster's state. */
 export function historyCipherOf(state: StateReader): HistoryCipher {
-  const { id, ca } = clusterOf(state);
-  return new HistoryCipher(id, ca.keyPem);
+  return new HistoryCipher(historyKeyOf(clusterOf(state)));
 }
 
 /** @throws SwarmError `unavailable` until a joining manager has received the cluster's state. */

@@ -1,4 +1,4 @@
-import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 
 import { SwarmError } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
@@ -34,14 +34,14 @@ const PLACEHOLDER_NAME = 'skep-encrypted-revision';
 const LABEL_CHARS_MAX = 65_536;
 
 /**
- * Encrypts the sensitive fields of history records (AES-256-GCM). The key is derived from the private key of the cluster's CA,
- * which is stored only in the Raft state. So auto-lock protects it, all managers share it, and it is part of every backup.
+ * Encrypts the sensitive fields of history records (AES-256-GCM). The key (see `historyKeyOf`)
+ * is stored only in the Raft state. So auto-lock protects it, all managers share it, and it is part of every backup.
  */
 export class HistoryCipher {
   readonly #key: Uint8Array;
 
-  constructor(clusterId: string, caKeyPem: string) {
-    this.#key = new Uint8Array(hkdfSync('sha256', caKeyPem, clusterId, 'skep history', 32));
+  constructor(key: Uint8Array) {
+    this.#key = key;
   }
 
   /** Returns the record or row with its sensitive fields encrypted. The node of an event stays readable for filtering. */

@@ -20,6 +20,7 @@ import { defined } from '@skep/kernel';
 import type {
   ApiToken,
   Cluster,
+  ClusterCa,
   Config,
   HistoryEntry,
   HostPermission,
@@ -43,6 +44,9 @@ import { toGitSummary } from './git-view.ts';
 export function toClusterView(cluster: Cluster): ClusterView {
   const {
     ca,
+    caRotation: _caRotation,
+    historyKey: _historyKey,
+    consoleProxyKey: _consoleProxyKey,
     joinTokens: _joinTokens,
     unlockKey: _unlockKey,
     setup: _setup,
@@ -52,15 +56,31 @@ export function toClusterView(cluster: Cluster): ClusterView {
     deployerRights: deployerPermissions,
     ...rest
   } = cluster;
+  const caRotation = toCaRotationView(cluster);
   return {
     ...rest,
     ...(deployerPermissions === undefined ? {} : { deployerPermissions }),
-    ca: defined({
-      certificatePem: ca.certificatePem,
-      fingerprint: fingerprintOf(ca.certificatePem),
-      expiresAtMs: certificateExpiryMs(ca.certificatePem),
-    }),
+    ...(caRotation === undefined ? {} : { caRotation }),
+    ca: toRootCaView(ca),
   };
+}
+
+export function toRootCaView({ certificatePem, externalUrls }: ClusterCa): ClusterView['ca'] {
+  return defined({
+    certificatePem,
+    fingerprint: fingerprintOf(certificatePem),
+    expiresAtMs: certificateExpiryMs(certificatePem),
+    externalUrls,
+  });
+}
+
+export function toCaRotationView({ ca, caRotation }: Cluster): ClusterView['caRotation'] {
+  if (caRotation === undefined) {
+    return undefined;
+  }
+  const { phase, stepId, startedAtMs, other, isCancelled = false } = caRotation;
+  const [from, to] = phase === 'trust' ? [ca, other] : [other, ca];
+  return { phase, stepId, startedAtMs, isCancelled, from: toRootCaView(from), to: toRootCaView(to) };
 }
 
 /**

@@ -4,6 +4,7 @@ import {
   Actor,
   ApiToken,
   AuditRecord,
+  CaRotation,
   Cluster,
   ClusterSpec,
   Config,
@@ -30,6 +31,24 @@ import { whyShape } from './why.ts';
 
 const clusterShape = Cluster.shape;
 
+export const RootCaView = z.strictObject({
+  certificatePem: z.string(),
+  fingerprint: z.string(),
+  expiresAtMs: z.int().optional(),
+  /** The CFSSL endpoints that sign with this root, if it is an external CA. */
+  externalUrls: z.array(z.string()).optional(),
+});
+
+export const CaRotationView = z.strictObject({
+  ...CaRotation.pick({ phase: true, stepId: true, startedAtMs: true }).shape,
+  /** The rotation is returning to the root with which it started. */
+  isCancelled: z.boolean(),
+  /** The root that is being removed. */
+  from: RootCaView,
+  /** The only root that remains. */
+  to: RootCaView,
+});
+
 export const ClusterView = z.strictObject({
   id: clusterShape.id,
   version: clusterShape.version,
@@ -37,11 +56,8 @@ export const ClusterView = z.strictObject({
   updatedAtMs: clusterShape.updatedAtMs,
   spec: ClusterSpec,
   /** The root CA certificate, against which nodes verify each other. */
-  ca: z.strictObject({
-    certificatePem: z.string(),
-    fingerprint: z.string(),
-    expiresAtMs: z.int().optional(),
-  }),
+  ca: RootCaView,
+  caRotation: CaRotationView.optional(),
   addressPools: clusterShape.addressPools,
   subnetPrefixLength: clusterShape.subnetPrefixLength,
   dataPathPort: clusterShape.dataPathPort,

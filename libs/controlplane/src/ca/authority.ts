@@ -2,6 +2,7 @@ import 'reflect-metadata';
 
 import {
   createPrivateKey,
+  createPublicKey,
   randomBytes,
   webcrypto,
   X509Certificate as NodeCertificate,
@@ -15,7 +16,7 @@ import {
   KeyUsageFlags,
   KeyUsagesExtension,
   Pkcs10CertificateRequest,
-  PublicKey,
+  Pkcs10CertificateRequestGenerator,
   SubjectAlternativeNameExtension,
   SubjectKeyIdentifierExtension,
   X509Certificate,
@@ -29,6 +30,7 @@ import { toPem } from '@skep/wire';
 
 const KEY_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256' } as const;
 export const SIGNING = { name: 'ECDSA', hash: 'SHA-256' } as const;
+const RSA_SIGNING = { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' } as const;
 /** Tolerated clock skew of joining nodes. Docker Swarm backdates by the same amount. */
 export const BACKDATE_MS = 3_600_000;
 const ROOT_VALID_MS = 20 * 365 * 86_400_000;
@@ -38,13 +40,14 @@ const EXPIRY_JITTER = 0.05;
 /** The organizational unit (OU) of each role, as in Docker Swarm. */
 export const ROLE_UNITS = { manager: 'swarm-manager', worker: 'swarm-worker' } as const;
 
-/** A root certificate with its key, both PEM. */
+/** A root certificate with its key, both PEM. The key may be empty if an external CA signs. */
 export interface RootCa {
   readonly certificatePem: string;
   readonly keyPem: string;
+  readonly externalUrls?: string[] | undefined;
 }
 
-export interface NodeCertificateOptions {
+interface NodeCertificateOptions {
   readonly nodeId: string;
   readonly role: NodeRole;
   readonly clusterId: string;
@@ -78,8 +81,23 @@ async function exportPrivateKey(key: webcrypto.CryptoKey): Promise<string> {
 }
 
 export async function importPrivateKey(pem: string): Promise<webcrypto.CryptoKey> {
-  const pkcs8 = createPrivateKey(pem).export({ format: 'der', type: 'pkcs8' });
-  return webcrypto.subtle.importKey('pkcs8', pkcs8, KEY_ALGORITHM, false, ['sign']);
+  const key = createPrivateKey(pem);
+  const { crv } = key.export({ format: 'jwk' });
+  const algorithm = crv === undefined ? RSA_SIGNING : { name: 'ECDSA', namedCurve: crv };
+  const pkcs8 = key.export({ format: 'der', type: 'pkcs8' });
+  return webcrypto.subtle.importKey('pkcs8', pkcs8, algorithm, false, ['sign']);
+}
+
+/** Creates a certificate signing request (CSR) for a node's P-256 key. */
+export async function createCsr(keyPem: string): Promise<string> {
+  const spki = createPublicKey(keyPem).export({ format: 'der', type: 'spki' });
+  const publicKey = await webcrypto.subtle.importKey('spki', spki, KEY_ALGORITHM, true, ['verify']);
+  const csr = await Pkcs10CertificateRequestGenerator.create({
+    name: 'CN=swarm-node',
+    keys: { publicKey, privateKey: await importPrivateKey(keyPem) },
+    signingAlgorithm: SIGNING,
+  });
+  return csr.toString('pem');
 }
 
 export function serialNumber(): string {
@@ -110,7 +128,7 @@ export async function createRootCa(nowMs: number, commonName = 'swarm-ca'): Prom
   };
 }
 
-function subjectNames(request: NodeCertificateOptions): JsonGeneralName[] {
+export function subjectNames(request: NodeCertificateOptions): JsonGeneralName[] {
   const names: JsonGeneralName[] = [
     { type: 'dns', value: ROLE_UNITS[request.role] },
     { type: 'dns', value: request.nodeId },
@@ -124,7 +142,7 @@ function subjectNames(request: NodeCertificateOptions): JsonGeneralName[] {
   return names;
 }
 
-async function parseCsr(csrPem: string): Promise<Pkcs10CertificateRequest> {
+export async function parseCsr(csrPem: string): Promise<Pkcs10CertificateRequest> {
   try {
     const csr = new Pkcs10CertificateRequest(csrPem);
     if (await csr.verify()) {
@@ -151,24 +169,8 @@ export async function issueNodeCertificate(
   root: RootCa,
   request: NodeCertificateRequest,
 ): Promise<IssuedCertificate> {
-  const csr = await parseCsr(request.csrPem);
-  return issue(root, csr.publicKey, request);
-}
-
-/** Signs a certificate for a public key (DER, SubjectPublicKeyInfo) that is known to belong to the node. */
-export async function issueCertificateFor(
-  root: RootCa,
-  publicKeyDer: Uint8Array,
-  options: NodeCertificateOptions,
-): Promise<IssuedCertificate> {
-  return issue(root, new PublicKey(publicKeyDer), options);
-}
-
-async function issue(
-  root: RootCa,
-  publicKey: PublicKey,
-  request: NodeCertificateOptions,
-): Promise<IssuedCertificate> {
+  const { publicKey } = await parseCsr(request.csrPem);
+  const signingKey = await importPrivateKey(root.keyPem);
   const issuer = new X509Certificate(root.certificatePem);
   const jitter = 1 - EXPIRY_JITTER * (randomBytes(4).readUInt32BE(0) / 2 ** 32);
   const expiresAtMs = request.nowMs + Math.floor(request.validMs * jitter);
@@ -179,12 +181,13 @@ async function issue(
   const certificate = await X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject: `CN=${request.nodeId}, OU=${ROLE_UNITS[request.role]}, O=${request.clusterId}`,
-    issuer: issuer.subject,
+    // The parsed name keeps the string types of the root's subject.
+    issuer: issuer.subjectName,
     notBefore: new Date(request.nowMs - BACKDATE_MS),
     notAfter: new Date(expiresAtMs),
     publicKey,
-    signingKey: await importPrivateKey(root.keyPem),
-    signingAlgorithm: SIGNING,
+    signingKey,
+    signingAlgorithm: signingKey.algorithm.name === SIGNING.name ? SIGNING : RSA_SIGNING,
     extensions: [
       new BasicConstraintsExtension(false, undefined, true),
       new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),

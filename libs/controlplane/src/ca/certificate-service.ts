@@ -1,5 +1,7 @@
 import { SwarmError, defined, type Clock } from '@skep/kernel';
 import { DEFAULT_NODE_CERT_EXPIRY_NS, type Cluster, type Node, type NodeRole } from '@skep/model';
+import { trustedRootsOf } from '@skep/orchestrator/control/ca-rotation';
+import type { ReadTx } from '@skep/store';
 import { digestOfToken, type ManagerAddress, type RpcRequest, type RpcResponse } from '@skep/wire';
 import type { Logger } from 'pino';
 
@@ -7,7 +9,9 @@ import { effectiveRole } from '../dispatcher/nodes/registration.ts';
 import { notLeader } from '../leadership/leader-errors.ts';
 import type { ChangesState } from '../state/state-access.ts';
 import type { Channel } from '../transport/channel.ts';
-import { issueNodeCertificate, mayRenewExpired, type IssuedCertificate, roleOfToken } from './authority.ts';
+import { mayRenewExpired, type IssuedCertificate, roleOfToken } from './authority.ts';
+import type { ClientCertificate } from './external-ca.ts';
+import { signNodeCertificate } from './signer.ts';
 
 const NS_PER_MS = 1_000_000;
 
@@ -17,6 +21,8 @@ export interface CertificatePorts extends ChangesState {
   readonly newId: () => string;
   managers(): readonly ManagerAddress[];
   leaderAddr(): string | undefined;
+  /** Returns this manager's certificate, for an external CA. */
+  clientCertificate(): ClientCertificate;
 }
 
 type CertificateRequest = RpcRequest<'join'>;
@@ -29,6 +35,13 @@ interface Grant {
 
 function permissionDenied(message: string): SwarmError {
   return new SwarmError('permission_denied', message);
+}
+
+/** A CA rotation may have entered its next phase while the certificate was signed. */
+function assertSameRoots(tx: ReadTx, signedWith: Cluster): void {
+  if (trustedRootsOf(tx.cluster() ?? signedWith) !== trustedRootsOf(signedWith)) {
+    throw new SwarmError('unavailable', 'the root CA changed during the request; try again');
+  }
 }
 
 /**
@@ -72,14 +85,16 @@ export class CertificateService {
           detailParts: [{ code: 'joined', params: { what: role } }],
         },
       },
-      (tx) =>
+      (tx) => {
+        assertSameRoots(tx, cluster);
         tx.create('node', {
           id: nodeId,
           changedFrom: tx.logIndex,
           spec: { role, availability },
           status: { state: 'unknown', addr: remoteAddress, sinceMs: tx.nowMs },
           certificate: certificateRecord(issued),
-        }),
+        });
+      },
     );
     return this.#response(cluster, issued, { nodeId, role });
   }
@@ -108,7 +123,10 @@ export class CertificateService {
     const issued = await this.#issue(cluster, request, { nodeId, role }, remoteAddress);
     await this.#ports.update(
       { actor: { name: `node:${nodeId}`, from: remoteAddress, via: 'node' }, requestId: this.#ports.newId() },
-      (tx) => tx.patch('node', nodeId, { certificate: certificateRecord(issued) }),
+      (tx) => {
+        assertSameRoots(tx, cluster);
+        tx.patch('node', nodeId, { certificate: certificateRecord(issued) });
+      },
     );
     return this.#response(cluster, issued, { nodeId, role });
   }
@@ -119,7 +137,7 @@ export class CertificateService {
     { nodeId, role }: Grant,
     remoteAddress: string,
   ): Promise<IssuedCertificate> {
-    return issueNodeCertificate(cluster.ca, {
+    const options = {
       csrPem: request.csrPem,
       nodeId,
       role,
@@ -127,7 +145,8 @@ export class CertificateService {
       nowMs: this.#ports.clock.nowMs(),
       validMs: (cluster.spec.ca.nodeCertExpiryNs || DEFAULT_NODE_CERT_EXPIRY_NS) / NS_PER_MS,
       hosts: managerHosts(remoteAddress, request.hostname),
-    });
+    };
+    return signNodeCertificate(cluster.ca, options, this.#ports.clientCertificate());
   }
 
   #response(cluster: Cluster, issued: IssuedCertificate, { nodeId, role }: Grant): CertificateResponse {
@@ -138,7 +157,7 @@ export class CertificateService {
       role,
       clusterId: cluster.id,
       certificatePem: issued.certificatePem,
-      caPem: cluster.ca.certificatePem,
+      caPem: trustedRootsOf(cluster),
       managers: [...this.#ports.managers()],
       expiresAtMs: issued.expiresAtMs,
     };

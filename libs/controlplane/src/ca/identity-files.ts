@@ -52,7 +52,7 @@ export async function readNodeIdentity(nodeDir: string): Promise<NodeIdentity | 
   return toNodeIdentity({ certificatePem, caPem, keyPem: await readNodeKey(nodeDir) });
 }
 
-/** Appends the root CA to the chain, so that a joining node can compare its digest with the join token. */
+/** Appends the trusted roots to the chain, so that a joining node can compare the issuer's digest with the join token. */
 export function toNodeIdentity(tls: TlsMaterial): NodeIdentity {
   const { nodeId, clusterId, expiresAtMs } = readIdentity(tls.certificatePem);
   const leaf = tls.certificatePem.split('-----END CERTIFICATE-----')[0] ?? '';

@@ -107,7 +107,10 @@ class Manager implements ControlPlane {
     this.#components.membership.check();
     this.#stopWatchingCertificate = watchCertificate({
       nodeDir,
+      raftDir,
       log,
+      clock: options.clock,
+      store: this.#components.replica.store,
       onRenewed: (renewed) => this.#useCertificate(renewed),
     });
     this.#stopWatchingAddress = watchAddress({
@@ -292,8 +295,9 @@ class Manager implements ControlPlane {
     if (identity.tls.certificatePem === this.#components.identity.tls.certificatePem) {
       return;
     }
-    this.#components.identity = identity;
+    // First, because it rejects a key and a certificate that were read while swarmd replaced them.
     await this.#components.raft.setTls(identity.tls);
+    this.#components.identity = identity;
     this.#config.options.log.info({ expiresAtMs: identity.expiresAtMs }, 'loaded the renewed certificate');
     this.#onCertificate.emit(identity.tls);
   }

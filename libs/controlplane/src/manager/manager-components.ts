@@ -56,6 +56,7 @@ import { PackageCopier } from '../upgrades/package-copier.ts';
 import { PackageStore } from '../upgrades/package-store.ts';
 import { UpgradeService } from '../upgrades/upgrade-service.ts';
 import type { TransferController } from '../volumes/transfer-controller.ts';
+import { caRotationDuty } from './ca-rotation-duty.ts';
 import { streamDuties } from './stream-duties.ts';
 import { volumeDuties } from './volume-duties.ts';
 
@@ -115,7 +116,8 @@ export class ManagerComponents {
       log: log.child({ component: 'dispatcher' }),
     });
     this.membership = this.#newMembership();
-    this.certificates = new CertificateService({ ...ports, log: log.child({ component: 'ca' }) });
+    const caPorts = { ...ports, log: log.child({ component: 'ca' }) };
+    this.certificates = new CertificateService({ ...caPorts, clientCertificate: () => this.identity.tls });
     const audit = systemCredentialAudit({ ...ports, nodeId: this.nodeId, log });
     this.logins = new CredentialService({
       ...ports,
@@ -173,6 +175,7 @@ export class ManagerComponents {
     this.transfers = volumes.transfers;
     this.leadership = new Leadership([...this.#leaderDuties(ports), volumes.inventory, volumes.transfers]);
     this.leadership.add(oneOffTasks);
+    this.leadership.add(caRotationDuty(caPorts, this));
     this.#guard = this.#newStateGuard();
   }
 

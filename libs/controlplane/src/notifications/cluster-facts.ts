@@ -1,4 +1,5 @@
 import { missingBackupParts, usedCertificates } from '@skep/orchestrator';
+import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
 import type { ReadTx } from '@skep/store';
 
 import { certificateExpiryMs } from '../ca/certificate-expiry.ts';
@@ -26,6 +27,7 @@ export function clusterFacts(
     thresholds: cluster?.alertThresholds,
     sentOf: (key) => cluster?.notified?.things[key],
     caExpiryMs: cluster === undefined ? undefined : certificateExpiryMs(cluster.ca.certificatePem),
+    caRotationPending: caRotationProgress(tx).flatMap(({ name, state }) => (state === 'done' ? [] : name)),
     domainCertificates: usedCertificates(tx, nowMs),
     backup:
       backup === undefined || !isScheduled

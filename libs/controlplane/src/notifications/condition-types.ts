@@ -57,6 +57,8 @@ export interface ClusterFacts {
   /** Returns the record of an alert that was sent. */
   readonly sentOf?: (key: string) => SentAlert | undefined;
   readonly caExpiryMs: number | undefined;
+  /** The names of the nodes that a CA rotation is waiting for. */
+  readonly caRotationPending?: readonly string[];
   /** The TLS certificates that domains use. */
   readonly domainCertificates: readonly (CertificateFacts & { readonly id: string })[];
   /** The newest scheduled backup and its missing parts. */

@@ -126,6 +126,7 @@ test('reports expiring certificates, full disks and failed backups', () => {
   const nodes = [node('w1', certificate(40)), node('w2', certificate(20))];
   expect(alerts({ nodes })).toEqual(['warning certificate:w2 cluster.certificate']);
   expect(alerts({ caExpiryMs: NOW + 29 * DAY })).toEqual(['warning certificate:root cluster.root']);
+  expect(alerts({ caRotationPending: ['w1'] })).toEqual(['warning certificate:rotation cluster.caRotation']);
   const disk = (diskFreeBytes: number) => ({
     nodes: [node('w1')],
     diskOf: () => ({ diskBytes: 100, diskFreeBytes }),

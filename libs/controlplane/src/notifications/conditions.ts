@@ -310,7 +310,25 @@ function rolloutEvent(service: ServiceFacts, nowMs: number): Condition | undefin
     : undefined;
 }
 
-function certificateConditions({ nodes, caExpiryMs, nowMs }: ClusterFacts): readonly Condition[] {
+function caRotationConditions({ caRotationPending: names = [] }: ClusterFacts): Condition[] {
+  const nodes = [...names.toSorted().slice(0, 5), ...(names.length > 5 ? ['…'] : [])].join(', ');
+  const finding = { code: 'cluster.caRotation', params: { nodes } };
+  return names.length === 0
+    ? []
+    : [
+        {
+          kind: 'certificate',
+          severity: 'warning',
+          holdMs: 900_000,
+          key: 'certificate:rotation',
+          name: 'CA rotation',
+          finding,
+        },
+      ];
+}
+
+function certificateConditions(facts: ClusterFacts): readonly Condition[] {
+  const { nodes, caExpiryMs, nowMs } = facts;
   const daysLeft = (expiryMs: number): string => String(Math.max(0, Math.floor((expiryMs - nowMs) / DAY_MS)));
   const common = { kind: 'certificate', severity: 'warning', holdMs: 0 } as const;
   const overdue = nodes.flatMap((node): Condition[] => {
@@ -324,6 +342,7 @@ function certificateConditions({ nodes, caExpiryMs, nowMs }: ClusterFacts): read
     const finding = { code: 'cluster.certificate', params };
     return isOverdue ? [{ ...common, key: `certificate:${node.id}`, name, finding, holdMs: 3_600_000 }] : [];
   });
+  overdue.push(...caRotationConditions(facts));
   if (caExpiryMs === undefined || caExpiryMs - nowMs > CA_EXPIRY_DAYS * DAY_MS) {
     return overdue;
   }

@@ -1,4 +1,4 @@
-import { createPrivateKey, createPublicKey, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 
 import { SwarmError, defined, hostOf, present, type Clock } from '@skep/kernel';
 import {
@@ -17,7 +17,7 @@ import type { Logger } from 'pino';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
-import { createRootCa, issueCertificateFor, type RootCa } from '../ca/authority.ts';
+import { createCsr, createRootCa, type RootCa } from '../ca/authority.ts';
 import { managerHosts } from '../ca/certificate-service.ts';
 import {
   readBootstrapIdentity,
@@ -28,6 +28,7 @@ import {
   writeBootstrapIdentity,
   type NodeIdentity,
 } from '../ca/identity-files.ts';
+import { signNodeCertificate } from '../ca/signer.ts';
 import { demoteLostManagers } from './forced-start.ts';
 import { readSavedCluster } from './saved-cluster.ts';
 import { waitForLeadership } from './until-leading.ts';
@@ -47,6 +48,8 @@ export interface BootstrapOptions {
 interface FormerIdentity {
   readonly clusterId: string;
   readonly root: RootCa;
+  /** The trusted roots. There are two in a backup that was taken during a CA rotation. */
+  readonly caPem: string;
 }
 
 /**
@@ -66,20 +69,21 @@ async function ensureBootstrapIdentity(
   const nodeId = options.newId();
   const clusterId = former?.clusterId ?? options.newId();
   const keyPem = await readNodeKey(options.nodeDir);
-  const publicKeyDer = createPublicKey(createPrivateKey(keyPem)).export({ format: 'der', type: 'spki' });
-  const issued = await issueCertificateFor(root, publicKeyDer, {
+  const request = {
+    csrPem: await createCsr(keyPem),
     nodeId,
     clusterId,
-    role: 'manager',
+    role: 'manager' as const,
     nowMs,
     validMs: DEFAULT_NODE_CERT_EXPIRY_NS / 1_000_000,
     hosts: managerHosts(hostOf(options.advertiseAddr), options.settings.hostname),
-  });
+  };
+  const issued = await signNodeCertificate(root, request, undefined);
   const identity: BootstrapIdentity = {
     ...issued,
     nodeId,
     clusterId,
-    caPem: root.certificatePem,
+    caPem: former?.caPem ?? root.certificatePem,
     ...(former === undefined ? { caKeyPem: root.keyPem } : {}),
     isCommitted: false,
   };

@@ -1,4 +1,5 @@
 import { SwarmError } from '@skep/kernel';
+import { trustedRootsOf } from '@skep/orchestrator/control/ca-rotation';
 import { Store } from '@skep/store';
 
 import type { RootCa } from '../ca/authority.ts';
@@ -6,7 +7,7 @@ import type { RootCa } from '../ca/authority.ts';
 /** The facts about a saved state that a manager needs before it can start from it. */
 export interface SavedCluster {
   readonly logIndex: number;
-  readonly identity: { readonly clusterId: string; readonly root: RootCa };
+  readonly identity: { readonly clusterId: string; readonly root: RootCa; readonly caPem: string };
   /** Present if autolock is enabled. */
   readonly unlockKey: string | undefined;
 }
@@ -22,10 +23,9 @@ export function readSavedCluster(data: Uint8Array): SavedCluster {
       'the saved state contains no cluster: it was saved before the cluster was created',
     );
   }
-  const { certificatePem, keyPem } = cluster.ca;
   return {
     logIndex: store.logIndex,
-    identity: { clusterId: cluster.id, root: { certificatePem, keyPem } },
+    identity: { clusterId: cluster.id, root: cluster.ca, caPem: trustedRootsOf(cluster) },
     unlockKey: cluster.unlockKey,
   };
 }

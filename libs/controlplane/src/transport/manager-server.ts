@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import type { IncomingMessage, Server } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
@@ -8,10 +9,10 @@ import type { Logger } from 'pino';
 import { WebSocketServer, type WebSocket } from 'ws';
 
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import type { RpcEndpoint } from '@skep/wire';
+import { isIssuedBy, splitCertificates, type RpcEndpoint } from '@skep/wire';
 
 import type { ChannelPeer, PeerRole } from './channel.ts';
-import { peerOf } from './peer-identity.ts';
+import { parseRoots, peerOf } from './peer-identity.ts';
 import { contextOptions, type TlsMaterial } from './tls-options.ts';
 
 /** A connection that passed all checks of its path. */
@@ -64,6 +65,12 @@ const STATUS_OF: Readonly<Record<string, string>> = {
   unavailable: '503 Service Unavailable',
 };
 
+function hasOtherIssuer(socket: TLSSocket, roots: readonly X509Certificate[]): boolean {
+  // An absent certificate is an empty object, and a closed socket returns null.
+  const { raw } = { ...(socket.getPeerCertificate() as { raw?: Buffer } | null) };
+  return raw !== undefined && !isIssuedBy(new X509Certificate(raw), roots);
+}
+
 /**
  * The manager port: a TLS 1.3 WebSocket server that requests client certificates. It authorizes each path before it
  * completes the WebSocket handshake.
@@ -74,9 +81,15 @@ export class ManagerServer {
   readonly #webSockets = new Map<number, WebSocketServer>();
   /** All connections, including those that are not yet authenticated. */
   readonly #connections = new Set<Socket>();
+  /** The connections that have completed the TLS handshake. */
+  readonly #secured = new Set<TLSSocket>();
+  #caPem: string;
+  /** Whether a root was removed. A connection keeps the roots of its start, even if its handshake ends later. */
+  #hasRemovedRoot = false;
 
   constructor(options: ManagerServerOptions) {
     this.#options = options;
+    this.#caPem = options.tls.caPem;
     this.#server = createServer(
       {
         ...contextOptions(options.tls),
@@ -93,6 +106,10 @@ export class ManagerServer {
     this.#server.on('connection', (socket) => {
       this.#connections.add(socket);
       socket.once('close', () => this.#connections.delete(socket));
+    });
+    this.#server.on('secureConnection', (socket: TLSSocket) => {
+      this.#secured.add(socket);
+      socket.once('close', () => this.#secured.delete(socket));
     });
     this.#server.on('upgrade', (request, socket, head) => {
       this.#onUpgrade(request, socket, head);
@@ -118,8 +135,18 @@ export class ManagerServer {
     return this.#server.address() as AddressInfo;
   }
 
+  /** Uses this identity for new connections. If a root is no longer trusted, closes the connections that relied on it. */
   setTls(tls: TlsMaterial): void {
     this.#server.setSecureContext(contextOptions(tls));
+    const isRootRemoved = splitCertificates(this.#caPem).some((root) => !tls.caPem.includes(root));
+    this.#caPem = tls.caPem;
+    if (isRootRemoved) {
+      this.#hasRemovedRoot = true;
+      const roots = parseRoots(tls.caPem);
+      [...this.#secured]
+        .filter((socket) => hasOtherIssuer(socket, roots))
+        .forEach((socket) => socket.destroy());
+    }
   }
 
   #onUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
@@ -160,8 +187,11 @@ export class ManagerServer {
     if (!(socket instanceof TLSSocket)) {
       throw new SwarmError('unauthenticated', 'the connection is not encrypted');
     }
-    const { clusterId, tls } = this.#options;
-    const peer = peerOf(socket, { clusterId, caPem: tls.caPem, takesExpired: rules.acceptsExpired() });
+    if (this.#hasRemovedRoot && hasOtherIssuer(socket, parseRoots(this.#caPem))) {
+      throw new SwarmError('unauthenticated', "the certificate is not signed by this cluster's current CA");
+    }
+    const { clusterId } = this.#options;
+    const peer = peerOf(socket, { clusterId, caPem: this.#caPem, takesExpired: rules.acceptsExpired() });
     if (peer === undefined && !rules.allowsAnonymous) {
       throw new SwarmError('unauthenticated', `${path} requires a client certificate of this cluster`);
     }

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 
 import { SwarmError } from '@skep/kernel';
-import { isOnlyExpired } from '@skep/wire';
+import { isOnlyExpired, splitCertificates } from '@skep/wire';
 
 import type { ChannelPeer, PeerRole } from './channel.ts';
 
@@ -28,8 +28,12 @@ export function identityOf(certificate: PeerCertificate): ChannelPeer {
   return { nodeId, role, clusterId, certificatePem };
 }
 
+export function parseRoots(caPem: string): X509Certificate[] {
+  return splitCertificates(caPem).map((pem) => new X509Certificate(pem));
+}
+
 export function isValidButExpired(certificate: string | Buffer, caPem: string): boolean {
-  return isOnlyExpired(new X509Certificate(certificate), new X509Certificate(caPem), Date.now());
+  return isOnlyExpired(new X509Certificate(certificate), parseRoots(caPem), Date.now());
 }
 
 /**

@@ -24,6 +24,8 @@ export interface HttpOptions {
   readonly keepAlive?: boolean;
   /** PEM certificates that replace the CAs of the process. */
   readonly ca?: string | undefined;
+  /** The PEM certificate and key for mutual TLS. */
+  readonly clientCertificate?: { readonly cert: string; readonly key: string } | undefined;
   /** Resolves host names, and can reject addresses. It is not called for an IP address. */
   readonly lookup?: LookupFunction | undefined;
   /** The proxy variables of the environment have no effect unless they are passed here. */
@@ -44,7 +46,7 @@ export function openRequest(target: HttpTarget, options: HttpOptions = {}): Clie
       proxy === undefined
         ? direct
         : new client.Agent({ proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } });
-    request = client.request(target, defined({ ...common, agent, ca, lookup }));
+    request = client.request(target, defined({ ...common, ...options.clientCertificate, agent, ca, lookup }));
   } else if ('socket' in target) {
     request = http.request({ ...common, path: target.path, createConnection: () => target.socket });
   } else {

@@ -124,3 +124,12 @@ export type RebalancePlant = (typeof REBALANCE_PLANTS)[number];
 export function isRebalancePlant(text: string): text is RebalancePlant {
   return REBALANCE_PLANTS.some((plant) => plant === text);
 }
+
+/** Bugs that can be planted in the CA rotation world. */
+export const CA_PLANTS = ['skipOfflineNodes', 'skipRetirePhase', 'failoverStallsRotation'] as const;
+
+export type CaPlant = (typeof CA_PLANTS)[number];
+
+export function isCaPlant(text: string): text is CaPlant {
+  return CA_PLANTS.some((plant) => plant === text);
+}

@@ -1,11 +1,12 @@
+import type { BodyOf } from '@skep/contract';
 import { SwarmError, formatHostPort } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { fingerprintOf } from '../../connection/fingerprint.ts';
 import { hostInfo, hostInfoWithCluster, type HostInfo } from '../../connection/host-info.ts';
-import { note, print, printRaw, printObject } from '../../terminal/output.ts';
-import type { Command } from '../command.ts';
+import { note, print, printObject } from '../../terminal/output.ts';
+import { collect, type Command } from '../command.ts';
 import { confirmHostData } from '../volume/node-data.ts';
+import { EXTERNAL_CA_HELP, registerCa, rootRequestOf, waitForRotation, type RootFlags } from './ca.ts';
 
 interface InitOptions {
   readonly advertiseAddr?: string;
@@ -32,17 +33,22 @@ export function registerCluster(program: Command): void {
     .option('--data-path-port <udp-port>', 'UDP port for overlay traffic (default: 4789)', Number)
     .option('--availability <active|pause|drain>', 'availability of the node', 'active')
     .option('--autolock', 'require an unlock key when a manager restarts')
+    .option('--external-ca <external-ca>', EXTERNAL_CA_HELP, collect)
     .option(
       '--force-new-cluster',
       'recover from a lost quorum: make this manager the only manager, with its current state',
     )
-    .handle<InitOptions>(async ({ connection, options }) => {
-      const { autolock, ...request } = options;
+    .handle<InitOptions & RootFlags>(async ({ connection, options }) => {
+      const { autolock, externalCa, ...request } = options;
+      const root = externalCa && rootRequestOf({ externalCa });
       if (options.forceNewCluster === true) {
-        await forceNewCluster(connection, request);
+        await forceNewCluster(connection, request, root);
         return;
       }
       const created = (await connection.local('POST', '/local/v1/init', request)) as { nodeId?: string };
+      if (root !== undefined) {
+        await useExternalCa(connection, root);
+      }
       print(`Cluster initialized: this node (${created.nodeId ?? ''}) is now a manager.\n`);
       if (autolock === true) {
         await connection.client.call('patchCluster', { body: { autoLockManagers: true } });
@@ -81,6 +87,18 @@ export function registerCluster(program: Command): void {
   registerTokens(program);
 }
 
+/** Rotates a new cluster to an external CA, and removes the cluster again if that fails. */
+async function useExternalCa(connection: Connection, body: BodyOf<'rotateCa'>): Promise<void> {
+  try {
+    const { root, rotation } = await connection.client.call('rotateCa', { body });
+    await waitForRotation(connection, rotation?.to ?? root, { quiet: true, timeout: '1m' });
+  } catch (error) {
+    await connection.local('POST', '/local/v1/leave', { force: true });
+    note('The cluster was not created.');
+    throw error;
+  }
+}
+
 function registerLeave(program: Command): void {
   program
     .command('leave')
@@ -104,7 +122,14 @@ function registerLeave(program: Command): void {
 async function forceNewCluster(
   connection: Connection,
   options: Omit<InitOptions, 'autolock'>,
+  root: BodyOf<'rotateCa'> | undefined,
 ): Promise<void> {
+  if (root !== undefined) {
+    throw new SwarmError(
+      'invalid_argument',
+      '--external-ca cannot be used with --force-new-cluster; run "swarm ca --rotate" afterwards',
+    );
+  }
   if (options.dataPathPort !== undefined) {
     throw new SwarmError('invalid_argument', '--data-path-port cannot be changed in an existing cluster');
   }
@@ -153,15 +178,7 @@ function registerTokens(program: Command): void {
         );
       }
     });
-  program
-    .command('ca')
-    .description('show the root CA certificate of the cluster')
-    .examples('swarm ca > ca.pem', 'swarm ca --fingerprint')
-    .option('--fingerprint', 'print only the SHA-256 fingerprint')
-    .handle<{ fingerprint?: boolean }>(async ({ connection, options }) => {
-      const { ca } = await connection.client.call('getCluster', {});
-      printRaw(options.fingerprint === true ? `${fingerprintOf(ca.certificatePem)}\n` : ca.certificatePem);
-    });
+  registerCa(program);
   program
     .command('info')
     .description('show the node, role and cluster state of this host')

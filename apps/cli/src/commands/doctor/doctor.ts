@@ -16,6 +16,7 @@ import { rolloutNote } from '../service/rollout-notes.ts';
 import { readPlacements } from '../volume/placements.ts';
 import { checkLoopback, checkMasking } from './access.ts';
 import { checkAutoscalers } from './autoscale.ts';
+import { checkCaRotation } from './ca.ts';
 import { checkCertificates } from './certificates.ts';
 import { checkConditions, checkHostConditions, failedCheck } from './conditions.ts';
 import { checkDomains } from './domains.ts';
@@ -69,6 +70,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   },
   certificates: async ({ client }) =>
     checkCertificates(await usedCertificates(client), terminalReader(Date.now())),
+  'CA rotation': checkCaRotation,
   volumes: async ({ client }) => {
     const placements = await readPlacements(client);
     if (placements === undefined) {

@@ -1,7 +1,8 @@
 import { Module } from '@nestjs/common';
 
 import { HealthModule } from '../../health/health.module.ts';
+import { CaController } from './ca.controller.ts';
 import { ClusterController } from './cluster.controller.ts';
 
-@Module({ imports: [HealthModule], controllers: [ClusterController] })
+@Module({ imports: [HealthModule], controllers: [ClusterController, CaController] })
 export class ClusterModule {}

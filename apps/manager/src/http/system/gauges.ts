@@ -27,6 +27,7 @@ const GAUGES = {
   skep_ca_certificate_expiry_timestamp_seconds: [
     'Expiry of the cluster CA certificate, in seconds since the Unix epoch.',
   ],
+  skep_ca_rotation_pending_nodes: ['Nodes that have not completed the current phase of a CA rotation.'],
   skep_certificate_expiry_timestamp_seconds: [
     'Expiry of a TLS certificate that a domain uses, in seconds since the Unix epoch.',
     'certificate',

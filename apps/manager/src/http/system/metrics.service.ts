@@ -4,6 +4,7 @@ import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import type { HealthView } from '@skep/contract';
 import { certificateExpiryMs, type ControlPlane, type ControlPlaneStatus } from '@skep/controlplane';
 import { ERROR_CODES, type Clock } from '@skep/kernel';
+import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
 import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client';
 
 import type { ManagerConfig } from '../../core/config.ts';
@@ -116,6 +117,10 @@ export class MetricsService implements OnApplicationShutdown {
       ...clusterSamples(tx),
       ...certificateSamples(tx, this.clock.nowMs()),
       ...caSamples(tx.cluster()?.ca.certificatePem ?? ''),
+      {
+        name: 'skep_ca_rotation_pending_nodes' as const,
+        value: caRotationProgress(tx).filter(({ state }) => state !== 'done').length,
+      },
     ]);
     return [
       ...samples,

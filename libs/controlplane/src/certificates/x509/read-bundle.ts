@@ -60,7 +60,8 @@ export function readCertificates(field: string, file: string): [X509Certificate,
   return [first, ...others];
 }
 
-function readKey(file: string): KeyObject {
+/** @throws SwarmError `invalid_argument` for the field `keyPem`. The message never quotes the key. */
+export function readKey(file: string): KeyObject {
   const [block, other] = pemBlocks(file).filter(({ label }) => label.endsWith('PRIVATE KEY'));
   if (block === undefined || other !== undefined) {
     const found = block === undefined ? 'no PEM private key' : 'more than one private key';
@@ -78,16 +79,21 @@ function readKey(file: string): KeyObject {
       'the key is damaged or has an unsupported format; use PKCS #8, PKCS #1 or SEC 1',
     );
   }
-  const { modulusLength = 0, namedCurve = '' } = key.asymmetricKeyDetails ?? {};
-  const type = key.asymmetricKeyType;
-  if (type === 'rsa' ? modulusLength < RSA_BITS_MIN : !CURVES.includes(namedCurve)) {
-    const found = type === 'rsa' ? `${String(modulusLength)}-bit RSA` : namedCurve || String(type);
-    throw invalidField(
-      'keyPem',
-      `${found} keys are not supported; use RSA with at least 2048 bits, or ECDSA with P-256, P-384 or P-521`,
-    );
+  const problem = keyProblem(key);
+  if (problem !== undefined) {
+    throw invalidField('keyPem', problem);
   }
   return key;
+}
+
+/** Returns why the type or size of a key is not supported, or undefined if it is. */
+export function keyProblem(key: KeyObject): string | undefined {
+  const { modulusLength = 0, namedCurve = '' } = key.asymmetricKeyDetails ?? {};
+  const type = key.asymmetricKeyType;
+  const found = type === 'rsa' ? `${String(modulusLength)}-bit RSA` : namedCurve || String(type);
+  return (type === 'rsa' ? modulusLength >= RSA_BITS_MIN : CURVES.includes(namedCurve))
+    ? undefined
+    : `${found} keys are not supported; use RSA with at least 2048 bits, or ECDSA with P-256, P-384 or P-521`;
 }
 
 /** Returns the common name of a distinguished name, or else all its parts. */

@@ -14,7 +14,7 @@ import {
 import { basicAuthUsersOf } from '@skep/orchestrator';
 import { PROXY_ASSIGNMENT_ID, type WireProxy, type WireRoutes } from '@skep/wire';
 
-import { consoleProxyKeyOf } from '../../ca/console-proxy-key.ts';
+import { consoleProxyKeyOf } from '../../ca/derived-keys.ts';
 import type { AssignmentView } from './assignment-view.ts';
 import type { DesiredObject } from './change-cache.ts';
 import { ROUTED } from './wire-objects.ts';

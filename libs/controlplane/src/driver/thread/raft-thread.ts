@@ -378,8 +378,8 @@ class RaftThread {
   }
 
   #setTls(tls: TlsMaterial): void {
-    this.#tls = tls;
     this.#server.setTls(tls);
+    this.#tls = tls;
     this.#transport.setTls(tls);
   }
 

@@ -1,0 +1,21 @@
+import { hkdfSync } from 'node:crypto';
+
+import { sha256Hex } from '@skep/kernel';
+import type { Cluster } from '@skep/model';
+
+/** These keys are derived from the cluster's first CA key. They are stored in the cluster object when that key changes. */
+
+/**
+ * Returns the key with which proxies identify themselves to the managers' API. The source address would not do,
+ * because every container on a proxy's host shares it.
+ */
+export function consoleProxyKeyOf({ ca, consoleProxyKey }: Pick<Cluster, 'ca' | 'consoleProxyKey'>): string {
+  return consoleProxyKey ?? sha256Hex(new TextEncoder().encode(`console proxy\n${ca.keyPem}`));
+}
+
+/** Returns the key that encrypts the history database. */
+export function historyKeyOf({ id, ca, historyKey }: Pick<Cluster, 'id' | 'ca' | 'historyKey'>): Uint8Array {
+  return historyKey === undefined
+    ? new Uint8Array(hkdfSync('sha256', ca.keyPem, id, 'skep history', 32))
+    : Buffer.from(historyKey, 'hex');
+}

@@ -1,0 +1,120 @@
+import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type ClusterCa } from '@skep/model';
+import { describe, expect, test } from 'vitest';
+
+import { TestStore } from '../testing/test-store.ts';
+import {
+  advanceCaRotation,
+  cancelCaRotation,
+  caRotationProgress,
+  recordCaRotationResult,
+  rotateCa,
+  trustedRootsOf,
+  type CaRotationEnv,
+} from './ca-rotation.ts';
+import { requireCluster } from './cluster.ts';
+
+const rootOf = (name: string): ClusterCa => ({
+  certificatePem: name,
+  keyPem: `${name}-key`,
+  fingerprint: name,
+});
+
+function setUp(levels: Record<string, number> = { a: SESSION_LEVEL, b: SESSION_LEVEL }) {
+  const store = new TestStore();
+  let steps = 0;
+  const env: CaRotationEnv = {
+    newId: () => `step${String((steps += 1))}`,
+    newJoinToken: (rootPem) => `token-${rootPem}`,
+    detachedKeys: ({ historyKey, ca }) => ({ historyKey: historyKey ?? `from ${ca.keyPem}` }),
+  };
+  store.run((tx) => {
+    tx.patch('cluster', requireCluster(tx).id, { ca: rootOf('OLD') });
+    for (const [id, level] of Object.entries(levels)) {
+      tx.create('node', {
+        id,
+        spec: { role: 'worker', availability: 'active' },
+        status: { state: 'ready', addr: '10.0.0.1' },
+        description: {
+          hostname: id,
+          platform: { os: 'linux', architecture: 'amd64' },
+          resources: { nanoCpus: 1, memoryBytes: 1 },
+          engine: { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(level) } },
+        },
+      });
+    }
+  });
+  const cluster = () => requireCluster(store.view);
+  /** The nodes confirm the current phase, and the leader tries to advance. */
+  const confirm = (...nodeIds: string[]): void => {
+    const stepId = cluster().caRotation?.stepId ?? '';
+    store.run((tx) => nodeIds.forEach((id) => recordCaRotationResult(tx, id, { stepId })));
+    store.run((tx) => advanceCaRotation(tx, env));
+  };
+  const rotate = (root = rootOf('NEW')) => store.run((tx) => rotateCa(tx, root, env));
+  const cancel = () => store.run((tx) => cancelCaRotation(tx, env));
+  return { store, cluster, confirm, rotate, cancel };
+}
+
+describe('a CA rotation', () => {
+  test('trusts both roots, switches the signer with the join tokens, and then drops the old key', () => {
+    const { cluster, confirm, rotate } = setUp();
+    rotate();
+    expect([trustedRootsOf(cluster()), cluster().joinTokens.worker]).toEqual(['OLDNEW', 'w']);
+    confirm('a', 'b');
+    expect([trustedRootsOf(cluster()), cluster().joinTokens.worker]).toEqual(['NEWOLD', 'token-NEW']);
+    confirm('a', 'b');
+    expect(trustedRootsOf(cluster())).toBe('NEW');
+    expect(cluster().caRotation?.other.keyPem).toBe('');
+    confirm('a', 'b');
+    expect(cluster().caRotation).toBeUndefined();
+    expect(cluster()).toMatchObject({ ca: rootOf('NEW'), historyKey: 'from OLD-key' });
+  });
+
+  test('waits for an offline node until it is removed', () => {
+    const { store, cluster, confirm, rotate } = setUp();
+    store.run((tx) => tx.patch('node', 'b', { status: { state: 'down', addr: '' } }));
+    rotate();
+    confirm('a');
+    expect(caRotationProgress(store.view).map(({ state }) => state)).toEqual(['done', 'offline']);
+    store.run((tx) => tx.remove('node', 'b'));
+    confirm();
+    expect(cluster().caRotation?.phase).toBe('issue');
+    expect(caRotationProgress(store.view)).toEqual([{ id: 'a', name: 'a', state: 'pending' }]);
+  });
+
+  test('is rejected while a node is too old, or another rotation runs', () => {
+    expect(() => setUp({ a: SESSION_LEVEL, b: 8 }).rotate()).toThrow('upgrade or remove b');
+    const { rotate } = setUp();
+    rotate();
+    expect(() => rotate(rootOf('THIRD'))).toThrow('a CA rotation is in progress');
+  });
+
+  test('only replaces the signer if the certificate is the current one', () => {
+    const { cluster, rotate } = setUp();
+    const ca = { ...rootOf('OLD'), keyPem: '', externalUrls: ['https://ca.test'] };
+    rotate(ca);
+    expect(cluster()).toMatchObject({ ca, historyKey: 'from OLD-key', joinTokens: { worker: 'w' } });
+    expect(cluster().caRotation).toBeUndefined();
+  });
+
+  test.each([
+    [0, 'OLD'],
+    [1, 'OLDNEW'],
+  ])('can be cancelled after %i phases', (phases, roots) => {
+    const { cluster, confirm, rotate, cancel } = setUp();
+    rotate();
+    Array.from({ length: phases }).forEach(() => confirm('a', 'b'));
+    cancel();
+    expect(trustedRootsOf(cluster())).toBe(roots);
+    Array.from({ length: phases + 1 }).forEach(() => confirm('a', 'b'));
+    expect([cluster().ca, cluster().caRotation]).toEqual([rootOf('OLD'), undefined]);
+  });
+
+  test('cannot be cancelled once nodes may have removed the old root', () => {
+    const { confirm, rotate, cancel } = setUp();
+    rotate();
+    confirm('a', 'b');
+    confirm('a', 'b');
+    expect(cancel).toThrow('can no longer be cancelled');
+  });
+});

@@ -1,0 +1,176 @@
+import { SwarmError, defined } from '@skep/kernel';
+import {
+  supports,
+  type CaRotation,
+  type CaRotationResult,
+  type Cluster,
+  type ClusterCa,
+  type Node,
+} from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { nameOfNode } from '../nodes/node-name.ts';
+import { requireCluster } from './cluster.ts';
+import type { ControlEnv } from './env.ts';
+
+export interface CaRotationEnv extends ControlEnv {
+  readonly newJoinToken: (rootPem: string) => string;
+  /** Returns the keys to store before the CA key changes, because they are derived from it until then. */
+  readonly detachedKeys: (
+    cluster: Pick<Cluster, 'id' | 'ca' | 'historyKey'>,
+  ) => Pick<Cluster, 'historyKey' | 'consoleProxyKey'>;
+}
+
+export interface NodeProgress {
+  readonly id: string;
+  readonly name: string;
+  /** `outdated`: the node's version of Skep cannot rotate. `failed` is retried. */
+  readonly state: 'done' | 'pending' | 'offline' | 'outdated' | 'failed';
+  readonly error?: string;
+}
+
+/** Returns the roots that nodes must trust now, as one PEM text. The root that signs comes first. */
+export function trustedRootsOf({ ca, caRotation }: Pick<Cluster, 'ca' | 'caRotation'>): string {
+  return caRotation === undefined || caRotation.phase === 'retire'
+    ? ca.certificatePem
+    : ca.certificatePem + caRotation.other.certificatePem;
+}
+
+function isOutdated(node: Node): boolean {
+  return node.description !== undefined && !supports(node, 'trustUpdates');
+}
+
+function progressOf(node: Node, { stepId }: CaRotation): Pick<NodeProgress, 'state' | 'error'> {
+  const result = node.caRotation?.stepId === stepId ? node.caRotation : undefined;
+  if (result !== undefined && result.error === undefined) {
+    return { state: 'done' };
+  }
+  if (node.status.state !== 'ready') {
+    return { state: 'offline' };
+  }
+  if (isOutdated(node)) {
+    return { state: 'outdated' };
+  }
+  return result?.error === undefined ? { state: 'pending' } : { state: 'failed', error: result.error };
+}
+
+/** Returns the progress of each node in the current phase. Empty without a rotation. */
+export function caRotationProgress(tx: ReadTx): NodeProgress[] {
+  const rotation = tx.cluster()?.caRotation;
+  return rotation === undefined
+    ? []
+    : tx.list('node').map((node) => ({ id: node.id, name: nameOfNode(node), ...progressOf(node, rotation) }));
+}
+
+/** @throws SwarmError `failed_precondition` that names the nodes to upgrade. */
+export function assertNodesCanRotate(tx: ReadTx): void {
+  assertManagersSupport(tx, 'caRotation', 'CA rotations');
+  const nodes = tx.list('node').filter(isOutdated).map(nameOfNode).sort();
+  if (nodes.length > 0) {
+    throw new SwarmError(
+      'failed_precondition',
+      `CA rotations require a newer version of Skep on all nodes: upgrade or remove ${nodes.join(', ')}, then try again`,
+      { details: { nodes } },
+    );
+  }
+}
+
+/**
+ * Starts a rotation to `root`. If the cluster already uses that certificate, only its key and external CAs are replaced.
+ * @throws SwarmError `failed_precondition` during another rotation, or while a node is too old.
+ */
+export function rotateCa(tx: WriteTx, root: ClusterCa, env: CaRotationEnv): Cluster {
+  const cluster = requireCluster(tx);
+  const { ca, caRotation } = cluster;
+  assertNodesCanRotate(tx);
+  if (root.certificatePem === ca.certificatePem) {
+    return tx.update('cluster', { ...cluster, ...env.detachedKeys(cluster), ca: root });
+  }
+  if (caRotation === undefined) {
+    const started = { phase: 'trust', stepId: env.newId(), startedAtMs: tx.nowMs, other: root } as const;
+    return tx.update('cluster', { ...cluster, caRotation: started });
+  }
+  if (caRotation.phase === 'trust' && root.certificatePem === caRotation.other.certificatePem) {
+    return tx.update('cluster', { ...cluster, caRotation: { ...caRotation, other: root } });
+  }
+  throw new SwarmError(
+    'failed_precondition',
+    'a CA rotation is in progress; follow it with "swarm ca --status", or cancel it with "swarm ca --cancel"',
+  );
+}
+
+/**
+ * Returns to the root with which the rotation started. The remaining phases run in the opposite direction.
+ * @throws SwarmError `failed_precondition` if there is nothing to cancel, or nodes may have removed the old root.
+ */
+export function cancelCaRotation(tx: WriteTx, env: CaRotationEnv): Cluster {
+  const cluster = requireCluster(tx);
+  const { caRotation } = cluster;
+  if (caRotation === undefined) {
+    throw new SwarmError('failed_precondition', 'no CA rotation is in progress');
+  }
+  if (caRotation.isCancelled === true) {
+    return cluster;
+  }
+  if (caRotation.phase === 'retire') {
+    throw new SwarmError(
+      'failed_precondition',
+      'the CA rotation can no longer be cancelled, because all nodes use the new root; wait for it to complete',
+    );
+  }
+  const enter = caRotation.phase === 'trust' ? enterRetire : enterIssue;
+  return tx.update('cluster', enter(cluster, { ...caRotation, isCancelled: true }, env));
+}
+
+/** Exchanges the two roots. The join tokens contain the digest of the root that signs, so they change with it. */
+function enterIssue(cluster: Cluster, rotation: CaRotation, env: CaRotationEnv): Cluster {
+  const { certificatePem } = rotation.other;
+  return {
+    ...cluster,
+    ...env.detachedKeys(cluster),
+    ca: rotation.other,
+    caRotation: { ...rotation, phase: 'issue', stepId: env.newId(), other: cluster.ca },
+    joinTokens: { worker: env.newJoinToken(certificatePem), manager: env.newJoinToken(certificatePem) },
+  };
+}
+
+function enterRetire(cluster: Cluster, rotation: CaRotation, env: ControlEnv): Cluster {
+  const other = { ...rotation.other, keyPem: '' };
+  return { ...cluster, caRotation: { ...rotation, phase: 'retire', stepId: env.newId(), other } };
+}
+
+/**
+ * Starts the next phase, or completes the rotation, if every node has confirmed the current phase. An offline node
+ * is never skipped: it could not connect again, or would still trust the old root.
+ */
+export function advanceCaRotation(tx: WriteTx, env: CaRotationEnv): void {
+  const cluster = requireCluster(tx);
+  const { caRotation, ...completed } = cluster;
+  if (caRotation === undefined || caRotationProgress(tx).some(({ state }) => state !== 'done')) {
+    return;
+  }
+  if (caRotation.phase !== 'retire') {
+    tx.update('cluster', (caRotation.phase === 'trust' ? enterIssue : enterRetire)(cluster, caRotation, env));
+    return;
+  }
+  tx.update('cluster', completed);
+  const isCancelled = caRotation.isCancelled === true;
+  tx.record({
+    type: 'event',
+    atMs: tx.nowMs,
+    action: isCancelled ? 'ca.restored' : 'ca.rotated',
+    severity: 'info',
+    target: { kind: 'cluster', id: cluster.id, name: cluster.spec.name },
+    message: isCancelled
+      ? 'The CA rotation is cancelled: all nodes trust only the original root'
+      : 'The CA rotation is complete: all nodes trust only the new root',
+  });
+}
+
+/** Stores a node's result, unless the node or the phase is gone. */
+export function recordCaRotationResult(tx: WriteTx, nodeId: string, result: CaRotationResult): void {
+  if (tx.get('node', nodeId) !== undefined && tx.cluster()?.caRotation?.stepId === result.stepId) {
+    tx.patch('node', nodeId, { caRotation: defined(result) });
+  }
+}

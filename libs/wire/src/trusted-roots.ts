@@ -1,0 +1,39 @@
+import { sha256Hex } from '@skep/kernel';
+
+/** The subset of Node's `X509Certificate` that the checks need. */
+interface Certificate<C, Key> {
+  readonly validToDate: Date;
+  readonly publicKey: Key;
+  checkIssued(other: C): boolean;
+  verify(publicKey: Key): boolean;
+}
+
+/** Splits PEM text into its certificates. A node trusts two roots during a CA rotation, and one otherwise. */
+export function splitCertificates(pem: string): string[] {
+  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
+  return blocks.map((block) => `${block}\n`);
+}
+
+/** Whether one of the roots signed a certificate. The validity periods are not checked. */
+export function isIssuedBy<C extends Certificate<C, Key>, Key>(leaf: C, roots: readonly C[]): boolean {
+  return roots.some((root) => leaf.checkIssued(root) && leaf.verify(root.publicKey));
+}
+
+/**
+ * Whether a certificate was issued by one of the roots and is invalid only because it has expired. TLS reports just one
+ * of several verification errors, so "expired" can also hide an untrusted issuer.
+ */
+export function isOnlyExpired<C extends Certificate<C, Key>, Key>(
+  leaf: C,
+  roots: readonly C[],
+  nowMs: number,
+): boolean {
+  const valid = roots.filter(({ validToDate }) => validToDate.getTime() >= nowMs);
+  return leaf.validToDate.getTime() < nowMs && isIssuedBy<C, Key>(leaf, valid);
+}
+
+/** Identifies a node certificate together with the roots that the node trusts. */
+export function identityDigest(tls: { readonly certificatePem: string; readonly caPem: string }): string {
+  const [leaf = ''] = splitCertificates(tls.certificatePem);
+  return sha256Hex(new TextEncoder().encode(leaf + tls.caPem));
+}
