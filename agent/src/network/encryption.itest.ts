@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
@@ -15,7 +15,10 @@ import { sampleEndpoint, sampleNetwork } from './testing/sample-cluster.ts';
 /** Encrypted networks on a real kernel: with its WireGuard in the virtual machine, and otherwise with wireguard-go. */
 const SECRET_VNI = 4097;
 const NETWORKS = [
-  sampleNetwork('secret', SECRET_VNI, '10.0.1.0/24', { driverOpts: { encrypted: '' } }),
+  sampleNetwork('secret', SECRET_VNI, '10.0.1.0/24', {
+    driverOpts: { encrypted: '' },
+    ipv6: { subnet: 'fd00:1::/64', gateway: 'fd00:1::1' },
+  }),
   sampleNetwork('plain', 4098, '10.0.2.0/24'),
 ];
 const ENDPOINTS = ['1', '2'].flatMap((host) =>
@@ -33,8 +36,18 @@ let hosts: TestHosts;
 let h1: TestHost;
 let h2: TestHost;
 const containerIds = new Map<TestHost, string>();
-let captured = '';
-let stopCapture = (): void => undefined;
+let onSwitch: () => string;
+const captures: ChildProcess[] = [];
+
+/** Starts tcpdump, optionally behind a command that enters a namespace. Returns a function for the bytes so far. */
+function capture(prefix: readonly string[], device: string): () => string {
+  const [command, ...args] = [...prefix, 'tcpdump', '-i', device, '--immediate-mode', '-U', '-w', '-'];
+  const child = spawn(command, args);
+  let bytes = '';
+  child.stdout.on('data', (data: Buffer) => (bytes += data.toString('latin1')));
+  captures.push(child);
+  return () => bytes;
+}
 
 async function publishedKeyOf(host: TestHost, generation: number): Promise<WireGuardPeer> {
   const labels = await host.call('encryptionLabels', null);
@@ -83,18 +96,16 @@ const untilConnected = (): Promise<void> =>
 async function expectNoPlainText(marker: string): Promise<void> {
   await vi.waitFor(async () => {
     await send('10.0.2.12', marker);
-    expect(captured).toContain(marker);
+    expect(onSwitch().includes(marker)).toBe(true);
   }, WAIT);
-  expect(captured.includes('confidential')).toBe(false);
+  expect(onSwitch().includes('confidential')).toBe(false);
 }
 
 beforeAll(async () => {
   hosts = await TestHosts.create(2);
   [h1, h2] = [hosts.host(1), hosts.host(2)];
   [h1.wireguardPort, h2.wireguardPort] = [7947, 7950];
-  const tcpdump = hosts.onSwitch(() => spawn('tcpdump', ['-i', 'sw', '--immediate-mode', '-U', '-w', '-']));
-  tcpdump.stdout.on('data', (data: Buffer) => (captured += data.toString('latin1')));
-  stopCapture = () => tcpdump.kill();
+  onSwitch = hosts.onSwitch(() => capture([], 'sw'));
   await Promise.all(hosts.all.map((host) => host.start()));
   await distribute();
   await Promise.all(
@@ -110,14 +121,16 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  stopCapture();
+  captures.forEach((child) => child.kill());
   await hosts.close();
 });
 
-test('carries packets of the full MTU, and the switch sees no payload', async () => {
+test('carries IPv6 and packets of the full MTU, and the switch sees no payload', async () => {
   await untilConnected();
   expect(await inside(h1, 'ip link show eth0')).toContain('mtu 1390');
   expect(await inside(h1, 'busybox ping -c 1 -W 20 -s 1362 10.0.1.12')).toContain('1 packets received');
+  const ipv6 = /fd00:[\da-f:]+/.exec(await inside(h2, 'ip -6 address show eth0'))?.[0] ?? '';
+  await vi.waitFor(async () => expect(await send(`[${ipv6}]`, 'confidential')).toBe('h2'), WAIT);
   await expectNoPlainText('first');
   const fragments = await h1.shell(
     `nstat -asz IpFragCreates; nsenter --net=${h1.tunnelNetns} nstat -asz IpFragCreates`,
@@ -131,16 +144,20 @@ test('uses the WireGuard of the kernel if there is one', async () => {
 });
 
 test('accepts no plain packet for the encrypted network, with or without VXLAN', async () => {
-  const counters = (): Promise<string> => h2.shell('grep skx1001 /proc/net/dev');
-  const received = async (): Promise<string | undefined> =>
-    (await inside(h2, 'grep eth0 /proc/net/dev')).split(/ +/)[2];
+  const netns = `--net=/proc/${String(h2.containers.get(containerIds.get(h2) ?? '')?.pid)}/ns/net`;
+  const received = capture(['nsenter', netns], 'eth0');
+  const untilReceived = (marker: string): Promise<void> =>
+    vi.waitFor(async () => {
+      await send('10.0.1.12', marker);
+      expect(received().includes(marker)).toBe(true);
+    }, WAIT);
+  await untilReceived('confidential-start');
   // An established flow, which the forward chain accepts from any device.
   await vi.waitFor(
     async () =>
       expect(await inside(h1, 'echo confidential | socat -t 0.2 - UDP:10.0.1.12:7000,sp=7001')).toBe('h2'),
     WAIT,
   );
-  const before = [await counters(), await received()];
   // The client acts as a node that ignores the option, and then sends the same datagram without VXLAN.
   const datagram = 'echo forged | socat -u - UDP:10.0.1.12:7000,bind=10.0.1.11:7001';
   const output = await hosts.client(`set -e
@@ -152,9 +169,9 @@ test('accepts no plain packet for the encrypted network, with or without VXLAN',
     ip route add 10.0.1.12 via ${h2.address}
     ${datagram}`);
   expect(output).toBe('');
-  await vi.waitFor(() => expect(captured.match(/forged/g)).toHaveLength(2), WAIT);
-  await expectNoPlainText('second');
-  expect([await counters(), await received()]).toEqual(before);
+  await vi.waitFor(() => expect(onSwitch().match(/forged/g)).toHaveLength(2), WAIT);
+  await untilReceived('confidential-end');
+  expect(received().includes('forged')).toBe(false);
 });
 
 test('rotates both keys, and forgets the old ones', async () => {

@@ -173,8 +173,9 @@ export class TunnelDevice {
     if (!(await this.#addKernelDevice())) {
       await this.#startUserspace();
     }
-    // wireguard-go can read the MTU only while the device is in its own namespace.
     await run('ip', ['link', 'set', 'dev', this.#name, 'mtu', String(mtu)]);
+    // wireguard-go pads packets by the MTU, which it can read only before the move. The request lets it catch up.
+    await run('wg', ['show', this.#name, 'listen-port']);
     await run('ip', ['link', 'set', 'dev', this.#name, 'netns', this.#options.tunnelNetns]);
   }
 
