@@ -23,6 +23,7 @@ import { NetworkFollower, networkStateOf } from './network-follower.ts';
 import { ProxyFollower } from './proxy-follower.ts';
 import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
 import { reportEncryption } from './report/encryption-reporter.ts';
+import { ipv6Reporter } from './report/ipv6-reporter.ts';
 import { portConflictParams } from './report/node-conditions.ts';
 import { StatusReporter } from './report/status-reporter.ts';
 import { UsageReporter } from './report/usage-reporter.ts';
@@ -85,7 +86,10 @@ export class Worker {
     this.#reporter = new StatusReporter(options.store, this.#send, timers);
     this.#network = new NetworkFollower(options.networks, options.log, timers, options.dataPath);
     this.#proxy = new ProxyFollower(options);
+    const reportIpv6 = ipv6Reporter(options.describe, this.#send);
+    // The listener runs in each reconcile pass of the networks, which is at least once a minute.
     options.networks.watchPortConflicts?.((held) => {
+      void reportIpv6();
       options.conditions?.set('portConflict', portConflictParams(held));
     });
     reportEncryption(options, this.#send);

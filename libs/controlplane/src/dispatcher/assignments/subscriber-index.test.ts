@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
+import type { Cluster } from '@skep/model';
+
 import { MemoryCluster, type Step } from '../testing/memory-cluster.ts';
 import { SubscriberIndex } from './subscriber-index.ts';
 
@@ -46,4 +48,18 @@ describe('with 100 nodes, 10 of them on a network', () => {
   ] as const)('%s affects %i', (_what, count, steps) => {
     expect(countAffected(...steps)).toBe(count);
   });
+});
+
+test('a change of publishIpv6 affects every node', () => {
+  const subscribers = new SubscriberIndex();
+  HUNDRED.forEach((node) => {
+    subscribers.upsert(node);
+  });
+  const cluster = new MemoryCluster();
+  cluster.apply({ kind: 'cluster', index: 0, value: 0, isGone: false });
+  const old = cluster.view.cluster();
+  const event = { ...cluster.changed.at(-1)?.event, old, new: { ...old, publishIpv6: true } as Cluster };
+  expect([
+    ...subscribers.affectedBy(cluster, event as Parameters<typeof subscribers.affectedBy>[1], []),
+  ]).toHaveLength(100);
 });
