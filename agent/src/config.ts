@@ -8,7 +8,7 @@ import { DEFAULT_DOMAIN } from '@skep/oci';
 import { readFlags } from './config/flags.ts';
 import { MIRROR, bytesOf, parsePairs, parseWatermarks } from './config/options.ts';
 import type { RawSettings } from './config/raw-settings.ts';
-import { describeSettings, mergeSettings, type FlagValues } from './config/settings.ts';
+import { describeSettings, mergeSettings, type FlagValues, type Settings } from './config/settings.ts';
 
 /** Build shown to clients; the release build replaces it. */
 export const PRODUCT_VERSION = process.env['SKEP_BUILD'] ?? VERSION;
@@ -65,16 +65,20 @@ export function readCommandLine(
       kind: 'check',
       problems,
       settings: values === undefined ? '' : describeSettings(values, origins),
-      config: values === undefined ? undefined : configOf(values, environment),
+      config: values === undefined ? undefined : configOf(values, origins, environment),
     };
   }
   if (values === undefined) {
     throw new SwarmError('invalid_argument', problems.join('\n'));
   }
-  return { kind: 'run', config: configOf(values, environment) };
+  return { kind: 'run', config: configOf(values, origins, environment) };
 }
 
-function configOf(flags: FlagValues, environment: Readonly<Record<string, string | undefined>>) {
+function configOf(
+  flags: FlagValues,
+  origins: Settings['origins'],
+  environment: Readonly<Record<string, string | undefined>>,
+) {
   return {
     dataRoot: flags['data-root'],
     runRoot: flags['run-root'],
@@ -113,6 +117,8 @@ function configOf(flags: FlagValues, environment: Readonly<Record<string, string
     imagePort: flags['image-port'],
     /** UDP port for encrypted overlay networks. 0 disables them on this node. */
     wireguardPort: flags['wireguard-port'],
+    /** Init and join replace a default port that is in use, but not one that the user has set. */
+    explicitPorts: { manager: origins.has('listen-addr'), image: origins.has('image-port') },
     /** Total bandwidth for serving images. 0 is unlimited. */
     imageBytesPerSecond: bytesOf(flags['image-rate']),
     /** User whose subordinate IDs containers use. Undefined disables user namespaces. */

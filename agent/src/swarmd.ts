@@ -24,6 +24,7 @@ import { ClusterAttachments } from './network/attachable/cluster-attachments.ts'
 import { connectInNamespace } from './network/kernel/namespace-connect.ts';
 import { NetworkManager } from './network/network-manager.ts';
 import { NodeProxy } from './proxy/node-proxy.ts';
+import { imagePortLabel, imagePortOf } from './supervise/address/cluster-ports.ts';
 import { DiskMonitor } from './supervise/host/disk-monitor.ts';
 import { HeldSocket, startListening } from './supervise/host/held-socket.ts';
 import { purgeHost } from './supervise/host/purge-host.ts';
@@ -385,6 +386,7 @@ export class Swarmd {
       dataRoot: config.dataRoot,
       raftDir: paths.raftDir,
       listenAddr: config.listenAddr,
+      ports: config,
       defaultAdvertiseAddr: config.advertiseAddr,
       defaultDataPathAddr: config.dataPathAddr,
       announcements: {
@@ -418,7 +420,8 @@ export class Swarmd {
   }
 
   #newWorker(parts: WorkerParts, identity: IdentityStore, callbacks: WorkerCallbacks): Worker {
-    const { hostname, labels, parallelStarts, upgradeCommand } = this.#config;
+    const { hostname, parallelStarts, upgradeCommand } = this.#config;
+    const labels = { ...this.#config.labels, ...imagePortLabel(callbacks.state(), this.#config) };
     this.#hostUpgrade?.stop();
     const client = managerClient(callbacks.state, () => identity.readTls());
     const method = detectInstallMethod(
@@ -463,7 +466,7 @@ export class Swarmd {
         ...callbacks,
         dataRoot: this.#config.dataRoot,
         conditions: this.#conditions,
-        port: this.#config.imagePort,
+        port: imagePortOf(callbacks.state(), this.#config),
         bytesPerSecond: this.#config.imageBytesPerSecond,
         identity: () => identity.readTls(),
         log: this.#log,

@@ -1,4 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -194,6 +195,51 @@ services:
 `;
 
 /** The tests run in order and share state. */
+describe('hosts that are also in a Docker Swarm', () => {
+  /** Holds the ports of a Docker manager until its input is closed. */
+  async function holdDockerPorts(host: string): Promise<ChildProcess> {
+    const script = `net.createServer().listen(2377); net.createServer().listen(7946);
+      dgram.createSocket('udp4').bind(7946, () => console.log('ready'));
+      process.stdin.on('end', () => process.exit()).resume();`;
+    const [program = '', ...args] = fixture.lab.host(host).enter([process.execPath, '--eval', script]);
+    const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
+    await once(child.stdout, 'data');
+    return child;
+  }
+
+  async function release(child: ChildProcess): Promise<void> {
+    child.stdin?.end();
+    await once(child, 'exit');
+  }
+
+  test('choose free ports and keep them, and cannot join a cluster with the VXLAN port of Docker', async () => {
+    const docker = await holdDockerPorts('h2');
+    try {
+      const standard = await on('h1', 'swarm', 'init', '--advertise-addr', 'eth0');
+      await expect(runPrintedJoin('h2', standard)).rejects.toThrow('port 4789/udp is used by Docker Swarm');
+      expect(await on('h1', 'node', 'ls', '--format', '{{.Hostname}}')).toBe('h1');
+      await on('h1', 'swarm', 'leave', '--force');
+
+      const output = await on('h2', 'swarm', 'init', '--advertise-addr', 'eth0');
+      expect(output).toContain(' 10.88.0.2:12377');
+      await runPrintedJoin('h1', output);
+    } finally {
+      await release(docker);
+    }
+    const host = fixture.lab.host('h2');
+    await host.killAgent();
+    await host.startAgent();
+    const sockets = (): Promise<string> => must(host.enter(['ss', '-Htuln']));
+    await waitUntil('the image port is open', async () => (await sockets()).includes(':17946 '), WAIT);
+    expect(await sockets()).not.toMatch(/:(2377|4789|7946) /);
+    expect(await fixture.swarmOk('h1', 'info')).toMatch(
+      /^Ports: +14789\/udp for overlay networks \(instead of 4789\)$/m,
+    );
+    await on('h1', 'swarm', 'leave');
+    await on('h2', 'swarm', 'leave', '--force');
+  });
+});
+
 describe('a swarm over IPv6', () => {
   test('initializes on one host, and the printed join commands work', async () => {
     for (const [index, host] of HOSTS.entries()) {

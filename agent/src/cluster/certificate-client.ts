@@ -86,10 +86,21 @@ export async function joinWithToken(
   addrs: readonly string[],
   request: RpcRequest<'join'> & { readonly token: string },
 ): Promise<IssuedIdentity> {
-  const digest = digestOfToken(request.token);
+  return joinClient(addrs, request.token).call('join', { ...request, token: request.token.trim() });
+}
+
+/** Returns the VXLAN port of a cluster, or undefined if its manager is too old. @throws as {@link joinWithToken}. */
+export async function fetchDataPathPort(
+  addrs: readonly string[],
+  token: string,
+): Promise<number | undefined> {
+  return (await joinClient(addrs, token).call('joinInfo', { token: token.trim() })).dataPathPort;
+}
+
+function joinClient(addrs: readonly string[], token: string): RpcClient {
+  const digest = digestOfToken(token);
   const tls = { rejectUnauthorized: false, minVersion: 'TLSv1.3' } as const;
-  const client = verifyingClient(addrs, tls, (socket) => checkServer(socket, digest));
-  return client.call('join', { ...request, token: request.token.trim() });
+  return verifyingClient(addrs, tls, (socket) => checkServer(socket, digest));
 }
 
 /**

@@ -23,6 +23,8 @@ export const MembershipState = z.strictObject({
   dataPathAddr: z.string().optional(),
   dataPathPort: z.int().default(4789),
   listenAddr: z.string(),
+  /** Set if the default image port was not available at init or join. */
+  imagePort: z.int().exactOptional(),
   availability: z.enum(['active', 'pause', 'drain']).optional(),
   /** The manager's startup mode, set until it can resume from its state on disk. */
   managerOrigin: z

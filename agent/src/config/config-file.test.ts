@@ -149,7 +149,8 @@ describe('the packaged file', () => {
 
   test('yields the defaults when all lines are uncommented', async () => {
     const active = text.replace(/^#(?=[a-z][a-z-]+:)/gm, '');
-    expect(await effective(active)).toEqual(await effective('docker-socket: auto'));
+    const defaults = (await effective('docker-socket: auto')) as object;
+    expect(await effective(active)).toEqual({ ...defaults, explicitPorts: { manager: true, image: true } });
   });
 
   test('lists every flag in the help', () => {

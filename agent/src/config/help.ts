@@ -33,7 +33,11 @@ export const OPTION_HELP: Readonly<Record<OptionName, OptionHelp>> = {
       'Address for overlay network (VXLAN) traffic, unless `swarm init` or `swarm join` specifies one',
     fallback: 'the advertised address',
   },
-  'listen-addr': { value: 'HOST:PORT', description: 'Listen address of the manager for cluster traffic' },
+  'listen-addr': {
+    value: 'HOST:PORT',
+    description:
+      'Listen address of the manager for cluster traffic. If it is not set and the default port is in use, init and join choose a free one',
+  },
   'api-addr': { value: 'HOST:PORT', description: 'Listen address of the console and the REST API' },
   'cgroup-parent': { value: 'PATH', description: 'Parent cgroup of all containers' },
   'manager-bin': {
@@ -120,7 +124,7 @@ export const OPTION_HELP: Readonly<Record<OptionName, OptionHelp>> = {
   'image-port': {
     value: 'PORT',
     description:
-      'Port on the advertised address that serves images and volume data to other nodes. `0` disables it',
+      'Port on the advertised address that serves images and volume data to other nodes. `0` disables it. If it is not set and the default is in use, init and join choose a free port',
   },
   'image-rate': {
     value: 'SIZE',

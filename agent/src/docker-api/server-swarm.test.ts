@@ -91,7 +91,6 @@ describe('membership', () => {
     });
     expect([response.status, response.json]).toEqual([200, [...harness.swarm.nodes.keys()][0]]);
     expect(harness.node.lastInit).toEqual({
-      listenAddr: '0.0.0.0:2377',
       advertiseAddr: '10.0.0.1',
       availability: 'active',
       addressPools: ['10.20.0.0/16'],

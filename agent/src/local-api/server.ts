@@ -190,7 +190,7 @@ export class LocalApiServer {
   }
 
   async #info(): Promise<unknown> {
-    const { state, nodeId, nodeAddr, isManager, error, managers, isConnected } =
+    const { state, nodeId, nodeAddr, isManager, error, managers, isConnected, ports } =
       await this.#options.node.info();
     const conditions = this.#options.conditions?.() ?? [];
     return {
@@ -203,6 +203,7 @@ export class LocalApiServer {
       nodeAddr,
       error,
       managers,
+      ports,
       ...(conditions.length === 0 ? {} : { conditions }),
       isConnected,
       networkProblems: this.#options.networkProblems?.(),

@@ -3,8 +3,10 @@ import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
+import type { ClusterNetworkState } from './state/state.ts';
 import { TestHosts } from './testing/hosts.ts';
 import type { TestHost } from './testing/hosts.ts';
+import { SAMPLE_CLUSTER } from './testing/sample-cluster.ts';
 
 const ECHO = fileURLToPath(new URL('./testing/echo-server.mjs', import.meta.url));
 
@@ -61,31 +63,34 @@ async function until(expected: string, poll: () => Promise<string>): Promise<num
   }
 }
 
+const endpoint = (nodeId: string, address: string) => ({
+  id: address,
+  taskId: address,
+  taskName: address,
+  serviceId: 's',
+  nodeId,
+  networkId: 'front',
+  address,
+  isServing: true,
+});
+
+const stateOf = (one: TestHost): ClusterNetworkState => ({
+  self: { nodeId: one.name, dataPathAddr: one.address, dataPathPort: 4789 },
+  networks: [INGRESS, NETWORK],
+  peers: hosts.all
+    .filter((peer) => peer !== one)
+    .map((peer) => ({ nodeId: peer.name, hostname: peer.name, addr: peer.address, isReady: true })),
+  services: [],
+  endpoints: [endpoint('h1', '10.0.1.11'), endpoint('h2', '10.0.1.12')],
+});
+
 beforeAll(async () => {
   hosts = await TestHosts.create(2);
   host = hosts.host(1);
   other = hosts.host(2);
   await Promise.all(hosts.all.map((one) => one.start()));
-  const endpoint = (nodeId: string, address: string) => ({
-    id: address,
-    taskId: address,
-    taskName: address,
-    serviceId: 's',
-    nodeId,
-    networkId: 'front',
-    address,
-    isServing: true,
-  });
   for (const one of hosts.all) {
-    await one.call('setClusterState', {
-      self: { nodeId: one.name, dataPathAddr: one.address, dataPathPort: 4789 },
-      networks: [INGRESS, NETWORK],
-      peers: hosts.all
-        .filter((peer) => peer !== one)
-        .map((peer) => ({ nodeId: peer.name, hostname: peer.name, addr: peer.address, isReady: true })),
-      services: [],
-      endpoints: [endpoint('h1', '10.0.1.11'), endpoint('h2', '10.0.1.12')],
-    });
+    await one.call('setClusterState', stateOf(one));
   }
   await run(host, { name: 'near', attachments: [{ network: 'front', ipv4Address: '10.0.1.11' }] });
   await run(other, { name: 'far', attachments: [{ network: 'front', ipv4Address: '10.0.1.12' }] });
@@ -241,6 +246,66 @@ describe.each(Object.entries(FIREWALLS))('a firewall that blocks by its %s', (_,
     );
     await until('false', async () => String((await listing()).includes('skep-forward')));
     await host.shell(`nft delete table ${table}`);
+  });
+});
+
+describe('a Docker Swarm', () => {
+  /** Listens like docker-proxy, with SO_REUSEADDR. */
+  const listen = (script: string): string =>
+    `-e "const server = net.createServer((client) => client.end('docker')).listen(8090, () => { ${script} })"`;
+  const dockerCanListen = (): Promise<string> =>
+    host.shell(`${process.execPath} ${listen('server.close()')} 2>/dev/null && echo yes || echo no`);
+  const request = (): Promise<string> =>
+    hosts.client(`${netcat(host.address, 8090)} 2>/dev/null | cut -d' ' -f1`);
+  const isReported = async (): Promise<string> =>
+    String((await host.call('stats', null)).problems.some((problem) => problem.includes('port 8090/tcp')));
+  const ingressPorts = [
+    { protocol: 'tcp', targetPort: 80, publishedPort: 8090, publishMode: 'ingress' },
+  ] as const;
+  const publishing = (): ClusterNetworkState => ({
+    ...stateOf(host),
+    services: SAMPLE_CLUSTER.services
+      .slice(0, 1)
+      .map((one) => ({ ...one, id: 's', virtualIps: [], ingressPorts: [...ingressPorts] })),
+    endpoints: [...stateOf(host).endpoints, { ...endpoint('h1', '10.0.0.11'), networkId: 'ingress' }],
+  });
+
+  test('keeps a published port until it releases it, and cannot listen on it afterwards', async () => {
+    await run(host, { name: 'task', attachments: [{ network: 'ingress', ipv4Address: '10.0.0.11' }] });
+    host.serve(ids.get('task') ?? '', process.execPath, [ECHO, '80', 'skep']);
+    // Its connections stay in TIME_WAIT after it has released the port.
+    const pid = await host.shell(`${process.execPath} ${listen('')} >/dev/null 2>&1 & echo $!`);
+    try {
+      await until('docker', () =>
+        hosts.client(
+          `${process.execPath} -e "net.connect(8090, '${host.address}').pipe(process.stdout)" 2>/dev/null || true`,
+        ),
+      );
+      await host.call('setClusterState', publishing());
+      expect([await request(), await isReported()]).toEqual(['docker', 'true']);
+    } finally {
+      await host.shell(`kill ${pid}`);
+    }
+    await until('skep', request);
+    await until('false', isReported);
+    expect(await dockerCanListen()).toBe('no');
+  });
+
+  test('keeps a port that its routing mesh forwards without a socket', async () => {
+    await host.shell(
+      'nft "add table ip nat; add chain ip nat DOCKER-INGRESS; add rule ip nat DOCKER-INGRESS tcp dport 8090 counter"',
+    );
+    await until('true', isReported);
+    expect(await request()).toBe('');
+    await host.shell('nft flush chain ip nat DOCKER-INGRESS');
+    await until('skep', request);
+  });
+
+  test('can take a port back when the service is removed', async () => {
+    await host.call('setClusterState', stateOf(host));
+    expect(await dockerCanListen()).toBe('yes');
+    await host.remove(ids.get('task') ?? '');
+    await host.shell('nft delete table ip nat');
   });
 });
 

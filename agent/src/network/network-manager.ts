@@ -21,12 +21,14 @@ import { HostResolvers } from './dns/host-resolvers.ts';
 import type { ResolverConfig } from './dns/resolv-conf.ts';
 import { NetworkEncryption } from './encryption/network-encryption.ts';
 import { FastPath } from './fastpath/fast-path.ts';
+import { findEarlierContainers } from './host/earlier-containers.ts';
 import { HostNetwork } from './host/host-network.ts';
 import { findByReference, listViews, serviceViews } from './host/network-views.ts';
 import { newLocalNetwork } from './host/new-local-network.ts';
+import { hasDockerBridge } from './kernel/docker-engine.ts';
 import { NetnsDirectory } from './kernel/netns.ts';
 import { checkNftVersion } from './kernel/nft-version.ts';
-import { ipv6Obstacle, observeIpv6, observeKernel, observeNftJson, readSysctl } from './kernel/observe.ts';
+import { ipv6Obstacle, observeIpv6, observeKernel, readSysctl } from './kernel/observe.ts';
 import type { Observation } from './kernel/observe.ts';
 import {
   parseForeignDevices,
@@ -37,11 +39,10 @@ import {
   parseUnderlayMtu,
 } from './kernel/parse-ip.ts';
 import { releaseParents, withParent } from './macvlan/parent-links.ts';
-import { plainElements } from './nft/parse-nft.ts';
-import { nftTableOf } from './nft/render-nft.ts';
 import { planNetworks } from './plan/plan.ts';
 import { HostPorts } from './ports/host-ports.ts';
 import { relayIpv6Ports } from './ports/ipv6-ports.ts';
+import { MeshPorts } from './ports/mesh-ports.ts';
 import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
 import { overlayPools } from './state/ipv6-overlays.ts';
 import { LocalNetworkStore } from './state/local-network-store.ts';
@@ -67,9 +68,6 @@ export interface NetworkManagerOptions {
   readonly nftVersion?: string;
 }
 
-/** Owner of the reservations for routing mesh ports. */
-const MESH_OWNER = 'routing mesh';
-
 /** Manages all networks of one host. Open it, pass `provider` to the engine, then set the cluster state. */
 export class NetworkManager implements NetworkApi {
   readonly provider: NetworkProvider;
@@ -81,6 +79,7 @@ export class NetworkManager implements NetworkApi {
   readonly #netns: NetnsDirectory;
   readonly #reconciler: KernelReconciler;
   readonly #ports = new HostPorts();
+  readonly #meshPorts = new MeshPorts(this.#ports, () => this.#reconciler.reconcile());
   readonly #dns: DnsServer;
   readonly #containers: ContainerNetworks;
   readonly #flows: ConntrackCleaner;
@@ -193,7 +192,8 @@ export class NetworkManager implements NetworkApi {
   }
 
   async createLocalNetwork(spec: LocalNetworkSpec): Promise<NetworkDetails> {
-    if (spec.isIpv6 === true || spec.configFrom !== undefined || Object.keys(spec.options ?? {}).length > 0) {
+    const hasOptions = spec.configFrom !== undefined || Object.keys(spec.options ?? {}).length > 0;
+    if (spec.isIpv6 === true || hasOptions || hasDockerBridge()) {
       this.#onObserved(await observeKernel(this.#naming, new Map()));
     }
     if (this.listNetworks().some((network) => network.name === spec.name)) {
@@ -300,6 +300,7 @@ export class NetworkManager implements NetworkApi {
     await this.encryption.close();
     this.#fastPath.close();
     this.#dns.close();
+    this.#meshPorts.close();
     this.#ports.close();
     await this.#containers.close();
     this.#netns.close();
@@ -335,6 +336,7 @@ export class NetworkManager implements NetworkApi {
   #onObserved(observation: Observation): void {
     const { addresses } = observation.listings;
     this.#listing = addresses;
+    this.#meshPorts.dockerPorts = observation.dockerMeshPorts;
     this.#foreignSubnets = parseForeignSubnets(this.#naming, addresses);
     this.#hostNetworks = parseHostNetworks(this.#naming, observation.listings);
     this.#host.observed = {
@@ -387,7 +389,7 @@ export class NetworkManager implements NetworkApi {
   }
 
   async #onAdopted(): Promise<void> {
-    this.#host.earlierContainers = await this.#findEarlierContainers();
+    this.#host.earlierContainers = await findEarlierContainers(this.#naming, this.#host);
     this.#isAdopted = true;
     if (this.#host.cluster !== undefined) {
       this.#observeUnderlay(this.#host.cluster.self.dataPathAddr);
@@ -395,20 +397,8 @@ export class NetworkManager implements NetworkApi {
     await this.#reconciler.reconcile();
   }
 
-  /** Returns the running containers that predate the `told_apart` set: none of their addresses is in it. */
-  async #findEarlierContainers(): Promise<ReadonlySet<string>> {
-    const sets = await observeNftJson(nftTableOf(4, this.#naming.nftTable), 'sets');
-    const zoned = plainElements(sets, 'told_apart');
-    const containers = zoned === undefined ? [] : [...this.#host.containers.values()];
-    return new Set(
-      containers
-        .filter(({ attachments }) => !attachments.some(({ address = '' }) => zoned?.has(address)))
-        .map(({ containerId }) => containerId),
-    );
-  }
-
   #plan(): ReturnType<typeof planNetworks> {
-    this.#host.heldPorts = this.#ports.reserveExactly(MESH_OWNER, this.#host.meshPorts());
+    this.#host.heldPorts = this.#meshPorts.reserve(this.#host.meshPorts());
     this.#onPortConflicts?.(this.#host.heldPorts);
     const hasFastPath = this.#host.cluster !== undefined && this.#fastPath.isSupported;
     this.#host.observed = { ...this.#host.observed, hasFastPath };
@@ -433,6 +423,7 @@ export class NetworkManager implements NetworkApi {
       nonBridges: parseNonBridges(this.#listing),
       hostSubnets: this.#foreignSubnets,
       ipv6Obstacle: ipv6Obstacle(),
+      hasDocker: hasDockerBridge(),
       hostSeed: this.#predefined.hostId,
     });
   }

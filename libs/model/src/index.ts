@@ -185,6 +185,7 @@ export {
 export { IpamConfig, Network, NetworkSpec, isPredefinedNetwork } from './network.ts';
 export {
   HOST_NETWORKS_LABEL,
+  IMAGE_PORT_LABEL,
   SESSION_LEVEL_LABEL,
   ManagerStatus,
   Node,

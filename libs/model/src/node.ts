@@ -26,6 +26,9 @@ export type NodeSpec = z.infer<typeof NodeSpec>;
 /** The engine label with a host's own IPv4 networks, separated by commas. Overlay subnets must not overlap them. */
 export const HOST_NETWORKS_LABEL = 'skep.host-networks';
 
+/** The engine label with a node's image port, if it was chosen automatically because the default was in use. */
+export const IMAGE_PORT_LABEL = 'skep.image-port';
+
 /**
  * The engine label with an agent's session level. Both sides reject messages with unknown fields, and managers serve
  * older agents during an upgrade.

@@ -249,7 +249,8 @@ export const en = {
     'node.down':
       'Check that the host is running and can reach the managers. Its tasks are rescheduled where possible.',
     'node.unknown': 'Wait a minute, then check that the host is running and can reach the managers.',
-    'node.portConflict': 'Stop that process or publish a different port. The node retries every minute.',
+    'node.portConflict':
+      'Stop that process or publish a different port. The node serves the port as soon as it is free.',
     'node.drain': 'No action is needed. A new task replaces this one.',
     'node.drained': 'Activate the node when maintenance is finished.',
     'node.paused': 'Activate the node when maintenance is finished.',

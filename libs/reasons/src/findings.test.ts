@@ -145,6 +145,10 @@ describe('a service', () => {
       command: 'swarm service update --limit-memory BYTES web',
     });
   });
+  test('whose task waits for a host port names the port', () => {
+    const waiting = task({ state: 'starting', reason: { code: 'start.port', params: { port: '80' } } });
+    expect(explainService(service(), [waiting])?.headline).toContain('Port 80 is already in use on host-n1.');
+  });
   test('whose update paused after failures suggests a rollback', () => {
     const updateStatus = { state: 'paused', startedAtMs: NOW - 9_000, message: '' } as const;
     expect(explainService(service({ updateStatus }), [failed])).toMatchObject({

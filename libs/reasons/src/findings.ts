@@ -5,6 +5,7 @@ import { faultTolerance } from './managers.ts';
 import {
   isAwaitingHealthCheck,
   isWaitingForLostVolume,
+  isWaitingForPort,
   isWaitingForTransfer,
   type CrashLoop,
   type ServiceSummary,
@@ -166,7 +167,10 @@ export function serviceProblem(
   if (!isUnhealthy && (family === 'ok' || family === 'off' || cause === undefined)) {
     return undefined;
   }
-  if (!isUnhealthy && (isWaitingForTransfer(culprit) || isAwaitingHealthCheck(culprit))) {
+  if (
+    !isUnhealthy &&
+    [isWaitingForTransfer, isWaitingForPort, isAwaitingHealthCheck].some((waits) => waits(culprit))
+  ) {
     return cause;
   }
   return {

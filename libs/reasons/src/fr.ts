@@ -261,7 +261,8 @@ export const fr: Texts = {
     'node.down':
       'Vérifiez que l’hôte est démarré et peut joindre les managers. Ses tâches sont replacées ailleurs si possible.',
     'node.unknown': 'Attendez une minute, puis vérifiez que l’hôte est démarré et peut joindre les managers.',
-    'node.portConflict': 'Arrêtez ce processus ou publiez un autre port. Le nœud réessaie chaque minute.',
+    'node.portConflict':
+      'Arrêtez ce processus ou publiez un autre port. Le nœud sert le port dès qu’il est libre.',
     'node.drain': 'Aucune action n’est requise. Une nouvelle tâche remplace celle-ci.',
     'node.drained': 'Réactivez le nœud à la fin de la maintenance.',
     'node.paused': 'Réactivez le nœud à la fin de la maintenance.',

@@ -185,6 +185,10 @@ export const TRANSFER_GRACE_MS = 900_000;
 
 const reasonCodeOf = (task: TaskFacts | undefined): string => task?.status.reason?.code ?? '';
 
+/** Whether a task waits on its node until another process releases a host port. */
+export const isWaitingForPort = (task: Pick<TaskFacts, 'status'> | undefined): boolean =>
+  task?.status.state === 'starting' && task.status.reason?.code === 'start.port';
+
 /** Whether a task waits for a move or restore that a user has started. */
 export const isWaitingForTransfer = (task: TaskFacts | undefined): boolean =>
   isUnplaced(task) && ['sched.volumeMoving', 'sched.volumeRestoring'].includes(reasonCodeOf(task));
@@ -476,6 +480,7 @@ export function summarise(
             ...failures,
             ...unplacedTasks,
             ...held,
+            waiting.map(latestOf).find(isWaitingForPort),
             ...(isOneShot ? givenUp : []),
           ].find((task) => task !== undefined) ??
           abandonedTask(all, desired, isOneShot) ??

@@ -26,6 +26,11 @@ export const CertificateResponse = z.strictObject({
   expiresAtMs: z.int(),
 });
 
+/** Requests the cluster settings that a host must check before it joins. */
+export const JoinInfoRequest = z.object({ t: z.literal('joinInfo'), token: z.string().max(200) });
+
+export const JoinInfoResponse = z.object({ t: z.literal('joinInfo'), dataPathPort: z.int().optional() });
+
 const RaftId = z.int().positive();
 const MemberAddress = z.string().min(3).max(300);
 

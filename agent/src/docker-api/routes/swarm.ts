@@ -76,9 +76,12 @@ type NodeOptions = Partial<
   Pick<SwarmInitOptions, 'listenAddr' | 'advertiseAddr' | 'dataPathAddr' | 'availability'>
 >;
 
+/** The docker CLI sends this address when `--listen-addr` is not specified. */
+const CLI_LISTEN_ADDR = '0.0.0.0:2377';
+
 function nodeOptionsOf(body: DockerSwarmJoin): NodeOptions {
   return {
-    ...(body.ListenAddr ? { listenAddr: body.ListenAddr } : {}),
+    ...(body.ListenAddr && body.ListenAddr !== CLI_LISTEN_ADDR ? { listenAddr: body.ListenAddr } : {}),
     ...(body.AdvertiseAddr ? { advertiseAddr: body.AdvertiseAddr } : {}),
     ...(body.DataPathAddr ? { dataPathAddr: body.DataPathAddr } : {}),
     ...(body.Availability ? { availability: body.Availability } : {}),

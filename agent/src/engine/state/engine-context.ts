@@ -33,7 +33,7 @@ export interface EngineContext {
   /** A separate pool, so that slow file transfers by users do not block image unpacking and new volumes. */
   readonly transferPool: ArchivePool;
   readonly containers: ContainerStore;
-  /** The engine's Docker API socket, which replaces a missing /var/run/docker.sock in bind mounts. */
+  /** The engine's Docker API socket, which replaces /var/run/docker.sock in bind mounts. */
   readonly apiSocket: string | undefined;
   readonly volumes: LocalVolumes;
   readonly exits: ExitWatcher;

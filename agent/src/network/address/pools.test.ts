@@ -14,6 +14,13 @@ describe('automatic pools', () => {
     expect(() => around(...DEFAULT_POOLS)).toThrow(/all default address pools are in use/);
   });
 
+  test('for IPv4 start at the other end on a host with Docker', () => {
+    const around = (...taken: string[]): string => choosePool({ ...request, taken, hasDocker: true }).subnet;
+    expect(around()).toBe('172.30.0.0/16');
+    expect(around('172.30.0.0/16')).toBe('172.29.0.0/16');
+    expect(around(...DEFAULT_POOLS.slice(0, 14))).toBe('192.168.240.0/20');
+  });
+
   test("for IPv6 come from the host's block of unique local addresses", () => {
     const first = choosePool(request6);
     expect(first.subnet).toMatch(/^fd[0-9a-f]{2}:[0-9a-f]{1,4}:[0-9a-f]{1,4}::\/64$/);

@@ -31,6 +31,14 @@ export const DEFAULT_POOLS: readonly string[] = [
   ...Array.from({ length: 15 }, (_, index) => `172.${String(17 + index)}.0.0/16`),
   ...Array.from({ length: 16 }, (_, index) => `192.168.${String(index * 16)}.0/20`),
 ];
+/**
+ * The order on a host that also runs Docker, which allocates from the start. Docker avoids Skep's subnets only while their
+ * bridges exist, which is not the case early after a boot. 172.31.0.0/16 stays last, because AWS uses it for its VPCs.
+ */
+const POOLS_WITH_DOCKER: readonly string[] = [
+  ...DEFAULT_POOLS.slice(0, 14).toReversed(),
+  ...DEFAULT_POOLS.slice(14).toReversed(),
+];
 /** The number of /64 subnets in the host's /48 (RFC 4193). */
 const IPV6_SUBNETS_MAX = 1 << 16;
 /** Leaves room for a gateway and one container besides the reserved addresses. */
@@ -45,6 +53,7 @@ export interface PoolRequest {
   readonly taken: readonly string[];
   /** A value unique to this host, from which its IPv6 ULA prefix is derived. */
   readonly hostSeed: string;
+  readonly hasDocker?: boolean | undefined;
 }
 
 /**
@@ -151,8 +160,10 @@ export function chooseAddress({ networkName, pool, taken, requested }: AddressRe
   return found;
 }
 
-function freeSubnet({ family, networkName, hostSeed }: PoolRequest, taken: readonly IpPrefix[]): IpPrefix {
-  const candidates = family === 4 ? DEFAULT_POOLS.map((text) => requirePrefix(text)) : hostSubnets(hostSeed);
+function freeSubnet(request: PoolRequest, taken: readonly IpPrefix[]): IpPrefix {
+  const { family, networkName, hostSeed, hasDocker = false } = request;
+  const pools = hasDocker ? POOLS_WITH_DOCKER : DEFAULT_POOLS;
+  const candidates = family === 4 ? pools.map((text) => requirePrefix(text)) : hostSubnets(hostSeed);
   for (const candidate of candidates) {
     if (!taken.some((prefix) => overlapsPrefix(prefix, candidate))) {
       return candidate;

@@ -152,7 +152,8 @@ export class Firewalls {
         .map(
           ({ name }) =>
             `chain "${table} ${name}" of the host firewall drops overlay network traffic: allow UDP port ` +
-            `${String(port)} from the other nodes, and on managers also TCP port 2377`,
+            `${String(port)} from the other nodes, and on managers also the manager port (TCP port 2377, ` +
+            'unless "swarm info" shows another one)',
         ),
     );
   }

@@ -26,6 +26,8 @@ export interface NewNetworkInput {
   /** Why this host cannot do IPv6; undefined when it can. */
   readonly ipv6Obstacle: string | undefined;
   readonly hostSeed: string;
+  /** Whether Docker allocates subnets on this host too. */
+  readonly hasDocker?: boolean;
 }
 
 /** Docker accepts any printable name. `container:` is reserved for the mode that shares another container's network. */
@@ -107,7 +109,7 @@ function hasFamily(spec: LocalNetworkSpec, family: IpFamily): boolean {
 
 /** Allocates the pools of the enabled families. Subnets of a disabled family stay unused, as in Docker. */
 function allocatePools(input: NewNetworkInput, mayOverlapHost: boolean): Partial<LocalNetwork> {
-  const { spec, hostSeed, hostSubnets = [], ipv6Obstacle } = input;
+  const { spec, hostSeed, hostSubnets = [], ipv6Obstacle, hasDocker } = input;
   if (hasFamily(spec, 6) && ipv6Obstacle !== undefined) {
     throw new SwarmError('failed_precondition', `network ${spec.name}: ${ipv6Obstacle}`);
   }
@@ -123,7 +125,9 @@ function allocatePools(input: NewNetworkInput, mayOverlapHost: boolean): Partial
     for (const poolSpec of requested.length === 0 ? [{}] : requested) {
       const ofHost = mayOverlapHost && poolSpec.subnet !== undefined ? [] : hostSubnets;
       const taken = [...input.taken, ...ofHost, ...pools.map(({ subnet }) => subnet)];
-      pools.push(choosePool({ networkName: spec.name, family, requested: poolSpec, taken, hostSeed }));
+      pools.push(
+        choosePool({ networkName: spec.name, family, requested: poolSpec, taken, hostSeed, hasDocker }),
+      );
     }
     return pools;
   };

@@ -199,6 +199,10 @@ export function openSocket(request: SocketRequest): number {
     }
     const name = socketName(address, request.port);
     check('bind', bind(fd, name, name.length));
+    if (request.mode === 'hold-shared') {
+      // Otherwise another process with SO_REUSEADDR could listen on the port.
+      check('setsockopt', setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, Buffer.alloc(4), 4));
+    }
     if (request.mode === 'serve' && protocol === 'tcp') {
       check('listen', listen(fd, 128));
     }

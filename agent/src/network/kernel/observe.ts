@@ -6,6 +6,7 @@ import { SwarmError } from '@skep/kernel';
 import type { Naming } from '../state/naming.ts';
 import type { Ipv6Facts } from '../state/plan-input.ts';
 import { runChild } from './child.ts';
+import { observeDockerMeshPorts } from './docker-engine.ts';
 import { toKernelState } from './kernel-object.ts';
 import type { KernelObject, KernelState } from './kernel-object.ts';
 import { parseListings } from './parse-ip.ts';
@@ -45,6 +46,8 @@ export interface Observation {
   readonly listings: IpListings;
   /** Base chains of all nft tables, as `nft -j list chains` prints them. */
   readonly chains: string;
+  /** The ports (`tcp/8080`) that the routing mesh of a Docker Swarm forwards on this host. */
+  readonly dockerMeshPorts: ReadonlySet<string>;
 }
 
 /** Reads our objects from the kernel, and the sysctls that are in `desired`. */
@@ -63,7 +66,12 @@ export async function observeKernel(naming: Naming, desired: KernelState): Promi
     }),
   );
   const objects = [...parseListings(naming, listings), ...sysctls.filter((object) => object !== undefined)];
-  return { kernel: toKernelState(objects), listings, chains: chains.exitCode === 0 ? chains.stdout : '' };
+  return {
+    kernel: toKernelState(objects),
+    listings,
+    chains: chains.exitCode === 0 ? chains.stdout : '',
+    dockerMeshPorts: await observeDockerMeshPorts(chains.stdout),
+  };
 }
 
 /**

@@ -2,6 +2,7 @@ import { ERRNO } from '@skep/io/libc/errno';
 import { SwarmError, formatHost, isSwarmError, parseIp, requireIp } from '@skep/kernel';
 
 import type { TransportProtocol } from '../../engine/api/network-provider.ts';
+import { hasDockerBridge } from '../kernel/docker-engine.ts';
 import { closeFd, openSocket } from '../kernel/libc.ts';
 import type { SocketRequest } from '../kernel/libc.ts';
 import { TcpRelay, UdpRelay } from './port-relay.ts';
@@ -69,6 +70,8 @@ export class HostPorts {
           port: request.last,
           reason: 'start.port',
           params: { port: String(request.last) },
+          // Docker may hold the port for a service that is moving to Skep.
+          ...(hasDockerBridge() ? { isHandover: true } : {}),
         },
       },
     );

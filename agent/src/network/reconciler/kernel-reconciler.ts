@@ -7,6 +7,7 @@ import type { FastPath } from '../fastpath/fast-path.ts';
 import { Firewalls } from '../firewall/firewalls.ts';
 import { applyKernelOps } from '../kernel/apply.ts';
 import type { FailedOp } from '../kernel/apply.ts';
+import { isDockerMeshEvent } from '../kernel/docker-engine.ts';
 import { deviceOf } from '../kernel/kernel-object.ts';
 import type { KernelObject, KernelState } from '../kernel/kernel-object.ts';
 import { NetlinkMonitor } from '../kernel/netlink-monitor.ts';
@@ -250,6 +251,7 @@ export class KernelReconciler {
     return (
       removed.some((key) => this.#observed?.has(key)) ||
       this.#nft.isRemoved(tables) ||
+      tables.some(isDockerMeshEvent) ||
       this.#firewalls.isAffectedBy(tables)
     );
   }

@@ -6,7 +6,7 @@ import { connect, type TLSSocket } from 'node:tls';
 import { limitConcurrency } from '@skep/io/concurrency';
 import { sendRequest } from '@skep/io/http';
 import { errorMessage, every, hostOf, type Timers } from '@skep/kernel';
-import type { Node } from '@skep/model';
+import { IMAGE_PORT_LABEL, type Node } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 import type { Logger } from 'pino';
 
@@ -25,7 +25,7 @@ const TIMEOUT_MS = 2_000;
 const CONCURRENCY = 32;
 
 export interface AnnouncementTargets {
-  /** The port for images and volumes, assumed to be the same on all nodes. 0 turns announcements off. */
+  /** The image port of all nodes that do not report another one. 0 turns announcements off. */
   readonly port: number;
   readonly listNodes: () => Promise<readonly Node[]>;
 }
@@ -103,8 +103,9 @@ export class AddressAnnouncer {
   }
 
   /** Returns the HTTP status. */
-  async #send({ id, status }: Node, manager: ManagerAddress): Promise<number | undefined> {
-    const { identity, port } = this.#ports;
+  async #send({ id, status, description }: Node, manager: ManagerAddress): Promise<number | undefined> {
+    const { identity } = this.#ports;
+    const port = Number(description?.engine.labels?.[IMAGE_PORT_LABEL]) || this.#ports.port;
     const target = sourceNode({ nodeId: id, addr: status.addr }, await identity(), () => Date.now());
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     // The certificate of a worker is not valid for a TLS server, so `verify` verifies it instead.

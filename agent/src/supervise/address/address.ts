@@ -3,7 +3,7 @@ import { networkInterfaces } from 'node:os';
 
 import { SwarmError, defined, formatHostPort, formatIp, parseHostPort, parseIp, unwrap } from '@skep/kernel';
 
-const MANAGER_PORT = 2377;
+export const MANAGER_PORT = 2377;
 
 export interface HostAddress {
   readonly iface: string;

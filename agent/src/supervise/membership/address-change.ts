@@ -1,5 +1,5 @@
 import { processTimers } from '@skep/io/timers';
-import { SwarmError, errorMessage, formatHostPort, hostOf, parseHostPort, parseIp } from '@skep/kernel';
+import { SwarmError, errorMessage, formatHostPort, hostOf, parseIp } from '@skep/kernel';
 import type { ManagerAddress } from '@skep/wire';
 
 import type { MembershipState } from '../../cluster/identity-store.ts';
@@ -8,6 +8,7 @@ import type { Worker } from '../../worker/worker.ts';
 import { AddressAnnouncer } from '../address/address-announcer.ts';
 import { AddressFollower } from '../address/address-follower.ts';
 import { hostAddresses, type NodeAddresses } from '../address/address.ts';
+import { managerPortOf } from '../address/cluster-ports.ts';
 import { originOf, ownManagerAddress } from './manager-state.ts';
 import type { MembershipOptions } from './membership-options.ts';
 
@@ -104,8 +105,7 @@ export class AddressChange {
  */
 export function movedState(state: MembershipState, changed: Partial<NodeAddresses>): MembershipState {
   const next = { ...state, ...changed };
-  const listen = parseHostPort(state.listenAddr);
-  const port = (listen.ok ? listen.value.port : undefined) ?? 2377;
+  const port = managerPortOf(state);
   const isBound = hostOf(state.listenAddr) === state.advertiseAddr;
   const moved = isBound ? { ...next, listenAddr: formatHostPort(next.advertiseAddr, port) } : next;
   return { ...moved, managers: withOwnManager(moved, state.managers) };

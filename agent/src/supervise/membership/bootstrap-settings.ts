@@ -9,10 +9,11 @@ export function bootstrapSettings(
   host: {
     readonly hostname: string;
     readonly dataPathAddr: string | undefined;
+    readonly dataPathPort: number;
     readonly hostNetworks: readonly string[];
   },
 ): BootstrapSettings {
-  const { subnetPrefixLength, dataPathPort, availability } = options;
+  const { subnetPrefixLength, availability } = options;
   // An empty list selects the default pools.
   const addressPools = options.addressPools?.length === 0 ? undefined : options.addressPools;
   return defined({
@@ -21,7 +22,6 @@ export function bootstrapSettings(
     addressPools: addressPools === undefined ? undefined : [...addressPools],
     hostNetworks: [...host.hostNetworks],
     subnetPrefixLength,
-    dataPathPort,
     availability,
   });
 }

@@ -2,15 +2,14 @@ import { SwarmError, formatHostPort } from '@skep/kernel';
 
 import type { MembershipState } from '../../cluster/identity-store.ts';
 import type { NodeAddresses } from '../address/address.ts';
+import { managerPortOf } from '../address/cluster-ports.ts';
 import type { ManagerOrigin } from '../manager/manager-process.ts';
-
-const PORT = /:(\d+)$/;
 
 export function ownManagerAddress({
   advertiseAddr,
   listenAddr,
 }: Pick<MembershipState, 'advertiseAddr' | 'listenAddr'>): string {
-  return formatHostPort(advertiseAddr, Number(PORT.exec(listenAddr)?.[1] ?? 2377));
+  return formatHostPort(advertiseAddr, managerPortOf({ listenAddr }));
 }
 
 /**

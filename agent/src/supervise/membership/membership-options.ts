@@ -2,10 +2,11 @@ import type { Logger } from 'pino';
 
 import type { ManagerAddress } from '@skep/wire';
 
-import type { IdentityStore } from '../../cluster/identity-store.ts';
+import type { IdentityStore, MembershipState } from '../../cluster/identity-store.ts';
 import type { WorkerOptions } from '../../worker/worker-options.ts';
 import type { Worker } from '../../worker/worker.ts';
 import type { AnnouncementTargets } from '../address/address-announcer.ts';
+import type { PortSettings } from '../address/cluster-ports.ts';
 import type { ManagerProcess } from '../manager/manager-process.ts';
 
 /** Dependencies of `SwarmMembership`. */
@@ -18,6 +19,7 @@ export interface MembershipOptions {
   readonly dataRoot: string;
   readonly raftDir: string;
   readonly listenAddr: string;
+  readonly ports: PortSettings;
   readonly defaultAdvertiseAddr: string | undefined;
   readonly defaultDataPathAddr: string | undefined;
   readonly announcements: AnnouncementTargets;
@@ -29,8 +31,9 @@ export interface MembershipOptions {
 
 export interface WorkerCallbacks extends Pick<
   WorkerOptions,
-  'state' | 'welcomed' | 'managersChanged' | 'roleRequested' | 'updateTrust' | 'removed'
+  'welcomed' | 'managersChanged' | 'roleRequested' | 'updateTrust' | 'removed'
 > {
+  readonly state: () => MembershipState;
   /** A manager has announced a new address. Returns whether it is used. */
   readonly managerMoved: (manager: ManagerAddress) => boolean;
 }

@@ -19,6 +19,8 @@ export interface NodeControlInfo {
   /** Whether the node has a session with the leader. */
   readonly isConnected?: boolean;
   readonly managers: readonly { readonly nodeId: string; readonly addr: string }[];
+  /** The ports for cluster traffic. Absent outside a swarm. */
+  readonly ports?: { readonly manager: number; readonly dataPath: number; readonly image: number };
 }
 
 export interface SwarmInitOptions extends AddressOptions {

@@ -10,7 +10,7 @@ import { joinWithToken } from '../../cluster/certificate-client.ts';
 import { generateKeyAndCsr } from '../../cluster/certificate-request.ts';
 import type { MembershipState } from '../../cluster/identity-store.ts';
 import type { Worker } from '../../worker/worker.ts';
-import { chooseAddresses, managerAddress } from '../address/address.ts';
+import { managerAddress } from '../address/address.ts';
 import type { ManagerProcess } from '../manager/manager-process.ts';
 import { postToManager } from '../manager/manager-socket.ts';
 import { AddressChange, withAnnounced, withOwnManager } from './address-change.ts';
@@ -18,6 +18,7 @@ import { bootstrapSettings } from './bootstrap-settings.ts';
 import { CertificateRenewer } from './certificate-renewer.ts';
 import { readIssuedIdentity, waitForIssuedIdentity } from './issued-identity.ts';
 import { formerManagerState, originOf, ownManagerAddress, soleManagerState } from './manager-state.ts';
+import { addressesForInit, addressesForJoin, addressesForRecovery, portInfoOf } from './member-addresses.ts';
 import { MEMBERSHIP_ERRORS } from './membership-errors.ts';
 import type { MembershipOptions } from './membership-options.ts';
 import type {
@@ -125,6 +126,7 @@ export class SwarmMembership implements NodeControl {
       error: this.#error,
       isConnected: this.#worker?.isConnected === true,
       managers: (state?.managers ?? []).map(({ nodeId, addr }) => ({ nodeId, addr })),
+      ...portInfoOf(state, this.#options),
     });
   }
 
@@ -142,15 +144,14 @@ export class SwarmMembership implements NodeControl {
   /** Creates a cluster, or restores one from a backup, with this host as its first manager. */
   async #createCluster(options: SwarmInitOptions, backup: BackupSource | undefined): Promise<string> {
     this.#requireManager();
-    const addresses = chooseAddresses(options, this.#options);
-    const { dataPathAddr } = addresses;
+    const addresses = addressesForInit(options, this.#options);
+    const { dataPathAddr, dataPathPort } = addresses;
     const state: MembershipState = {
       v: 1,
       nodeId: '',
       clusterId: '',
       role: 'manager',
       managers: [],
-      dataPathPort: options.dataPathPort ?? 4789,
       ...addresses,
       ...(options.availability === undefined ? {} : { availability: options.availability }),
       managerOrigin: { kind: backup === undefined ? 'bootstrap' : 'restore' },
@@ -159,7 +160,9 @@ export class SwarmMembership implements NodeControl {
     const hostNetworks = this.#options.hostNetworks();
     await this.#deleteClusterState();
     await identity.writeKey(generateKeyAndCsr().keyPem);
-    await identity.writeBootstrap(bootstrapSettings(options, { hostname, dataPathAddr, hostNetworks }));
+    await identity.writeBootstrap(
+      bootstrapSettings(options, { hostname, dataPathAddr, dataPathPort, hostNetworks }),
+    );
     await identity.writeState(state);
     try {
       if (backup !== undefined) {
@@ -186,10 +189,7 @@ export class SwarmMembership implements NodeControl {
   async #forceNewCluster(options: SwarmInitOptions, state: MembershipState): Promise<string> {
     const manager = this.#requireManager();
     const { identity } = this.#options;
-    const next = soleManagerState(
-      state,
-      options.advertiseAddr === undefined ? {} : chooseAddresses(options, this.#options),
-    );
+    const next = soleManagerState(state, addressesForRecovery(options, this.#options, state));
     this.#assertUnlocked();
     await identity.writeState(next);
     this.#state = next;
@@ -207,7 +207,7 @@ export class SwarmMembership implements NodeControl {
   async join(options: SwarmJoinOptions): Promise<void> {
     await this.#enterCluster(async () => {
       const addrs = options.remoteAddrs.map(managerAddress);
-      const addresses = chooseAddresses(options, this.#options);
+      const addresses = await addressesForJoin(options, this.#options);
       const { hostname, identity } = this.#options;
       await this.#deleteClusterState();
       const { keyPem, csrPem } = generateKeyAndCsr();
@@ -228,7 +228,6 @@ export class SwarmMembership implements NodeControl {
         clusterId: issued.clusterId,
         role: issued.role,
         managers: [...managers],
-        dataPathPort: 4789,
         ...addresses,
         ...(issued.role === 'manager'
           ? { managerOrigin: { kind: 'join' as const, addrs: managers.map(({ addr }) => addr) } }

@@ -30,6 +30,8 @@ class FakeHost {
   readonly statuses: TaskStatus[] = [];
   hasImage = true;
   pullError: SwarmError | undefined;
+  /** Each start fails with the next of these. */
+  readonly startErrors: SwarmError[] = [];
   /** Exec results by command name. Other commands never exit. */
   execResults: Readonly<Record<string, { readonly exitCode: number; readonly output: string }>> = {};
   isForgotten = false;
@@ -54,6 +56,10 @@ class FakeHost {
       },
       start: () => {
         this.calls.push('start');
+        const error = this.startErrors.shift();
+        if (error !== undefined) {
+          return Promise.reject(error);
+        }
         this.#isRunning = true;
         return Promise.resolve(true);
       },
@@ -173,6 +179,28 @@ describe('TaskRunner', () => {
       err: 'task: non-zero exit (3)',
       container: { containerId: 'c1', exitCode: 3 },
     });
+  });
+
+  test.each([
+    ['starts when Docker releases its port', 3, true, ['starting', 'starting', 'running']],
+    ['fails if Docker keeps its port', 61, true, ['starting', 'starting', 'failed']],
+    ['fails at once if its port is in use on a host without Docker', 1, false, ['starting', 'failed']],
+  ])('a task %s', async (_title, failures, isHandover, states) => {
+    const host = new FakeHost();
+    const details = { port: 8080, reason: 'start.port', params: { port: '8080' }, isHandover };
+    const error = new SwarmError('already_exists', 'port is already allocated', { details });
+    host.startErrors.push(...Array.from({ length: failures }, () => error));
+    const timers: Timers = { after: (_delayMs, retry) => processTimers.after(0, retry) };
+    const task = newTask('running');
+    new TaskRunner(
+      { ...host.ports, timers },
+      { task, status: task.status, container: { kind: 'none' } },
+    ).reconcile();
+    await until(() => host.reports.includes('running') || host.reports.includes('failed'));
+    expect(host.reports.slice(3)).toEqual(states);
+    expect(host.statuses.slice(4).map(({ reason }) => reason?.code)).toEqual(
+      states.slice(1).map((state) => (state === 'running' ? undefined : 'start.port')),
+    );
   });
 
   test('creates the container but does not start it while the desired state is ready', async () => {

@@ -32,6 +32,9 @@ import type { VolumeWriters } from './volume-writers.ts';
 
 /** Retry interval while a secret or config has not arrived. */
 const PAYLOAD_RETRY_MS = 500;
+/** Retry interval and limit for a host port that Docker may be about to release. */
+const PORT_RETRY_MS = 1_000;
+const PORT_RETRIES_MAX = 60;
 /** Delay between removing a task's endpoints from load balancing and sending the stop signal. */
 const WITHDRAW_MS = 300;
 /** Retry interval after a failure to stop or remove a container. */
@@ -99,6 +102,7 @@ export class TaskRunner {
   #isStopping = false;
   #isStarting = false;
   #isPrepared = false;
+  #portRetries = 0;
   #health: HealthState | undefined;
   readonly #hooks: TaskHooks;
   #isRunning = false;
@@ -257,6 +261,12 @@ export class TaskRunner {
     this.#ports.report(this.id, status);
   }
 
+  #reportWait(wait: Pick<TaskStatus, 'message' | 'reason'>): void {
+    if (this.#status.message !== wait.message) {
+      this.#report({ ...this.#status, ...wait, atMs: this.#ports.nowMs() });
+    }
+  }
+
   async #try(step: 'prepare' | 'start', action: () => Promise<void>): Promise<boolean> {
     try {
       await action();
@@ -264,6 +274,20 @@ export class TaskRunner {
     } catch (error) {
       if (step === 'prepare' && isSwarmError(error, 'unavailable') && error.details['isPayload'] === true) {
         this.#retryAfter(PAYLOAD_RETRY_MS);
+        return false;
+      }
+      if (
+        isSwarmError(error) &&
+        error.details['isHandover'] === true &&
+        this.#portRetries < PORT_RETRIES_MAX
+      ) {
+        this.#portRetries += 1;
+        const port = String(error.details['port']);
+        this.#reportWait({
+          message: `waiting for port ${port}`,
+          reason: { code: 'start.port', params: { port } },
+        });
+        this.#retryAfter(PORT_RETRY_MS);
         return false;
       }
       const failure =
@@ -322,10 +346,7 @@ export class TaskRunner {
       this.reconcile();
     });
     if (busy !== undefined) {
-      const message = `waiting for the previous container that uses ${busy} to stop`;
-      if (this.#status.message !== message) {
-        this.#report({ ...this.#status, message, atMs: this.#ports.nowMs() });
-      }
+      this.#reportWait({ message: `waiting for the previous container that uses ${busy} to stop` });
       return false;
     }
     this.#isStarting = true;

@@ -16,6 +16,8 @@ export interface HostInfo {
   readonly isConnected?: boolean;
   readonly networkProblems?: readonly string[];
   readonly managers?: readonly { readonly nodeId: string; readonly addr: string }[];
+  /** The ports for cluster traffic. Absent outside a cluster, and in older versions. */
+  readonly ports?: { readonly manager: number; readonly dataPath: number; readonly image: number };
   /** The host permissions of deployers, from a manager. Null if they were never restricted. */
   readonly deployerPermissions?: readonly string[] | null;
   /** The 0.2.0 name of `deployerPermissions`, for scripts that read `swarm info --format`. */

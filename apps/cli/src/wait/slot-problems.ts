@@ -115,11 +115,11 @@ export function findUpdateFailure(tasks: readonly Task[], specVersion: number): 
   return failed === undefined ? undefined : { kind: 'failed', task: failed };
 }
 
-/** Returns the first pending or failed task that has a reason. */
+/** Returns the first waiting or failed task that has a reason. */
 export function findFirstProblem(tasks: readonly Task[]): SlotProblem | undefined {
   for (const [newest, previous] of groupBySlot(tasks)) {
     const hasReason = newest?.status.err !== undefined || newest?.status.reason !== undefined;
-    if (newest?.status.state === 'pending' && hasReason) {
+    if ((newest?.status.state === 'pending' || newest?.status.state === 'starting') && hasReason) {
       return { kind: 'waits', task: newest };
     }
     const failed = [newest, previous].find(

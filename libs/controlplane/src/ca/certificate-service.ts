@@ -62,6 +62,14 @@ export class CertificateService {
     return cluster;
   }
 
+  /** Requires a valid join token, and changes nothing. */
+  joinInfo(token: string): RpcResponse<'joinInfo'> {
+    const { joinTokens, dataPathPort } = this.#cluster();
+    digestOfToken(token);
+    roleOfToken(token, joinTokens);
+    return { t: 'joinInfo', dataPathPort };
+  }
+
   async join(request: CertificateRequest, remoteAddress: string): Promise<CertificateResponse> {
     const cluster = this.#cluster();
     const token = request.token ?? '';

@@ -17,6 +17,8 @@ import {
 import {
   CertificateRequest,
   CertificateResponse,
+  JoinInfoRequest,
+  JoinInfoResponse,
   MemberAddressRequest,
   MemberJoinRequest,
   MemberResponse,
@@ -117,6 +119,13 @@ export const RPC_TABLE = {
     retry: NO_REDIRECT,
   }),
   join: call({ ...CERTIFICATE, endpoint: RPC_ENDPOINTS.join }),
+  joinInfo: call({
+    ...CERTIFICATE,
+    endpoint: RPC_ENDPOINTS.join,
+    request: JoinInfoRequest,
+    response: JoinInfoResponse,
+    ifTooOld: { response: { t: 'joinInfo' } },
+  }),
   renewCertificate: call({ ...CERTIFICATE, endpoint: RPC_ENDPOINTS.renewal }),
   pullCredentials: call({
     endpoint: RPC_ENDPOINTS.credentials,

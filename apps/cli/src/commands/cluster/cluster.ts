@@ -58,7 +58,8 @@ export function registerCluster(program: Command): void {
         );
       }
       const tokens = await connection.client.call('getJoinTokens', {});
-      const { nodeAddr = '', managers } = await hostInfo(connection);
+      const { nodeAddr = '', managers, ports } = await hostInfo(connection);
+      printChangedPorts(ports);
       print('To add a worker, run this command on its host:\n');
       print(
         `    swarm join --token ${tokens.worker} ${managers?.[0]?.addr ?? formatHostPort(nodeAddr, 2377)}\n`,
@@ -80,8 +81,10 @@ export function registerCluster(program: Command): void {
     .option('--availability <active|pause|drain>', 'availability of the node', 'active')
     .handle<InitOptions & { token: string }>(async ({ connection, options, args }) => {
       const [address = ''] = args;
-      await connection.local('POST', '/local/v1/join', { ...options, remoteAddrs: [address] });
+      const request = { ...options, remoteAddrs: [address] };
+      const { ports } = (await connection.local('POST', '/local/v1/join', request)) as HostInfo;
       print('This node joined the cluster.');
+      printChangedPorts(ports);
     });
   registerLeave(program);
   registerTokens(program);
@@ -96,6 +99,29 @@ async function useExternalCa(connection: Connection, body: BodyOf<'rotateCa'>): 
     await connection.local('POST', '/local/v1/leave', { force: true });
     note('The cluster was not created.');
     throw error;
+  }
+}
+
+const PORTS = [
+  { key: 'manager', standard: 2377, protocol: 'tcp', purpose: 'cluster management' },
+  { key: 'dataPath', standard: 4789, protocol: 'udp', purpose: 'overlay networks' },
+  { key: 'image', standard: 7946, protocol: 'tcp', purpose: 'images and volume moves' },
+] as const;
+
+/** Returns the enabled ports that differ from their defaults. */
+function changedPorts(ports: HostInfo['ports']): { readonly port: string; readonly description: string }[] {
+  return PORTS.flatMap(({ key, standard, protocol, purpose }) => {
+    const port = ports?.[key] ?? standard;
+    return port === standard || port === 0
+      ? []
+      : { port: `${String(port)}/${protocol}`, description: `${purpose} (instead of ${String(standard)})` };
+  });
+}
+
+function printChangedPorts(ports: HostInfo['ports']): void {
+  const lines = changedPorts(ports).map(({ port, description }) => `    ${port.padEnd(11)}${description}\n`);
+  if (lines.length > 0) {
+    print(`This node does not use the default ports. Allow these between the nodes:\n\n${lines.join('')}`);
   }
 }
 
@@ -203,6 +229,12 @@ export function renderInfo(info: HostInfo): string {
     ['Role', info.role],
     ['Node', info.nodeId],
     ['Address', info.nodeAddr],
+    [
+      'Ports',
+      changedPorts(info.ports)
+        .map(({ port, description }) => `${port} for ${description}`)
+        .join('; '),
+    ],
     ['Managers', (info.managers ?? []).map(({ addr }) => addr).join(', ')],
     ['RBAC', info.deployerPermissions === undefined ? undefined : permissionsText(info.deployerPermissions)],
     ['Volumes', info.volumeFailover === undefined ? undefined : failoverText(info.volumeFailover)],

@@ -3,6 +3,7 @@
 import { useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { DEFAULT_DATA_PATH_PORT } from '@skep/model';
 import { nodeState } from '@skep/reasons';
 
 import { NodeLink } from '../../../components/cluster/entity-links.tsx';
@@ -132,12 +133,14 @@ function Checks({ token, nodes }: Omit<HelpProps, 'isNeeded'>) {
   const code = (chunks: ReactNode) => <code className="text-text">{chunks}</code>;
   const isService = installMethodOf(nodes) !== 'source';
   const digest = digestInToken(token);
+  const address = joinAddress(nodes);
+  const vxlanPort = useRows('cluster')[0]?.dataPathPort ?? DEFAULT_DATA_PATH_PORT;
   return (
     <ol className="space-y-3 text-muted">
       <Check
-        text={t.rich('portManager', { code })}
+        text={t.rich('portManager', { code, port: address.slice(address.lastIndexOf(':') + 1) })}
         name={t('probe')}
-        command={probeCommand(joinAddress(nodes))}
+        command={probeCommand(address)}
       />
       {isService ? (
         <Check text={t.rich('daemon', { code })} name={t('daemonLog')} command="journalctl -u skep -n 50" />
@@ -146,7 +149,11 @@ function Checks({ token, nodes }: Omit<HelpProps, 'isNeeded'>) {
       {digest === undefined ? null : (
         <Check text={t.rich('caMismatch', { code })} name={t('fingerprint')} command={digest} />
       )}
-      <Check text={t.rich('portVxlan', { code })} name={t('doctor')} command="swarm doctor" />
+      <Check
+        text={t.rich('portVxlan', { code, port: String(vxlanPort) })}
+        name={t('doctor')}
+        command="swarm doctor"
+      />
       <Check
         text={t('cloudLog')}
         name={t('cloudLogShow')}
