@@ -166,6 +166,7 @@ const folderLayers = {
     'builds',
     'certificates',
     'cluster',
+    'docker',
     'domains',
     'hosts',
     'networks',

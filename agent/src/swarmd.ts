@@ -14,9 +14,9 @@ import { IdentityStore } from './cluster/identity-store.ts';
 import { managerClient } from './cluster/manager-client.ts';
 import { PRODUCT_VERSION, agentPaths, engineSettings, type AgentConfig } from './config.ts';
 import { hasDocker } from './config/installed.ts';
+import { followManager } from './docker-api/follow-manager.ts';
 import { DockerApiServer } from './docker-api/server.ts';
 import { connectSwarm } from './docker-api/swarm/swarm-api.ts';
-import { followSwarmEvents } from './docker-api/swarm/swarm-events.ts';
 import { Engine } from './engine/engine.ts';
 import { EnginePaths } from './engine/state/engine-paths.ts';
 import { LocalApiServer, type RunningManager } from './local-api/server.ts';
@@ -155,10 +155,10 @@ export class Swarmd {
       await proxy.remove();
     }
     await this.#listen(socket);
-    this.#stopEvents = followSwarmEvents({
+    this.#stopEvents = followManager(this.#docker, this.#swarm, {
       managerSocket: paths.managerSocket,
       events: engine.events,
-      log: this.#log.child({ component: 'swarm-events' }),
+      log: this.#log,
     });
     this.#upgradeManager(this.#swarm, membership);
     if (service.isEnabled) {

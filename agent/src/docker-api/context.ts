@@ -3,7 +3,8 @@ import type { Logger } from 'pino';
 import type { ProxySettings } from '@skep/io/proxy';
 import type { RpcClient } from '@skep/wire';
 
-import type { EngineApi } from '../engine/api/engine-api.ts';
+import type { ContainerSummary } from '../engine/api/container-api.ts';
+import type { EngineApi, EngineEvent } from '../engine/api/engine-api.ts';
 import type { NetworkApi, NetworkDetails } from '../network/api/network-api.ts';
 import type { NodeControl } from '../supervise/membership/node-control.ts';
 import type { SwarmApi } from './swarm/swarm-api.ts';
@@ -17,6 +18,15 @@ export interface ProductVersions {
   readonly buildTime?: string;
 }
 
+/** The restrictions of a client with a certificate that depend on more than the route. */
+export interface RemoteClient {
+  /** Authorizes and audits a request that turns out to act on the host. @throws SwarmError `permission_denied`. */
+  requireAdmin(request: string): Promise<void>;
+  /** These two return a copy without the values that the client may not read. */
+  maskContainer(summary: ContainerSummary): ContainerSummary;
+  maskEvent(event: EngineEvent): EngineEvent;
+}
+
 /** Dependencies of the route handlers. */
 export interface DockerApiContext {
   readonly engine: EngineApi;
@@ -26,6 +36,8 @@ export interface DockerApiContext {
   /** Returns the RPC client of this node, once it has connected to its cluster. */
   readonly managerClient?: () => Pick<RpcClient, 'call'> | undefined;
   readonly swarm: SwarmApi;
+  /** Absent on the Unix socket, whose clients are root. */
+  readonly remote?: RemoteClient;
   readonly node: NodeControl;
   readonly log: Logger;
   /** Stores the records of `docker buildx history`. */

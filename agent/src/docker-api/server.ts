@@ -3,6 +3,7 @@ import { chmod, chown, unlink } from 'node:fs/promises';
 import { ServerResponse, createServer, type IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
 
 import { API_VERSION_MAX, toErrorResponse, formatApiVersion, parseVersionedPath } from '@skep/docker-api';
 import { isErrno } from '@skep/io/fs';
@@ -71,6 +72,8 @@ export class DockerApiServer {
   readonly #context: DockerApiContext;
   readonly #builds: ActiveBuilds;
   readonly #router: Router;
+  /** The routes of each TLS connection, which are bound to its client certificate. */
+  readonly #remoteRouters = new WeakMap<Socket, Router>();
   readonly #server: Server;
   /** All open connections, including hijacked ones, which the HTTP server does not track. */
   readonly #sockets = new Set<Socket>();
@@ -124,6 +127,16 @@ export class DockerApiServer {
     await once(this.#server.listen(socketPath), 'listening');
   }
 
+  /** Serves an authenticated TLS connection. `restrict` must return routes that enforce the client's permissions. */
+  serveRemote(
+    socket: TLSSocket,
+    restrict: (context: DockerApiContext, routesOf: (context: DockerApiContext) => Route[]) => Route[],
+  ): void {
+    const routes = restrict(this.#context, (context) => apiRoutes(context, this.#builds));
+    this.#remoteRouters.set(socket, new Router(routes));
+    this.#server.emit('connection', socket);
+  }
+
   /** Stops listening and closes all connections. Containers keep running. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => {
@@ -169,7 +182,8 @@ export class DockerApiServer {
     try {
       const url = parseUrl(request.url ?? '/');
       const { version, path } = unwrap(parseVersionedPath(url.pathname));
-      const match = this.#router.find(request.method ?? 'GET', path);
+      const router = 'encrypted' in request.socket ? this.#remoteRouters.get(request.socket) : this.#router;
+      const match = router?.find(request.method ?? 'GET', path);
       if (match === undefined) {
         throw new SwarmError('not_found', 'page not found');
       }

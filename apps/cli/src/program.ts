@@ -9,6 +9,7 @@ import { Command } from './commands/command.ts';
 import { registerCompletion } from './commands/completion.ts';
 import { registerContext } from './commands/context.ts';
 import { registerCp } from './commands/cp/cp.ts';
+import { registerDocker } from './commands/docker/docker.ts';
 import { registerDomain } from './commands/domain.ts';
 import { registerEngine } from './commands/engine/engine.ts';
 import { registerMachine } from './commands/machine/machine.ts';
@@ -89,6 +90,7 @@ export function createProgram(): Command {
   registerUpgrade(program);
   registerMigrate(program);
   registerAccess(program);
+  registerDocker(program);
   registerContext(program);
   registerMachine(program);
   registerCompletion(program);

@@ -8,6 +8,7 @@ import { caEndpoints } from './endpoints/ca.ts';
 import { certificateEndpoints } from './endpoints/certificates.ts';
 import { clusterEndpoints } from './endpoints/cluster.ts';
 import { containerEndpoints } from './endpoints/containers.ts';
+import { dockerListenerEndpoints } from './endpoints/docker-listener.ts';
 import { domainEndpoints } from './endpoints/domains.ts';
 import { imageEndpoints } from './endpoints/images.ts';
 import { nodeEndpoints } from './endpoints/nodes.ts';
@@ -65,6 +66,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof stackEndpoints &
   typeof stackGitEndpoints &
   typeof accessEndpoints &
+  typeof dockerListenerEndpoints &
   typeof upgradeEndpoints &
   typeof systemEndpoints;
 
@@ -102,6 +104,7 @@ export const ENDPOINTS: Endpoints = {
   ...stackEndpoints,
   ...stackGitEndpoints,
   ...accessEndpoints,
+  ...dockerListenerEndpoints,
   ...upgradeEndpoints,
   ...systemEndpoints,
 };

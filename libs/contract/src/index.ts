@@ -177,3 +177,14 @@ export { VolumePlacementView } from './endpoints/volume-placements.ts';
 export { SkippedVolume, VolumeTransferView } from './endpoints/volume-transfers.ts';
 export type { LOGIN_TOKEN_PREFIX } from '@skep/model';
 export { CaStatusView } from './endpoints/ca.ts';
+export { isSensitiveLabelFilter, mask } from './mask.ts';
+export {
+  CERTIFICATE_SCHEME,
+  CLIENT_ADDRESS_HEADER,
+  DOCKER_GATE_PATHS,
+  DockerAccessRequest,
+  type DockerAccess,
+  type DockerGrant,
+  type DockerServerSettings,
+} from './docker-gate.ts';
+export { type DockerCertificateView, type DockerListenerView } from './endpoints/docker-listener.ts';

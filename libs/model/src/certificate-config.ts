@@ -102,5 +102,7 @@ export const CertificateConfig = z.strictObject({
   account: z.strictObject({ keyPem: z.string(), thumbprint: z.string() }).optional(),
   /** The root of the internal CA. It is not the cluster CA, whose certificates authenticate nodes. */
   internalCa: z.strictObject({ certificatePem: z.string(), keyPem: z.string() }).optional(),
+  /** The CA of the Docker API listener and its clients. Nodes do not trust it, and the listener trusts no other. */
+  dockerCa: z.strictObject({ certificatePem: z.string(), keyPem: z.string() }).optional(),
 });
 export type CertificateConfig = z.infer<typeof CertificateConfig>;

@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { AlertThresholds } from './alert-thresholds.ts';
 import { CaRotation, ClusterCa } from './cluster-ca.ts';
+import { DockerListener } from './docker-listener.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
@@ -106,6 +107,8 @@ export const Cluster = z.strictObject({
   notified: NotificationState.optional(),
   /** Absent until a setting is changed; see `proxySettingsOf`. */
   proxy: ProxySettings.optional(),
+  /** Absent until the listener is first enabled. */
+  dockerListener: DockerListener.optional(),
   /** Absent until the first rebalance or change of its settings. */
   rebalance: RebalanceState.optional(),
   /** The JWK thumbprint of the ACME account key, from which each proxy computes its HTTP-01 responses. It is public. */

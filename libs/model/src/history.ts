@@ -4,7 +4,7 @@ import { ServiceSpec } from './service.ts';
 
 /** The principal that requested a change, and its origin. Stored in the Raft entry of the change. */
 export const Actor = z.strictObject({
-  /** `user:<name>`, `token:<name>`, `local:root@<host>`, `node:<id>`, `webhook:<service>` or `system`. */
+  /** `user:<name>`, `token:<name>`, `certificate:<name>`, `local:root@<host>`, `node:<id>`, `webhook:<service>` or `system`. */
   name: z.string(),
   /** The source address of the request, or the node's host name for local sockets. */
   from: z.string(),

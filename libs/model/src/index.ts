@@ -372,3 +372,4 @@ export { REBALANCE_LABEL, rebalanceChoiceOf, type RebalanceChoice } from './reba
 export { STARTED_WITH_ANONYMOUS_VOLUMES, hasAnonymousVolumes } from './legacy-status.ts';
 export { IPV6_DISABLED_LABEL, IPV6_MTU_MIN, dualStackOf, isIpv6Pool, type DualStack } from './dual-stack.ts';
 export { CaRotation, CaRotationResult, ClusterCa, ExternalCaUrls } from './cluster-ca.ts';
+export { DOCKER_TLS_PORT, DockerListener } from './docker-listener.ts';

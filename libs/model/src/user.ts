@@ -48,6 +48,11 @@ export const ApiToken = z.strictObject({
   ownerId: z.string(),
   tokenSha256: z.string(),
   expiresAtMs: z.int(),
+  /**
+   * Set if the credential is a client certificate for the Docker API. Its `tokenSha256` has a prefix, so no manager of any
+   * version accepts the certificate as a bearer token. It is valid only while the token that requested it exists.
+   */
+  certificate: z.strictObject({ caSha256: z.string(), parentTokenId: z.string().optional() }).optional(),
 });
 export type ApiToken = z.infer<typeof ApiToken>;
 

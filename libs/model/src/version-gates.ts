@@ -90,6 +90,8 @@ export const VERSION_GATES = {
   loopbackRestrictions: { manager: 7 },
   /** Masked values and the `metrics` role. */
   masking: { manager: 7 },
+  /** `Cluster.dockerListener` and `ApiToken.certificate`. */
+  dockerListener: { manager: 7 },
   historyEncryption: { manager: 7 },
   standardFieldNames: { manager: 7 },
   /** `StackGit.build`. */

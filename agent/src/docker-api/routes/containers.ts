@@ -82,11 +82,13 @@ function stopOptions(exchange: Exchange): StopOptions {
   return defined({ signal: exchange.text('signal'), timeoutSeconds: exchange.integer('t') });
 }
 
-async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
+async function list({ engine, remote }: DockerApiContext, exchange: Exchange): Promise<void> {
   const filters = parseFilters(exchange.text('filters'));
   checkContainerFilters(filters);
   const summaries = await engine.containers.list({ all: true, withSizes: exchange.flag('size') });
-  const selected = selectContainers(summaries, {
+  // Masking comes first, so that a filter cannot confirm a guess.
+  const visible = summaries.map((summary) => remote?.maskContainer(summary) ?? summary);
+  const selected = selectContainers(visible, {
     filters,
     imageIds: await descendantImages(engine.images, filters.get('ancestor') ?? []),
     all: exchange.flag('all'),

@@ -222,6 +222,7 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
     exchange.sendJson(201, { Id: created.item.id, Warning: (created.warnings ?? []).join('\n') });
     return;
   }
+  await context.remote?.requireAdmin(`POST /networks/create?name=${name}`);
   const network = await context.networks.createLocalNetwork(localNetworkSpecOf(body));
   publishNetworkEvent(context, 'create', { Id: network.id, Name: network.name, Driver: network.driver });
   exchange.sendJson(201, { Id: network.id, Warning: unusedSubnetWarning(network) });
@@ -236,6 +237,7 @@ async function remove(context: DockerApiContext, exchange: Exchange): Promise<vo
     exchange.sendEmpty(204);
     return;
   }
+  await context.remote?.requireAdmin(`DELETE /networks/${network.Name}`);
   try {
     await context.networks.removeLocalNetwork(network.Id);
   } catch (error) {

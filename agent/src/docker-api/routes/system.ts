@@ -170,7 +170,7 @@ function timeParameter(exchange: Exchange, name: string): number | undefined {
   return text === undefined ? undefined : unwrap(parseRequestTimeMs(text));
 }
 
-async function events({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
+async function events({ engine, remote }: DockerApiContext, exchange: Exchange): Promise<void> {
   const filters = exchange.filters(EVENT_FILTERS);
   const sinceMs = timeParameter(exchange, 'since');
   const untilMs = timeParameter(exchange, 'until');
@@ -200,7 +200,8 @@ async function events({ engine }: DockerApiContext, exchange: Exchange): Promise
   const stream = exchange.startStream('application/json');
   try {
     while (!isEnded()) {
-      for (const event of pending.splice(0)) {
+      for (const published of pending.splice(0)) {
+        const event = remote?.maskEvent(published) ?? published;
         if (isSelected(event) && !(await writeAll(stream, eventToJsonLine(event)))) {
           return;
         }

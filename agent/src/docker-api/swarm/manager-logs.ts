@@ -26,8 +26,11 @@ const FRAMES_PENDING_MAX = 64;
 const HEARTBEAT_MS = 5000;
 
 /** Streams logs from the manager's WebSocket at `ws+unix://<manager.sock>:/api/v1/logs/stream`. */
-export function managerLogs(socketPath: string): (options: SwarmLogOptions) => AsyncIterable<LogLine> {
-  return (options) => readLogs(socketPath, options);
+export function managerLogs(
+  socketPath: string,
+  headers: Readonly<Record<string, string>> = {},
+): (options: SwarmLogOptions) => AsyncIterable<LogLine> {
+  return (options) => readLogs({ socketPath, headers }, options);
 }
 
 function startFrame(options: SwarmLogOptions): LogsClientFrame {
@@ -89,11 +92,16 @@ class FrameQueue {
   }
 }
 
+interface LogsTarget {
+  readonly socketPath: string;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
 function open(
-  socketPath: string,
+  { socketPath, headers }: LogsTarget,
   options: SwarmLogOptions,
 ): { readonly socket: WebSocket; readonly inbox: FrameQueue } {
-  const socket = new WebSocket(`ws+unix://${socketPath}:${API_PREFIX}${LOGS_PATH}`);
+  const socket = new WebSocket(`ws+unix://${socketPath}:${API_PREFIX}${LOGS_PATH}`, { headers });
   const inbox = new FrameQueue(socket);
   const streamError = (message: string, cause?: unknown): SwarmError =>
     new SwarmError('unavailable', `the manager's log stream ended: ${message}`, { cause });
@@ -116,8 +124,8 @@ function open(
   return { socket, inbox };
 }
 
-async function* readLogs(socketPath: string, options: SwarmLogOptions): AsyncGenerator<LogLine> {
-  const { socket, inbox } = open(socketPath, options);
+async function* readLogs(target: LogsTarget, options: SwarmLogOptions): AsyncGenerator<LogLine> {
+  const { socket, inbox } = open(target, options);
   const onAbort = (): void => {
     inbox.put({ closed: undefined });
   };

@@ -1,7 +1,7 @@
 import { LINEARIZABLE, createClient, type Client, type LogLine } from '@skep/contract';
 
 import { managerLogs, type SwarmLogOptions } from './manager-logs.ts';
-import { connectManager } from './manager-transport.ts';
+import { connectManager, type ManagerConnection } from './manager-transport.ts';
 
 /** Client of the managers' REST API and log WebSocket. */
 export interface SwarmApi extends Client {
@@ -9,13 +9,19 @@ export interface SwarmApi extends Client {
   logs(options: SwarmLogOptions): AsyncIterable<LogLine>;
 }
 
+/** The connection to the local manager, which acts as root. */
+export interface LocalManager extends SwarmApi, ManagerConnection {
+  /** Returns a client that sends the given credentials, and so has only their permissions. */
+  withCredentials(headers: Readonly<Record<string, string>>): SwarmApi;
+}
+
 /** Creates a client of the local manager. Calls fail with `unavailable` until the manager is running. */
-export function connectSwarm(managerSocketPath: string): SwarmApi & { close(): Promise<void> } {
+export function connectSwarm(managerSocketPath: string): LocalManager {
   const connection = connectManager(managerSocketPath);
-  return {
+  const withCredentials = (headers: Readonly<Record<string, string>>): SwarmApi => ({
     // As in Docker, reads are linearizable: a write through one manager is immediately visible through another.
-    ...createClient(connection.transport, LINEARIZABLE),
-    logs: managerLogs(managerSocketPath),
-    close: () => connection.close(),
-  };
+    ...createClient(connection.transport, { ...LINEARIZABLE, ...headers }),
+    logs: managerLogs(managerSocketPath, headers),
+  });
+  return { ...withCredentials({}), ...connection, withCredentials };
 }

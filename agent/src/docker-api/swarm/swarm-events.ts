@@ -16,6 +16,8 @@ const RETRY_MS = 200;
 export interface SwarmEventsOptions {
   readonly managerSocket: string;
   readonly events: Pick<EventApi, 'publish'>;
+  /** Called when the cluster's settings may have changed, and when the manager connects or disconnects. */
+  readonly onClusterChange?: () => void;
   readonly log: Logger;
 }
 
@@ -41,9 +43,15 @@ async function followWithRetry(options: SwarmEventsOptions, signal: AbortSignal)
   }
 }
 
+function concernsCluster(frame: StreamServerFrame): boolean {
+  return frame.t === 'delta'
+    ? frame.ops.some(([topic]) => topic === 'cluster')
+    : frame.t === 'snap' && frame.topic === 'cluster';
+}
+
 /** Resolves when the connection closes for any reason. */
 function followOnce(
-  { managerSocket, events, log }: SwarmEventsOptions,
+  { managerSocket, events, onClusterChange, log }: SwarmEventsOptions,
   tracker: SwarmEventTracker,
   signal: AbortSignal,
 ): Promise<void> {
@@ -54,15 +62,24 @@ function followOnce(
     };
     signal.addEventListener('abort', end, { once: true });
     socket.on('open', () => {
+      socket.once('close', () => onClusterChange?.());
       socket.send(
-        JSON.stringify({ t: 'hello', v: 1, topics: [...EVENT_TOPICS] } satisfies StreamClientFrame),
+        JSON.stringify({
+          t: 'hello',
+          v: 1,
+          topics: [...EVENT_TOPICS, 'cluster'],
+        } satisfies StreamClientFrame),
       );
     });
     socket.on('message', (data: Buffer) => {
       try {
-        tracker.receive(JSON.parse(data.toString('utf8')) as StreamServerFrame).forEach((event) => {
+        const frame = JSON.parse(data.toString('utf8')) as StreamServerFrame;
+        tracker.receive(frame).forEach((event) => {
           events.publish(event);
         });
+        if (concernsCluster(frame)) {
+          onClusterChange?.();
+        }
       } catch (error) {
         log.warn({ err: errorMessage(error) }, 'failed to parse a frame from the manager');
         end();

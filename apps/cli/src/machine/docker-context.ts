@@ -38,7 +38,10 @@ export interface DockerEndpoint {
   readonly certDirectory?: string;
 }
 
-function contextOptions({ host, certDirectory }: DockerEndpoint): readonly string[] {
+function contextOptions(
+  { host, certDirectory }: DockerEndpoint,
+  description = DESCRIPTION,
+): readonly string[] {
   const files =
     certDirectory === undefined
       ? []
@@ -47,7 +50,7 @@ function contextOptions({ host, certDirectory }: DockerEndpoint): readonly strin
   const fields = [`host=${host}`, ...files].map((field) =>
     /[",]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field,
   );
-  return ['--description', DESCRIPTION, '--docker', fields.join(',')];
+  return ['--description', description, '--docker', fields.join(',')];
 }
 
 /** Updates the endpoint of the machine's context, if it has one. */
@@ -62,9 +65,9 @@ export function hasDocker(): boolean {
 }
 
 /** @throws SwarmError `already_exists` if a context with this name was not created by Skep. */
-export function checkDockerContext(name: string): void {
+export function checkDockerContext(name: string, expected = DESCRIPTION): void {
   const description = descriptionOf(name);
-  if (description !== undefined && description !== DESCRIPTION) {
+  if (description !== undefined && description !== expected) {
     throw new SwarmError(
       'already_exists',
       `Docker context "${name}" already exists and was not created by Skep; choose another name, or remove it with "docker context rm ${name}"`,
@@ -77,8 +80,17 @@ export function useDockerContext(name: string, endpoint: DockerEndpoint): boolea
   if (!hasDocker()) {
     return false;
   }
+  return writeDockerContext(name, endpoint).ok && docker('use', name).ok;
+}
+
+/** Creates or updates the context. The docker CLI copies the certificates. */
+export function writeDockerContext(
+  name: string,
+  endpoint: DockerEndpoint,
+  description = DESCRIPTION,
+): ReturnType<typeof docker> {
   const exists = docker('inspect', name).ok;
-  return docker(exists ? 'update' : 'create', ...contextOptions(endpoint), name).ok && docker('use', name).ok;
+  return docker(exists ? 'update' : 'create', ...contextOptions(endpoint, description), name);
 }
 
 /** Switches to the default context if the machine's context is current. */

@@ -2,9 +2,13 @@ import { rightThatGives, roleHolds, type Access } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { Role, type HostPermission, type User } from '@skep/model';
 import { isSessionExpired } from '@skep/orchestrator/control/access';
+import { isCurrentCertificate } from '@skep/orchestrator/control/docker-listener';
 import type { ReadTx } from '@skep/store';
 
 import type { Principal } from './principal.ts';
+
+export const CERTIFICATE_REVOKED =
+  'the client certificate was revoked; get a new one with "swarm docker context" or "swarm docker cert create"';
 
 /** The current role of an authenticated principal, or the reason why its access has ended. */
 export type AccessStatus = { readonly role: Role } | { readonly ended: string };
@@ -31,12 +35,17 @@ function tokenStatus(tx: ReadTx, { tokenId, name }: Principal, nowMs: number): A
   if (token === undefined) {
     return { ended: 'invalid API token; it may have been removed' };
   }
+  const isCertificate = token.certificate !== undefined;
+  if (isCertificate && !isCurrentCertificate(tx, token)) {
+    return { ended: CERTIFICATE_REVOKED };
+  }
+  const title = isCertificate ? `client certificate "${token.name}"` : `API token "${name}"`;
   if (token.expiresAtMs <= nowMs) {
-    return { ended: `the API token "${name}" has expired` };
+    return { ended: `the ${title} has expired` };
   }
   const owner = tx.get('user', token.ownerId);
   if (owner?.disabled === true) {
-    return { ended: `the owner of the API token "${name}" is disabled` };
+    return { ended: `the owner of the ${title} is disabled` };
   }
   return { role: lesserRole(token.role, owner?.role) };
 }
@@ -58,7 +67,7 @@ function userStatus(user: User | undefined, name: string): AccessStatus {
 }
 
 /** A token never has a higher role than its owner currently has. */
-function lesserRole(role: Role, ownerRole: Role | undefined): Role {
+export function lesserRole(role: Role, ownerRole: Role | undefined): Role {
   const order = Role.options;
   return ownerRole !== undefined && order.indexOf(ownerRole) < order.indexOf(role) ? ownerRole : role;
 }

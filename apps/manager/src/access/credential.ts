@@ -25,3 +25,6 @@ export function sha256Of(text: string): string {
 export function isSameSecret(a: string | Uint8Array, b: string | Uint8Array): boolean {
   return timingSafeEqual(hash('sha256', a, 'buffer'), hash('sha256', b, 'buffer'));
 }
+
+/** Distinguishes the stored digest of a client certificate from that of a bearer token, which is only hexadecimal. */
+export const CERTIFICATE_DIGEST_PREFIX = 'x509:';

@@ -16,6 +16,7 @@ const RECORDED = [
   'cluster.init',
   'cluster.recover',
   'cluster.restore',
+  'docker.request',
   'joinToken.read',
   'node.join',
   'notificationChannel.set',

@@ -6,8 +6,8 @@ import type { Operation } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 
 import { LOGGER } from '../core/tokens.ts';
-import { contextOf, type RequestContext } from '../request/request-context.ts';
-import { AuditLog } from './audit-log.ts';
+import { contextOf, type Caller, type RequestContext } from '../request/request-context.ts';
+import { AuditLog, type AuditNote } from './audit-log.ts';
 
 /** Maximum number of concurrent audit writes. Further rejections are only logged. */
 const PENDING_MAX = 8;
@@ -39,6 +39,11 @@ export class FailureAudit {
         },
       ),
     );
+  }
+
+  /** Audits the denial of a request that is not an operation of the REST API. */
+  recordDenial(caller: Pick<Caller, 'principal' | 'requestId'>, note: Omit<AuditNote, 'outcome'>): void {
+    this.#write(() => this.auditLog.record(caller, { ...note, outcome: 'denied' }));
   }
 
   /** Audits a failed sign-in or setup. Leader only. `user` is the account that was tried, if it exists. */

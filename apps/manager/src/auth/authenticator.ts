@@ -2,13 +2,15 @@ import type { IncomingMessage } from 'node:http';
 
 import { Inject, Injectable } from '@nestjs/common';
 
+import { CERTIFICATE_SCHEME } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock } from '@skep/kernel';
 import { Actor } from '@skep/model';
+import { requireDockerListener } from '@skep/orchestrator/control/docker-listener';
 import type { ReadTx } from '@skep/store';
 
-import { authorize } from '../access/authorization.ts';
-import { sha256Of } from '../access/credential.ts';
+import { CERTIFICATE_REVOKED, authorize } from '../access/authorization.ts';
+import { CERTIFICATE_DIGEST_PREFIX, sha256Of } from '../access/credential.ts';
 import {
   NO_PRINCIPAL,
   PRINCIPAL_HEADER,
@@ -20,10 +22,10 @@ import {
 } from '../access/principal.ts';
 import type { ManagerConfig } from '../core/config.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE } from '../core/tokens.ts';
-import { contextOf, type RequestContext } from '../request/request-context.ts';
+import { contextOf, isFromAgent, type RequestContext } from '../request/request-context.ts';
 import { readCookie, sessionCookieName } from './cookies.ts';
 
-/** Authenticates a request by the local socket, a session cookie or an API token. */
+/** Authenticates a request by the local socket, a session cookie, an API token or a Docker client certificate. */
 @Injectable()
 export class Authenticator {
   constructor(
@@ -59,6 +61,9 @@ export class Authenticator {
       }
       return forwarded === undefined ? localPrincipal(this.config.hostname, via) : parsePrincipal(forwarded);
     }
+    if (authorization?.startsWith(`${CERTIFICATE_SCHEME} `) === true && isFromAgent(request)) {
+      return this.#byCertificate(authorization.slice(CERTIFICATE_SCHEME.length + 1), context);
+    }
     if (authorization !== undefined) {
       const bearer = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
       if (bearer === undefined) {
@@ -89,6 +94,31 @@ export class Authenticator {
           userId: owner?.id,
           from: context.from,
           via: parsed.success ? parsed.data : 'api',
+        }),
+      );
+    });
+  }
+
+  /** swarmd has verified that the client has the key of the certificate with this digest. */
+  #byCertificate(sha256: string, { from }: RequestContext): Principal {
+    return this.controlPlane.view((tx) => {
+      const token = tx.apiTokenBySha256(CERTIFICATE_DIGEST_PREFIX + sha256);
+      if (token === undefined) {
+        throw new SwarmError('unauthenticated', CERTIFICATE_REVOKED);
+      }
+      requireDockerListener(tx);
+      const owner = tx.get('user', token.ownerId);
+      return this.#withCurrentRole(
+        tx,
+        defined({
+          kind: 'token',
+          id: owner === undefined ? `certificate:${token.name}` : `user:${owner.name}`,
+          name: owner?.name ?? token.name,
+          role: token.role,
+          tokenId: token.id,
+          userId: owner?.id,
+          from,
+          via: 'docker',
         }),
       );
     });

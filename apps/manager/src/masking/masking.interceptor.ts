@@ -9,7 +9,7 @@ import {
 import type { Request } from 'express';
 import { mergeMap, type Observable } from 'rxjs';
 
-import { MASKED_VALUE, type Operation } from '@skep/contract';
+import { MASKED_VALUE, isSensitiveLabelFilter, mask, type Operation } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 
@@ -17,7 +17,7 @@ import { CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from '../request/endpoint.decorator.ts';
 import { JsonList } from '../request/list-response.ts';
 import { contextOf } from '../request/request-context.ts';
-import { isMaskedFor, isSensitiveLabelFilter, mask } from './mask.ts';
+import { isMaskedFor } from './mask.ts';
 
 const MASKED_DATA = Buffer.from(MASKED_VALUE).toString('base64');
 

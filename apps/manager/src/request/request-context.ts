@@ -2,7 +2,7 @@ import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 
-import type { Access } from '@skep/contract';
+import { CLIENT_ADDRESS_HEADER, CERTIFICATE_SCHEME, type Access } from '@skep/contract';
 import type { ErrorCode } from '@skep/kernel';
 import type { Actor } from '@skep/model';
 import { PROXY_KEY_HEADER } from '@skep/wire';
@@ -31,7 +31,7 @@ export interface RequestContext {
  */
 export const FORWARD_KEY_HEADER = 'x-skep-forward-key';
 export const FORWARD_KEY = randomBytes(32).toString('hex');
-export const FROM_HEADER = 'x-skep-from';
+export const FROM_HEADER = CLIENT_ADDRESS_HEADER;
 export const SECURE_HEADER = 'x-skep-secure';
 
 /** The caller of an operation, and the request ID that correlates logs, audit entries and tasks. */
@@ -58,7 +58,9 @@ export function openContext(
 ): RequestContext {
   const isLocal = source.listener === 'local';
   const isForwarded = isLocal && request.headers[FORWARD_KEY_HEADER] === FORWARD_KEY;
-  const forwardedFrom = isForwarded ? request.headers[FROM_HEADER] : undefined;
+  const isForDockerClient =
+    isLocal && request.headers.authorization?.startsWith(`${CERTIFICATE_SCHEME} `) === true;
+  const forwardedFrom = isForwarded || isForDockerClient ? request.headers[FROM_HEADER] : undefined;
   const context: RequestContext = {
     requestId: requestIdOf(request),
     listener: source.listener,
@@ -88,6 +90,12 @@ function proxiedClient(
   const isTrusted =
     expected.length > 0 && actual.length === expected.length && timingSafeEqual(actual, expected);
   return isTrusted ? client : undefined;
+}
+
+/** Whether swarmd itself sent a request. It removes the header from requests that it only proxies. */
+export function isFromAgent(request: IncomingMessage): boolean {
+  const { listener, isForwarded } = contextOf(request);
+  return listener === 'local' && !isForwarded && request.headers[FROM_HEADER] !== undefined;
 }
 
 /** Converts an IPv4-mapped IPv6 address to IPv4. */

@@ -50,6 +50,7 @@ export function toClusterView(cluster: Cluster): ClusterView {
     joinTokens: _joinTokens,
     unlockKey: _unlockKey,
     setup: _setup,
+    dockerListener: _dockerListener,
     notificationChannels: _channels,
     notified: _notified,
     changedFrom: _changedFrom,
@@ -107,7 +108,7 @@ export function toUserView(user: User, sessions: number, nowMs: number): UserVie
 
 /** A token that was created on a manager host has the owner `local:<id>`, which is not a user. */
 export function toTokenView(tx: ReadTx, token: ApiToken): TokenView {
-  const { tokenSha256: _tokenSha256, ...rest } = token;
+  const { tokenSha256: _tokenSha256, certificate: _certificate, ...rest } = token;
   return { ...rest, ownerName: tx.get('user', token.ownerId)?.name ?? token.ownerId.split(':')[0] ?? '' };
 }
 

@@ -1,8 +1,7 @@
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 
-import type { StreamOp, StreamServerFrame, StreamTopic } from '@skep/contract';
+import { mask, type StreamOp, type StreamServerFrame, type StreamTopic } from '@skep/contract';
 
-import { mask } from '../masking/mask.ts';
 import type { FeedDelta, FeedReader, StateFeed } from './state-feed.ts';
 
 /** The socket buffer size above which a client counts as slow. */

@@ -276,7 +276,7 @@ export type PasswordLinkView = z.infer<typeof PasswordLinkView>;
 const actualRole = z.string().optional();
 
 export const TokenView = z.strictObject({
-  ...ApiToken.omit({ tokenSha256: true }).shape,
+  ...ApiToken.omit({ tokenSha256: true, certificate: true }).shape,
   ownerName: z.string(),
   actualRole,
 });

@@ -7,7 +7,10 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-type ConfigFields = Pick<CertificateConfig, 'settings' | 'settingsRevision' | 'account' | 'internalCa'>;
+type ConfigFields = Pick<
+  CertificateConfig,
+  'settings' | 'settingsRevision' | 'account' | 'internalCa' | 'dockerCa'
+>;
 
 export interface EffectiveConfig extends ConfigFields {
   readonly settings: CertificateSettings;
@@ -22,6 +25,7 @@ export function certificateConfigOf(tx: Pick<ReadTx, 'get'>): EffectiveConfig {
     settingsRevision: stored?.settingsRevision ?? 0,
     account: stored?.account,
     internalCa: stored?.internalCa,
+    dockerCa: stored?.dockerCa,
   });
 }
 

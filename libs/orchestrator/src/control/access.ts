@@ -70,8 +70,13 @@ export function revokeSessions(tx: WriteTx, ref: string, keptId?: string): User 
 
 function removeCliTokensOf(tx: WriteTx, userId: string, keptId: string | undefined): void {
   for (const token of tx.list('apiToken')) {
-    if (token.ownerId === userId && token.id !== keptId && isLoginToken(token)) {
-      tx.remove('apiToken', token.id);
+    if (
+      token.ownerId === userId &&
+      token.id !== keptId &&
+      token.certificate === undefined &&
+      isLoginToken(token)
+    ) {
+      removeWithCertificates(tx, token.id);
     }
   }
 }
@@ -112,7 +117,10 @@ function removeSessionsOf(tx: WriteTx, userId: string, keptId?: string): number 
   return sessions.length;
 }
 
-export interface CreateApiTokenInput extends Pick<ApiToken, 'name' | 'role' | 'tokenSha256' | 'expiresAtMs'> {
+export interface CreateApiTokenInput extends Pick<
+  ApiToken,
+  'name' | 'role' | 'tokenSha256' | 'expiresAtMs' | 'certificate'
+> {
   /** The user who creates the token. Absent on a manager host, where the token gets a unique placeholder owner. */
   readonly ownerId?: string;
 }
@@ -137,6 +145,28 @@ export function createApiToken(tx: WriteTx, input: CreateApiTokenInput, env: Con
   return tx.create('apiToken', { ownerId: `${LOCAL_OWNER}:${id}`, ...input, id });
 }
 
+/** Client certificates count too, so that one log entry can remove a user with all credentials. */
+const TOKENS_PER_OWNER_MAX = 100;
+
+/** Returns the tokens and certificates of a user or, without `ownerId`, those that belong to no user. */
+export function tokensOwnedBy(tx: ReadTx, ownerId: string | undefined): ApiToken[] {
+  return tx
+    .list('apiToken')
+    .filter((token) =>
+      ownerId === undefined ? tx.get('user', token.ownerId) === undefined : token.ownerId === ownerId,
+    );
+}
+
+/** @throws SwarmError `resource_exhausted`. */
+export function assertTokenCapacity(tx: ReadTx, ownerId: string | undefined): void {
+  if (tokensOwnedBy(tx, ownerId).length >= TOKENS_PER_OWNER_MAX) {
+    throw new SwarmError(
+      'resource_exhausted',
+      `the limit of ${String(TOKENS_PER_OWNER_MAX)} tokens per user is reached; remove a token or a client certificate first`,
+    );
+  }
+}
+
 function isLocalNamed({ ownerId, name }: ApiToken, requested: string): boolean {
   const isLocal = ownerId === LOCAL_OWNER || ownerId.startsWith(`${LOCAL_OWNER}:`);
   return isLocal && name.toLowerCase() === requested.toLowerCase();
@@ -148,8 +178,15 @@ export function removeApiToken(tx: WriteTx, id: string): ApiToken {
   if (token === undefined) {
     throw notFound('apiToken', id);
   }
-  tx.remove('apiToken', id);
+  removeWithCertificates(tx, id);
   return token;
+}
+
+/** Removes a token, and the client certificates that were requested with it. */
+function removeWithCertificates(tx: WriteTx, id: string): void {
+  tx.list('apiToken')
+    .filter((token) => token.id === id || token.certificate?.parentTokenId === id)
+    .forEach((token) => tx.remove('apiToken', token.id));
 }
 
 export type CreateSessionInput = Pick<

@@ -41,7 +41,12 @@ export function resolveNode(tx: ReadTx, ref: string): Node {
 }
 
 export function resolveApiToken(tx: ReadTx, ref: string): ApiToken {
-  return resolveNonUnique(tx, 'apiToken', ref, ({ name }) => name === ref);
+  return resolveNonUnique(
+    tx,
+    'apiToken',
+    ref,
+    ({ name, certificate }) => name === ref && certificate === undefined,
+  );
 }
 
 /** Resolves a reference to a kind whose names are not unique. */

@@ -6,9 +6,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, defined, type RandomBytes } from '@skep/kernel';
 import type { ApiToken } from '@skep/model';
-import { createApiToken, removeApiToken } from '@skep/orchestrator/control/access';
+import { assertTokenCapacity, createApiToken, removeApiToken } from '@skep/orchestrator/control/access';
 import { resolveApiToken } from '@skep/orchestrator/control/resolve';
-import type { ReadTx } from '@skep/store';
 
 import { newCredential } from '../../access/credential.ts';
 import type { Principal } from '../../access/principal.ts';
@@ -22,7 +21,6 @@ import type { Caller } from '../../request/request-context.ts';
 import { toTokenView } from '../../views/views.ts';
 
 const TOKEN_PREFIX = 'SKEP-';
-const TOKENS_PER_OWNER_MAX = 100;
 const DAY_MS = 86_400_000;
 
 @Controller()
@@ -41,7 +39,9 @@ export class TokensController {
     @Req() request: Request,
   ): ResponseOf<'listTokens'> {
     return this.controlPlane.view((tx) => {
-      const visible = tx.list('apiToken').filter((token) => maySee(principal, token));
+      const visible = tx
+        .list('apiToken')
+        .filter((token) => token.certificate === undefined && maySee(principal, token));
       const page = toPage(visible, query, ({ id, name }) => ({ id, name }));
       const items = page.items.map((token) => withAcceptedRole(toTokenView(tx, token), request));
       return { ...page, items, rev: tx.logIndex };
@@ -82,13 +82,7 @@ export class TokensController {
       },
       (tx) => {
         const ownerId = principal.userId;
-        const owned = tx.list('apiToken').filter((token) => hasOwner(tx, token, ownerId));
-        if (owned.length >= TOKENS_PER_OWNER_MAX) {
-          throw new SwarmError(
-            'resource_exhausted',
-            `the limit of ${String(TOKENS_PER_OWNER_MAX)} tokens per user is reached; remove a token first`,
-          );
-        }
+        assertTokenCapacity(tx, ownerId);
         const expiresAtMs = tx.nowMs + body.days * DAY_MS;
         const { name, role } = body;
         return createApiToken(
@@ -115,7 +109,7 @@ export class TokensController {
   ): Promise<ResponseOf<'removeToken'>> {
     const { rev } = await this.writer.write(caller, { action: 'token.remove', target: targetOf }, (tx) => {
       const token = resolveApiToken(tx, params.token);
-      if (!maySee(caller.principal, token)) {
+      if (token.certificate !== undefined || !maySee(caller.principal, token)) {
         throw new SwarmError('not_found', `API token ${params.token} not found`);
       }
       if (caller.principal.kind === 'token' && token.id !== caller.principal.tokenId) {
@@ -125,11 +119,6 @@ export class TokensController {
     });
     return { rev };
   }
-}
-
-/** Reports whether a token belongs to a user or, without `userId`, was created on a manager host. */
-function hasOwner(tx: ReadTx, token: ApiToken, userId: string | undefined): boolean {
-  return userId === undefined ? tx.get('user', token.ownerId) === undefined : token.ownerId === userId;
 }
 
 function maySee({ role, userId, tokenId }: Principal, token: ApiToken): boolean {

@@ -63,7 +63,9 @@ export class UsersService {
 
   #validTokens(tx: ReadTx): ApiToken[] {
     const nowMs = this.clock.nowMs();
-    return tx.list('apiToken').filter(({ expiresAtMs }) => expiresAtMs > nowMs);
+    return tx
+      .list('apiToken')
+      .filter(({ expiresAtMs, certificate }) => expiresAtMs > nowMs && certificate === undefined);
   }
 
   async create(

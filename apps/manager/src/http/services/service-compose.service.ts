@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Inject, Injectable } from '@nestjs/common';
 
 import { stackOfOne } from '@skep/compose';
-import type { FieldProblem, RequestOf, ResponseOf } from '@skep/contract';
+import { mask, type FieldProblem, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import {
   ComposeReader,
@@ -18,7 +18,7 @@ import { ServiceSpec, type Service } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 
 import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { isMaskedFor, mask } from '../../masking/mask.ts';
+import { isMaskedFor } from '../../masking/mask.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { validateValue } from '../../request/validate.ts';
 

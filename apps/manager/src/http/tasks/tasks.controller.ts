@@ -1,6 +1,6 @@
 import { Controller, Inject, type StreamableFile } from '@nestjs/common';
 
-import type { RequestOf, ResponseOf, TaskView } from '@skep/contract';
+import { mask, type RequestOf, type ResponseOf, type TaskView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { isSwarmError, type Clock } from '@skep/kernel';
 import type { Task } from '@skep/model';
@@ -13,7 +13,6 @@ import { HostsService } from '../../agents/hosts.service.ts';
 import { Localized } from '../../core/localized.decorator.ts';
 import { findNode, taskName } from '../../core/lookup.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
-import { mask } from '../../masking/mask.ts';
 import { Handles, Input } from '../../request/endpoint.decorator.ts';
 import { listResponse } from '../../request/list-response.ts';
 import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';

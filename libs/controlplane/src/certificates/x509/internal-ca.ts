@@ -1,6 +1,6 @@
 import 'reflect-metadata';
 
-import { createPublicKey } from 'node:crypto';
+import { createPublicKey, type KeyObject } from 'node:crypto';
 
 import {
   AuthorityKeyIdentifierExtension,
@@ -9,10 +9,12 @@ import {
   ExtendedKeyUsageExtension,
   KeyUsageFlags,
   KeyUsagesExtension,
+  Name,
   PublicKey,
   SubjectAlternativeNameExtension,
   X509Certificate,
   X509CertificateGenerator,
+  type JsonGeneralName,
 } from '@peculiar/x509';
 
 import type { CertificateBundle } from '@skep/model';
@@ -50,27 +52,55 @@ async function loadSigner({ certificatePem, keyPem }: RootCa) {
 /** Parsing the root takes about as long as issuing a certificate. */
 const signers = new WeakMap<RootCa, Awaited<ReturnType<typeof loadSigner>>>();
 
-/** Issues a server certificate for one host, with a new key. */
-export async function issueInternal(root: RootCa, host: string, nowMs: number): Promise<CertificateBundle> {
+interface Leaf {
+  readonly publicKey: KeyObject;
+  /** The common name and the organizational unit of the subject. */
+  readonly name: string;
+  readonly unit?: string;
+  readonly altNames: readonly JsonGeneralName[];
+  readonly usage: ExtendedKeyUsage;
+  readonly nowMs: number;
+  readonly expiresAtMs: number;
+}
+
+/** Signs an end-entity certificate, and returns it as PEM. */
+export async function issueLeaf(root: RootCa, leaf: Leaf): Promise<string> {
   const signer = signers.get(root) ?? (await loadSigner(root));
   signers.set(root, signer);
-  const keyPem = createKey();
   const certificate = await X509CertificateGenerator.create({
     serialNumber: serialNumber(),
-    subject: [{ CN: [host.slice(0, COMMON_NAME_MAX)] }],
+    subject: new Name([
+      // As a plain string, the name would be parsed for quotes, escapes and hexadecimal values.
+      { CN: [{ utf8String: leaf.name.slice(0, COMMON_NAME_MAX).toWellFormed() }] },
+      ...(leaf.unit === undefined ? [] : [{ OU: [leaf.unit] }]),
+    ]),
     issuer: signer.issuer,
-    notBefore: new Date(nowMs - BACKDATE_MS),
-    notAfter: new Date(nowMs + VALID_MS),
-    publicKey: new PublicKey(createPublicKey(keyPem).export({ format: 'der', type: 'spki' })),
+    notBefore: new Date(leaf.nowMs - BACKDATE_MS),
+    notAfter: new Date(leaf.expiresAtMs),
+    publicKey: new PublicKey(leaf.publicKey.export({ format: 'der', type: 'spki' })),
     signingKey: signer.signingKey,
     signingAlgorithm: SIGNING,
     extensions: [
       new BasicConstraintsExtension(false, undefined, true),
       new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
-      new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth], false),
-      new SubjectAlternativeNameExtension([{ type: 'dns', value: host }]),
+      new ExtendedKeyUsageExtension([leaf.usage], false),
+      ...(leaf.altNames.length === 0 ? [] : [new SubjectAlternativeNameExtension([...leaf.altNames])]),
       signer.authorityKeyId,
     ],
   });
-  return bundleOf(toPem('CERTIFICATE', new Uint8Array(certificate.rawData)), keyPem);
+  return toPem('CERTIFICATE', new Uint8Array(certificate.rawData));
+}
+
+/** Issues a server certificate for one host, with a new key. */
+export async function issueInternal(root: RootCa, host: string, nowMs: number): Promise<CertificateBundle> {
+  const keyPem = createKey();
+  const certificatePem = await issueLeaf(root, {
+    publicKey: createPublicKey(keyPem),
+    name: host,
+    altNames: [{ type: 'dns', value: host }],
+    usage: ExtendedKeyUsage.serverAuth,
+    nowMs,
+    expiresAtMs: nowMs + VALID_MS,
+  });
+  return bundleOf(certificatePem, keyPem);
 }

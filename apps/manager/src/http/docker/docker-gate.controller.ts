@@ -1,0 +1,133 @@
+import { Controller, Get, Inject, Post, Req } from '@nestjs/common';
+import type { Request } from 'express';
+import { z } from 'zod';
+
+import {
+  DOCKER_GATE_PATHS,
+  DockerAccessRequest,
+  permissionsOf,
+  type DockerGrant,
+  type DockerServerSettings,
+} from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
+import { issueDockerServer } from '@skep/controlplane/certificates';
+import { SwarmError, type Clock } from '@skep/kernel';
+import { activeDockerListener, requireDockerListener } from '@skep/orchestrator/control/docker-listener';
+
+import { assertAccess, deployerPermissionsIn } from '../../access/authorization.ts';
+import type { Principal } from '../../access/principal.ts';
+import { AuditLog } from '../../audit/audit-log.ts';
+import { FailureAudit } from '../../audit/failure-audit.ts';
+import { Authenticator } from '../../auth/authenticator.ts';
+import { listenAddress, type ManagerConfig } from '../../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
+import { isMaskedFor } from '../../masking/mask.ts';
+import { contextOf, isFromAgent } from '../../request/request-context.ts';
+import { unknownRoute } from '../../request/unknown-route.ts';
+import { validateValue } from '../../request/validate.ts';
+
+const KeyBody = z.strictObject({ publicKeyPem: z.string() });
+
+/** Serves the internal API on which swarmd's TLS listener for Docker clients depends. */
+@Controller()
+export class DockerGateController {
+  constructor(
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(Authenticator) private readonly authenticator: Authenticator,
+    @Inject(AuditLog) private readonly auditLog: AuditLog,
+    @Inject(FailureAudit) private readonly failures: FailureAudit,
+    @Inject(CONFIG) private readonly config: ManagerConfig,
+    @Inject(CLOCK) private readonly clock: Clock,
+  ) {}
+
+  @Get(DOCKER_GATE_PATHS.settings.slice(1))
+  settings(@Req() request: Request): { readonly settings?: DockerServerSettings } {
+    this.#principalOf(request, 'local');
+    const listener = this.controlPlane.view(activeDockerListener);
+    if (listener === undefined) {
+      return {};
+    }
+    const { port, ca, hosts } = listener;
+    return {
+      settings: { address: this.#address(), port, caPem: ca.certificatePem, hosts: this.#names(hosts) },
+    };
+  }
+
+  @Post(DOCKER_GATE_PATHS.certificate.slice(1))
+  async certificate(@Req() request: Request): Promise<{ readonly certificatePem: string }> {
+    this.#principalOf(request, 'local');
+    const { ca, hosts } = this.controlPlane.view(requireDockerListener);
+    const certificatePem = await issueDockerServer(ca, {
+      ...validateValue(KeyBody, request.body),
+      name: this.config.hostname,
+      hosts: this.#names(hosts),
+      nowMs: this.clock.nowMs(),
+    });
+    return { certificatePem };
+  }
+
+  /** A request is audited before swarmd executes it, so the entry means that it was permitted. */
+  @Post(DOCKER_GATE_PATHS.authorize.slice(1))
+  async authorize(@Req() request: Request): Promise<DockerGrant> {
+    const principal = this.#principalOf(request, 'token');
+    const body = validateValue(DockerAccessRequest, request.body);
+    const caller = { principal, requestId: contextOf(request).requestId };
+    const target = { kind: 'node', id: this.controlPlane.nodeId, name: this.config.hostname };
+    const note = { action: 'docker.request', target, detail: body.request };
+    let grant: DockerGrant;
+    try {
+      grant = this.#grant(principal, body);
+    } catch (error: unknown) {
+      if (body.audit !== 'none') {
+        this.failures.recordDenial(caller, note);
+      }
+      throw error;
+    }
+    if (body.audit === 'all') {
+      await this.auditLog.record(caller, { ...note, outcome: 'ok' });
+    }
+    return grant;
+  }
+
+  #grant(principal: Principal, { access, request }: DockerAccessRequest): DockerGrant {
+    const { name, role } = principal;
+    const deployerPermissions = this.controlPlane.view(deployerPermissionsIn);
+    if (access !== 'admin') {
+      assertAccess(principal, access, deployerPermissions);
+    } else if (role !== 'admin') {
+      throw new SwarmError(
+        'permission_denied',
+        `${name} has the role ${role}, but ${request} acts on the host and requires the role admin`,
+      );
+    }
+    const isMasked = this.controlPlane.view((tx) => isMaskedFor(tx, role));
+    return { role, permissions: permissionsOf(role, deployerPermissions), isMasked };
+  }
+
+  /** These routes do not exist for anyone but swarmd. */
+  #principalOf(request: Request, kind: Principal['kind']): Principal {
+    const principal = isFromAgent(request) ? this.authenticator.authenticate(request) : undefined;
+    if (principal?.kind !== kind) {
+      throw unknownRoute();
+    }
+    return principal;
+  }
+
+  #address(): string {
+    return listenAddress('api-addr', this.config.apiAddr).host;
+  }
+
+  #names(hosts: readonly string[]): string[] {
+    const { advertiseIp, hostname } = this.config;
+    const names = new Set([
+      advertiseIp,
+      this.#address(),
+      hostname,
+      'localhost',
+      '127.0.0.1',
+      '::1',
+      ...hosts,
+    ]);
+    return [...names].filter((name) => name !== '0.0.0.0' && name !== '::');
+  }
+}

@@ -1,0 +1,55 @@
+import { z } from 'zod';
+
+import type { Role } from '@skep/model';
+
+import { PERMISSIONS, type Permission } from './schemas/permission.ts';
+
+/*
+ * The internal API between swarmd, which terminates TLS for remote Docker clients, and the manager on the same host, which
+ * decides what they may do. Only the manager's Unix socket serves it.
+ */
+
+export const DOCKER_GATE_PATHS = {
+  /** GET returns {@link DockerServerSettings} as `settings`, which is absent while the listener is disabled. */
+  settings: '/internal/v1/docker/settings',
+  /** POST signs the `publicKeyPem` of the listener, and returns `certificatePem`. */
+  certificate: '/internal/v1/docker/certificate',
+  /** POST checks a {@link DockerAccessRequest}, and returns a {@link DockerGrant}. */
+  authorize: '/internal/v1/docker/authorize',
+} as const;
+
+/**
+ * swarmd acts for a client with `Authorization: Certificate <SHA-256>`. An older manager rejects this scheme, whereas it would
+ * ignore a new header and treat the request as root's.
+ */
+export const CERTIFICATE_SCHEME = 'Certificate';
+
+/** The address of the client. swarmd removes this header from the requests that it proxies from `skep.sock`. */
+export const CLIENT_ADDRESS_HEADER = 'x-skep-from';
+
+export interface DockerServerSettings {
+  readonly address: string;
+  readonly port: number;
+  readonly caPem: string;
+  /** The names in the server certificate. */
+  readonly hosts: readonly string[];
+}
+
+/** What a route of the Docker API requires. `admin` is for operations that give root access to the host. */
+export type DockerAccess = Permission | 'signed-in' | 'admin';
+
+export const DockerAccessRequest = z.strictObject({
+  access: z.enum([...PERMISSIONS, 'signed-in', 'admin']),
+  /** The method and path of the client's request. */
+  request: z.string().max(500),
+  /** Which outcomes get an audit entry. */
+  audit: z.enum(['none', 'denial', 'all']),
+});
+export type DockerAccessRequest = z.infer<typeof DockerAccessRequest>;
+
+/** The current access of a client certificate. */
+export interface DockerGrant {
+  readonly role: Role;
+  readonly permissions: readonly Permission[];
+  readonly isMasked: boolean;
+}

@@ -1,0 +1,107 @@
+import { isRecord } from '@skep/kernel';
+import { FILE_DIGEST_LABEL } from '@skep/model';
+
+import { MASKED_VALUE } from './schemas/permission.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/**
+ * Returns a copy of a JSON value with its sensitive fields masked. The rules go by field name, so they cover a spec
+ * wherever a response embeds it. The result still fits the schema of the value, and masking it again changes nothing.
+ */
+export function mask<T>(value: T): T {
+  return maskField(value, '', '') as T;
+}
+
+function maskField(value: unknown, key: string, parent: string): unknown {
+  if (typeof value === 'string') {
+    return maskString(value, key, parent);
+  }
+  if (Array.isArray(value)) {
+    return maskList(value, key, parent);
+  }
+  if (!isRecord(value)) {
+    return value;
+  }
+  if (key === 'options' && (parent === 'driver' || parent === 'logDriver')) {
+    return mapFields(value, (option, name) => maskOption(String(option), name));
+  }
+  const { path } = value;
+  if ((key === 'changes' || key === 'drift') && typeof path === 'string') {
+    return mapFields(value, (side, name) => (name === 'path' ? side : maskAtPath(side, path)));
+  }
+  return mapFields(value, (field, name) => maskField(field, name, key));
+}
+
+function maskList(list: readonly unknown[], key: string, parent: string): unknown[] {
+  if (key === 'env') {
+    return list.map((entry) => String(entry).replace(/=.*/s, `=${MASKED_VALUE}`));
+  }
+  if (key === 'command' || key === 'args') {
+    return list.length === 0 ? [] : [MASKED_VALUE];
+  }
+  if (key === 'test' && parent === 'healthcheck') {
+    // The first word is CMD, CMD-SHELL or NONE.
+    return list.length < 2 ? [...list] : [list[0], MASKED_VALUE];
+  }
+  return list.map((item) => maskField(item, key, parent));
+}
+
+/** Labels that hold a command line, or a digest of the spec against which values could be guessed. */
+const SENSITIVE_LABELS: ReadonlySet<string> = new Set([
+  'skep.backup.before',
+  'skep.backup.after',
+  'com.docker.compose.config-hash',
+  FILE_DIGEST_LABEL,
+]);
+
+/** Reports whether a list filter `name=value` would confirm a guess at a masked label. */
+export function isSensitiveLabelFilter(filter: string): boolean {
+  return [...SENSITIVE_LABELS].some((name) => filter.startsWith(`${name}=`));
+}
+
+/** Fields with an error message, which may quote a command line or mount options. */
+const MESSAGE_FIELDS: ReadonlySet<string> = new Set(['err', 'error', 'message', 'headline']);
+
+function maskString(text: string, key: string, parent: string): string {
+  if (parent === 'labels') {
+    return SENSITIVE_LABELS.has(key) ? MASKED_VALUE : text;
+  }
+  if (key === 'optionsDigest' || (/(?:^|\.)cmd$/.test(key) && /\s/.test(text))) {
+    return MASKED_VALUE;
+  }
+  return MESSAGE_FIELDS.has(key) || parent === 'params' || parent === 'attributes' ? maskMessage(text) : text;
+}
+
+/** A message may be truncated, so each pattern also matches without its closing delimiter. */
+function maskMessage(text: string): string {
+  return text
+    .replace(/(\b(?:post_start|pre_stop)\b[^"]*")(?:.*"|.*)/s, `$1${MASKED_VALUE}"`)
+    .replace(/(\bexec: ")(?:\\.|[^"\s\\])*\s.*/s, `$1${MASKED_VALUE}"`)
+    .replace(/(^[^`]*`)[^`\s]*\s.*/s, `$1${MASKED_VALUE}\``)
+    .replace(/(\bvolume plugin \S+ returned: ).*/s, `$1${MASKED_VALUE}`)
+    .replace(/(, data: )(?:.*(?=: )|.*)/s, `$1${MASKED_VALUE}`);
+}
+
+/** The kind and the source of a volume stay visible, as in the list of volumes. */
+function maskOption(value: string, name: string): string {
+  const isPublic =
+    name === 'type' ||
+    (name === 'device' && !value.includes('@')) ||
+    (name === 'o' && value.split(',').every((flag) => /^(?:r?bind|r[ow])$/.test(flag)));
+  return isPublic ? value : MASKED_VALUE;
+}
+
+/** Masks one side of a change in a plan. The names of labels and options may contain dots. */
+function maskAtPath(value: unknown, path: string): unknown {
+  const [, record, name] = /(?:^|\.)(labels|options)\.(.+)$/s.exec(path) ?? [];
+  if (name !== undefined && typeof value === 'string') {
+    return record === 'labels' ? maskString(value, name, record) : maskOption(value, name);
+  }
+  const keys = path.replaceAll(/\[\d+\]/g, '').split('.');
+  return maskField(value, keys.at(-1) ?? '', keys.at(-2) ?? '');
+}
+
+function mapFields(fields: Fields, map: (value: unknown, name: string) => unknown): Fields {
+  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, map(value, name)]));
+}
