@@ -230,6 +230,7 @@ export const PAGES = {
   users: { path: '/access/users', label: 'access.parts.users', section: 'access', permission: 'user.read' },
   roles: { path: '/access/roles', label: 'access.parts.roles', section: 'access' },
   tokens: { path: '/access/tokens', label: 'access.parts.tokens', section: 'access' },
+  dockerClients: { path: '/access/docker', label: 'access.parts.docker', section: 'access' },
   cluster: { path: '/settings/cluster', label: 'settings.parts.cluster', section: 'settings' },
   managers: { path: '/settings/managers', label: 'settings.parts.managers', section: 'settings' },
   registries: {

@@ -11,7 +11,12 @@ function entry(key: string, permissions: readonly Permission[]) {
 
 test('an entry is highlighted on its own page and on its children', () => {
   expect(entry('services', [])?.paths).toEqual(['/services', '/service', '/task', '/deploy']);
-  expect(entry('access', [])?.paths).toEqual(['/access/users', '/access/roles', '/access/tokens']);
+  expect(entry('access', [])?.paths).toEqual([
+    '/access/users',
+    '/access/roles',
+    '/access/tokens',
+    '/access/docker',
+  ]);
 });
 
 test('a page is hidden without its permission or that of its section', () => {

@@ -1,8 +1,8 @@
 'use client';
 
 import { Plus } from 'lucide-react';
-import { useMemo, useState } from 'react';
-import { useFormatter, useTranslations } from 'use-intl';
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
 
 import type { ResponseOf } from '@skep/contract';
 
@@ -12,10 +12,10 @@ import { SectionPage } from '../../navigation/section-page.tsx';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
-import { MutedTime } from '../../ui/format/quantity.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
-import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import { CredentialCard, useCredentialColumns } from './credential-table.tsx';
 import { curlCommand } from './curl.ts';
 
 const CreateToken = lazyDialog(async () => (await import('./create-token.tsx')).CreateToken);
@@ -24,11 +24,10 @@ type Token = ResponseOf<'listTokens'>['items'][number];
 
 export function TokensScreen() {
   const t = useTranslations('tokens');
-  const shell = useTranslations('shell');
   const query = useQuery('tokens', (signal) => call('listTokens', { signal }));
   const blocked = useBlocked('token.own');
   const [isCreating, setCreating] = useState(false);
-  const columns = useColumns();
+  const columns = useCredentialColumns<Token>(t('name'));
   const tokens = query.data?.items ?? [];
   const removal = useConfirmation((target: Token) => ({
     title: t('removeTitle', { name: target.name }),
@@ -78,17 +77,7 @@ export function TokensScreen() {
           rows={tokens}
           rowKey={(token) => token.id}
           actions={rowActions}
-          card={(token) => (
-            <div className="flex items-center gap-2">
-              <div className="min-w-0 flex-1">
-                <p className="text-base font-medium">{token.name}</p>
-                <p className="text-xs text-muted">
-                  {shell(`roles.${token.role}`)} · {token.ownerName}
-                </p>
-              </div>
-              {rowActions(token)}
-            </div>
-          )}
+          card={(token) => <CredentialCard credential={token}>{rowActions(token)}</CredentialCard>}
         />
       </QueryFrame>
       {isCreating ? (
@@ -101,51 +90,5 @@ export function TokensScreen() {
       ) : null}
       {removal.dialog}
     </SectionPage>
-  );
-}
-
-function useColumns(): readonly Column<Token>[] {
-  const t = useTranslations('tokens');
-  const format = useFormatter();
-  const shell = useTranslations('shell');
-  return useMemo(
-    () => [
-      {
-        key: 'name',
-        header: t('name'),
-        cell: (token) => <span className="font-medium">{token.name}</span>,
-        sort: (token) => token.name,
-      },
-      {
-        key: 'role',
-        header: t('role'),
-        width: '140px',
-        cell: (token) => shell(`roles.${token.role}`),
-        sort: (token) => token.role,
-      },
-      {
-        key: 'owner',
-        header: t('owner'),
-        width: '140px',
-        cell: (token) => token.ownerName,
-        sort: (token) => token.ownerName,
-      },
-      {
-        key: 'created',
-        header: t('created'),
-        width: '140px',
-        hideBelow: 'md',
-        cell: (token) => <MutedTime atMs={token.createdAtMs} />,
-        sort: (token) => token.createdAtMs,
-      },
-      {
-        key: 'ends',
-        header: t('expires'),
-        width: '160px',
-        cell: (token) => format.dateTime(token.expiresAtMs, { dateStyle: 'medium' }),
-        sort: (token) => token.expiresAtMs,
-      },
-    ],
-    [t, format, shell],
   );
 }
