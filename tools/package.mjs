@@ -54,6 +54,7 @@ const DATA = ['apps/console/out', 'apps/manager/monitoring', 'prisma/migrations'
 /** Directories of packaging/ and where they are installed. */
 const DESTINATIONS = {
   bin: 'usr/bin',
+  libexec: 'usr/lib/skep/libexec',
   systemd: 'usr/lib/systemd/system',
   etc: 'etc/skep',
   networkd: 'usr/lib/systemd/networkd.conf.d',
@@ -325,6 +326,8 @@ function buildDeb(tree, { architecture, version, epoch, maintainer, out, quick }
   mkdirSync(control);
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
   writeFileSync(join(control, 'control'), controlFile({ version, maintainer, architecture, bytes }));
+  // postinst restores the stub of the Docker CLI after the real one is removed.
+  writeFileSync(join(control, 'triggers'), 'interest-noawait /usr/bin/docker\n');
   writeFileSync(join(control, 'conffiles'), conffiles(files.map(({ path }) => path)));
   writeFileSync(
     join(control, 'md5sums'),

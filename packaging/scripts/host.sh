@@ -31,6 +31,30 @@ make_user() {
   fi
 }
 
+is_docker_stub() {
+  [ ! -L "$1" ] && head -c 80 "$1" 2>/dev/null | grep -qa "^# Skep's stub of the Docker CLI"
+}
+
+# Installs the stub for ssh:// clients, unless the host has a Docker CLI. dpkg and rpm replace a file that no package owns,
+# so the real CLI can be installed later. The stub is a copy, because cp would write through a link.
+add_docker_stub() {
+  target=/usr/bin/docker
+  # pacman refuses to replace such a file.
+  ! command -v pacman >/dev/null || target=/usr/local/bin/docker
+  for other in /usr/bin/docker /usr/local/bin/docker /snap/bin/docker; do
+    if { [ -e "$other" ] || [ -L "$other" ]; } && ! is_docker_stub "$other"; then
+      return 0
+    fi
+  done
+  install -m 755 /usr/lib/skep/libexec/docker "$target" || echo "skep: could not install $target for ssh:// clients" >&2
+}
+
+remove_docker_stub() {
+  for stub in /usr/bin/docker /usr/local/bin/docker; do
+    ! is_docker_stub "$stub" || rm -f "$stub"
+  done
+}
+
 # Enables units only on first installation, so that an upgrade does not re-enable a disabled unit.
 enable_units() {
   for unit in $ENABLED; do

@@ -99,6 +99,7 @@ install_files() {
 uninstall() {
   [ -e "$library" ] || [ "$1" = --purge ] || fail "Skep is not installed"
   stop_everything
+  remove_docker_stub
   if has_systemd && [ -n "$ENABLED" ]; then
     systemctl disable --quiet $ENABLED 2>/dev/null || true
   fi
@@ -132,6 +133,7 @@ case "$1:$2" in
     [ ! -e "$library" ] || state=again
     install_files
     make_user
+    add_docker_stub
     start_units "$state"
     echo "Skep @VERSION@ is installed. Create a cluster with: swarm init"
     ;;

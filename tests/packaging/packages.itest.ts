@@ -45,6 +45,9 @@ test('the Debian package runs a swarm, upgrades without restarting containers an
   expectSwarm(output);
   expect(output.get('containers')).toBe('2, after an upgrade the same');
   expect(Object.fromEntries(output)).toMatchObject({
+    ping: 'OK',
+    // After installing Skep, installing the CLI and upgrading Skep, removing the CLI, and removing Skep.
+    docker: 'stub real stub none',
     running: '0',
     links: '0',
     tables: '0',

@@ -11,14 +11,33 @@ containers() {
   done | sort | tr '\n' ' '
 }
 
+docker_kind() {
+  if cmp -s /usr/bin/docker /usr/lib/skep/libexec/docker; then echo stub; else cat /usr/bin/docker 2>/dev/null || echo none; fi
+}
+
+# This host has no Docker CLI until a stand-in for its package is installed.
+rm -f /usr/bin/docker /usr/local/bin/docker
+mkdir -p /tmp/cli/DEBIAN /tmp/cli/usr/bin
+echo real >/tmp/cli/usr/bin/docker
+printf 'Package: test-cli\nVersion: 1\nArchitecture: all\nMaintainer: a <a@b.test>\nDescription: CLI\nReplaces: docker.io, docker-cli, docker-ce-cli\n' >/tmp/cli/DEBIAN/control
+dpkg-deb --build /tmp/cli /tmp/cli.deb >/dev/null
+
 install_package "$1"
 run_swarm
+
+echo "ping: $(printf 'GET /_ping HTTP/1.0\r\n\r\n' | docker system dial-stdio | tail -1)"
+kinds=$(docker_kind)
+dpkg --install /tmp/cli.deb >/run/dpkg 2>&1 || cat /run/dpkg
 
 before=$(containers)
 install_package "$1"
 echo "containers: $(echo "$before" | wc -w), after an upgrade $([ "$before" = "$(containers)" ] && echo the same || echo others)"
+kinds="$kinds $(docker_kind)"
+dpkg --remove test-cli >/run/dpkg 2>&1 || cat /run/dpkg
+kinds="$kinds $(docker_kind)"
 
 dpkg --remove skep >/run/dpkg 2>&1 || cat /run/dpkg
+echo "docker: $kinds $(docker_kind)"
 echo "running: $(pgrep -x 'conmon|postgres|node|MainThread|sleep' | wc -l)"
 echo "links: $(ip -o link show | grep -c ': sk')"
 echo "tables: $(nft list tables | grep -c skep)"

@@ -135,11 +135,12 @@ const SUITES: readonly Suite[] = [
     ...IN_LAB,
     step: 'cluster',
     id: 'cluster-two-hosts',
-    inputs: [...LAB_INPUTS, 'docs/clients.md', 'docs/ci.md'],
+    inputs: [...LAB_INPUTS, 'docs/clients.md', 'docs/ci.md', 'docs/remote-docker.md', 'packaging/libexec'],
     paths: itests(
       'tests/integration',
       'registries',
       'api',
+      'remote-docker',
       'planted-secrets',
       'builds',
       'autoscale',
