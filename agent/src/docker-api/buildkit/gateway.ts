@@ -68,5 +68,11 @@ async function upgradeToHttp2(exchange: Exchange): Promise<Duplex> {
     throw new SwarmError('invalid_argument', `${exchange.path} requires an upgrade to HTTP/2 (h2c)`);
   }
   await exchange.skipBody();
-  return exchange.hijack('application/grpc');
+  const connection = exchange.hijack('application/grpc');
+  if ('encrypted' in connection) {
+    // TLS writes are asynchronous. Node aborts if one that began before an HTTP/2 session completes during it.
+    await new Promise((resolve) => connection.write('', () => setImmediate(resolve)));
+    exchange.signal.throwIfAborted();
+  }
+  return connection;
 }
