@@ -43,8 +43,10 @@ export function DockerClientsScreen() {
   );
   return (
     <SectionPage page="dockerClients">
-      <div className="space-y-4">
-        <DockerListenerPanel />
+      <div>
+        <div className="p-4 md:px-6">
+          <DockerListenerPanel />
+        </div>
         <QueryFrame
           query={query}
           errorTitle={t('failed')}

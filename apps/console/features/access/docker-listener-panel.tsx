@@ -95,7 +95,7 @@ function Instructions({ listener: { endpoints, port } }: { readonly listener: Do
         {endpoints.map(({ node, host, error }) => (
           <Fact key={host} name={node}>
             <code>tcp://{formatHostPort(host, port)}</code>{' '}
-            <span className="text-muted">
+            <span className="ml-2 text-muted">
               {error === undefined ? t('ready') : t('unreachable', { error })}
             </span>
           </Fact>
