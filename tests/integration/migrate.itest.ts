@@ -261,7 +261,7 @@ test('the other stacks move with their files, secrets, configs and ports', async
   const output = await migrateOk('apply');
   expect(output).toContain('shop: already moved');
   // The large files were copied ahead.
-  expect(output).toMatch(/volume files_data: copied the last \d+ ?B,/);
+  expect(output).toMatch(/volume files_data of h1: copied the last \d+ ?B,/);
   const copy = dataOf(fixture.lab.host('h1').paths.dataRoot);
   expect(digestOf(copy)).toBe(digestOf(dataOf(swarm.lab.host('h1').paths.dataRoot)));
   expect(statSync(join(copy, 'sparse')).blocks).toBeLessThan(100);

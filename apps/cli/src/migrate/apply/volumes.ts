@@ -29,6 +29,7 @@ export class VolumeMove {
     readonly query: { readonly node: string };
   };
   readonly #catalogPath: string;
+  readonly #title: string;
   #copy: Promise<VolumeCopy> | undefined;
   /** Set by a final pass. */
   #digest: string | undefined;
@@ -42,6 +43,7 @@ export class VolumeMove {
       .slice(0, 32);
     this.#migration = migration;
     this.#volume = volume;
+    this.#title = `volume ${name} of ${move.from.hostname}`;
     this.#request = { params: { volume: name, import: id }, query: { node: move.to.id } };
     this.#catalogPath = join(migration.options.outputDir, '.catalogs', id);
   }
@@ -63,7 +65,7 @@ export class VolumeMove {
         break;
       }
     }
-    this.#migration.line.end(`volume ${this.#volume.name}: copied ${formatBytes(total)} ahead`);
+    this.#migration.line.end(`${this.#title}: copied ${formatBytes(total)} ahead`);
   }
 
   /** Copies and verifies the rest, once the services have stopped. `isCommitted`: an earlier run has done that. */
@@ -95,7 +97,7 @@ export class VolumeMove {
       .finalPass()
       .catch((error: unknown) => Promise.reject(this.#describe(error)));
     this.#digest = digest;
-    this.#migration.line.end(`volume ${name}: copied the last ${formatBytes(bytes)}, and verified the copy`);
+    this.#migration.line.end(`${this.#title}: copied the last ${formatBytes(bytes)}, and verified the copy`);
   }
 
   /** Turns the result of {@link copyRest} into the volume. */
@@ -175,7 +177,10 @@ export class VolumeMove {
       },
       onProgress: (fraction, bytes) => {
         if (bytes >= SMALL_PASS_BYTES) {
-          line.show(`volume ${name}: ${String(Math.floor(fraction * 100))}% of ${formatBytes(bytes)}`, name);
+          line.show(
+            `${this.#title}: ${String(Math.floor(fraction * 100))}% of ${formatBytes(bytes)}`,
+            this.#title,
+          );
         }
       },
     });
