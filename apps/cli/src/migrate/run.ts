@@ -11,7 +11,7 @@ import { takeSnapshot, type Migration, type Snapshot } from './apply/migration.t
 import { dryRun } from './apply/skep-switch.ts';
 import { checkUndo, undoPlan } from './apply/undo.ts';
 import { parseDockerAddress } from './docker/endpoint.ts';
-import { DockerHelpers } from './docker/helpers.ts';
+import { DockerHelpers } from './docker/readers.ts';
 import { DockerSource } from './docker/source.ts';
 import { plannedImage, withImage } from './plan/compose-file.ts';
 import { withoutDuplicates, type Risk } from './plan/findings.ts';

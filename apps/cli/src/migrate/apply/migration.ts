@@ -2,8 +2,8 @@ import { LINEARIZABLE, allPages, type Client } from '@skep/contract';
 
 import type { Connection } from '../../connection/connection.ts';
 import type { ProgressLine } from '../../terminal/progress-line.ts';
-import type { DockerHelpers } from '../docker/helpers.ts';
 import type { SourceState } from '../docker/objects.ts';
+import type { DockerHelpers } from '../docker/readers.ts';
 import type { DockerSource } from '../docker/source.ts';
 import { planMigration, type MigrationPlan, type PlanOptions } from '../plan/plan.ts';
 import type { TargetState } from '../plan/target.ts';

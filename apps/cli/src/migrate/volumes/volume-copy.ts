@@ -10,7 +10,7 @@ import { encodeTarHeader, tarEnd, tarPadding } from '@skep/oci/tar';
 import { TreeRecordReader } from '@skep/wire/tree-codec';
 
 import type { DockerClient } from '../docker/client.ts';
-import { VOLUME_PATH } from '../docker/helpers.ts';
+import { VOLUME_PATH } from '../docker/readers.ts';
 import {
   FIND_FORMAT,
   findDifference,
