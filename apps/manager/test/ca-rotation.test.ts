@@ -10,7 +10,11 @@ test('a rotation shows both roots and the progress of each node, but no key', as
   const server = await TestApiServer.start(cluster.first);
   onTestFinished(() => server.stop());
   cluster.commit((tx) => {
-    tx.patch('cluster', cluster.clusterId, { historyKey: 'CANARY', consoleProxyKey: 'CANARY' });
+    tx.patch('cluster', cluster.clusterId, {
+      historyKey: 'CANARY',
+      channelKey: 'CANARY',
+      consoleProxyKey: 'CANARY',
+    });
     for (const { id, manager } of tx.list('node')) {
       tx.patch('node', id, {
         description: undefined,

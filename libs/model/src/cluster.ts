@@ -40,8 +40,9 @@ export const Cluster = z.strictObject({
   ca: ClusterCa,
   /** Present during a rotation of the root. */
   caRotation: CaRotation.optional(),
-  /** In hex. This and the next key are derived from `ca.keyPem` until that changes for the first time. */
+  /** In hex. This and the next two keys are derived from `ca.keyPem` until that changes for the first time. */
   historyKey: z.string().optional(),
+  channelKey: z.string().optional(),
   consoleProxyKey: z.string().optional(),
   joinTokens: z.strictObject({ worker: z.string(), manager: z.string() }),
   /** The key that wraps the managers' data encryption keys. Present while `spec.autoLockManagers` is set. */

@@ -46,6 +46,7 @@ export function toClusterView(cluster: Cluster): ClusterView {
     ca,
     caRotation: _caRotation,
     historyKey: _historyKey,
+    channelKey: _channelKey,
     consoleProxyKey: _consoleProxyKey,
     joinTokens: _joinTokens,
     unlockKey: _unlockKey,

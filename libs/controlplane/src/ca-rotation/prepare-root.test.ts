@@ -15,6 +15,7 @@ import {
 } from '../ca/authority.ts';
 import { consoleProxyKeyOf, historyKeyOf } from '../ca/derived-keys.ts';
 import { createKey } from '../certificates/x509/keys.ts';
+import { decryptCredentials, encryptCredentials } from '../notifications/channel-credentials.ts';
 import { prepareRoot, type RootRequest } from './prepare-root.ts';
 import { caRotationEnv } from './rotation-env.ts';
 
@@ -131,9 +132,11 @@ describe('an external CA', () => {
   });
 });
 
-test('the history key survives a change of the CA key, and the proxy key does not', () => {
+test('encrypted data stays readable after a change of the CA key, and the proxy key is replaced', () => {
   const env = caRotationEnv(String, (count) => Buffer.alloc(count, 'random'));
   const rotated = { ...cluster, ...env.detachedKeys(cluster), ca: { ...cluster.ca, keyPem: '' } };
   expect([...historyKeyOf(rotated)]).toEqual([...historyKeyOf(cluster)]);
+  const encrypted = encryptCredentials(cluster, { password: 'secret' }, (count) => Buffer.alloc(count));
+  expect(decryptCredentials(rotated, encrypted)).toEqual({ password: 'secret' });
   expect(consoleProxyKeyOf(rotated)).toBe(Buffer.alloc(32, 'random').toString('hex'));
 });

@@ -2,7 +2,7 @@ import type { RandomBytes } from '@skep/kernel';
 import type { CaRotationEnv } from '@skep/orchestrator/control/ca-rotation';
 import { newJoinToken } from '@skep/wire';
 
-import { historyKeyOf } from '../ca/derived-keys.ts';
+import { channelKeyOf, historyKeyOf } from '../ca/derived-keys.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
@@ -10,9 +10,10 @@ export function caRotationEnv(newId: () => string, randomBytes: RandomBytes): Ca
   return {
     newId,
     newJoinToken: (rootPem) => newJoinToken(rootPem, randomBytes),
-    // The history key must stay, because stored records are encrypted with it.
+    // The encryption keys must stay, because stored data depends on them.
     detachedKeys: (cluster) => ({
       historyKey: hex(historyKeyOf(cluster)),
+      channelKey: hex(channelKeyOf(cluster)),
       consoleProxyKey: hex(randomBytes(32)),
     }),
   };

@@ -13,9 +13,22 @@ export function consoleProxyKeyOf({ ca, consoleProxyKey }: Pick<Cluster, 'ca' | 
   return consoleProxyKey ?? sha256Hex(new TextEncoder().encode(`console proxy\n${ca.keyPem}`));
 }
 
+function storedOrDerived(
+  { id, ca }: Pick<Cluster, 'id' | 'ca'>,
+  stored: string | undefined,
+  purpose: string,
+): Uint8Array {
+  return stored === undefined
+    ? new Uint8Array(hkdfSync('sha256', ca.keyPem, id, purpose, 32))
+    : Buffer.from(stored, 'hex');
+}
+
 /** Returns the key that encrypts the history database. */
-export function historyKeyOf({ id, ca, historyKey }: Pick<Cluster, 'id' | 'ca' | 'historyKey'>): Uint8Array {
-  return historyKey === undefined
-    ? new Uint8Array(hkdfSync('sha256', ca.keyPem, id, 'skep history', 32))
-    : Buffer.from(historyKey, 'hex');
+export function historyKeyOf(cluster: Pick<Cluster, 'id' | 'ca' | 'historyKey'>): Uint8Array {
+  return storedOrDerived(cluster, cluster.historyKey, 'skep history');
+}
+
+/** Returns the key that encrypts the credentials of notification channels. */
+export function channelKeyOf(cluster: Pick<Cluster, 'id' | 'ca' | 'channelKey'>): Uint8Array {
+  return storedOrDerived(cluster, cluster.channelKey, 'skep notification channels');
 }

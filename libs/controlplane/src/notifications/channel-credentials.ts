@@ -1,8 +1,10 @@
-import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto';
+import { createCipheriv, createDecipheriv } from 'node:crypto';
 
 import { SwarmError, type RandomBytes } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
 import { z } from 'zod';
+
+import { channelKeyOf } from '../ca/derived-keys.ts';
 
 /** The secrets of a channel. They are stored encrypted, and the API never returns them. */
 export const ChannelCredentials = z.strictObject({
@@ -19,12 +21,7 @@ const CIPHER = 'aes-256-gcm';
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
 
-type KeySource = Pick<Cluster, 'id' | 'ca'>;
-
-/** Derives the encryption key from the CA key, which only managers have. */
-function deriveKey({ id, ca }: KeySource): Uint8Array {
-  return new Uint8Array(hkdfSync('sha256', ca.keyPem, id, 'skep notification channels', 32));
-}
+type KeySource = Pick<Cluster, 'id' | 'ca' | 'channelKey'>;
 
 export function encryptCredentials(
   cluster: KeySource,
@@ -32,7 +29,7 @@ export function encryptCredentials(
   randomBytes: RandomBytes,
 ): string {
   const iv = randomBytes(IV_BYTES);
-  const cipher = createCipheriv(CIPHER, deriveKey(cluster), iv);
+  const cipher = createCipheriv(CIPHER, channelKeyOf(cluster), iv);
   const ciphertext = Buffer.concat([cipher.update(JSON.stringify(credentials), 'utf8'), cipher.final()]);
   return Buffer.concat([iv, cipher.getAuthTag(), ciphertext]).toString('base64');
 }
@@ -41,7 +38,7 @@ export function encryptCredentials(
 export function decryptCredentials(cluster: KeySource, ciphertext: string): ChannelCredentials {
   const bytes = Buffer.from(ciphertext, 'base64');
   try {
-    const decipher = createDecipheriv(CIPHER, deriveKey(cluster), bytes.subarray(0, IV_BYTES));
+    const decipher = createDecipheriv(CIPHER, channelKeyOf(cluster), bytes.subarray(0, IV_BYTES));
     decipher.setAuthTag(bytes.subarray(IV_BYTES, IV_BYTES + TAG_BYTES));
     const text = Buffer.concat([decipher.update(bytes.subarray(IV_BYTES + TAG_BYTES)), decipher.final()]);
     return ChannelCredentials.parse(JSON.parse(text.toString('utf8')));

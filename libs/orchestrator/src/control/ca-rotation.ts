@@ -18,8 +18,8 @@ export interface CaRotationEnv extends ControlEnv {
   readonly newJoinToken: (rootPem: string) => string;
   /** Returns the keys to store before the CA key changes, because they are derived from it until then. */
   readonly detachedKeys: (
-    cluster: Pick<Cluster, 'id' | 'ca' | 'historyKey'>,
-  ) => Pick<Cluster, 'historyKey' | 'consoleProxyKey'>;
+    cluster: Pick<Cluster, 'id' | 'ca' | 'historyKey' | 'channelKey'>,
+  ) => Pick<Cluster, 'historyKey' | 'channelKey' | 'consoleProxyKey'>;
 }
 
 export interface NodeProgress {
