@@ -3,7 +3,6 @@
 import { useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { DEFAULT_DATA_PATH_PORT } from '@skep/model';
 import { nodeState } from '@skep/reasons';
 
 import { NodeLink } from '../../../components/cluster/entity-links.tsx';
@@ -20,6 +19,8 @@ import { joinProgressOf, isStuck } from './join-progress.ts';
 
 /** Delay before the troubleshooting checklist opens. */
 const HELP_DELAY_MS = 60_000;
+/** It equals the model's default. An import would add the model to the scripts of this page. */
+const DEFAULT_DATA_PATH_PORT = 4789;
 
 /** Shows the nodes that joined since the page was opened, and a troubleshooting checklist. */
 export function JoiningNodes({ token }: { readonly token: string }) {
