@@ -251,7 +251,7 @@ describe('published ports on IPv6', () => {
   });
 });
 
-test('a host that loses IPv6 keeps IPv4, and rejects new containers on the network', async () => {
+test('a host that loses IPv6 keeps IPv4, and rejects new containers until IPv6 returns', async () => {
   const host = hosts.host(2);
   await host.shell('echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6');
   const problem = 'network front has IPv6, which is disabled on this host';
@@ -262,4 +262,7 @@ test('a host that loses IPv6 keeps IPv4, and rejects new containers on the netwo
   expect(await hosts.client(tcp(host.address, 8080))).toMatch(/^legacy/);
   const attachments = [{ network: 'front', ipv4Address: '10.0.1.20' }];
   await expect(host.run({ name: 'late', attachments })).rejects.toThrow(problem);
+  await host.shell('echo 0 >/proc/sys/net/ipv6/conf/all/disable_ipv6');
+  await push();
+  expect(await inside('web.2.b', tcp('fd00:1::b'))).toBe('web.1.a fd00:1::c');
 });

@@ -402,6 +402,9 @@ export class NetworkManager implements NetworkApi {
     this.#onPortConflicts?.(this.#host.heldPorts);
     const hasFastPath = this.#host.cluster !== undefined && this.#fastPath.isSupported;
     this.#host.observed = { ...this.#host.observed, hasFastPath };
+    if (this.#host.observed.ipv6 === undefined) {
+      this.#observeIpv6();
+    }
     const input = this.#host.planInput();
     const heldIpv6Ports = relayIpv6Ports(this.#ports, input, this.#host.meshPorts());
     return planNetworks({ ...input, host: { ...input.host, heldIpv6Ports } });
