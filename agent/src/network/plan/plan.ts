@@ -7,10 +7,10 @@ import { toKernelState } from '../kernel/kernel-object.ts';
 import type { KernelObject, KernelState } from '../kernel/kernel-object.ts';
 import { planNft, planNft6 } from '../nft/plan-nft.ts';
 import type { NftModel } from '../nft/render-nft.ts';
-import { withIpv6Publications } from '../ports/ipv6-ports.ts';
 import { activeOverlays, usablePeers } from '../state/active-overlays.ts';
 import type { ActiveOverlay } from '../state/active-overlays.ts';
 import { ipv6View } from '../state/ipv6-overlays.ts';
+import { withIpv6Publications } from '../state/ipv6-publications.ts';
 import {
   BRIDGE_LINK_LOCAL,
   IPV6_FORWARDING,
