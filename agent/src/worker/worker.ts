@@ -92,7 +92,7 @@ export class Worker {
       void reportIpv6();
       options.conditions?.set('portConflict', portConflictParams(held));
     });
-    reportEncryption(options, this.#send);
+    reportEncryption(options, this.#send, () => this.isConnected);
     this.#oneOffTasks = new OneOffTasks({
       containers: options.engine.containers,
       log: options.log,

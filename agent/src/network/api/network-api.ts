@@ -49,7 +49,8 @@ export interface NetworkApi {
   /** Absent in a simulation. */
   readonly encryption?: {
     labels(): EncryptionStatus['labels'];
-    watch(listener: (status: EncryptionStatus) => void): void;
+    /** `isConnected` returns whether this node has a session with the leader. */
+    watch(listener: (status: EncryptionStatus) => void, isConnected: () => boolean): void;
   };
 
   /** Returns the IPv4 CIDRs that this host is on or has routes to, excluding container networks. */

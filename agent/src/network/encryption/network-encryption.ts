@@ -8,7 +8,7 @@ import type { EncryptionStatus } from '../api/network-api.ts';
 import { StateFile } from '../state/state-file.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 import { NodeKeys, advanceKeys, newKeyPair } from './node-keys.ts';
-import { SilentPeers } from './silent-peers.ts';
+import { SilentPeers, hasDisconnectedPeer } from './silent-peers.ts';
 import { TunnelDevice, type TunnelDeviceOptions } from './tunnel-device.ts';
 import type { TunnelPeer, TunnelPlan } from './tunnel-plan.ts';
 
@@ -43,6 +43,7 @@ export class NetworkEncryption {
   #failure: string | undefined;
   #silent: readonly TunnelPeer[] = [];
   #listener: ((status: EncryptionStatus) => void) | undefined;
+  #isConnected = (): boolean => false;
   #timer: NodeJS.Timeout | undefined;
   #ticks = 0;
   #isClosed = false;
@@ -79,8 +80,9 @@ export class NetworkEncryption {
       : { [WIREGUARD_PROBLEM_LABEL]: this.#obstacle };
   }
 
-  watch(listener: (status: EncryptionStatus) => void): void {
+  watch(listener: (status: EncryptionStatus) => void, isConnected: () => boolean): void {
     this.#listener = listener;
+    this.#isConnected = isConnected;
   }
 
   /**
@@ -153,8 +155,8 @@ export class NetworkEncryption {
     }
   }
 
-  #rotate(): void {
-    const input = { self: this.#self, isInUse: this.#plan !== undefined, nowMs: Date.now(), newKeyPair };
+  #rotate({ canExpire = false } = {}): void {
+    const input = { self: this.#self, canExpire, nowMs: Date.now(), newKeyPair };
     const keys = advanceKeys(this.#keys, input);
     if (keys === this.#keys) {
       return;
@@ -208,8 +210,12 @@ export class NetworkEncryption {
     } else {
       // The device may vanish during the observation. The reconcile pass then recreates it.
       const state = isLost ? undefined : await this.#device.observe().catch(() => undefined);
-      this.#silent =
-        state === undefined ? [] : this.#silentPeers.observe(plan.peers ?? [], state, Date.now());
+      const { peers = [] } = plan;
+      this.#silent = state === undefined ? [] : this.#silentPeers.observe(peers, state, Date.now());
+      // Every peer that uses the tunnel must be able to receive the next key from the leader.
+      if (state !== undefined && this.#isConnected() && !hasDisconnectedPeer(peers, state, Date.now())) {
+        this.#rotate({ canExpire: true });
+      }
       await this.#reconcile();
     }
     this.#notify(isCheckDue);

@@ -8,18 +8,18 @@ const next = newKeyPair(5000, 1);
 
 function advance(
   keys: NodeKeys,
-  { publicKey = current.publicKey, generation = 0, nowMs = 5000, isInUse = true },
+  { publicKey = current.publicKey, generation = 0, nowMs = 5000, canExpire = true },
 ): NodeKeys {
   const self = { nodeId: 'n1', publicKey, port: 1, rotation: { generation, intervalMs: INTERVAL_MS } };
-  return advanceKeys(keys, { self, nowMs, isInUse, newKeyPair: () => next });
+  return advanceKeys(keys, { self, nowMs, canExpire, newKeyPair: () => next });
 }
 
 test.each([
   ['a young key', { nowMs: 5999 }, false],
   ['an old key', { nowMs: 6000 }, true],
-  ['an old key without a tunnel', { nowMs: 6000, isInUse: false }, false],
+  ['an old key that must stay in use', { nowMs: 6000, canExpire: false }, false],
   ['a key from the future', { nowMs: 4000 }, true],
-  ['a requested rotation without a tunnel', { generation: 1, isInUse: false }, true],
+  ['a key whose rotation was requested', { generation: 1, canExpire: false }, true],
 ])('decides whether to replace %s', (_, input, isReplaced) => {
   expect(advance({ current }, input)).toEqual(isReplaced ? { current, next } : { current });
 });
@@ -31,5 +31,5 @@ test('switches to the next key only when the leader distributes it', () => {
 
 test('keeps an old key while the leader does not know it', () => {
   const keys = { current };
-  expect(advanceKeys(keys, { self: undefined, isInUse: true, nowMs: 1e12, newKeyPair })).toBe(keys);
+  expect(advanceKeys(keys, { self: undefined, canExpire: true, nowMs: 1e12, newKeyPair })).toBe(keys);
 });

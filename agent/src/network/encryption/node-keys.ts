@@ -25,8 +25,8 @@ export function newKeyPair(nowMs: number, generation: number): KeyPair {
 interface RotationInput {
   /** This node as the leader distributes it. */
   readonly self: WireGuardPeer | undefined;
-  /** Whether the tunnel exists. A key that encrypts nothing does not expire. */
-  readonly isInUse: boolean;
+  /** Whether a key that has reached its age may be replaced now. A requested rotation does not wait. */
+  readonly canExpire: boolean;
   readonly nowMs: number;
   readonly newKeyPair: typeof newKeyPair;
 }
@@ -36,7 +36,7 @@ interface RotationInput {
  * when the leader distributes it, which is when its peers switch too. Without a leader, the current key stays in use.
  */
 export function advanceKeys(keys: NodeKeys, input: RotationInput): NodeKeys {
-  const { self, isInUse, nowMs } = input;
+  const { self, canExpire, nowMs } = input;
   const { current, next } = keys;
   if (next !== undefined) {
     return self?.publicKey === next.publicKey ? { current: next } : keys;
@@ -46,7 +46,7 @@ export function advanceKeys(keys: NodeKeys, input: RotationInput): NodeKeys {
   }
   const { generation, intervalMs } = self.rotation;
   // The distance, so that a key from before a clock correction expires too.
-  const isExpired = isInUse && Math.abs(nowMs - current.createdAtMs) >= intervalMs;
+  const isExpired = canExpire && Math.abs(nowMs - current.createdAtMs) >= intervalMs;
   // A restore of the cluster can lower the generation.
   return isExpired || generation !== current.generation
     ? { current, next: input.newKeyPair(nowMs, generation) }

@@ -17,6 +17,8 @@ export interface TunnelPeer {
   readonly publicKey: string;
   readonly address: string;
   readonly port: number;
+  /** Whether the peer is connected to the managers. */
+  readonly isReady: boolean;
   /** Whether the peer must have its tunnel by now, so that a missing handshake is a fault. */
   readonly isExpected: boolean;
 }
@@ -48,6 +50,7 @@ export function planTunnel(
         publicKey: key.publicKey,
         address: peer.addr,
         port: key.port,
+        isReady: peer.isReady,
         isExpected: peer.isReady && (hasIngress || serving.has(peer.nodeId)),
       });
     }

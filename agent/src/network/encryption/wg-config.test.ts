@@ -8,6 +8,7 @@ const peers = Array.from({ length: 500 }, (_, at) => ({
   publicKey: `key${String(at)}`,
   address: `10.1.${String(at >> 8)}.${String(at & 255)}`,
   port: 7947,
+  isReady: true,
   isExpected: true,
 }));
 const config = { privateKey: 'PRIVATE', publicKey: 'own', port: 7947, peers };

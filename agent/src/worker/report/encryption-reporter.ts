@@ -17,7 +17,11 @@ interface Ports {
 }
 
 /** Reports the conditions of the WireGuard tunnel, and sends the node's description when its public key changes. */
-export function reportEncryption(ports: Ports, send: (message: AgentMessage) => boolean): void {
+export function reportEncryption(
+  ports: Ports,
+  send: (message: AgentMessage) => boolean,
+  isConnected: () => boolean,
+): void {
   const { networks, conditions, describe, log } = ports;
   // Each session starts with the description, so the initial labels need no message.
   let sent = networks.encryption?.labels();
@@ -38,5 +42,5 @@ export function reportEncryption(ports: Ports, send: (message: AgentMessage) => 
       sent = labels;
       void publish();
     }
-  });
+  }, isConnected);
 }
