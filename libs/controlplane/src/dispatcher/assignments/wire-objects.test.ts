@@ -1,7 +1,7 @@
 import { SESSION_LEVEL, Task, type Service } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { toWireService, toWireTask } from './wire-objects.ts';
+import { toWireNetwork, toWireService, toWireTask } from './wire-objects.ts';
 
 const meta = { id: 'a', version: 1, createdAtMs: 0, updatedAtMs: 0 };
 const ports = [{ protocol: 'tcp', targetPort: 80, publishedPort: 8080, publishMode: 'ingress' } as const];
@@ -64,4 +64,13 @@ test('sends an agent only the task fields of 0.1.0, because released agents reje
     const sent = toWireTask(task, { service: undefined, sessionLevel });
     expect(Object.keys(sent).sort()).toEqual(released.sort());
   }
+});
+
+test.each([
+  ['false', { other: '1' }],
+  ['', { other: '1', encrypted: '' }],
+])('sends the option encrypted="%s" only if it encrypts', (encrypted, expected) => {
+  const ipam = [{ subnet: '10.0.1.0/24', gateway: '10.0.1.1' }];
+  const spec = { name: 'db', driverOpts: { other: '1', encrypted } };
+  expect(toWireNetwork({ ...meta, spec, vni: 4097, ipam })?.driverOpts).toEqual(expected);
 });

@@ -5,6 +5,8 @@ import {
   stopSettingsOf,
   evenPortsOf,
   hasPeerDiscovery,
+  ENCRYPTED_OPTION,
+  isEncryptedNetwork,
   isIpv6Pool,
   isServingTask,
   isTerminalState,
@@ -56,8 +58,17 @@ export function toWireNetwork(network: Network): WireNetwork | undefined {
     isInternal: network.spec.internal === true,
     isIngress: network.spec.ingress === true,
     isAttachable: network.spec.attachable === true,
-    driverOpts: network.spec.driverOpts,
+    driverOpts: toWireDriverOpts(network.spec.driverOpts),
   });
+}
+
+/** Omits `encrypted=false`, because an older agent rejects the option with any value. */
+function toWireDriverOpts(driverOpts: WireNetwork['driverOpts']): WireNetwork['driverOpts'] {
+  if (driverOpts === undefined || isEncryptedNetwork(driverOpts)) {
+    return driverOpts;
+  }
+  const { [ENCRYPTED_OPTION]: _disabled, ...others } = driverOpts;
+  return others;
 }
 
 /** Undefined while the node has never had a session and so no address is known. */
