@@ -14,6 +14,7 @@ import { buildkitRoutes } from './buildkit/gateway.ts';
 import type { DockerApiContext } from './context.ts';
 import { Exchange } from './http/exchange.ts';
 import { hijackableRequestClass } from './http/hijackable-request.ts';
+import { RequestQueue } from './http/request-queue.ts';
 import { Router, type Route } from './http/router.ts';
 import { buildRoutes } from './routes/builds.ts';
 import { containerStreamRoutes } from './routes/container-streams.ts';
@@ -74,6 +75,7 @@ export class DockerApiServer {
   readonly #router: Router;
   /** The routes of each TLS connection, which are bound to its client certificate. */
   readonly #remoteRouters = new WeakMap<Socket, Router>();
+  readonly #requests = new RequestQueue();
   readonly #server: Server;
   /** All open connections, including hijacked ones, which the HTTP server does not track. */
   readonly #sockets = new Set<Socket>();
@@ -90,7 +92,7 @@ export class DockerApiServer {
       IncomingMessage: hijackableRequestClass((method, url) => this.#isHijackRoute(method, url)),
     });
     this.#server.on('request', (request, response) => {
-      void this.#serve(request, response);
+      this.#requests.add(request.socket, response, () => void this.#serve(request, response));
     });
     this.#server.on('upgrade', (request, _socket, head) => {
       this.#serveUpgrade(request, head);
@@ -159,7 +161,6 @@ export class DockerApiServer {
     const { socket } = request;
     const response = new ServerResponse(request);
     response.shouldKeepAlive = false;
-    response.assignSocket(socket);
     response.once('finish', () => {
       socket.end();
       socket.resume();
@@ -167,7 +168,16 @@ export class DockerApiServer {
     socket.on('error', (error) => {
       this.#context.log.debug({ err: error }, 'Docker API client connection failed');
     });
-    void this.#serve(request, response, { socket, head });
+    this.#requests.add(socket, response, () => {
+      try {
+        response.assignSocket(socket);
+      } catch {
+        // Node is still sending a response that it generated itself, such as 417.
+        socket.destroy();
+        return;
+      }
+      void this.#serve(request, response, { socket, head });
+    });
   }
 
   async #serve(

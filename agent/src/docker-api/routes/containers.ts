@@ -22,6 +22,7 @@ import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
 import { removalRoutes } from './container-removal.ts';
 import { checkEndpoints } from './endpoint-checks.ts';
+import { withFilterTimeout } from './filter-timeout.ts';
 import { pruneCutoff } from './prune.ts';
 import { addVolumesFrom } from './volumes-from.ts';
 
@@ -88,12 +89,13 @@ async function list({ engine, remote }: DockerApiContext, exchange: Exchange): P
   const summaries = await engine.containers.list({ all: true, withSizes: exchange.flag('size') });
   // Masking comes first, so that a filter cannot confirm a guess.
   const visible = summaries.map((summary) => remote?.maskContainer(summary) ?? summary);
-  const selected = selectContainers(visible, {
+  const selection = {
     filters,
     imageIds: await descendantImages(engine.images, filters.get('ancestor') ?? []),
     all: exchange.flag('all'),
     limit: Math.max(0, exchange.integer('limit') ?? 0),
-  });
+  };
+  const selected = withFilterTimeout(filters, () => selectContainers(visible, selection));
   const nowMs = Date.now();
   exchange.sendJson(
     200,

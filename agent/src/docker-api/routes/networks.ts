@@ -25,6 +25,7 @@ import { localNetworkToDocker, servicesToDocker } from '../convert/network-json.
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
 import { checkEndpoints, checkNetworkMode } from './endpoint-checks.ts';
+import { withFilterTimeout } from './filter-timeout.ts';
 import { pruneCutoff } from './prune.ts';
 import { onManager } from './swarm-access.ts';
 
@@ -108,7 +109,7 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
   const networks = await allNetworks(context, isDangling !== undefined);
   exchange.sendJson(
     200,
-    networks.filter((network) => isListed(network, filters, isDangling)),
+    withFilterTimeout(filters, () => networks.filter((network) => isListed(network, filters, isDangling))),
   );
 }
 

@@ -13,6 +13,7 @@ import type { DockerApiContext } from '../context.ts';
 import { volumeLabels, volumeToDocker } from '../convert/volume-json.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
+import { withFilterTimeout } from './filter-timeout.ts';
 import { neededVolumes } from './prune-protection.ts';
 
 export function volumeRoutes(context: DockerApiContext): Route[] {
@@ -36,15 +37,15 @@ async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<v
   const isDangling = booleanFilter(filters, 'dangling');
   const [found, { volumePluginProblems = [] }] = await Promise.all([engine.volumes.list(), engine.info()]);
   exchange.sendJson(200, {
-    Volumes: found
-      .filter(
+    Volumes: withFilterTimeout(filters, () =>
+      found.filter(
         (volume) =>
           (isDangling === undefined || isDangling === (volume.usedBy.length === 0)) &&
           matchesExactly(filters, 'driver', volume.driver) &&
           matchesPattern(filters, 'name', [volume.name]) &&
           matchesLabels(filters, volumeLabels(volume)),
-      )
-      .map((volume) => volumeToDocker(volume)),
+      ),
+    ).map((volume) => volumeToDocker(volume)),
     Warnings: volumePluginProblems.length === 0 ? null : volumePluginProblems,
   });
 }

@@ -1,13 +1,10 @@
 import { hostname } from 'node:os';
-import { runInNewContext } from 'node:vm';
 
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { compileLogPattern, compileLogTag } from '@skep/model';
 
+import { withSyncTimeout } from '../../process/sync-timeout.ts';
 import type { ContainerConfig } from './container-config.ts';
-
-/** A pattern with catastrophic backtracking, or an expensive template, must not block swarmd. */
-const TIMEOUT_MS = 500;
 
 /** The parts of a container that log options can read. They include only what `docker inspect` shows. */
 export interface LoggedContainer {
@@ -55,16 +52,11 @@ function matchNames(option: string, text: string, names: readonly string[]): rea
   }
   try {
     const pattern = compileLogPattern(text);
-    return withTimeout(() => names.map((name) => pattern.test(name)));
+    return withSyncTimeout(() => names.map((name) => pattern.test(name)));
   } catch (cause: unknown) {
     const message = `log opt '${option}' is invalid or too slow to match; use a simpler regular expression`;
     throw new SwarmError('invalid_argument', message, { cause });
   }
-}
-
-/** Interrupts synchronous work that takes too long. */
-function withTimeout<T>(work: () => T): T {
-  return runInNewContext('work()', { work }, { timeout: TIMEOUT_MS }) as T;
 }
 
 /** Expands the log option `tag`. The default is the short container ID. @throws SwarmError `invalid_argument` */
@@ -94,7 +86,7 @@ export function logTag({ id, name, imageId, createdAtMs, config, effective }: Lo
     ContainerCreated: new Date(createdAtMs).toISOString(),
   };
   try {
-    return withTimeout(() => compileLogTag(template)(fields));
+    return withSyncTimeout(() => compileLogTag(template)(fields));
   } catch (cause: unknown) {
     const message = "log opt 'tag' is too slow to expand; use a simpler template";
     throw isSwarmError(cause) ? cause : new SwarmError('invalid_argument', message, { cause });
