@@ -1,6 +1,8 @@
 import { X509Certificate, generateKeyPairSync, hash } from 'node:crypto';
+import { once } from 'node:events';
+import { request, type IncomingMessage } from 'node:http';
 
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
 import { DOCKER_GATE_PATHS, type BodyOf, type Client } from '@skep/contract';
 import { sendRequest } from '@skep/io/http';
@@ -145,4 +147,39 @@ test.each(['', 'text', pemOf('secp256k1')])('rejects the unusable key %#', async
   await expect(issue(root, { publicKeyPem: key })).rejects.toMatchObject({
     fields: [{ path: 'publicKeyPem' }],
   });
+});
+
+/** Returns the HTTP status of swarmd's request for a grant. */
+async function authorize(headers: Readonly<Record<string, string>>, isRecheck: boolean): Promise<unknown> {
+  const { socketPath } = server.config;
+  const path = DOCKER_GATE_PATHS.authorize;
+  const sent = request({
+    socketPath,
+    path,
+    method: 'POST',
+    headers: { ...headers, 'content-type': 'application/json' },
+  });
+  sent.end(JSON.stringify({ access: 'signed-in', audit: 'none', request: '', isRecheck }));
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  return response.resume().statusCode;
+}
+
+test('a manager applies a pending revocation before it admits a request', async () => {
+  const { headers, item } = await issue(root);
+  expect(await authorize(headers, false)).toBe(201);
+  vi.spyOn(cluster.first, 'catchUp').mockImplementationOnce(async () => {
+    await root.call('removeDockerCertificate', { params: { certificate: item.id } });
+  });
+  expect(await authorize(headers, false)).toBe(401);
+});
+
+test('open connections survive an election, but not a partition', async () => {
+  const { headers } = await issue(root);
+  cluster.elect(undefined);
+  expect(await authorize(headers, true)).toBe(201);
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 16_000);
+  onTestFinished(() => now.mockRestore());
+  expect([await authorize(headers, true), await authorize(headers, false)]).toEqual([503, 503]);
+  cluster.elect(cluster.first);
+  expect(await authorize(headers, false)).toBe(201);
 });

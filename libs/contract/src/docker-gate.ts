@@ -44,6 +44,8 @@ export const DockerAccessRequest = z.strictObject({
   request: z.string().max(500),
   /** Which outcomes get an audit entry. */
   audit: z.enum(['none', 'denial', 'all']),
+  /** Marks the periodic check of open connections, which tolerates a leader election. */
+  isRecheck: z.boolean().optional(),
 });
 export type DockerAccessRequest = z.infer<typeof DockerAccessRequest>;
 

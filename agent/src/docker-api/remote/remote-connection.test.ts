@@ -108,16 +108,20 @@ test('the audit entry names the object, and omits other parameters', async () =>
   });
 });
 
-test('a connection is outdated after any change of its grant, even if a later request was admitted', async () => {
-  let role: Role = 'admin';
-  const connection = connect(() => grantOf(role));
+test('a connection closes after any change of its grant', async () => {
+  const connection = connect(() => grantOf('admin'));
   await connection.requireAdmin('');
-  expect(
-    [grantOf('admin'), grantOf('viewer'), undefined].map((grant) => connection.isOutdated(grant)),
-  ).toEqual([false, true, true]);
-  role = 'viewer';
-  await connection.requireAdmin('');
-  expect(connection.isOutdated(grantOf('viewer'))).toBe(true);
+  expect([grantOf('admin'), grantOf('viewer'), undefined].map((grant) => connection.recheck(grant))).toEqual([
+    true,
+    false,
+    false,
+  ]);
+});
+
+test('a revoked certificate cannot keep a connection that was never admitted', () => {
+  const connection = connect(() => grantOf('viewer'));
+  const checks = Array.from({ length: 10 }, () => connection.recheck(undefined));
+  expect([checks[0], checks.at(-1)]).toEqual([true, false]);
 });
 
 test.each([

@@ -13,6 +13,8 @@ import { ROUTE_ACCESS, type RouteAccess } from './route-access.ts';
 /** Query parameters that name the object of a request. Others, such as build arguments, may contain secrets. */
 const AUDITED_PARAMETERS = ['name', 'names', 'fromImage', 'tag', 't', 'container', 'path'];
 const REQUEST_LENGTH_MAX = 500;
+/** A new connection with an invalid certificate stays open long enough to receive the error message. */
+const FAILED_CHECKS_MAX = 5;
 
 /** These routes only return an error. */
 const UNSERVED: ReadonlySet<string> = new Set(
@@ -25,20 +27,23 @@ export class RemoteConnection implements RemoteClient {
   readonly #peer: Peer;
   /** The grant of the latest request, under which its stream may still run. */
   #grant: DockerGrant | undefined;
-  /** Whether requests were admitted under different grants. HTTP pipelining lets an earlier one continue. */
-  #hasMixedGrants = false;
+  #failedChecks = 0;
 
   constructor(gate: Pick<ManagerGate, 'authorize' | 'swarmOf'>, peer: Peer) {
     this.#gate = gate;
     this.#peer = peer;
   }
 
-  /** Whether the connection has been admitted to anything that `current` may no longer permit. */
-  isOutdated(current: DockerGrant | undefined): boolean {
-    return this.#grant !== undefined && (this.#hasMixedGrants || !isDeepEqual(this.#grant, current));
+  /** Returns whether the connection may stay open. `current` is undefined if the certificate is not valid. */
+  recheck(current: DockerGrant | undefined): boolean {
+    if (this.#grant !== undefined) {
+      return isDeepEqual(this.#grant, current);
+    }
+    this.#failedChecks = current === undefined ? this.#failedChecks + 1 : 0;
+    return this.#failedChecks <= FAILED_CHECKS_MAX;
   }
 
-  /** Returns the routes of this connection. Each asks the manager before it runs. */
+  /** Returns the routes of this connection. The manager authorizes each request before it runs. */
   restrict(context: DockerApiContext, routesOf: (context: DockerApiContext) => Route[]): Route[] {
     const routes = routesOf({ ...context, swarm: this.#gate.swarmOf(this.#peer), remote: this });
     return routes.map((route) => ({
@@ -74,12 +79,10 @@ export class RemoteConnection implements RemoteClient {
   }
 
   async #authorize(access: RouteAccess, request: string): Promise<void> {
-    const grant = await this.#gate.authorize(this.#peer, {
+    this.#grant = await this.#gate.authorize(this.#peer, {
       ...access,
       request: request.slice(0, REQUEST_LENGTH_MAX),
     });
-    this.#hasMixedGrants = this.isOutdated(grant);
-    this.#grant = grant;
   }
 }
 

@@ -1,6 +1,6 @@
 import type { DockerAccess, DockerAccessRequest } from '@skep/contract';
 
-export type RouteAccess = Omit<DockerAccessRequest, 'request'>;
+export type RouteAccess = Pick<DockerAccessRequest, 'access' | 'audit'>;
 
 type Rule = readonly [access: DockerAccess, audit: RouteAccess['audit'], endpoints: string];
 

@@ -120,10 +120,10 @@ export class TlsListener {
   async #recheck(peer: Peer, open: ReadonlyMap<TLSSocket, RemoteConnection>): Promise<void> {
     const { gate, log } = this.#options;
     const grant = await gate
-      .authorize(peer, { access: 'signed-in', audit: 'none', request: '' })
+      .authorize(peer, { access: 'signed-in', audit: 'none', request: '', isRecheck: true })
       .catch(() => undefined);
     for (const [socket, connection] of open) {
-      if (connection.isOutdated(grant)) {
+      if (!connection.recheck(grant)) {
         log.info(
           { from: socket.remoteAddress, certificate: peer.sha256 },
           'closed a Docker API connection: its access has changed',

@@ -14,17 +14,21 @@ import { issueDockerServer } from '@skep/controlplane/certificates';
 import { SwarmError, type Clock } from '@skep/kernel';
 import { activeDockerListener, requireDockerListener } from '@skep/orchestrator/control/docker-listener';
 
-import { assertAccess, deployerPermissionsIn } from '../../access/authorization.ts';
+import { assertAccess, authorize, deployerPermissionsIn } from '../../access/authorization.ts';
 import type { Principal } from '../../access/principal.ts';
 import { AuditLog } from '../../audit/audit-log.ts';
 import { FailureAudit } from '../../audit/failure-audit.ts';
 import { Authenticator } from '../../auth/authenticator.ts';
 import { listenAddress, type ManagerConfig } from '../../core/config.ts';
+import { LeaderClient } from '../../core/leader-client.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { isMaskedFor } from '../../masking/mask.ts';
 import { contextOf, isFromAgent } from '../../request/request-context.ts';
 import { unknownRoute } from '../../request/unknown-route.ts';
 import { validateValue } from '../../request/validate.ts';
+
+/** How long open connections remain authorized on a manager that has no leader. */
+const LEADERLESS_MS_MAX = 15_000;
 
 const KeyBody = z.strictObject({ publicKeyPem: z.string() });
 
@@ -34,6 +38,7 @@ export class DockerGateController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Authenticator) private readonly authenticator: Authenticator,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
     @Inject(AuditLog) private readonly auditLog: AuditLog,
     @Inject(FailureAudit) private readonly failures: FailureAudit,
     @Inject(CONFIG) private readonly config: ManagerConfig,
@@ -69,8 +74,12 @@ export class DockerGateController {
   /** A request is audited before swarmd executes it, so the entry means that it was permitted. */
   @Post(DOCKER_GATE_PATHS.authorize.slice(1))
   async authorize(@Req() request: Request): Promise<DockerGrant> {
-    const principal = this.#principalOf(request, 'token');
+    const authenticated = this.#principalOf(request, 'token');
     const body = validateValue(DockerAccessRequest, request.body);
+    await this.#requireCurrentState(body);
+    const principal = this.controlPlane.view((tx) =>
+      authorize(tx, authenticated, { access: 'signed-in', nowMs: this.clock.nowMs() }),
+    );
     const caller = { principal, requestId: contextOf(request).requestId };
     const target = { kind: 'node', id: this.controlPlane.nodeId, name: this.config.hostname };
     const note = { action: 'docker.request', target, detail: body.request };
@@ -87,6 +96,20 @@ export class DockerGateController {
       await this.auditLog.record(caller, { ...note, outcome: 'ok' });
     }
     return grant;
+  }
+
+  /** A partitioned manager misses revocations and cannot write audit entries, so it must not grant access to its host. */
+  async #requireCurrentState({ isRecheck = false }: DockerAccessRequest): Promise<void> {
+    const sinceMs = this.leader.leaderlessSinceMs;
+    if (sinceMs !== undefined && this.clock.nowMs() - sinceMs > LEADERLESS_MS_MAX) {
+      throw new SwarmError(
+        'unavailable',
+        'this manager cannot verify client certificates, because it has no leader; use another manager, or connect with SSH',
+      );
+    }
+    if (!isRecheck) {
+      await this.controlPlane.catchUp();
+    }
   }
 
   #grant(principal: Principal, { access, request }: DockerAccessRequest): DockerGrant {
