@@ -4,7 +4,7 @@ import { useEffect } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { DockerListenerView } from '@skep/contract';
-import { formatHostPort } from '@skep/kernel';
+import { formatHostPort } from '@skep/kernel/host-port';
 
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
