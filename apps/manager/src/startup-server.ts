@@ -82,10 +82,11 @@ export class StartupServer {
         }
         handle(request).then(
           (value) => {
+            // Before the response: swarmd takes the next successful connection as a sign that the API is ready.
+            server.close(() => {
+              resolve(value);
+            });
             response.writeHead(204, { connection: 'close' }).end(() => {
-              server.close(() => {
-                resolve(value);
-              });
               server.closeAllConnections();
             });
           },
