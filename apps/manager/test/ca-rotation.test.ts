@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 
 import { MANAGER_LEVEL } from '@skep/model';
+import { requireCluster } from '@skep/orchestrator/control/cluster';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
@@ -11,9 +12,7 @@ test('a rotation shows both roots and the progress of each node, but no key', as
   onTestFinished(() => server.stop());
   cluster.commit((tx) => {
     tx.patch('cluster', cluster.clusterId, {
-      historyKey: 'CANARY',
-      channelKey: 'CANARY',
-      consoleProxyKey: 'CANARY',
+      ca: { ...requireCluster(tx).ca, historyKey: 'CANARY', channelKey: 'CANARY', consoleProxyKey: 'CANARY' },
     });
     for (const { id, manager } of tx.list('node')) {
       tx.patch('node', id, {

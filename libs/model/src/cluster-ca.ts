@@ -16,6 +16,20 @@ export const ClusterCa = z.strictObject({
 export type ClusterCa = z.infer<typeof ClusterCa>;
 
 /**
+ * The root that signs, with all keys that a rotation stores. They must stay in here: managers of 0.1.0 and 0.2.0
+ * return unknown fields of the cluster to every viewer, but not those of `ca`.
+ */
+export const SigningCa = z.strictObject({
+  ...ClusterCa.shape,
+  /** The key of `caRotation.other`, until the phase `retire`. */
+  otherKeyPem: z.string().optional(),
+  /** In hex. This and the next two keys are derived from `keyPem` until that changes for the first time. */
+  historyKey: z.string().optional(),
+  channelKey: z.string().optional(),
+  consoleProxyKey: z.string().optional(),
+});
+
+/**
  * The phases of a CA rotation. Each ends when every node has confirmed it.
  *
  * - `trust`: nodes add the new root to their trusted roots. The old root still signs.
@@ -30,7 +44,7 @@ export const CaRotation = z.strictObject({
   stepId: z.string(),
   startedAtMs: z.int(),
   /** The root that does not sign: the new one in `trust`, and the outgoing one afterwards. */
-  other: ClusterCa,
+  other: ClusterCa.omit({ keyPem: true }),
   /** The rotation is returning to the root with which it started. */
   isCancelled: z.boolean().optional(),
 });

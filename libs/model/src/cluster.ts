@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import { AlertThresholds } from './alert-thresholds.ts';
-import { CaRotation, ClusterCa } from './cluster-ca.ts';
+import { CaRotation, SigningCa } from './cluster-ca.ts';
 import { DockerListener } from './docker-listener.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
@@ -36,14 +36,9 @@ export const Cluster = z.strictObject({
   ...objectMetaShape,
   ...changedFromShape,
   spec: ClusterSpec,
-  /** The root that signs node certificates. */
-  ca: ClusterCa,
+  ca: SigningCa,
   /** Present during a rotation of the root. */
   caRotation: CaRotation.optional(),
-  /** In hex. This and the next two keys are derived from `ca.keyPem` until that changes for the first time. */
-  historyKey: z.string().optional(),
-  channelKey: z.string().optional(),
-  consoleProxyKey: z.string().optional(),
   joinTokens: z.strictObject({ worker: z.string(), manager: z.string() }),
   /** The key that wraps the managers' data encryption keys. Present while `spec.autoLockManagers` is set. */
   unlockKey: z.string().optional(),

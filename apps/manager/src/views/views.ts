@@ -45,9 +45,6 @@ export function toClusterView(cluster: Cluster): ClusterView {
   const {
     ca,
     caRotation: _caRotation,
-    historyKey: _historyKey,
-    channelKey: _channelKey,
-    consoleProxyKey: _consoleProxyKey,
     joinTokens: _joinTokens,
     unlockKey: _unlockKey,
     setup: _setup,
@@ -67,7 +64,7 @@ export function toClusterView(cluster: Cluster): ClusterView {
   };
 }
 
-export function toRootCaView({ certificatePem, externalUrls }: ClusterCa): ClusterView['ca'] {
+export function toRootCaView({ certificatePem, externalUrls }: Omit<ClusterCa, 'keyPem'>): ClusterView['ca'] {
   return defined({
     certificatePem,
     fingerprint: fingerprintOf(certificatePem),

@@ -134,7 +134,7 @@ describe('an external CA', () => {
 
 test('encrypted data stays readable after a change of the CA key, and the proxy key is replaced', () => {
   const env = caRotationEnv(String, (count) => Buffer.alloc(count, 'random'));
-  const rotated = { ...cluster, ...env.detachedKeys(cluster), ca: { ...cluster.ca, keyPem: '' } };
+  const rotated = { ...cluster, ca: { ...cluster.ca, ...env.detachedKeys(cluster), keyPem: '' } };
   expect([...historyKeyOf(rotated)]).toEqual([...historyKeyOf(cluster)]);
   const encrypted = encryptCredentials(cluster, { password: 'secret' }, (count) => Buffer.alloc(count));
   expect(decryptCredentials(rotated, encrypted)).toEqual({ password: 'secret' });

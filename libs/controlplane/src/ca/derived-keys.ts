@@ -9,8 +9,8 @@ import type { Cluster } from '@skep/model';
  * Returns the key with which proxies identify themselves to the managers' API. The source address would not do,
  * because every container on a proxy's host shares it.
  */
-export function consoleProxyKeyOf({ ca, consoleProxyKey }: Pick<Cluster, 'ca' | 'consoleProxyKey'>): string {
-  return consoleProxyKey ?? sha256Hex(new TextEncoder().encode(`console proxy\n${ca.keyPem}`));
+export function consoleProxyKeyOf({ ca }: Pick<Cluster, 'ca'>): string {
+  return ca.consoleProxyKey ?? sha256Hex(new TextEncoder().encode(`console proxy\n${ca.keyPem}`));
 }
 
 function storedOrDerived(
@@ -24,11 +24,11 @@ function storedOrDerived(
 }
 
 /** Returns the key that encrypts the history database. */
-export function historyKeyOf(cluster: Pick<Cluster, 'id' | 'ca' | 'historyKey'>): Uint8Array {
-  return storedOrDerived(cluster, cluster.historyKey, 'skep history');
+export function historyKeyOf(cluster: Pick<Cluster, 'id' | 'ca'>): Uint8Array {
+  return storedOrDerived(cluster, cluster.ca.historyKey, 'skep history');
 }
 
 /** Returns the key that encrypts the credentials of notification channels. */
-export function channelKeyOf(cluster: Pick<Cluster, 'id' | 'ca' | 'channelKey'>): Uint8Array {
-  return storedOrDerived(cluster, cluster.channelKey, 'skep notification channels');
+export function channelKeyOf(cluster: Pick<Cluster, 'id' | 'ca'>): Uint8Array {
+  return storedOrDerived(cluster, cluster.ca.channelKey, 'skep notification channels');
 }

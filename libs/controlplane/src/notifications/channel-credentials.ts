@@ -21,7 +21,7 @@ const CIPHER = 'aes-256-gcm';
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
 
-type KeySource = Pick<Cluster, 'id' | 'ca' | 'channelKey'>;
+type KeySource = Pick<Cluster, 'id' | 'ca'>;
 
 export function encryptCredentials(
   cluster: KeySource,

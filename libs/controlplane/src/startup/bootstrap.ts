@@ -9,6 +9,7 @@ import {
   DEFAULT_SUBNET_PREFIX_LENGTH,
   defaultClusterSpec,
 } from '@skep/model';
+import { repeatCaRotationPhase } from '@skep/orchestrator/control/ca-rotation';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import { beginRecovery } from '@skep/orchestrator/control/volumes/volume';
 import type { WriteTx } from '@skep/store';
@@ -252,6 +253,7 @@ async function takeOverRestored(
       demoteLostManagers(tx, identity.nodeId);
       createFirstNode(tx, options);
       beginRecovery(tx);
+      repeatCaRotationPhase(tx, options);
     },
   );
   options.log.warn({ clusterId: identity.clusterId }, 'cluster restored from a backup');

@@ -1,4 +1,5 @@
 import type { Node } from '@skep/model';
+import { repeatCaRotationPhase } from '@skep/orchestrator/control/ca-rotation';
 import type { WriteTx } from '@skep/store';
 import type { Logger } from 'pino';
 
@@ -27,10 +28,12 @@ export async function finishForcedStart(
         detail: `removed managers: ${names}`,
       }),
     },
-    (tx) =>
-      demoteLostManagers(tx, manager.nodeId)
+    (tx) => {
+      repeatCaRotationPhase(tx, options);
+      return demoteLostManagers(tx, manager.nodeId)
         .map(({ id, description }) => description?.hostname ?? id)
-        .join(', '),
+        .join(', ');
+    },
   );
   options.log.warn(
     { givenUp: value },

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 import { until } from '@skep/kernel/testing';
 import { certificateConfigOf, patchCertificateConfig } from '@skep/orchestrator';
+import { caRotationProgress, recordCaRotationResult, rotateCa } from '@skep/orchestrator/control/ca-rotation';
 import { updateCluster, requireCluster } from '@skep/orchestrator/control/cluster';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
@@ -10,6 +11,8 @@ import type { ControlPlane } from '../api/control-plane-api.ts';
 import { isLocked, unlockDirectory } from '../autolock/locked-directory.ts';
 import { newUnlockKey, parseUnlockKey, replaceUnlockKey, syncUnlockKey } from '../autolock/unlock-key.ts';
 import { openBackup } from '../backups/format/backup-file.ts';
+import { caRotationEnv } from '../ca-rotation/rotation-env.ts';
+import { createRootCa } from '../ca/authority.ts';
 import type { UpdateContext } from '../state/state-access.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 
@@ -57,10 +60,35 @@ async function threeManagers(): Promise<{ first: ControlPlane; others: ControlPl
   return { first, others };
 }
 
+/** Starts a CA rotation in which one node has confirmed the first phase. */
+async function startRotation(leader: ControlPlane): Promise<void> {
+  const root = { ...(await createRootCa(Date.now(), 'next')), fingerprint: 'next' };
+  await leader.update(context(), (tx) => {
+    rotateCa(
+      tx,
+      root,
+      caRotationEnv(() => 'step', bytes),
+    );
+    tx.create('node', {
+      id: 'worker',
+      spec: { role: 'worker', availability: 'active' },
+      status: { state: 'down', addr: '' },
+    });
+    recordCaRotationResult(tx, 'worker', { stepId: 'step' });
+  });
+  expect(rotationState(leader)).toBe('done');
+}
+
+function rotationState(manager: ControlPlane): string | undefined {
+  return manager.view(caRotationProgress).find(({ id }) => id === 'worker')?.state;
+}
+
 describe('a forced new cluster', () => {
   test('keeps all state on a single manager, and demotes the lost managers', async () => {
     const { first, others } = await threeManagers();
     await addConfig(await (cluster as TestCluster).leader(), 'kept');
+    await startRotation(await (cluster as TestCluster).leader());
+    await until('the survivor has the rotation', () => rotationState(first) === 'done');
     for (const { nodeId } of others) {
       await cluster?.stop(nodeId);
     }
@@ -71,6 +99,7 @@ describe('a forced new cluster', () => {
     expect(survivor.status()).toMatchObject({ isLeader: true });
     expect(survivor.status().managers.map(({ nodeId }) => nodeId)).toEqual([first.nodeId]);
     expect(configs(survivor)).toEqual(['kept']);
+    expect(rotationState(survivor)).toBe('offline');
     const roles = survivor.view((tx) =>
       Object.fromEntries(
         tx.list('node').map(({ id, spec, manager }) => [id, [spec.role, manager !== undefined]]),
@@ -162,6 +191,7 @@ describe('backup and restore', () => {
       patchCertificateConfig(tx, { internalCa });
       tx.create('certificate', { id: 'shop', name: 'shop', source: 'uploaded', bundle });
     });
+    await startRotation(first);
     const before = first.view((tx) => tx.cluster());
     const { file, rev } = await first.backup(PASSPHRASE);
     await addConfig(first, 'too-late');
@@ -172,6 +202,8 @@ describe('backup and restore', () => {
     const restored = await group.restore({ logIndex: header.logIndex, data });
     expect(restored.status()).toMatchObject({ isLeader: true, clusterId: before?.id });
     expect(configs(restored)).toEqual(['kept']);
+    // The node may have removed the new root since the backup.
+    expect(rotationState(restored)).toBe('offline');
     expect(restored.view(certificateConfigOf).internalCa).toEqual(internalCa);
     expect(restored.view((tx) => tx.get('certificate', 'shop')?.bundle)).toEqual(bundle);
     const after = restored.view((tx) => tx.cluster());

@@ -25,7 +25,7 @@ function setUp(levels: Record<string, number> = { a: SESSION_LEVEL, b: SESSION_L
   const env: CaRotationEnv = {
     newId: () => `step${String((steps += 1))}`,
     newJoinToken: (rootPem) => `token-${rootPem}`,
-    detachedKeys: ({ historyKey, ca }) => ({ historyKey: historyKey ?? `from ${ca.keyPem}` }),
+    detachedKeys: ({ ca }) => ({ historyKey: ca.historyKey ?? `from ${ca.keyPem}` }),
   };
   store.run((tx) => {
     tx.patch('cluster', requireCluster(tx).id, { ca: rootOf('OLD') });
@@ -64,10 +64,27 @@ describe('a CA rotation', () => {
     expect([trustedRootsOf(cluster()), cluster().joinTokens.worker]).toEqual(['NEWOLD', 'token-NEW']);
     confirm('a', 'b');
     expect(trustedRootsOf(cluster())).toBe('NEW');
-    expect(cluster().caRotation?.other.keyPem).toBe('');
+    expect(JSON.stringify(cluster())).not.toContain('"OLD-key');
     confirm('a', 'b');
     expect(cluster().caRotation).toBeUndefined();
-    expect(cluster()).toMatchObject({ ca: rootOf('NEW'), historyKey: 'from OLD-key' });
+    expect(cluster().ca).toEqual({ ...rootOf('NEW'), historyKey: 'from OLD-key' });
+  });
+
+  test('stores keys only in `ca`, because released managers return all unknown fields to viewers', () => {
+    const { cluster, confirm, rotate } = setUp();
+    rotate();
+    for (let phase = 0; phase < 4; phase += 1) {
+      expect(JSON.stringify({ ...cluster(), ca: undefined })).not.toMatch(/(OLD|NEW)-key/);
+      confirm('a', 'b');
+    }
+  });
+
+  test('keeps the new key if the signer of the current root is replaced', () => {
+    const { cluster, confirm, rotate } = setUp();
+    rotate();
+    rotate(rootOf('OLD'));
+    confirm('a', 'b');
+    expect(cluster().ca).toMatchObject(rootOf('NEW'));
   });
 
   test('waits for an offline node until it is removed', () => {
@@ -93,7 +110,10 @@ describe('a CA rotation', () => {
     const { cluster, rotate } = setUp();
     const ca = { ...rootOf('OLD'), keyPem: '', externalUrls: ['https://ca.test'] };
     rotate(ca);
-    expect(cluster()).toMatchObject({ ca, historyKey: 'from OLD-key', joinTokens: { worker: 'w' } });
+    expect(cluster()).toMatchObject({
+      ca: { ...ca, historyKey: 'from OLD-key' },
+      joinTokens: { worker: 'w' },
+    });
     expect(cluster().caRotation).toBeUndefined();
   });
 
@@ -107,7 +127,7 @@ describe('a CA rotation', () => {
     cancel();
     expect(trustedRootsOf(cluster())).toBe(roots);
     Array.from({ length: phases + 1 }).forEach(() => confirm('a', 'b'));
-    expect([cluster().ca, cluster().caRotation]).toEqual([rootOf('OLD'), undefined]);
+    expect([cluster().ca, cluster().caRotation]).toMatchObject([rootOf('OLD'), undefined]);
   });
 
   test('cannot be cancelled once nodes may have removed the old root', () => {

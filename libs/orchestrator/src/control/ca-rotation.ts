@@ -1,4 +1,4 @@
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, present } from '@skep/kernel';
 import {
   supports,
   type CaRotation,
@@ -18,8 +18,8 @@ export interface CaRotationEnv extends ControlEnv {
   readonly newJoinToken: (rootPem: string) => string;
   /** Returns the keys to store before the CA key changes, because they are derived from it until then. */
   readonly detachedKeys: (
-    cluster: Pick<Cluster, 'id' | 'ca' | 'historyKey' | 'channelKey'>,
-  ) => Pick<Cluster, 'historyKey' | 'channelKey' | 'consoleProxyKey'>;
+    cluster: Pick<Cluster, 'id' | 'ca'>,
+  ) => Pick<Cluster['ca'], 'historyKey' | 'channelKey' | 'consoleProxyKey'>;
 }
 
 export interface NodeProgress {
@@ -85,14 +85,17 @@ export function rotateCa(tx: WriteTx, root: ClusterCa, env: CaRotationEnv): Clus
   const { ca, caRotation } = cluster;
   assertNodesCanRotate(tx);
   if (root.certificatePem === ca.certificatePem) {
-    return tx.update('cluster', { ...cluster, ...env.detachedKeys(cluster), ca: root });
+    const keys = defined({ ...env.detachedKeys(cluster), otherKeyPem: ca.otherKeyPem });
+    return tx.update('cluster', { ...cluster, ca: { ...root, ...keys } });
   }
+  const { keyPem: otherKeyPem, ...other } = root;
+  const withKey = { ...cluster, ca: { ...ca, otherKeyPem } };
   if (caRotation === undefined) {
-    const started = { phase: 'trust', stepId: env.newId(), startedAtMs: tx.nowMs, other: root } as const;
-    return tx.update('cluster', { ...cluster, caRotation: started });
+    const started = { phase: 'trust', stepId: env.newId(), startedAtMs: tx.nowMs, other } as const;
+    return tx.update('cluster', { ...withKey, caRotation: started });
   }
   if (caRotation.phase === 'trust' && root.certificatePem === caRotation.other.certificatePem) {
-    return tx.update('cluster', { ...cluster, caRotation: { ...caRotation, other: root } });
+    return tx.update('cluster', { ...withKey, caRotation: { ...caRotation, other } });
   }
   throw new SwarmError(
     'failed_precondition',
@@ -126,18 +129,25 @@ export function cancelCaRotation(tx: WriteTx, env: CaRotationEnv): Cluster {
 /** Exchanges the two roots. The join tokens contain the digest of the root that signs, so they change with it. */
 function enterIssue(cluster: Cluster, rotation: CaRotation, env: CaRotationEnv): Cluster {
   const { certificatePem } = rotation.other;
+  const { ca } = cluster;
+  const { fingerprint, externalUrls } = ca;
+  const other = defined<CaRotation['other']>({
+    certificatePem: ca.certificatePem,
+    fingerprint,
+    externalUrls,
+  });
+  const keyPem = present(ca.otherKeyPem, 'key of the other root');
   return {
     ...cluster,
-    ...env.detachedKeys(cluster),
-    ca: rotation.other,
-    caRotation: { ...rotation, phase: 'issue', stepId: env.newId(), other: cluster.ca },
+    ca: { ...rotation.other, ...env.detachedKeys(cluster), keyPem, otherKeyPem: ca.keyPem },
+    caRotation: { ...rotation, phase: 'issue', stepId: env.newId(), other },
     joinTokens: { worker: env.newJoinToken(certificatePem), manager: env.newJoinToken(certificatePem) },
   };
 }
 
 function enterRetire(cluster: Cluster, rotation: CaRotation, env: ControlEnv): Cluster {
-  const other = { ...rotation.other, keyPem: '' };
-  return { ...cluster, caRotation: { ...rotation, phase: 'retire', stepId: env.newId(), other } };
+  const { otherKeyPem: _retired, ...ca } = cluster.ca;
+  return { ...cluster, ca, caRotation: { ...rotation, phase: 'retire', stepId: env.newId() } };
 }
 
 /**
@@ -166,6 +176,17 @@ export function advanceCaRotation(tx: WriteTx, env: CaRotationEnv): void {
       ? 'The CA rotation is cancelled: all nodes trust only the original root'
       : 'The CA rotation is complete: all nodes trust only the new root',
   });
+}
+
+/**
+ * Makes every node confirm the current phase again, after the state went back in time. A node may have undone the
+ * phase since it confirmed it, and the next phase would then lock it out.
+ */
+export function repeatCaRotationPhase(tx: WriteTx, env: ControlEnv): void {
+  const { id, caRotation } = requireCluster(tx);
+  if (caRotation !== undefined) {
+    tx.patch('cluster', id, { caRotation: { ...caRotation, stepId: env.newId() } });
+  }
 }
 
 /** Stores a node's result, unless the node or the phase is gone. */

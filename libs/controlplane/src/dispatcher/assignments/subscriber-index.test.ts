@@ -50,16 +50,19 @@ describe('with 100 nodes, 10 of them on a network', () => {
   });
 });
 
-test('a change of publishIpv6 affects every node', () => {
-  const subscribers = new SubscriberIndex();
-  HUNDRED.forEach((node) => {
-    subscribers.upsert(node);
-  });
-  const cluster = new MemoryCluster();
-  cluster.apply({ kind: 'cluster', index: 0, value: 0, isGone: false });
-  const old = cluster.view.cluster();
-  const event = { ...cluster.changed.at(-1)?.event, old, new: { ...old, publishIpv6: true } as Cluster };
-  expect([
-    ...subscribers.affectedBy(cluster, event as Parameters<typeof subscribers.affectedBy>[1], []),
-  ]).toHaveLength(100);
-});
+test.each([{ publishIpv6: true }, { ca: { consoleProxyKey: 'new' } }])(
+  'the cluster change %j affects every node',
+  (change) => {
+    const subscribers = new SubscriberIndex();
+    HUNDRED.forEach((node) => {
+      subscribers.upsert(node);
+    });
+    const cluster = new MemoryCluster();
+    cluster.apply({ kind: 'cluster', index: 0, value: 0, isGone: false });
+    const old = cluster.view.cluster();
+    const event = { ...cluster.changed.at(-1)?.event, old, new: { ...old, ...change } as Cluster };
+    expect([
+      ...subscribers.affectedBy(cluster, event as Parameters<typeof subscribers.affectedBy>[1], []),
+    ]).toHaveLength(100);
+  },
+);

@@ -175,6 +175,7 @@ function hasSameSettings(before: Cluster | undefined, after: Cluster | undefined
   return (
     isDeepEqual(before?.proxy, after?.proxy) &&
     before?.acmeThumbprint === after?.acmeThumbprint &&
+    before?.ca.consoleProxyKey === after?.ca.consoleProxyKey &&
     before?.publishIpv6 === after?.publishIpv6 &&
     isDeepEqual(keyRotationOf(before), keyRotationOf(after)) &&
     isDeepEqual(logSettingsOf(before), logSettingsOf(after))
