@@ -291,10 +291,8 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
   }
 
   async unpack(name: string, tar: Readable): Promise<void> {
-    const isNew = !this.has(name);
-    if (isNew) {
-      await this.create({ name });
-    }
+    // `create` can find the volume in a plugin. Removing that one would delete its data.
+    const isNew = !this.has(name) && (await this.create({ name })).driver === 'local';
     const holder = newHexId(randomBytes);
     try {
       await this.acquire(name, holder, (root) => this.#fill(name, root, tar));

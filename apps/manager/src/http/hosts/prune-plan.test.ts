@@ -48,6 +48,11 @@ test('keeps task containers and running containers, with their images and volume
   expect(names(planPruneOf(at, content, { ...ALL, kinds: ['image', 'volume'] }))).toEqual([]);
 });
 
+test('keeps the volumes of plugins', () => {
+  const volumes = ['local', 'rclone'].map((driver) => ({ ...volume(driver, []), driver }));
+  expect(names(planPruneOf(at, { containers: [], images: [], volumes }, ALL))).toEqual(['local']);
+});
+
 test('counts a shared layer once, and not while a remaining image uses it', () => {
   const images = [
     image('a', { base: 100, a: 1 }),

@@ -1,5 +1,6 @@
 import type { PruneItem } from '@skep/contract';
 import { defined } from '@skep/kernel';
+import { isPluginDriver } from '@skep/model';
 import type { VolumeNeed } from '@skep/orchestrator';
 import type { HostContainer, HostImage, ContainerReference, HostResponse, HostVolume } from '@skep/wire';
 
@@ -48,7 +49,9 @@ export function planPruneOf(at: NodeRef, content: HostContent, options: PruneOpt
       options.imageNeed(image) === undefined,
   );
   const volumes = content.volumes.filter(
-    ({ name, usedBy, isAnonymous }) =>
+    ({ name, driver, usedBy, isAnonymous }) =>
+      // The plugin could delete the data, which other nodes or clusters may use.
+      !isPluginDriver(driver) &&
       isFree(usedBy) &&
       (isAnonymous || options.withNamed) &&
       options.volumeNeed(at.nodeId, name) === undefined,
