@@ -8,6 +8,7 @@ import { endpointTable } from './apps/console/tools/endpoint-table.ts';
 const ISOLATED = [
   'agent/src/engine/container/logs/{log-limits,log-store,drivers/log-forwarder}.test.ts',
   'apps/cli/src/commands/{why/why,engine/image-push}.test.ts',
+  'apps/cli/src/migrate/apply/apply.test.ts',
   'apps/console/ui/format/wall-time.test.ts',
 ];
 

@@ -230,7 +230,18 @@ test('plan lists what moves, and changes nothing', async () => {
 });
 
 test('a final pass that fails starts the old service again', async () => {
+  // Simulates the helper of a concurrent run, which copies another volume.
+  const other = await swarm.docker(
+    'h1',
+    'create',
+    '--label=skep.migrate.helper',
+    '-v',
+    '/other',
+    HELPER_IMAGE,
+    'sh',
+  );
   await migrateOk('apply --prepare-only files');
+  await swarm.docker('h1', 'rm', '-v', other);
   expect(await oldSpecs()).toEqual(originalSpecs);
   // A process outside Docker writes between the final pass and its verification.
   const { exitCode, output } = await migrate('apply files', (request) => {

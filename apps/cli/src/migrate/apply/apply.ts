@@ -1,5 +1,12 @@
 import { limitConcurrency } from '@skep/io/concurrency';
-import { SwarmError, errorMessage, formatDurationMs, isDeepEqual, isSwarmError } from '@skep/kernel';
+import {
+  SwarmError,
+  errorMessage,
+  formatDurationMs,
+  isDeepEqual,
+  isSwarmError,
+  type ErrorCode,
+} from '@skep/kernel';
 
 import { note, noteWarnings, print } from '../../terminal/output.ts';
 import { composeFileOf } from '../plan/compose-file.ts';
@@ -7,12 +14,14 @@ import type { Finding } from '../plan/findings.ts';
 import type { VolumePlan, WorkloadPlan } from '../plan/plan.ts';
 import { keyOfCopy } from '../plan/volumes.ts';
 import { startInDocker, stopInDocker } from './docker-switch.ts';
-import { readTarget, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
+import { readTarget, removeHelpers, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
 import { copyNodeLabels, createObjects, prepareImages } from './prepare.ts';
 import { deployInSkep, dryRun, saveFile, waitInSkep, type Deploy } from './skep-switch.ts';
 import { VolumeMove } from './volumes.ts';
 
 const CONCURRENT_VOLUMES = 4;
+/** After any other error, a deploy may still take effect. */
+const REJECTIONS: readonly ErrorCode[] = ['invalid_argument', 'failed_precondition', 'permission_denied'];
 
 interface StepState extends Snapshot {
   /** The workloads of the step that have not moved yet. */
@@ -26,8 +35,7 @@ export async function applyPlan(
   { source, plan }: Snapshot,
   { isPrepareOnly }: { readonly isPrepareOnly: boolean },
 ): Promise<void> {
-  const cleanUp = (): Promise<void> => migration.helpers.removeAll({ isSwarm: !migration.options.isCompose });
-  await cleanUp();
+  await removeHelpers(migration, plan);
   try {
     await copyNodeLabels(migration, plan.nodes);
     for (const step of plan.steps) {
@@ -42,13 +50,13 @@ export async function applyPlan(
         );
         print(`${names.join(', ')}: already moved`);
       } else {
-        await new Step(migration, names).run(isPrepareOnly);
+        await new Step(migration, names).run(step, isPrepareOnly);
       }
     }
     await createObjects(migration, source, [plan.leftovers]);
   } finally {
     migration.line.clear();
-    await cleanUp().catch((error: unknown) =>
+    await removeHelpers(migration, plan).catch((error: unknown) =>
       noteWarnings([`cannot remove the helper containers: ${errorMessage(error)}`]),
     );
   }
@@ -61,12 +69,17 @@ function assertUnblocked(subject: string, findings: readonly Finding[]): void {
   }
 }
 
+/** Identifies the copies that move. They change when Docker reschedules a task, which then has other data or none. */
+const copiesOf = (step: readonly WorkloadPlan[]): string[] =>
+  step.flatMap(({ phase, volumes }) => (phase === 'moved' ? [] : volumes.map(keyOfCopy))).sort();
+
 /** Moves the workloads that stop and start together. */
 class Step {
   readonly #migration: Migration;
   readonly #names: readonly string[];
   readonly #title: string;
   readonly #moves = new Map<string, VolumeMove>();
+  #isDeploySent = false;
 
   constructor(migration: Migration, names: readonly string[]) {
     this.#migration = migration;
@@ -74,7 +87,8 @@ class Step {
     this.#title = names.join(', ');
   }
 
-  async run(isPrepareOnly: boolean): Promise<void> {
+  /** `confirmed` is the step as the user has seen it in the plan. */
+  async run(confirmed: readonly WorkloadPlan[], isPrepareOnly: boolean): Promise<void> {
     const migration = this.#migration;
     const planned = await this.#read();
     const deploys = await this.#prepare(planned);
@@ -95,11 +109,17 @@ class Step {
         `${this.#title} changed in Docker during the copy; run the command again`,
       );
     }
+    if (!isDeepEqual(copiesOf(confirmed), copiesOf(current.step))) {
+      throw new SwarmError(
+        'failed_precondition',
+        `a task of ${this.#title} now uses a volume on another Docker node; check that it has the right data, and run the command again`,
+      );
+    }
     const startedMs = performance.now();
     await this.#switchOver(current, deploys);
     await waitInSkep(
       migration,
-      deploys.map(({ workload }) => workload),
+      confirmed.map(({ workload }) => workload),
     ).catch((error: unknown) => {
       const hint = `${this.#title} is deployed in Skep and stopped in Docker; fix it in Skep, or run "swarm migrate undo ${this.#names.join(' ')}"`;
       throw new SwarmError(isSwarmError(error) ? error.code : 'internal', `${errorMessage(error)}\n${hint}`, {
@@ -107,6 +127,8 @@ class Step {
       });
     });
     const downtime = formatDurationMs(performance.now() - startedMs);
+    // A user or a concurrent run may have started the old services since they were stopped.
+    await this.#read();
     await this.#forEach(current.volumes, (move) => move.discard());
     print(`${this.#title}: moved, ${downtime} from the stop in Docker until all tasks ran in Skep`);
   }
@@ -164,6 +186,7 @@ class Step {
       const { volumes } = await this.#stopAndCopy(current);
       await this.#forEach(volumes, (move, { origin = '' }) => move.commit(origin));
       await this.#forEach(volumes, (move) => move.waitUntilKnown());
+      this.#isDeploySent = true;
       for (const deploy of deploys) {
         await deployInSkep(migration, deploy);
       }
@@ -177,7 +200,7 @@ class Step {
   async #stopAndCopy(current: StepState): Promise<StepState> {
     await stopInDocker(this.#migration, current, current.step);
     const stopped = await this.#read();
-    if (stopped.volumes.some(({ origin }) => origin === undefined)) {
+    if (stopped.step.some(({ phase, services }) => phase === 'pending' && services.length > 0)) {
       throw new SwarmError('failed_precondition', `${this.#title} was started again in Docker`);
     }
     await this.#forEach(stopped.volumes, (move, volume) => move.copyRest(volume));
@@ -198,7 +221,8 @@ class Step {
       if (
         step.length < plan.steps.flat().length ||
         volumes.some(({ isCommitted }) => isCommitted) ||
-        code === 'unavailable'
+        code === 'unavailable' ||
+        (this.#isDeploySent && !REJECTIONS.includes(code))
       ) {
         return withHint(manual);
       }

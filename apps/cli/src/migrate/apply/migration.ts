@@ -40,6 +40,12 @@ export async function takeSnapshot(
   return { source, target, plan: planMigration(source, target, { ...options, ...selection }) };
 }
 
+/** Removes the helpers that this run or an interrupted one has started for a plan. */
+export function removeHelpers({ helpers, options }: Migration, { steps }: MigrationPlan): Promise<void> {
+  const volumes = steps.flat().flatMap((item) => item.volumes.map(({ name }) => name));
+  return helpers.remove({ isSwarm: !options.isCompose, volumes });
+}
+
 export async function readTarget(client: Client): Promise<TargetState> {
   const headers = LINEARIZABLE;
   const missing: TargetState['missing'][number][] = [];

@@ -4,7 +4,7 @@ import { print } from '../../terminal/output.ts';
 import { servicesInSkep, type WorkloadPlan } from '../plan/plan.ts';
 import { keyOfCopy } from '../plan/volumes.ts';
 import { startInDocker } from './docker-switch.ts';
-import { takeSnapshot, type Migration, type Snapshot } from './migration.ts';
+import { removeHelpers, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
 import { removeFromSkep } from './skep-switch.ts';
 import { VolumeMove } from './volumes.ts';
 
@@ -43,7 +43,7 @@ export async function checkUndo(migration: Migration, { plan, target }: Snapshot
 
 /** Removes the workloads from Skep, and then starts them in Docker. A workload that was only prepared loses its staged data. */
 export async function undoPlan(migration: Migration, { source, target, plan }: Snapshot): Promise<void> {
-  await migration.helpers.removeAll({ isSwarm: !migration.options.isCompose });
+  await removeHelpers(migration, plan);
   for (const step of plan.steps.toReversed()) {
     for (const { workload } of step.filter(isTouched)) {
       await removeFromSkep(migration, workload, target);

@@ -86,14 +86,23 @@ export class DockerHelpers {
     }
   }
 
-  /** Removes all helpers, including those of an interrupted run. */
-  async removeAll({ isSwarm }: { readonly isSwarm: boolean }): Promise<void> {
+  /** Removes the helpers, including those of an interrupted run. Those of other volumes may belong to a concurrent run. */
+  async remove({
+    isSwarm,
+    volumes,
+  }: {
+    readonly isSwarm: boolean;
+    readonly volumes: readonly string[];
+  }): Promise<void> {
     const { manager, engines } = this.#source;
     for (const { ID } of isSwarm ? await manager.get<{ ID: string }[]>(`/services?${HELPERS}`) : []) {
       await manager.call('DELETE', `/services/${ID}`).catch(ignoreNotFound);
     }
     for (const engine of engines.values()) {
-      for (const { Id } of await engine.get<EngineContainer[]>(`/containers/json?all=1&${HELPERS}`)) {
+      const helpers = await engine.get<EngineContainer[]>(`/containers/json?all=1&${HELPERS}`);
+      for (const { Id } of helpers.filter(({ Mounts }) =>
+        Mounts?.some(({ Name = '' }) => volumes.includes(Name)),
+      )) {
         await engine.call('DELETE', `/containers/${Id}?force=1`).catch(ignoreNotFound);
       }
     }

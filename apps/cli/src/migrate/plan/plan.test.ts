@@ -129,6 +129,9 @@ const twoReplicas = { Mode: { Replicated: { Replicas: 2 } } };
 const db = service('a_db', mounting('data'));
 const placement = (nodeId: string) =>
   ({ name: 'data', nodeId, node: nodeId, state: 'unused', hasData: true }) as VolumePlacementView;
+const NFS = { type: 'nfs', device: ':/x' };
+const skepVolume = (changes: object) =>
+  ({ name: 'data', nodeId: 's1', labels: {}, ...changes }) as TargetState['volumes'][number];
 const secret = (Spec: object) => ({ ID: 'sid', Spec: { Name: 'key', ...Spec } }) as DockerPayload;
 const secretUser = service('a_web', {
   Secrets: [{ SecretID: 'sid', SecretName: 'key', File: { Name: 'key' } }],
@@ -177,6 +180,70 @@ describe('blockers', () => {
     [
       'needs the plugin rclone',
       { services: [db], nodes: [dockerNode(1, { volumes: [{ ...volume('data'), Driver: 'rclone' }] })] },
+      {},
+    ],
+    ['cannot read volume data on Docker node old1', { services: [db], nodes: [unreachable], tasks: [] }, {}],
+    ['may have anonymous volumes on old1', { services: [service('a_web')], nodes: [unreachable] }, {}],
+    [
+      'host path /var/lib/docker/volumes/x/_data',
+      { services: [service('a_db', mounting('/var/lib/docker/volumes/x/_data', 'bind'))] },
+      {},
+    ],
+    [
+      'volume data-1 on old1 has another driver',
+      {
+        services: [service('a_db', mounting('data-{{.Task.Slot}}'))],
+        nodes: [dockerNode(1, { volumes: [volume('data-1', NFS)] })],
+      },
+      {},
+    ],
+    [
+      'volume data on old1 has another driver',
+      {
+        services: [service('a_db', mounting('data'), {}, twoReplicas)],
+        nodes: [dockerNode(1), dockerNode(2, { volumes: [volume('data', NFS)] })],
+        tasks: [task('a_db'), task('a_db', 'd2', 2)],
+      },
+      {},
+    ],
+    ['is mounted from nfs :/x', { services: [db] }, { volumes: [skepVolume({ mountedFrom: 'nfs :/x' })] }],
+    [
+      'a_db and b_db use different copies',
+      {
+        services: [db, service('b_db', mounting('data'))],
+        nodes: twoNodes,
+        tasks: [task('a_db'), task('b_db', 'd2')],
+      },
+      { nodes: [skepNode(1), skepNode(2)] },
+    ],
+    [
+      'no active Skep node can run a_web with the constraints engine.labels.zone==a',
+      { services: [service('a_web', {}, { Placement: { Constraints: ['engine.labels.zone==a'] } })] },
+      {},
+    ],
+    [
+      'reserves generic resources',
+      {
+        services: [
+          service(
+            'a_web',
+            {},
+            {
+              Resources: {
+                Reservations: { GenericResources: [{ DiscreteResourceSpec: { Kind: 'gpu', Value: 1 } }] },
+              },
+            },
+          ),
+        ],
+      },
+      {},
+    ],
+    [
+      'needs the encrypted network back, which new1 cannot use',
+      {
+        services: [service('a_web', {}, { Networks: [{ Target: 'id-back' }] })],
+        networks: [network('back', '10.0.3.0/24', { Options: { encrypted: '' } })],
+      },
       {},
     ],
     ['another volume data on s2', { services: [db] }, { placements: [placement('s2')] }],
@@ -332,6 +399,33 @@ test('a tag is pinned to the digest that runs, and an NFS volume is mounted agai
   });
 });
 
+test('a service without tasks keeps the driver of its volume, and a managed plugin becomes a host service', () => {
+  const nodes = [
+    dockerNode(1, { volumes: [{ ...volume('data', { path: '/x' }), Driver: 'vieux/sshfs:latest' }] }),
+  ];
+  const { first } = plan({ services: [db], nodes, tasks: [] });
+  expect(first.services[0]?.spec.task.container.mounts?.[0]?.volume?.driver).toEqual({
+    name: 'sshfs',
+    options: { path: '/x' },
+  });
+  expect(plan({ services: [db], nodes }).blockers).toContain('needs the plugin sshfs,');
+});
+
+test('the plan reports data that a task may not get', () => {
+  const { engine: _, ...down } = dockerNode(2);
+  const { report } = plan(
+    {
+      services: [service('a_db', mounting('data'), {}, twoReplicas)],
+      nodes: [dockerNode(1), down],
+      tasks: [task('a_db'), task('a_db', 'd1', 2)],
+    },
+    { nodes: [skepNode(1), skepNode(2)] },
+  );
+  expect(report.workloads[0]?.differences.join()).toMatch(
+    /old2 cannot be reached.*replicas of a_db share volume data/,
+  );
+});
+
 describe('a stopped service', () => {
   const marker = { clusterId: 'c', stopId: 'one', instances: [{ nodeId: 'd2', slot: 1 }] };
   const EndpointSpec = { Ports: [{ TargetPort: 80 }] };
@@ -365,6 +459,10 @@ describe('a stopped service', () => {
       first: { phase: 'moved' },
       blockers: '',
     });
+    const withLabels = (labels: object) =>
+      plan(source, { services, volumes: [skepVolume({ labels })] }).blockers;
+    expect(withLabels({ 'skep.migrate.origin': 'd2 one' })).toBe('');
+    expect(withLabels({})).toContain("volume data there is not a copy of Docker's");
     const restarted = { ...stopped, Spec: { ...stopped.Spec, ...twoReplicas } };
     expect(plan({ services: [restarted] }, { services }).blockers).toContain('Docker runs a again');
     expect(plan(source, { clusterId: 'other' }).blockers).toContain('another Skep cluster');

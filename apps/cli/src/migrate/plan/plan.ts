@@ -9,8 +9,10 @@ import { planLeftovers } from './leftovers.ts';
 import { IMPORT_LABEL, ORIGIN_LABEL } from './markers.ts';
 import { hostnameOf, moveConstraint, planNodes, type NodePlan } from './nodes.ts';
 import { namesUsedBy, planObjects, type ObjectContext, type ObjectKind, type ObjectPlan } from './objects.ts';
+import { checkPlacement, type PlacedService } from './placement.ts';
 import type { TargetState } from './target.ts';
-import { keyOfCopy, planMounts, withDeclaredVolumes, type SourceCopy } from './volumes.ts';
+import { withDeclaredVolumes } from './volume-drivers.ts';
+import { keyOfCopy, planMounts, type SourceCopy } from './volumes.ts';
 import { workloadsOf, type Workload } from './workloads.ts';
 
 export interface PlanOptions {
@@ -55,7 +57,10 @@ interface Context extends ObjectContext {
   readonly workloads: readonly Workload[];
 }
 
-type Draft = Omit<WorkloadPlan, 'volumes'> & { readonly copies: readonly SourceCopy[] };
+type Draft = Omit<WorkloadPlan, 'volumes'> & {
+  readonly copies: readonly SourceCopy[];
+  readonly placed: readonly PlacedService[];
+};
 
 const specsOf = ({ services, jobs }: Workload): ServiceSpec[] => [
   ...services.map(({ spec }) => spec),
@@ -122,7 +127,13 @@ function draftOf(workload: Workload, context: Context): Draft {
     const spec = withDeclaredVolumes(moveSpec(service.spec, workload, moves), service, mountContext);
     const { image, findings } = planImage(service, moves);
     const mounts = planMounts(service, spec, mountContext);
-    return { spec, image, copies: mounts.copies, findings: [...findings, ...mounts.findings] };
+    return {
+      spec,
+      image,
+      taskCount: service.instances.length,
+      copies: mounts.copies,
+      findings: [...findings, ...mounts.findings],
+    };
   });
   const used = (kind: 'secrets' | 'configs'): ObjectPlan['secrets'] =>
     source[kind].filter(({ Spec }) => uses(workload, kind, Spec.Name ?? ''));
@@ -138,6 +149,7 @@ function draftOf(workload: Workload, context: Context): Draft {
       : '; remove or rename one of them';
   return {
     ...{ workload, phase, objects },
+    placed: services,
     services: services.map(({ spec, image }) => ({ spec, image })),
     jobs: workload.jobs.map((spec) => moveSpec(spec, workload, moves)),
     copies: [
@@ -190,7 +202,7 @@ function moveSpec(spec: ServiceSpec, { kind }: Workload, moves: NodePlan['moves'
   };
 }
 
-const sharesVolume = (a: Draft, b: Draft): boolean =>
+const sharesVolume = (a: Pick<Draft, 'copies'>, b: Draft): boolean =>
   a.copies.some((copy) => b.copies.some((other) => keyOfCopy(copy) === keyOfCopy(other)));
 
 function groupBySharedVolumes(drafts: readonly Draft[]): Draft[][] {
@@ -202,7 +214,7 @@ function groupBySharedVolumes(drafts: readonly Draft[]): Draft[][] {
 
 /** Adds what depends on the other workloads. */
 function complete(
-  { copies, ...draft }: Draft,
+  { copies, placed, ...draft }: Draft,
   { group, drafts }: { readonly group: readonly Draft[]; readonly drafts: readonly Draft[] },
   context: Context,
 ): WorkloadPlan {
@@ -210,7 +222,7 @@ function complete(
   const outside = drafts.filter((other) => !group.includes(other));
   const volumes = copies.map((copy) => planCopy(copy, drafts, context.target));
   const partners = outside.filter(
-    (other) => sharesVolume({ ...draft, copies }, other) && (phase === 'moved' || other.phase !== 'moved'),
+    (other) => sharesVolume({ copies }, other) && (phase === 'moved' || other.phase !== 'moved'),
   );
   const cutOff = workload.networks.flatMap(({ name }) => {
     const others = outside
@@ -224,14 +236,19 @@ function complete(
           ),
         ];
   });
+  const all = drafts.flatMap((other) => other.placed);
   const findings = [
     ...partners.map((other) =>
       blocker(`it shares a volume with ${other.workload.name}; name both in the command`),
     ),
     ...draft.findings,
     ...(phase === 'moved'
-      ? []
-      : [...volumes.flatMap((volume) => checkTarget(volume, drafts, context)), ...cutOff]),
+      ? volumes.flatMap(({ name }) => checkMoved(workload, name, context.target))
+      : [
+          ...volumes.flatMap((volume) => checkTarget(volume, drafts, context)),
+          ...placed.flatMap((service) => checkPlacement(service, all, { ...context, workload })),
+          ...cutOff,
+        ]),
   ];
   return { ...draft, volumes, findings: withoutDuplicates(findings) };
 }
@@ -251,6 +268,19 @@ function planCopy(copy: SourceCopy, drafts: readonly Draft[], target: TargetStat
   return { ...copy, origin, previous, isCommitted: origin !== undefined && origin === labels[ORIGIN_LABEL] };
 }
 
+/** A user can deploy the stack to Skep after an interrupted run. Its tasks then create empty volumes. */
+function checkMoved(workload: Workload, name: string, { volumes, missing }: TargetState): Finding[] {
+  const present = volumes.filter((volume) => volume.name === name);
+  const isCopied = present.some(({ labels }) => labels[ORIGIN_LABEL] !== undefined);
+  return isCopied || present.length === 0 || missing.length > 0
+    ? []
+    : [
+        blocker(
+          `it runs in Skep, but volume ${name} there is not a copy of Docker's; to move the data, run "swarm migrate undo ${workload.name}" first`,
+        ),
+      ];
+}
+
 function checkTarget(volume: VolumePlan, drafts: readonly Draft[], { target, allowed }: Context): Finding[] {
   const { name, move, isCommitted } = volume;
   const node = hostnameOf(move.to);
@@ -263,7 +293,17 @@ function checkTarget(volume: VolumePlan, drafts: readonly Draft[], { target, all
     ({ nodeId, state }) => state !== 'stale' && !siblings.some((copy) => copy.move.to.id === nodeId),
   );
   const missing = target.missing.find(({ nodeId }) => nodeId === move.to.id);
+  const mountedFrom = target.volumes.find(
+    (other) => other.name === name && other.nodeId === move.to.id,
+  )?.mountedFrom;
   return [
+    ...(mountedFrom === undefined
+      ? []
+      : [
+          blocker(
+            `volume ${name} on ${node} is mounted from ${mountedFrom}, so a copy cannot replace it; remove it, or choose another node with --node`,
+          ),
+        ]),
     ...(missing === undefined ? [] : [blocker(`cannot list the volumes of ${node}: ${missing.reason}`)]),
     ...(rival === undefined
       ? []

@@ -1,6 +1,4 @@
-import { defined } from '@skep/kernel';
 import {
-  STACK_LABEL,
   constraintSubject,
   constraintsOf,
   expandTemplate,
@@ -17,12 +15,14 @@ import { blocker, difference, risk, type Finding, type Risk } from './findings.t
 import type { Instance } from './markers.ts';
 import { hostnameOf, unreachable, type NodeMove, type NodePlan } from './nodes.ts';
 import type { TargetState } from './target.ts';
+import { declares, isLocal, isMounted, pluginNameOf } from './volume-drivers.ts';
 import type { SourceService, Workload } from './workloads.ts';
 
 /** Paths that every host has, and that hold no data of a service. */
 const SYSTEM_PATH =
   /^\/(?:$|(?:dev|proc|sys|run|var\/run|var\/log|lib\/modules)(?:\/|$)|etc\/(?:localtime|timezone|hostname|machine-id|os-release)$)/;
-const DOCKER_DATA = /^\/var\/lib\/docker(?:\/|$)/;
+/** A path inside a volume is not matched, because it holds the data of a service. */
+const DOCKER_DATA = /^\/var\/lib\/docker(?:\/(?!volumes\/.)|$)/;
 const SWARM_SERVICE_LABEL = 'com.docker.swarm.service.id';
 
 /** A volume on one Docker node whose files are copied. */
@@ -47,12 +47,9 @@ interface Context {
 
 export const keyOfCopy = ({ name, move }: SourceCopy): string => `${move.from.id}/${name}`;
 
-const isLocal = ({ Driver, Options }: EngineVolume): boolean =>
-  Driver === 'local' && Options?.['type'] === undefined;
-
 /** Finds the data of a service. `spec` is its spec in Skep. */
 export function planMounts(service: SourceService, spec: ServiceSpec, context: Context): MountPlan {
-  const mounts = service.spec.task.container.mounts ?? [];
+  const mounts = spec.task.container.mounts ?? [];
   const plans = mounts.map((mount): MountPlan => {
     if (mount.type === 'volume' && mount.source !== undefined) {
       return planVolume({ ...service, spec }, { ...mount, source: mount.source }, context);
@@ -122,8 +119,11 @@ function checkAnonymous(
       ),
     ),
     ...(workload.isStopped ? [] : unchecked).map(({ hostname }) =>
-      difference(
-        `${spec.name} was not checked for anonymous volumes on ${hostname}, which cannot be reached; Docker deletes them when the task stops`,
+      risk(
+        'anonymous-volumes',
+        `${spec.name} may have anonymous volumes on ${hostname}, which cannot be reached; Docker deletes them when the task stops`,
+        `connect with --source-node ${hostname}=ssh://USER@HOST`,
+        allowed,
       ),
     ),
   ];
@@ -202,7 +202,9 @@ function planVolume(
         return;
       }
       const volume = move.from.engine.volumes.find(({ Name }) => Name === name);
-      if (volume !== undefined && isLocal(volume)) {
+      if (volume !== undefined && !declares(mount, volume)) {
+        findings.push(otherStorage(spec, name, move));
+      } else if (volume !== undefined && isLocal(volume)) {
         const size = volume.UsageData?.Size ?? -1;
         copies.push({ name, move, labels: volume.Labels ?? {}, sizeBytes: size < 0 ? undefined : size });
         findings.push(...checkCopy(spec, { name, move }, context));
@@ -210,17 +212,39 @@ function planVolume(
         findings.push(...checkMountedVolume({ ...service, instances: [instance] }, volume, context));
       }
     });
-  const left = holders
-    .filter((move) => !copies.some((copy) => copy.move === move))
-    .map(({ from }) => from.hostname);
-  if (left.length > 0) {
-    findings.push(
+  const left = holders.filter((move) => !copies.some((copy) => copy.move === move));
+  return { copies, findings: [...findings, ...checkOtherCopies(service, { mount, left }, context)] };
+}
+
+const otherStorage = ({ name }: ServiceSpec, volume: string, { from }: NodeMove): Finding =>
+  blocker(
+    `volume ${volume} on ${from.hostname} has another driver or other options than ${name} would use in Skep; give the mount and the volumes of all nodes the same ones`,
+  );
+
+/** Reports the copies that stay in Docker. A task that Docker has rescheduled leaves its data on the previous node. */
+function checkOtherCopies(
+  { spec, instances }: SourceService,
+  { mount, left }: { readonly mount: Mount; readonly left: readonly NodeMove[] },
+  { moves }: Context,
+): Finding[] {
+  const { source = '', volume } = mount;
+  const unchecked = [...moves.values()]
+    .map(({ from }) => from)
+    .filter(({ id, engine }) => engine === undefined && !instances.some(({ nodeId }) => nodeId === id));
+  return [
+    ...left.map(({ from }) =>
       difference(
-        `no task of ${spec.name} uses the volume ${mount.source} on ${left.join(', ')}, so that copy does not move with it`,
+        `no task of ${spec.name} uses the volume ${source} on ${from.hostname}, so that copy does not move with it`,
       ),
-    );
-  }
-  return { copies, findings };
+    ),
+    ...(isMounted(volume?.driver) ? [] : unchecked).map((node) =>
+      instances.length === 0
+        ? unreachable(node, `volume ${source}`)
+        : difference(
+            `${node.hostname} cannot be reached; if it has a copy of volume ${source}, that copy does not move`,
+          ),
+    ),
+  ];
 }
 
 function checkCopy(
@@ -263,17 +287,18 @@ function checkMountedVolume(
   context: Context,
 ): Finding[] {
   if (Driver !== 'local') {
+    const plugin = pluginNameOf(Driver);
     const hasPlugin = ({ description }: Node): boolean =>
-      description?.engine.plugins?.some(({ type, name }) => type === 'Volume' && name === Driver) === true;
+      description?.engine.plugins?.some(({ type, name }) => type === 'Volume' && name === plugin) === true;
     return context.target.nodes.some(hasPlugin)
       ? [
           difference(
-            `volume ${Name} is not copied; the plugin ${Driver} on Skep's nodes must provide the same storage`,
+            `volume ${Name} is not copied; the plugin ${plugin} on Skep's nodes must provide the same storage`,
           ),
         ]
       : [
           blocker(
-            `volume ${Name} needs the plugin ${Driver}, which no Skep node has; run it there as a host service`,
+            `volume ${Name} needs the plugin ${plugin}, which no Skep node has; run it there as a host service`,
           ),
         ];
   }
@@ -293,31 +318,4 @@ function checkMountedVolume(
         ),
       ]
     : [];
-}
-
-/** Declares each volume in its mount, as Docker has it, so that Skep can create it. */
-export function withDeclaredVolumes(
-  spec: ServiceSpec,
-  { instances }: Pick<SourceService, 'instances'>,
-  { workload, moves }: Context,
-): ServiceSpec {
-  const volumes = instances.flatMap(({ nodeId }) => moves.get(nodeId)?.from.engine?.volumes ?? []);
-  const mounts = spec.task.container.mounts?.map((mount): Mount => {
-    if (mount.type !== 'volume' || mount.source === undefined) {
-      return mount;
-    }
-    const found = volumes.find(({ Name }) => Name === mount.source);
-    const driver =
-      found === undefined
-        ? mount.volume?.driver
-        : isLocal(found)
-          ? undefined
-          : { name: found.Driver, options: found.Options ?? {} };
-    const labels =
-      workload.kind === 'service'
-        ? mount.volume?.labels
-        : { ...mount.volume?.labels, [STACK_LABEL]: workload.name };
-    return { ...mount, volume: defined({ ...mount.volume, driver, labels }) };
-  });
-  return { ...spec, task: { ...spec.task, container: defined({ ...spec.task.container, mounts }) } };
 }
