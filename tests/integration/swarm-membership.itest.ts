@@ -196,10 +196,12 @@ services:
 
 /** The tests run in order and share state. */
 describe('hosts that are also in a Docker Swarm', () => {
-  /** Holds the ports of a Docker manager until its input is closed. */
+  /** Holds the bridge and the ports of a Docker manager until its input is closed. */
   async function holdDockerPorts(host: string): Promise<ChildProcess> {
     const script = `net.createServer().listen(2377); net.createServer().listen(7946);
       dgram.createSocket('udp4').bind(7946, () => console.log('ready'));
+      child_process.execSync('ip link add docker0 type bridge');
+      process.on('exit', () => child_process.execSync('ip link del docker0'));
       process.stdin.on('end', () => process.exit()).resume();`;
     const [program = '', ...args] = fixture.lab.host(host).enter([process.execPath, '--eval', script]);
     const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });

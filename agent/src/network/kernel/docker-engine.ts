@@ -24,25 +24,29 @@ function readProcNet(name: string): string {
 }
 
 /** Returns the names of all network devices, including those that are down. */
-export function deviceNames(): string[] {
-  return [...readProcNet('dev').matchAll(/^\s*([^\s:]+):/gm)].map(([, name = '']) => name);
+export function deviceNames(read = readProcNet): string[] {
+  return [...read('dev').matchAll(/^\s*([^\s:]+):/gm)].map(([, name = '']) => name);
 }
 
 /** Whether dockerd has run since the last boot. Its bridges remain when it stops. */
-export function hasDockerBridge(): boolean {
-  return deviceNames().some((name) => name === 'docker0' || name === 'docker_gwbridge');
+export function hasDockerBridge(read = readProcNet): boolean {
+  return deviceNames(read).some((name) => name === 'docker0' || name === 'docker_gwbridge');
 }
 
 /** `stopped`: this host has been a node of a Docker Swarm since the last boot, and may become one again. */
 export type DockerSwarmState = 'running' | 'stopped' | 'absent';
 
-export function dockerSwarmState(): DockerSwarmState {
+export function dockerSwarmState(read = readProcNet): DockerSwarmState {
+  // Serf and MetalLB use the same gossip port.
+  if (!hasDockerBridge(read)) {
+    return 'absent';
+  }
   // A test by bind could take the port from a dockerd that is starting.
   const gossip = new RegExp(`^\\s*\\d+: [0-9A-F]+:${GOSSIP_PORT.toString(16).toUpperCase()} `, 'm');
-  if (gossip.test(readProcNet('udp')) || gossip.test(readProcNet('udp6'))) {
+  if (gossip.test(read('udp')) || gossip.test(read('udp6'))) {
     return 'running';
   }
-  return deviceNames().includes('docker_gwbridge') ? 'stopped' : 'absent';
+  return deviceNames(read).includes('docker_gwbridge') ? 'stopped' : 'absent';
 }
 
 /**
