@@ -3,7 +3,8 @@ import { SwarmError, defined } from '@skep/kernel';
 
 import { parseBuildTimeout } from '../../flags/build.ts';
 import { ago, note, print, printJson, printList, printRaw, type ListOptions } from '../../terminal/output.ts';
-import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import type { WaitFlags } from '../../wait/flags.ts';
+import { deployAndWait } from '../../wait/stack-deploy.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { collect, type Command } from '../command.ts';
 import { serviceNotes, printServices } from '../service/service.ts';
@@ -179,31 +180,34 @@ function registerDeployAndPlan(stack: Command): void {
       const [name = ''] = args;
       const template = await readTemplate(connection, name, options);
       const gitSource = parseGitSource(options);
+      const wait = { stack: name, flags: options };
       if (gitSource === undefined) {
         const input = inputOf(name, options, template);
         const timeoutMs = parseBuildTimeout('--build-timeout', options.buildTimeout);
         const deploy = { connection, stack: name, input, placement: { node: options.buildNode, timeoutMs } };
         const text = await withBuiltImages(deploy, planOptions(options), options.quiet === true);
-        const { plan } = await connection.client.call('deployStack', {
-          params: { stack: name },
-          body: defined({ ...text, ...planOptions(options), message: options.message }),
+        await deployAndWait(connection, wait, async () => {
+          const { plan } = await connection.client.call('deployStack', {
+            params: { stack: name },
+            body: defined({ ...text, ...planOptions(options), message: options.message }),
+          });
+          print(renderPlan(plan, input.warnings));
+          printDeferred(input.warnings);
+          // This is the only time that they are shown, because a secret cannot be read back.
+          template?.generatedPasswords.forEach(note);
         });
-        print(renderPlan(plan, input.warnings));
-        printDeferred(input.warnings);
-        // This is the only time that they are shown, because a secret cannot be read back.
-        template?.generatedPasswords.forEach(note);
       } else {
         const body = { ...gitSource, ...planOptions(options), ...parseSyncOptions(options) };
-        const response = withBuildSetting(connection, { stack: name, flags: options }, (setting) =>
-          connection.client.call('deployStackGit', {
-            params: { stack: name },
-            body: { ...body, ...setting },
-          }),
-        );
-        printDeployed(await followSync(connection, { stack: name, isQuiet: options.quiet }, response));
+        await deployAndWait(connection, wait, async () => {
+          const response = withBuildSetting(connection, wait, (setting) =>
+            connection.client.call('deployStackGit', {
+              params: { stack: name },
+              body: { ...body, ...setting },
+            }),
+          );
+          printDeployed(await followSync(connection, { stack: name, isQuiet: options.quiet }, response));
+        });
       }
-      const { items } = await connection.client.call('listServices', { query: { stack: name } });
-      await waitForConvergence(connection, items, options);
     });
 }
 
@@ -241,10 +245,10 @@ function registerRollback(stack: Command): void {
         return;
       }
       const { message } = options;
-      const { plan } = await client.call('deployStack', { params, body: defined({ ...body, message }) });
-      print(renderPlan(plan));
-      const { items } = await client.call('listServices', { query: { stack: name } });
-      await waitForConvergence(connection, items, options);
+      await deployAndWait(connection, { stack: name, flags: options }, async () => {
+        const { plan } = await client.call('deployStack', { params, body: defined({ ...body, message }) });
+        print(renderPlan(plan));
+      });
     });
 }
 
