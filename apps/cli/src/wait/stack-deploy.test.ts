@@ -8,8 +8,6 @@ const service = (specVersion: number, state?: string, startedAtMs = 5): ServiceV
     id: 'web',
     specVersion,
     previousSpecVersion: specVersion - 1,
-    spec: { name: 'good' },
-    previousSpec: { name: 'bad' },
     updateStatus: state && { state, startedAtMs },
   }) as ServiceView;
 
@@ -18,7 +16,7 @@ test.each(['rollback_started', 'rollback_completed', 'rollback_paused'])(
   (state) => {
     for (const before of [service(1), service(1, 'rollback_completed', 2), service(2, 'updating')]) {
       const target = asDeployed(service(3, state), before);
-      expect(target).toMatchObject({ specVersion: 2, spec: { name: 'bad' } });
+      expect(target).toMatchObject({ specVersion: 2 });
       expect(target.updateStatus).toBeUndefined();
     }
   },

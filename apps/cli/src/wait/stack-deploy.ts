@@ -22,12 +22,12 @@ export async function deployAndWait(
 const rollbackStartOf = ({ updateStatus }: ServiceTarget): number | undefined =>
   updateStatus?.state.startsWith('rollback') === true ? updateStatus.startedAtMs : undefined;
 
-/** A task can fail and start a rollback before the services are listed. The restored spec is not what was deployed. */
+/** A task can fail and start a rollback before the services are listed. The restored version is not what was deployed. */
 export function asDeployed(service: ServiceView, before: ServiceTarget | undefined): ServiceTarget {
   const startedAtMs = rollbackStartOf(service);
   if (startedAtMs === undefined || before === undefined || startedAtMs === rollbackStartOf(before)) {
     return service;
   }
-  const { updateStatus: _status, previousSpec = service.spec, ...rest } = service;
-  return { ...rest, spec: previousSpec, specVersion: service.previousSpecVersion ?? before.specVersion };
+  const { updateStatus: _status, previousSpecVersion = before.specVersion, ...rest } = service;
+  return { ...rest, specVersion: previousSpecVersion };
 }
