@@ -1,7 +1,6 @@
 import type { Readable } from 'node:stream';
 
 import { SwarmError, errorMessage, type Timers } from '@skep/kernel';
-import type { NodeDescription } from '@skep/model';
 import type { AgentMessage, HostResponse, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 import type { Logger } from 'pino';
 
@@ -45,8 +44,6 @@ export class NodeVolumes {
   readonly #directories: DirectoryFinder;
   #send: (message: AgentMessage) => void = () => undefined;
   #unsubscribe: () => void = () => undefined;
-  /** Set once the volume plugins have changed, because the description in a `hello` may then be outdated. */
-  #sendDescription: (() => void) | undefined;
   #cleanup: Promise<void> = Promise.resolve();
 
   constructor(options: NodeVolumesOptions) {
@@ -74,18 +71,10 @@ export class NodeVolumes {
     this.route = { prefix: PATH_PREFIX, serve: (...request) => this.#source.serve(...request) };
   }
 
-  /** `send` delivers a message to the leader. The node's description is sent when its volume plugins change. */
-  start(send: (message: AgentMessage) => void, describe?: () => Promise<NodeDescription>): void {
+  /** `send` delivers a message to the leader. */
+  start(send: (message: AgentMessage) => void, onPluginsChanged: () => void = () => undefined): void {
     this.#send = send;
-    this.#unsubscribe = this.#options.engine.volumes.plugins.registry.onChange(() => {
-      this.#sendDescription ??= () =>
-        void describe?.().then(
-          (description) => send({ t: 'description', description }),
-          (error: unknown) =>
-            this.#options.log.warn({ err: errorMessage(error) }, 'failed to describe the node'),
-        );
-      this.#sendDescription();
-    });
+    this.#unsubscribe = this.#options.engine.volumes.plugins.registry.onChange(onPluginsChanged);
     this.#cleanup = this.#store.removeLeftovers().catch((error: unknown) => {
       this.#options.log.warn({ err: errorMessage(error) }, 'failed to delete temporary volume files');
     });
@@ -101,7 +90,6 @@ export class NodeVolumes {
 
   connected(managerLevel: number): void {
     this.#inventory.connected(managerLevel, this.#send);
-    this.#sendDescription?.();
   }
 
   disconnected(): void {

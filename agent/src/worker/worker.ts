@@ -22,8 +22,7 @@ import { OneOffTasks } from './exec/one-off-tasks.ts';
 import { NetworkFollower, networkStateOf } from './network-follower.ts';
 import { ProxyFollower } from './proxy-follower.ts';
 import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
-import { reportEncryption } from './report/encryption-reporter.ts';
-import { ipv6Reporter } from './report/ipv6-reporter.ts';
+import { DescriptionReporter } from './report/description-reporter.ts';
 import { portConflictParams } from './report/node-conditions.ts';
 import { StatusReporter } from './report/status-reporter.ts';
 import { UsageReporter } from './report/usage-reporter.ts';
@@ -61,6 +60,7 @@ export class Worker {
   readonly #runtime: WorkerRuntime;
   readonly #session: SessionClient;
   readonly #reporter: StatusReporter;
+  readonly #descriptions: DescriptionReporter;
   readonly #streams: AgentStreams;
   readonly #usage: UsageReporter;
   readonly #network: NetworkFollower;
@@ -86,13 +86,18 @@ export class Worker {
     this.#reporter = new StatusReporter(options.store, this.#send, timers);
     this.#network = new NetworkFollower(options.networks, options.log, timers, options.dataPath);
     this.#proxy = new ProxyFollower(options);
-    const reportIpv6 = ipv6Reporter(options.describe, this.#send);
-    // The listener runs in each reconcile pass of the networks, which is at least once a minute.
-    options.networks.watchPortConflicts?.((held) => {
-      void reportIpv6();
-      options.conditions?.set('portConflict', portConflictParams(held));
-    });
-    reportEncryption(options, this.#send, () => this.isConnected);
+    this.#descriptions = new DescriptionReporter({ ...options, send: this.#send, timers });
+    options.networks.watchPortConflicts?.((held) =>
+      this.setCondition('portConflict', portConflictParams(held)),
+    );
+    options.networks.encryption?.watch(
+      ({ isUnpublished, failed, blocked }) => {
+        this.setCondition('encryptionFailed', failed);
+        this.setCondition('encryptionBlocked', blocked);
+        this.#descriptions.report({ isForced: isUnpublished });
+      },
+      () => this.isConnected,
+    );
     this.#oneOffTasks = new OneOffTasks({
       containers: options.engine.containers,
       log: options.log,
@@ -175,7 +180,7 @@ export class Worker {
     this.#runners.forEach((runner) => {
       runner.reconcile();
     });
-    this.#options.volumes?.start(this.#send, this.#options.describe);
+    this.#options.volumes?.start(this.#send, () => this.#descriptions.report());
     this.#options.images?.start(this.#send);
     this.#session.start();
   }
@@ -311,7 +316,7 @@ export class Worker {
       hosts: () => [...this.#assignments.peers.values()].map(({ addr }) => addr),
       hello: async () => {
         const { advertiseAddr, dataPathAddr, availability } = this.#options.state();
-        this.#description = await this.#options.describe();
+        this.#description = await this.#descriptions.forHello();
         return defined({
           t: 'hello',
           v: SESSION_PROTOCOL_VERSION,
@@ -326,6 +331,7 @@ export class Worker {
         this.#options.welcomed(welcome);
         this.#options.conditions?.set('cloned', undefined);
         this.#options.conditions?.connected(welcome.level ?? 0, this.#send);
+        this.#descriptions.connected();
         // Before the task statuses: the leader must know where data is before it replaces a task.
         this.#options.volumes?.connected(welcome.level ?? 0);
         this.#options.dataPath?.connected(welcome.level ?? 0, this.#send);
@@ -338,6 +344,7 @@ export class Worker {
         this.#receive(message);
       },
       closed: () => {
+        this.#descriptions.disconnected();
         this.#usage.stop();
         this.#options.conditions?.disconnected();
         this.#options.images?.disconnected();
