@@ -2,6 +2,8 @@ import { testSize } from '@skep/kernel/testing';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
+import type { Service } from '@skep/model';
+import { rollbackService } from '@skep/orchestrator/control/service';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
@@ -66,6 +68,28 @@ test('a stack of more than 200 objects is planned, deployed, changed and removed
   expect(containers()).toEqual([]);
   expect(cluster.first.view((tx) => tx.count('stack') + tx.count('config'))).toBe(0);
 }, 120_000);
+
+test.each([2, SERVICES])(
+  'the response has the spec versions that the deploy stored (%i services)',
+  async (count) => {
+    await deploy(sourceOf({ count }));
+    const apply = cluster.apply.bind(cluster);
+    let rolledBack: Service | undefined;
+    vi.spyOn(cluster, 'apply').mockImplementationOnce((entry) => {
+      apply(entry);
+      rolledBack = cluster.first.view((tx) => tx.list('service').find(({ updateStatus }) => updateStatus));
+      cluster.commit((tx) => rollbackService(tx, { service: rolledBack?.id ?? '' }));
+    });
+    const { services } = await deploy(sourceOf({ count, value: '2' }));
+    expect(services).toHaveLength(count);
+    expect(services).toContainEqual({
+      id: rolledBack?.id,
+      specVersion: rolledBack?.specVersion,
+      updateState: 'updating',
+    });
+  },
+  120_000,
+);
 
 test('repeating an interrupted deploy gives every service the new config', async () => {
   await deploy(sourceOf());

@@ -1,30 +1,39 @@
 import type { ServiceView } from '@skep/contract';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 
-import { asDeployed } from './stack-deploy.ts';
+import { asDeployed, type DeployResponse } from './stack-deploy.ts';
 
-const service = (specVersion: number, state?: string, startedAtMs = 5): ServiceView =>
-  ({
-    id: 'web',
-    specVersion,
-    previousSpecVersion: specVersion - 1,
-    updateStatus: state && { state, startedAtMs },
-  }) as ServiceView;
+function targetOf(response: DeployResponse, specVersion: number, state: string, startedAtMs: number) {
+  const listed = { id: 'web', specVersion, previousSpecVersion: 20, updateStatus: { state, startedAtMs } };
+  const target = asDeployed(listed as ServiceView, response);
+  return [target.specVersion, target.updateStatus?.state];
+}
 
-test.each(['rollback_started', 'rollback_completed', 'rollback_paused'])(
-  'a deploy that is already in %s is the failed version',
-  (state) => {
-    for (const before of [service(1), service(1, 'rollback_completed', 2), service(2, 'updating')]) {
-      const target = asDeployed(service(3, state), before);
-      expect(target).toMatchObject({ specVersion: 2 });
-      expect(target.updateStatus).toBeUndefined();
-    }
-  },
-);
+/** The time in these responses is wrong, so that only `services` gives the right result. */
+const current = (updateState: 'updating' | 'paused', updatedAtMs: number): DeployResponse => ({
+  item: { updatedAtMs },
+  services: [{ id: 'web', specVersion: 20, updateState }],
+});
 
-test('an earlier rollback, or a running update, does not change the target', () => {
-  const earlier = service(3, 'rollback_completed');
-  expect(asDeployed(earlier, earlier)).toBe(earlier);
-  const updating = service(4, 'updating', 9);
-  expect(asDeployed(updating, earlier)).toBe(updating);
+describe.each([
+  ['a current manager', current('updating', 99), current('paused', 0)],
+  ['a released manager', { item: { updatedAtMs: 5 } }, { item: { updatedAtMs: 5 } }],
+  ['a released manager and Git', { item: { deployedAtMs: 5 } }, { item: { deployedAtMs: 5 } }],
+])('with %s', (_title, changed, unchanged) => {
+  test.each(['rollback_started', 'rollback_completed', 'rollback_paused'])(
+    'the target of a service that is already in %s is the failed version',
+    (state) => expect(targetOf(changed, 30, state, 6)).toEqual([20, undefined]),
+  );
+
+  test('a pause counts as a failure only if it follows the deploy', () => {
+    expect(targetOf(changed, 20, 'paused', 5)).toEqual([20, undefined]);
+    expect(targetOf(unchanged, 20, 'paused', 4)).toEqual([20, 'paused']);
+  });
+});
+
+test('an earlier rollback does not change the target', () => {
+  expect(targetOf({ item: { updatedAtMs: 5 } }, 30, 'rollback_completed', 4)).toEqual([
+    30,
+    'rollback_completed',
+  ]);
 });

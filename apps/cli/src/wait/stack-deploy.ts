@@ -1,33 +1,45 @@
-import type { ServiceView } from '@skep/contract';
+import { LINEARIZABLE, allPages, type ServiceView, type StackDeployed } from '@skep/contract';
 
 import type { Connection } from '../connection/connection.ts';
 import type { ServiceTarget } from './convergence.ts';
 import { waitForConvergence, type WaitFlags } from './flags.ts';
 
-/** Runs a deploy, whose response does not have the services, and waits for them to converge. */
-export async function deployAndWait(
+/** The response to a deploy from a file or from Git. */
+export interface DeployResponse extends Pick<StackDeployed, 'services'> {
+  readonly item: { readonly deployedAtMs: number } | { readonly updatedAtMs: number };
+}
+
+export function servicesOf({ client }: Connection, stack: string): Promise<readonly ServiceView[]> {
+  return allPages((page) =>
+    client.call('listServices', { query: { stack, ...page }, headers: LINEARIZABLE }),
+  );
+}
+
+/** Waits for the services of a deploy to converge, unless `--detach` is set. */
+export async function waitForDeploy(
   connection: Connection,
   { stack, flags }: { readonly stack: string; readonly flags: WaitFlags },
-  deploy: () => Promise<void>,
+  response: DeployResponse,
 ): Promise<void> {
-  const list = async (): Promise<readonly ServiceView[]> =>
-    flags.detach === true ? [] : (await connection.client.call('listServices', { query: { stack } })).items;
-  // For an invalid name or an unavailable manager, the deploy has the more specific error.
-  const before = new Map((await list().catch(() => [])).map((service) => [service.id, service]));
-  await deploy();
-  const targets = (await list()).map((service) => asDeployed(service, before.get(service.id)));
+  const services = flags.detach === true ? [] : await servicesOf(connection, stack);
+  const targets = services.map((service) => asDeployed(service, response));
   await waitForConvergence(connection, targets, flags);
 }
 
-const rollbackStartOf = ({ updateStatus }: ServiceTarget): number | undefined =>
-  updateStatus?.state.startsWith('rollback') === true ? updateStatus.startedAtMs : undefined;
-
-/** A task can fail and start a rollback before the services are listed. The restored version is not what was deployed. */
-export function asDeployed(service: ServiceView, before: ServiceTarget | undefined): ServiceTarget {
-  const startedAtMs = rollbackStartOf(service);
-  if (startedAtMs === undefined || before === undefined || startedAtMs === rollbackStartOf(before)) {
+/** Returns a service as the deploy stored it. Its update can pause or roll back before the services are listed. */
+export function asDeployed(service: ServiceView, { services, item }: DeployResponse): ServiceTarget {
+  const { updateStatus, ...rest } = service;
+  const deployed = services?.find(({ id }) => id === service.id);
+  if (deployed !== undefined) {
+    const { specVersion, updateState } = deployed;
+    return { ...(updateState === updateStatus?.state ? service : rest), specVersion };
+  }
+  // Managers up to 0.2.0 do not return the services. Both times are from the leader's clock.
+  const deployedAtMs = 'deployedAtMs' in item ? item.deployedAtMs : item.updatedAtMs;
+  if (updateStatus === undefined || updateStatus.startedAtMs < deployedAtMs) {
     return service;
   }
-  const { updateStatus: _status, previousSpecVersion = before.specVersion, ...rest } = service;
-  return { ...rest, specVersion: previousSpecVersion };
+  return updateStatus.state.startsWith('rollback')
+    ? { ...rest, specVersion: service.previousSpecVersion ?? service.specVersion - 1 }
+    : rest;
 }

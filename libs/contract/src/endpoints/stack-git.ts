@@ -7,6 +7,7 @@ import { Plan } from '../schemas/plan.ts';
 import { Ref, Removed, changed } from '../schemas/query.ts';
 import { renamedFrom } from '../schemas/renamed-fields.ts';
 import { RunningSync, StackGitView } from '../schemas/stack-git-view.ts';
+import { StackDeployed } from './stacks.ts';
 
 const StackParams = z.strictObject({ stack: ObjectName });
 
@@ -58,6 +59,7 @@ const StackGitDeployed = z.object({
   ...changed(StackGitView).shape,
   /** The changes of the deploy. Absent if there was nothing to deploy. */
   plan: Plan.optional(),
+  services: StackDeployed.shape.services,
   webhook: WebhookCreated.optional(),
 });
 export type StackGitDeployed = z.infer<typeof StackGitDeployed>;

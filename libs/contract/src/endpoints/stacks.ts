@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { ObjectName } from '@skep/model';
+import { ObjectName, UpdateState } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { Plan, PlanRequest, requireSourceOrRevision, stackInputShape } from '../schemas/plan.ts';
@@ -16,7 +16,14 @@ const StackSwitched = z.object({ rev: z.int(), changed: z.array(z.string()) });
 
 const exampleSource = 'services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:80"]\n';
 
-export const StackDeployed = z.object({ ...changed(StackView).shape, plan: Plan });
+export const StackDeployed = z.object({
+  ...changed(StackView).shape,
+  plan: Plan,
+  /** The stack's services as the deploy stored them, before any rollback. Absent up to 0.2.0. */
+  services: z
+    .array(z.object({ id: z.string(), specVersion: z.int(), updateState: UpdateState.optional() }))
+    .optional(),
+});
 export type StackDeployed = z.infer<typeof StackDeployed>;
 
 export const stackEndpoints = {

@@ -52,7 +52,10 @@ export interface DeployResult extends Omit<ResponseOf<'deployStack'>, 'item'> {
   readonly stack: Stack;
 }
 
+type DeployedService = NonNullable<DeployResult['services']>[number];
+
 interface Outcome extends Deployed {
+  readonly services: readonly DeployedService[];
   /** Warnings about conditions of the cluster that may prevent tasks from starting. */
   readonly warnings: readonly FieldProblem[];
   readonly volumes: VolumeProblems;
@@ -149,6 +152,7 @@ export class StackDeployer<C extends Requester> {
     return {
       rev,
       stack: value.stack,
+      services: [...value.services],
       plan: toPlan({
         baseRev,
         actions: value.actions,
@@ -188,7 +192,7 @@ export class StackDeployer<C extends Requester> {
           assertNoBlockers(deployed.volumes);
           assertPlan(request.planId, deployed.actions);
           recordHistory(tx, deployed, caller);
-          return { ...(validated ?? deployed), stack: deployed.stack };
+          return { ...(validated ?? deployed), stack: deployed.stack, services: deployed.services };
         },
       );
     return write(defined({ packed })).catch((error: unknown) => {
@@ -207,6 +211,10 @@ export class StackDeployer<C extends Requester> {
       const services = done.filter(({ kind, op }) => kind === 'service' && op !== 'remove');
       return { ...options, deployed: new Map(services.map((service) => [service.name, service.id])) };
     };
+    // A service of an early batch can roll back before the last entry is written.
+    const services = new Map<string, DeployedService>();
+    const record = (some: readonly DeployedService[]): void =>
+      some.forEach((each) => services.set(each.id, each));
     return this.#batches.apply(caller, {
       name,
       action: 'stack.deploy',
@@ -224,10 +232,14 @@ export class StackDeployer<C extends Requester> {
         const changes = deployStackBatch(tx, { ...input, limit }, this.#ports);
         const revision = (tx.byName('stack', name)?.revision ?? 0) + 1;
         recordServiceChanges(tx, { name, revision, message: options.message }, changes, caller);
+        record(deployedServices(tx, changes));
         return changes;
       },
-      finish: (outcome, done) =>
-        this.#write({ ...request, options: after(done), planId: undefined }, outcome),
+      finish: async (outcome, done) => {
+        const result = await this.#write({ ...request, options: after(done), planId: undefined }, outcome);
+        record(result.value.services);
+        return { ...result, value: { ...result.value, services: [...services.values()] } };
+      },
     });
   }
 
@@ -334,11 +346,20 @@ export class StackDeployer<C extends Requester> {
     const networks = changed.flatMap((spec) => ignoredNetworkWarnings(tx, spec));
     return {
       stack: result.stack,
+      services: deployedServices(tx, result.changes),
       actions,
       warnings: [...sockets, ...networks, ...addressWarnings(tx, stack.name), ...builds],
       volumes,
     };
   }
+}
+
+function deployedServices(tx: WriteTx, changes: readonly StackChange[]): DeployedService[] {
+  return changes
+    .flatMap(({ kind, op, id }) => (kind === 'service' && op !== 'remove' ? (tx.get(kind, id) ?? []) : []))
+    .map(({ id, specVersion, updateStatus }) =>
+      defined({ id, specVersion, updateState: updateStatus?.state }),
+    );
 }
 
 /** Returns the objects of the stack before the deploy, by ID. Objects that it adopts are found by name. */

@@ -4,7 +4,7 @@ import { SwarmError, defined } from '@skep/kernel';
 import { parseBuildTimeout } from '../../flags/build.ts';
 import { ago, note, print, printJson, printList, printRaw, type ListOptions } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
-import { deployAndWait } from '../../wait/stack-deploy.ts';
+import { waitForDeploy } from '../../wait/stack-deploy.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { collect, type Command } from '../command.ts';
 import { serviceNotes, printServices } from '../service/service.ts';
@@ -186,27 +186,26 @@ function registerDeployAndPlan(stack: Command): void {
         const timeoutMs = parseBuildTimeout('--build-timeout', options.buildTimeout);
         const deploy = { connection, stack: name, input, placement: { node: options.buildNode, timeoutMs } };
         const text = await withBuiltImages(deploy, planOptions(options), options.quiet === true);
-        await deployAndWait(connection, wait, async () => {
-          const { plan } = await connection.client.call('deployStack', {
-            params: { stack: name },
-            body: defined({ ...text, ...planOptions(options), message: options.message }),
-          });
-          print(renderPlan(plan, input.warnings));
-          printDeferred(input.warnings);
-          // This is the only time that they are shown, because a secret cannot be read back.
-          template?.generatedPasswords.forEach(note);
+        const deployed = await connection.client.call('deployStack', {
+          params: { stack: name },
+          body: defined({ ...text, ...planOptions(options), message: options.message }),
         });
+        print(renderPlan(deployed.plan, input.warnings));
+        printDeferred(input.warnings);
+        // This is the only time that they are shown, because a secret cannot be read back.
+        template?.generatedPasswords.forEach(note);
+        await waitForDeploy(connection, wait, deployed);
       } else {
         const body = { ...gitSource, ...planOptions(options), ...parseSyncOptions(options) };
-        await deployAndWait(connection, wait, async () => {
-          const response = withBuildSetting(connection, wait, (setting) =>
-            connection.client.call('deployStackGit', {
-              params: { stack: name },
-              body: { ...body, ...setting },
-            }),
-          );
-          printDeployed(await followSync(connection, { stack: name, isQuiet: options.quiet }, response));
-        });
+        const response = withBuildSetting(connection, wait, (setting) =>
+          connection.client.call('deployStackGit', {
+            params: { stack: name },
+            body: { ...body, ...setting },
+          }),
+        );
+        const deployed = await followSync(connection, { stack: name, isQuiet: options.quiet }, response);
+        printDeployed(deployed);
+        await waitForDeploy(connection, wait, deployed);
       }
     });
 }
@@ -245,10 +244,9 @@ function registerRollback(stack: Command): void {
         return;
       }
       const { message } = options;
-      await deployAndWait(connection, { stack: name, flags: options }, async () => {
-        const { plan } = await client.call('deployStack', { params, body: defined({ ...body, message }) });
-        print(renderPlan(plan));
-      });
+      const deployed = await client.call('deployStack', { params, body: defined({ ...body, message }) });
+      print(renderPlan(deployed.plan));
+      await waitForDeploy(connection, { stack: name, flags: options }, deployed);
     });
 }
 

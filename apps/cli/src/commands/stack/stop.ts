@@ -1,9 +1,9 @@
 import { LINEARIZABLE, allPages, type ServiceView } from '@skep/contract';
 import type { Task } from '@skep/model';
 
-import type { Connection } from '../../connection/connection.ts';
 import { note, noteWarnings, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { servicesOf } from '../../wait/stack-deploy.ts';
 import { waitForTasksToStop } from '../../wait/task-stop.ts';
 import type { Command } from '../command.ts';
 
@@ -39,12 +39,6 @@ export function registerStopAndStart(parent: Command): void {
       await waitForConvergence(connection, await servicesOf(connection, stack), options);
       print(stack);
     });
-}
-
-function servicesOf({ client }: Connection, stack: string): Promise<readonly ServiceView[]> {
-  return allPages((page) =>
-    client.call('listServices', { query: { stack, ...page }, headers: LINEARIZABLE }),
-  );
 }
 
 function unfinishedUpdateWarning({ spec: { name }, updateStatus }: ServiceView): string[] {

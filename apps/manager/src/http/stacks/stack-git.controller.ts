@@ -230,6 +230,7 @@ export class StackGitController {
       rev: deployed?.rev ?? this.controlPlane.appliedRev(),
       item,
       plan: deployed?.plan,
+      services: deployed?.services,
       warnings: deployed?.warnings,
       webhook:
         secret === undefined
