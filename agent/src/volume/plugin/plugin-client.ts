@@ -3,8 +3,15 @@ import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 
-import { sendRequest } from '@skep/io/http';
-import { SwarmError, errorMessage, formatDurationMs, isSwarmError, type ErrorCode } from '@skep/kernel';
+import { readBody, sendRequest } from '@skep/io/http';
+import {
+  SwarmError,
+  errorMessage,
+  formatDurationMs,
+  isSwarmError,
+  tryParseJson,
+  type ErrorCode,
+} from '@skep/kernel';
 import { z } from 'zod';
 
 import type { PluginAddress } from './plugin-discovery.ts';
@@ -106,7 +113,7 @@ export class PluginClient {
         : errorMessage(error);
       throw pluginError('unavailable', `${subject} is unavailable: ${cause}`);
     });
-    const json = parseJson(text);
+    const json = tryParseJson(text);
     const failure = Failure.safeParse(json).data?.Err;
     if (failure !== undefined || status !== 200) {
       const message = (failure ?? `HTTP ${String(status)} ${text}`).trim().slice(0, MESSAGE_CHARS_MAX);
@@ -130,14 +137,6 @@ function unlessRejected<T>(request: Promise<T>): Promise<T | undefined> {
   });
 }
 
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
 async function exchange(
   address: PluginAddress,
   method: string,
@@ -152,16 +151,11 @@ async function exchange(
       { socket, path: `/${method}` },
       { method: 'POST', headers, body, signal },
     );
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      bytes += chunk.length;
-      if (bytes > RESPONSE_BYTES_MAX) {
-        throw new SwarmError('resource_exhausted', `its response to ${method} is larger than 4 MiB`);
-      }
-      chunks.push(chunk);
+    const text = await readBody(response, RESPONSE_BYTES_MAX);
+    if (text === undefined) {
+      throw new SwarmError('resource_exhausted', `its response to ${method} is larger than 4 MiB`);
     }
-    return { status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() };
+    return { status: response.statusCode ?? 0, text };
   } finally {
     socket.destroy();
   }

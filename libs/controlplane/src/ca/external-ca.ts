@@ -1,12 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 
 import { isErrno } from '@skep/io/fs';
-import { sendRequest } from '@skep/io/http';
+import { readBody, sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage, escapeLine, sha256Hex, tryParseJson } from '@skep/kernel';
 import { isIssuedBy } from '@skep/wire';
 import { z } from 'zod';
 
-import { readBody } from '../certificates/network/read-body.ts';
 import { lookUpStorage } from '../transport/metadata-address.ts';
 import {
   BACKDATE_MS,

@@ -1,11 +1,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
-import { sendRequest } from '@skep/io/http';
+import { readBody, sendRequest } from '@skep/io/http';
 import { VERSION, isRecord, tryParseJson } from '@skep/kernel';
 
 import type { NetworkContext } from '../certificate-ports.ts';
 import { IssuanceError, detailOf } from '../issuance-error.ts';
-import { readBody } from './read-body.ts';
 
 const TIMEOUT_MS = 30_000;
 const BODY_BYTES_MAX = 256 * 1024;

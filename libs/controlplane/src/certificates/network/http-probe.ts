@@ -2,14 +2,13 @@ import { randomBytes } from 'node:crypto';
 import { isIPv6 } from 'node:net';
 
 import { isErrno } from '@skep/io/fs';
-import { sendRequest } from '@skep/io/http';
+import { readBody, sendRequest } from '@skep/io/http';
 import { formatHostPort, isRecord } from '@skep/kernel';
 import type { Probe } from '@skep/orchestrator';
 
 import { isMetadataAddress } from '../../transport/metadata-address.ts';
 import type { CertificateNetwork, NetworkContext } from '../certificate-ports.ts';
 import { addressesOf, resolverFor } from './dns-queries.ts';
-import { readBody } from './read-body.ts';
 
 const TIMEOUT_MS = 5000;
 const BODY_BYTES_MAX = 1024;
