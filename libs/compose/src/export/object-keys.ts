@@ -1,12 +1,26 @@
 import { keyInStack, scopedName } from '../specs/names.ts';
 
+/** The keys of one top-level section. They can collide: an external `db` and the stack's `shop_db` both map to `db`. */
+export class UniqueKeys {
+  readonly #names = new Map<string, string>();
+
+  /** Returns the preferred key, with underscores appended while another name has it. */
+  claim(preferred: string, name: string): string {
+    let key = preferred;
+    while ((this.#names.get(key) ?? name) !== name) {
+      key += '_';
+    }
+    this.#names.set(key, name);
+    return key;
+  }
+}
+
 /** Assigns unique Compose keys to the networks, secrets or configs of an exported stack. */
 export class ObjectKeys {
   readonly #stackName: string;
   readonly #external = new Map<string, string>();
   readonly #owned: ReadonlySet<string>;
-  /** Names by key, to detect collisions: an external `db` and the stack's `shop_db` both map to `db`. */
-  readonly #names = new Map<string, string>();
+  readonly #keys = new UniqueKeys();
 
   constructor(stackName: string, owned: readonly { readonly name: string }[]) {
     this.#stackName = stackName;
@@ -16,11 +30,7 @@ export class ObjectKeys {
 
   /** Returns the key for an object's name in the cluster. */
   keyOf(name: string): string {
-    let key = keyInStack(this.#stackName, name) ?? name;
-    while ((this.#names.get(key) ?? name) !== name) {
-      key += '_';
-    }
-    this.#names.set(key, name);
+    const key = this.#keys.claim(keyInStack(this.#stackName, name) ?? name, name);
     if (!this.#owned.has(name)) {
       this.#external.set(key, name);
     }

@@ -3,13 +3,13 @@ import { STACK_LABEL, type Mount } from '@skep/model';
 
 import { keyInStack } from '../specs/names.ts';
 import { withoutLabels } from './format.ts';
+import { UniqueKeys } from './object-keys.ts';
 
 /** Collects the volumes of a stack's mounts, for the top-level `volumes` section. */
 export class VolumeDeclarations {
   readonly #stackName: string;
   readonly #declared = new Map<string, object | null>();
-  /** Names by key, to detect collisions: an external `data` and the stack's `shop_data` both map to `data`. */
-  readonly #names = new Map<string, string>();
+  readonly #keys = new UniqueKeys();
 
   constructor(stackName: string) {
     this.#stackName = stackName;
@@ -20,11 +20,7 @@ export class VolumeDeclarations {
     const isOwned = labels?.[STACK_LABEL] === this.#stackName;
     const scopedKey = isOwned ? keyInStack(this.#stackName, source) : undefined;
     const isScoped = scopedKey !== undefined && scopedKey !== '';
-    let key = isScoped ? scopedKey : source;
-    while ((this.#names.get(key) ?? source) !== source) {
-      key += '_';
-    }
-    this.#names.set(key, source);
+    const key = this.#keys.claim(isScoped ? scopedKey : source, source);
     const options = driver?.options ?? {};
     const definition = defined<object>({
       name: isScoped && key === scopedKey ? undefined : source,

@@ -11,6 +11,10 @@ export type VolumeNeed = (nodeId: string, name: string) => string | undefined;
  * @param copies - the stored copies of all volumes that the caller will check.
  */
 export function volumeNeeds(tx: ReadTx, copies: readonly Volume[] = tx.list('volume')): VolumeNeed {
+  return needsOf(tx, copies, mountedSources(tx));
+}
+
+function needsOf(tx: ReadTx, copies: readonly Volume[], sources: readonly string[]): VolumeNeed {
   const index = new VolumeIndex(tx);
   const boundTo = new Map(
     copies.map((copy) => [
@@ -18,7 +22,6 @@ export function volumeNeeds(tx: ReadTx, copies: readonly Volume[] = tx.list('vol
       index.boundServices(copy).find(({ pendingDelete }) => pendingDelete !== true),
     ]),
   );
-  const sources = mountedSources(tx);
   return (nodeId, name) => {
     const service = boundTo.get(volumeIdOf(nodeId, name));
     if (service !== undefined) {
@@ -33,9 +36,10 @@ export function volumeNeeds(tx: ReadTx, copies: readonly Volume[] = tx.list('vol
 /** Returns the names that a prune on a node must keep. Nodes do not report anonymous volumes, so the specs add names. */
 export function neededVolumeNames(tx: ReadTx, nodeId: string): string[] {
   const copies = tx.list('volume').filter((copy) => copy.nodeId === nodeId);
-  const need = volumeNeeds(tx, copies);
+  const sources = mountedSources(tx);
+  const need = needsOf(tx, copies, sources);
   const reported = copies.map(({ name }) => name);
-  const literal = mountedSources(tx).filter((source) => !source.includes('{{'));
+  const literal = sources.filter((source) => !source.includes('{{'));
   return [...new Set([...reported, ...literal])].filter((name) => need(nodeId, name) !== undefined);
 }
 

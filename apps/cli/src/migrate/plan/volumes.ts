@@ -65,18 +65,25 @@ export function planMounts(service: SourceService, spec: ServiceSpec, context: C
   };
 }
 
-function checkHostPath(
+function checkHostPath(service: SourceService, path: string, context: Context): Finding[] {
+  if (DOCKER_DATA.test(path)) {
+    return [
+      difference(`${service.spec.name} mounts ${path}, which has none of Skep's containers or volumes`),
+    ];
+  }
+  return SYSTEM_PATH.test(path) ? [] : checkHostData(service, `the host path ${path}`, context);
+}
+
+/** Reports data that stays on a host which the service leaves. */
+function checkHostData(
   { spec, instances }: SourceService,
-  path: string,
+  subject: string,
   { moves, allowed }: Context,
 ): Finding[] {
-  if (DOCKER_DATA.test(path)) {
-    return [difference(`${spec.name} mounts ${path}, which has none of Skep's containers or volumes`)];
-  }
   const elsewhere = instances
     .flatMap(({ nodeId }) => moves.get(nodeId) ?? [])
     .filter(({ isSameHost }) => !isSameHost);
-  if (SYSTEM_PATH.test(path) || elsewhere.length === 0) {
+  if (elsewhere.length === 0) {
     return [];
   }
   const hosts = [
@@ -85,7 +92,7 @@ function checkHostPath(
   return [
     risk(
       'bind-mounts',
-      `${spec.name} mounts the host path ${path}, which is not copied ${hosts}`,
+      `${spec.name} mounts ${subject}, which is not copied ${hosts}`,
       'move its files into a named volume',
       allowed,
     ),
@@ -304,12 +311,10 @@ function checkMountedVolume(
   }
   const storage = volumeStorageOf(Options ?? {});
   if (storage === 'device') {
-    // A disk is under /dev, which is otherwise a system path.
-    return checkHostPath(
-      service,
-      (Options?.['device'] ?? '').replace(/^\/dev\//, 'of the disk /dev/'),
-      context,
-    );
+    const device = Options?.['device'] ?? '';
+    return device.startsWith('/dev/')
+      ? checkHostData(service, `the disk ${device}`, context)
+      : checkHostPath(service, device, context);
   }
   return storage === 'network'
     ? [
