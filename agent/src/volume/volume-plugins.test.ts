@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 
 import { ArchivePool } from '@skep/oci';
 import { pino } from 'pino';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
 import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import { EventBus } from '../engine/state/event-bus.ts';
@@ -189,6 +189,22 @@ test('a task gets the volume of another workload only by repeating the driver an
   await volumes.createForMount({ ...mount, driver: 'fake', driverOptions }, task);
   await expect(volumes.createForMount({ ...mount, driver: 'fake' }, task)).rejects.toThrow('host.paths');
   await expect(volumes.createForMount({ ...mount, driverOptions }, task)).rejects.toThrow('driver fake');
+});
+
+test('a host without plugins does not scan, and still notices a new plugin', async () => {
+  await plugin.stop();
+  await eventually(() => expect(volumes.plugins.drivers()).toEqual([]));
+  await close();
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  await open();
+  const refresh = vi.spyOn(volumes.plugins.registry, 'refresh');
+  vi.advanceTimersByTime(60_000);
+  expect(refresh).not.toHaveBeenCalled();
+  await startPlugin();
+  vi.advanceTimersByTime(2_000);
+  await refresh.mock.results[0]?.value;
+  expect(volumes.plugins.drivers()).toEqual(['fake']);
 });
 
 test('plugins are found through spec files, and invalid files are reported', async () => {

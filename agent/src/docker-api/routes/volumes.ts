@@ -35,7 +35,8 @@ export function volumeRoutes(context: DockerApiContext): Route[] {
 async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
   const filters = exchange.filters(['dangling', 'driver', 'label', 'name']);
   const isDangling = booleanFilter(filters, 'dangling');
-  const [found, { volumePluginProblems = [] }] = await Promise.all([engine.volumes.list(), engine.info()]);
+  const found = await engine.volumes.list();
+  const problems = engine.volumes.pluginProblems();
   exchange.sendJson(200, {
     Volumes: withFilterTimeout(filters, () =>
       found.filter(
@@ -46,7 +47,7 @@ async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<v
           matchesLabels(filters, volumeLabels(volume)),
       ),
     ).map((volume) => volumeToDocker(volume)),
-    Warnings: volumePluginProblems.length === 0 ? null : volumePluginProblems,
+    Warnings: problems.length === 0 ? null : problems,
   });
 }
 

@@ -332,6 +332,10 @@ export class FakeVolumes implements VolumeApi {
     return [...this.volumes.values()];
   }
 
+  pluginProblems(): readonly string[] {
+    return [];
+  }
+
   async inspect(name: string): Promise<VolumeDetails> {
     const found = this.volumes.get(name);
     if (found === undefined) {

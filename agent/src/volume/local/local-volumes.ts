@@ -227,6 +227,10 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
     return Promise.resolve(this.records().map((record) => this.#details(record)));
   }
 
+  pluginProblems(): readonly string[] {
+    return this.plugins.problems();
+  }
+
   async inspect(name: string): Promise<VolumeDetails> {
     if (!this.has(name)) {
       await this.#mutex.run(name, () =>

@@ -38,6 +38,8 @@ export interface VolumeApi {
    */
   create(spec: VolumeSpec): Promise<VolumeDetails>;
   list(): Promise<readonly VolumeDetails[]>;
+  /** Describes each plugin that is installed or has volumes, but does not respond. */
+  pluginProblems(): readonly string[];
   inspect(name: string): Promise<VolumeDetails>;
   /**
    * Fails with `failed_precondition` (Docker status 409) while a container uses the volume. `force` ignores a missing

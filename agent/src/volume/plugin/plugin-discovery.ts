@@ -1,9 +1,12 @@
+import { existsSync } from 'node:fs';
 import { readFile, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { errorMessage } from '@skep/kernel';
 import { isPluginDriver, volumeDriverProblem } from '@skep/model';
 import { z } from 'zod';
+
+import { hasEntries } from '../local/volume-layout.ts';
 
 const PLUGINS_MAX = 64;
 const FILE_BYTES_MAX = 64 * 1024;
@@ -24,6 +27,12 @@ export type PluginAddress =
 
 /** The address of an installed plugin, or the reason why its file is unusable. */
 export type Discovered = PluginAddress | { readonly problem: string };
+
+/** Whether a scan could find a plugin. Synchronous, because waking the thread pool costs more than these calls. */
+export function mayHavePlugins(directories: readonly string[]): boolean {
+  // `existsSync` avoids creating an error for each missing directory.
+  return directories.some((directory) => existsSync(directory) && hasEntries(directory));
+}
 
 /** Finds plugins by the files `NAME.EXT` and `NAME/NAME.EXT`. The first directory that has a name wins. */
 export async function discoverPlugins(directories: readonly string[]): Promise<Map<string, Discovered>> {

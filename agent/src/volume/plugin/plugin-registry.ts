@@ -2,7 +2,7 @@ import { errorMessage, isDeepEqual } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { PluginClient, pluginError, type PluginScope } from './plugin-client.ts';
-import { discoverPlugins, type Discovered } from './plugin-discovery.ts';
+import { discoverPlugins, mayHavePlugins, type Discovered } from './plugin-discovery.ts';
 
 /** A volume plugin that responded to its last health check. */
 export interface ActivePlugin {
@@ -38,6 +38,11 @@ export class PluginRegistry {
 
   active(): ActivePlugin[] {
     return [...this.#entries.values()].flatMap(({ active }) => active ?? []);
+  }
+
+  /** Whether no plugin is known or installed, so that {@link refresh} would change nothing. */
+  isIdle(): boolean {
+    return this.#entries.size === 0 && !mayHavePlugins(this.#directories);
   }
 
   /** Whether a plugin has responded since the engine started. */

@@ -54,7 +54,11 @@ export class PluginVolumes {
   /** Starts the periodic checks. Call it after the running containers are adopted, because it unmounts other volumes. */
   async start(): Promise<void> {
     this.#firstCheck = this.registry.refresh();
-    this.#stop = every(processTimers, CHECK_MS, () => void this.check());
+    this.#stop = every(processTimers, CHECK_MS, () => {
+      if (!this.registry.isIdle()) {
+        void this.check();
+      }
+    });
     void this.check();
     await resolvesWithin(this.#firstCheck, FIRST_CHECK_MS);
   }
