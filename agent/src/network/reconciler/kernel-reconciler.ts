@@ -158,8 +158,11 @@ export class KernelReconciler {
       if (real.length > 0) {
         throw failureOf(real);
       }
+      // Other passes leave the timer running, or a busy node would never resync.
+      if (this.#timer === undefined || this.#retries > 0) {
+        this.#schedule(RESYNC_INTERVAL_MS);
+      }
       this.#retries = 0;
-      this.#schedule(RESYNC_INTERVAL_MS);
       this.#options.onReconciled(plan, isNewTable);
     } catch (error) {
       this.stats.problems = [...plan.problems, errorMessage(error)];
@@ -257,6 +260,7 @@ export class KernelReconciler {
   }
 
   async #resync(): Promise<void> {
+    this.#schedule(RESYNC_INTERVAL_MS);
     try {
       if (!(await this.#nft.check())) {
         this.#options.logger.warn('the nftables table was changed by another program');
