@@ -1,13 +1,14 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
-import { processTimers, sleep } from '@skep/io/timers';
+import { pollUntil } from '@skep/io/timers';
 import { SwarmError, defined, sha256Hex } from '@skep/kernel';
 
 import { findOnPath, reapLater, startProgram, tryWait } from '../../process/posix-spawn.ts';
 import { ENVIRONMENT, runChild } from '../kernel/child.ts';
 import { deviceIndexOf } from '../kernel/libc.ts';
 import { NetnsDirectory } from '../kernel/netns.ts';
+import { isUdpPortBound } from '../kernel/proc-net.ts';
 import type { TunnelPlan } from './tunnel-plan.ts';
 import { parseDump, planCommands, type DeviceConfig, type DeviceState } from './wg-config.ts';
 
@@ -234,23 +235,11 @@ async function run(command: string, args: readonly string[], input?: string): Pr
 }
 
 async function waitUntil(failure: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + START_TIMEOUT_MS;
-  while (!(await isDone())) {
-    if (performance.now() > deadline) {
-      throw new SwarmError('deadline_exceeded', `${failure} within ${String(START_TIMEOUT_MS / 1000)}s`);
-    }
-    await sleep(POLL_MS, { timers: processTimers });
+  if (!(await pollUntil(isDone, { timeoutMs: START_TIMEOUT_MS, intervalMs: POLL_MS }))) {
+    throw new SwarmError('deadline_exceeded', `${failure} within ${String(START_TIMEOUT_MS / 1000)}s`);
   }
 }
 
 function isInstalled(command: string): boolean {
   return findOnPath(command, ENVIRONMENT.PATH).length > 0;
-}
-
-/** Reads the socket tables, because a test bind could take the port from WireGuard. */
-function isUdpPortBound(port: number): boolean {
-  const local = new RegExp(`^ *\\d+: [0-9A-F]+:${port.toString(16).toUpperCase().padStart(4, '0')} `, 'm');
-  return ['/proc/net/udp', '/proc/net/udp6'].some(
-    (path) => existsSync(path) && local.test(readFileSync(path, 'latin1')),
-  );
 }

@@ -2,26 +2,17 @@
  * Detects a Docker Engine on this host from the network namespace alone. Its API is not used, because a request would
  * start a socket-activated dockerd.
  */
-import { readFileSync } from 'node:fs';
-
 import { z } from 'zod';
 
 import { tryParseJson } from '@skep/kernel';
 
 import { runChild } from './child.ts';
 import type { NftEvent } from './notifications.ts';
+import { isUdpPortBound, readProcNet } from './proc-net.ts';
 
 /** Every node of a Docker Swarm binds this UDP port for gossip. Skep does not use it. */
 const GOSSIP_PORT = 7946;
 const INGRESS = { table: 'ip nat', chain: 'DOCKER-INGRESS' } as const;
-
-function readProcNet(name: string): string {
-  try {
-    return readFileSync(`/proc/net/${name}`, 'utf8');
-  } catch {
-    return '';
-  }
-}
 
 /** Returns the names of all network devices, including those that are down. */
 export function deviceNames(read = readProcNet): string[] {
@@ -41,9 +32,7 @@ export function dockerSwarmState(read = readProcNet): DockerSwarmState {
   if (!hasDockerBridge(read)) {
     return 'absent';
   }
-  // A test by bind could take the port from a dockerd that is starting.
-  const gossip = new RegExp(`^\\s*\\d+: [0-9A-F]+:${GOSSIP_PORT.toString(16).toUpperCase()} `, 'm');
-  if (gossip.test(read('udp')) || gossip.test(read('udp6'))) {
+  if (isUdpPortBound(GOSSIP_PORT, read)) {
     return 'running';
   }
   return deviceNames(read).includes('docker_gwbridge') ? 'stopped' : 'absent';

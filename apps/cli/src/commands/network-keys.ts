@@ -2,6 +2,7 @@ import { allPages } from '@skep/contract';
 import { wireGuardIdentityOf, type Node } from '@skep/model';
 
 import { print } from '../terminal/output.ts';
+import { ProgressLine } from '../terminal/progress-line.ts';
 import { pollUntilDone } from '../wait/poll.ts';
 import type { Command } from './command.ts';
 import { formatNodeNames } from './doctor/network.ts';
@@ -16,24 +17,22 @@ export function registerRotateKeys(network: Command): void {
     .examples('swarm network rotate-keys')
     .handle(async ({ connection: { client } }) => {
       const { item } = await client.call('rotateNetworkKeys', {});
-      let shown = '';
-      const show = (line: string): void => {
-        if (line !== shown) {
-          print(line);
-        }
-        shown = line;
-      };
-      const offline = await pollUntilDone({
+      const line = new ProgressLine(true);
+      const { text, offline } = await pollUntilDone({
         limitMs: WAIT_MS,
         detachHint: 'The rotation continues on the remaining nodes.',
-        onOutage: ({ message }) => show(`Retrying: ${message}`),
+        onOutage: ({ message }) => line.show(`Retrying: ${message}`),
         check: async () => {
           const nodes = await allPages((query) => client.call('listNodes', { query }));
           const progress = rotationProgress(nodes, item.networkKeyGeneration ?? 0);
-          show(progress.text);
-          return progress.isDone ? progress.offline : undefined;
+          if (progress.isDone) {
+            return progress;
+          }
+          line.show(progress.text);
+          return undefined;
         },
-      });
+      }).finally(() => line.clear());
+      print(text);
       if (offline.length > 0) {
         print(`Offline, and rotated when they reconnect: ${formatNodeNames(offline)}`);
       }
