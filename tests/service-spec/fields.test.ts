@@ -18,6 +18,7 @@ import { fieldSamples, valuesAt, type FieldSample } from './field-samples.ts';
 import ADDED_TASK_FIELDS from './released-task-fields.json' with { type: 'json' };
 
 const SAMPLES = fieldSamples();
+const NO_NETWORKS = { get: () => undefined, ingressNetwork: () => undefined };
 
 /** Whether `spec` has the sample's value. A map may have gained entries, such as the labels of a stack. */
 function contains(spec: unknown, { field, value }: FieldSample): boolean {
@@ -116,7 +117,7 @@ describe.each([
   const assigned = SAMPLES.filter(({ field }) => field.startsWith('task.')).flatMap((sample) => {
     const service = { id: 's', spec: sample.spec } as Service;
     const task = { spec: sample.spec.task } as Task;
-    const isScheduled = demandOf(service, task).sessionLevel <= sessionLevel;
+    const isScheduled = demandOf(NO_NETWORKS, service, task).sessionLevel <= sessionLevel;
     const { spec } = toWireTask(task, { service, sessionLevel });
     return isScheduled ? [{ ...sample, isSent: contains({ task: spec }, sample) }] : [];
   });

@@ -143,13 +143,15 @@ function serviceClaims(service: Service): readonly string[] {
   return [...claims];
 }
 
+export const INGRESS_CLAIM = 'ingress-network';
+
 function networkClaims(network: Network): readonly string[] {
   const claims = network.pendingDelete === true ? [] : [nameClaim('network', network.spec.name)];
   if (network.vni !== undefined) {
     claims.push(vniClaim(network.vni));
   }
   if (network.spec.ingress === true && network.pendingDelete !== true) {
-    claims.push('ingress-network');
+    claims.push(INGRESS_CLAIM);
   }
   return claims;
 }

@@ -1,6 +1,7 @@
 import type { Cluster, Task } from '@skep/model';
 
 import {
+  INGRESS_CLAIM,
   addressClaim,
   nameClaim,
   portClaim,
@@ -60,6 +61,11 @@ export abstract class ReadQueries implements ReadTx {
 
   tasksBySlot(serviceId: string, slot: number): Task[] {
     return this.tasksIn('slot', slotKey(serviceId, slot));
+  }
+
+  ingressNetwork(): ObjectOf['network'] | undefined {
+    const owner = this.ownerOf(INGRESS_CLAIM);
+    return owner === undefined ? undefined : this.get('network', owner.id);
   }
 
   apiTokenBySha256(sha256: string): ObjectOf['apiToken'] | undefined {

@@ -24,6 +24,8 @@ export interface ReadTx {
   byIdPrefix<K extends Kind>(kind: K, prefix: string, limit?: number): ObjectOf[K][];
   /** Returns the cluster object, or undefined before `init`. */
   cluster(): Cluster | undefined;
+  /** Returns the routing mesh's network, or undefined if an administrator removed it. */
+  ingressNetwork(): ObjectOf['network'] | undefined;
   tasksByService(serviceId: string): Task[];
   /** Returns the tasks assigned to a node. An empty ID returns the unassigned tasks, including terminated ones. */
   tasksByNode(nodeId: string): Task[];

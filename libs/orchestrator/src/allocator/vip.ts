@@ -12,13 +12,6 @@ import type { ReadTx } from '@skep/store';
 import { isOverlay, type AddressAllocator } from './ipam.ts';
 import { choosePorts, hasMeshPorts, needsIngress } from './ports.ts';
 
-/** Returns the routing mesh's network, or undefined if an administrator removed it. */
-export function ingressNetwork(tx: ReadTx): Network | undefined {
-  return tx
-    .list('network')
-    .find((network) => network.spec.ingress === true && network.pendingDelete !== true);
-}
-
 /** A network that a service's tasks join, with their aliases on it. */
 export interface Membership {
   readonly network: Network;
@@ -34,7 +27,7 @@ export interface Membership {
 export function membershipsOf(tx: ReadTx, spec: Service['spec']): Result<Membership[]> {
   const memberships: Membership[] = [];
   if (needsIngress(spec)) {
-    const ingress = ingressNetwork(tx);
+    const ingress = tx.ingressNetwork();
     if (ingress === undefined) {
       return fail('failed_precondition', 'service needs ingress network, but no ingress network is present');
     }

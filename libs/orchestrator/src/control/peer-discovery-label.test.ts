@@ -27,5 +27,7 @@ test.each([
 ])('the value %s needs agents of level %i', (value, level) => {
   const spec = specOf(value);
   assertPeerDiscovery(new TestStore().view, spec);
-  expect(demandOf({ id: 's', spec } as Service, { spec: spec.task }).sessionLevel).toBe(level);
+  expect(demandOf(new TestStore().view, { id: 's', spec } as Service, { spec: spec.task }).sessionLevel).toBe(
+    level,
+  );
 });

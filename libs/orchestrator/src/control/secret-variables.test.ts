@@ -41,12 +41,14 @@ test.each<[string, string, string[], string[]?]>([
 
 test('accepts the largest value, and schedules it only on a current agent', () => {
   const service = create(specWith(`${'x'.repeat(131_068)}\r\n`, ['env:PW', 'pw'], { env: ['PWD=/'] }));
-  expect(demandOf(service, { spec: service.spec.task }).sessionLevel).toBe(levelOf('secretVariables'));
+  expect(demandOf(store.view, service, { spec: service.spec.task }).sessionLevel).toBe(
+    levelOf('secretVariables'),
+  );
 });
 
 test('a file may have any content, also under a name that starts with env:', () => {
   const service = create(specWith('\0\xff', ['/run/secrets/env:PW']));
-  expect(demandOf(service, { spec: service.spec.task }).sessionLevel).toBe(0);
+  expect(demandOf(store.view, service, { spec: service.spec.task }).sessionLevel).toBe(0);
 });
 
 test('rejects a config as a variable', () => {

@@ -19,7 +19,6 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import { hasIpv6HostAddress, hasStaticPort, needsIngress } from '../allocator/ports.ts';
-import { ingressNetwork } from '../allocator/vip.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertAutoscale } from './autoscale.ts';
 import { assertContainer } from './container-checks.ts';
@@ -69,7 +68,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   assertPeerDiscovery(tx, spec);
   assertRebalanceLabel(spec, stored?.spec);
   assertPortsFree(tx, spec, ownId);
-  if (needsIngress(spec) && ingressNetwork(tx) === undefined) {
+  if (needsIngress(spec) && tx.ingressNetwork() === undefined) {
     throw new SwarmError(
       'failed_precondition',
       'service needs ingress network, but no ingress network is present',

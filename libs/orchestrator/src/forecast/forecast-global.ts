@@ -4,7 +4,7 @@ import type { WriteTx } from '@skep/store';
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
 import { eligibleNodes } from '../reconciler/reconcile-global.ts';
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
-import { fullDemandOf } from '../scheduler/demand.ts';
+import { demandOf } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { schedulePreassigned } from '../scheduler/schedule.ts';
 import { isAlive, isActive } from '../tasks/slot.ts';
@@ -32,7 +32,7 @@ export function forecastGlobal(
   );
   const filled = new Set(staying.map(([nodeId]) => nodeId));
   const added = eligibleNodes(after, tx.list('node')).filter(({ id }) => !filled.has(id));
-  const demand = fullDemandOf(tx, after, { spec: after.spec.task });
+  const demand = demandOf(tx, after, { spec: after.spec.task });
   let because = '';
   const tryPlace = (nodeId: string): boolean => {
     const { unplaced, explanation } = schedulePreassigned(nodes, demand, {

@@ -4,7 +4,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
 import { eligibleNodes } from '../reconciler/reconcile-global.ts';
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
-import { fullDemandOf } from '../scheduler/demand.ts';
+import { demandOf } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, type GroupResult } from '../scheduler/schedule.ts';
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
@@ -140,7 +140,7 @@ function simulateUpdate({
   /** Old tasks that keep running because the update is blocked. */
   readonly untouched: number;
 } {
-  const demand = fullDemandOf(index.tx, service, { spec: service.spec.task });
+  const demand = demandOf(index.tx, service, { spec: service.spec.task });
   const { parallelism, order } = rolloutPolicy(service);
   const added = Array.from({ length: addedSlots }, (_, at) => `${ADDED_PREFIX}${service.id}/${String(at)}`);
   const slots = new Map([

@@ -3,7 +3,7 @@ import { isNodeLocal, levelOf, type Service, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
-import { fullDemandOf, type Demand } from '../scheduler/demand.ts';
+import { demandOf, type Demand } from '../scheduler/demand.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, type GroupResult, type Placement } from '../scheduler/schedule.ts';
 import { byNewest, isActive, isAlive } from '../tasks/slot.ts';
@@ -60,7 +60,7 @@ const hasCopy = (index: VolumeIndex, name: string): boolean => index.copies(name
 
 function demandFor(tx: WriteTx, { service, task }: Request, nodeId: string | undefined): Demand {
   return {
-    ...fullDemandOf(tx, service, task),
+    ...demandOf(tx, service, task),
     serviceId: task.id,
     hostPorts: [],
     hostAddresses: [],

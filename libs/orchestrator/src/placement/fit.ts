@@ -1,7 +1,7 @@
 import type { Service, Task, TaskReason, Volume } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { fullDemandOf } from '../scheduler/demand.ts';
+import { demandOf } from '../scheduler/demand.ts';
 import { FILTERS } from '../scheduler/filters.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { claimsOf, identityOf, type SlotSpec } from '../volumes/claims.ts';
@@ -25,7 +25,7 @@ type FitTask = SlotSpec & Pick<Task, 'nodeId'>;
  */
 export function fitsOf(tx: ReadTx, service: Service, task: FitTask): NodeFit[] {
   const nodes = NodeSet.fromStore(tx);
-  const demand = nodes.withAddressHolders(fullDemandOf(tx, service, task));
+  const demand = nodes.withAddressHolders(demandOf(tx, service, task));
   const filters = FILTERS.filter((filter) => filter.appliesTo(demand));
   const locations = locationsOf(tx, service, task);
   return [...nodes.all()].map((info) => ({

@@ -4,7 +4,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { restartNodeOf } from '../nodes/disk-pressure.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
-import { fullDemandOf, type Demand } from '../scheduler/demand.ts';
+import { demandOf, type Demand } from '../scheduler/demand.ts';
 import type { Explanation } from '../scheduler/explain.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, schedulePreassigned, type GroupResult } from '../scheduler/schedule.ts';
@@ -67,7 +67,7 @@ export function scheduleTasks(
   if (first === undefined) {
     return 0;
   }
-  const demand = fullDemandOf(tx, group.service, first);
+  const demand = demandOf(tx, group.service, first);
   if (claimsOf(group.service, first).length > 0) {
     const context = { index, nodes, service: group.service, demand, nowMs: tx.nowMs };
     return group.tasks.filter((task) => !scheduleWithVolumes(tx, context, task)).length;

@@ -1,7 +1,7 @@
 import { levelOf, type Service, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { fullDemandOf, type Demand } from '../scheduler/demand.ts';
+import { demandOf, type Demand } from '../scheduler/demand.ts';
 import { FILTERS, type Filter } from '../scheduler/filters.ts';
 import type { NodeInfo } from '../scheduler/node-info.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
@@ -9,7 +9,7 @@ import { attributeReader } from '../scheduler/spread.ts';
 
 /** The scheduler's requirements for a task that moves. Its new node must report anonymous volumes. */
 export function moveDemandOf(tx: ReadTx, nodes: NodeSet, service: Service): Demand {
-  const demand = nodes.withAddressHolders(fullDemandOf(tx, service, { spec: service.spec.task }));
+  const demand = nodes.withAddressHolders(demandOf(tx, service, { spec: service.spec.task }));
   return { ...demand, sessionLevel: Math.max(demand.sessionLevel, levelOf('anonymousVolumeStatus')) };
 }
 

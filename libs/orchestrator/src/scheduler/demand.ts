@@ -89,11 +89,14 @@ export function usageOf(task: Task): Usage {
 
 const NO_TASK_PORTS: NonNullable<Task['endpointPorts']> = [];
 
-/** Combines the service's current placement rules with the task's own resource requirements. */
-export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
+type NetworkReader = Pick<ReadTx, 'get' | 'ingressNetwork'>;
+
+/** Combines the service's current placement rules with the task's own requirements and those of its networks. */
+export function demandOf(tx: NetworkReader, service: Service, task: Pick<Task, 'spec'>): Demand {
   const placement = service.spec.task.placement ?? {};
   const { nanoCpus = 0, memoryBytes = 0, generic = [] } = task.spec.resources?.reservations ?? {};
   const ports = hostModePorts(service.spec);
+  const networks = networkDemandOf(tx, service, task);
   return {
     serviceId: service.id,
     nanoCpus,
@@ -104,6 +107,7 @@ export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
     platforms: placement.platforms ?? [],
     hostPorts: staticHostPorts(ports),
     hostAddresses: hostAddressesOf(service.spec),
+    ...networks,
     sessionLevel: Math.max(
       sessionLevelFor(
         task,
@@ -111,6 +115,7 @@ export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
       ),
       hasSecretVariables(task.spec.container) ? levelOf('secretVariables') : 0,
       hasPeerDiscovery(service.spec) ? levelOf('peerDiscovery') : 0,
+      networks.needsIpv6 ? levelOf('ipv6') : 0,
     ),
     maxReplicasPerNode: placement.maxReplicasPerNode ?? 0,
     volumeDrivers: (task.spec.container.mounts ?? []).flatMap((mount) => mount.volume?.driver?.name ?? []),
@@ -119,17 +124,18 @@ export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
   };
 }
 
-/** Like {@link demandOf}, with the requirements of the task's networks. */
-export function fullDemandOf(tx: ReadTx, service: Service, task: Pick<Task, 'spec'>): Demand {
+function networkDemandOf(
+  tx: NetworkReader,
+  service: Service,
+  task: Pick<Task, 'spec'>,
+): { readonly needsIpv6: boolean; readonly encryptedNetwork: string | undefined } {
   const networks = (task.spec.networks ?? []).flatMap(({ target }) => tx.get('network', target) ?? []);
-  const needsIpv6 = networks.some(({ spec }) => spec.ipv6 === true) || hasIpv6HostAddress(service.spec);
-  const demand = demandOf(service, task);
-  const sessionLevel = Math.max(demand.sessionLevel, needsIpv6 ? levelOf('ipv6') : 0);
-  const ingress = needsIngress(service.spec)
-    ? tx.list('network').filter(({ spec }) => spec.ingress === true)
-    : [];
-  const encrypted = [...networks, ...ingress].find(({ spec }) => isEncryptedNetwork(spec.driverOpts));
-  return { ...demand, needsIpv6, sessionLevel, encryptedNetwork: encrypted?.spec.name };
+  const ingress = needsIngress(service.spec) ? tx.ingressNetwork() : undefined;
+  const encrypted = [...networks, ingress].find((network) => isEncryptedNetwork(network?.spec.driverOpts));
+  return {
+    needsIpv6: networks.some(({ spec }) => spec.ipv6 === true) || hasIpv6HostAddress(service.spec),
+    encryptedNetwork: encrypted?.spec.name,
+  };
 }
 
 function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean): number {

@@ -11,7 +11,7 @@ import { scheduleGroup } from './schedule.ts';
 function demand(changes: Partial<Demand>): Demand {
   const service = { id: 's1', spec: aSpec('web') } as Service;
   const task = { spec: service.spec.task } as Task;
-  return { ...demandOf(service, task), ...changes };
+  return { ...demandOf(new TestStore().view, service, task), ...changes };
 }
 
 function threeNodes(): NodeSet {

@@ -31,14 +31,14 @@ function place(nodes: NodeSet, id: string, addresses: readonly (string | undefin
     return hostIp === undefined ? port : { ...port, hostIp };
   });
   const spec = aSpec(id, { endpoint: { ports } });
-  const demand = demandOf({ id, spec } as Service, { spec: spec.task });
+  const demand = demandOf(new TestStore().view, { id, spec } as Service, { spec: spec.task });
   const ids = Array.from({ length: count }, (_value, index) => `${id}.${String(index)}`);
   const { placed, explanation } = scheduleGroup(nodes, demand, ids, 0);
   return { on: placed.map(({ nodeId }) => nodeId).sort(), because: explanation?.text };
 }
 
 test('places one task per node for a port on a loopback address', () => {
-  const nodes = nodesWithLevels(5, 5);
+  const nodes = nodesWithLevels(9, 9);
   expect(place(nodes, 'db', ['127.0.0.1'], 3)).toEqual({
     on: ['h1', 'h2'],
     because: 'no suitable node (host-mode port already in use on 2 nodes)',
@@ -70,7 +70,7 @@ test('skips agents that do not support host IPs', () => {
 test('skips agents that do not support tmpfs options', () => {
   const mounts = [{ type: 'tmpfs' as const, target: '/a', tmpfs: { options: ['exec'] } }];
   const spec = { ...aSpec('web'), task: { container: { image: 'web', mounts } } };
-  const demand = demandOf({ id: 'web', spec } as Service, { spec: spec.task });
+  const demand = demandOf(new TestStore().view, { id: 'web', spec } as Service, { spec: spec.task });
   const { placed } = scheduleGroup(nodesWithLevels(8, 9), demand, ['web.1', 'web.2'], 0);
   expect(placed.map(({ nodeId }) => nodeId)).toEqual(['h2', 'h2']);
 });
@@ -81,7 +81,7 @@ test.each([
   { imageMounts: [{ image: 'a', target: '/a' }] },
 ])('skips agents that do not support %j', (settings) => {
   const spec: Service['spec'] = { ...aSpec('web'), task: { container: { image: 'web', ...settings } } };
-  const demand = demandOf({ id: 'web', spec } as Service, { spec: spec.task });
+  const demand = demandOf(new TestStore().view, { id: 'web', spec } as Service, { spec: spec.task });
   const { placed } = scheduleGroup(nodesWithLevels(8, 9), demand, ['web.1', 'web.2'], 0);
   expect(placed.map(({ nodeId }) => nodeId)).toEqual(['h2', 'h2']);
 });

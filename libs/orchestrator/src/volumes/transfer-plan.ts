@@ -14,7 +14,7 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
-import { fullDemandOf } from '../scheduler/demand.ts';
+import { demandOf } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup } from '../scheduler/schedule.ts';
 import { claimsOf, isGlobal } from './claims.ts';
@@ -179,7 +179,7 @@ function reserve(
   }
   for (const bound of slots) {
     const spec = repinned(bound.service.spec, from, node);
-    const demand = fullDemandOf(index.tx, { ...bound.service, spec }, { spec: spec.task });
+    const demand = demandOf(index.tx, { ...bound.service, spec }, { spec: spec.task });
     const among = (nodeId: string): boolean => nodeId === node.id;
     // A slot without a task needs no resources, but the node must still pass the filters.
     const { explanation } = scheduleGroup(nodes, { ...demand, among }, [reservationId(bound)], 0);

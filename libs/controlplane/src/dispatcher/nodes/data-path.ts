@@ -47,9 +47,7 @@ function conditionsOf(tx: ReadTx, node: Node, { silent, limited }: DataPathResul
     return conditions;
   }
   // The probes use the ingress network. If it is encrypted, nodes without a key are not on it.
-  const isEncrypted = tx
-    .list('network')
-    .some(({ spec }) => spec.ingress === true && isEncryptedNetwork(spec.driverOpts));
+  const isEncrypted = isEncryptedNetwork(tx.ingressNetwork()?.spec.driverOpts);
   const isOnIngress = (each: Node): boolean => !isEncrypted || wireGuardIdentityOf(each) !== undefined;
   const blocked = readyPeers(isOnIngress(node) ? silent : []).filter(
     (peer) => peer.status.isDataPathProbed === true && isOnIngress(peer),

@@ -4,7 +4,7 @@ import type { GenericResource, Node, Service, ServiceSpec } from '@skep/model';
 import { demandOf } from '../../scheduler/demand.ts';
 import { NodeSet } from '../../scheduler/node-set.ts';
 import { scheduleGroup } from '../../scheduler/schedule.ts';
-import { aSpec } from '../test-store.ts';
+import { TestStore, aSpec } from '../test-store.ts';
 
 /**
  * Measures placements per second of CPU time on many nodes. The baseline has services with reservations, a constraint
@@ -124,13 +124,14 @@ function measure(tasks: number, { groupSize, requirements }: Omit<Row, 'services
     const node = nodeOf(index);
     nodes.syncNode(node.id, node);
   }
+  const { view } = new TestStore();
   const start = process.cpuUsage();
   let placed = 0;
   for (let group = 0; group * groupSize < tasks; group += 1) {
     const { task, ...rest } = requirements(group);
     const spec = aSpec(`s${String(group)}`, { ...rest, task: { container: { image: 'sample' }, ...task } });
     const service = { id: spec.name, spec } as Service;
-    const demand = demandOf(service, { spec: spec.task });
+    const demand = demandOf(view, service, { spec: spec.task });
     const ids = Array.from({ length: groupSize }, (_value, index) => `t${String(group)}.${String(index)}`);
     placed += scheduleGroup(nodes, demand, ids, 0).placed.length;
   }
