@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { present } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
 import { wireGuardIdentityOf, type NodeDescription } from '@skep/model';
-import type { WireGuardPeer } from '@skep/wire';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import type { WireGuardPeer, WireService } from '@skep/wire';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 
 import { nodeMac } from './state/naming.ts';
 import { TestHosts, type TestHost } from './testing/hosts.ts';
@@ -26,6 +26,19 @@ const ENDPOINTS = ['1', '2'].flatMap((host) =>
     sampleEndpoint(`h${host}`, `h${host}`, id, `10.0.${String(net + 1)}.1${host}`),
   ),
 );
+const INGRESS = sampleNetwork('ingress', 4096, '10.0.0.0/24', {
+  isIngress: true,
+  driverOpts: { encrypted: '' },
+});
+const MESH_TASK = sampleEndpoint('mesh', 'h2', 'ingress', '10.0.0.12');
+const MESH_SERVICE: WireService = {
+  id: MESH_TASK.serviceId,
+  name: 'web',
+  mode: 'vip',
+  virtualIps: [],
+  ingressPorts: [{ protocol: 'udp', targetPort: 7000, publishedPort: 8080, publishMode: 'ingress' }],
+  aliases: [],
+};
 const SERVER = fileURLToPath(new URL('./testing/line-server.mjs', import.meta.url));
 const DEVICE = '$(ip -o link | grep -o "skw[0-9a-f]*")';
 const WAIT = { timeout: 60_000, interval: 100 };
@@ -37,6 +50,7 @@ let h1: TestHost;
 let h2: TestHost;
 const containerIds = new Map<TestHost, string>();
 let onSwitch: () => string;
+let checkedBytes = 0;
 const captures: ChildProcess[] = [];
 
 /** Starts tcpdump, optionally behind a command that enters a namespace. Returns a function for the bytes so far. */
@@ -57,7 +71,9 @@ async function publishedKeyOf(host: TestHost, generation: number): Promise<WireG
 }
 
 /** Acts as the leader: distributes the keys that the hosts publish. */
-async function distribute({ generation = 0, keysOf = hosts.all } = {}): Promise<WireGuardPeer[]> {
+async function distribute({ generation = 0, keysOf = hosts.all, hasMesh = false } = {}): Promise<
+  WireGuardPeer[]
+> {
   const wireguardPeers = await Promise.all(keysOf.map((host) => publishedKeyOf(host, generation)));
   const peers = hosts.all.map(({ name, address }) => ({
     nodeId: name,
@@ -69,11 +85,11 @@ async function distribute({ generation = 0, keysOf = hosts.all } = {}): Promise<
     const self = { nodeId: host.name, dataPathAddr: host.address, dataPathPort: 4789 };
     await host.call('setClusterState', {
       self,
-      networks: NETWORKS,
+      networks: hasMesh ? [...NETWORKS, INGRESS] : NETWORKS,
       peers,
       wireguardPeers,
-      services: [],
-      endpoints: ENDPOINTS,
+      services: hasMesh ? [MESH_SERVICE] : [],
+      endpoints: hasMesh ? [...ENDPOINTS, MESH_TASK] : ENDPOINTS,
     });
   }
   return wireguardPeers;
@@ -81,6 +97,8 @@ async function distribute({ generation = 0, keysOf = hosts.all } = {}): Promise<
 
 const inside = (host: TestHost, command: string): Promise<string> =>
   host.inside(containerIds.get(host) ?? '', command);
+const ipv6Of = async (host: TestHost): Promise<string> =>
+  /fd00:[\da-f:]+/.exec(await inside(host, 'ip -6 address show eth0'))?.[0] ?? '';
 const inTunnel = (host: TestHost, command: string): Promise<string> =>
   host.shell(`nsenter --net=${host.tunnelNetns} sh -c '${command}'`);
 const wgShow = (host: TestHost, field: string): Promise<string> =>
@@ -98,7 +116,9 @@ async function expectNoPlainText(marker: string): Promise<void> {
     await send('10.0.2.12', marker);
     expect(onSwitch().includes(marker)).toBe(true);
   }, WAIT);
-  expect(onSwitch().includes('confidential')).toBe(false);
+  const unchecked = onSwitch().slice(checkedBytes);
+  checkedBytes += unchecked.length;
+  expect(unchecked.match(/confidential[\w-]*/g)).toBeNull();
 }
 
 beforeAll(async () => {
@@ -106,6 +126,13 @@ beforeAll(async () => {
   [h1, h2] = [hosts.host(1), hosts.host(2)];
   [h1.wireguardPort, h2.wireguardPort] = [7947, 7950];
   onSwitch = hosts.onSwitch(() => capture([], 'sw'));
+  for (const host of hosts.all) {
+    // Default routes and loose reverse path filtering, so that a misrouted packet reaches the switch.
+    await host.shell(`ip route add default via 10.88.0.200
+      ip neigh add fe80::200 lladdr 02:00:00:00:02:00 dev eth0
+      ip route add default via fe80::200 dev eth0
+      sysctl net.ipv4.conf.all.rp_filter=2`);
+  }
   await Promise.all(hosts.all.map((host) => host.start()));
   await distribute();
   await Promise.all(
@@ -129,7 +156,7 @@ test('carries IPv6 and packets of the full MTU, and the switch sees no payload',
   await untilConnected();
   expect(await inside(h1, 'ip link show eth0')).toContain('mtu 1390');
   expect(await inside(h1, 'busybox ping -c 1 -W 20 -s 1362 10.0.1.12')).toContain('1 packets received');
-  const ipv6 = /fd00:[\da-f:]+/.exec(await inside(h2, 'ip -6 address show eth0'))?.[0] ?? '';
+  const ipv6 = await ipv6Of(h2);
   await vi.waitFor(async () => expect(await send(`[${ipv6}]`, 'confidential')).toBe('h2'), WAIT);
   await expectNoPlainText('first');
   const fragments = await h1.shell(
@@ -143,7 +170,7 @@ test('uses the WireGuard of the kernel if there is one', async () => {
   expect(await inTunnel(h1, 'ip -d -j link')).toContain(`"info_kind":"${kind}"`);
 });
 
-test('accepts no plain packet for the encrypted network, with or without VXLAN', async () => {
+test('accepts no plain packet for the encrypted network, and no plain VXLAN even without nftables', async () => {
   const netns = `--net=/proc/${String(h2.containers.get(containerIds.get(h2) ?? '')?.pid)}/ns/net`;
   const received = capture(['nsenter', netns], 'eth0');
   const untilReceived = (marker: string): Promise<void> =>
@@ -158,20 +185,95 @@ test('accepts no plain packet for the encrypted network, with or without VXLAN',
       expect(await inside(h1, 'echo confidential | socat -t 0.2 - UDP:10.0.1.12:7000,sp=7001')).toBe('h2'),
     WAIT,
   );
-  // The client acts as a node that ignores the option, and then sends the same datagram without VXLAN.
+  // The client sends the datagram without VXLAN, and then acts as a node that ignores the option.
   const datagram = 'echo forged | socat -u - UDP:10.0.1.12:7000,bind=10.0.1.11:7001';
   const output = await hosts.client(`set -e
     ip link add old0 type vxlan id ${String(SECRET_VNI)} remote ${h2.address} dstport 4789
     ip link set old0 addrgenmode none up
     ip address add 10.0.1.11/24 dev old0
     ip neigh add 10.0.1.12 lladdr ${nodeMac(h2.address)} dev old0
-    ${datagram}
     ip route add 10.0.1.12 via ${h2.address}
+    ${datagram}
+    ip route del 10.0.1.12
     ${datagram}`);
   expect(output).toBe('');
-  await vi.waitFor(() => expect(onSwitch().match(/forged/g)).toHaveLength(2), WAIT);
-  await untilReceived('confidential-end');
+  await h2.whileStopped(async () => {
+    await h2.shell('nft flush ruleset');
+    await hosts.client(datagram);
+    await untilReceived('confidential-end');
+  });
+  await vi.waitFor(() => expect(onSwitch().match(/forged/g)).toHaveLength(3), WAIT);
   expect(received().includes('forged')).toBe(false);
+});
+
+describe('while the daemon is stopped', () => {
+  const RULES = 'for at in 5300 5301 9396; do ip rule del priority $at; done; ip -6 rule del priority 9396';
+  const ROUTES = 'for at in 5300 5301; do ip route flush table $at; done; ip -6 route flush table 5300';
+  const BLACKHOLES = 'ip route flush type blackhole; ip -6 route flush type blackhole';
+  const NFT = 'nft flush ruleset';
+  let meshTaskId: string;
+  let ipv6: string;
+
+  /** Sends on every path, and returns the replies. The fixed source port keeps its flow on the eBPF fast path. */
+  const sendOnAllPaths = (): Promise<string[]> =>
+    Promise.all([
+      inside(h1, 'echo confidential-fast | socat -t 0.2 - UDP:10.0.1.12:7000,sp=7002'),
+      send('10.0.1.12', 'confidential-slow'),
+      send(`[${ipv6}]`, 'confidential-ipv6'),
+      h1.shell(`echo confidential-mesh | socat -t 0.2 - UDP:${h1.address}:8080`),
+      // As the ingress proxy does.
+      h1.shell(`echo confidential-proxy | socat -t 0.2 - UDP:${MESH_TASK.address}:7000,bind=${h1.address}`),
+    ]);
+  const untilAllPathsWork = (): Promise<void> =>
+    vi.waitFor(
+      async () =>
+        expect(await sendOnAllPaths()).toEqual([
+          'h2',
+          'h2',
+          'h2',
+          'confidential-reply',
+          'confidential-reply',
+        ]),
+      // Shorter than the interval of the periodic resync.
+      { ...WAIT, timeout: 30_000 },
+    );
+
+  beforeAll(async () => {
+    await distribute({ hasMesh: true });
+    const attachments = [{ network: 'ingress', ipv4Address: MESH_TASK.address }];
+    meshTaskId = (await h2.run({ name: 'mesh', taskId: 'mesh', attachments })).id;
+    h2.serve(meshTaskId, process.execPath, [SERVER, '7000', 'confidential-reply']);
+    ipv6 = await ipv6Of(h2);
+    await untilAllPathsWork();
+  });
+
+  afterAll(async () => {
+    await h2.remove(meshTaskId);
+    await distribute();
+  });
+
+  test.each(
+    Object.entries({
+      'the routing rules': RULES,
+      'all our routes': `${ROUTES}; ${BLACKHOLES}`,
+      'the nftables ruleset': NFT,
+      'the nftables rules, the routing rules and our routing tables': `nft flush table ip skep; nft flush table ip6 skep; ${RULES}; ${ROUTES}`,
+    }).flatMap(([what, command]) => [1, 2].map((number) => ({ what, command, number }))),
+  )('h$number sends no plain text without $what, and restores them later', async ({ command, number }) => {
+    const host = hosts.host(number);
+    await sendOnAllPaths();
+    await host.whileStopped(async () => {
+      expect(await host.shell(command)).toBe('');
+      await sendOnAllPaths();
+    });
+    await untilAllPathsWork();
+    await expectNoPlainText(`control-${String(checkedBytes)}`);
+  });
+
+  test('a mesh task still opens outbound connections', async () => {
+    await h2.inside(meshTaskId, 'echo outbound | socat -u - UDP:10.88.0.200:7000');
+    await vi.waitFor(() => expect(onSwitch().includes('outbound')).toBe(true), WAIT);
+  });
 });
 
 test('rotates both keys, and forgets the old ones', async () => {

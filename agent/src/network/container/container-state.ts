@@ -1,8 +1,9 @@
 import { defined, parseIp, type IpFamily } from '@skep/kernel';
+import { isEncryptedNetwork } from '@skep/model';
 
 import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
-import { overlayGroup } from '../state/naming.ts';
+import { GUARDED_GATEWAY_MAC, overlayGroup } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
 import type { LocalAttachment, LocalContainer, LocalPublication } from '../state/state.ts';
 import {
@@ -93,6 +94,8 @@ export function interfacePlan(
   const network = findNetwork(on.networks, attachment.networkId);
   const ipv6Gateway = gatewayFor(network, attachment.ipv6?.address);
   const { bridgeName, isIsolated, macvlan, mtu } = network.kind === 'local' ? network.network : {};
+  const isEncryptedIngress =
+    network.kind === 'overlay' && network.network.isIngress && isEncryptedNetwork(network.network.driverOpts);
   return defined({
     naming,
     attachment,
@@ -101,6 +104,7 @@ export function interfacePlan(
     macvlan: macvlan?.parent === undefined ? undefined : { ...macvlan, parent: macvlan.parent, mtu },
     group: network.kind === 'local' ? 0 : overlayGroup(naming, network.network.vni),
     gateway: gatewayFor(network, attachment.address),
+    gatewayMac: isEncryptedIngress ? GUARDED_GATEWAY_MAC : undefined,
     mtu: interfaceMtu(network, on.underlayMtu),
     isDefaultRoute: attachment.networkId === gateways.ipv4,
     ipv6:

@@ -28,6 +28,8 @@ export interface InterfacePlan {
   readonly macvlan?: MacvlanSettings & { readonly parent: string; readonly mtu: number | undefined };
   /** Absent on an IPv6-only network. */
   readonly gateway?: string;
+  /** The gateway's MAC address on a routed interface, if it is not that of the host end. */
+  readonly gatewayMac?: string;
   readonly mtu: number;
   readonly isDefaultRoute: boolean;
   /** Set if the attachment has an IPv6 address. */
@@ -105,7 +107,11 @@ export function containerRequests(plan: InterfacePlan, deviceIndex: number): Net
   const addressing =
     bridgeName !== undefined || plan.macvlan !== undefined
       ? [addAddress({ ...addressSpec, broadcast: { family: 4, value: lastOf(subnet) } }), up]
-      : [addAddress({ ...addressSpec, isRouted: true }), up, ...routedRequests(addressSpec, gateway)];
+      : [
+          addAddress({ ...addressSpec, isRouted: true }),
+          up,
+          ...routedRequests(addressSpec, gateway, plan.gatewayMac),
+        ];
   return [
     ...addressing,
     ...linkLocal,
@@ -117,10 +123,11 @@ export function containerRequests(plan: InterfacePlan, deviceIndex: number): Net
 function routedRequests(
   spec: { readonly deviceIndex: number; readonly address: IpAddress; readonly prefixLength: number },
   gateway: IpAddress,
+  macAddress = VETH_HOST_MAC,
 ): NetlinkRequest[] {
   const { deviceIndex, address: source, prefixLength } = spec;
   return [
-    addNeighbour({ deviceIndex, address: gateway, macAddress: VETH_HOST_MAC }),
+    addNeighbour({ deviceIndex, address: gateway, macAddress }),
     addRoute({ deviceIndex, destination: prefixOf(gateway, gateway.family === 4 ? 32 : 128), source }),
     addRoute({ deviceIndex, destination: prefixOf(source, prefixLength), gateway, source }),
   ];

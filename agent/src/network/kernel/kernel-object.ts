@@ -80,12 +80,16 @@ export interface FdbEntry {
   readonly destination: string;
 }
 
+export const MAIN_TABLE = 254;
+
 export interface Route {
   readonly kind: 'route';
   readonly table: number;
   /** With prefix length; `0.0.0.0/0` is the default route. */
   readonly destination: string;
-  readonly type: 'unicast' | 'unreachable';
+  readonly type: 'unicast' | 'unreachable' | 'blackhole';
+  /** Only in the main table, where it identifies our routes. */
+  readonly metric?: number;
   readonly device?: string;
   /** The next hop, treated as on-link. */
   readonly via?: string;

@@ -3,7 +3,8 @@ import { z } from 'zod';
 
 import { BRIDGE_GROUP_MASK, BRIDGE_LINK_LOCAL, NODE_INDEX_MAX, bridgeGroup } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
-import type { KernelObject, PolicyRule, VethLink, VxlanLink } from './kernel-object.ts';
+import { MAIN_TABLE } from './kernel-object.ts';
+import type { KernelObject, PolicyRule, Route, VethLink, VxlanLink } from './kernel-object.ts';
 
 /** The output of `ip -j` and `bridge -j` for one observation, each a JSON array. */
 export interface IpListings {
@@ -52,6 +53,7 @@ const RouteEntry = z.looseObject({
   gateway: z.string().optional(),
   dev: z.string().optional(),
   table: z.string().default('main'),
+  metric: z.int().optional(),
   protocol: z.string().optional(),
 });
 
@@ -240,24 +242,26 @@ function ipv4Of(link: LinkEntry): LinkEntry['addr_info'] {
 }
 
 function routeObject(naming: Naming, route: z.infer<typeof RouteEntry>): KernelObject[] {
-  const table = Number(route.table);
-  if (isLinkLocal(route.dst)) {
+  const type = route.type === 'unreachable' || route.type === 'blackhole' ? route.type : 'unicast';
+  const isInMain = route.table === 'main';
+  const table = isInMain ? MAIN_TABLE : Number(route.table);
+  const isOurs = isInMain
+    ? type === 'blackhole' && route.metric === naming.routeTable
+    : table >= naming.routeTable && table <= naming.routeTable + NODE_INDEX_MAX;
+  if (!isOurs || isLinkLocal(route.dst)) {
     return [];
   }
-  if (!(table >= naming.routeTable && table <= naming.routeTable + NODE_INDEX_MAX)) {
-    return [];
-  }
-  const destination = route.dst === 'default' ? '0.0.0.0/0' : withPrefixLength(route.dst);
   return [
-    {
+    defined<Route>({
       kind: 'route',
       table,
-      destination,
-      type: route.type === 'unreachable' ? 'unreachable' : 'unicast',
-      ...(route.dev === undefined || route.type === 'unreachable' ? {} : { device: route.dev }),
-      ...(route.gateway === undefined ? {} : { via: route.gateway }),
+      destination: route.dst === 'default' ? '0.0.0.0/0' : withPrefixLength(route.dst),
+      type,
+      metric: isInMain ? route.metric : undefined,
+      device: type === 'unicast' ? route.dev : undefined,
+      via: route.gateway,
       ...protocolField(route.protocol),
-    },
+    }),
   ];
 }
 

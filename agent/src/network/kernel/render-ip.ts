@@ -123,8 +123,9 @@ function isolationOf({ isIsolated }: VethLink): string {
 }
 
 function routeLine(route: Route, isRemoval: boolean): string {
-  const table = `table ${String(route.table)}`;
-  const target = route.type === 'unreachable' ? `unreachable ${route.destination}` : route.destination;
+  const metric = route.metric === undefined ? '' : ` metric ${String(route.metric)}`;
+  const table = `table ${String(route.table)}${metric}`;
+  const target = route.type === 'unicast' ? route.destination : `${route.type} ${route.destination}`;
   if (isRemoval) {
     return `route del ${target} ${table}`;
   }

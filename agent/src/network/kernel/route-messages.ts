@@ -11,10 +11,10 @@ import type { KernelOp } from './reconcile.ts';
 
 const RTM = { add: 24, remove: 25 } as const;
 const CREATE_OR_REPLACE = 0x400 | 0x100;
-const RTA = { destination: 1, device: 4, gateway: 5, table: 15 } as const;
+const RTA = { destination: 1, device: 4, gateway: 5, metric: 6, table: 15 } as const;
 const AF = { 4: 2, 6: 10 } as const;
 const RTPROT_KERNEL = 2;
-const RTN = { any: 0, unicast: 1, unreachable: 7 } as const;
+const RTN = { any: 0, unicast: 1, blackhole: 6, unreachable: 7 } as const;
 const SCOPE = { universe: 0, link: 253, any: 255 } as const;
 const RTNH_F_ONLINK = 4;
 
@@ -61,14 +61,14 @@ function addition(route: Route, deviceIndex: number | undefined): NetlinkRequest
 
 /** Matches any protocol and next hop. */
 function removal(route: Route): NetlinkRequest {
-  const type = route.type === 'unreachable' ? RTN.unreachable : RTN.any;
+  const type = route.type === 'unicast' ? RTN.any : RTN[route.type];
   const body = header(route, { protocol: 0, scope: SCOPE.any, type, flags: 0 });
   return { type: RTM.remove, flags: 0, body, what: `remove the route to ${route.destination}` };
 }
 
 /** struct rtmsg, followed by the table (whose number may not fit the struct) and the destination. */
 function header(
-  { destination, table }: Route,
+  { destination, table, metric }: Route,
   rest: {
     readonly protocol: number;
     readonly scope: number;
@@ -83,6 +83,7 @@ function header(
   return Buffer.concat([
     fixed,
     uint32(RTA.table, table),
+    ...(metric === undefined ? [] : [uint32(RTA.metric, metric)]),
     ...(prefixLength === 0 ? [] : [ip(RTA.destination, { family, value: first })]),
   ]);
 }

@@ -3,6 +3,7 @@ import { usablePeers, type ActiveOverlay } from '../state/active-overlays.ts';
 import type { Ipv6View } from '../state/ipv6-overlays.ts';
 import { nodeLinkLocal, nodeMac, routedVethName } from '../state/naming.ts';
 import type { PlanInput } from '../state/plan-input.ts';
+import { subnetRoutes } from './subnet-routes.ts';
 
 /**
  * Returns the IPv6 addresses, neighbours and routes of dual-stack overlays. They use the devices and forwarding entries
@@ -26,14 +27,14 @@ export function enableIpv6(device: string): KernelObject {
 
 function localObjects(
   { naming }: PlanInput,
-  { device, subnets, attachments }: ActiveOverlay,
+  { network, device, subnets, attachments }: ActiveOverlay,
 ): KernelObject[] {
   const table = naming.routeTable;
   return [
     enableIpv6(device),
     ...subnets.flatMap(({ subnet, gateway }): KernelObject[] => [
       { kind: 'address', device, address: `${gateway}/128` },
-      { kind: 'route', table, destination: subnet, type: 'unreachable' },
+      ...subnetRoutes(naming, network, subnet),
     ]),
     ...attachments.flatMap(({ endpointId, address, macAddress }): KernelObject[] => {
       const veth = routedVethName(naming, endpointId);

@@ -28,6 +28,7 @@ import type { Naming } from '../state/naming.ts';
 import type { HostFacts, PlanInput } from '../state/plan-input.ts';
 import { hasBridge, type LocalNetwork } from '../state/state.ts';
 import { enableIpv6, ipv6OverlayObjects } from './ipv6-overlay-plan.ts';
+import { subnetRoutes } from './subnet-routes.ts';
 
 /** Bytes VXLAN over IPv4 adds: outer IPv4 20, UDP 8, VXLAN 8, inner Ethernet 14 (RFC 7348). */
 export const VXLAN_OVERHEAD_BYTES = 50;
@@ -285,7 +286,7 @@ function overlayObjects(input: PlanInput, overlay: ActiveOverlay): KernelObject[
     ...fastPathObjects(input, overlay),
     ...overlay.subnets.flatMap(({ subnet, gateway }): KernelObject[] => [
       { kind: 'address', device, address: `${gateway}/32` },
-      { kind: 'route', table, destination: subnet, type: 'unreachable' },
+      ...subnetRoutes(naming, network, subnet),
     ]),
     ...peers.flatMap((peer): KernelObject[] => [
       { kind: 'neighbour', device, address: peer.addr, macAddress: nodeMac(peer.addr) },

@@ -235,7 +235,7 @@ export class KernelReconciler {
       return;
     }
     const events = this.#watch.read();
-    this.#hasDrift ||= this.#isDrift(events);
+    this.#hasDrift = this.#isDrift(events) || this.#hasDrift;
     this.#hasLostEvents ||= events.isIncomplete;
     const nowMs = this.#options.monotonicMs();
     const elapsedMs = nowMs - this.#resyncedAtMs;
@@ -252,8 +252,8 @@ export class KernelReconciler {
 
   #isDrift({ removed, tables }: NetlinkEvents): boolean {
     return (
+      this.#nft.noteRemovals(tables) ||
       removed.some((key) => this.#observed?.has(key)) ||
-      this.#nft.isRemoved(tables) ||
       tables.some(isDockerMeshEvent) ||
       this.#firewalls.isAffectedBy(tables)
     );

@@ -26,12 +26,24 @@ export class NftTables {
     this.#present = present;
   }
 
-  /** Whether the notifications show that one of our tables was deleted and not recreated. */
-  isRemoved(notices: readonly NftEvent[]): boolean {
-    return [...this.#applied.keys()].some((family) => {
+  /**
+   * Returns whether the notifications show that another program has deleted one of our tables or rules, and invalidates
+   * the cache if so. Our own transactions end by adding what the model has.
+   */
+  noteRemovals(events: readonly NftEvent[]): boolean {
+    const isDamaged = [...this.#applied].some(([family, { model }]) => {
       const name = nftTableOf(family, this.#name);
-      return notices.findLast(({ table, what }) => table === name && what === 'table')?.isRemoval ?? false;
+      const ours = events.filter(({ table, what }) => table === name && what !== 'chain');
+      const lastByChain = new Map(ours.map(({ chain, isRemoval }) => [chain, isRemoval]));
+      return [...lastByChain].some(
+        ([chain, isRemoval]) =>
+          isRemoval && (chain === undefined || (model.chains.get(chain)?.rules.length ?? 0) > 0),
+      );
     });
+    if (isDamaged) {
+      this.invalidate();
+    }
+    return isDamaged;
   }
 
   /** Whether the content of the tables is unknown, so that the next transaction replaces them. */

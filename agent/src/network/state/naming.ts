@@ -55,6 +55,13 @@ export const NODE_INDEX_MAX = 0xfff;
 /** The MAC address of the host end of every routed veth pair. These are point-to-point links, so they can share it. */
 export const VETH_HOST_MAC = '02:53:00:00:00:01';
 
+/**
+ * The gateway's MAC address for the tasks on an encrypted ingress network. It is a multicast address, and the kernel
+ * forwards such frames only if a rule of our nft table changes their packet type. Without that table, nothing would
+ * route a mesh reply into the tunnel, and it would leave by the default route in plain text.
+ */
+export const GUARDED_GATEWAY_MAC = '03:53:00:00:00:01';
+
 /** VXLAN device of an overlay network. */
 export function vxlanName(naming: Naming, vni: number): string {
   return `${naming.devicePrefix}x${vni.toString(16)}`;

@@ -161,6 +161,16 @@ export class TestHost {
     }
   }
 
+  /** Runs `work` while the network manager is frozen, so that it repairs nothing. */
+  async whileStopped(work: () => Promise<void>): Promise<void> {
+    this.#process?.kill('SIGSTOP');
+    try {
+      await work();
+    } finally {
+      this.#process?.kill('SIGCONT');
+    }
+  }
+
   async call<C extends HostCommand>(
     command: C,
     input: Parameters<HostCommands[C]>[0],
