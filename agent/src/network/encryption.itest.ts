@@ -1,5 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { text as readText } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 
 import { present } from '@skep/kernel';
@@ -40,6 +41,7 @@ const MESH_SERVICE: WireService = {
   aliases: [],
 };
 const SERVER = fileURLToPath(new URL('./testing/line-server.mjs', import.meta.url));
+const CLIENT = fileURLToPath(new URL('./testing/steady-client.mjs', import.meta.url));
 const DEVICE = '$(ip -o link | grep -o "skw[0-9a-f]*")';
 const WAIT = { timeout: 60_000, interval: 100 };
 
@@ -51,7 +53,7 @@ let h2: TestHost;
 const containerIds = new Map<TestHost, string>();
 let onSwitch: () => string;
 let checkedBytes = 0;
-const captures: ChildProcess[] = [];
+const children: ChildProcess[] = [];
 
 /** Starts tcpdump, optionally behind a command that enters a namespace. Returns a function for the bytes so far. */
 function capture(prefix: readonly string[], device: string): () => string {
@@ -59,7 +61,7 @@ function capture(prefix: readonly string[], device: string): () => string {
   const child = spawn(command, args);
   let bytes = '';
   child.stdout.on('data', (data: Buffer) => (bytes += data.toString('latin1')));
-  captures.push(child);
+  children.push(child);
   return () => bytes;
 }
 
@@ -99,6 +101,8 @@ const inside = (host: TestHost, command: string): Promise<string> =>
   host.inside(containerIds.get(host) ?? '', command);
 const ipv6Of = async (host: TestHost): Promise<string> =>
   /fd00:[\da-f:]+/.exec(await inside(host, 'ip -6 address show eth0'))?.[0] ?? '';
+const netnsOf = (host: TestHost): string =>
+  `--net=/proc/${String(host.containers.get(containerIds.get(host) ?? '')?.pid)}/ns/net`;
 const inTunnel = (host: TestHost, command: string): Promise<string> =>
   host.shell(`nsenter --net=${host.tunnelNetns} sh -c '${command}'`);
 const wgShow = (host: TestHost, field: string): Promise<string> =>
@@ -148,7 +152,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  captures.forEach((child) => child.kill());
+  children.forEach((child) => child.kill());
   await hosts.close();
 });
 
@@ -171,8 +175,7 @@ test('uses the WireGuard of the kernel if there is one', async () => {
 });
 
 test('accepts no plain packet for the encrypted network, and no plain VXLAN even without nftables', async () => {
-  const netns = `--net=/proc/${String(h2.containers.get(containerIds.get(h2) ?? '')?.pid)}/ns/net`;
-  const received = capture(['nsenter', netns], 'eth0');
+  const received = capture(['nsenter', netnsOf(h2)], 'eth0');
   const untilReceived = (marker: string): Promise<void> =>
     vi.waitFor(async () => {
       await send('10.0.1.12', marker);
@@ -207,8 +210,9 @@ test('accepts no plain packet for the encrypted network, and no plain VXLAN even
 });
 
 describe('while the daemon is stopped', () => {
-  const RULES = 'for at in 5300 5301 9396; do ip rule del priority $at; done; ip -6 rule del priority 9396';
-  const ROUTES = 'for at in 5300 5301; do ip route flush table $at; done; ip -6 route flush table 5300';
+  const TABLES = `$(ip rule | grep -o '^53..')`;
+  const RULES = `for at in ${TABLES} 9396; do ip rule del priority $at; done; ip -6 rule del priority 9396`;
+  const ROUTES = `for at in ${TABLES}; do ip route flush table $at; done; ip -6 route flush table 5300`;
   const BLACKHOLES = 'ip route flush type blackhole; ip -6 route flush type blackhole';
   const NFT = 'nft flush ruleset';
   let meshTaskId: string;
@@ -257,7 +261,7 @@ describe('while the daemon is stopped', () => {
       'the routing rules': RULES,
       'all our routes': `${ROUTES}; ${BLACKHOLES}`,
       'the nftables ruleset': NFT,
-      'the nftables rules, the routing rules and our routing tables': `nft flush table ip skep; nft flush table ip6 skep; ${RULES}; ${ROUTES}`,
+      'the rules of both kinds, and our tables': `nft flush table ip skep; nft flush table ip6 skep; ${ROUTES}; ${RULES}`,
     }).flatMap(([what, command]) => [1, 2].map((number) => ({ what, command, number }))),
   )('h$number sends no plain text without $what, and restores them later', async ({ command, number }) => {
     const host = hosts.host(number);
@@ -270,20 +274,37 @@ describe('while the daemon is stopped', () => {
     await expectNoPlainText(`control-${String(checkedBytes)}`);
   });
 
-  test('a mesh task still opens outbound connections', async () => {
+  test('a mesh task accepts TCP from every host, and opens outbound connections', async () => {
+    for (const host of hosts.all) {
+      const command = `echo confidential | socat -t 10 - TCP:${MESH_TASK.address}:7000,bind=${host.address}`;
+      expect(await host.shell(command)).toBe('confidential-reply');
+    }
     await h2.inside(meshTaskId, 'echo outbound | socat -u - UDP:10.88.0.200:7000');
     await vi.waitFor(() => expect(onSwitch().includes('outbound')).toBe(true), WAIT);
   });
 });
 
-test('rotates both keys, and forgets the old ones', async () => {
+test('rotates both keys without a leader, at a steady UDP rate without an outage', async () => {
+  const rate = Number(process.env['SKEP_UDP_RATE'] ?? 1000);
+  const client = spawn('nsenter', [netnsOf(h1), process.execPath, CLIENT, '10.0.1.12', '7000', String(rate)]);
+  children.push(client);
+  const report = readText(client.stdout);
+  await vi.waitFor(
+    async () => expect(await inside(h1, 'ss -Huanp')).toContain(`pid=${String(client.pid)},`),
+    WAIT,
+  );
   const old = await distribute({ generation: 1 });
-  // The new keys are published, but not in use until the leader distributes them.
-  expect(await wgShow(h1, 'public-key')).toContain(old[0]?.publicKey);
-  const keys = await distribute({ generation: 1 });
-  expect(keys[1]?.publicKey).not.toBe(old[1]?.publicKey);
+  await vi.waitFor(async () => {
+    const keys = await Promise.all(hosts.all.map(async (host) => (await publishedKeyOf(host, 1)).publicKey));
+    expect(keys.filter((key, at) => key === old[at]?.publicKey)).toEqual([]);
+    expect([await wgShow(h2, 'peers'), await wgShow(h1, 'peers')]).toEqual(keys);
+  }, WAIT);
   await untilConnected();
-  expect(await wgShow(h1, 'peers')).toBe(keys[1]?.publicKey);
+  client.kill();
+  const { sent, lost } = JSON.parse(await report) as { sent: number; lost: number };
+  process.stdout.write(`key rotation: lost ${String(lost)} of ${String(sent)} datagrams\n`);
+  // An idle machine loses none. A failed handshake loses those of 5 seconds.
+  expect(lost).toBeLessThan(rate);
 });
 
 test('keeps the tunnel while the daemon is down, and adopts it afterwards', async () => {

@@ -180,6 +180,7 @@ export {
   encryptionProblemOf,
   formatWireGuardLabel,
   isEncryptedNetwork,
+  isWireGuardKey,
   wireGuardIdentityOf,
 } from './network-encryption.ts';
 export { IpamConfig, Network, NetworkSpec, isPredefinedNetwork } from './network.ts';

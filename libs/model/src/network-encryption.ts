@@ -32,14 +32,18 @@ export function formatWireGuardLabel({ publicKey, port, generation }: WireGuardI
   return `${publicKey},${String(port)},${String(generation)}`;
 }
 
+/** Whether `text` is 32 bytes in canonical base64, which is the only form that `wg` accepts. */
+export function isWireGuardKey(text: string): boolean {
+  return /^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/.test(text);
+}
+
 type DescribedNode = Pick<Node, 'description'>;
 
 /** Returns what a node has published, or undefined if it cannot encrypt. Other nodes configure it, so it is validated. */
 export function wireGuardIdentityOf(node: DescribedNode | undefined): WireGuardIdentity | undefined {
   const label = node?.description?.engine.labels?.[WIREGUARD_LABEL] ?? '';
-  const [, publicKey, port, generation] =
-    /^([A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=),([1-9]\d{0,4}),(\d{1,15})$/.exec(label) ?? [];
-  return publicKey === undefined || Number(port) > 65_535
+  const [, publicKey = '', port, generation] = /^([^,]+),([1-9]\d{0,4}),(\d{1,15})$/.exec(label) ?? [];
+  return !isWireGuardKey(publicKey) || Number(port) > 65_535
     ? undefined
     : { publicKey, port: Number(port), generation: Number(generation) };
 }

@@ -1,5 +1,6 @@
 import { Mutex } from '@skep/io/concurrency';
-import { errorMessage } from '@skep/kernel';
+import { sleep } from '@skep/io/timers';
+import { errorMessage, isDeepEqual } from '@skep/kernel';
 import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL, formatWireGuardLabel } from '@skep/model';
 import type { WireGuardPeer } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -7,15 +8,25 @@ import type { Logger } from 'pino';
 import type { EncryptionStatus } from '../api/network-api.ts';
 import { StateFile } from '../state/state-file.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
-import { NodeKeys, advanceKeys, newKeyPair } from './node-keys.ts';
-import { SilentPeers, hasDisconnectedPeer } from './silent-peers.ts';
+import { AnnouncedKeys, pruneAnnouncedKeys, recordSwitch, withAnnouncedKeys } from './announced-keys.ts';
+import { KeyPair, isRotationDue, newKeyPair } from './node-keys.ts';
+import { RotationChannel, type KeySwitch } from './rotation-channel.ts';
+import { SilentPeers, hasSession } from './silent-peers.ts';
 import { TunnelDevice, type TunnelDeviceOptions } from './tunnel-device.ts';
 import type { TunnelPeer, TunnelPlan } from './tunnel-plan.ts';
 
 /** A deleted device or a dead wireguard-go is noticed within one tick. */
 const TICK_MS = 1000;
-/** Ticks between checks of the handshakes and of the host. */
-const CHECK_TICKS = 15;
+/** Interval between checks of the handshakes or, without a tunnel, of the host. */
+const CHECK_MS = 15_000;
+/**
+ * A node follows a peer's switch after this delay, so that the peer is first. The peer then queues its packets until
+ * this node starts the handshake. In the other order, this node would drop them.
+ */
+const FOLLOW_DELAY_MS = 20;
+/** Peers rotate one at a time, so each attempt starts at a random time within this many milliseconds per peer. */
+const ROTATION_SPREAD_MS = 500;
+const ROTATION_RETRY_MS = 3000;
 const NAMES_MAX = 4;
 const DISABLED = 'wireguard-port of swarmd is 0; set it to a free UDP port';
 
@@ -26,15 +37,24 @@ export interface NetworkEncryptionOptions extends TunnelDeviceOptions {
   readonly logger: Logger;
 }
 
-/** Owns this node's WireGuard keys and keeps its tunnel in the planned state. */
+/** Owns this node's WireGuard key and keeps its tunnel in the planned state. */
 export class NetworkEncryption {
   readonly #options: NetworkEncryptionOptions;
   readonly #device: TunnelDevice;
-  readonly #file: StateFile<NodeKeys>;
+  readonly #keyFile: StateFile<KeyPair>;
+  readonly #announcedFile: StateFile<AnnouncedKeys>;
+  readonly #channel = new RotationChannel({
+    isPeer: (address) => this.#plan?.peers?.some((peer) => peer.address === address) === true,
+    onSwitch: (change) => void this.#followSwitch(change),
+  });
   readonly #silentPeers = new SilentPeers();
   readonly #mutex = new Mutex();
-  #keys: NodeKeys;
+  #key: KeyPair;
   #isStored: boolean;
+  #announced: AnnouncedKeys;
+  #storedAnnounced: AnnouncedKeys;
+  /** Set while a rotation is due: the time of the next attempt, and the peers that the last one waited for. */
+  #rotation: { readonly atMs: number; readonly waitsFor: string } | undefined;
   #self: WireGuardPeer | undefined;
   #plan: TunnelPlan | undefined;
   /** Why this node cannot have a tunnel. */
@@ -51,9 +71,12 @@ export class NetworkEncryption {
   constructor(options: NetworkEncryptionOptions) {
     this.#options = options;
     this.#device = new TunnelDevice(options);
-    this.#file = new StateFile(options.stateDir, 'wireguard.json', NodeKeys);
-    const stored = this.#readKeys();
-    this.#keys = stored ?? { current: newKeyPair(Date.now(), 0) };
+    this.#keyFile = new StateFile(options.stateDir, 'wireguard.json', KeyPair);
+    this.#announcedFile = new StateFile(options.stateDir, 'wireguard-peers.json', AnnouncedKeys);
+    this.#announced = this.#read(this.#announcedFile) ?? {};
+    this.#storedAnnounced = this.#announced;
+    const stored = this.#read(this.#keyFile);
+    this.#key = stored ?? newKeyPair(Date.now(), 0);
     this.#isStored = stored !== undefined;
   }
 
@@ -74,7 +97,7 @@ export class NetworkEncryption {
 
   /** The engine label that publishes this node's public key, or the reason that it has none. */
   labels(): Record<string, string> {
-    const { publicKey, generation } = this.#keys.next ?? this.#keys.current;
+    const { publicKey, generation } = this.#key;
     return this.#obstacle === undefined
       ? { [WIREGUARD_LABEL]: formatWireGuardLabel({ publicKey, port: this.#options.port, generation }) }
       : { [WIREGUARD_PROBLEM_LABEL]: this.#obstacle };
@@ -92,11 +115,11 @@ export class NetworkEncryption {
   setCluster(cluster: ClusterNetworkState | undefined): void {
     this.#self = cluster?.wireguardPeers?.find(({ nodeId }) => nodeId === cluster.self.nodeId);
     if (cluster === undefined) {
-      this.#keys = { current: newKeyPair(Date.now(), 0) };
-      this.#file.remove();
+      this.#key = newKeyPair(Date.now(), 0);
+      this.#keyFile.remove();
     } else if (!this.#isStored) {
       // Not synced: a node that has lost its key publishes a new one.
-      this.#file.write(this.#keys, { isDurable: false });
+      this.#keyFile.write(this.#key, { isDurable: false });
     }
     this.#isStored = cluster !== undefined;
   }
@@ -104,7 +127,12 @@ export class NetworkEncryption {
   /** Applies the plan. A failure is reported and retried, so that it does not affect other networks. */
   apply(plan: TunnelPlan | undefined): Promise<void> {
     return this.#mutex.run(async () => {
+      const isNewTunnel = this.#plan === undefined && plan !== undefined;
       this.#plan = plan;
+      // Without a timer, a tick is running and schedules the next one.
+      if (isNewTunnel && this.#timer !== undefined) {
+        this.#scheduleTick();
+      }
       await this.#reconcile();
       this.#notify(false);
     });
@@ -125,6 +153,12 @@ export class NetworkEncryption {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     await this.#mutex.run(() => Promise.resolve());
+    this.#channel.close();
+  }
+
+  /** The planned peers, with the keys that they use now. */
+  #peers(): TunnelPeer[] {
+    return withAnnouncedKeys(this.#plan?.peers ?? [], this.#announced);
   }
 
   async #reconcile(): Promise<void> {
@@ -132,15 +166,15 @@ export class NetworkEncryption {
     const plan = this.#plan;
     const before = this.#failure;
     try {
-      this.#rotate();
       if (plan === undefined) {
         this.#silent = [];
+        this.#channel.close();
         await this.#device.remove();
+        if (this.#isRotationDue()) {
+          this.#replaceKey();
+        }
       } else {
-        this.#device.ensureNamespace();
-        await (port === 0
-          ? this.#device.removeDevice()
-          : this.#device.apply(plan, { ...this.#keys.current, port, peers: plan.peers }));
+        await this.#applyTunnel(plan);
         this.#obstacle = port === 0 ? DISABLED : undefined;
       }
       this.#failure = undefined;
@@ -155,23 +189,96 @@ export class NetworkEncryption {
     }
   }
 
-  #rotate({ canExpire = false } = {}): void {
-    const input = { self: this.#self, canExpire, nowMs: Date.now(), newKeyPair };
-    const keys = advanceKeys(this.#keys, input);
-    if (keys === this.#keys) {
+  async #applyTunnel(plan: TunnelPlan): Promise<void> {
+    const { port } = this.#options;
+    if (this.#device.ensureNamespace()) {
+      this.#channel.close();
+    }
+    if (port === 0) {
+      await this.#device.removeDevice();
       return;
     }
+    await this.#device.apply(plan, { ...this.#key, port, peers: plan.peers && this.#peers() });
+    this.#channel.open(plan.rotationPort, () => this.#device.openSocket(plan.rotationPort));
+    if (plan.peers !== undefined) {
+      this.#announced = pruneAnnouncedKeys(this.#announced, plan.peers);
+      if (!isDeepEqual(this.#announced, this.#storedAnnounced)) {
+        this.#announcedFile.write(this.#announced, { isDurable: false });
+        this.#storedAnnounced = this.#announced;
+      }
+    }
+  }
+
+  #isRotationDue(): boolean {
+    // A key that no tunnel uses does not expire. Without a leader, new peers could not get the next one.
+    const canExpire = this.#plan !== undefined && this.#isConnected();
+    return isRotationDue(this.#key, { self: this.#self, canExpire, nowMs: Date.now() });
+  }
+
+  /** Stores a new key, which the next reconcile pass applies. Returns false if the old key stays. */
+  #replaceKey(): boolean {
+    const { logger } = this.#options;
+    const key = newKeyPair(Date.now(), this.#self?.rotation?.generation ?? 0);
     try {
-      // A next key must be on disk before it is published. The switch to it can be repeated after a crash.
-      this.#file.write(keys, { isDurable: true, mustSucceed: keys.next !== undefined });
+      this.#keyFile.write(key, { isDurable: true, mustSucceed: true });
     } catch (err) {
-      this.#options.logger.warn({ err }, 'failed to store a new WireGuard key; keeping the current key');
+      logger.warn({ err }, 'failed to store a new WireGuard key; keeping the current key');
+      return false;
+    }
+    this.#key = key;
+    logger.info({ publicKey: key.publicKey }, 'rotated the WireGuard key');
+    return true;
+  }
+
+  /** Rotates the key of a tunnel once every peer that has a session is ready to follow. The others get it from the leader. */
+  async #rotateIfDue(): Promise<void> {
+    if (this.#isClosed || this.#plan === undefined || !this.#isRotationDue() || !this.#device.exists) {
+      this.#rotation = undefined;
       return;
     }
-    this.#keys = keys;
-    if (keys.next === undefined) {
-      this.#options.logger.info({ publicKey: keys.current.publicKey }, 'rotated the WireGuard key');
+    const spreadMs = Math.random() * (this.#plan.peers?.length ?? 0) * ROTATION_SPREAD_MS;
+    const rotation = (this.#rotation ??= { atMs: performance.now() + spreadMs, waitsFor: '' });
+    if (performance.now() < rotation.atMs) {
+      return;
     }
+    const state = await this.#mutex.run(() => this.#device.observe());
+    if (this.#channel.isPeerRotating) {
+      return;
+    }
+    const connected = this.#peers().filter((peer) => hasSession(peer, state, Date.now()));
+    const pending = await this.#channel.whenReady(
+      connected.map(({ address }) => address),
+      () => this.#mutex.run(() => this.#switchKey()),
+    );
+    const waitsFor = formatPeers(connected.filter(({ address }) => pending.has(address)));
+    if (waitsFor !== '' && waitsFor !== rotation.waitsFor) {
+      this.#options.logger.warn({ peers: waitsFor }, 'the WireGuard key rotation waits for swarmd on peers');
+    }
+    this.#rotation = { atMs: performance.now() + ROTATION_RETRY_MS + spreadMs, waitsFor };
+  }
+
+  async #switchKey(): Promise<void> {
+    const from = this.#key.publicKey;
+    if (this.#isClosed || !this.#isRotationDue() || !this.#replaceKey()) {
+      return;
+    }
+    const addresses = this.#peers().map(({ address }) => address);
+    await this.#channel.announce(addresses, from, this.#key.publicKey);
+    await this.#reconcile();
+    // Starts the handshake with each peer that has switched first, and would otherwise retry after 5 seconds.
+    await this.#channel.announce(addresses, from, this.#key.publicKey);
+    this.#notify(false);
+  }
+
+  async #followSwitch(change: KeySwitch): Promise<void> {
+    await sleep(FOLLOW_DELAY_MS);
+    await this.#mutex.run(async () => {
+      const announced = recordSwitch(this.#announced, this.#plan?.peers ?? [], change);
+      if (!this.#isClosed && announced !== this.#announced) {
+        this.#announced = announced;
+        await this.#reconcile();
+      }
+    });
   }
 
   async #checkHost(): Promise<void> {
@@ -180,71 +287,72 @@ export class NetworkEncryption {
       port === 0 ? DISABLED : this.#device.exists ? undefined : await this.#device.obstacle(port);
   }
 
+  /** Ticks every second only while there is a tunnel. */
   #scheduleTick(): void {
-    if (this.#isClosed) {
+    clearTimeout(this.#timer);
+    if (this.#isClosed || this.#options.port === 0) {
       return;
     }
-    this.#timer = setTimeout(() => {
-      this.#mutex
-        .run(() => this.#tick())
-        .catch((err: unknown) => {
-          this.#options.logger.warn({ err }, 'failed to check the WireGuard tunnel');
-        })
-        .finally(() => {
-          this.#scheduleTick();
-        });
-    }, TICK_MS).unref();
+    this.#timer = setTimeout(
+      () => {
+        this.#timer = undefined;
+        this.#mutex
+          .run(() => this.#tick())
+          .then(() => this.#rotateIfDue())
+          .catch((err: unknown) => {
+            this.#options.logger.warn({ err }, 'failed to check the WireGuard tunnel');
+          })
+          .finally(() => {
+            this.#scheduleTick();
+          });
+      },
+      this.#plan === undefined ? CHECK_MS : TICK_MS,
+    ).unref();
   }
 
   async #tick(): Promise<void> {
     this.#ticks += 1;
-    const isCheckDue = this.#ticks % CHECK_TICKS === 0;
-    const plan = this.#plan;
-    const isLost = plan !== undefined && this.#obstacle === undefined && !this.#device.exists;
-    if (!isCheckDue && !isLost) {
+    if (this.#plan === undefined) {
+      await this.#checkHost();
+      this.#notify(true);
       return;
     }
-    if (plan === undefined) {
-      this.#rotate();
-      await this.#checkHost();
-    } else {
+    const isCheckDue = this.#ticks % (CHECK_MS / TICK_MS) === 0;
+    const isLost = this.#obstacle === undefined && !this.#device.exists;
+    if (isCheckDue || isLost) {
       // The device may vanish during the observation. The reconcile pass then recreates it.
       const state = isLost ? undefined : await this.#device.observe().catch(() => undefined);
-      const { peers = [] } = plan;
-      this.#silent = state === undefined ? [] : this.#silentPeers.observe(peers, state, Date.now());
-      // Every peer that uses the tunnel must be able to receive the next key from the leader.
-      if (state !== undefined && this.#isConnected() && !hasDisconnectedPeer(peers, state, Date.now())) {
-        this.#rotate({ canExpire: true });
-      }
+      this.#silent = state === undefined ? [] : this.#silentPeers.observe(this.#peers(), state, Date.now());
       await this.#reconcile();
+      this.#notify(isCheckDue);
     }
-    this.#notify(isCheckDue);
   }
 
   /** `isRetryDue` limits how often a key that the leader has not stored is sent again. */
   #notify(isRetryDue: boolean): void {
     const cause = this.#plan === undefined ? undefined : (this.#failure ?? this.#obstacle);
-    const names = this.#silent.map(
-      ({ hostname, address, port }) => `${hostname} (${address}:${String(port)})`,
-    );
-    const rest = names.length - NAMES_MAX;
-    const peers = [...names.slice(0, NAMES_MAX), ...(rest > 0 ? [`+${String(rest)}`] : [])].join(', ');
-    const { publicKey } = this.#keys.next ?? this.#keys.current;
+    const peers = formatPeers(this.#silent);
     this.#listener?.({
       labels: this.labels(),
-      isUnpublished: isRetryDue && this.#self !== undefined && this.#self.publicKey !== publicKey,
+      isUnpublished: isRetryDue && this.#self !== undefined && this.#self.publicKey !== this.#key.publicKey,
       failed: cause === undefined ? undefined : { cause },
       blocked: peers === '' ? undefined : { peers: peers.slice(0, 1024), port: String(this.#options.port) },
     });
   }
 
-  #readKeys(): NodeKeys | undefined {
+  #read<T>(file: StateFile<T>): T | undefined {
     try {
-      return this.#file.read();
+      return file.read();
     } catch {
       // The error is not logged, because a JSON error quotes the file.
-      this.#options.logger.warn('the WireGuard key file is unreadable; generating a new key');
+      this.#options.logger.warn('a WireGuard key file is unreadable; replacing it');
       return undefined;
     }
   }
+}
+
+function formatPeers(peers: readonly TunnelPeer[]): string {
+  const names = peers.map(({ hostname, address, port }) => `${hostname} (${address}:${String(port)})`);
+  const rest = names.length - NAMES_MAX;
+  return [...names.slice(0, NAMES_MAX), ...(rest > 0 ? [`+${String(rest)}`] : [])].join(', ');
 }

@@ -3,18 +3,15 @@ import { generateKeyPairSync } from 'node:crypto';
 import type { WireGuardPeer } from '@skep/wire';
 import { z } from 'zod';
 
-const KeyPair = z.object({
+/** The WireGuard key of this node. */
+export const KeyPair = z.object({
   privateKey: z.base64().length(44),
   publicKey: z.base64().length(44),
   createdAtMs: z.int(),
   /** The cluster's key generation that this key satisfies. */
   generation: z.int().nonnegative(),
 });
-type KeyPair = z.infer<typeof KeyPair>;
-
-/** The WireGuard keys of this node. `next` is published, but not used until the leader has stored it. */
-export const NodeKeys = z.object({ current: KeyPair, next: KeyPair.optional() });
-export type NodeKeys = z.infer<typeof NodeKeys>;
+export type KeyPair = z.infer<typeof KeyPair>;
 
 export function newKeyPair(nowMs: number, generation: number): KeyPair {
   const { d = '', x = '' } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
@@ -25,30 +22,19 @@ export function newKeyPair(nowMs: number, generation: number): KeyPair {
 interface RotationInput {
   /** This node as the leader distributes it. */
   readonly self: WireGuardPeer | undefined;
-  /** Whether a key that has reached its age may be replaced now. A requested rotation does not wait. */
+  /** Whether a key that has reached its age may be replaced now. */
   readonly canExpire: boolean;
   readonly nowMs: number;
-  readonly newKeyPair: typeof newKeyPair;
 }
 
-/**
- * Returns the keys after one step of a rotation, or the same object if nothing is due. A node switches to its next key
- * when the leader distributes it, which is when its peers switch too. Without a leader, the current key stays in use.
- */
-export function advanceKeys(keys: NodeKeys, input: RotationInput): NodeKeys {
-  const { self, canExpire, nowMs } = input;
-  const { current, next } = keys;
-  if (next !== undefined) {
-    return self?.publicKey === next.publicKey ? { current: next } : keys;
-  }
-  if (self?.rotation === undefined) {
-    return keys;
+/** Whether the key must be replaced. The leader must know it first, so that the leader is at most one key behind. */
+export function isRotationDue(key: KeyPair, { self, canExpire, nowMs }: RotationInput): boolean {
+  if (self?.rotation === undefined || self.publicKey !== key.publicKey) {
+    return false;
   }
   const { generation, intervalMs } = self.rotation;
   // The distance, so that a key from before a clock correction expires too.
-  const isExpired = canExpire && Math.abs(nowMs - current.createdAtMs) >= intervalMs;
+  const isExpired = canExpire && Math.abs(nowMs - key.createdAtMs) >= intervalMs;
   // A restore of the cluster can lower the generation.
-  return isExpired || generation !== current.generation
-    ? { current, next: input.newKeyPair(nowMs, generation) }
-    : keys;
+  return isExpired || generation !== key.generation;
 }

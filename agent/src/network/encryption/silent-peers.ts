@@ -6,20 +6,8 @@ const SESSION_MS = 180_000;
 /** Time for a few handshake attempts, which are 5 seconds apart. */
 const GRACE_MS = 12_000;
 
-function hasSession({ publicKey }: TunnelPeer, state: DeviceState, nowMs: number): boolean {
+export function hasSession({ publicKey }: TunnelPeer, state: DeviceState, nowMs: number): boolean {
   return nowMs - (state.peers.get(publicKey)?.handshakeAtMs ?? 0) <= SESSION_MS;
-}
-
-/**
- * Whether a peer uses the tunnel but is disconnected from the managers, so that it would not receive a new key. A host
- * that is off has no session, and receives the key when it returns.
- */
-export function hasDisconnectedPeer(
-  peers: readonly TunnelPeer[],
-  state: DeviceState,
-  nowMs: number,
-): boolean {
-  return peers.some((peer) => !peer.isReady && hasSession(peer, state, nowMs));
 }
 
 /** Finds the peers with which no handshake succeeds. Does no I/O. */

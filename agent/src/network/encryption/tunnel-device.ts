@@ -1,12 +1,13 @@
+import { createSocket, type Socket } from 'node:dgram';
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
 import { pollUntil } from '@skep/io/timers';
-import { SwarmError, defined, sha256Hex } from '@skep/kernel';
+import { SwarmError, defined, requireIp, sha256Hex } from '@skep/kernel';
 
 import { findOnPath, reapLater, startProgram, tryWait } from '../../process/posix-spawn.ts';
 import { ENVIRONMENT, runChild } from '../kernel/child.ts';
-import { deviceIndexOf } from '../kernel/libc.ts';
+import { deviceIndexOf, openSocket } from '../kernel/libc.ts';
 import { NetnsDirectory } from '../kernel/netns.ts';
 import { isUdpPortBound } from '../kernel/proc-net.ts';
 import type { TunnelPlan } from './tunnel-plan.ts';
@@ -69,11 +70,15 @@ export class TunnelDevice {
       : undefined;
   }
 
-  /** Creates the namespace, so that VXLAN devices can be created even if WireGuard fails. */
-  ensureNamespace(): void {
-    if (!this.#netns.isAlive(this.#netnsName)) {
-      this.#netns.create(this.#netnsName, () => undefined);
-    }
+  /** Creates the namespace, so that VXLAN devices can be created even if WireGuard fails. Returns whether it is new. */
+  ensureNamespace(): boolean {
+    return !this.#netns.isAlive(this.#netnsName) && this.#netns.create(this.#netnsName, () => true);
+  }
+
+  /** Opens a UDP socket inside the tunnel. It keeps the namespace alive until it is closed. */
+  openSocket(port: number): Socket {
+    const request = { protocol: 'udp', address: requireIp('0.0.0.0'), port, mode: 'serve' } as const;
+    return createSocket('udp4').bind({ fd: this.#netns.enter(this.#netnsName, () => openSocket(request)) });
   }
 
   /** Creates or updates the device. Starts no process if nothing has changed. */

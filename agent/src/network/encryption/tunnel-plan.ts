@@ -8,6 +8,8 @@ export interface TunnelPlan {
   /** The data path address of this host. It is also its address inside the tunnel. */
   readonly address: string;
   readonly mtu: number;
+  /** The UDP port inside the tunnel on which the nodes coordinate key rotations. */
+  readonly rotationPort: number;
   /** Undefined until the assignments are loaded. The device then keeps its peers. */
   readonly peers: readonly TunnelPeer[] | undefined;
 }
@@ -17,8 +19,6 @@ export interface TunnelPeer {
   readonly publicKey: string;
   readonly address: string;
   readonly port: number;
-  /** Whether the peer is connected to the managers. */
-  readonly isReady: boolean;
   /** Whether the peer must have its tunnel by now, so that a missing handshake is a fault. */
   readonly isExpected: boolean;
 }
@@ -50,7 +50,6 @@ export function planTunnel(
         publicKey: key.publicKey,
         address: peer.addr,
         port: key.port,
-        isReady: peer.isReady,
         isExpected: peer.isReady && (hasIngress || serving.has(peer.nodeId)),
       });
     }
@@ -58,6 +57,8 @@ export function planTunnel(
   return {
     address: cluster.self.dataPathAddr,
     mtu: host.underlayMtu - WIREGUARD_OVERHEAD_BYTES,
+    // Any port but that of VXLAN.
+    rotationPort: (cluster.self.dataPathPort % 65_535) + 1,
     peers: cluster.wireguardPeers && [...byAddress.values()],
   };
 }

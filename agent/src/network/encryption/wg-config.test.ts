@@ -8,7 +8,6 @@ const peers = Array.from({ length: 500 }, (_, at) => ({
   publicKey: `key${String(at)}`,
   address: `10.1.${String(at >> 8)}.${String(at & 255)}`,
   port: 7947,
-  isReady: true,
   isExpected: true,
 }));
 const config = { privateKey: 'PRIVATE', publicKey: 'own', port: 7947, peers };
@@ -41,9 +40,12 @@ test('the new key of one peer leaves the other 499 untouched', () => {
   expect(planCommands(plan.state, { ...config, peers: rotated }).commands).toEqual([]);
 });
 
-test('the private key is only in the input', () => {
-  const plan = planCommands(state, { ...config, publicKey: 'next' });
-  expect(plan.commands[0]?.input).toContain('PrivateKey = PRIVATE\n');
+test.each([
+  ['a new key keeps the peers', { publicKey: 'next' }, 'set'],
+  ['a new port replaces the configuration', { port: 7950 }, 'setconf'],
+])('%s, and the private key is only in the input', (_, changes, verb) => {
+  const plan = planCommands(state, { ...config, ...changes });
+  expect(plan.commands).toMatchObject([{ verb, input: expect.stringContaining('PRIVATE\n') as string }]);
   expect(JSON.stringify([state, plan.state, plan.commands.map(({ args }) => args)])).not.toContain('PRIVATE');
 });
 

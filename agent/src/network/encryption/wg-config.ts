@@ -75,8 +75,7 @@ export function planCommands(
           ]),
         );
   const result = { publicKey, port, peers };
-  if (state.publicKey !== publicKey || state.port !== port) {
-    // `setconf` recreates all peers, which starts their handshakes with the new key.
+  if (state.port !== port) {
     const input = `[Interface]\nPrivateKey = ${config.privateKey}\nListenPort = ${String(port)}\n${renderPeers([...peers])}`;
     return { commands: [{ verb: 'setconf', args: ['/dev/stdin'], input }], state: result };
   }
@@ -86,6 +85,10 @@ export function planCommands(
   });
   const removed = [...state.peers.keys()].filter((key) => !peers.has(key));
   const commands: WgCommand[] = [];
+  if (state.publicKey !== publicKey) {
+    // Unlike `setconf`, this keeps receiving on the old sessions, and queues outgoing packets until the next handshake.
+    commands.push({ verb: 'set', args: ['private-key', '/dev/stdin'], input: `${config.privateKey}\n` });
+  }
   if (changed.length > 0) {
     commands.push({ verb: 'addconf', args: ['/dev/stdin'], input: renderPeers(changed) });
   }

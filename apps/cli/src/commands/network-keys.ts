@@ -7,7 +7,8 @@ import { pollUntilDone } from '../wait/poll.ts';
 import type { Command } from './command.ts';
 import { formatNodeNames } from './doctor/network.ts';
 
-const WAIT_MS = 120_000;
+/** A node waits up to 3 minutes for a peer that has just gone off. */
+const WAIT_MS = 300_000;
 
 /** Registers `swarm network rotate-keys`. */
 export function registerRotateKeys(network: Command): void {
@@ -20,7 +21,8 @@ export function registerRotateKeys(network: Command): void {
       const line = new ProgressLine(true);
       const { text, offline } = await pollUntilDone({
         limitMs: WAIT_MS,
-        detachHint: 'The rotation continues on the remaining nodes.',
+        detachHint:
+          'The rotation continues on the remaining nodes. A node waits until swarmd runs on all its peers.',
         onOutage: ({ message }) => line.show(`Retrying: ${message}`),
         check: async () => {
           const nodes = await allPages((query) => client.call('listNodes', { query }));

@@ -1,0 +1,21 @@
+// Sends UDP datagrams at a steady rate to line-server.mjs until SIGTERM. Then prints how many it sent and how
+// many got no reply. Arguments: address, port, datagrams per second.
+import { createSocket } from 'node:dgram';
+
+const [address, port, rate] = process.argv.slice(2);
+const socket = createSocket({ type: 'udp4', recvBufferSize: 1 << 20 });
+const startMs = performance.now();
+let [sent, received] = [0, 0];
+socket.on('message', () => (received += 1));
+const timer = setInterval(() => {
+  for (; sent < ((performance.now() - startMs) * Number(rate)) / 1000; sent += 1) {
+    socket.send('confidential', Number(port), address);
+  }
+}, 1);
+process.on('SIGTERM', () => {
+  clearInterval(timer);
+  setTimeout(() => {
+    console.log(JSON.stringify({ sent, lost: sent - received }));
+    socket.close();
+  }, 300);
+});
