@@ -3,6 +3,7 @@ import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from 'node
 
 import { processTimers } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
+import { SESSION_LEVEL } from '@skep/model';
 import {
   RpcClient,
   caDigest,
@@ -64,7 +65,9 @@ function verifyingClient(
     timers: processTimers,
     managers: () => addrs,
     dialer: () => (addr, endpoint) => {
-      const socket = openManagerSocket(addr, endpoint, tls);
+      // Older managers reject unknown fields of a request, but ignore the query string.
+      const path = `${endpoint.path}?level=${String(SESSION_LEVEL)}`;
+      const socket = openManagerSocket(addr, { ...endpoint, path }, tls);
       return socket.on('upgrade', (response) => {
         try {
           verify(response.socket as TLSSocket);

@@ -49,6 +49,8 @@ export const VERSION_GATES = {
   oneOffStreams: { session: 9 },
   /** The assignment `wireguardPeer`, and networks with the option `encrypted`. */
   encryptedNetworks: { session: 9 },
+  /** The TLS listener for Docker clients. */
+  remoteDockerClients: { session: 9 },
   /** Port forwarding and file copies. */
   taskStreams: { session: 9 },
   /** `STARTED_WITH_ANONYMOUS_VOLUMES`. */

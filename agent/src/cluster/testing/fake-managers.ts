@@ -43,7 +43,7 @@ export class FakeManagers {
     });
     const sockets = new WebSocketServer({ noServer: true });
     server.on('upgrade', (request, stream, head) => {
-      if (request.url !== path) {
+      if (request.url?.split('?')[0] !== path) {
         stream.end('HTTP/1.1 404 Not Found\r\nconnection: close\r\n\r\n');
         return;
       }

@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 
 import { staleTermError } from '../leadership/leader-errors.ts';
 import type { Announcement } from '../membership/membership-controller.ts';
-import type { Channel } from '../transport/channel.ts';
+import { reportedLevel, type Channel } from '../transport/channel.ts';
 import {
   FORWARD_BODY_BYTES_MAX,
   FollowerMessage,
@@ -23,11 +23,6 @@ export interface FollowerServerPorts {
   openStream(request: StreamRequest): StreamChannel;
   announced(nodeId: string, announcement: Announcement): void;
   digest(nodeId: string, logIndex: number, digest: string): void;
-}
-
-/** The level is sent in the query string, which 0.1.0 leaders ignore. */
-function levelOf({ query }: Channel): number | undefined {
-  return /^[0-9]{1,6}$/.test(query['level'] ?? '') ? Number(query['level']) : undefined;
 }
 
 /** Serves `/channel` on the leader: the requests and streams that followers forward. */
@@ -93,7 +88,7 @@ export class FollowerServer {
     }
     switch (message.t) {
       case 'announce':
-        this.#ports.announced(nodeId, { apiUrl: message.apiUrl, level: levelOf(channel) });
+        this.#ports.announced(nodeId, { apiUrl: message.apiUrl, level: reportedLevel(channel) });
         return;
       case 'digest':
         this.#ports.digest(nodeId, message.logIndex, message.digest);

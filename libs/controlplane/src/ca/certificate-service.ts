@@ -1,6 +1,7 @@
 import { SwarmError, defined, type Clock } from '@skep/kernel';
 import { DEFAULT_NODE_CERT_EXPIRY_NS, type Cluster, type Node, type NodeRole } from '@skep/model';
 import { trustedRootsOf } from '@skep/orchestrator/control/ca-rotation';
+import { assertCanBecomeManager } from '@skep/orchestrator/control/new-manager';
 import type { ReadTx } from '@skep/store';
 import { digestOfToken, type ManagerAddress, type RpcRequest, type RpcResponse } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -8,7 +9,7 @@ import type { Logger } from 'pino';
 import { effectiveRole } from '../dispatcher/nodes/registration.ts';
 import { notLeader } from '../leadership/leader-errors.ts';
 import type { ChangesState } from '../state/state-access.ts';
-import type { Channel } from '../transport/channel.ts';
+import { reportedLevel, type Channel } from '../transport/channel.ts';
 import { mayRenewExpired, type IssuedCertificate, roleOfToken } from './authority.ts';
 import type { ClientCertificate } from './external-ca.ts';
 import { signNodeCertificate } from './signer.ts';
@@ -70,7 +71,11 @@ export class CertificateService {
     return { t: 'joinInfo', dataPathPort };
   }
 
-  async join(request: CertificateRequest, remoteAddress: string): Promise<CertificateResponse> {
+  async join(
+    request: CertificateRequest,
+    channel: Pick<Channel, 'query' | 'remoteAddress'>,
+  ): Promise<CertificateResponse> {
+    const { remoteAddress } = channel;
     const cluster = this.#cluster();
     const token = request.token ?? '';
     digestOfToken(token);
@@ -95,6 +100,9 @@ export class CertificateService {
       },
       (tx) => {
         assertSameRoots(tx, cluster);
+        if (role === 'manager') {
+          assertCanBecomeManager(tx, request.hostname ?? remoteAddress, reportedLevel(channel) ?? 0);
+        }
         tx.create('node', {
           id: nodeId,
           changedFrom: tx.logIndex,

@@ -35,6 +35,7 @@ const connectionOf = (nodeId: string): RpcContext => ({
   channel: {
     id: Number(nodeId.slice(1)),
     peer: undefined,
+    query: {},
     remoteAddress: '',
     isOpen: true,
     onClose: () => undefined,

@@ -17,7 +17,7 @@ export function serveChannels(components: ManagerComponents, log: Logger): void 
     session: (channel) => dispatcher.accept(channel),
     forward: (channel) => followers.acceptRequests(channel),
     relay: (channel) => followers.acceptStream(channel),
-    join: (request, { channel }) => certificates.join(request, channel.remoteAddress),
+    join: (request, { channel }) => certificates.join(request, channel),
     joinInfo: ({ token }) => certificates.joinInfo(token),
     renewCertificate: (request, { channel }) => certificates.renew(request, channel),
     pullCredentials: (request, { nodeId }) => logins.nextCredentials(request, nodeId),

@@ -11,6 +11,7 @@ import { WebSocket } from 'ws';
 import { z } from 'zod';
 
 import { reservePort, until } from '@skep/kernel/testing';
+import { SESSION_LEVEL } from '@skep/model';
 import { encodeFrame, decodeFrame, ErrorRecordSchema, RPC_TABLE, type RpcRequest } from '@skep/wire';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
@@ -45,7 +46,8 @@ export async function requestCertificate(
   request: RpcRequest<'join'>,
   tls?: TlsMaterial,
 ): Promise<z.infer<typeof CertificateReply>> {
-  const socket = new WebSocket(`wss://${addr}${tls === undefined ? '/ca/join' : '/ca/renew'}`, {
+  const path = tls === undefined ? '/ca/join' : '/ca/renew';
+  const socket = new WebSocket(`wss://${addr}${path}?level=${String(SESSION_LEVEL)}`, {
     rejectUnauthorized: false,
     minVersion: 'TLSv1.3',
     ...(tls === undefined ? {} : { cert: tls.certificatePem, key: tls.keyPem }),

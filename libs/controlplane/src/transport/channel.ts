@@ -59,3 +59,8 @@ export const CLOSE_NORMAL = 1000;
 export const CLOSE_ABNORMAL = 1006;
 export const CLOSE_POLICY = 1008;
 export const CLOSE_OVERLOADED = 1013;
+
+/** Returns the level that the peer sent in the query string, which older managers ignore. */
+export function reportedLevel({ query }: Pick<Channel, 'query'>): number | undefined {
+  return /^[0-9]{1,6}$/.test(query['level'] ?? '') ? Number(query['level']) : undefined;
+}

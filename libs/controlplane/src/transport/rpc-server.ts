@@ -21,7 +21,7 @@ import { CLOSE_NORMAL, CLOSE_OVERLOADED, CLOSE_POLICY, type Channel, type Channe
 /** The authenticated caller. `nodeId` is empty without a client certificate. */
 export interface RpcContext {
   readonly nodeId: string;
-  readonly channel: Pick<Channel, 'id' | 'peer' | 'remoteAddress' | 'isOpen' | 'onClose'>;
+  readonly channel: Pick<Channel, 'id' | 'peer' | 'query' | 'remoteAddress' | 'isOpen' | 'onClose'>;
 }
 
 /** The caller receives whatever a call's handler throws. A stream's handler takes over the channel. */

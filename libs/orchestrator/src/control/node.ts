@@ -1,9 +1,11 @@
 import { SwarmError } from '@skep/kernel';
-import type { Node, NodeSpec } from '@skep/model';
+import { sessionLevelOf, type Node, type NodeSpec } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { nameOfNode } from '../nodes/node-name.ts';
 import { removeAttachmentsOf } from './attachment.ts';
 import { assertPrintableName, assertVersion } from './env.ts';
+import { assertCanBecomeManager } from './new-manager.ts';
 import { resolveNode } from './resolve.ts';
 
 export interface UpdateNodeInput {
@@ -16,7 +18,7 @@ export interface UpdateNodeInput {
 /**
  * Replaces a node's spec: labels, availability and desired role. The control plane does the quorum check, which needs
  * Raft.
- * @throws SwarmError `failed_precondition` "attempting to demote the last manager of the swarm".
+ * @throws SwarmError `failed_precondition` "attempting to demote the last manager of the swarm", or if the node is too old to be promoted.
  */
 export function updateNode(tx: WriteTx, input: UpdateNodeInput): Node {
   const node = resolveNode(tx, input.node);
@@ -24,6 +26,9 @@ export function updateNode(tx: WriteTx, input: UpdateNodeInput): Node {
   assertPrintableName(input.spec.name, node.spec.name);
   if (node.spec.role === 'manager' && input.spec.role === 'worker') {
     assertNotLastManager(tx, node.id);
+  }
+  if (node.spec.role === 'worker' && input.spec.role === 'manager') {
+    assertCanBecomeManager(tx, nameOfNode(node), sessionLevelOf(node.description));
   }
   return tx.update('node', { ...node, changedFrom: node.version, spec: input.spec });
 }

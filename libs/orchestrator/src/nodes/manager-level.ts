@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { supports, type ManagerFeature } from '@skep/model';
+import { supports, type ManagerFeature, type Node, type SessionFeature } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { nameOfNode } from './node-name.ts';
@@ -19,10 +19,31 @@ export const canAutoscale = (tx: ReadTx): boolean => managersWithout(tx, 'autosc
 /** Whether all managers can continue a rebalance. */
 export const canRebalance = (tx: ReadTx): boolean => managersWithout(tx, 'rebalancing').length === 0;
 
+/** Features that an agent gained in the same release as its manager. */
+const AGENT_FEATURES: Partial<Record<ManagerFeature, SessionFeature>> = {
+  networkEncryption: 'encryptedNetworks',
+  storedIpv6: 'ipv6',
+  dockerListener: 'remoteDockerClients',
+};
+
+/** A promoted node reports no manager level until it has joined the Raft group, so the level of its agent counts. */
+function isManagerWithout(node: Node, feature: ManagerFeature): boolean {
+  if (node.manager !== undefined) {
+    return !supports(node, feature);
+  }
+  const agentFeature = AGENT_FEATURES[feature];
+  return (
+    node.spec.role === 'manager' &&
+    node.description !== undefined &&
+    agentFeature !== undefined &&
+    !supports(node, agentFeature)
+  );
+}
+
 function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
   return tx
     .list('node')
-    .filter((node) => node.manager !== undefined && !supports(node, feature))
+    .filter((node) => isManagerWithout(node, feature))
     .map(nameOfNode)
     .sort();
 }
