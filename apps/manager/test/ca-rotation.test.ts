@@ -30,4 +30,5 @@ test('a rotation shows both roots and the progress of each node, but no key', as
   expect(JSON.stringify([status, await client.call('getCluster')])).not.toMatch(/CANARY|PRIVATE KEY/);
   const { rotation } = await client.call('cancelCaRotation');
   expect(rotation).toMatchObject({ phase: 'retire', isCancelled: true, to: status.root });
+  await expect(client.call('resumeCaRotation')).rejects.toThrow('can no longer be resumed');
 });

@@ -60,4 +60,12 @@ export const caEndpoints = {
     access: 'cluster.write',
     response: CaStatusView,
   }),
+  resumeCaRotation: endpoint({
+    method: 'POST',
+    path: '/cluster/ca/resume',
+    tag: 'cluster',
+    summary: 'Undo the cancellation of the CA rotation, and continue to the new root',
+    access: 'cluster.write',
+    response: CaStatusView,
+  }),
 };

@@ -7,6 +7,7 @@ import {
   cancelCaRotation,
   caRotationProgress,
   recordCaRotationResult,
+  resumeCaRotation,
   rotateCa,
   trustedRootsOf,
   type CaRotationEnv,
@@ -52,7 +53,8 @@ function setUp(levels: Record<string, number> = { a: SESSION_LEVEL, b: SESSION_L
   };
   const rotate = (root = rootOf('NEW')) => store.run((tx) => rotateCa(tx, root, env));
   const cancel = () => store.run((tx) => cancelCaRotation(tx, env));
-  return { store, cluster, confirm, rotate, cancel };
+  const resume = () => store.run((tx) => resumeCaRotation(tx, env));
+  return { store, cluster, confirm, rotate, cancel, resume };
 }
 
 describe('a CA rotation', () => {
@@ -128,6 +130,36 @@ describe('a CA rotation', () => {
     expect(trustedRootsOf(cluster())).toBe(roots);
     Array.from({ length: phases + 1 }).forEach(() => confirm('a', 'b'));
     expect([cluster().ca, cluster().caRotation]).toMatchObject([rootOf('OLD'), undefined]);
+  });
+
+  test('can be resumed if the original external CA cannot complete the cancellation', () => {
+    const { cluster, confirm, rotate, cancel, resume } = setUp();
+    rotate({ ...rootOf('OLD'), keyPem: '', externalUrls: ['https://gone.test'] });
+    rotate();
+    confirm('a', 'b');
+    confirm('a');
+    cancel();
+    // Only b still has a certificate from the original root.
+    confirm('b');
+    expect(() => rotate(rootOf('THIRD'))).toThrow('swarm ca --resume');
+    resume();
+    resume();
+    confirm('a');
+    expect([trustedRootsOf(cluster()), cluster().joinTokens.worker]).toEqual(['NEWOLD', 'token-NEW']);
+    expect(cluster().caRotation?.isCancelled).toBeUndefined();
+    confirm('b');
+    confirm('a', 'b');
+    expect([cluster().ca, cluster().caRotation]).toEqual([
+      { ...rootOf('NEW'), historyKey: 'from OLD-key' },
+      undefined,
+    ]);
+  });
+
+  test('cannot be resumed once nodes may have removed the new root', () => {
+    const { rotate, cancel, resume } = setUp();
+    rotate();
+    cancel();
+    expect(resume).toThrow('can no longer be resumed');
   });
 
   test('cannot be cancelled once nodes may have removed the old root', () => {

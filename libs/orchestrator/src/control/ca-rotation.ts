@@ -99,7 +99,7 @@ export function rotateCa(tx: WriteTx, root: ClusterCa, env: CaRotationEnv): Clus
   }
   throw new SwarmError(
     'failed_precondition',
-    'a CA rotation is in progress; follow it with "swarm ca --status", or cancel it with "swarm ca --cancel"',
+    `a CA rotation is in progress; follow it with "swarm ca --status", or ${caRotation.isCancelled === true ? 'undo its cancellation with "swarm ca --resume"' : 'cancel it with "swarm ca --cancel"'}`,
   );
 }
 
@@ -109,10 +109,7 @@ export function rotateCa(tx: WriteTx, root: ClusterCa, env: CaRotationEnv): Clus
  */
 export function cancelCaRotation(tx: WriteTx, env: CaRotationEnv): Cluster {
   const cluster = requireCluster(tx);
-  const { caRotation } = cluster;
-  if (caRotation === undefined) {
-    throw new SwarmError('failed_precondition', 'no CA rotation is in progress');
-  }
+  const caRotation = requireRotation(cluster);
   if (caRotation.isCancelled === true) {
     return cluster;
   }
@@ -124,6 +121,32 @@ export function cancelCaRotation(tx: WriteTx, env: CaRotationEnv): Cluster {
   }
   const enter = caRotation.phase === 'trust' ? enterRetire : enterIssue;
   return tx.update('cluster', enter(cluster, { ...caRotation, isCancelled: true }, env));
+}
+
+/**
+ * Undoes a cancellation, which cannot complete if the original root can no longer sign.
+ * @throws SwarmError `failed_precondition` without a rotation, or if nodes may have removed the new root.
+ */
+export function resumeCaRotation(tx: WriteTx, env: CaRotationEnv): Cluster {
+  const cluster = requireCluster(tx);
+  const { isCancelled = false, ...rotation } = requireRotation(cluster);
+  if (!isCancelled) {
+    return cluster;
+  }
+  if (rotation.phase === 'retire') {
+    throw new SwarmError(
+      'failed_precondition',
+      'the CA rotation can no longer be resumed, because all nodes use the original root; wait for the cancellation to complete, then run "swarm ca --rotate"',
+    );
+  }
+  return tx.update('cluster', enterIssue(cluster, rotation, env));
+}
+
+function requireRotation({ caRotation }: Cluster): CaRotation {
+  if (caRotation === undefined) {
+    throw new SwarmError('failed_precondition', 'no CA rotation is in progress');
+  }
+  return caRotation;
 }
 
 /** Exchanges the two roots. The join tokens contain the digest of the root that signs, so they change with it. */

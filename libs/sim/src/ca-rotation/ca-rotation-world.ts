@@ -3,7 +3,12 @@ import { CaRotationController, type CaRotationPorts } from '@skep/controlplane/c
 import { Prng, SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Cluster, type NodeDescription } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { cancelCaRotation, rotateCa, type CaRotationEnv } from '@skep/orchestrator/control/ca-rotation';
+import {
+  cancelCaRotation,
+  resumeCaRotation,
+  rotateCa,
+  type CaRotationEnv,
+} from '@skep/orchestrator/control/ca-rotation';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import type { CaPlant } from '../core/plants.ts';
@@ -43,7 +48,7 @@ export function drawCaScenario(random: Prng): SwarmScenario {
 }
 
 /**
- * Runs the swarm world while users start and cancel CA rotations. The simulated network has no TLS, so each node's
+ * Runs the swarm world while users start, cancel and resume CA rotations. The simulated network has no TLS, so each node's
  * certificate and roots are modelled, and a checker verifies that every handshake would succeed.
  * @throws Violation when a property does not hold.
  */
@@ -99,6 +104,9 @@ class CaExtension implements WorldExtension {
     });
     schedulePoisson(schedule, 10, () =>
       world.guard(world.requests.command((tx) => cancelCaRotation(tx, this.#env))),
+    );
+    schedulePoisson(schedule, 10, () =>
+      world.guard(world.requests.command((tx) => resumeCaRotation(tx, this.#env))),
     );
   }
 

@@ -26,5 +26,7 @@ export function describeRotation({ phase, isCancelled, nodes }: Rotation): strin
   const more = others.length === 0 ? '' : ` and ${String(others.length)} more`;
   const waiting =
     first === undefined ? '' : `; waiting for ${first.name} (${first.state}: ${remedyFor(first)})${more}`;
-  return `${isCancelled ? 'cancelling: ' : ''}${PHASES[phase]}: ${String(done)}/${String(nodes.length)} nodes${waiting}`;
+  const canResume = isCancelled && phase === 'issue' && nodes.some(({ state }) => state === 'failed');
+  const hint = canResume ? '; if the original CA is gone, run "swarm ca --resume"' : '';
+  return `${isCancelled ? 'cancelling: ' : ''}${PHASES[phase]}: ${String(done)}/${String(nodes.length)} nodes${waiting}${hint}`;
 }

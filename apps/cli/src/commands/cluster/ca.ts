@@ -25,6 +25,7 @@ interface CaOptions extends RootFlags, WaitFlags {
   readonly rotate?: boolean;
   readonly status?: boolean;
   readonly cancel?: boolean;
+  readonly resume?: boolean;
   readonly yes?: boolean;
 }
 
@@ -44,6 +45,7 @@ export function registerCa(program: Command): void {
     .option('--external-ca <external-ca>', EXTERNAL_CA_HELP, collect)
     .option('--status', 'show the progress of a rotation on each node')
     .option('--cancel', 'cancel the rotation and return to the original root')
+    .option('--resume', 'undo --cancel and continue to the new root')
     .option('-y, --yes', 'do not prompt for confirmation')
     .waitOptions('for the rotation to complete')
     .handle<CaOptions>(async ({ connection, options }) => {
@@ -54,7 +56,7 @@ export function registerCa(program: Command): void {
         print(renderStatus(status, Date.now()));
         return;
       }
-      const isChange = options.rotate === true || options.cancel === true;
+      const isChange = options.rotate === true || options.cancel === true || options.resume === true;
       const root = isChange
         ? await change(connection, options)
         : (await connection.client.call('getCluster', {})).ca;
@@ -64,9 +66,9 @@ export function registerCa(program: Command): void {
     });
 }
 
-function assertOneAction({ rotate, status, cancel, caCert, caKey, externalCa }: CaOptions): void {
-  if ([rotate, status, cancel].filter(Boolean).length > 1) {
-    throw new SwarmError('invalid_argument', 'use only one of --rotate, --status and --cancel');
+function assertOneAction({ rotate, status, cancel, resume, caCert, caKey, externalCa }: CaOptions): void {
+  if ([rotate, status, cancel, resume].filter(Boolean).length > 1) {
+    throw new SwarmError('invalid_argument', 'use only one of --rotate, --status, --cancel and --resume');
   }
   if (rotate !== true && (caCert ?? caKey ?? externalCa) !== undefined) {
     throw new SwarmError('invalid_argument', '--ca-cert, --ca-key and --external-ca require --rotate');
@@ -95,18 +97,18 @@ export function rootRequestOf({ caCert, caKey, externalCa = [] }: RootFlags): Bo
   });
 }
 
-/** Starts or cancels a rotation. Returns the root that remains. */
+/** Starts, cancels or resumes a rotation. Returns the root that remains. */
 async function change(connection: Connection, options: CaOptions): Promise<CaStatusView['root']> {
   const isCancel = options.cancel === true;
   const body = rootRequestOf(options);
-  if (!isCancel && options.yes !== true) {
+  if (options.rotate === true && options.yes !== true) {
     await confirmOnTerminal(
       'Join tokens change, and API clients and browsers must trust the new root. Rotate the CA?',
     );
   }
-  const status = await (isCancel
-    ? connection.client.call('cancelCaRotation', {})
-    : connection.client.call('rotateCa', { body }));
+  const status = await (options.rotate === true
+    ? connection.client.call('rotateCa', { body })
+    : connection.client.call(isCancel ? 'cancelCaRotation' : 'resumeCaRotation', {}));
   const root = status.rotation?.to ?? status.root;
   const following = followRoots(connection, status);
   if (status.rotation === undefined) {
@@ -132,7 +134,7 @@ const COMPLETED = [
 export async function waitForRotation(
   connection: Connection,
   expected: CaStatusView['root'],
-  flags: WaitFlags,
+  flags: WaitFlags & Pick<CaOptions, 'cancel'>,
 ): Promise<void> {
   const line = new ProgressLine(flags.quiet !== true);
   const status = await pollUntilDone({
@@ -151,7 +153,7 @@ export async function waitForRotation(
   if (status.root.fingerprint !== expected.fingerprint) {
     throw new SwarmError(
       'cancelled',
-      `the rotation was cancelled; the root CA is ${status.root.fingerprint}`,
+      `the rotation was ${flags.cancel === true ? 'resumed' : 'cancelled'}; the root CA is ${status.root.fingerprint}`,
     );
   }
   followRoots(connection, status);

@@ -9,6 +9,7 @@ import {
   assertNodesCanRotate,
   cancelCaRotation,
   caRotationProgress,
+  resumeCaRotation,
   rotateCa,
   type CaRotationEnv,
 } from '@skep/orchestrator/control/ca-rotation';
@@ -70,6 +71,14 @@ export class CaController {
   async cancel(@From() caller: Caller): Promise<CaStatusView> {
     await this.writer.write<Cluster>(caller, { action: 'caRotation.cancel', target }, (tx) =>
       cancelCaRotation(tx, this.#env()),
+    );
+    return this.status();
+  }
+
+  @Handles('resumeCaRotation')
+  async resume(@From() caller: Caller): Promise<CaStatusView> {
+    await this.writer.write<Cluster>(caller, { action: 'caRotation.resume', target }, (tx) =>
+      resumeCaRotation(tx, this.#env()),
     );
     return this.status();
   }
