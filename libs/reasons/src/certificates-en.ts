@@ -1,4 +1,4 @@
-/** The English texts about the TLS certificates of domains. */
+/** The English texts about the TLS certificates of domains and of the Docker API. */
 export const certificatesEn = {
   problems: {
     'certificate.pending': 'The certificate of {name} is being issued.',
@@ -22,8 +22,14 @@ export const certificatesEn = {
     'certificate.rejected': 'The CA rejected the request: {detail}.',
     'certificate.rateLimited': 'A rate limit of the CA was reached: {detail}.',
     'certificate.unavailable': 'The request to the CA failed: {detail}.',
+    'certificate.clientExpiring': 'The Docker client certificate {name} of {owner} expires at {expiry}.',
+    'certificate.clientExpired': 'The Docker client certificate {name} of {owner} expired at {expiry}.',
+    'certificate.dockerCa': 'The CA certificate of the Docker API is valid only until {expiry}.',
   },
   next: {
+    'certificate.clientExpiring': 'Give the client a new certificate, then revoke this one.',
+    'certificate.clientExpired': 'Give the client a new certificate, then revoke this one.',
+    'certificate.dockerCa': 'Replace the CA, then give every client a new certificate.',
     'certificate.pending': 'Wait. This usually takes less than a minute.',
     'certificate.missing': 'Check the DNS records of the domain.',
     'certificate.renewal': 'Renew the certificate.',

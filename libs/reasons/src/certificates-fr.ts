@@ -1,4 +1,4 @@
-/** The French texts about the TLS certificates of domains. */
+/** The French texts about the TLS certificates of domains and of the Docker API. */
 export const certificatesFr = {
   problems: {
     'certificate.pending': 'Le certificat de {name} est en cours d’émission.',
@@ -22,8 +22,14 @@ export const certificatesFr = {
     'certificate.rejected': 'La CA a rejeté la requête : {detail}.',
     'certificate.rateLimited': 'Une limite de débit de la CA est atteinte : {detail}.',
     'certificate.unavailable': 'La requête à la CA a échoué : {detail}.',
+    'certificate.clientExpiring': 'Le certificat client Docker {name} de {owner} expire le {expiry}.',
+    'certificate.clientExpired': 'Le certificat client Docker {name} de {owner} a expiré le {expiry}.',
+    'certificate.dockerCa': 'Le certificat de la CA de l’API Docker n’est valide que jusqu’au {expiry}.',
   },
   next: {
+    'certificate.clientExpiring': 'Donnez un nouveau certificat au client, puis révoquez celui-ci.',
+    'certificate.clientExpired': 'Donnez un nouveau certificat au client, puis révoquez celui-ci.',
+    'certificate.dockerCa': 'Remplacez la CA, puis donnez un nouveau certificat à chaque client.',
     'certificate.pending': 'Patientez. Cela prend en général moins d’une minute.',
     'certificate.missing': 'Vérifiez les enregistrements DNS du domaine.',
     'certificate.renewal': 'Renouvelez le certificat.',

@@ -40,3 +40,44 @@ export function certificateProblem(certificate: CertificateFacts): Finding | und
         cause: failure && certificateFailureFinding(name, failure),
       };
 }
+
+/** The fields of a client certificate of the Docker API that determine its problem. */
+export interface ClientCertificateFacts {
+  readonly id: string;
+  readonly name: string;
+  readonly ownerName: string;
+  readonly createdAtMs: number;
+  readonly expiresAtMs: number;
+}
+
+const DAY_MS = 86_400_000;
+const WARNING_MS_MAX = 30 * DAY_MS;
+/** A certificate for a shorter period is meant to expire. */
+const LIFETIME_MS_MIN = 7 * DAY_MS;
+/** Nothing removes an expired certificate, and one that nobody has missed for this long is unused. */
+const EXPIRED_MS_MAX = 7 * DAY_MS;
+
+/** Returns the problem of a client certificate that is in the last quarter of its lifetime, or has just expired. */
+export function clientCertificateProblem(
+  { id, name, ownerName, createdAtMs, expiresAtMs }: ClientCertificateFacts,
+  nowMs: number,
+): Finding | undefined {
+  const lifetimeMs = expiresAtMs - createdAtMs;
+  const leftMs = expiresAtMs - nowMs;
+  if (
+    lifetimeMs <= LIFETIME_MS_MIN ||
+    leftMs > Math.min(lifetimeMs / 4, WARNING_MS_MAX) ||
+    leftMs < -EXPIRED_MS_MAX
+  ) {
+    return undefined;
+  }
+  const code = leftMs > 0 ? 'certificate.clientExpiring' : 'certificate.clientExpired';
+  return { code, params: { id, name, owner: ownerName }, expiryMs: expiresAtMs };
+}
+
+/** Returns the problem of the CA of the Docker API, which is not renewed automatically. */
+export function dockerCaProblem(expiryMs: number, nowMs: number): Finding | undefined {
+  return expiryMs - nowMs > WARNING_MS_MAX
+    ? undefined
+    : { code: 'certificate.dockerCa', params: {}, expiryMs };
+}

@@ -3,7 +3,14 @@ export { failedSlots, isOfCurrentRun, mayComplete } from './service-state.ts';
 export { crashLoopOf } from '@skep/model/crash-loop';
 
 export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedService } from './attention.ts';
-export { certificateFailureFinding, certificateProblem, type CertificateFacts } from './certificates.ts';
+export {
+  certificateFailureFinding,
+  certificateProblem,
+  clientCertificateProblem,
+  dockerCaProblem,
+  type CertificateFacts,
+  type ClientCertificateFacts,
+} from './certificates.ts';
 export { detailPartsOf, storedDetail, describeDetail, type DetailCode } from './detail.ts';
 export { describeEvent, type EventFacts } from './event.ts';
 export {

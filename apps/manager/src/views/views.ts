@@ -30,6 +30,7 @@ import type {
   Task,
   User,
 } from '@skep/model';
+import { ownerNameOf } from '@skep/orchestrator/control/access';
 import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
 import { mayComplete, slotsOf, taskFacts, type NodeLookup, type Slot } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
@@ -107,7 +108,7 @@ export function toUserView(user: User, sessions: number, nowMs: number): UserVie
 /** A token that was created on a manager host has the owner `local:<id>`, which is not a user. */
 export function toTokenView(tx: ReadTx, token: ApiToken): TokenView {
   const { tokenSha256: _tokenSha256, certificate: _certificate, ...rest } = token;
-  return { ...rest, ownerName: tx.get('user', token.ownerId)?.name ?? token.ownerId.split(':')[0] ?? '' };
+  return { ...rest, ownerName: ownerNameOf(tx, token) };
 }
 
 export function toServiceView(tx: ReadTx, service: Service): ServiceView {

@@ -1,5 +1,7 @@
 import { missingBackupParts, usedCertificates } from '@skep/orchestrator';
+import { ownerNameOf } from '@skep/orchestrator/control/access';
 import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
+import { activeDockerListener, isCurrentCertificate } from '@skep/orchestrator/control/docker-listener';
 import type { ReadTx } from '@skep/store';
 
 import { certificateExpiryMs } from '../ca/certificate-expiry.ts';
@@ -29,6 +31,7 @@ export function clusterFacts(
     caExpiryMs: cluster === undefined ? undefined : certificateExpiryMs(cluster.ca.certificatePem),
     caRotationPending: caRotationProgress(tx).flatMap(({ name, state }) => (state === 'done' ? [] : name)),
     domainCertificates: usedCertificates(tx, nowMs),
+    dockerListener: dockerListenerFacts(tx),
     backup:
       backup === undefined || !isScheduled
         ? undefined
@@ -37,4 +40,19 @@ export function clusterFacts(
     incidents: events.map((event) => incidentOf(tx, event)),
     nowMs,
   };
+}
+
+/** Omits the client certificates that are revoked, or whose user is disabled. */
+function dockerListenerFacts(tx: ReadTx): ClusterFacts['dockerListener'] {
+  const listener = activeDockerListener(tx);
+  if (listener === undefined) {
+    return undefined;
+  }
+  const clients = tx.list('apiToken').flatMap((token) => {
+    const { id, name, createdAtMs, expiresAtMs } = token;
+    return isCurrentCertificate(tx, token) && tx.get('user', token.ownerId)?.disabled !== true
+      ? { id, name, ownerName: ownerNameOf(tx, token), createdAtMs, expiresAtMs }
+      : [];
+  });
+  return { caExpiryMs: certificateExpiryMs(listener.ca.certificatePem), clients };
 }

@@ -6,7 +6,13 @@ import type {
   NotificationSeverity,
   SentAlert,
 } from '@skep/model';
-import type { CertificateFacts, Finding, NodeFacts, SummarisedService } from '@skep/reasons';
+import type {
+  CertificateFacts,
+  ClientCertificateFacts,
+  Finding,
+  NodeFacts,
+  SummarisedService,
+} from '@skep/reasons';
 
 import type { UsageMetric, UsageReading } from './usage-conditions.ts';
 
@@ -61,6 +67,10 @@ export interface ClusterFacts {
   readonly caRotationPending?: readonly string[];
   /** The TLS certificates that domains use. */
   readonly domainCertificates: readonly (CertificateFacts & { readonly id: string })[];
+  /** Undefined while the Docker API listener is disabled. */
+  readonly dockerListener?:
+    | { readonly caExpiryMs: number | undefined; readonly clients: readonly ClientCertificateFacts[] }
+    | undefined;
   /** The newest scheduled backup and its missing parts. */
   readonly backup:
     | (Pick<BackupRecord, 'rev' | 'error'> & { readonly missing: readonly string[] })

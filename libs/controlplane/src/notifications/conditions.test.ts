@@ -185,3 +185,35 @@ test('the certificate of a domain alerts if it is missing, is not renewed or has
   expect(conditions.map(({ holdMs }) => holdMs)).toEqual([900_000, 900_000, 0, 0]);
   expect([subjectOf('tls:valid')?.name, subjectOf('tls:removed')]).toEqual(['valid.example.com', undefined]);
 });
+
+test.each([
+  [366, 31, []],
+  [366, 29, ['warning docker:c certificate.clientExpiring']],
+  [20, 6, []],
+  [20, 4, ['warning docker:c certificate.clientExpiring']],
+  [90, -1, ['error docker:c certificate.clientExpired']],
+  [90, -8, []],
+  [7, 1, []],
+  [7, -1, []],
+])('a Docker client certificate for %i days, with %i days left', (days, left, expected) => {
+  const expiresAtMs = NOW + left * DAY;
+  const client = {
+    id: 'c',
+    name: 'traefik',
+    ownerName: 'ada',
+    createdAtMs: expiresAtMs - days * DAY,
+    expiresAtMs,
+  };
+  const facts = { dockerListener: { caExpiryMs: NOW + 31 * DAY, clients: [client] } };
+  expect(alerts(facts)).toEqual(expected);
+  expect(evaluate(facts).subjectOf('docker:c') !== undefined).toBe(expected.length > 0);
+});
+
+test('every alert about a CA has a subject, without which it would be sent again at each evaluation', () => {
+  const { conditions, subjectOf } = evaluate({
+    caExpiryMs: NOW + DAY,
+    caRotationPending: ['w1'],
+    dockerListener: { caExpiryMs: NOW + DAY, clients: [] },
+  });
+  expect(conditions.map(({ key }) => subjectOf(key)?.name)).toEqual(['CA rotation', 'CA', 'Docker API CA']);
+});

@@ -25,6 +25,7 @@ import {
 } from '@skep/reasons';
 
 import type { ClusterFacts, Condition, Evaluation, Subject, VolumeIncident } from './condition-types.ts';
+import { dockerConditions, dockerSubject } from './docker-conditions.ts';
 import { exceeds, usageExcess, type UsageReading } from './usage-conditions.ts';
 
 /** Key prefix of one-time events, which are never resolved. */
@@ -56,6 +57,11 @@ const ISSUANCE_HOLD_MS = 15 * MINUTE_MS;
 const RECOVERY_HOLD_MS = 60 * MINUTE_MS;
 const AUTOSCALE_HOLD_MS = 15 * MINUTE_MS;
 
+const CA_SUBJECTS: ReadonlyMap<string, Subject> = new Map([
+  ['certificate:root', { kind: 'certificate', name: 'CA' }],
+  ['certificate:rotation', { kind: 'certificate', name: 'CA rotation' }],
+]);
+
 function isOpen({ sentOf }: ClusterFacts, key: string): boolean {
   const sent = sentOf?.(key);
   return sent !== undefined && sent.overMs === undefined;
@@ -86,6 +92,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
       ...nodes.flatMap(nodeConditions),
       ...certificateConditions(facts),
       ...facts.domainCertificates.flatMap((each) => domainCertificateCondition(each) ?? []),
+      ...dockerConditions(facts),
       ...disks.flatMap((found) => (typeof found === 'object' ? found : [])),
       ...backupConditions(facts),
       ...readings.flatMap((reading) => usageCondition(reading, facts) ?? []),
@@ -116,7 +123,9 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
         case 'manager':
         case 'disk':
         case 'certificate':
-          return id === 'root' ? { kind: 'certificate', name: 'CA' } : node && { kind, name: nodeName(node) };
+          return node ? { kind, name: nodeName(node) } : CA_SUBJECTS.get(key);
+        case 'docker':
+          return dockerSubject(facts, id);
         case 'tls':
           return domainCertificateSubject(facts, id);
         case 'backup':

@@ -34,7 +34,12 @@ const EVENTS = ['volume.removed', 'volume.move-failed', 'volume.restore-failed']
 );
 
 function setUp(update: () => Promise<unknown>) {
-  const tx = { cluster: () => CLUSTER, list: () => [], byName: () => undefined } as unknown as ReadTx;
+  const tx = {
+    cluster: () => CLUSTER,
+    get: () => undefined,
+    list: () => [],
+    byName: () => undefined,
+  } as unknown as ReadTx;
   /** Completes each request that was started. */
   const requests: (() => void)[] = [];
   const timers = { after: vi.fn((_delayMs: number, _run: () => void) => () => undefined) };

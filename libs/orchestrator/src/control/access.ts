@@ -128,6 +128,11 @@ export interface CreateApiTokenInput extends Pick<
 /** Prefix of the placeholder owner of a token that belongs to no user. */
 const LOCAL_OWNER = 'local';
 
+/** Returns the name of a token's user, or `local` for a token without a user. */
+export function ownerNameOf(tx: ReadTx, { ownerId }: ApiToken): string {
+  return tx.get('user', ownerId)?.name ?? ownerId.split(':')[0] ?? '';
+}
+
 /** @throws SwarmError `name_conflict` if the owner has a token with that name, `invalid_argument` for a past expiry. */
 export function createApiToken(tx: WriteTx, input: CreateApiTokenInput, env: ControlEnv): ApiToken {
   if (input.expiresAtMs <= tx.nowMs) {

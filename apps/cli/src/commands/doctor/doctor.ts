@@ -19,6 +19,7 @@ import { checkAutoscalers } from './autoscale.ts';
 import { checkCaRotation } from './ca.ts';
 import { checkCertificates } from './certificates.ts';
 import { checkConditions, checkHostConditions, failedCheck } from './conditions.ts';
+import { checkDockerListener } from './docker-listener.ts';
 import { checkDomains } from './domains.ts';
 import { checkEncryption } from './encryption.ts';
 import type { Finding } from './finding.ts';
@@ -71,6 +72,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   certificates: async ({ client }) =>
     checkCertificates(await usedCertificates(client), terminalReader(Date.now())),
   'CA rotation': checkCaRotation,
+  'Docker API': (connection) => checkDockerListener(connection, Date.now()),
   volumes: async ({ client }) => {
     const placements = await readPlacements(client);
     if (placements === undefined) {
