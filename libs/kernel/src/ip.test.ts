@@ -7,6 +7,7 @@ import {
   containsIp,
   formatIp,
   formatPrefix,
+  networkOf,
   overlapsPrefix,
   parseIp,
   parsePrefix,
@@ -129,4 +130,16 @@ describe('networks', () => {
       }),
     );
   });
+});
+
+test.each([
+  ['192.0.2.1', '192.0.2.1'],
+  ['2001:db8:1:2:3:4:5:6', '2001:db8:1:2::/64'],
+  ['2001:db8:1:2::9', '2001:db8:1:2::/64'],
+  ['2001:0db8::1', '2001:db8::/64'],
+  ['::1', '::/64'],
+  ['fe80::1%eth0', 'fe80::/64'],
+  ['manager-1', 'manager-1'],
+])('%s counts as %s', (address, network) => {
+  expect(networkOf(address)).toBe(network);
 });

@@ -155,3 +155,14 @@ export function containsIp(prefix: IpPrefix, address: IpAddress): boolean {
 export function overlapsPrefix(a: IpPrefix, b: IpPrefix): boolean {
   return a.family === b.family && a.first <= lastOf(b) && b.first <= lastOf(a);
 }
+
+/** Maps an IPv6 address to its /64 prefix, because one client can use any address in it. */
+export function networkOf(address: string): string {
+  const ip = parseIp(address.split('%')[0] ?? '');
+  return ip?.family === 6 ? formatPrefix(prefixOf(ip, 64)) : address;
+}
+
+/** Returns the remote address of a socket, without the prefix that a dual-stack listener adds to IPv4 addresses. */
+export function plainAddress(address: string | undefined): string {
+  return address?.replace(/^::ffff:(?=\d+\.)/, '') ?? 'unknown';
+}

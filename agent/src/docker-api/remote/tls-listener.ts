@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls';
 
 import type { DockerServerSettings } from '@skep/contract';
-import type { Timers } from '@skep/kernel';
+import { networkOf, plainAddress, type Timers } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import type { DockerApiServer } from '../server.ts';
@@ -16,6 +16,8 @@ const RECHECK_MS = 1000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_MS = 60_000;
 const CONNECTIONS_MAX = 1000;
+/** Also limits clients without a certificate. Several clients can share an address. */
+const CONNECTIONS_PER_ADDRESS_MAX = 250;
 const CONNECTIONS_PER_CERTIFICATE_MAX = 100;
 
 export interface TlsListenerOptions {
@@ -29,8 +31,8 @@ export interface TlsListenerOptions {
 export class TlsListener {
   readonly #options: TlsListenerOptions;
   readonly #server: Server;
-  /** The TCP connections, including those that are still in the handshake. */
-  readonly #sockets = new Set<Socket>();
+  /** The TCP connections by source address, including those that are still in the handshake. */
+  readonly #sockets = new Map<string, Set<Socket>>();
   /** The authenticated connections, by the digest of their certificate. */
   readonly #clients = new Map<string, Map<TLSSocket, RemoteConnection>>();
 
@@ -50,10 +52,7 @@ export class TlsListener {
       (socket) => this.#accept(socket),
     );
     this.#server.maxConnections = CONNECTIONS_MAX;
-    this.#server.on('connection', (socket: Socket) => {
-      this.#sockets.add(socket);
-      socket.once('close', () => this.#sockets.delete(socket));
-    });
+    this.#server.on('connection', (socket: Socket) => this.#admit(socket));
     this.#server.on('tlsClientError', (error, socket) => {
       options.log.debug({ err: error.message }, 'TLS handshake with a Docker client failed');
       socket.destroy();
@@ -74,7 +73,24 @@ export class TlsListener {
 
   close(): void {
     this.#server.close();
-    this.#sockets.forEach((socket) => socket.destroy());
+    this.#sockets.forEach((open) => open.forEach((socket) => socket.destroy()));
+  }
+
+  #admit(socket: Socket): void {
+    const from = networkOf(plainAddress(socket.remoteAddress));
+    const open = this.#sockets.get(from) ?? new Set<Socket>();
+    if (open.size >= CONNECTIONS_PER_ADDRESS_MAX) {
+      this.#options.log.debug({ from }, 'rejected a Docker API connection: its address has too many');
+      socket.destroy();
+      return;
+    }
+    this.#sockets.set(from, open.add(socket));
+    socket.once('close', () => {
+      open.delete(socket);
+      if (open.size === 0) {
+        this.#sockets.delete(from);
+      }
+    });
   }
 
   async #newIdentity(): Promise<Pick<SecureContextOptions, 'key' | 'cert'>> {
@@ -95,7 +111,7 @@ export class TlsListener {
       socket.destroy();
       return;
     }
-    const peer = { sha256, address: socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '') ?? 'unknown' };
+    const peer = { sha256, address: plainAddress(socket.remoteAddress) };
     const connection = new RemoteConnection(this.#options.gate, peer);
     open.set(socket, connection);
     socket.once('close', () => open.delete(socket));

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { ManualClock, isSwarmError } from '@skep/kernel';
 
-import { SignInThrottle, networkOf, type Attempt } from './sign-in-throttle.ts';
+import { SignInThrottle, type Attempt } from './sign-in-throttle.ts';
 
 const ANN: Attempt = { subject: 'account ann', address: '192.0.2.1' };
 
@@ -104,16 +104,4 @@ test('memory is bounded', () => {
     });
   }
   expect(fail(throttle, ANN)).toBe(0);
-});
-
-test.each([
-  ['192.0.2.1', '192.0.2.1'],
-  ['2001:db8:1:2:3:4:5:6', '2001:db8:1:2::/64'],
-  ['2001:db8:1:2::9', '2001:db8:1:2::/64'],
-  ['2001:0db8::1', '2001:db8::/64'],
-  ['::1', '::/64'],
-  ['fe80::1%eth0', 'fe80::/64'],
-  ['manager-1', 'manager-1'],
-])('%s counts as %s', (address, network) => {
-  expect(networkOf(address)).toBe(network);
 });

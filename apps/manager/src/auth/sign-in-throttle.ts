@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import { SwarmError, backoffMs, formatPrefix, parseIp, prefixOf, type Clock } from '@skep/kernel';
+import { SwarmError, backoffMs, networkOf, type Clock } from '@skep/kernel';
 
 import { CLOCK } from '../core/tokens.ts';
 
@@ -119,10 +119,4 @@ export class SignInThrottle {
 function keysOf({ subject, address }: Attempt): Record<'pair' | 'subject' | 'address', string> {
   const network = networkOf(address);
   return { pair: `pair ${network} ${subject}`, subject: `subject ${subject}`, address: `address ${network}` };
-}
-
-/** Maps an IPv6 address to its /64 prefix, because one client can use any address in it. */
-export function networkOf(address: string): string {
-  const ip = parseIp(address.split('%')[0] ?? '');
-  return ip?.family === 6 ? formatPrefix(prefixOf(ip, 64)) : address;
 }

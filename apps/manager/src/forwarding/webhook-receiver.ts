@@ -5,10 +5,9 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Logger } from 'pino';
 
 import type { ControlPlane, ForwardedResponse } from '@skep/controlplane';
-import { SwarmError, type Clock } from '@skep/kernel';
+import { SwarmError, networkOf, type Clock } from '@skep/kernel';
 
 import { isSameSecret } from '../access/credential.ts';
-import { networkOf } from '../auth/sign-in-throttle.ts';
 import { LeaderClient } from '../core/leader-client.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { RateLimiter } from '../request/rate-limiter.ts';

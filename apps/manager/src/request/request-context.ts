@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 
 import { CLIENT_ADDRESS_HEADER, CERTIFICATE_SCHEME, type Access } from '@skep/contract';
-import type { ErrorCode } from '@skep/kernel';
+import { plainAddress, type ErrorCode } from '@skep/kernel';
 import type { Actor } from '@skep/model';
 import { PROXY_KEY_HEADER } from '@skep/wire';
 
@@ -99,10 +99,6 @@ export function isFromAgent(request: IncomingMessage): boolean {
 }
 
 /** Converts an IPv4-mapped IPv6 address to IPv4. */
-function plainAddress(address: string | undefined): string {
-  return address?.replace(/^::ffff:(?=\d+\.)/, '') ?? 'unknown';
-}
-
 /** @throws Error if the request has no context, which is a programming error. */
 export function contextOf(request: IncomingMessage): RequestContext {
   const context = contexts.get(request);
