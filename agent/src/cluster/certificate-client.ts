@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
+import { parseRoots } from '@skep/io/root-cas';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL } from '@skep/model';
@@ -15,7 +16,7 @@ import {
   type RpcResponse,
 } from '@skep/wire';
 
-import { parseRoots, type NodeTls } from './identity-store.ts';
+import type { NodeTls } from './identity-store.ts';
 import { managerTlsOptions, openManagerSocket } from './manager-client.ts';
 
 export type IssuedIdentity = RpcResponse<'join'>;

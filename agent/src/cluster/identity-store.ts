@@ -8,7 +8,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { isDiskFull, isErrno } from '@skep/io/fs';
 import { WriteRetry } from '@skep/io/write-retry';
 import { errorMessage, SwarmError, tryParseJson } from '@skep/kernel';
-import { ManagerAddress, NODE_FILE, splitCertificates, type BootstrapSettings } from '@skep/wire';
+import { ManagerAddress, NODE_FILE, type BootstrapSettings } from '@skep/wire';
 import { z } from 'zod';
 
 /** `state.json`: this node's cluster membership. */
@@ -43,11 +43,6 @@ export type NodeTls = Readonly<z.infer<typeof TlsFiles>>;
 /** Returns the options for mutual TLS 1.3 with this identity, as a client or as a server. */
 export function tlsOptionsOf({ certificatePem, keyPem, caPem }: NodeTls): SecureContextOptions {
   return { ca: caPem, cert: certificatePem, key: keyPem, minVersion: 'TLSv1.3' };
-}
-
-/** Parses the roots that a node trusts. There are two during a CA rotation. */
-export function parseRoots(caPem: string): X509Certificate[] {
-  return splitCertificates(caPem).map((pem) => new X509Certificate(pem));
 }
 
 /** Journal that holds all files of a new identity while they are replaced one by one. */

@@ -1,11 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 
+import { parseRoots } from '@skep/io/root-cas';
 import { SwarmError } from '@skep/kernel';
 import type { ImagePeer } from '@skep/oci';
 import { isIssuedBy } from '@skep/wire';
 
-import { parseRoots, tlsOptionsOf, type NodeTls } from '../cluster/identity-store.ts';
+import { tlsOptionsOf, type NodeTls } from '../cluster/identity-store.ts';
 
 const NODE_UNITS: readonly unknown[] = ['swarm-manager', 'swarm-worker'];
 

@@ -68,3 +68,4 @@ export { formatBytes, formatDurationMs, parseBytes, parseDurationMs } from './un
 export { VERSION } from './version.ts';
 export { logFile } from './log-file.ts';
 export { mergePatch, replacingPatch } from './merge-patch.ts';
+export { splitCertificates } from './pem.ts';

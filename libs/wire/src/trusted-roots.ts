@@ -1,4 +1,4 @@
-import { sha256Hex } from '@skep/kernel';
+import { sha256Hex, splitCertificates } from '@skep/kernel';
 
 /** The subset of Node's `X509Certificate` that the checks need. */
 interface Certificate<C, Key> {
@@ -6,12 +6,6 @@ interface Certificate<C, Key> {
   readonly publicKey: Key;
   checkIssued(other: C): boolean;
   verify(publicKey: Key): boolean;
-}
-
-/** Splits PEM text into its certificates. A node trusts two roots during a CA rotation, and one otherwise. */
-export function splitCertificates(pem: string): string[] {
-  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
-  return blocks.map((block) => `${block}\n`);
 }
 
 /** Whether one of the roots signed a certificate. The validity periods are not checked. */

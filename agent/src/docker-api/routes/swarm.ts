@@ -1,5 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
-
 import {
   DockerSwarmInit,
   DockerSwarmJoin,
@@ -14,6 +12,7 @@ import {
   updateSwarmSpec,
   type CaChange,
 } from '@skep/docker-api';
+import { pollUntil } from '@skep/io/timers';
 import { SwarmError, defined, isDeepEqual, replacingPatch } from '@skep/kernel';
 import { describeLogDriverProblem, logDriverProblem } from '@skep/model';
 
@@ -134,16 +133,15 @@ async function init(context: DockerApiContext, exchange: Exchange): Promise<void
 
 /** A new cluster starts with a generated root. Waits for the rotation, because it changes the join tokens. */
 async function replaceFirstRoot(context: DockerApiContext, body: CaChange): Promise<void> {
-  const deadlineMs = performance.now() + INIT_ROTATION_TIMEOUT_MS;
   await onManager(context, { kind: 'swarm' }, async (swarm) => {
     let { rotation } = await swarm.call('rotateCa', { body });
-    while (rotation !== undefined) {
-      if (performance.now() > deadlineMs) {
-        const reason = rotation.nodes[0]?.error ?? 'see the log of swarmd';
-        throw new SwarmError('deadline_exceeded', `timed out switching to the root CA: ${reason}`);
-      }
-      await delay(100);
+    const isComplete = async (): Promise<boolean> => {
       ({ rotation } = await swarm.call('getCaStatus'));
+      return rotation === undefined;
+    };
+    if (!(await pollUntil(isComplete, { timeoutMs: INIT_ROTATION_TIMEOUT_MS, intervalMs: 100 }))) {
+      const reason = rotation?.nodes[0]?.error ?? 'see the log of swarmd';
+      throw new SwarmError('deadline_exceeded', `timed out switching to the root CA: ${reason}`);
     }
   });
 }

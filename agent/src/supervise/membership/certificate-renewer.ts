@@ -3,17 +3,13 @@ import { X509Certificate } from 'node:crypto';
 import type { Logger } from 'pino';
 
 import { Mutex } from '@skep/io/concurrency';
+import { isRootRemoved, parseRoots } from '@skep/io/root-cas';
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { isIssuedBy, splitCertificates } from '@skep/wire';
+import { isIssuedBy } from '@skep/wire';
 
 import { renewCertificate, type IssuedIdentity } from '../../cluster/certificate-client.ts';
 import { generateKeyAndCsr } from '../../cluster/certificate-request.ts';
-import {
-  certificateTimes,
-  parseRoots,
-  type IdentityStore,
-  type NodeTls,
-} from '../../cluster/identity-store.ts';
+import { certificateTimes, type IdentityStore, type NodeTls } from '../../cluster/identity-store.ts';
 
 const CHECK_MS = 60_000;
 /** Shorter interval for an expired certificate, which cuts this host off from the cluster. */
@@ -80,7 +76,7 @@ export class CertificateRenewer {
         await this.#renew();
       } else if (before.caPem !== caPem) {
         await this.#store({ ...before, caPem }, before);
-        log.info({ roots: splitCertificates(caPem).length }, 'updated the trusted root CAs');
+        log.info({ roots: parseRoots(caPem).length }, 'updated the trusted root CAs');
       }
       const after = await identity.readTls();
       if (!isCurrent(after) || after.caPem !== caPem) {
@@ -98,7 +94,7 @@ export class CertificateRenewer {
 
   async #store(tls: NodeTls, before: NodeTls): Promise<void> {
     await this.#options.identity.writeTls(tls);
-    if (splitCertificates(before.caPem).some((root) => !tls.caPem.includes(root))) {
+    if (isRootRemoved(before.caPem, tls.caPem)) {
       this.#options.onRootRemoved();
     }
   }

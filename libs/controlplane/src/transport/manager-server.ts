@@ -8,11 +8,12 @@ import { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import { WebSocketServer, type WebSocket } from 'ws';
 
+import { isRootRemoved, parseRoots } from '@skep/io/root-cas';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import { isIssuedBy, splitCertificates, type RpcEndpoint } from '@skep/wire';
+import { isIssuedBy, type RpcEndpoint } from '@skep/wire';
 
 import type { ChannelPeer, PeerRole } from './channel.ts';
-import { parseRoots, peerOf } from './peer-identity.ts';
+import { peerOf } from './peer-identity.ts';
 import { contextOptions, type TlsMaterial } from './tls-options.ts';
 
 /** A connection that passed all checks of its path. */
@@ -138,9 +139,9 @@ export class ManagerServer {
   /** Uses this identity for new connections. If a root is no longer trusted, closes the connections that relied on it. */
   setTls(tls: TlsMaterial): void {
     this.#server.setSecureContext(contextOptions(tls));
-    const isRootRemoved = splitCertificates(this.#caPem).some((root) => !tls.caPem.includes(root));
+    const before = this.#caPem;
     this.#caPem = tls.caPem;
-    if (isRootRemoved) {
+    if (isRootRemoved(before, tls.caPem)) {
       this.#hasRemovedRoot = true;
       const roots = parseRoots(tls.caPem);
       [...this.#secured]

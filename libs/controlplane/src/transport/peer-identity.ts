@@ -1,8 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 
+import { parseRoots } from '@skep/io/root-cas';
 import { SwarmError } from '@skep/kernel';
-import { isOnlyExpired, splitCertificates } from '@skep/wire';
+import { isOnlyExpired } from '@skep/wire';
 
 import type { ChannelPeer, PeerRole } from './channel.ts';
 
@@ -26,10 +27,6 @@ export function identityOf(certificate: PeerCertificate): ChannelPeer {
   }
   const certificatePem = new X509Certificate(certificate.raw).toString();
   return { nodeId, role, clusterId, certificatePem };
-}
-
-export function parseRoots(caPem: string): X509Certificate[] {
-  return splitCertificates(caPem).map((pem) => new X509Certificate(pem));
 }
 
 export function isValidButExpired(certificate: string | Buffer, caPem: string): boolean {

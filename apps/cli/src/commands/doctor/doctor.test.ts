@@ -1,6 +1,7 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 
-import { evaluateBackups } from './doctor.ts';
+import type { Connection } from '../../connection/connection.ts';
+import { evaluateBackups, runDoctor } from './doctor.ts';
 
 const DAY = 86_400_000;
 const meta = { id: 'b', version: 1, createdAtMs: 0, updatedAtMs: 0, destination: '/mnt/b', nodeId: 'n' };
@@ -36,4 +37,19 @@ test.each([
   const findings = evaluateBackups(state, 10 * DAY);
   expect(findings.map(({ isOk }) => isOk)).toEqual(expected);
   expect(findings.every(({ text }) => text.startsWith('backups: '))).toBe(true);
+});
+
+test('reads the cluster and the Raft status once for all checks', async () => {
+  const output = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  onTestFinished(() => {
+    output.mockRestore();
+    process.exitCode = undefined;
+  });
+  const call = vi.fn((_operation: string) => Promise.resolve({ hasQuorum: true, items: [] }));
+  await runDoctor({ target: { kind: 'url' }, client: { call } } as unknown as Connection);
+  const operations = call.mock.calls.map(([operation]) => operation);
+  expect(operations.filter((name) => ['getRaft', 'getCluster'].includes(name))).toEqual([
+    'getRaft',
+    'getCluster',
+  ]);
 });

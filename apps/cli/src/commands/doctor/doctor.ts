@@ -17,6 +17,7 @@ import { readPlacements } from '../volume/placements.ts';
 import { checkLoopback, checkMasking } from './access.ts';
 import { checkAutoscalers } from './autoscale.ts';
 import { checkCaRotation } from './ca.ts';
+import { cachingClient } from './caching-client.ts';
 import { checkCertificates } from './certificates.ts';
 import { checkConditions, checkHostConditions, failedCheck } from './conditions.ts';
 import { checkDockerListener } from './docker-listener.ts';
@@ -118,7 +119,8 @@ async function isWorker(connection: Connection): Promise<boolean> {
 }
 
 /** Runs `swarm doctor`: prints the result of each check, and sets exit code 1 if any fails. */
-export async function runDoctor(connection: Connection): Promise<void> {
+export async function runDoctor(uncached: Connection): Promise<void> {
+  const connection = { ...uncached, client: cachingClient(uncached.client) };
   let isAllOk = true;
   const raft = await connection.client.call('getRaft', {}).catch(() => undefined);
   for (const [section, check] of Object.entries(

@@ -7,6 +7,7 @@ import { createDockerCa } from '@skep/controlplane/certificates';
 import { probeTls } from '@skep/io/tls-probe';
 import { SwarmError, defined, hostOf, type Clock } from '@skep/kernel';
 import { DOCKER_TLS_PORT } from '@skep/model';
+import { certificateConfigOf } from '@skep/orchestrator';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import {
   activeDockerListener,
@@ -76,7 +77,7 @@ export class DockerListenerController {
     this.#assertFreePort(body.port);
     const before = this.controlPlane.view(settingsOf);
     const detail = summarize(fieldChanges(before, { ...before, ...body }));
-    const ca = await this.#newCa();
+    const ca = this.controlPlane.view(certificateConfigOf).dockerCa ?? (await this.#newCa());
     const { rev } = await this.writer.write(
       caller,
       { action: 'dockerListener.update', target: { kind: 'cluster' }, detail },
