@@ -29,10 +29,14 @@ export function explainRejections(
       b.length - a.length || FILTERS.indexOf(filterA) - FILTERS.indexOf(filterB),
   );
   const counts = Object.fromEntries(ranked.map(([filter, infos]) => [filter.name, infos.length]));
+  const meetsConstraints = ({ subject }: NodeInfo): boolean =>
+    demand.constraints.every((isMet) => isMet(subject));
   // A node that only lacks disk space is the closest to a fit, and then one that meets the constraints but cannot encrypt.
   const main =
     ranked.find(([filter]) => filter.name === 'disk') ??
     ranked.find(([filter]) => filter.name === 'encryption') ??
+    // The constraints are not the cause if a node meets them.
+    ranked.find(([filter, infos]) => filter.name !== 'ready' && infos.some(meetsConstraints)) ??
     ranked.find(([filter]) => filter.name !== 'ready') ??
     ranked[0];
   const texts = ranked.map(([filter, infos]) => filter.explain(infos.length));

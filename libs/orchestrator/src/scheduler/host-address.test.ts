@@ -67,6 +67,17 @@ test('skips agents that do not support host IPs', () => {
   });
 });
 
+test('does not blame the constraints if the node that meets them is too old', () => {
+  const port = { protocol: 'tcp', targetPort: 80, publishMode: 'host', hostIp: '127.0.0.1' } as const;
+  const reasonOn = (nodeId: string) => {
+    const task = { container: { image: 'app' }, placement: { constraints: [`node.id==${nodeId}`] } };
+    const spec = aSpec('db', { task, endpoint: { ports: [port] } });
+    const demand = demandOf({ id: 'db', spec } as Service, { spec: spec.task });
+    return scheduleGroup(nodesWithLevels(5, 4, 5), demand, ['db.1'], 0).explanation?.reason.code;
+  };
+  expect([reasonOn('h2'), reasonOn('h9')]).toEqual(['sched.version', 'sched.constraint']);
+});
+
 test('skips agents that do not support tmpfs options', () => {
   const mounts = [{ type: 'tmpfs' as const, target: '/a', tmpfs: { options: ['exec'] } }];
   const spec = { ...aSpec('web'), task: { container: { image: 'web', mounts } } };
