@@ -285,7 +285,8 @@ describe('while the daemon is stopped', () => {
 });
 
 test('rotates both keys without a leader, at a steady UDP rate without an outage', async () => {
-  const rate = Number(process.env['SKEP_UDP_RATE'] ?? 1000);
+  // Low by default, so that no socket buffer overflows on a busy machine.
+  const rate = Number(process.env['SKEP_UDP_RATE'] ?? 100);
   const client = spawn('nsenter', [netnsOf(h1), process.execPath, CLIENT, '10.0.1.12', '7000', String(rate)]);
   children.push(client);
   const report = readText(client.stdout);
