@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { callSocket, must, run } from '@skep/lab';
-import { afterAll, expect, test, vi } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 
 import { LabFixture } from './lab-fixture.ts';
 
@@ -102,6 +102,26 @@ test('a task waits for the plugin, and moves to another node with its data', asy
   await vi.waitFor(() => expect(writers()).toBe('h2 h1\n'), WAIT);
   await vi.waitFor(async () => expect(await mountIds('h2')).toEqual([]), WAIT);
   await fixture.dockerOk('h1', 'service rm media');
+});
+
+test('starts that wait for a frozen plugin do not block other commands', async () => {
+  const create = () =>
+    fixture.dockerOk('h2', 'create --network none -v media:/media', fixture.image, 'sleep', '1000');
+  const signal = (name: string) => must(onHost('h2', 'kill', name, pids.get('h2') ?? ''));
+  const { dockerSocket } = fixture.lab.host('h2').paths;
+  const start = (id: string) => callSocket(dockerSocket, { method: 'POST', path: `/containers/${id}/start` });
+  const holder = await create();
+  // The engine runs six starts at a time.
+  const waiting = await Promise.all(Array.from({ length: 6 }, create));
+  await start(holder);
+  await signal('-STOP');
+  onTestFinished(async () => void (await signal('-CONT')));
+  const starts = Promise.all(waiting.map(start));
+  await fixture.dockerOk('h2', 'run --rm --network none -v /other', fixture.image, 'true');
+  expect((await fixture.docker('h2', 'volume rm media')).stderr).toContain('volume is in use');
+  await signal('-CONT');
+  expect((await starts).map(({ status }) => status)).toEqual(Array(6).fill(204));
+  await fixture.dockerOk('h2', 'rm --force', holder, ...waiting);
 });
 
 test('containers fail while the plugin is dead or its mount is invisible, and work again afterwards', async () => {

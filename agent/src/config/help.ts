@@ -108,7 +108,8 @@ export const OPTION_HELP: Readonly<Record<OptionName, OptionHelp>> = {
   label: { value: 'KEY=VALUE', description: 'Engine label of this node' },
   'parallel-starts': {
     value: 'N',
-    description: 'Maximum number of task containers that are created or started concurrently, from 1 to 64',
+    description:
+      'Maximum number of task containers that are created or started concurrently, from 1 to 64. A task with volumes counts for at most 2 seconds per step',
   },
   'image-gc': {
     value: 'HIGH:LOW|off',

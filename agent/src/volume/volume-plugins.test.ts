@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
+import { errorMessage } from '@skep/kernel';
 import { ArchivePool } from '@skep/oci';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
@@ -150,7 +151,9 @@ test('the volumes of a stopped plugin keep their names', async () => {
   await open();
   await eventually(() => expect(volumes.has('listed')).toBe(true));
   await plugin.stop();
-  await eventually(() => expect(volumes.plugins.problems()).toEqual(['volume plugin fake is not running']));
+  await eventually(() =>
+    expect(volumes.plugins.problems()).toEqual(['volume plugin fake is not running; start it on this host']),
+  );
 
   expect(await volumes.create({ name: 'listed' })).toMatchObject({ driver: 'fake' });
   await expect(volumes.create({ name: 'data', driver: 'local' })).rejects.toThrow('exists with driver fake');
@@ -169,6 +172,41 @@ test('an unknown name is not created locally while a global plugin is unavailabl
   plugin.overrides.set('Get', 'drop');
   await expect(volumes.create({ name: 'newer' })).rejects.toThrow('is unavailable and may have volume newer');
   expect(await volumes.create({ name: 'newer', driver: 'local' })).toMatchObject({ driver: 'local' });
+});
+
+test('an unknown name is not created locally if a global plugin is missing at startup', async () => {
+  plugin.scope = 'global';
+  await volumes.create(SPEC);
+  await close();
+  await plugin.stop();
+  await open();
+  await expect(volumes.create({ name: 'new' })).rejects.toThrow('is unavailable and may have volume new;');
+});
+
+test('starts on a frozen mount share one probe and its timeout, and do not delay a stop', async () => {
+  await volumes.create(SPEC);
+  await volumes.acquire('data', 'c1');
+  await volumes.acquire('data', 'c2');
+  const thawed = Promise.withResolvers<boolean>();
+  const probe = vi.spyOn(binds, 'isHealthy').mockReturnValueOnce(thawed.promise);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const starts = Promise.all(['c3', 'c4'].map((id) => volumes.acquire('data', id).catch(errorMessage)));
+  expect(await volumes.release('data', 'c2')).toBe(true);
+  await vi.advanceTimersByTimeAsync(30_000);
+  const message =
+    'volume data of plugin fake did not respond within 30s; check its storage, or restart the plugin';
+  expect([await starts, probe.mock.calls.length]).toEqual([[message, message], 1]);
+  thawed.resolve(true);
+  await volumes.acquire('data', 'c5');
+  expect(plugin.mounts.size).toBe(1);
+});
+
+test('a volume stays mounted if a container starts while the last one stops', async () => {
+  await volumes.create(SPEC);
+  await volumes.acquire('data', 'c1');
+  await Promise.all([volumes.acquire('data', 'c2'), volumes.release('data', 'c1')]);
+  expect([plugin.mounts.size, bound.size]).toEqual([1, 1]);
 });
 
 test('a local volume is never used in place of a plugin volume', async () => {

@@ -3,6 +3,7 @@ import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { KeyedMutex } from '@skep/io/concurrency';
+import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, defined, newHexId } from '@skep/kernel';
 import { isPluginDriver } from '@skep/model';
 import type { ArchivePool } from '@skep/oci';
@@ -22,6 +23,9 @@ import { VolumeGate } from './volume-gate.ts';
 import { isMountPoint, mountVolume } from './volume-mount.ts';
 import { VolumeRecords, newCopyId, type CommitRequest, type VolumeRecord } from './volume-records.ts';
 import { acceptsAnyDriver, checkVolumeSpec, isVolumeName, reuseVolume } from './volume-spec.ts';
+
+/** How long a stopping container waits for an unmount, which then continues in the background. */
+const UNMOUNT_WAIT_MS = 10_000;
 
 export interface LocalVolumesOptions {
   /** Each volume is `<root>/<name>/_data`. */
@@ -241,21 +245,16 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
   }
 
   async remove(name: string, options: { readonly force?: boolean } = {}): Promise<void> {
+    // Also before the lock, which a start holds while it waits for the storage.
+    if (this.has(name)) {
+      this.#assertUnused(name);
+    }
     await this.#exclusive(name, async () => {
       if (!this.has(name) && options.force === true) {
         return;
       }
       const record = this.#get(name);
-      const users = this.#options.usersOf(name);
-      if (users.length > 0) {
-        throw new SwarmError(
-          'failed_precondition',
-          `remove ${name}: volume is in use - [${users.join(', ')}]`,
-          {
-            details: { dockerStatus: 409 },
-          },
-        );
-      }
+      this.#assertUnused(name);
       if (isOfPlugin(record)) {
         await this.plugins.remove(record, { force: options.force === true });
       } else {
@@ -263,6 +262,14 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       }
       await this.#delete(record);
     });
+  }
+
+  #assertUnused(name: string): void {
+    const users = this.#options.usersOf(name);
+    if (users.length > 0) {
+      const message = `remove ${name}: volume is in use - [${users.join(', ')}]`;
+      throw new SwarmError('failed_precondition', message, { details: { dockerStatus: 409 } });
+    }
   }
 
   async prune(
@@ -365,22 +372,30 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
   }
 
   /** Undoes {@link acquire}. The last release unmounts the volume. Idempotent: returns false if it was not held. */
-  release(name: string, containerId: string): Promise<boolean> {
-    return this.#mutex.run(name, async () => {
-      this.#subpaths.release({ volume: name, holder: containerId });
-      const holders = this.#heldBy.get(name);
-      const isHeld = holders?.delete(containerId) === true;
-      if (isHeld && holders.size === 0) {
-        this.#heldBy.delete(name);
-        const record = this.#records.get(name);
-        if (record?.plugin !== undefined) {
-          await this.plugins.mounts.unmount(name);
-        } else if (isMountNeeded(record?.options ?? {})) {
-          unmount(this.mountpoint(name));
-        }
+  async release(name: string, containerId: string): Promise<boolean> {
+    // Without the lock, which a start holds while it waits for the storage.
+    this.#subpaths.release({ volume: name, holder: containerId });
+    const holders = this.#heldBy.get(name);
+    const isHeld = holders?.delete(containerId) === true;
+    if (isHeld && holders.size === 0) {
+      this.#heldBy.delete(name);
+      await resolvesWithin(this.#unmountIfUnused(name), UNMOUNT_WAIT_MS);
+    }
+    return isHeld;
+  }
+
+  async #unmountIfUnused(name: string): Promise<void> {
+    // The lock is not held while a plugin handles the request.
+    let request = Promise.resolve();
+    await this.#mutex.run(name, () => {
+      const record = this.#heldBy.has(name) ? undefined : this.#records.get(name);
+      if (record?.plugin !== undefined) {
+        request = this.plugins.mounts.unmount(name);
+      } else if (isMountNeeded(record?.options ?? {})) {
+        unmount(this.mountpoint(name));
       }
-      return isHeld;
     });
+    await request;
   }
 
   /** Unmounts the volumes that no container holds. Called once, after the engine has adopted the running containers. */
@@ -393,12 +408,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
     await this.plugins.start();
     for (const { name, options, plugin } of this.records()) {
       if (plugin === undefined && isMountNeeded(options)) {
-        await this.#mutex.run(name, () => {
-          if (!this.#heldBy.has(name)) {
-            unmount(this.mountpoint(name));
-          }
-          return Promise.resolve();
-        });
+        await this.#unmountIfUnused(name);
       }
     }
   }

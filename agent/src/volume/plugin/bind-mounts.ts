@@ -2,14 +2,15 @@ import { mkdir, realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
 import { run, runChecked } from '@skep/io/process';
-import { resolvesWithin, withTimeout } from '@skep/io/timers';
+import { withTimeout } from '@skep/io/timers';
 import { errorMessage, formatDurationMs } from '@skep/kernel';
 
 import { mountContaining, type MountEntry } from './mount-table.ts';
-import { pluginError } from './plugin-client.ts';
+import { REMEDY, pluginError } from './plugin-client.ts';
 import { unmountedPathProblem, type PluginVolume } from './plugin-storage.ts';
 
-const TIMEOUT_MS = 30_000;
+/** How long a plugin's file system may take to respond. */
+export const ACCESS_MS = 30_000;
 
 /** Makes a plugin's mount available at the volume's directory, where it stays if the plugin unmounts its own path. */
 export interface BindMounts {
@@ -17,7 +18,7 @@ export interface BindMounts {
   bind(volume: PluginVolume, source: string, target: string): Promise<void>;
   /** Idempotent. */
   unbind(target: string): Promise<void>;
-  /** Whether the target is mounted and works. @throws SwarmError if it does not respond, as it may only be slow. */
+  /** Whether the target is mounted and works. Stays pending while the file system does not respond. */
   isHealthy(target: string): Promise<boolean>;
 }
 
@@ -26,8 +27,8 @@ const PROBE = ['-c', 'cd -P "$1" && stat -f . >/dev/null && pwd -P', 'sh'];
 
 /** A child process accesses the file system, because a frozen FUSE daemon or a dead server blocks the caller. */
 function runTool(program: string, args: readonly string[]): Promise<string> {
-  const message = `the file system did not respond within ${formatDurationMs(TIMEOUT_MS)}`;
-  return withTimeout(runChecked(program, args, { timeoutMs: TIMEOUT_MS, cwd: '/' }), TIMEOUT_MS, message);
+  const message = `the file system did not respond within ${formatDurationMs(ACCESS_MS)}`;
+  return withTimeout(runChecked(program, args, { timeoutMs: ACCESS_MS, cwd: '/' }), ACCESS_MS, message);
 }
 
 /** Returns the mount at a volume's directory, without accessing it. */
@@ -42,7 +43,10 @@ export const hostBindMounts: BindMounts = {
   async bind(volume, source, target) {
     const fail = (error: unknown): never => {
       const subject = `volume ${volume.name} of plugin ${volume.plugin.driver}`;
-      throw pluginError('unavailable', `cannot access ${subject} at ${source}: ${errorMessage(error)}`);
+      throw pluginError(
+        'unavailable',
+        `cannot access ${subject} at ${source}: ${errorMessage(error)}; ${REMEDY}`,
+      );
     };
     const path = (await runTool('sh', [...PROBE, source]).catch(fail)).trim();
     const mount = mountContaining(path) ?? fail('it is on no mounted file system');
@@ -64,13 +68,9 @@ export const hostBindMounts: BindMounts = {
   },
 
   async isHealthy(target) {
-    if ((await mountAt(target)) === undefined) {
-      return false;
-    }
-    const probe = run('sh', [...PROBE, target], { timeoutMs: 2 * TIMEOUT_MS, cwd: '/' });
-    if (!(await resolvesWithin(probe, TIMEOUT_MS))) {
-      throw pluginError('unavailable', `${target} did not respond within ${formatDurationMs(TIMEOUT_MS)}`);
-    }
-    return (await probe).exitCode === 0;
+    return (
+      (await mountAt(target)) !== undefined &&
+      (await run('sh', [...PROBE, target], { cwd: '/' })).exitCode === 0
+    );
   },
 };

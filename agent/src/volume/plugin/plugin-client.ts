@@ -34,6 +34,8 @@ const Anything = z.unknown();
 /** `global`: the plugin lists the same volumes on every host. */
 export type PluginScope = 'local' | 'global';
 
+export const REMEDY = 'check its storage, or restart the plugin';
+
 /** An error about a plugin. A task that fails with it gets the reason `start.plugin`. */
 export function pluginError(code: ErrorCode, message: string, details: object = {}): SwarmError {
   // Reasons are short, so `why` omits the remedy.
@@ -111,7 +113,8 @@ export class PluginClient {
       const cause = signal.aborted
         ? `${method} timed out after ${formatDurationMs(timeoutMs)}`
         : errorMessage(error);
-      throw pluginError('unavailable', `${subject} is unavailable: ${cause}`);
+      const remedy = signal.aborted ? REMEDY : 'restart the plugin';
+      throw pluginError('unavailable', `${subject} is unavailable: ${cause}; ${remedy}`);
     });
     const json = tryParseJson(text);
     const failure = Failure.safeParse(json).data?.Err;

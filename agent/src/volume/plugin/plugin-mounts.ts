@@ -2,16 +2,14 @@ import { randomBytes } from 'node:crypto';
 
 import { KeyedMutex } from '@skep/io/concurrency';
 import { resolvesWithin } from '@skep/io/timers';
-import { errorMessage, newHexId } from '@skep/kernel';
+import { errorMessage, formatDurationMs, newHexId } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import type { StateDb } from '../../engine/state/state-db.ts';
-import type { BindMounts } from './bind-mounts.ts';
-import { isRejection, pluginError, type PluginClient } from './plugin-client.ts';
+import { ACCESS_MS, type BindMounts } from './bind-mounts.ts';
+import { REMEDY, isRejection, pluginError, type PluginClient } from './plugin-client.ts';
 import type { PluginVolume } from './plugin-storage.ts';
 
-/** How long a stopping container waits for Unmount. The request continues in the background. */
-const UNMOUNT_WAIT_MS = 10_000;
 /** A plugin that has lost its state rejects every Unmount, so the retries must end. */
 const REJECTIONS_MAX = 5;
 
@@ -40,6 +38,8 @@ export class PluginMounts {
   readonly #open: Map<string, OpenMount>;
   readonly #inUse = new Set<string>();
   readonly #closing = new Map<string, Promise<void>>();
+  /** The result for each volume whose probe has not returned yet. */
+  readonly #probes = new Map<string, Promise<boolean>>();
   readonly #rejections = new Map<string, number>();
 
   constructor(ports: PluginMountPorts) {
@@ -57,7 +57,7 @@ export class PluginMounts {
     const { name } = volume;
     const { binds, mountpoint } = this.#ports;
     return this.#mutex.run(name, async () => {
-      if (this.#inUse.has(name) && (await binds.isHealthy(mountpoint(name)))) {
+      if (this.#inUse.has(name) && (await this.#isHealthy(volume))) {
         return;
       }
       const client = await this.#ports.client(volume.plugin.driver);
@@ -77,9 +77,9 @@ export class PluginMounts {
   }
 
   /** Never rejects. {@link retryUnmounts} repeats an Unmount that fails. */
-  async unmount(name: string): Promise<void> {
+  unmount(name: string): Promise<void> {
     this.#inUse.delete(name);
-    await resolvesWithin(this.#closeUnused(name), UNMOUNT_WAIT_MS);
+    return this.#closeUnused(name);
   }
 
   /** Closes the open mounts that no container uses. Never rejects. */
@@ -99,6 +99,22 @@ export class PluginMounts {
       }
       await this.#close(name, { isFinal: true });
     });
+  }
+
+  /** @throws SwarmError if the mount does not respond, as it may only be slow. Until it does, later calls throw at once. */
+  #isHealthy({ name, plugin }: PluginVolume): Promise<boolean> {
+    const check = async (): Promise<boolean> => {
+      const { binds, mountpoint } = this.#ports;
+      const probe = binds.isHealthy(mountpoint(name)).finally(() => this.#probes.delete(name));
+      if (!(await resolvesWithin(probe, ACCESS_MS))) {
+        const problem = `did not respond within ${formatDurationMs(ACCESS_MS)}`;
+        throw pluginError('unavailable', `volume ${name} of plugin ${plugin.driver} ${problem}; ${REMEDY}`);
+      }
+      return probe;
+    };
+    const result = this.#probes.get(name) ?? check();
+    this.#probes.set(name, result);
+    return result;
   }
 
   /** A restarted plugin may have restored the open mount. It then needs no Unmount while containers are running. */
@@ -159,6 +175,7 @@ export class PluginMounts {
 
   /** With `isFinal`, a rejected Unmount is not retried, because it could undo the next Mount. */
   async #close(name: string, { isFinal }: { readonly isFinal: boolean }): Promise<void> {
+    this.#probes.delete(name);
     await this.#ports.binds.unbind(this.#ports.mountpoint(name));
     const open = this.#open.get(name);
     if (open === undefined) {

@@ -101,7 +101,7 @@ export class PluginVolumes {
       ...unavailable.map(({ problem }) => problem),
       ...[...drivers]
         .filter((name) => !known.has(name))
-        .map((name) => `volume plugin ${name} is not running`),
+        .map((name) => `volume plugin ${name} is not running; start it on this host`),
     ];
   }
 
@@ -121,25 +121,28 @@ export class PluginVolumes {
    */
   async find(name: string, { isStrict }: { readonly isStrict: boolean }): Promise<VolumePlugin | undefined> {
     await this.#firstCheck;
-    const wasGlobal = (driver: string): boolean =>
-      this.#ports.records().some(({ plugin }) => plugin.driver === driver && plugin.scope === 'global');
-    const unknown = this.registry
-      .unavailable()
-      .filter(({ name: driver, scope }) => scope === 'global' || wasGlobal(driver))
-      .map(({ name: driver }) => driver);
+    // A plugin that has stopped or not started yet has no socket, so only its records show its scope.
+    const plugins = [
+      ...this.#ports.records().map(({ plugin }) => plugin),
+      ...this.registry.unavailable().map(({ name: driver, scope }) => ({ driver, scope })),
+    ];
+    const unknown = new Set(plugins.filter(({ scope }) => scope === 'global').map(({ driver }) => driver));
+    this.drivers().forEach((driver) => unknown.delete(driver));
     const results = await Promise.all(
       this.registry.active().map((plugin) =>
         findIn(plugin, name).catch(() => {
-          unknown.push(...(plugin.scope === 'global' ? [plugin.client.name] : []));
+          if (plugin.scope === 'global') {
+            unknown.add(plugin.client.name);
+          }
           return undefined;
         }),
       ),
     );
     const found = results.find((result) => result !== undefined);
-    if (found === undefined && isStrict && unknown.length > 0) {
+    if (found === undefined && isStrict && unknown.size > 0) {
       throw pluginError(
         'unavailable',
-        `volume plugin ${unknown.join(', ')} is unavailable and may have volume ${name}; ` +
+        `volume plugin ${[...unknown].join(', ')} is unavailable and may have volume ${name}; ` +
           `start the plugin, or create a local volume with "docker volume create --driver local ${name}"`,
       );
     }

@@ -2,7 +2,7 @@ import { limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
 import { until } from '@skep/kernel/testing';
 import { pino } from 'pino';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { SwarmError, type Timers } from '@skep/kernel';
 import type { ContainerHooks, Task, TaskState, TaskStatus } from '@skep/model';
@@ -433,6 +433,28 @@ test.each([
   const state = { status: 'created', exitCode: 127, isOomKilled: false, error };
   expect(observe({ id: 'c1', state } as ContainerSummary)).toEqual(expected);
 });
+
+test.each(['create', 'start'])(
+  'a volume that blocks the %s of one task does not block others',
+  async (step) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const task = newTask('running');
+    const mounts = [{ type: 'volume' as const, source: 'db', target: '/data' }];
+    const state = { status: task.status, container: { kind: 'none' } } as const;
+    const { ports } = new FakeHost();
+    const containers = { ...ports.containers, [step]: () => new Promise(() => undefined) };
+    const blocked = { ...task, spec: { container: { ...task.spec.container, mounts } } };
+    new TaskRunner({ ...ports, containers }, { ...state, task: blocked }).reconcile();
+    await vi.advanceTimersByTimeAsync(100);
+    const other = new FakeHost();
+    new TaskRunner({ ...other.ports, starts: ports.starts }, { ...state, task }).reconcile();
+    await vi.advanceTimersByTimeAsync(100);
+    expect(other.calls).toEqual([]);
+    await vi.advanceTimersByTimeAsync(2_000);
+    expect(other.reports).toContain('running');
+  },
+);
 
 test('starts a task only after a removed task with the same volume has exited', async () => {
   const mounts = [{ type: 'volume' as const, source: 'db', target: '/data' }];

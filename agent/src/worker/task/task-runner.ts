@@ -16,6 +16,7 @@ import type { ContainerApi, HealthState } from '../../engine/api/container-api.t
 import type { PublishedPort } from '../../engine/api/network-provider.ts';
 import type { ImagePuller } from '../pull/image-puller.ts';
 import { exited, observe } from './observe-container.ts';
+import { startSlotsOf } from './start-slots.ts';
 import { toContainerConfig } from './task-container.ts';
 import { injectedFilesOf, type TaskNode, type Payloads } from './task-files.ts';
 import { TaskHooks, type HookPorts } from './task-hooks.ts';
@@ -94,6 +95,7 @@ const bindingKey = (target: number, protocol: string, address: string | undefine
 export class TaskRunner {
   readonly id: string;
   readonly #ports: RunnerPorts;
+  readonly #starts: Limiter;
   readonly #log: Logger;
   #task: Task;
   #status: TaskStatus;
@@ -115,6 +117,7 @@ export class TaskRunner {
     options: { readonly task: Task; readonly status: TaskStatus; readonly container: ObservedContainer },
   ) {
     this.#ports = ports;
+    this.#starts = startSlotsOf(options.task, ports);
     this.id = options.task.id;
     this.#task = options.task;
     this.#status = options.status;
@@ -316,7 +319,7 @@ export class TaskRunner {
       return;
     }
     const config = toContainerConfig(this.#task, this.#ports.node(), this.#ports.payloads());
-    const { id } = await this.#ports.starts(() => this.#ports.containers.create(config));
+    const { id } = await this.#starts(() => this.#ports.containers.create(config));
     this.#container = { kind: 'created', id };
   }
 
@@ -325,7 +328,7 @@ export class TaskRunner {
     this.#isPrepared = true;
     const id = this.containerId ?? '';
     await this.#ports.networkReady();
-    const setup = this.#ports.starts(async () => {
+    const setup = this.#starts(async () => {
       if (!this.#isObsolete() && this.#task.desiredState === 'ready') {
         await this.#ports.containers.prepare(id);
       }
@@ -363,7 +366,7 @@ export class TaskRunner {
     }
     await this.#ports.networkReady();
     const files = injectedFilesOf(this.#task, this.#ports.node(), this.#ports.payloads());
-    await this.#ports.starts(async () => {
+    await this.#starts(async () => {
       if (!this.#isObsolete()) {
         await this.#ports.containers.start(container.id, files.length === 0 ? {} : { files });
       }

@@ -1,6 +1,7 @@
 import { KeyedMutex, limitConcurrency, type Limiter } from '@skep/io/concurrency';
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, errorMessage, unwrap } from '@skep/kernel';
+import { isPluginDriver } from '@skep/model';
 
 import type { RemoveOptions, StopOptions } from '../../api/container-api.ts';
 import type { InjectedFile } from '../../api/container-config.ts';
@@ -37,6 +38,9 @@ const STOP_TIMEOUT_SECONDS_DEFAULT = 10;
 /** How long `kill` waits for the exit after a termination signal, which the process may ignore. */
 const EXIT_GRACE_MS = 500;
 
+const usesPlugin = ({ record }: ContainerEntry): boolean =>
+  record.mounts.some(({ driver }) => isPluginDriver(driver));
+
 /** Observes container starts and exits. */
 export interface LifecycleListener {
   /** The process is created but not started. This is the last moment to attach without missing output. */
@@ -56,6 +60,8 @@ export class ContainerLifecycle {
   readonly #listeners: LifecycleListener[] = [];
   readonly #mutex = new KeyedMutex();
   readonly #limitStarts: Limiter = limitConcurrency(STARTS_MAX);
+  /** Separate, so that a volume plugin that hangs cannot block the starts of other containers. */
+  readonly #limitPluginStarts: Limiter = limitConcurrency(STARTS_MAX);
   readonly #restartTimers = new Map<string, NodeJS.Timeout>();
   readonly #backoffs = new Map<string, number>();
   /** Containers that `restart` is stopping. They are exempt from auto-removal. */
@@ -91,6 +97,10 @@ export class ContainerLifecycle {
 
   /** Creates the process of a container that was never started. Rolls back if `until` aborts before the start. */
   async prepare(entry: ContainerEntry, until?: AbortSignal): Promise<void> {
+    // An early mount could break before the start, or take a disk from the task that this one replaces.
+    if (usesPlugin(entry)) {
+      return;
+    }
     await this.#withStartLock(entry, () =>
       this.#limitStarts(async () => {
         if (until?.aborted !== true) {
@@ -321,8 +331,9 @@ export class ContainerLifecycle {
   async #startNow(entry: ContainerEntry, restartCount: number): Promise<void> {
     const { containers } = this.#context;
     const startedAtMs = Date.now();
+    const limit = usesPlugin(entry) ? this.#limitPluginStarts : this.#limitStarts;
     try {
-      await this.#limitStarts(async () => {
+      await limit(async () => {
         const { pid, pidStartTicks } = await takeProcess(this.#context, entry);
         entry.health = undefined;
         for (const listener of this.#listeners) {
