@@ -202,6 +202,17 @@ test('starts on a frozen mount share one probe and its timeout, and do not delay
   expect(plugin.mounts.size).toBe(1);
 });
 
+test('a start notices that another start has replaced its broken mount', async () => {
+  await volumes.create(SPEC);
+  await volumes.acquire('data', 'c1');
+  const guard = volumes.plugins.mounts.guard('data');
+  await volumes.acquire('data', 'c2');
+  guard();
+  bound.clear();
+  await volumes.acquire('data', 'c3');
+  expect(guard).toThrow('the mount of volume data broke during the start');
+});
+
 test('a volume stays mounted if a container starts while the last one stops', async () => {
   await volumes.create(SPEC);
   await volumes.acquire('data', 'c1');

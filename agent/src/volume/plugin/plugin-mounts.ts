@@ -40,6 +40,8 @@ export class PluginMounts {
   readonly #closing = new Map<string, Promise<void>>();
   /** The result for each volume whose probe has not returned yet. */
   readonly #probes = new Map<string, Promise<boolean>>();
+  /** Identifies the current bind mount of each volume that has a {@link guard}. */
+  readonly #guarded = new Map<string, object>();
   readonly #rejections = new Map<string, number>();
 
   constructor(ports: PluginMountPorts) {
@@ -74,6 +76,23 @@ export class PluginMounts {
         throw error;
       }
     });
+  }
+
+  /**
+   * Returns a function that throws if the volume has been unmounted since. Another start removes a broken mount, and a
+   * container that binds the directory at that moment would get the empty directory below it.
+   */
+  guard(name: string): () => void {
+    const mount = this.#guarded.get(name) ?? {};
+    this.#guarded.set(name, mount);
+    return () => {
+      if (this.#guarded.get(name) !== mount) {
+        throw pluginError(
+          'unavailable',
+          `the mount of volume ${name} broke during the start; check its plugin and try again`,
+        );
+      }
+    };
   }
 
   /** Never rejects. {@link retryUnmounts} repeats an Unmount that fails. */
@@ -121,7 +140,7 @@ export class PluginMounts {
   async #rebind(client: PluginClient, volume: PluginVolume): Promise<boolean> {
     const { binds, mountpoint } = this.#ports;
     try {
-      await binds.unbind(mountpoint(volume.name));
+      await this.#unbind(volume.name);
       const path = await client.path(volume.name);
       if (!path.startsWith('/') || !this.#open.has(volume.name)) {
         return false;
@@ -175,8 +194,7 @@ export class PluginMounts {
 
   /** With `isFinal`, a rejected Unmount is not retried, because it could undo the next Mount. */
   async #close(name: string, { isFinal }: { readonly isFinal: boolean }): Promise<void> {
-    this.#probes.delete(name);
-    await this.#ports.binds.unbind(this.#ports.mountpoint(name));
+    await this.#unbind(name);
     const open = this.#open.get(name);
     if (open === undefined) {
       return;
@@ -196,6 +214,12 @@ export class PluginMounts {
       this.#ports.log.warn({ volume: name, err: errorMessage(error) }, 'a plugin rejected an unmount');
     }
     await this.#forget(name);
+  }
+
+  #unbind(name: string): Promise<void> {
+    this.#probes.delete(name);
+    this.#guarded.delete(name);
+    return this.#ports.binds.unbind(this.#ports.mountpoint(name));
   }
 
   async #forget(name: string): Promise<void> {

@@ -14,16 +14,22 @@ import { mountImage } from './image-mounts.ts';
 import { injectedFileMounts } from './managed-files.ts';
 import { acquireVolume, publishVolumeEvent } from './volumes.ts';
 
-/** Prepares a container's volumes, image mounts, bind mounts, secrets and configs, and returns their OCI mounts. */
+/**
+ * Prepares a container's volumes, image mounts, bind mounts, secrets and configs, and returns their OCI mounts. Call the
+ * `guards` after the runtime has made these mounts: they throw if it may have bound something else.
+ */
 export async function prepareMounts(
   context: EngineContext,
   record: ContainerRecord,
   rootfs: string,
-): Promise<OciMount[]> {
+): Promise<{ readonly binds: OciMount[]; readonly guards: (() => void)[] }> {
   const binds: OciMount[] = [];
+  const guards: (() => void)[] = [];
   for (const mount of record.mounts) {
     if (mount.type === 'volume') {
-      binds.push(await prepareVolume(context, record, mount, rootfs));
+      const { bind, guard } = await prepareVolume(context, record, mount, rootfs);
+      binds.push(bind);
+      guards.push(guard);
     } else if (mount.type === 'image') {
       const source = mountImage(context, record, mount, context.paths.container(record.id).bundle);
       binds.push({
@@ -42,7 +48,10 @@ export async function prepareMounts(
       binds.push({ destination: mount.destination, type: 'bind', source: mount.source, options });
     }
   }
-  return [...binds, ...injectedFileMounts(context.paths.container(record.id), record.files)];
+  return {
+    binds: [...binds, ...injectedFileMounts(context.paths.container(record.id), record.files)],
+    guards,
+  };
 }
 
 function optionsOf(
@@ -73,8 +82,11 @@ async function prepareVolume(
   record: ContainerRecord,
   mount: ResolvedMount,
   rootfs: string,
-): Promise<OciMount> {
+): Promise<{ readonly bind: OciMount; readonly guard: () => void }> {
   const directory = await acquireVolume(context, record, { mount, rootfs, holder: record.id });
+  const guard = isPluginDriver(mount.driver)
+    ? context.volumes.plugins.mounts.guard(mount.name ?? '')
+    : () => undefined;
   publishVolumeEvent(context, mount, { action: 'mount', container: record.id });
   const source =
     mount.subpath === undefined
@@ -84,10 +96,6 @@ async function prepareVolume(
   const flags = isPluginDriver(mount.driver)
     ? (await mountAt(directory))?.flags.filter((flag) => KEPT_FLAGS.includes(flag))
     : undefined;
-  return {
-    destination: mount.destination,
-    type: 'bind',
-    source,
-    options: optionsOf(context, record, { mount, source, flags }),
-  };
+  const options = optionsOf(context, record, { mount, source, flags });
+  return { bind: { destination: mount.destination, type: 'bind', source, options }, guard };
 }

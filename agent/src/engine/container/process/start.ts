@@ -57,7 +57,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
     const namespaces = await prepareNamespaces(context, entry);
     network = namespaces.network;
     createNetworkFiles(paths);
-    const binds = await prepareMounts(context, record, rootfs);
+    const { binds, guards } = await prepareMounts(context, record, rootfs);
     const spec = makeSpec(context, record, { ...namespaces, rootfs, binds });
     writeSpec(paths, record, spec);
     const waiting = conmon;
@@ -67,6 +67,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
       writeNetworkFiles(paths, record, prepared, linkedHosts(context.containers, record));
     });
     const [, pid] = await awaitBoth(connected, waiting.create());
+    guards.forEach((guard) => guard());
     detachRootfs(pid, context, record);
     unmount(paths.userNamespace);
     unmountImages(paths.bundle);
