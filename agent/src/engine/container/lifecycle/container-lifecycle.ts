@@ -60,8 +60,6 @@ export class ContainerLifecycle {
   readonly #listeners: LifecycleListener[] = [];
   readonly #mutex = new KeyedMutex();
   readonly #limitStarts: Limiter = limitConcurrency(STARTS_MAX);
-  /** Separate, so that a volume plugin that hangs cannot block the starts of other containers. */
-  readonly #limitPluginStarts: Limiter = limitConcurrency(STARTS_MAX);
   readonly #restartTimers = new Map<string, NodeJS.Timeout>();
   readonly #backoffs = new Map<string, number>();
   /** Containers that `restart` is stopping. They are exempt from auto-removal. */
@@ -331,7 +329,8 @@ export class ContainerLifecycle {
   async #startNow(entry: ContainerEntry, restartCount: number): Promise<void> {
     const { containers } = this.#context;
     const startedAtMs = Date.now();
-    const limit = usesPlugin(entry) ? this.#limitPluginStarts : this.#limitStarts;
+    // A start that waits for a volume plugin must not hold a slot that other containers need.
+    const limit: Limiter = usesPlugin(entry) ? (work) => work() : this.#limitStarts;
     try {
       await limit(async () => {
         const { pid, pidStartTicks } = await takeProcess(this.#context, entry);
