@@ -24,10 +24,18 @@ vi.mock('./skep-switch.ts', () => ({
 
 const migration = { connection: {}, line: new ProgressLine(false) } as Migration;
 const volumeOn = (id: string) => ({ name: 'data', move: { from: { id }, to: { id: 's1' } } });
+const webOn = (...hostPathNodeIds: string[]) => ({ spec: { name: 'web' }, hostPathNodeIds });
 let state: object;
 
 const snapshot = (): Snapshot => {
-  const item = { workload: { name: 'shop' }, services: [{}], jobs: [], volumes: [], findings: [], ...state };
+  const item = {
+    workload: { name: 'shop' },
+    services: [webOn()],
+    jobs: [],
+    volumes: [],
+    findings: [],
+    ...state,
+  };
   return { plan: { steps: [[item as unknown as WorkloadPlan]] } } as unknown as Snapshot;
 };
 const change = (changes: object) => (): Promise<void> => {
@@ -47,10 +55,13 @@ beforeEach(() => {
   vi.mocked(deployInSkep).mockImplementation(change({ phase: 'moved' }));
 });
 
-test('nothing stops if Docker has rescheduled a task with a volume', async () => {
-  state = { ...state, volumes: [volumeOn('d1')] };
-  vi.mocked(dryRun).mockImplementation(() => change({ volumes: [volumeOn('d2')] })().then(() => []));
-  await expect(apply()).rejects.toThrow('now uses a volume on another Docker node');
+test.each([
+  ['volume', (id: string) => ({ volumes: [volumeOn(id)] })],
+  ['host path', (id: string) => ({ services: [webOn(id)] })],
+])('nothing stops if Docker has rescheduled a task with a %s', async (_kind, dataOn) => {
+  state = { ...state, ...dataOn('d1') };
+  vi.mocked(dryRun).mockImplementation(() => change(dataOn('d2'))().then(() => []));
+  await expect(apply()).rejects.toThrow('on another Docker node');
   expect(stopInDocker).not.toHaveBeenCalled();
 });
 

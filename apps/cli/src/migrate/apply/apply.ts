@@ -69,9 +69,18 @@ function assertUnblocked(subject: string, findings: readonly Finding[]): void {
   }
 }
 
-/** Identifies the copies that move. They change when Docker reschedules a task, which then has other data or none. */
-const copiesOf = (step: readonly WorkloadPlan[]): string[] =>
-  step.flatMap(({ phase, volumes }) => (phase === 'moved' ? [] : volumes.map(keyOfCopy))).sort();
+/**
+ * Identifies the copies that move, and the nodes with the host paths. They change when Docker reschedules a task, which
+ * then has other data or none.
+ */
+const dataOf = (step: readonly WorkloadPlan[]): string[] =>
+  step
+    .filter(({ phase }) => phase !== 'moved')
+    .flatMap(({ volumes, services }) => [
+      ...volumes.map(keyOfCopy),
+      ...services.flatMap(({ spec, hostPathNodeIds }) => hostPathNodeIds.map((id) => `${id} ${spec.name}`)),
+    ])
+    .sort();
 
 /** Moves the workloads that stop and start together. */
 class Step {
@@ -109,10 +118,10 @@ class Step {
         `${this.#title} changed in Docker during the copy; run the command again`,
       );
     }
-    if (!isDeepEqual(copiesOf(confirmed), copiesOf(current.step))) {
+    if (!isDeepEqual(dataOf(confirmed), dataOf(current.step))) {
       throw new SwarmError(
         'failed_precondition',
-        `a task of ${this.#title} now uses a volume on another Docker node; check that it has the right data, and run the command again`,
+        `a task of ${this.#title} now uses a volume or host path on another Docker node; check that it has the right data, and run the command again`,
       );
     }
     const startedMs = performance.now();

@@ -21,6 +21,9 @@ export interface NodePlan {
 
 export const hostnameOf = ({ id, description }: Node): string => description?.hostname ?? id;
 
+export const isUsable = ({ spec, status }: Node): boolean =>
+  spec.availability === 'active' && status.state === 'ready';
+
 const byRoleAndName = <T>(nodes: readonly T[], key: (node: T) => string): T[] =>
   nodes.toSorted((a, b) => key(a).localeCompare(key(b), 'en', { numeric: true }));
 
@@ -46,9 +49,7 @@ export function planNodes(sources: readonly SourceNode[], nodes: readonly Node[]
       pairs.set(from, to);
     }
   }
-  const usable = targets.filter(
-    ({ spec, status }) => spec.availability === 'active' && status.state === 'ready',
-  );
+  const usable = targets.filter(isUsable);
   for (const from of ordered.filter((source) => !pairs.has(source))) {
     const uses = (node: Node): number => [...pairs.values()].filter((to) => to === node).length;
     const [to] = (usable.length > 0 ? usable : targets).toSorted((a, b) => uses(a) - uses(b));

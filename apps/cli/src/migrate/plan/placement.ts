@@ -10,7 +10,7 @@ import {
 } from '@skep/model';
 
 import { blocker, difference, type Finding } from './findings.ts';
-import { hostnameOf, type NodePlan } from './nodes.ts';
+import { hostnameOf, isUsable, type NodePlan } from './nodes.ts';
 import type { TargetState } from './target.ts';
 import type { SourceCopy } from './volumes.ts';
 import { networkNamesOf, type Workload } from './workloads.ts';
@@ -25,10 +25,19 @@ export interface PlacedService {
   readonly copies: readonly SourceCopy[];
 }
 
-interface Context {
-  readonly workload: Workload;
+export interface Nodes {
   readonly target: TargetState;
   readonly moves: NodePlan['moves'];
+}
+
+interface Context extends Nodes {
+  readonly workload: Workload;
+}
+
+/** A spec with the constraints that a migration adds, and their reasons. */
+export interface Constrained {
+  readonly spec: ServiceSpec;
+  readonly findings: readonly Finding[];
 }
 
 /** `all` has the services of all workloads. */
@@ -37,7 +46,7 @@ export function checkPlacement(
   all: readonly PlacedService[],
   context: Context,
 ): Finding[] {
-  const nodes = eligibleNodes(service.spec, context);
+  const nodes = matchingNodes(service.spec, context).filter(isUsable);
   return [
     ...(service.taskCount === 0 ? [] : checkNodes(service, nodes, context)),
     ...checkReplicas(service, nodes),
@@ -45,16 +54,28 @@ export function checkPlacement(
   ];
 }
 
-/** Returns the available nodes that satisfy the constraints once they have Docker's labels. */
-function eligibleNodes({ task }: ServiceSpec, { target, moves }: Context): Node[] {
+/** Returns the nodes that satisfy the constraints once they have Docker's labels. */
+export function matchingNodes({ task }: ServiceSpec, { target, moves }: Nodes): Node[] {
   return target.nodes
     .map((node) => [...moves.values()].find(({ to }) => to.id === node.id)?.to ?? node)
-    .filter(({ spec, status }) => spec.availability === 'active' && status.state === 'ready')
     .filter((node) =>
       constraintsOf(task.placement).every((constraint) =>
         matchesConstraint(constraint, constraintSubject(node)),
       ),
     );
+}
+
+/** Returns constraints that select `wanted` and none of `others`. Constraints have no "or". */
+export function constraintsFor(wanted: readonly Node[], others: readonly Node[]): string[] {
+  return wanted.length === 1
+    ? wanted.map((node) => `node.hostname == ${hostnameOf(node)}`)
+    : others.map((node) => `node.hostname != ${hostnameOf(node)}`).sort();
+}
+
+export function addConstraints(spec: ServiceSpec, added: readonly string[]): ServiceSpec {
+  const { placement } = spec.task;
+  const constraints = [...(placement?.constraints ?? []), ...added];
+  return { ...spec, task: { ...spec.task, placement: { ...placement, constraints } } };
 }
 
 function checkNodes(

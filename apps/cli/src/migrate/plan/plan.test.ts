@@ -1,128 +1,23 @@
 import type { VolumePlacementView } from '@skep/contract';
-import type { DockerNetwork, DockerPayload, DockerService, DockerServiceSpec } from '@skep/docker-api';
-import { STACK_LABEL, type Node } from '@skep/model';
+import type { DockerPayload, DockerServiceSpec } from '@skep/docker-api';
+import { STACK_LABEL } from '@skep/model';
 import { describe, expect, test } from 'vitest';
 
-import type { EngineContainer, EngineState, SourceNode, SourceState, SwarmTask } from '../docker/objects.ts';
+import type { SourceState } from '../docker/objects.ts';
+import {
+  IMAGE,
+  container,
+  dockerNode,
+  mounting,
+  network,
+  plan,
+  service,
+  skepNode,
+  task,
+  volume,
+} from '../testing/plan-fixtures.ts';
 import { originalSpec, stoppedSpec } from './markers.ts';
-import { planMigration, type PlanOptions } from './plan.ts';
-import { blockersOf, toReport } from './report.ts';
 import type { TargetState } from './target.ts';
-
-const IMAGE = { Id: 'sha256:aa', RepoTags: ['app:1'], RepoDigests: [], Size: 1 };
-const volume = (Name: string, Options: Record<string, string> | null = null) => ({
-  Name,
-  Driver: 'local',
-  Labels: null,
-  Options,
-});
-const mounting = (Source: string, Type = 'volume') => ({ Mounts: [{ Type, Source, Target: '/data' }] });
-
-function dockerNode(number: number, engine: Partial<EngineState> = {}): SourceNode {
-  const state = { containers: [], volumes: [volume('data')], images: [IMAGE], ...engine };
-  return {
-    id: `d${number}`,
-    hostname: `old${number}`,
-    address: `10.1.0.${number}`,
-    spec: { Role: 'worker' },
-    engine: state,
-  };
-}
-
-const skepNode = (number: number, addr = `10.2.0.${number}`): Node =>
-  ({
-    id: `s${number}`,
-    spec: { role: 'worker', availability: 'active' },
-    status: { state: 'ready', addr },
-    description: { hostname: `new${number}`, platform: {}, engine: {} },
-  }) as Node;
-
-function service(
-  name: string,
-  container: object = {},
-  task: object = {},
-  rest: DockerServiceSpec = {},
-): DockerService {
-  const Labels = { [STACK_LABEL]: name.split('_')[0] ?? '' };
-  const TaskTemplate = { ContainerSpec: { Image: 'app:1', ...container }, ...task };
-  return {
-    ID: name,
-    Endpoint: { Spec: {} },
-    Spec: { Name: name, Labels, TaskTemplate, Mode: { Replicated: { Replicas: 1 } }, ...rest },
-  } as unknown as DockerService;
-}
-
-const task = (ServiceID: string, NodeID = 'd1', Slot = 1): SwarmTask => ({
-  ...{
-    ID: `${ServiceID}.${Slot}`,
-    ServiceID,
-    NodeID,
-    Slot,
-    CreatedAt: '2026-01-01T00:00:00Z',
-    DesiredState: 'running',
-  },
-  Status: { State: 'running', ContainerStatus: { ContainerID: 'c1' } },
-});
-
-const container = (changes: Partial<EngineContainer>): EngineContainer => ({
-  ...{
-    Id: 'c1',
-    Names: ['/one'],
-    ImageID: IMAGE.Id,
-    State: 'running',
-    Labels: { 'com.docker.swarm.service.id': 'x' },
-    Mounts: [],
-  },
-  ...changes,
-});
-
-const network = (Name: string, Subnet: string, rest: object = {}) =>
-  ({
-    Id: `id-${Name}`,
-    Name,
-    Driver: 'overlay',
-    Labels: { [STACK_LABEL]: 'a' },
-    IPAM: { Config: [{ Subnet }] },
-    ...rest,
-  }) as unknown as DockerNetwork;
-
-function plan(
-  source: Partial<SourceState>,
-  target: Partial<TargetState> = {},
-  options: Partial<PlanOptions> = {},
-) {
-  const tasks = source.services?.map(({ ID }) => task(ID)) ?? [];
-  const info = { ID: 'e', Name: 'old1', ServerVersion: '26.1.5' };
-  const result = planMigration(
-    {
-      info,
-      localNodeId: 'd1',
-      nodes: [dockerNode(1)],
-      services: [],
-      tasks,
-      networks: [],
-      secrets: [],
-      configs: [],
-      projects: [],
-      ...source,
-    },
-    {
-      clusterId: 'c',
-      nodes: [skepNode(1)],
-      services: [],
-      networks: [],
-      secrets: [],
-      configs: [],
-      volumes: [],
-      missing: [],
-      placements: [],
-      ...target,
-    },
-    { names: [], nodes: {}, allowed: [], isTogether: false, ...options },
-  );
-  const report = toReport(result);
-  return { ...result, report, first: result.steps[0]![0]!, blockers: blockersOf(report).join('\n') };
-}
 
 const twoNodes = [dockerNode(1), dockerNode(2)];
 const twoReplicas = { Mode: { Replicated: { Replicas: 2 } } };
@@ -341,7 +236,9 @@ describe('blockers', () => {
     expect(plan({ services }, { nodes: [skepNode(1, '10.1.0.1')] }).blockers).toBe('');
     const { blockers, report } = plan({ services }, {}, { allowed: ['bind-mounts'] });
     expect(blockers).toBe('');
-    expect(report.workloads[0]?.differences.join()).toContain('/srv/db, which is not copied');
+    expect(report.workloads[0]?.differences.join()).toContain(
+      '/srv/db of a_db does not move; stop all writes and copy it yourself from old1 to new1',
+    );
   });
 });
 

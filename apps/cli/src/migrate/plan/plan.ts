@@ -4,6 +4,7 @@ import { STACK_LABEL, type Labels, type ServiceSpec } from '@skep/model';
 
 import type { SourceState } from '../docker/objects.ts';
 import { blocker, difference, risk, withoutDuplicates, type Finding, type Risk } from './findings.ts';
+import { planHostPaths } from './host-paths.ts';
 import { planImage, type ImagePlan } from './images.ts';
 import { planLeftovers } from './leftovers.ts';
 import { IMPORT_LABEL, ORIGIN_LABEL } from './markers.ts';
@@ -32,11 +33,18 @@ export interface VolumePlan extends SourceCopy {
   readonly isCommitted: boolean;
 }
 
+interface ServicePlan {
+  readonly spec: ServiceSpec;
+  readonly image: ImagePlan;
+  /** The Docker nodes on which its tasks have data in host paths. */
+  readonly hostPathNodeIds: readonly string[];
+}
+
 export interface WorkloadPlan {
   readonly workload: Workload;
   /** `stopped`: it runs in neither cluster. */
   readonly phase: 'pending' | 'stopped' | 'moved';
-  readonly services: readonly { readonly spec: ServiceSpec; readonly image: ImagePlan }[];
+  readonly services: readonly ServicePlan[];
   readonly jobs: readonly ServiceSpec[];
   readonly objects: ObjectPlan;
   readonly volumes: readonly VolumePlan[];
@@ -127,12 +135,14 @@ function draftOf(workload: Workload, context: Context): Draft {
     const spec = withDeclaredVolumes(moveSpec(service.spec, workload, moves), service, mountContext);
     const { image, findings } = planImage(service, moves);
     const mounts = planMounts(service, spec, mountContext);
+    const pinned = planHostPaths({ ...service, spec }, mounts.devices, context);
     return {
-      spec,
+      spec: pinned.spec,
       image,
+      hostPathNodeIds: pinned.nodeIds,
       taskCount: service.instances.length,
       copies: mounts.copies,
-      findings: [...findings, ...mounts.findings],
+      findings: [...findings, ...mounts.findings, ...pinned.findings],
     };
   });
   const used = (kind: 'secrets' | 'configs'): ObjectPlan['secrets'] =>
@@ -150,7 +160,7 @@ function draftOf(workload: Workload, context: Context): Draft {
   return {
     ...{ workload, phase, objects },
     placed: services,
-    services: services.map(({ spec, image }) => ({ spec, image })),
+    services: services.map(({ spec, image, hostPathNodeIds }) => ({ spec, image, hostPathNodeIds })),
     jobs: workload.jobs.map((spec) => moveSpec(spec, workload, moves)),
     copies: [
       ...new Map(services.flatMap(({ copies }) => copies).map((copy) => [keyOfCopy(copy), copy])).values(),

@@ -18,11 +18,6 @@ import type { TargetState } from './target.ts';
 import { declares, isLocal, isMounted, pluginNameOf } from './volume-drivers.ts';
 import type { SourceService, Workload } from './workloads.ts';
 
-/** Paths that every host has, and that hold no data of a service. */
-const SYSTEM_PATH =
-  /^\/(?:$|(?:dev|proc|sys|run|var\/run|var\/log|lib\/modules)(?:\/|$)|etc\/(?:localtime|timezone|hostname|machine-id|os-release)$)/;
-/** A path inside a volume is not matched, because it holds the data of a service. */
-const DOCKER_DATA = /^\/var\/lib\/docker(?:\/(?!volumes\/.)|$)/;
 const SWARM_SERVICE_LABEL = 'com.docker.swarm.service.id';
 
 /** A volume on one Docker node whose files are copied. */
@@ -35,6 +30,8 @@ export interface SourceCopy {
 
 export interface MountPlan {
   readonly copies: readonly SourceCopy[];
+  /** The disks and directories of the host that its volumes mount. */
+  readonly devices: readonly string[];
   readonly findings: readonly Finding[];
 }
 
@@ -47,56 +44,19 @@ interface Context {
 
 export const keyOfCopy = ({ name, move }: SourceCopy): string => `${move.from.id}/${name}`;
 
-/** Finds the data of a service. `spec` is its spec in Skep. */
+/** Finds the volumes of a service. `spec` is its spec in Skep. */
 export function planMounts(service: SourceService, spec: ServiceSpec, context: Context): MountPlan {
   const mounts = spec.task.container.mounts ?? [];
-  const plans = mounts.map((mount): MountPlan => {
-    if (mount.type === 'volume' && mount.source !== undefined) {
-      return planVolume({ ...service, spec }, { ...mount, source: mount.source }, context);
-    }
-    return {
-      copies: [],
-      findings: mount.type === 'bind' ? checkHostPath(service, mount.source ?? '', context) : [],
-    };
-  });
+  const plans = mounts.flatMap(({ source, ...mount }) =>
+    mount.type === 'volume' && source !== undefined
+      ? [planVolume({ ...service, spec }, { ...mount, source }, context)]
+      : [],
+  );
   return {
     copies: plans.flatMap(({ copies }) => copies),
+    devices: plans.flatMap(({ devices }) => devices),
     findings: [...plans.flatMap(({ findings }) => findings), ...checkAnonymous(service, context)],
   };
-}
-
-function checkHostPath(service: SourceService, path: string, context: Context): Finding[] {
-  if (DOCKER_DATA.test(path)) {
-    return [
-      difference(`${service.spec.name} mounts ${path}, which has none of Skep's containers or volumes`),
-    ];
-  }
-  return SYSTEM_PATH.test(path) ? [] : checkHostData(service, `the host path ${path}`, context);
-}
-
-/** Reports data that stays on a host which the service leaves. */
-function checkHostData(
-  { spec, instances }: SourceService,
-  subject: string,
-  { moves, allowed }: Context,
-): Finding[] {
-  const elsewhere = instances
-    .flatMap(({ nodeId }) => moves.get(nodeId) ?? [])
-    .filter(({ isSameHost }) => !isSameHost);
-  if (elsewhere.length === 0) {
-    return [];
-  }
-  const hosts = [
-    ...new Set(elsewhere.map(({ from, to }) => `from ${from.hostname} to ${hostnameOf(to)}`)),
-  ].join(', ');
-  return [
-    risk(
-      'bind-mounts',
-      `${spec.name} mounts ${subject}, which is not copied ${hosts}`,
-      'move its files into a named volume',
-      allowed,
-    ),
-  ];
 }
 
 /** Docker deletes the anonymous volumes of a task when it scales its service down. */
@@ -158,6 +118,7 @@ function planVolume(
 ): MountPlan {
   const { spec } = service;
   const copies: SourceCopy[] = [];
+  const devices: string[] = [];
   const findings: Finding[] = [];
   const { moves } = context;
   const holders = [...moves.values()].filter(({ from }) =>
@@ -170,6 +131,7 @@ function planVolume(
   if (service.instances.length === 0 && (holders.length > 1 || mount.source.includes('{{'))) {
     return {
       copies,
+      devices,
       findings: [
         blocker(
           `${spec.name} has no task, so it is unknown which copies of volume ${mount.source} are current; start the service in Docker`,
@@ -216,11 +178,12 @@ function planVolume(
         copies.push({ name, move, labels: volume.Labels ?? {}, sizeBytes: size < 0 ? undefined : size });
         findings.push(...checkCopy(spec, { name, move }, context));
       } else if (volume !== undefined) {
-        findings.push(...checkMountedVolume({ ...service, instances: [instance] }, volume, context));
+        devices.push(...devicesOf(volume));
+        findings.push(...checkMountedVolume(volume, context));
       }
     });
   const left = holders.filter((move) => !copies.some((copy) => copy.move === move));
-  return { copies, findings: [...findings, ...checkOtherCopies(service, { mount, left }, context)] };
+  return { copies, devices, findings: [...findings, ...checkOtherCopies(service, { mount, left }, context)] };
 }
 
 const otherStorage = ({ name }: ServiceSpec, volume: string, { from }: NodeMove): Finding =>
@@ -287,12 +250,11 @@ function checkCopy(
   ];
 }
 
+const devicesOf = ({ Driver, Options }: EngineVolume): string[] =>
+  Driver === 'local' && volumeStorageOf(Options ?? {}) === 'device' ? [Options?.['device'] ?? ''] : [];
+
 /** The files of such a volume are outside Docker, so Skep mounts them again. */
-function checkMountedVolume(
-  service: SourceService,
-  { Name, Driver, Options }: EngineVolume,
-  context: Context,
-): Finding[] {
+function checkMountedVolume({ Name, Driver, Options }: EngineVolume, context: Context): Finding[] {
   if (Driver !== 'local') {
     const plugin = pluginNameOf(Driver);
     const hasPlugin = ({ description }: Node): boolean =>
@@ -309,14 +271,7 @@ function checkMountedVolume(
           ),
         ];
   }
-  const storage = volumeStorageOf(Options ?? {});
-  if (storage === 'device') {
-    const device = Options?.['device'] ?? '';
-    return device.startsWith('/dev/')
-      ? checkHostData(service, `the disk ${device}`, context)
-      : checkHostPath(service, device, context);
-  }
-  return storage === 'network'
+  return volumeStorageOf(Options ?? {}) === 'network'
     ? [
         difference(
           `volume ${Name} is not copied; Skep's nodes must be able to mount ${Options?.['device'] ?? ''}`,
