@@ -240,6 +240,7 @@ export {
   NetworkAttachmentConfig,
   Placement,
   Platform,
+  ociArchitecture,
   PortConfig,
   Protocol,
   RestartPolicy,

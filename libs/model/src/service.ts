@@ -22,6 +22,13 @@ export type RestartPolicy = z.infer<typeof RestartPolicy>;
 export const Platform = z.strictObject({ architecture: z.string().optional(), os: z.string().optional() });
 export type Platform = z.infer<typeof Platform>;
 
+const OCI_ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
+
+/** Returns the name that images use for an architecture. Nodes report the name that `uname -m` prints. */
+export function ociArchitecture(name: string): string {
+  return OCI_ARCHITECTURES[name.toLowerCase()] ?? name.toLowerCase();
+}
+
 export const Placement = z.strictObject({
   constraints: z.array(z.string()).max(256).optional(),
   /** Spread over the values of a node attribute such as `node.labels.zone`, outermost first. */

@@ -8,7 +8,7 @@ import { confirmOnTerminal, isInteractive } from '../terminal/prompts.ts';
 import { timeoutMs } from '../wait/flags.ts';
 import { applyPlan } from './apply/apply.ts';
 import { takeSnapshot, type Migration, type Snapshot } from './apply/migration.ts';
-import { dryRun } from './apply/skep-switch.ts';
+import { checkCapacity, dryRun } from './apply/skep-switch.ts';
 import { checkUndo, undoPlan } from './apply/undo.ts';
 import { parseDockerAddress } from './docker/endpoint.ts';
 import { DockerHelpers } from './docker/readers.ts';
@@ -83,6 +83,7 @@ async function checkedPlan(
 ): Promise<{ readonly snapshot: Snapshot; readonly report: Report }> {
   const snapshot = await takeSnapshot(migration, { withSizes: true });
   const { target } = snapshot;
+  const capacityOf = await checkCapacity(migration, snapshot.plan.steps.flat());
   const check = async (item: WorkloadPlan): Promise<WorkloadPlan> => {
     const { workload, services, objects, findings } = item;
     const specs =
@@ -93,6 +94,7 @@ async function checkedPlan(
       ...item,
       findings: withoutDuplicates([
         ...findings,
+        ...capacityOf(item),
         ...(await dryRun(migration.connection.client, { workload, specs, target }, objects)),
       ]),
     };

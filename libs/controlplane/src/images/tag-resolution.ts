@@ -1,3 +1,5 @@
+import { ociArchitecture } from '@skep/model';
+
 import type { Copy } from './image-index.ts';
 import type { ImageName } from './image-name.ts';
 
@@ -43,12 +45,9 @@ export function mostCommonManifest(copies: readonly Copy[]): string | undefined 
   return [...counts].toSorted(([a, countA], [b, countB]) => countB - countA || (a < b ? -1 : 1))[0]?.[0];
 }
 
-const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
-
 /** Returns a normalized platform such as `linux/arm64`, without the variant. */
 export function platformName(os: string, architecture = ''): string {
-  const name = architecture.toLowerCase();
-  return `${os.toLowerCase()}/${ARCHITECTURES[name] ?? name}`;
+  return `${os.toLowerCase()}/${ociArchitecture(architecture)}`;
 }
 
 export function platformOfImage({ image }: Copy): string {

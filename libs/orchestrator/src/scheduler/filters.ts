@@ -4,6 +4,7 @@ import {
   conditionOf,
   encryptionProblemOf,
   isPluginDriver,
+  ociArchitecture,
   sessionLevelOf,
   type Platform,
   type TaskReason,
@@ -189,13 +190,9 @@ const encryption: Filter = {
   }),
 };
 
-/** Maps kernel architecture names to OCI names. */
-const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
-
 function isSamePlatform(required: Platform, actual: Platform | undefined): boolean {
-  const normalize = (name = ''): string => ARCHITECTURES[name.toLowerCase()] ?? name.toLowerCase();
   const isSame = (a: string | undefined, b: string | undefined): boolean =>
-    a === undefined || a === '' || normalize(a) === normalize(b);
+    a === undefined || a === '' || ociArchitecture(a) === ociArchitecture(b ?? '');
   return isSame(required.os, actual?.os) && isSame(required.architecture, actual?.architecture);
 }
 

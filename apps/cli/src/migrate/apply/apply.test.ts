@@ -8,7 +8,7 @@ import { applyPlan } from './apply.ts';
 import { startInDocker, stopInDocker } from './docker-switch.ts';
 import { removeHelpers, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
 import { prepareImages } from './prepare.ts';
-import { deployInSkep, dryRun } from './skep-switch.ts';
+import { checkCapacity, deployInSkep, dryRun } from './skep-switch.ts';
 
 /* Tests the order of the steps. The integration test runs them against both clusters. */
 vi.mock('../../terminal/output.ts');
@@ -18,7 +18,7 @@ vi.mock('./migration.ts');
 vi.mock('./prepare.ts');
 vi.mock('./volumes.ts');
 vi.mock('./skep-switch.ts', () => ({
-  ...{ deployInSkep: vi.fn(), dryRun: vi.fn(), saveFile: vi.fn() },
+  ...{ checkCapacity: vi.fn(), deployInSkep: vi.fn(), dryRun: vi.fn(), saveFile: vi.fn() },
   waitInSkep: () => Promise.resolve(),
 }));
 
@@ -51,6 +51,7 @@ beforeEach(() => {
   vi.mocked(takeSnapshot).mockImplementation(() => Promise.resolve(snapshot()));
   vi.mocked(prepareImages).mockResolvedValue([{}] as never);
   vi.mocked(dryRun).mockResolvedValue([]);
+  vi.mocked(checkCapacity).mockResolvedValue(() => []);
   vi.mocked(stopInDocker).mockImplementation(change({ phase: 'stopped' }));
   vi.mocked(deployInSkep).mockImplementation(change({ phase: 'moved' }));
 });
@@ -62,6 +63,12 @@ test.each([
   state = { ...state, ...dataOn('d1') };
   vi.mocked(dryRun).mockImplementation(() => change(dataOn('d2'))().then(() => []));
   await expect(apply()).rejects.toThrow('on another Docker node');
+  expect(stopInDocker).not.toHaveBeenCalled();
+});
+
+test('nothing stops if the tasks no longer fit on the nodes', async () => {
+  vi.mocked(checkCapacity).mockResolvedValue(() => [blocker('would stay pending')]);
+  await expect(apply()).rejects.toThrow('would stay pending');
   expect(stopInDocker).not.toHaveBeenCalled();
 });
 

@@ -16,7 +16,7 @@ import { keyOfCopy } from '../plan/volumes.ts';
 import { startInDocker, stopInDocker } from './docker-switch.ts';
 import { readTarget, removeHelpers, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
 import { copyNodeLabels, createObjects, prepareImages } from './prepare.ts';
-import { deployInSkep, dryRun, saveFile, waitInSkep, type Deploy } from './skep-switch.ts';
+import { checkCapacity, deployInSkep, dryRun, saveFile, waitInSkep, type Deploy } from './skep-switch.ts';
 import { VolumeMove } from './volumes.ts';
 
 const CONCURRENT_VOLUMES = 4;
@@ -124,6 +124,7 @@ class Step {
         `a task of ${this.#title} now uses a volume or host path on another Docker node; check that it has the right data, and run the command again`,
       );
     }
+    assertUnblocked(this.#title, current.step.flatMap(await checkCapacity(migration, current.step)));
     const startedMs = performance.now();
     await this.#switchOver(current, deploys);
     await waitInSkep(

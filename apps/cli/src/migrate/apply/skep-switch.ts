@@ -8,10 +8,11 @@ import type { ServiceSpec } from '@skep/model';
 
 import { converge } from '../../wait/converge.ts';
 import { listWithOneOffTasks, waitForTasksToStop } from '../../wait/task-stop.ts';
+import { PREVIEW_STACK, checkDemands, previewSpecs } from '../plan/capacity.ts';
 import { composeFileOf } from '../plan/compose-file.ts';
 import { blocker, difference, type Finding } from '../plan/findings.ts';
 import type { ObjectPlan } from '../plan/objects.ts';
-import { servicesInSkep } from '../plan/plan.ts';
+import { servicesInSkep, type WorkloadPlan } from '../plan/plan.ts';
 import type { TargetState } from '../plan/target.ts';
 import type { Workload } from '../plan/workloads.ts';
 import type { Migration } from './migration.ts';
@@ -70,10 +71,27 @@ export async function dryRun(
     kind === 'service'
       ? []
       : [...source.matchAll(OMISSION)].map(([, setting = '']) => `a Compose file cannot express ${setting}`);
+  // checkCapacity reports pending tasks.
+  const others = warnings.filter(({ code }) => code !== 'unplaceable');
   return [
     ...blockers.map(({ message }) => blocker(message)),
-    ...[...omissions, ...warnings.map(({ message }) => message)].map(difference),
+    ...[...omissions, ...others.map(({ message }) => message)].map(difference),
   ];
+}
+
+/** Runs Skep's scheduler for the workloads together, and returns a function with the findings of each. It changes nothing. */
+export async function checkCapacity(
+  { connection: { client }, options }: Migration,
+  plans: readonly WorkloadPlan[],
+): Promise<(plan: WorkloadPlan) => Finding[]> {
+  const all = plans.flatMap(({ demands }) => demands);
+  if (all.length === 0) {
+    return () => [];
+  }
+  const source = composeFileOf(PREVIEW_STACK, previewSpecs(all), { networks: [] });
+  const preview = await client.call('planStack', { params: { stack: PREVIEW_STACK }, body: { source } });
+  const findings = checkDemands(all, preview, options.allowed);
+  return ({ demands }) => demands.flatMap((demand) => findings.get(demand) ?? []);
 }
 
 /** Writes a Compose file, which can have passwords in its environment variables. Returns its path. */

@@ -6,7 +6,7 @@ import type { Labels } from '@skep/model';
 export interface EngineInfo {
   readonly ID: string;
   readonly Name: string;
-  readonly ServerVersion: string;
+  readonly Architecture: string;
   readonly Swarm?: {
     readonly NodeID: string;
     readonly NodeAddr: string;
@@ -68,6 +68,7 @@ export interface SourceNode {
   readonly hostname: string;
   /** Empty for a host that is not in a swarm. */
   readonly address: string;
+  readonly architecture: string;
   readonly spec: DockerNode['Spec'];
   readonly isDown?: boolean;
   /** Absent if the engine cannot be reached; `error` then has the reason. */

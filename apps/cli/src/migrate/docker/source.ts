@@ -74,6 +74,7 @@ export class DockerSource {
         id: info.ID,
         hostname: info.Name,
         address: info.Swarm?.NodeAddr ?? '',
+        architecture: info.Architecture,
         spec: {},
         engine,
       };
@@ -139,7 +140,8 @@ export class DockerSource {
   ): Promise<SourceNode> {
     // A manager can report 0.0.0.0 as its address.
     const address = hostOf(ManagerStatus?.Addr ?? Status.Addr ?? '');
-    const node = { id, hostname: Description.Hostname ?? id, address, spec };
+    const architecture = Description.Platform?.Architecture ?? '';
+    const node = { id, hostname: Description.Hostname ?? id, address, architecture, spec };
     if (Status.State !== 'ready') {
       return { ...node, isDown: true, error: `it is ${Status.State}` };
     }

@@ -1,12 +1,17 @@
 /** The blockers that `--allow` can turn into differences. */
-export const RISKS = ['anonymous-volumes', 'bind-mounts', 'existing-objects', 'replace-volumes'] as const;
+export const RISKS = [
+  'anonymous-volumes',
+  'bind-mounts',
+  'existing-objects',
+  'pending-tasks',
+  'replace-volumes',
+] as const;
 export type Risk = (typeof RISKS)[number];
 
 /** Something that differs after the migration, or that prevents it. */
 export interface Finding {
   readonly kind: 'difference' | 'blocker';
   readonly message: string;
-  readonly risk?: Risk;
 }
 
 export const difference = (message: string): Finding => ({ kind: 'difference', message });
@@ -16,8 +21,8 @@ export const blocker = (message: string): Finding => ({ kind: 'blocker', message
 /** Returns a blocker that the user can accept. `remedy` is the safe alternative. */
 export function risk(name: Risk, problem: string, remedy: string, allowed: readonly Risk[]): Finding {
   return allowed.includes(name)
-    ? { kind: 'difference', message: problem, risk: name }
-    : { kind: 'blocker', message: `${problem}; ${remedy}, or pass --allow ${name}`, risk: name };
+    ? difference(problem)
+    : blocker(`${problem}; ${remedy}, or pass --allow ${name}`);
 }
 
 export function withoutDuplicates(findings: readonly Finding[]): Finding[] {

@@ -1,8 +1,9 @@
 import { isDeepEqual } from '@skep/kernel';
-import { imageRepositoryOf } from '@skep/model';
+import { imageRepositoryOf, ociArchitecture } from '@skep/model';
 
 import { blocker, difference, type Finding } from './findings.ts';
 import type { NodePlan } from './nodes.ts';
+import { addConstraints, matchingNodes, type Constrained, type Nodes } from './placement.ts';
 import type { SourceService } from './workloads.ts';
 
 /** How the image of a service gets to Skep. It has `pull`, `copy` or both; the copy is then the fallback. */
@@ -70,4 +71,35 @@ export function planImage(
           `${spec.name} runs a local image that ${tag} no longer names; run "docker tag ${imageId.slice(7, 19)} ${tag}", or update the service`,
         );
   return { image: { pull: image, nodeIds }, findings: [finding] };
+}
+
+/** Excludes the nodes that cannot run an image. Docker does that with a list of platforms, which Compose cannot express. */
+export function planArchitectures(
+  { spec, architectures, instances }: SourceService,
+  { pull, copy }: ImagePlan,
+  context: Nodes,
+): Constrained {
+  const nodeIds = pull === undefined ? [copy?.nodeId ?? ''] : instances.map(({ nodeId }) => nodeId);
+  const isListed = pull !== undefined && architectures.length > 0;
+  const known = isListed
+    ? architectures
+    : nodeIds.flatMap((id) => context.moves.get(id)?.from.architecture ?? []);
+  const supported = new Set(known.map(ociArchitecture));
+  const others = [
+    ...new Set(
+      matchingNodes(spec, context).flatMap(({ description }) => description?.platform.architecture ?? []),
+    ),
+  ]
+    .filter((name) => !supported.has(ociArchitecture(name)))
+    .sort();
+  if (others.length === 0 || supported.size === 0) {
+    return { spec, findings: [] };
+  }
+  if (pull !== undefined && !isListed) {
+    const message = `${spec.name} may start on ${others.join(', ')}; check that its image supports that architecture`;
+    return { spec, findings: [difference(message)] };
+  }
+  const constraints = others.map((name) => `node.platform.arch != ${name}`);
+  const message = `${spec.name} is constrained with ${constraints.join(', ')}, because its image is only for ${[...supported].join(', ')}`;
+  return { spec: addConstraints(spec, constraints), findings: [difference(message)] };
 }

@@ -20,8 +20,8 @@ import { networkNamesOf, type Workload } from './workloads.ts';
 /** A service as Skep will run it, and the volumes that are copied for it. */
 export interface PlacedService {
   readonly spec: ServiceSpec;
-  /** The number of its tasks in Docker. */
-  readonly taskCount: number;
+  /** The paired Skep node of each of its tasks in Docker. */
+  readonly nodeIds: readonly string[];
   readonly copies: readonly SourceCopy[];
 }
 
@@ -48,7 +48,7 @@ export function checkPlacement(
 ): Finding[] {
   const nodes = matchingNodes(service.spec, context).filter(isUsable);
   return [
-    ...(service.taskCount === 0 ? [] : checkNodes(service, nodes, context)),
+    ...(service.nodeIds.length === 0 ? [] : checkNodes(service, nodes, context)),
     ...checkReplicas(service, nodes),
     ...checkPeers(service, all),
   ];

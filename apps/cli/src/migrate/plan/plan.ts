@@ -3,9 +3,10 @@ import { SwarmError, defined } from '@skep/kernel';
 import { STACK_LABEL, type Labels, type ServiceSpec } from '@skep/model';
 
 import type { SourceState } from '../docker/objects.ts';
+import { demandsOf, type Demand } from './capacity.ts';
 import { blocker, difference, risk, withoutDuplicates, type Finding, type Risk } from './findings.ts';
 import { planHostPaths } from './host-paths.ts';
-import { planImage, type ImagePlan } from './images.ts';
+import { planArchitectures, planImage, type ImagePlan } from './images.ts';
 import { planLeftovers } from './leftovers.ts';
 import { IMPORT_LABEL, ORIGIN_LABEL } from './markers.ts';
 import { hostnameOf, moveConstraint, planNodes, type NodePlan } from './nodes.ts';
@@ -48,6 +49,7 @@ export interface WorkloadPlan {
   readonly jobs: readonly ServiceSpec[];
   readonly objects: ObjectPlan;
   readonly volumes: readonly VolumePlan[];
+  readonly demands: readonly Demand[];
   readonly findings: readonly Finding[];
 }
 
@@ -65,7 +67,7 @@ interface Context extends ObjectContext {
   readonly workloads: readonly Workload[];
 }
 
-type Draft = Omit<WorkloadPlan, 'volumes'> & {
+type Draft = Omit<WorkloadPlan, 'volumes' | 'demands'> & {
   readonly copies: readonly SourceCopy[];
   readonly placed: readonly PlacedService[];
 };
@@ -132,17 +134,18 @@ function draftOf(workload: Workload, context: Context): Draft {
   const phase = !workload.isStopped ? 'pending' : existing.length > 0 ? 'moved' : 'stopped';
   const mountContext = { ...context, workload };
   const services = workload.services.map((service) => {
-    const spec = withDeclaredVolumes(moveSpec(service.spec, workload, moves), service, mountContext);
+    const moved = withDeclaredVolumes(moveSpec(service.spec, workload, moves), service, mountContext);
     const { image, findings } = planImage(service, moves);
+    const { spec, findings: excluded } = planArchitectures({ ...service, spec: moved }, image, context);
     const mounts = planMounts(service, spec, mountContext);
     const pinned = planHostPaths({ ...service, spec }, mounts.devices, context);
     return {
       spec: pinned.spec,
       image,
       hostPathNodeIds: pinned.nodeIds,
-      taskCount: service.instances.length,
+      nodeIds: service.instances.flatMap(({ nodeId }) => moves.get(nodeId)?.to.id ?? []),
       copies: mounts.copies,
-      findings: [...findings, ...mounts.findings, ...pinned.findings],
+      findings: [...findings, ...excluded, ...mounts.findings, ...pinned.findings],
     };
   });
   const used = (kind: 'secrets' | 'configs'): ObjectPlan['secrets'] =>
@@ -260,7 +263,8 @@ function complete(
           ...cutOff,
         ]),
   ];
-  return { ...draft, volumes, findings: withoutDuplicates(findings) };
+  const demands = phase === 'moved' ? [] : placed.flatMap((service) => demandsOf(service, context));
+  return { ...draft, volumes, demands, findings: withoutDuplicates(findings) };
 }
 
 function planCopy(copy: SourceCopy, drafts: readonly Draft[], target: TargetState): VolumePlan {

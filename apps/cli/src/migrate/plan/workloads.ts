@@ -38,6 +38,8 @@ const COMPOSE_SERVICE_LABEL = 'com.docker.compose.service';
 export interface SourceService {
   /** As it was before the migration stopped it, with networks by name. */
   readonly spec: ServiceSpec;
+  /** The architectures that Docker found in the registry for its image. Empty: unknown. */
+  readonly architectures: readonly string[];
   readonly instances: readonly Instance[];
   /** The containers that exist now, where their nodes can be reached. */
   readonly containers: readonly EngineContainer[];
@@ -93,6 +95,7 @@ function swarmWorkload(source: SourceState, members: readonly DockerService[]): 
   const services = dockerServices.flatMap((service) =>
     specOf(service).map((spec) => ({
       spec,
+      architectures: architecturesOf(service),
       instances: instancesOf(source, service),
       containers: containersOf(source, tasksOf(source, service)),
     })),
@@ -126,6 +129,13 @@ function swarmWorkload(source: SourceState, members: readonly DockerService[]): 
       ),
     ],
   };
+}
+
+/** An index lists its attestations as `unknown`, and Docker omits the architecture of 32-bit ARM. */
+function architecturesOf({ Spec }: DockerService): string[] {
+  return (Spec.TaskTemplate?.Placement?.Platforms ?? [])
+    .map(({ Architecture = '' }) => Architecture)
+    .filter((name) => !['', 'unknown'].includes(name));
 }
 
 export function networkNamesOf({ task }: ServiceSpec): string[] {
@@ -262,6 +272,7 @@ function projectWorkload(source: SourceState, project: ComposeProject): Workload
       // No containers: the conversion has turned their anonymous volumes into named ones.
       return {
         spec,
+        architectures: [],
         instances: [{ nodeId: source.localNodeId, slot: 1, imageId: own?.ImageID }],
         containers: [],
       };

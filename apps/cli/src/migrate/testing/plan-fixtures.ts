@@ -23,17 +23,18 @@ export function dockerNode(number: number, engine: Partial<EngineState> = {}): S
     id: `d${number}`,
     hostname: `old${number}`,
     address: `10.1.0.${number}`,
+    architecture: 'x86_64',
     spec: { Role: 'worker' },
     engine: state,
   };
 }
 
-export const skepNode = (number: number, addr = `10.2.0.${number}`): Node =>
+export const skepNode = (number: number, addr = `10.2.0.${number}`, architecture = 'x86_64'): Node =>
   ({
     id: `s${number}`,
     spec: { role: 'worker', availability: 'active' },
     status: { state: 'ready', addr },
-    description: { hostname: `new${number}`, platform: {}, engine: {} },
+    description: { hostname: `new${number}`, platform: { architecture }, engine: {} },
   }) as Node;
 
 export function service(
@@ -91,7 +92,7 @@ export function plan(
   options: Partial<PlanOptions> = {},
 ) {
   const tasks = source.services?.map(({ ID }) => task(ID)) ?? [];
-  const info = { ID: 'e', Name: 'old1', ServerVersion: '26.1.5' };
+  const info = { ID: 'e', Name: 'old1', Architecture: 'x86_64' };
   const result = planMigration(
     {
       info,
