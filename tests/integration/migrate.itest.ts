@@ -123,10 +123,11 @@ async function migrateWithKills(args: string): Promise<number> {
       const kind = request.replaceAll(/\b[a-z\d]{25,}\b/g, 'ID');
       const point = `${kind} ${String(inThisRun.filter((other) => other === kind).length)}`;
       inThisRun.push(kind);
-      // The cleanup at the start of a run removes more helpers after each kill.
+      // The cleanup at the start of a run removes more helpers after each kill, and a slow run renews its lock more often.
       return (
         KILL_POINTS.test(kind) &&
         !/^DELETE \/(containers|services)/.test(kind) &&
+        !/^PATCH .*\/configs\/ID ([5-9]|\d\d+)$/.test(point) &&
         seen.size < seen.add(point).size
       );
     });
@@ -282,7 +283,9 @@ test('the other stacks move with their files, secrets, configs and ports', async
   expect(await exec(inSkep, 'h1', 'web_site', 'sh', '-c', 'echo $PRICE; base64 /run/secrets/key')).toBe(
     `$5\n${KEY.toString('base64')}`,
   );
-  expect(await fixture.swarmOk('h1', 'config', 'ls')).toContain('spare');
+  const configs = await fixture.swarmOk('h1', 'config', 'ls');
+  expect(configs).toContain('spare');
+  expect(configs).not.toContain('skep-migrate-lock');
   expect(await oldReplicas()).toEqual(['files_store 0/0', 'shop_db 0/0', 'web_site 0/0']);
   expect(await swarm.docker('h1', 'ps', '-aq', '--filter', 'label=skep.migrate.helper')).toBe('');
   const file = join(swarm.directory, 'skep-migration/shop.yaml');

@@ -7,6 +7,7 @@ import { ProgressLine } from '../terminal/progress-line.ts';
 import { confirmOnTerminal, isInteractive } from '../terminal/prompts.ts';
 import { timeoutMs } from '../wait/flags.ts';
 import { applyPlan } from './apply/apply.ts';
+import { withLocks, type RenewLocks } from './apply/lock.ts';
 import { takeSnapshot, type Migration, type Snapshot } from './apply/migration.ts';
 import { checkCapacity, dryRun } from './apply/skep-switch.ts';
 import { checkUndo, undoPlan } from './apply/undo.ts';
@@ -154,8 +155,23 @@ async function apply(migration: Migration, flags: MigrateFlags): Promise<void> {
 }
 
 async function undo(migration: Migration, flags: MigrateFlags): Promise<void> {
-  const snapshot = await takeSnapshot(migration);
-  const warnings = await checkUndo(migration, snapshot);
+  const { names: given } = migration.options;
+  const names =
+    given.length > 0
+      ? given
+      : (await takeSnapshot(migration)).plan.steps.flat().map(({ workload }) => workload.name);
+  await withLocks(migration, names, async (renewLocks) =>
+    confirmAndUndo(migration, await takeSnapshot(migration, { names }), flags, renewLocks),
+  );
+}
+
+async function confirmAndUndo(
+  migration: Migration,
+  snapshot: Snapshot,
+  flags: MigrateFlags,
+  renewLocks: RenewLocks,
+): Promise<void> {
+  const warnings = checkUndo(migration, snapshot);
   warnings.forEach((warning) => note(`warning: ${warning}`));
   const names = snapshot.plan.steps
     .flat()
@@ -167,5 +183,5 @@ async function undo(migration: Migration, flags: MigrateFlags): Promise<void> {
   if (names.length > 0) {
     await confirm(`Remove ${names.join(', ')} from Skep, and start in Docker?`, flags);
   }
-  await undoPlan(migration, snapshot);
+  await undoPlan(migration, snapshot, renewLocks);
 }

@@ -1,11 +1,13 @@
 import { SwarmError } from '@skep/kernel';
 import { beforeEach, expect, test, vi } from 'vitest';
 
+import { print } from '../../terminal/output.ts';
 import { ProgressLine } from '../../terminal/progress-line.ts';
 import { blocker } from '../plan/findings.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
 import { applyPlan } from './apply.ts';
 import { startInDocker, stopInDocker } from './docker-switch.ts';
+import { withLocks } from './lock.ts';
 import { removeHelpers, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
 import { prepareImages } from './prepare.ts';
 import { checkCapacity, deployInSkep, dryRun } from './skep-switch.ts';
@@ -14,6 +16,7 @@ import { checkCapacity, deployInSkep, dryRun } from './skep-switch.ts';
 vi.mock('../../terminal/output.ts');
 vi.mock('../plan/compose-file.ts');
 vi.mock('./docker-switch.ts');
+vi.mock('./lock.ts');
 vi.mock('./migration.ts');
 vi.mock('./prepare.ts');
 vi.mock('./volumes.ts');
@@ -25,6 +28,7 @@ vi.mock('./skep-switch.ts', () => ({
 const migration = { connection: {}, line: new ProgressLine(false) } as Migration;
 const volumeOn = (id: string) => ({ name: 'data', move: { from: { id }, to: { id: 's1' } } });
 const webOn = (...hostPathNodeIds: string[]) => ({ spec: { name: 'web' }, hostPathNodeIds });
+const renewLocks = vi.fn<() => Promise<void>>();
 let state: object;
 
 const snapshot = (): Snapshot => {
@@ -47,6 +51,7 @@ const apply = (): Promise<void> => applyPlan(migration, snapshot(), { isPrepareO
 beforeEach(() => {
   vi.resetAllMocks();
   state = { phase: 'pending' };
+  vi.mocked(withLocks).mockImplementation((_migration, _names, work) => work(renewLocks));
   vi.mocked(removeHelpers).mockResolvedValue();
   vi.mocked(takeSnapshot).mockImplementation(() => Promise.resolve(snapshot()));
   vi.mocked(prepareImages).mockResolvedValue([{}] as never);
@@ -70,6 +75,21 @@ test('nothing stops if the tasks no longer fit on the nodes', async () => {
   vi.mocked(checkCapacity).mockResolvedValue(() => [blocker('would stay pending')]);
   await expect(apply()).rejects.toThrow('would stay pending');
   expect(stopInDocker).not.toHaveBeenCalled();
+});
+
+test('a stack that another run has moved since the plan is left alone', async () => {
+  vi.mocked(withLocks).mockImplementation((_migration, _names, work) =>
+    change({ phase: 'moved' })().then(() => work(renewLocks)),
+  );
+  await apply();
+  expect(print).toHaveBeenCalledExactlyOnceWith('shop: already moved');
+});
+
+test('a run that cannot renew its lock starts the stack in neither cluster', async () => {
+  renewLocks.mockResolvedValueOnce().mockRejectedValue(new SwarmError('deadline_exceeded', 'timed out'));
+  await expect(apply()).rejects.toThrow('may be stopped in both clusters');
+  expect(deployInSkep).not.toHaveBeenCalled();
+  expect(startInDocker).not.toHaveBeenCalled();
 });
 
 test('nothing is deployed if a stack without volumes was started again', async () => {

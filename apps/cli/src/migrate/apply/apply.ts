@@ -10,10 +10,11 @@ import {
 
 import { note, noteWarnings, print } from '../../terminal/output.ts';
 import { composeFileOf } from '../plan/compose-file.ts';
-import type { Finding } from '../plan/findings.ts';
+import { undoCommand, type Finding } from '../plan/findings.ts';
 import type { VolumePlan, WorkloadPlan } from '../plan/plan.ts';
 import { keyOfCopy } from '../plan/volumes.ts';
 import { startInDocker, stopInDocker } from './docker-switch.ts';
+import { withLocks, type RenewLocks } from './lock.ts';
 import { readTarget, removeHelpers, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
 import { copyNodeLabels, createObjects, prepareImages } from './prepare.ts';
 import { checkCapacity, deployInSkep, dryRun, saveFile, waitInSkep, type Deploy } from './skep-switch.ts';
@@ -29,38 +30,32 @@ interface StepState extends Snapshot {
   readonly volumes: readonly VolumePlan[];
 }
 
-/** Carries out a plan step by step. Each step reads both clusters again, so a run can start anywhere. */
+/** Carries out a plan step by step. Each step takes its locks and reads both clusters again, so a run can start anywhere. */
 export async function applyPlan(
   migration: Migration,
-  { source, plan }: Snapshot,
+  snapshot: Snapshot,
   { isPrepareOnly }: { readonly isPrepareOnly: boolean },
 ): Promise<void> {
-  await removeHelpers(migration, plan);
+  const { source, plan } = snapshot;
   try {
     await copyNodeLabels(migration, plan.nodes);
     for (const step of plan.steps) {
       const names = step.map(({ workload }) => workload.name);
-      if (step.every(({ phase }) => phase === 'moved')) {
-        await waitInSkep(
-          migration,
-          step.map(({ workload }) => workload),
-        );
-        await Promise.all(
-          step.flatMap(({ volumes }) => volumes).map((volume) => new VolumeMove(migration, volume).discard()),
-        );
-        print(`${names.join(', ')}: already moved`);
-      } else {
-        await new Step(migration, names).run(step, isPrepareOnly);
-      }
+      await withLocks(migration, names, (renewLocks) =>
+        new Step(migration, snapshot, step, renewLocks).run(isPrepareOnly),
+      );
     }
+    await removeHelpers(migration, source, [{ objects: plan.leftovers, volumes: [] }]);
     await createObjects(migration, source, [plan.leftovers]);
   } finally {
     migration.line.clear();
-    await removeHelpers(migration, plan).catch((error: unknown) =>
-      noteWarnings([`cannot remove the helper containers: ${errorMessage(error)}`]),
-    );
   }
 }
+
+const codeOf = (error: unknown): ErrorCode => (isSwarmError(error) ? error.code : 'internal');
+
+const withHint = (error: unknown, hint: string): SwarmError =>
+  new SwarmError(codeOf(error), `${errorMessage(error)}\n${hint}`, { cause: error });
 
 function assertUnblocked(subject: string, findings: readonly Finding[]): void {
   const blockers = findings.filter(({ kind }) => kind === 'blocker').map(({ message }) => message);
@@ -85,21 +80,64 @@ const dataOf = (step: readonly WorkloadPlan[]): string[] =>
 /** Moves the workloads that stop and start together. */
 class Step {
   readonly #migration: Migration;
+  /** The step as the user has seen it in the plan. */
+  readonly #confirmed: readonly WorkloadPlan[];
+  readonly #renewLocks: RenewLocks;
   readonly #names: readonly string[];
   readonly #title: string;
+  readonly #undo: string;
   readonly #moves = new Map<string, VolumeMove>();
+  #snapshot: Snapshot;
   #isDeploySent = false;
 
-  constructor(migration: Migration, names: readonly string[]) {
+  constructor(
+    migration: Migration,
+    snapshot: Snapshot,
+    confirmed: readonly WorkloadPlan[],
+    renewLocks: RenewLocks,
+  ) {
     this.#migration = migration;
-    this.#names = names;
-    this.#title = names.join(', ');
+    this.#snapshot = snapshot;
+    this.#confirmed = confirmed;
+    this.#renewLocks = renewLocks;
+    this.#names = confirmed.map(({ workload }) => workload.name);
+    this.#title = this.#names.join(', ');
+    this.#undo = undoCommand(this.#names);
   }
 
-  /** `confirmed` is the step as the user has seen it in the plan. */
-  async run(confirmed: readonly WorkloadPlan[], isPrepareOnly: boolean): Promise<void> {
+  async run(isPrepareOnly: boolean): Promise<void> {
+    const isMoved = this.#confirmed.every(({ phase }) => phase === 'moved');
+    const planned = isMoved ? undefined : await this.#read();
+    const cleanUp = (): Promise<void> =>
+      removeHelpers(this.#migration, this.#snapshot.source, [...this.#confirmed, ...(planned?.step ?? [])]);
+    await cleanUp();
+    if (planned === undefined || planned.step.length === 0) {
+      await this.#waitInSkep();
+      await this.#forEach(
+        this.#confirmed.flatMap(({ volumes }) => volumes),
+        (move) => move.discard(),
+      );
+      print(`${this.#title}: already moved`);
+      return;
+    }
+    try {
+      await this.#move(planned, isPrepareOnly);
+    } finally {
+      await cleanUp().catch((error: unknown) =>
+        noteWarnings([`cannot remove the helper containers: ${errorMessage(error)}`]),
+      );
+    }
+  }
+
+  #waitInSkep(): Promise<void> {
+    return waitInSkep(
+      this.#migration,
+      this.#confirmed.map(({ workload }) => workload),
+    );
+  }
+
+  async #move(planned: StepState, isPrepareOnly: boolean): Promise<void> {
     const migration = this.#migration;
-    const planned = await this.#read();
     const deploys = await this.#prepare(planned);
     const live = planned.volumes.filter(({ origin }) => origin === undefined);
     await this.#forEach(live, (move) => move.copyAhead());
@@ -118,26 +156,24 @@ class Step {
         `${this.#title} changed in Docker during the copy; run the command again`,
       );
     }
-    if (!isDeepEqual(dataOf(confirmed), dataOf(current.step))) {
+    if (!isDeepEqual(dataOf(this.#confirmed), dataOf(current.step))) {
       throw new SwarmError(
         'failed_precondition',
         `a task of ${this.#title} now uses a volume or host path on another Docker node; check that it has the right data, and run the command again`,
       );
     }
     assertUnblocked(this.#title, current.step.flatMap(await checkCapacity(migration, current.step)));
+    await this.#renewLocks();
     const startedMs = performance.now();
     await this.#switchOver(current, deploys);
-    await waitInSkep(
-      migration,
-      confirmed.map(({ workload }) => workload),
-    ).catch((error: unknown) => {
-      const hint = `${this.#title} is deployed in Skep and stopped in Docker; fix it in Skep, or run "swarm migrate undo ${this.#names.join(' ')}"`;
-      throw new SwarmError(isSwarmError(error) ? error.code : 'internal', `${errorMessage(error)}\n${hint}`, {
-        cause: error,
-      });
+    await this.#waitInSkep().catch((error: unknown) => {
+      throw withHint(
+        error,
+        `${this.#title} is deployed in Skep and stopped in Docker; fix it in Skep, or run ${this.#undo}`,
+      );
     });
     const downtime = formatDurationMs(performance.now() - startedMs);
-    // A user or a concurrent run may have started the old services since they were stopped.
+    // A user may have started the old services since they were stopped.
     await this.#read();
     await this.#forEach(current.volumes, (move) => move.discard());
     print(`${this.#title}: moved, ${downtime} from the stop in Docker until all tasks ran in Skep`);
@@ -145,6 +181,7 @@ class Step {
 
   async #read({ isChecked = true } = {}): Promise<StepState> {
     const snapshot = await takeSnapshot(this.#migration, { names: this.#names, isTogether: true });
+    this.#snapshot = snapshot;
     const step = snapshot.plan.steps.flat().filter(({ phase }) => phase !== 'moved');
     assertUnblocked(this.#title, isChecked ? step.flatMap(({ findings }) => findings) : []);
     const volumes = [
@@ -187,15 +224,17 @@ class Step {
     const migration = this.#migration;
     const onInterrupt = (): void => {
       note(
-        `\n${this.#title} may be stopped in both clusters. Run the same command to continue, or "swarm migrate undo ${this.#names.join(' ')}".`,
+        `\n${this.#title} may be stopped in both clusters. Run the same command to continue, or ${this.#undo}.`,
       );
       process.exit(130);
     };
     process.once('SIGINT', onInterrupt);
     try {
       const { volumes } = await this.#stopAndCopy(current);
+      await this.#renewLocks();
       await this.#forEach(volumes, (move, { origin = '' }) => move.commit(origin));
       await this.#forEach(volumes, (move) => move.waitUntilKnown());
+      await this.#renewLocks();
       this.#isDeploySent = true;
       for (const deploy of deploys) {
         await deployInSkep(migration, deploy);
@@ -222,11 +261,10 @@ class Step {
    * them, and no request is still in flight.
    */
   async #recover(error: unknown): Promise<SwarmError> {
-    const code = isSwarmError(error) ? error.code : 'internal';
-    const withHint = (hint: string): SwarmError =>
-      new SwarmError(code, `${errorMessage(error)}\n${hint}`, { cause: error });
-    const manual = `${this.#title} may be stopped in both clusters; run the command again, or "swarm migrate undo ${this.#names.join(' ')}"`;
+    const code = codeOf(error);
+    const manual = `${this.#title} may be stopped in both clusters; run the command again, or ${this.#undo}`;
     try {
+      await this.#renewLocks();
       const { source, plan, step, volumes } = await this.#read({ isChecked: false });
       if (
         step.length < plan.steps.flat().length ||
@@ -234,14 +272,14 @@ class Step {
         code === 'unavailable' ||
         (this.#isDeploySent && !REJECTIONS.includes(code))
       ) {
-        return withHint(manual);
+        return withHint(error, manual);
       }
       for (const { workload } of step) {
         await startInDocker(this.#migration, source, workload);
       }
-      return withHint(`${this.#title} runs in Docker again`);
+      return withHint(error, `${this.#title} runs in Docker again`);
     } catch (recoveryError) {
-      return withHint(`${errorMessage(recoveryError)}\n${manual}`);
+      return withHint(error, `${errorMessage(recoveryError)}\n${manual}`);
     }
   }
 

@@ -5,7 +5,7 @@ import type { ProgressLine } from '../../terminal/progress-line.ts';
 import type { SourceState } from '../docker/objects.ts';
 import type { DockerHelpers } from '../docker/readers.ts';
 import type { DockerSource } from '../docker/source.ts';
-import { planMigration, type MigrationPlan, type PlanOptions } from '../plan/plan.ts';
+import { planMigration, type MigrationPlan, type PlanOptions, type WorkloadPlan } from '../plan/plan.ts';
 import type { TargetState } from '../plan/target.ts';
 
 /** Both clusters, and the options of one run. */
@@ -40,10 +40,16 @@ export async function takeSnapshot(
   return { source, target, plan: planMigration(source, target, { ...options, ...selection }) };
 }
 
-/** Removes the helpers that this run or an interrupted one has started for a plan. */
-export function removeHelpers({ helpers, options }: Migration, { steps }: MigrationPlan): Promise<void> {
-  const volumes = steps.flat().flatMap((item) => item.volumes.map(({ name }) => name));
-  return helpers.remove({ isSwarm: !options.isCompose, volumes });
+/** Removes the helpers that this run or an interrupted one has started for some workloads. */
+export function removeHelpers(
+  { helpers }: Migration,
+  source: SourceState,
+  plans: readonly Pick<WorkloadPlan, 'volumes' | 'objects'>[],
+): Promise<void> {
+  return helpers.remove(source.nodes, {
+    volumes: plans.flatMap(({ volumes }) => volumes.map(({ name }) => name)),
+    secretIds: plans.flatMap(({ objects }) => objects.secrets.map(({ ID }) => ID)),
+  });
 }
 
 export async function readTarget(client: Client): Promise<TargetState> {

@@ -1,21 +1,24 @@
 import { SwarmError } from '@skep/kernel';
 
 import { print } from '../../terminal/output.ts';
-import { servicesInSkep, type WorkloadPlan } from '../plan/plan.ts';
+import { planMigration, servicesInSkep, type WorkloadPlan } from '../plan/plan.ts';
 import { keyOfCopy } from '../plan/volumes.ts';
 import { startInDocker } from './docker-switch.ts';
-import { removeHelpers, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
+import type { RenewLocks } from './lock.ts';
+import { removeHelpers, type Migration, type Snapshot } from './migration.ts';
 import { removeFromSkep } from './skep-switch.ts';
 import { VolumeMove } from './volumes.ts';
 
 const isTouched = ({ workload }: WorkloadPlan): boolean => workload.markers.length > 0;
 
 /** Returns what the user must accept before an undo. @throws SwarmError if it is not safe. */
-export async function checkUndo(migration: Migration, { plan, target }: Snapshot): Promise<string[]> {
+export function checkUndo({ options }: Migration, { source, target, plan }: Snapshot): string[] {
   const selected = plan.steps.flat().filter(isTouched);
   const names = selected.map(({ workload }) => workload.name);
   const copies = new Set(selected.flatMap(({ volumes }) => volumes.map(keyOfCopy)));
-  const all = (await takeSnapshot(migration, { names: [] })).plan.steps.flat().filter(isTouched);
+  const all = planMigration(source, target, { ...options, names: [] })
+    .steps.flat()
+    .filter(isTouched);
   for (const {
     workload: { name, markers },
     volumes,
@@ -42,12 +45,18 @@ export async function checkUndo(migration: Migration, { plan, target }: Snapshot
 }
 
 /** Removes the workloads from Skep, and then starts them in Docker. A workload that was only prepared loses its staged data. */
-export async function undoPlan(migration: Migration, { source, target, plan }: Snapshot): Promise<void> {
-  await removeHelpers(migration, plan);
+export async function undoPlan(
+  migration: Migration,
+  { source, target, plan }: Snapshot,
+  renewLocks: RenewLocks,
+): Promise<void> {
+  await removeHelpers(migration, source, plan.steps.flat());
   for (const step of plan.steps.toReversed()) {
+    await renewLocks();
     for (const { workload } of step.filter(isTouched)) {
       await removeFromSkep(migration, workload, target);
     }
+    await renewLocks();
     for (const item of step) {
       const { workload, volumes } = item;
       await (isTouched(item) ? startInDocker(migration, source, workload) : Promise.resolve());

@@ -1,12 +1,13 @@
+import { randomUUID } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
 
-import type { DockerPayload } from '@skep/docker-api';
+import type { DockerPayload, DockerService } from '@skep/docker-api';
 import { pollUntil } from '@skep/io/timers';
 import { SwarmError, errorMessage, tryParseJson } from '@skep/kernel';
 
 import { filters, ignoreNotFound, type DockerClient } from './client.ts';
-import { HELPER_LABEL, hasEnded, type EngineContainer, type SwarmTask } from './objects.ts';
+import { HELPER_LABEL, hasEnded, type EngineContainer, type SourceNode, type SwarmTask } from './objects.ts';
 import type { DockerSource } from './source.ts';
 
 /** Where a helper container has its volume. */
@@ -66,7 +67,7 @@ export class DockerHelpers {
     }));
     const container = { Image: this.#image, Command: ['sleep', String(SECRET_HELPER_SECONDS)], User: '0:0' };
     const { ID } = await manager.call<{ ID: string }>('POST', '/services/create', {
-      Name: 'skep-migrate-secrets',
+      Name: `skep-migrate-secrets-${randomUUID().slice(0, 8)}`,
       Labels: LABELS,
       TaskTemplate: {
         ContainerSpec: { ...container, Secrets: references, StopSignal: 'SIGKILL' },
@@ -86,19 +87,22 @@ export class DockerHelpers {
     }
   }
 
-  /** Removes the helpers, including those of an interrupted run. Those of other volumes may belong to a concurrent run. */
-  async remove({
-    isSwarm,
-    volumes,
-  }: {
-    readonly isSwarm: boolean;
-    readonly volumes: readonly string[];
-  }): Promise<void> {
-    const { manager, engines } = this.#source;
-    for (const { ID } of isSwarm ? await manager.get<{ ID: string }[]>(`/services?${HELPERS}`) : []) {
+  /** Removes the helpers of some volumes and secrets, including those of an interrupted run. Others may belong to a concurrent run. */
+  async remove(
+    nodes: readonly SourceNode[],
+    { volumes, secretIds }: { readonly volumes: readonly string[]; readonly secretIds: readonly string[] },
+  ): Promise<void> {
+    const { manager } = this.#source;
+    const services = secretIds.length > 0 ? await manager.get<DockerService[]>(`/services?${HELPERS}`) : [];
+    for (const { ID } of services.filter(({ Spec }) =>
+      Spec.TaskTemplate?.ContainerSpec?.Secrets?.some(({ SecretID = '' }) => secretIds.includes(SecretID)),
+    )) {
       await manager.call('DELETE', `/services/${ID}`).catch(ignoreNotFound);
     }
-    for (const engine of engines.values()) {
+    for (const node of nodes.filter(({ engine }) =>
+      engine?.volumes.some(({ Name }) => volumes.includes(Name)),
+    )) {
+      const engine = this.#source.engineOf(node.id);
       const helpers = await engine.get<EngineContainer[]>(`/containers/json?all=1&${HELPERS}`);
       for (const { Id } of helpers.filter(({ Mounts }) =>
         Mounts?.some(({ Name = '' }) => volumes.includes(Name)),

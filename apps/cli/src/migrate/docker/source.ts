@@ -50,11 +50,6 @@ export class DockerSource {
     return new DockerSource(new DockerClient(await openDialer(options.from, options)), options);
   }
 
-  /** The engines that {@link read} has reached, by node ID. */
-  get engines(): ReadonlyMap<string, DockerClient> {
-    return this.#engines;
-  }
-
   engineOf(nodeId: string): DockerClient {
     const engine = this.#engines.get(nodeId);
     if (engine === undefined) {

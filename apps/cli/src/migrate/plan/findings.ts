@@ -25,6 +25,9 @@ export function risk(name: Risk, problem: string, remedy: string, allowed: reado
     : blocker(`${problem}; ${remedy}, or pass --allow ${name}`);
 }
 
+/** Returns the command for a message, in quotes. */
+export const undoCommand = (names: readonly string[]): string => `"swarm migrate undo ${names.join(' ')}"`;
+
 export function withoutDuplicates(findings: readonly Finding[]): Finding[] {
   return [...new Map(findings.map((finding) => [finding.message, finding])).values()];
 }

@@ -4,7 +4,15 @@ import { STACK_LABEL, type Labels, type ServiceSpec } from '@skep/model';
 
 import type { SourceState } from '../docker/objects.ts';
 import { demandsOf, type Demand } from './capacity.ts';
-import { blocker, difference, risk, withoutDuplicates, type Finding, type Risk } from './findings.ts';
+import {
+  blocker,
+  difference,
+  risk,
+  undoCommand,
+  withoutDuplicates,
+  type Finding,
+  type Risk,
+} from './findings.ts';
 import { planHostPaths } from './host-paths.ts';
 import { planArchitectures, planImage, type ImagePlan } from './images.ts';
 import { planLeftovers } from './leftovers.ts';
@@ -158,7 +166,7 @@ function draftOf(workload: Workload, context: Context): Draft {
   const conflict = `Skep already has ${existing.map(({ spec }) => spec.name).join(', ')}`;
   const remedy =
     workload.markers.length > 0
-      ? `, and Docker runs ${workload.name} again; stop it in Docker, or run "swarm migrate undo ${workload.name}"`
+      ? `, and Docker runs ${workload.name} again; stop it in Docker, or run ${undoCommand([workload.name])}`
       : '; remove or rename one of them';
   return {
     ...{ workload, phase, objects },
@@ -290,7 +298,7 @@ function checkMoved(workload: Workload, name: string, { volumes, missing }: Targ
     ? []
     : [
         blocker(
-          `it runs in Skep, but volume ${name} there is not a copy of Docker's; to move the data, run "swarm migrate undo ${workload.name}" first`,
+          `it runs in Skep, but volume ${name} there is not a copy of Docker's; to move the data, run ${undoCommand([workload.name])} first`,
         ),
       ];
 }
