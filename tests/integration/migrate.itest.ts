@@ -313,7 +313,11 @@ test('undo brings the old swarm back, and a second move does not replace the new
   await migrate('apply --allow replace-volumes files', (request) => request.endsWith('/commit'));
   inOldVolume('echo late >late');
   expect((await migrate('apply files')).output).toContain('has changed in Docker since it was copied');
-  await migrateOk('apply --allow replace-volumes files');
+  const { requests, ...last } = await migrate('apply --allow replace-volumes files');
+  expect(last.exitCode, last.output).toBe(0);
+  // The plan reads both Docker nodes. The step reads its own node twice, and no node during the downtime.
+  expect(requests.filter((request) => request === 'GET /images/json')).toHaveLength(4);
+  expect(requests.filter((request) => request === 'GET /api/v1/volumes')).toHaveLength(3);
   expect(await exec(inSkep, 'h1', 'files_store', 'cat', '/data/late')).toBe('late');
   expect(readdirSync(join(fixture.lab.host('h1').paths.dataRoot, 'volumes/.transfers'))).toEqual([]);
 });

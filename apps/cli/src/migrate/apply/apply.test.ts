@@ -8,7 +8,7 @@ import type { WorkloadPlan } from '../plan/plan.ts';
 import { applyPlan } from './apply.ts';
 import { startInDocker, stopInDocker } from './docker-switch.ts';
 import { withLocks } from './lock.ts';
-import { removeHelpers, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
+import { refreshPhases, refreshSnapshot, removeHelpers, type Migration, type Snapshot } from './migration.ts';
 import { prepareImages } from './prepare.ts';
 import { checkCapacity, deployInSkep, dryRun } from './skep-switch.ts';
 
@@ -53,7 +53,8 @@ beforeEach(() => {
   state = { phase: 'pending' };
   vi.mocked(withLocks).mockImplementation((_migration, _names, work) => work(renewLocks));
   vi.mocked(removeHelpers).mockResolvedValue();
-  vi.mocked(takeSnapshot).mockImplementation(() => Promise.resolve(snapshot()));
+  vi.mocked(refreshSnapshot).mockImplementation(() => Promise.resolve(snapshot()));
+  vi.mocked(refreshPhases).mockImplementation(() => Promise.resolve(snapshot()));
   vi.mocked(prepareImages).mockResolvedValue([{}] as never);
   vi.mocked(dryRun).mockResolvedValue([]);
   vi.mocked(checkCapacity).mockResolvedValue(() => []);

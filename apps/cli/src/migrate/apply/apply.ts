@@ -15,7 +15,14 @@ import type { VolumePlan, WorkloadPlan } from '../plan/plan.ts';
 import { keyOfCopy } from '../plan/volumes.ts';
 import { startInDocker, stopInDocker } from './docker-switch.ts';
 import { withLocks, type RenewLocks } from './lock.ts';
-import { readTarget, removeHelpers, takeSnapshot, type Migration, type Snapshot } from './migration.ts';
+import {
+  readObjects,
+  refreshPhases,
+  refreshSnapshot,
+  removeHelpers,
+  type Migration,
+  type Snapshot,
+} from './migration.ts';
 import { copyNodeLabels, createObjects, prepareImages } from './prepare.ts';
 import { checkCapacity, deployInSkep, dryRun, saveFile, waitInSkep, type Deploy } from './skep-switch.ts';
 import { VolumeMove } from './volumes.ts';
@@ -30,7 +37,7 @@ interface StepState extends Snapshot {
   readonly volumes: readonly VolumePlan[];
 }
 
-/** Carries out a plan step by step. Each step takes its locks and reads both clusters again, so a run can start anywhere. */
+/** Carries out a plan step by step. Each step takes its locks and reads its state again, so a run can start anywhere. */
 export async function applyPlan(
   migration: Migration,
   snapshot: Snapshot,
@@ -174,13 +181,13 @@ class Step {
     });
     const downtime = formatDurationMs(performance.now() - startedMs);
     // A user may have started the old services since they were stopped.
-    await this.#read();
+    await this.#read(refreshPhases);
     await this.#forEach(current.volumes, (move) => move.discard());
     print(`${this.#title}: moved, ${downtime} from the stop in Docker until all tasks ran in Skep`);
   }
 
-  async #read({ isChecked = true } = {}): Promise<StepState> {
-    const snapshot = await takeSnapshot(this.#migration, { names: this.#names, isTogether: true });
+  async #read(refresh = refreshSnapshot, { isChecked = true } = {}): Promise<StepState> {
+    const snapshot = await refresh(this.#migration, this.#snapshot, { names: this.#names, isTogether: true });
     this.#snapshot = snapshot;
     const step = snapshot.plan.steps.flat().filter(({ phase }) => phase !== 'moved');
     assertUnblocked(this.#title, isChecked ? step.flatMap(({ findings }) => findings) : []);
@@ -191,7 +198,7 @@ class Step {
   }
 
   /** Does everything that can fail before the downtime starts. */
-  async #prepare({ source, step }: StepState): Promise<Deploy[]> {
+  async #prepare({ source, target: before, step }: StepState): Promise<Deploy[]> {
     const migration = this.#migration;
     const { client } = migration.connection;
     await createObjects(
@@ -199,7 +206,7 @@ class Step {
       source,
       step.map(({ objects }) => objects),
     );
-    const target = await readTarget(client);
+    const target = { ...before, ...(await readObjects(client)) };
     const deploys: Deploy[] = [];
     for (const plan of step) {
       const { workload, jobs } = plan;
@@ -248,7 +255,7 @@ class Step {
 
   async #stopAndCopy(current: StepState): Promise<StepState> {
     await stopInDocker(this.#migration, current, current.step);
-    const stopped = await this.#read();
+    const stopped = await this.#read(refreshPhases);
     if (stopped.step.some(({ phase, services }) => phase === 'pending' && services.length > 0)) {
       throw new SwarmError('failed_precondition', `${this.#title} was started again in Docker`);
     }
@@ -265,7 +272,7 @@ class Step {
     const manual = `${this.#title} may be stopped in both clusters; run the command again, or ${this.#undo}`;
     try {
       await this.#renewLocks();
-      const { source, plan, step, volumes } = await this.#read({ isChecked: false });
+      const { source, plan, step, volumes } = await this.#read(refreshSnapshot, { isChecked: false });
       if (
         step.length < plan.steps.flat().length ||
         volumes.some(({ isCommitted }) => isCommitted) ||

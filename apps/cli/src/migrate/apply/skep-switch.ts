@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { LINEARIZABLE, allPages, type Client, type Plan } from '@skep/contract';
+import type { Client, Plan } from '@skep/contract';
 import { writeFileAtomically } from '@skep/io/fs';
 import { defined } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
@@ -15,7 +15,7 @@ import type { ObjectPlan } from '../plan/objects.ts';
 import { servicesInSkep, type WorkloadPlan } from '../plan/plan.ts';
 import type { TargetState } from '../plan/target.ts';
 import type { Workload } from '../plan/workloads.ts';
-import type { Migration } from './migration.ts';
+import { listServices, type Migration } from './migration.ts';
 
 /* Starts workloads in Skep, and removes them again. */
 
@@ -119,9 +119,7 @@ export async function waitInSkep(
   { connection, options }: Migration,
   workloads: readonly Workload[],
 ): Promise<void> {
-  const services = await allPages((query) =>
-    connection.client.call('listServices', { query, headers: LINEARIZABLE }),
-  );
+  const services = await listServices(connection.client);
   const ids = new Set(
     workloads.flatMap((workload) => servicesInSkep(workload, { services })).map(({ id }) => id),
   );

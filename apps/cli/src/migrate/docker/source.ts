@@ -31,6 +31,8 @@ interface ReadOptions {
   readonly isCompose: boolean;
   /** Measures the volumes, which reads every directory. */
   readonly withSizes: boolean;
+  /** The result of an earlier read. The engines of a swarm that it has are not read again. */
+  readonly known?: readonly SourceNode[];
 }
 
 /** The Docker side of a migration: a manager or single host, and the engines of the other nodes. */
@@ -59,7 +61,7 @@ export class DockerSource {
   }
 
   /** Sends only GET requests. */
-  async read({ isCompose, withSizes }: ReadOptions): Promise<SourceState> {
+  async read({ isCompose, withSizes, known = [] }: ReadOptions): Promise<SourceState> {
     const info = await this.manager.get<EngineInfo>('/info');
     const localNodeId = isCompose ? info.ID : (info.Swarm?.NodeID ?? '');
     this.#engines.set(localNodeId, this.manager);
@@ -94,7 +96,7 @@ export class DockerSource {
     }
     const [nodes, services, tasks, networks, secrets, configs] = await Promise.all([
       this.manager.get<DockerNode[]>('/nodes'),
-      this.manager.get<DockerService[]>('/services'),
+      this.readServices(),
       this.manager.get<SwarmTask[]>('/tasks'),
       this.manager.get<DockerNetwork[]>(`/networks?${filters({ scope: ['swarm'] })}`),
       this.manager.get<DockerPayload[]>('/secrets'),
@@ -103,10 +105,27 @@ export class DockerSource {
     const limit = limitConcurrency(CONCURRENT_REQUESTS);
     return {
       ...{ info, localNodeId, tasks, secrets, configs, projects: [] },
-      nodes: await Promise.all(nodes.map((node) => limit(() => this.#readNode(node, withSizes)))),
-      services: services.filter(({ Spec }) => Spec.Labels?.[HELPER_LABEL] === undefined),
+      nodes: await Promise.all(nodes.map((node) => limit(() => this.#readNode(node, withSizes, known)))),
+      services,
       networks: [...networks, ...(await this.#readPredefined(services, networks))],
     };
+  }
+
+  async readServices(): Promise<DockerService[]> {
+    const services = await this.manager.get<DockerService[]>('/services');
+    return services.filter(({ Spec }) => Spec.Labels?.[HELPER_LABEL] === undefined);
+  }
+
+  /** Reads the engines of some nodes again. */
+  refreshNodes(nodes: readonly SourceNode[], ids: ReadonlySet<string>): Promise<SourceNode[]> {
+    const limit = limitConcurrency(CONCURRENT_REQUESTS);
+    return Promise.all(
+      nodes.map(async (node) =>
+        ids.has(node.id) && node.engine !== undefined
+          ? { ...node, engine: await limit(() => readEngine(this.engineOf(node.id), false)) }
+          : node,
+      ),
+    );
   }
 
   close(): void {
@@ -132,6 +151,7 @@ export class DockerSource {
   async #readNode(
     { ID: id, Spec: spec, Description, Status, ManagerStatus }: DockerNode,
     withSizes: boolean,
+    known: readonly SourceNode[],
   ): Promise<SourceNode> {
     // A manager can report 0.0.0.0 as its address.
     const address = hostOf(ManagerStatus?.Addr ?? Status.Addr ?? '');
@@ -144,9 +164,10 @@ export class DockerSource {
       await this.#connectNode(node).catch((error: unknown) => this.#errors.set(id, errorMessage(error)));
     }
     const engine = this.#engines.get(id);
+    const previous = known.find((other) => other.id === id)?.engine;
     return engine === undefined
       ? { ...node, error: this.#errors.get(id) ?? '' }
-      : { ...node, engine: await readEngine(engine, withSizes) };
+      : { ...node, engine: previous ?? (await readEngine(engine, withSizes)) };
   }
 
   async #connectNode({ id, hostname, address }: SourceNode): Promise<void> {

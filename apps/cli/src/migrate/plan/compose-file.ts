@@ -2,11 +2,10 @@ import { exportStack } from '@skep/compose';
 import { STACK_LABEL, type ServiceSpec } from '@skep/model';
 
 import type { ImagePlan } from './images.ts';
-import type { ObjectPlan } from './objects.ts';
+import { NO_OBJECTS, type ObjectPlan } from './objects.ts';
 import type { TargetState } from './target.ts';
 import { networkNamesOf } from './workloads.ts';
 
-const NO_OBJECTS: ObjectPlan = { networks: [], secrets: [], configs: [] };
 const PLACEHOLDER = new TextEncoder().encode('placeholder');
 
 export function withImage(spec: ServiceSpec, image: string): ServiceSpec {

@@ -24,6 +24,8 @@ export interface ObjectPlan {
   readonly configs: readonly DockerPayload[];
 }
 
+export const NO_OBJECTS: ObjectPlan = { networks: [], secrets: [], configs: [] };
+
 export interface ObjectContext {
   readonly source: SourceState;
   readonly target: TargetState;

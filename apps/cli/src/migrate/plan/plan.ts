@@ -18,7 +18,14 @@ import { planArchitectures, planImage, type ImagePlan } from './images.ts';
 import { planLeftovers } from './leftovers.ts';
 import { IMPORT_LABEL, ORIGIN_LABEL } from './markers.ts';
 import { hostnameOf, moveConstraint, planNodes, type NodePlan } from './nodes.ts';
-import { namesUsedBy, planObjects, type ObjectContext, type ObjectKind, type ObjectPlan } from './objects.ts';
+import {
+  NO_OBJECTS,
+  namesUsedBy,
+  planObjects,
+  type ObjectContext,
+  type ObjectKind,
+  type ObjectPlan,
+} from './objects.ts';
 import { checkPlacement, type PlacedService } from './placement.ts';
 import type { TargetState } from './target.ts';
 import { withDeclaredVolumes } from './volume-drivers.ts';
@@ -125,14 +132,17 @@ export function planMigration(source: SourceState, target: TargetState, options:
     .filter(isSelected)
     .sort((a, b) => Number(b.phase === 'stopped') - Number(a.phase === 'stopped') || order(a) - order(b));
   const groups = options.isTogether ? [selected] : groupBySharedVolumes(selected);
-  const leftovers = planLeftovers({ workloads, copies: drafts.flatMap(({ copies }) => copies) }, context);
+  const leftovers =
+    names.length === 0
+      ? planLeftovers({ workloads, copies: drafts.flatMap(({ copies }) => copies) }, context)
+      : { objects: NO_OBJECTS, findings: [] };
   return {
     nodes,
     steps: groups
       .filter((group) => group.length > 0)
       .map((group) => group.map((draft) => complete(draft, { group, drafts }, context))),
-    leftovers: names.length === 0 ? leftovers.objects : { networks: [], secrets: [], configs: [] },
-    findings: [...nodes.findings, ...(names.length === 0 ? leftovers.findings : [])],
+    leftovers: leftovers.objects,
+    findings: [...nodes.findings, ...leftovers.findings],
   };
 }
 
