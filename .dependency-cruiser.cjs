@@ -314,7 +314,7 @@ module.exports = {
           '^libs/controlplane/src/(parts|[^/]+/index)\\.ts$',
           '^libs/orchestrator/src/(checkers/index\\.ts$|control/)',
           '^libs/buildkit/src/patterns/index\\.ts$',
-          '^libs/oci/src/(confined|tar)\\.ts$',
+          '^libs/oci/src/(confined|tar|core/reference)\\.ts$',
           '^libs/wire/src/tree-codec\\.ts$',
           '^libs/(kernel|oci)/src/testing/index\\.ts$',
           '^libs/kernel/src/(backoff|closest|deep-equal|errors|host-port|ip|json|shell-quote|units)\\.ts$',

@@ -1,5 +1,5 @@
 import { isDeepEqual, parsePrefix, SwarmError } from '@skep/kernel';
-import type { IpamConfig, Network, NetworkSpec } from '@skep/model';
+import { VXLAN_OPTION, type IpamConfig, type Network, type NetworkSpec } from '@skep/model';
 import { z } from 'zod';
 
 import { compact, orOmit } from './body.ts';
@@ -98,7 +98,6 @@ export interface DockerSwarmNetwork extends DockerMeta {
 }
 
 /** The driver option in which Docker reports the VNIs of an overlay network. */
-const VXLAN_OPTION = 'com.docker.network.driver.overlay.vxlanid_list';
 
 /** @throws SwarmError if the request uses a feature that swarm networks do not support. */
 export function networkSpecFromDocker(create: DockerNetworkCreate): NetworkSpec {

@@ -183,7 +183,7 @@ export {
   isWireGuardKey,
   wireGuardIdentityOf,
 } from './network-encryption.ts';
-export { IpamConfig, Network, NetworkSpec, isPredefinedNetwork } from './network.ts';
+export { IpamConfig, Network, NetworkSpec, VXLAN_OPTION, isPredefinedNetwork } from './network.ts';
 export {
   HOST_NETWORKS_LABEL,
   IMAGE_PORT_LABEL,

@@ -3,6 +3,9 @@ import { z } from 'zod';
 import { Labels, objectMetaShape } from './meta.ts';
 import { ObjectName } from './name.ts';
 
+/** Docker's driver option with the VXLAN network identifier (VNI) of an overlay network. */
+export const VXLAN_OPTION = 'com.docker.network.driver.overlay.vxlanid_list';
+
 export const IpamConfig = z.strictObject({
   subnet: z.string().optional(),
   range: z.string().optional(),

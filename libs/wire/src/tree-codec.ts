@@ -348,3 +348,8 @@ export class TreeRecordReader {
     }
   }
 }
+
+/** Converts the path of a record, which has one character for each byte, for an error message. */
+export function displayPath(path: string): string {
+  return JSON.stringify(`/${new TextDecoder().decode(Uint8Array.from(path, (char) => char.charCodeAt(0)))}`);
+}

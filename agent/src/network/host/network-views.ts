@@ -1,4 +1,5 @@
 import { SwarmError, defined, formatPrefix, requirePrefix } from '@skep/kernel';
+import { VXLAN_OPTION } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
 
 import type { PoolSpec } from '../address/ipam-checks.ts';
@@ -36,7 +37,7 @@ export function clusterView(network: WireNetwork): NetworkDetails {
     isIpv6: network.ipv6 !== undefined,
     ipam: overlayPools(network),
     options: {
-      'com.docker.network.driver.overlay.vxlanid_list': String(network.vni),
+      [VXLAN_OPTION]: String(network.vni),
       ...network.driverOpts,
     },
     labels: {},

@@ -8,14 +8,13 @@ import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { ConfinedWorker } from '@skep/oci/confined';
 import type { TreeRecord } from '@skep/wire';
-import { TreeRecordReader, decodeTreeEntry } from '@skep/wire/tree-codec';
+import { TreeRecordReader, decodeTreeEntry, displayPath } from '@skep/wire/tree-codec';
 
 import { BlockDiffer } from './block-diff.ts';
 import { CatalogReader, CatalogWriter } from './catalog.ts';
 import { noSpace } from './disk-space.ts';
 import { RecordOutput } from './record-output.ts';
 import type { ApplyProgress, CloneOptions, PassOptions, SyncJob } from './sync-job.ts';
-import { displayPath } from './syscalls.ts';
 import { TreeApplier } from './tree-apply.ts';
 import { TreeDiffer } from './tree-diff.ts';
 import { UsageCounter, listEntries } from './tree-walk.ts';

@@ -76,11 +76,6 @@ export function fsPath(path: string): string | Buffer {
   return NON_ASCII.test(path) ? Buffer.from(path, 'latin1') : path;
 }
 
-/** Converts a path for an error message. */
-export function displayPath(path: string): string {
-  return JSON.stringify(`/${Buffer.from(path, 'latin1').toString()}`);
-}
-
 export interface FileStat {
   /** The `S_IFMT` bits of `mode`. */
   readonly type: number;

@@ -2,6 +2,7 @@ import { defined } from '@skep/kernel';
 import {
   BRIDGE_OPTION,
   STACK_LABEL,
+  VXLAN_OPTION,
   isPredefinedNetwork,
   overlayOptionProblem,
   type IpamConfig,
@@ -94,7 +95,7 @@ function subnetsOf({ IPAM }: Network, hasStaticAddress: boolean): IpamConfig[] {
 function optionsOf({ Driver, Options = {} }: Network, report: Report): NetworkSpec['driverOpts'] {
   const options = Object.entries(Options);
   if (Driver === 'overlay') {
-    return orOmit(Object.fromEntries(options.filter(([key]) => !key.endsWith('.vxlanid_list'))));
+    return orOmit(Object.fromEntries(options.filter(([key]) => key !== VXLAN_OPTION)));
   }
   for (const [key, value] of Driver === 'bridge' ? options : []) {
     const isDevice = key === BRIDGE_OPTION.name || key === BRIDGE_OPTION.mtu;

@@ -1,19 +1,17 @@
 import { fail, ok, type Result } from '@skep/kernel';
+import { VXLAN_OPTION } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 /** The first VXLAN network identifier (VNI) to allocate. Lower ones are left to the operator, as in Swarm. */
 export const VNI_FIRST = 4097;
 const VNI_LAST = 0xff_ff_ff;
 
-/** Docker's driver option that requests a specific VNI. */
-const VNI_OPTION = 'com.docker.network.driver.overlay.vxlanid_list';
-
 /** Returns the VNI that the driver options request, or else the lowest free one. */
 export function chooseVni(
   tx: ReadTx,
   driverOpts: Readonly<Record<string, string>> | undefined,
 ): Result<number> {
-  const requested = driverOpts?.[VNI_OPTION];
+  const requested = driverOpts?.[VXLAN_OPTION];
   if (requested !== undefined) {
     const vni = Number(requested.split(',')[0]);
     if (!Number.isSafeInteger(vni) || vni < 1 || vni > VNI_LAST) {

@@ -4,7 +4,8 @@ import { buffer } from 'node:stream/consumers';
 
 import type { DockerPayload, DockerService } from '@skep/docker-api';
 import { pollUntil } from '@skep/io/timers';
-import { SwarmError, errorMessage, tryParseJson } from '@skep/kernel';
+import { SwarmError, errorMessage, tryParseJson, unwrap } from '@skep/kernel';
+import { formatReference, parseReference } from '@skep/oci/reference';
 
 import { filters, ignoreNotFound, type DockerClient } from './client.ts';
 import { HELPER_LABEL, hasEnded, type EngineContainer, type SourceNode, type SwarmTask } from './objects.ts';
@@ -118,11 +119,8 @@ export class DockerHelpers {
     }
     try {
       // Without a tag, Docker would pull all tags.
-      const tag = /[:@][^/]+$/.test(this.#image) ? '' : '&tag=latest';
-      const input = await engine.stream(
-        'POST',
-        `/images/create?fromImage=${encodeURIComponent(this.#image)}${tag}`,
-      );
+      const image = formatReference(unwrap(parseReference(this.#image)));
+      const input = await engine.stream('POST', `/images/create?fromImage=${encodeURIComponent(image)}`);
       for await (const line of createInterface({ input })) {
         const { error } = (tryParseJson(line) ?? {}) as { error?: string };
         if (error !== undefined) {

@@ -1,5 +1,6 @@
 import { isDeepEqual } from '@skep/kernel';
 import { imageRepositoryOf, ociArchitecture } from '@skep/model';
+import { familiarReference, parseReference } from '@skep/oci/reference';
 
 import { blocker, difference, type Finding } from './findings.ts';
 import type { NodePlan } from './nodes.ts';
@@ -25,10 +26,9 @@ const withoutDigest = (image: string): string => image.replace(/@.*$/, '');
 
 /** Returns a reference as Docker lists it. */
 function familiarTag(image: string): string {
-  const name = withoutDigest(image)
-    .replace(/^(?:index\.)?docker\.io\//, '')
-    .replace(/^library\//, '');
-  return /:[^/]+$/.test(name) ? name : `${name}:latest`;
+  const name = withoutDigest(image);
+  const parsed = parseReference(name);
+  return parsed.ok ? familiarReference(parsed.value) : name;
 }
 
 export function planImage(

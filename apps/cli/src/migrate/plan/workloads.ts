@@ -9,7 +9,13 @@ import {
   type DockerService,
 } from '@skep/docker-api';
 import { defined, errorMessage, overlapsPrefix, parsePrefix } from '@skep/kernel';
-import { STACK_LABEL, isPredefinedNetwork, type NetworkSpec, type ServiceSpec } from '@skep/model';
+import {
+  STACK_LABEL,
+  VXLAN_OPTION,
+  isPredefinedNetwork,
+  type NetworkSpec,
+  type ServiceSpec,
+} from '@skep/model';
 
 import {
   PROJECT_LABEL,
@@ -32,7 +38,6 @@ import {
   type ProjectMarker,
 } from './markers.ts';
 
-const VXLAN_OPTION = 'com.docker.network.driver.overlay.vxlanid_list';
 const COMPOSE_SERVICE_LABEL = 'com.docker.compose.service';
 
 export interface SourceService {

@@ -1,5 +1,5 @@
 import { encodeDevice } from '@skep/io/device';
-import { decodeFileName, encodeFileName } from '@skep/kernel';
+import { encodeFileName } from '@skep/kernel';
 import { TarReader, type TarEntry } from '@skep/oci/tar';
 import type { TreeEntry } from '@skep/wire';
 import { encodeTreeDataHeader, encodeTreeRecord } from '@skep/wire/tree-codec';
@@ -20,9 +20,6 @@ const toByteString = (name: string): string => Buffer.from(encodeFileName(name))
 
 /** Converts `./a/b/` to `a/b`. */
 const pathOf = (name: string): string => toByteString(name).replace(/^\.\/?|\/$/g, '');
-
-export const displayPath = (path: string): string =>
-  JSON.stringify(`/${decodeFileName(Buffer.from(path, 'latin1'))}`);
 
 interface Listeners {
   readonly onEntry: (path: string) => void;

@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 
 import { SwarmError, tryParseJson } from '@skep/kernel';
 import { encodeTarHeader, tarEnd, tarPadding } from '@skep/oci/tar';
-import { TreeRecordReader } from '@skep/wire/tree-codec';
+import { TreeRecordReader, displayPath } from '@skep/wire/tree-codec';
 
 import type { DockerClient } from '../docker/client.ts';
 import { VOLUME_PATH } from '../docker/readers.ts';
@@ -20,7 +20,7 @@ import {
   type FileList,
   type FileMetadata,
 } from './file-list.ts';
-import { displayPath, toTreeRecords } from './tar-records.ts';
+import { toTreeRecords } from './tar-records.ts';
 
 const LIST_FILE = 'skep-files';
 /** After the sync, a write through a memory mapping updates the timestamps of its file again. */
