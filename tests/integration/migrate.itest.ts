@@ -227,7 +227,27 @@ test('plan lists what moves, and changes nothing', async () => {
   expect(output).toContain(`shop_db: ${POSTGRES_IMAGE} (copied from Docker)`);
   expect(output).toMatch(/shop_pgdata: h2 -> h2, [\d.]+ ?\w+\n {2}downtime/);
   expect(output).toContain('with the labels disk=ssd');
+  expect(output).not.toMatch(/pending|capacity/);
   expect(requests.filter((request) => !/^GET |\/plan$/.test(request))).toEqual([]);
+});
+
+test('plan blocks a stack whose host-mode port is in use in Skep', async () => {
+  const port = '--publish=mode=host,target=80,published=8090';
+  await fixture.swarmOk(
+    'h1',
+    'service',
+    'create',
+    '--name=other',
+    port,
+    '--entrypoint=sleep',
+    '--stop-signal=SIGKILL',
+    fixture.image,
+    '1d',
+  );
+  const { exitCode, output } = await migrate('plan');
+  expect(output).toMatch(/BLOCKED +1 task of web_site would stay pending: .*port/);
+  expect(exitCode).toBe(2);
+  await fixture.swarmOk('h1', 'service', 'rm', 'other');
 });
 
 test('a final pass that fails starts the old service again', async () => {

@@ -37,11 +37,11 @@ function handle(operation: string, { params, query, body }: Request): unknown {
 
 /** Starts a command that holds its locks until `finish`. */
 function start(...names: string[]) {
-  const finished = Promise.withResolvers<void>();
+  const finished = Promise.withResolvers<undefined>();
   const run = {
     state: 'waiting',
     isConnected: true,
-    finish: finished.resolve,
+    finish: () => finished.resolve(undefined),
     renew: undefined as RenewLocks | undefined,
   };
   const call = async (operation: string, request: Request): Promise<unknown> => {

@@ -115,7 +115,7 @@ export function removeHelpers(
   });
 }
 
-export const listServices = (client: Client): Promise<ServiceView[]> =>
+export const listServices = (client: Client): Promise<readonly ServiceView[]> =>
   allPages((query) => client.call('listServices', { query, headers }));
 
 export async function readObjects(client: Client): Promise<Pick<TargetState, ObjectKind>> {

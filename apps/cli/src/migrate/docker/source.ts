@@ -155,7 +155,7 @@ export class DockerSource {
   ): Promise<SourceNode> {
     // A manager can report 0.0.0.0 as its address.
     const address = hostOf(ManagerStatus?.Addr ?? Status.Addr ?? '');
-    const architecture = Description.Platform?.Architecture ?? '';
+    const architecture = Description.Platform.Architecture ?? '';
     const node = { id, hostname: Description.Hostname ?? id, address, architecture, spec };
     if (Status.State !== 'ready') {
       return { ...node, isDown: true, error: `it is ${Status.State}` };

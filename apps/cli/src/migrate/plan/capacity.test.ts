@@ -8,7 +8,7 @@ const twoNodes = { nodes: [skepNode(1), skepNode(2)] };
 const Resources = { Reservations: { MemoryBytes: 2 ** 30 } };
 
 test('the preview has the labels and volumes that have not moved yet as constraints', () => {
-  const Ports = [{ TargetPort: 80, PublishedPort: 80, PublishMode: 'host' }, { TargetPort: 81 }];
+  const Ports = [{ TargetPort: 80, PublishedPort: 80, PublishMode: 'host' as const }, { TargetPort: 81 }];
   const { first } = plan(
     {
       nodes: [{ ...dockerNode(1), spec: { Labels: { disk: 'ssd' } } }, dockerNode(2)],

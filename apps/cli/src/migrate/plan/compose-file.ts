@@ -2,7 +2,7 @@ import { exportStack } from '@skep/compose';
 import { STACK_LABEL, type ServiceSpec } from '@skep/model';
 
 import type { ImagePlan } from './images.ts';
-import { NO_OBJECTS, type ObjectPlan } from './objects.ts';
+import { NO_OBJECTS } from './objects.ts';
 import type { TargetState } from './target.ts';
 import { networkNamesOf } from './workloads.ts';
 
