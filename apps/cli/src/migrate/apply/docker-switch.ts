@@ -5,7 +5,15 @@ import { pollUntil } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 
 import { filters, ignoreNotFound, type DockerClient } from '../docker/client.ts';
-import { containerName, hasEnded, isActive, type SourceState, type SwarmTask } from '../docker/objects.ts';
+import {
+  PROJECT_LABEL,
+  containerName,
+  hasEnded,
+  isActive,
+  type EngineContainer,
+  type SourceState,
+  type SwarmTask,
+} from '../docker/objects.ts';
 import {
   MARKER_LABEL,
   isStoppedSpec,
@@ -56,7 +64,11 @@ export async function stopInDocker(
     );
   }
   const timeoutMs = Math.max(...step.map(graceSecondsOf)) * 1000 + STOP_MARGIN_MS;
+  const projects = step
+    .filter(({ workload }) => workload.kind === 'project')
+    .map(({ workload }) => workload.name);
   const haveStopped = async (): Promise<boolean> =>
+    !(await listsActiveContainer(manager, projects)) &&
     (await tasksOf(manager, services)).every(
       (task) => hasEnded(task) || task.NodeID === undefined || isOnLostNode(task, source),
     );
@@ -67,6 +79,12 @@ export async function stopInDocker(
     );
   }
   line.end(`${names}: stopped in Docker`);
+}
+
+/** Docker responds to a stop before it updates its list of containers. */
+async function listsActiveContainer(engine: DockerClient, projects: readonly string[]): Promise<boolean> {
+  const active = projects.length === 0 ? [] : await engine.get<EngineContainer[]>('/containers/json');
+  return active.some(({ Labels }) => projects.includes(Labels?.[PROJECT_LABEL] ?? ''));
 }
 
 /** Docker has replaced such a task already, and shows its last state until the node returns. */
