@@ -8,7 +8,7 @@ import { buffer } from 'node:stream/consumers';
 
 import { encodeFrame } from '@skep/docker-api';
 import { runChecked } from '@skep/io/process';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 
 import { DockerClient } from './client.ts';
 import { addressOfNode, openDialer, parseDockerAddress } from './endpoint.ts';
@@ -48,6 +48,17 @@ afterAll(() => {
 test('connects with a client certificate, and checks the name of the server', async () => {
   await expect((await connect()).get('/missing')).rejects.toMatchObject({ code: 'not_found' });
   await expect((await connect('localhost')).get('/info')).rejects.toThrow(/cannot reach Docker.*localhost/);
+});
+
+test.each([
+  ['ca', 'unknown CA; check ca.pem'],
+  ['cert', '(certificate required); check cert.pem'],
+])('a TLS failure names the file to check: %s.pem', async (name, expected) => {
+  const path = join(certPath, `${name}.pem`);
+  const content = readFileSync(path);
+  onTestFinished(() => writeFileSync(path, content));
+  writeFileSync(path, '');
+  await expect((await connect()).get('/info')).rejects.toThrow(expected);
 });
 
 test('a command counts as complete only with an accepted exit code', async () => {

@@ -22,6 +22,21 @@ export function ignoreNotFound(error: unknown): undefined {
   return undefined;
 }
 
+/** Replaces the messages of OpenSSL and Node.js about certificates, which name no remedy or a wrong one. */
+function describeFailure(error: unknown): string {
+  const { code = '' } = error as { readonly code?: string };
+  const alert = /^ERR_SSL_.*_ALERT_(.*(?:CERTIFICATE|UNKNOWN_CA).*)/
+    .exec(code)?.[1]
+    ?.toLowerCase()
+    .replaceAll('_', ' ');
+  if (alert !== undefined) {
+    return `it rejected the client certificate (${alert}); check cert.pem and key.pem in --cert-path`;
+  }
+  return /^UNABLE_TO_(?:VERIFY|GET_ISSUER)|SELF_SIGNED/.test(code)
+    ? 'its certificate is from an unknown CA; check ca.pem in --cert-path'
+    : errorMessage(error);
+}
+
 /** A client for the API of a Docker engine. Paths have no version, so each engine uses its own. */
 export class DockerClient {
   readonly name: string;
@@ -48,9 +63,13 @@ export class DockerClient {
     const options = { method, headers, body: isTar ? body : body && writeExactJson(body) };
     const response = await sendRequest({ socket: this.#dialer.dial(), path }, options).catch(
       (cause: unknown) => {
-        throw new SwarmError('unavailable', `cannot reach Docker at ${this.name}: ${errorMessage(cause)}`, {
-          cause,
-        });
+        throw new SwarmError(
+          'unavailable',
+          `cannot reach Docker at ${this.name}: ${describeFailure(cause)}`,
+          {
+            cause,
+          },
+        );
       },
     );
     const { statusCode = 0 } = response;
