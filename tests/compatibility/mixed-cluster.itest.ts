@@ -5,6 +5,7 @@ import { callSocket, mustCall, type Host } from '@skep/lab';
 
 import { LabFixture } from '../integration/lab-fixture.ts';
 import { HostPrograms } from './host-programs.ts';
+import { releasedWorkerSteps } from './released-worker-steps.ts';
 import { RELEASES } from './releases.ts';
 import {
   EVENTUALLY,
@@ -26,7 +27,7 @@ vi.setConfig({ testTimeout: 300_000, hookTimeout: 400_000 });
 
 const LOGIN = { registry: 'registry.example.com', credentials: { username: 'ada', password: 'secret' } };
 
-/** The tests are the steps of one rolling upgrade and its rollback. No step may replace a task or restart a container. */
+/** The tests are the steps of one rolling upgrade and its rollback. Until the rollback is complete, no step may replace a task or restart a container. */
 describe.each(RELEASES)('a cluster of three $version managers', (release) => {
   const fixture = new LabFixture({ hosts: 3, managers: 3, isBare: true });
   const host = (name: string): Host => fixture.lab.host(name);
@@ -212,4 +213,18 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
     await expectReplication();
     await expectIntact();
   });
+
+  if (release === RELEASES.at(-1)) {
+    describe('with current managers and a released worker', () => {
+      beforeAll(async () => {
+        await programs.h1.switchToToday();
+        await vi.waitFor(() => fixture.dockerOk('h1', 'node demote h2'), EVENTUALLY);
+        await vi.waitFor(async () => {
+          expect(await get(host('h2'), '/local/v1/info')).toMatchObject({ role: 'worker', state: 'active' });
+        }, EVENTUALLY);
+      });
+
+      releasedWorkerSteps(fixture);
+    });
+  }
 });
