@@ -72,7 +72,7 @@ test('does not blame the constraints if the node that meets them is too old', ()
   const reasonOn = (nodeId: string) => {
     const task = { container: { image: 'app' }, placement: { constraints: [`node.id==${nodeId}`] } };
     const spec = aSpec('db', { task, endpoint: { ports: [port] } });
-    const demand = demandOf({ id: 'db', spec } as Service, { spec: spec.task });
+    const demand = demandOf(new TestStore().view, { id: 'db', spec } as Service, { spec: spec.task });
     return scheduleGroup(nodesWithLevels(5, 4, 5), demand, ['db.1'], 0).explanation?.reason.code;
   };
   expect([reasonOn('h2'), reasonOn('h9')]).toEqual(['sched.version', 'sched.constraint']);
