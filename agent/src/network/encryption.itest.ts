@@ -174,6 +174,12 @@ test('uses the WireGuard of the kernel if there is one', async () => {
   expect(await inTunnel(h1, 'ip -d -j link')).toContain(`"info_kind":"${kind}"`);
 });
 
+test('batches received segments only on encrypted networks, and only with wireguard-go', async () => {
+  const read = 'mount -t sysfs sysfs /sys && cat /sys/class/net/skx100[12]/gro_flush_timeout';
+  const timeouts = (await h2.shell(`unshare --mount sh -c '${read}'`)).split('\n');
+  expect(timeouts).toEqual([existsSync('/sys/module/wireguard') ? '0' : '100000', '0']);
+});
+
 test('accepts no plain packet for the encrypted network, and no plain VXLAN even without nftables', async () => {
   const received = capture(['nsenter', netnsOf(h2)], 'eth0');
   const untilReceived = (marker: string): Promise<void> =>

@@ -1,11 +1,6 @@
 import { closeSync } from 'node:fs';
 
-import { fsconfig, fsmount, fsopen } from '@skep/io/libc/mount';
-
-const CLOEXEC = 1;
-const FSCONFIG_CMD_CREATE = 6;
-/** nosuid, nodev and noexec. */
-const MOUNT_ATTRIBUTES = 0x2 | 0x4 | 0x8;
+import { mountDetached } from './detached-mount.ts';
 
 const USES_MAX = 64;
 
@@ -18,7 +13,7 @@ let mounted: { readonly fd: number; uses: number } | undefined;
  */
 export function freshProc(): string {
   if (mounted === undefined || mounted.uses === USES_MAX) {
-    const fd = mountProc();
+    const fd = mountDetached('proc');
     if (mounted !== undefined) {
       closeSync(mounted.fd);
     }
@@ -29,18 +24,4 @@ export function freshProc(): string {
   }
   mounted.uses += 1;
   return `/proc/self/fd/${String(mounted.fd)}`;
-}
-
-/** Returns the descriptor of a detached procfs mount, or a negative number on failure. */
-function mountProc(): number {
-  const context = fsopen('proc', CLOEXEC);
-  if (context < 0) {
-    return context;
-  }
-  try {
-    const result = fsconfig(context, FSCONFIG_CMD_CREATE, null, null, 0);
-    return result < 0 ? result : fsmount(context, CLOEXEC, MOUNT_ATTRIBUTES);
-  } finally {
-    closeSync(context);
-  }
 }

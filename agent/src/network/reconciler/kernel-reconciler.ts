@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 
 import { CoalescingRunner } from '../../process/coalescing-runner.ts';
 import type { NetworkEncryption } from '../encryption/network-encryption.ts';
+import { enableReceiveBatching } from '../encryption/receive-batching.ts';
 import type { FastPath } from '../fastpath/fast-path.ts';
 import { Firewalls } from '../firewall/firewalls.ts';
 import { applyKernelOps } from '../kernel/apply.ts';
@@ -136,6 +137,7 @@ export class KernelReconciler {
       // First, because the VXLAN devices of encrypted networks need the tunnel's namespace.
       await this.#options.encryption.apply(plan.tunnel);
       const failures = await applyKernelOps(ops.additions);
+      enableReceiveBatching(ops.additions, logger);
       const isNewTable = this.#nft.isUnknown;
       await this.#nft.apply(plan);
       await this.#firewalls.apply(plan);
