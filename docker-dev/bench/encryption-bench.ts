@@ -31,7 +31,8 @@ async function createBareEndpoint(lab: Lab, index: 0 | 1, keys: readonly string[
   const address = `${BARE_PREFIX}.${String(index + 1)}`;
   const enter = ['nsenter', `--net=/run/netns/${netns}`];
   if ((await run(local.enter(['ip', 'link', 'add', device, 'type', 'wireguard']))).exitCode !== 0) {
-    await must(local.enter(['wireguard-go', device]));
+    // In its own session, like that of swarmd: Linux shares CPU time by session, which changes the throughput.
+    await must(local.enter(['setsid', 'wireguard-go', device]));
   }
   await must(['ip', 'netns', 'add', netns]);
   await must(['ip', '-n', local.paths.netns, 'link', 'set', device, 'netns', netns]);
