@@ -13,9 +13,14 @@ has_systemd() {
   [ -d /run/systemd/system ]
 }
 
-# Runs a systemctl command, and respects policy-rc.d on distributions that support it.
+# Debian's helpers work only in maintainer scripts, so install.sh must not use them.
+can_use_helper() {
+  [ -n "${DPKG_MAINTSCRIPT_PACKAGE:-}" ] && command -v "$1" >/dev/null
+}
+
+# Runs a systemctl command. Under dpkg, it respects policy-rc.d.
 units() {
-  if command -v deb-systemd-invoke >/dev/null; then
+  if can_use_helper deb-systemd-invoke; then
     deb-systemd-invoke "$@" || true
   else
     systemctl "$@" || true
@@ -58,7 +63,7 @@ remove_docker_stub() {
 # Enables units only on first installation, so that an upgrade does not re-enable a disabled unit.
 enable_units() {
   for unit in $ENABLED; do
-    if command -v deb-systemd-helper >/dev/null; then
+    if can_use_helper deb-systemd-helper; then
       if deb-systemd-helper --quiet was-enabled "$unit"; then
         deb-systemd-helper enable "$unit" >/dev/null || true
       else

@@ -1,8 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 
 import { fillScript, unitNames } from './scripts.ts';
 
@@ -41,4 +43,23 @@ test('every expanded script is valid shell without placeholders', () => {
 
 test('rejects a placeholder without a value', () => {
   expect(() => fillScript('@MACHINE@', '', UNITS)).toThrow('@MACHINE@ has no value');
+});
+
+test.each([
+  ['dpkg', 'skep', ['deb-systemd-helper enable a.service', 'deb-systemd-invoke start a.service b.socket']],
+  ['install.sh', '', ['systemctl enable --quiet a.service', 'systemctl start a.service b.socket']],
+])('enables and starts the units on Debian when %s installs', (_, DPKG_MAINTSCRIPT_PACKAGE, expected) => {
+  const bin = mkdtempSync(join(tmpdir(), 'skep-scripts-'));
+  onTestFinished(() => rmSync(bin, { recursive: true }));
+  for (const name of ['systemctl', 'deb-systemd-helper', 'deb-systemd-invoke']) {
+    writeFileSync(join(bin, name), `#!/bin/sh\necho ${name} "$@" >&2\n`, { mode: 0o755 });
+  }
+  const input = fillScript(
+    '# @host.sh@\nhas_systemd() { true; }\nstart_units first\n',
+    read('host.sh'),
+    UNITS,
+  );
+  const env = { PATH: bin, DPKG_MAINTSCRIPT_PACKAGE };
+  const { stderr } = spawnSync('/bin/sh', { input, env, encoding: 'utf8' });
+  expect(stderr.split('\n')).toEqual(expect.arrayContaining(expected));
 });
