@@ -12,6 +12,7 @@ import type { Member } from './network-members.ts';
 /** Table of a network's services with their aliases, VIPs and peers on other networks. */
 export function MembersTable({ members }: { readonly members: readonly Member[] }) {
   const t = useTranslations('networks');
+  const hasIpv6 = members.some(({ address }) => address?.includes(':') === true);
   const columns = useMemo<readonly Column<Member>[]>(
     () => [
       {
@@ -31,7 +32,7 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
       {
         key: 'address',
         header: t('address'),
-        width: '170px',
+        width: hasIpv6 ? '340px' : '170px',
         cell: ({ address }) =>
           address === undefined ? (
             <span className="text-muted">{t('dnsRoundRobin')}</span>
@@ -50,7 +51,7 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
         sort: ({ otherNetworks }) => otherNetworks.length,
       },
     ],
-    [t],
+    [t, hasIpv6],
   );
   return (
     <DataTable

@@ -57,7 +57,7 @@ export function NetworksScreen() {
     [networks, services],
   );
   const list = useTextFilter(items, fieldsOf);
-  const columns = useColumns();
+  const columns = useColumns(networks.some(({ ipam }) => ipam?.some(({ subnet }) => subnet.includes(':'))));
   const removal = useConfirmation((target: NetworkRow) => ({
     title: t('removeTitle', { name: target.spec.name }),
     text: t('removeText'),
@@ -121,7 +121,7 @@ export function NetworksScreen() {
   );
 }
 
-function useColumns(): readonly Column<NetworkItem>[] {
+function useColumns(hasIpv6: boolean): readonly Column<NetworkItem>[] {
   const t = useTranslations('networks');
   return useMemo(
     () => [
@@ -146,7 +146,7 @@ function useColumns(): readonly Column<NetworkItem>[] {
       {
         key: 'subnet',
         header: t('subnet'),
-        width: '170px',
+        width: hasIpv6 ? '340px' : '170px',
         cell: ({ network }) => <code>{(network.ipam ?? []).map(({ subnet }) => subnet).join(', ')}</code>,
         sort: ({ network }) => network.ipam?.[0]?.subnet ?? '',
       },
@@ -207,6 +207,6 @@ function useColumns(): readonly Column<NetworkItem>[] {
         sort: ({ network }) => network.createdAtMs,
       },
     ],
-    [t],
+    [t, hasIpv6],
   );
 }
