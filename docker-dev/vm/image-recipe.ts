@@ -8,8 +8,7 @@ const PACKAGES: readonly string[] = [
   ...['crun', 'runc', 'conmon', 'nftables', 'iproute2', 'busybox-static', 'libseccomp2', 'libatomic1'],
   ...['apparmor', 'tini', 'git', 'socat', 'util-linux', 'mount', 'tar', 'procps'],
   ...['docker-registry', 'docker.io', 'skopeo', 'nfs-kernel-server', 'bzip2', 'xz-utils', 'haproxy'],
-  // Without wireguard-go, so that the tests use the kernel's WireGuard.
-  ...['wireguard-tools', 'tcpdump'],
+  ...['wireguard-tools', 'wireguard-go', 'tcpdump', 'rclone', 'fuse3'],
 ];
 
 /** Path of the project in the guest. */

@@ -20,6 +20,7 @@ const inVirtualMachine = { reason: 'needs a virtual machine: npm run soak -- vm'
 const RULES: readonly SkipRule[] = [
   { file: 'agent/src/supervise/systemd/systemd.itest.ts', ...inVirtualMachine },
   { file: 'agent/src/supervise/systemd/reboot.itest.ts', ...inVirtualMachine },
+  { file: 'agent/src/supervise/systemd/docker-handover.itest.ts', ...inVirtualMachine },
   { file: 'agent/src/volume/nfs.itest.ts', ...inVirtualMachine },
   { file: 'tests/packaging/machine.itest.ts', ...inVirtualMachine },
   { file: 'tests/packaging/servers.itest.ts', ...inVirtualMachine },

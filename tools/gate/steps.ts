@@ -330,6 +330,7 @@ function virtualMachineJobs(): readonly Job[] {
   return [
     inGuest('vm-engine', []),
     inGuest('vm-systemd', itests('agent/src/supervise/systemd', 'systemd', 'reboot')),
+    inGuest('vm-docker', itests('agent/src/supervise/systemd', 'docker-handover')),
     command('vm', 'vm-machine-image', [...NODE, 'tools/package.mjs', ...packageArgs], common),
     { ...onHost('machine', { SKEP_MACHINE_IMAGE: image }), needs: ['vm-machine-image'] },
     onHost('servers', { SKEP_SERVERS: '1' }),

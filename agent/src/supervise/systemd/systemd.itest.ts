@@ -1,8 +1,16 @@
-import { execFileSync } from 'node:child_process';
-import { appendFileSync, existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
 import {
   ADDRESS,
@@ -27,6 +35,13 @@ if (skipReason !== undefined) {
 
 const pidOf = async (container: string): Promise<string> =>
   docker('inspect', '--format', '{{.State.Pid}}', container);
+
+async function ensureCluster(): Promise<void> {
+  if ((await docker('info', '--format', '{{.Swarm.LocalNodeState}}')) === 'inactive') {
+    await docker('swarm', 'init', '--advertise-addr', ADDRESS);
+  }
+  await until('the leader', async () => (await docker('node', 'ls')).includes('Leader'));
+}
 
 interface ProcessInfo {
   readonly pid: string;
@@ -138,10 +153,52 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
     expect(await docker('exec', 'lasting', 'echo', 'alive')).toBe('alive');
   });
 
+  test('uses a volume plugin that runs as another unit, across a restart', async () => {
+    const storage = '/var/lib/skep-test-storage';
+    mkdirSync(storage);
+    execFileSync('systemd-run', ['--unit', 'rclone-volumes', 'rclone', 'serve', 'docker', '--forget-state']);
+    onTestFinished(async () => {
+      await systemctl('stop', 'rclone-volumes');
+      rmSync(storage, { recursive: true });
+    });
+    const drivers = (): Promise<string> => docker('info', '--format', '{{.Plugins.Volume}}');
+    await until('the plugin', async () => (await drivers()).includes('rclone'));
+    await docker('volume', 'create', '--driver', 'rclone', '--opt', `remote=${storage}`, 'media');
+    await docker('run', '-d', '--name', 'writer', '-v', 'media:/media', 'busybox', 'sleep', '1000000');
+
+    await systemctl('restart', 'skep.service');
+    await docker('exec', 'writer', 'sh', '-c', 'echo stored > /media/file');
+    await until('the file', () => readFileSync(join(storage, 'file'), 'utf8') === 'stored\n');
+
+    await docker('rm', '-f', 'writer');
+    const mounts = `/proc/${await property('skep', 'MainPID')}/mountinfo`;
+    await until('the unmount', () => !readFileSync(mounts, 'utf8').includes('fuse.rclone'));
+    await docker('volume', 'rm', 'media');
+  });
+
+  test('runs wireguard-go outside the service on a kernel without WireGuard', async () => {
+    const blocked = '/run/modprobe.d/skep-test.conf';
+    mkdirSync(dirname(blocked), { recursive: true });
+    writeFileSync(blocked, 'install wireguard /bin/false\n');
+    onTestFinished(() => rmSync(blocked));
+    // Fails if the module is not loaded.
+    spawnSync('rmmod', ['wireguard']);
+    await ensureCluster();
+    await docker('network', 'create', '--driver=overlay', '--opt=encrypted', '--attachable', 'secret');
+    await docker('run', '-d', '--name', 'member', '--network', 'secret', 'busybox', 'sleep', '1000000');
+    const before = processes('wireguard-go').map(({ pid }) => ({ pid, cgroup: '0::/skep/monitors' }));
+    expect(before).toHaveLength(1);
+
+    await systemctl('restart', 'skep.service');
+    await docker('run', '--rm', '--network', 'secret', 'busybox', 'ping', '-c', '1', '-W', '20', 'member');
+    expect(processes('wireguard-go')).toMatchObject(before);
+
+    await docker('rm', '-f', 'member');
+    await until('the exit of wireguard-go', () => processes('wireguard-go').length === 0);
+  });
+
   test('runs the ingress proxy outside the service, until the node leaves the cluster', async () => {
-    if ((await docker('info', '--format', '{{.Swarm.LocalNodeState}}')) === 'inactive') {
-      await docker('swarm', 'init', '--advertise-addr', ADDRESS);
-    }
+    await ensureCluster();
     // Installing Debian's package starts its service.
     await systemctl('start', 'haproxy.service');
     await docker('service', 'create', '--detach', '--no-resolve-image', DOMAIN_LABEL, ...WEB_SERVER);
