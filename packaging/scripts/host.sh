@@ -147,6 +147,8 @@ remove_networks() {
       ip "$family" rule delete priority "$priority" 2>/dev/null || true
       ip "$family" route flush table "$table" 2>/dev/null || true
     done
+    # The subnets of encrypted networks.
+    ip "$family" route flush type blackhole metric 5300 2>/dev/null || true
   done
   command -v nft >/dev/null || return 0
   nft delete table ip skep 2>/dev/null || true

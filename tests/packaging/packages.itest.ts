@@ -52,6 +52,7 @@ test('the Debian package runs a swarm, upgrades without restarting containers an
     links: '0',
     tables: '0',
     rules: '0',
+    blackholes: 'blackhole 192.0.2.0/24',
     cgroups: '0',
     programs: '0',
     data: 'kept',

@@ -36,12 +36,16 @@ kinds="$kinds $(docker_kind)"
 dpkg --remove test-cli >/run/dpkg 2>&1 || cat /run/dpkg
 kinds="$kinds $(docker_kind)"
 
+# The route of an encrypted network, and one of another program.
+ip route add blackhole 10.0.9.0/24 metric 5300
+ip route add blackhole 192.0.2.0/24
 dpkg --remove skep >/run/dpkg 2>&1 || cat /run/dpkg
 echo "docker: $kinds $(docker_kind)"
 echo "running: $(pgrep -x 'conmon|postgres|node|MainThread|sleep' | wc -l)"
 echo "links: $(ip -o link show | grep -c ': sk')"
 echo "tables: $(nft list tables | grep -c skep)"
 echo "rules: $(ip rule show | grep -vcE 'lookup (local|main|default)')"
+echo "blackholes: $(ip route show type blackhole | xargs)"
 echo "cgroups: $(ls -d /sys/fs/cgroup/skep /sys/fs/cgroup/*/skep 2>/dev/null | wc -l)"
 echo "programs: $(ls -d /usr/lib/skep /usr/bin/swarm 2>/dev/null | wc -l)"
 echo "data: $([ -d /var/lib/skep/node ] && echo kept || echo gone)"
