@@ -98,7 +98,6 @@ export function isFromAgent(request: IncomingMessage): boolean {
   return listener === 'local' && !isForwarded && request.headers[FROM_HEADER] !== undefined;
 }
 
-/** Converts an IPv4-mapped IPv6 address to IPv4. */
 /** @throws Error if the request has no context, which is a programming error. */
 export function contextOf(request: IncomingMessage): RequestContext {
   const context = contexts.get(request);
