@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { cpus, release, totalmem } from 'node:os';
+import { release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
@@ -18,6 +18,7 @@ import {
 import type { HostMetrics } from '@skep/wire';
 import { pino, type Logger } from 'pino';
 
+import { onlineCpuCount } from '../process/cpu-count.ts';
 import { readFileOrEmpty } from '../process/optional-files.ts';
 import { directoryBytes } from '../volume/local/directory-bytes.ts';
 import type { LocalVolumes } from '../volume/local/local-volumes.ts';
@@ -317,7 +318,7 @@ export class Engine implements EngineApi {
       kernelVersion: release(),
       operatingSystem: operatingSystem(),
       architecture: this.#context.architecture,
-      cpus: cpus().length,
+      cpus: onlineCpuCount(),
       memoryBytes: totalmem(),
       insecureRegistries: ['127.0.0.0/8', ...(this.#registries.insecureRegistries ?? [])],
       registryMirrors: this.#registries.mirrors?.[DEFAULT_DOMAIN] ?? [],

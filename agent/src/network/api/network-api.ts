@@ -64,9 +64,7 @@ export interface NetworkApi {
 
 /** The state of this node's WireGuard tunnel. */
 export interface EncryptionStatus {
-  /** The engine labels that publish the public key. */
-  readonly labels: Readonly<Record<string, string>>;
-  /** The leader distributes another key, so the labels must be sent again. */
+  /** The leader distributes another key, so the node description must be sent again. */
   readonly isUnpublished: boolean;
   /** The parameters of the conditions `encryptionFailed` and `encryptionBlocked`. */
   readonly failed: Readonly<Record<string, string>> | undefined;

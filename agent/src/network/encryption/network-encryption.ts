@@ -333,7 +333,6 @@ export class NetworkEncryption {
     const cause = this.#plan === undefined ? undefined : (this.#failure ?? this.#obstacle);
     const peers = formatPeers(this.#silent);
     this.#listener?.({
-      labels: this.labels(),
       isUnpublished: isRetryDue && this.#self !== undefined && this.#self.publicKey !== this.#key.publicKey,
       failed: cause === undefined ? undefined : { cause },
       blocked: peers === '' ? undefined : { peers: peers.slice(0, 1024), port: String(this.#options.port) },

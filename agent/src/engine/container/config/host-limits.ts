@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { cpus } from 'node:os';
 import { join } from 'node:path';
 
+import { onlineCpuCount } from '../../../process/cpu-count.ts';
 import type { CgroupHost } from '../../runtime/cgroup-host.ts';
 import type { HostLimits } from './limit-checks.ts';
 
@@ -13,7 +13,7 @@ const cache = new WeakMap<CgroupHost, HostLimits>();
 /** Detects the CPUs, memory nodes and limits that the host supports. They do not change, so the result is cached. */
 export function observeHostLimits(cgroups: CgroupHost): HostLimits {
   const limits = cache.get(cgroups) ?? {
-    cpuCount: cpus().length,
+    cpuCount: onlineCpuCount(),
     cpusOnline: readList(CPUS_ONLINE),
     memoryNodesOnline: readList(MEMORY_NODES_ONLINE),
     canWeighBlockIo: canWeighBlockIo(cgroups),

@@ -1,8 +1,10 @@
 import { readFile } from 'node:fs/promises';
-import { cpus, totalmem } from 'node:os';
+import { totalmem } from 'node:os';
 import { join } from 'node:path';
 
 import { isErrno } from '@skep/io/fs';
+
+import { onlineCpuCount } from '../../../process/cpu-count.ts';
 import type { ContainerStats, InterfaceStats } from '../../api/container-api.ts';
 import { cgroupDirectory, type CgroupHost } from '../../runtime/cgroup-host.ts';
 
@@ -23,7 +25,7 @@ export async function readStats(host: CgroupHost, cgroupsPath: string, pid: numb
     memoryLimitBytes: limit <= 0 || limit > totalmem() ? totalmem() : limit,
     timeMs: Date.now(),
     hostCpuNano,
-    onlineCpus: cpus().length,
+    onlineCpus: onlineCpuCount(),
     interfaces,
   };
 }
