@@ -1,4 +1,6 @@
-import { expect, test, vi } from 'vitest';
+import { spawn } from 'node:child_process';
+
+import { expect, onTestFinished, test, vi } from 'vitest';
 
 import type { ResponseOf } from '@skep/contract';
 
@@ -11,6 +13,7 @@ const TOO_OLD = 'h2 cannot become a manager, because its version of Skep does no
 export function releasedWorkerSteps(fixture: LabFixture): void {
   test('keeps tasks that need a newer version off the worker, and shows the reason', () =>
     checkScheduling(fixture));
+  test('sends nothing of an encrypted ingress network in plain text', () => checkIngress(fixture));
   test('rotates the CA only without the worker, which can then return only as a worker', () =>
     checkRotation(fixture));
 }
@@ -42,6 +45,62 @@ async function checkScheduling(fixture: LabFixture): Promise<void> {
     `${TOO_OLD} encrypted networks, overlay networks with IPv6`,
   );
   await fixture.dockerOk('h1', 'service rm encrypted dual plugin');
+}
+
+async function checkIngress(fixture: LabFixture): Promise<void> {
+  const { lab } = fixture;
+  await fixture.dockerOk('h1', 'service rm web');
+  await vi.waitFor(() => fixture.swarmOk('h1', 'network rm ingress'), EVENTUALLY);
+  await vi.waitFor(
+    () => fixture.swarmOk('h1', 'network create --ingress --opt encrypted ingress'),
+    EVENTUALLY,
+  );
+  const tcpdump = ['tcpdump', '-i', 'switch', '--immediate-mode', '-U', '-w', '-', 'udp'];
+  const capture = spawn('nsenter', [`--net=/run/netns/${lab.switch.netns}`, ...tcpdump], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  onTestFinished(() => void capture.kill());
+  let packets = '';
+  capture.stdout.on('data', (data: Buffer) => (packets += data.toString('latin1')));
+  const serve = 'mkdir /www; echo served >/www/confidential; exec httpd -f -h /www';
+  const create = 'service create --detach --stop-signal KILL --network front --constraint';
+  await fixture.dockerOk(
+    'h1',
+    `${create} node.hostname==h1 --name site --publish 8080:80`,
+    fixture.image,
+    'sh',
+    '-c',
+    serve,
+  );
+  // The control: the worker still runs tasks, and the capture sees their traffic on a plain network.
+  const control = 'while sleep 0.2; do timeout 2 wget -qO- http://site/public-control; done';
+  await fixture.dockerOk(
+    'h1',
+    `${create} node.hostname==h2 --name control`,
+    fixture.image,
+    'sh',
+    '-c',
+    control,
+  );
+  const fetch = async (host: string): Promise<string> =>
+    (
+      await fixture.client(
+        'wget',
+        '-qO-',
+        '-T2',
+        '-t1',
+        `http://${lab.host(host).paths.address}:8080/confidential`,
+      )
+    ).stdout;
+  await vi.waitFor(async () => {
+    expect(await fetch('h3')).toBe('served\n');
+    expect(packets.includes('public-control')).toBe(true);
+  }, EVENTUALLY);
+  expect(await fetch('h2')).toBe('');
+  const { length } = packets;
+  await vi.waitFor(() => expect(packets.includes('public-control', length)).toBe(true), EVENTUALLY);
+  expect(packets.includes('confidential')).toBe(false);
+  await fixture.dockerOk('h1', 'service rm site control');
 }
 
 async function checkRotation(fixture: LabFixture): Promise<void> {
