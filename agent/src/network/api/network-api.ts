@@ -48,7 +48,7 @@ export interface NetworkApi {
 
   /** Absent in a simulation. */
   readonly encryption?: {
-    labels(): EncryptionStatus['labels'];
+    labels(): Readonly<Record<string, string>>;
     /** `isConnected` returns whether this node has a session with the leader. */
     watch(listener: (status: EncryptionStatus) => void, isConnected: () => boolean): void;
   };
