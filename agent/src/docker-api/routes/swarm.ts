@@ -136,7 +136,7 @@ async function replaceFirstRoot(context: DockerApiContext, body: CaChange): Prom
   await onManager(context, { kind: 'swarm' }, async (swarm) => {
     let { rotation } = await swarm.call('rotateCa', { body });
     const isComplete = async (): Promise<boolean> => {
-      ({ rotation } = await swarm.call('getCaStatus'));
+      rotation &&= (await swarm.call('getCaStatus')).rotation;
       return rotation === undefined;
     };
     if (!(await pollUntil(isComplete, { timeoutMs: INIT_ROTATION_TIMEOUT_MS, intervalMs: 100 }))) {
