@@ -3,8 +3,8 @@ import { volumeOptionsDigest, volumeStorageOf, sessionSupports } from '@skep/mod
 import { NodeVolume, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
 
 import type { EngineEvent, EventApi } from '../engine/api/engine-api.ts';
+import { hasEntries } from '../process/optional-files.ts';
 import type { LocalVolumes } from './local/local-volumes.ts';
-import { hasEntries } from './local/volume-layout.ts';
 import type { VolumeRecord } from './local/volume-records.ts';
 
 const EMPTY_CHECK_MS = 2_000;

@@ -1,8 +1,8 @@
-import { existsSync, opendirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
-import { isErrno, syncDirectory } from '@skep/io/fs';
+import { syncDirectory } from '@skep/io/fs';
 
 /** Identifies one volume of one move or restore. */
 export interface TransferredVolume {
@@ -44,20 +44,6 @@ export function stagingPaths(root: string, { transferId, volume }: TransferredVo
 
 export const isStaged = ({ data, complete }: StagingPaths): boolean =>
   existsSync(complete) && existsSync(data);
-
-/** A directory that cannot be read counts as not empty, so that it is never overwritten or ignored. */
-export function hasEntries(path: string): boolean {
-  try {
-    const directory = opendirSync(path, { bufferSize: 1 });
-    try {
-      return directory.readSync() !== null;
-    } finally {
-      directory.closeSync();
-    }
-  } catch (error) {
-    return !isErrno(error, 'ENOENT');
-  }
-}
 
 /** The three directories of a commit: `staged` becomes `live`, and `live` becomes `replaced`. */
 export interface Swap {

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { SwarmError } from '@skep/kernel';
 
 import type { StateDb } from '../../engine/state/state-db.ts';
+import { hasEntries } from '../../process/optional-files.ts';
 import type { VolumePlugin } from '../plugin/plugin-storage.ts';
 import {
   completeSwap,
-  hasEntries,
   isStaged,
   revertSwap,
   stagingPaths,
