@@ -54,7 +54,7 @@ const DAY_MS = 86_400_000;
 const WARNING_MS_MAX = 30 * DAY_MS;
 /** A certificate for a shorter period is meant to expire. */
 const LIFETIME_MS_MIN = 7 * DAY_MS;
-/** Nothing removes an expired certificate, and one that nobody has missed for this long is unused. */
+/** Expired certificates are not deleted automatically, so their alert ends after this period. */
 const EXPIRED_MS_MAX = 7 * DAY_MS;
 
 /** Returns the problem of a client certificate that is in the last quarter of its lifetime, or has just expired. */

@@ -14,7 +14,7 @@ import {
   until,
 } from '../testing/installed-host.ts';
 
-/** Skep beside a real Docker Swarm. Docker's routing mesh needs IPVS, which the virtual machine has. */
+/** Runs Skep and Docker Swarm on one host. Docker's routing mesh needs IPVS, which the virtual machine has. */
 const CLIENT = 'skep-test-client';
 const GATEWAY = '10.98.0.1';
 
@@ -37,7 +37,7 @@ const servers = (): Promise<string[]> =>
 const untilServedBy = (name: string): Promise<void> =>
   until(`a response from ${name}`, async () => (await servers()).every((each) => each === name));
 
-describe.skipIf(installSkipReason() !== undefined)('beside Docker Swarm', () => {
+describe.skipIf(installSkipReason() !== undefined)('with Docker Swarm', () => {
   beforeAll(async () => {
     await shell(`ip netns add ${CLIENT}
       ip link add lan0 up type veth peer name eth0 netns ${CLIENT}
