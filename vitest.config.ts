@@ -23,6 +23,8 @@ export default defineConfig({
   test: {
     testTimeout: 30_000,
     hookTimeout: 30_000,
+    // A busy machine can pause a worker for longer than the default of 1 s.
+    expect: { poll: { timeout: 10_000 } },
     fsModuleCache: true,
     // The console's build inlines this value.
     env: { CONSOLE_ENDPOINTS: endpointTable() },

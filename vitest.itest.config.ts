@@ -29,5 +29,7 @@ export default defineConfig({
     sequence: { sequencer: ListedOrder },
     testTimeout: 120_000,
     hookTimeout: 180_000,
+    // The default of 1 s is less than a process takes to start on a busy machine.
+    expect: { poll: { timeout: 30_000 } },
   },
 });

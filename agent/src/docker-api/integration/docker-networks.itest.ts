@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
 import { SwarmdFixture, hasDockerCli } from '../testing/swarmd-fixture.ts';
 
@@ -41,13 +41,23 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     `timeout 3 busybox nc -w 2 ${address} ${String(port)} </dev/null 2>&1`;
   const addressOf = (container: string, network: string): Promise<string> =>
     host.ok('inspect', '-f', `{{(index .NetworkSettings.Networks "${network}").IPAddress}}`, container);
-  /** Starts a UDP echo server in a container's network namespace. */
-  const startUdpEcho = async (container: string, port: number): Promise<() => Promise<void>> => {
+  /** Starts a UDP echo server in a container's network namespace, and waits until it listens. */
+  const startUdpEcho = async (container: string, port: number): Promise<void> => {
     const pid = await host.ok('inspect', '-f', '{{.State.Pid}}', container);
     const script =
-      "const s = require('dgram').createSocket('udp6'); s.bind(+process.argv[1]);" +
+      "const s = require('dgram').createSocket('udp6'); s.bind(+process.argv[1], () => console.log('listening'));" +
       "s.on('message', (m, from) => s.send('echo ' + m, from.port, from.address))";
-    return host.inNamespaces('nsenter', ['-t', pid, '-n', process.execPath, '-e', script, String(port)]).stop;
+    const server = host.inNamespaces('nsenter', [
+      '-t',
+      pid,
+      '-n',
+      process.execPath,
+      '-e',
+      script,
+      String(port),
+    ]);
+    onTestFinished(server.stop);
+    await expect.poll(server.output).toContain('listening');
   };
   /** Sends a datagram from the external host and returns the reply. */
   const sendDatagram = (address: string, port: number): string =>
@@ -56,7 +66,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         'const [host, port] = process.argv.slice(1);' +
         'const s = require("dgram").createSocket(host.includes(":") ? "udp6" : "udp4");' +
         's.on("message", (m) => { console.log(String(m)); process.exit(); });' +
-        `s.send("ask", +port, host); setTimeout(() => process.exit(), 1000)' ${address} ${String(port)}`,
+        `s.send("ask", +port, host); setTimeout(() => process.exit(), 20000)' ${address} ${String(port)}`,
     );
   /** Returns the image and command of a container that sends `word` to every client. */
   const sender = (word: string): string[] => [
@@ -449,15 +459,14 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
 
     test('support TCP and UDP on the same port', async () => {
       await host.ok('run', '-d', '--name', 'both', '-p', '5353:53/udp', '-p', '5353:80', ...sender('tcp'));
-      const stop = await startUdpEcho('both', 53);
+      onTestFinished(() => host.ok('rm', '-f', 'both').then(() => undefined));
+      await startUdpEcho('both', 53);
       expect((await host.ok('port', 'both')).split('\n').sort()).toEqual([
         '53/udp -> 0.0.0.0:5353',
         '80/tcp -> 0.0.0.0:5353',
       ]);
       await expect.poll(() => outside(read('10.99.0.1', 5353)), POLL).toBe('tcp');
-      await expect.poll(() => sendDatagram('10.99.0.1', 5353)).toBe('echo ask');
-      await stop();
-      await host.ok('rm', '-f', 'both');
+      expect(sendDatagram('10.99.0.1', 5353)).toBe('echo ask');
     });
 
     test('support port ranges, and use a free port of a host range', async () => {
