@@ -1,4 +1,4 @@
-import type { Page, WebSocket } from '@playwright/test';
+import type { Page, Request, WebSocket } from '@playwright/test';
 
 import type { Task } from '@skep/model';
 
@@ -18,6 +18,8 @@ const CHANGES_EACH = 20;
 const BYTES_PER_CHANGE = 1_024;
 /** One commit for the message, and up to two for cascading state updates. */
 const COMMITS_PER_MESSAGE = 3;
+/** Longer than the 300 ms by which React delays the content of a Suspense boundary. */
+const QUIET_MS = 500;
 
 interface Burst {
   readonly messages: readonly string[];
@@ -31,9 +33,22 @@ const isChange = (text: string | Buffer) => text.includes('"t":"delta"');
 async function openTracked(page: Page, path: string): Promise<WebSocket> {
   await trackRenders(page);
   const opened = page.waitForEvent('websocket');
+  const requests = new Set<Request>();
+  page.on('request', (request) => requests.add(request));
+  page.on('requestfinished', (request) => requests.delete(request));
+  page.on('requestfailed', (request) => requests.delete(request));
   await openLive(page, path);
-  // Wait for one-time requests, such as usage, whose responses also cause renders.
-  await page.waitForLoadState('networkidle');
+  // Lazy panels and their requests also cause renders. On a busy machine, they start after `networkidle`.
+  await expect
+    .poll(
+      async () => {
+        const before = requests.size;
+        const { regions } = await takeRenders(page, QUIET_MS);
+        return { regions, requests: before + requests.size };
+      },
+      { timeout: 120_000 },
+    )
+    .toEqual({ regions: [], requests: 0 });
   return opened;
 }
 

@@ -82,12 +82,12 @@ export async function trackRenders(page: Page): Promise<void> {
   await page.addInitScript(installRenderHook);
 }
 
-/** Returns and resets the renders recorded up to the next frame. */
-export function takeRenders(page: Page): Promise<Renders> {
-  return page.evaluate(async () => {
+/** Returns and resets the renders recorded up to the next frame after `delayMs`. The page's earlier timers run first. */
+export function takeRenders(page: Page, delayMs = 0): Promise<Renders> {
+  return page.evaluate(async (ms) => {
     await new Promise((resolve) => {
-      requestAnimationFrame(() => requestAnimationFrame(resolve));
+      setTimeout(() => requestAnimationFrame(() => requestAnimationFrame(resolve)), ms);
     });
     return (window as unknown as { readonly takeRenders: () => Renders }).takeRenders();
-  });
+  }, delayMs);
 }
