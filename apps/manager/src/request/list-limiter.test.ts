@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ListLimiter } from './list-limiter.ts';
 
 test('limits concurrency, queues in FIFO order and rejects when the queue is full', async () => {
-  const limiter = new ListLimiter({ running: 1, waiting: 2 });
+  const limiter = new ListLimiter({ running: 1, waiting: 2, queueTimeoutMs: 60_000 });
   const releaseFirst = await limiter.acquire();
   const order: string[] = [];
   const second = limiter.acquire().then((release) => {
@@ -27,4 +27,16 @@ test('limits concurrency, queues in FIFO order and rejects when the queue is ful
   (await third)();
   expect(order).toEqual(['second', 'third']);
   (await limiter.acquire())();
+});
+
+test('rejects a request that has waited too long, and gives the slot to a later one', async () => {
+  const limiter = new ListLimiter({ running: 1, waiting: 1, queueTimeoutMs: 5 });
+  const release = await limiter.acquire();
+  await expect(limiter.acquire()).rejects.toMatchObject({
+    code: 'resource_exhausted',
+    details: { retryAfterSeconds: 2 },
+  });
+  const later = limiter.acquire();
+  release();
+  await expect(later).resolves.toBeTypeOf('function');
 });

@@ -5,6 +5,8 @@ export interface ListLimits {
   readonly running: number;
   /** Maximum number of queued requests. Further ones are rejected. */
   readonly waiting: number;
+  /** A request is rejected after this time in the queue, so that its client gets a response before it times out. */
+  readonly queueTimeoutMs: number;
 }
 
 const RETRY_AFTER_SECONDS = 2;
@@ -15,7 +17,8 @@ const RETRY_AFTER_SECONDS = 2;
  */
 export class ListLimiter {
   readonly #limits: ListLimits;
-  readonly #waiting: (() => void)[] = [];
+  /** In order of arrival. */
+  readonly #waiting = new Set<() => void>();
   #running = 0;
 
   constructor(limits: ListLimits) {
@@ -24,22 +27,11 @@ export class ListLimiter {
 
   /**
    * Waits for a slot and returns the function that releases it.
-   * @throws SwarmError `resource_exhausted` (with `retryAfterSeconds`) if the queue is full.
+   * @throws SwarmError `resource_exhausted` (with `retryAfterSeconds`) if the queue is full or too slow.
    */
   async acquire(): Promise<() => void> {
     if (this.#running >= this.#limits.running) {
-      if (this.#waiting.length >= this.#limits.waiting) {
-        throw new SwarmError(
-          'resource_exhausted',
-          'too many concurrent requests for large lists; try again',
-          {
-            details: { retryAfterSeconds: RETRY_AFTER_SECONDS },
-          },
-        );
-      }
-      await new Promise<void>((resolve) => {
-        this.#waiting.push(resolve);
-      });
+      await this.#waitInQueue();
     } else {
       this.#running += 1;
     }
@@ -52,13 +44,37 @@ export class ListLimiter {
     };
   }
 
+  async #waitInQueue(): Promise<void> {
+    if (this.#waiting.size >= this.#limits.waiting) {
+      throw busy();
+    }
+    await new Promise<void>((resolve, reject) => {
+      const admit = (): void => {
+        this.#waiting.delete(admit);
+        clearTimeout(timer);
+        setImmediate(resolve);
+      };
+      const timer = setTimeout(() => {
+        this.#waiting.delete(admit);
+        reject(busy());
+      }, this.#limits.queueTimeoutMs);
+      this.#waiting.add(admit);
+    });
+  }
+
   /** Hands the slot to the next request in the queue. */
   #release(): void {
-    const next = this.#waiting.shift();
+    const [next] = this.#waiting;
     if (next === undefined) {
       this.#running -= 1;
     } else {
-      setImmediate(next);
+      next();
     }
   }
+}
+
+function busy(): SwarmError {
+  return new SwarmError('resource_exhausted', 'too many concurrent requests for large lists; try again', {
+    details: { retryAfterSeconds: RETRY_AFTER_SECONDS },
+  });
 }

@@ -18,11 +18,13 @@ import { ListLimiter } from './list-limiter.ts';
 const LONG_TASKS = 2000;
 /** A slow client holds its slot for at most this long. */
 const SLOT_MS = 5000;
+/** Shorter than the 30 seconds that a follower waits for the leader's response. */
+const QUEUE_TIMEOUT_MS = 20_000;
 
 /** Limits the concurrency of large task lists, the only lists that grow with the cluster's workload. */
 @Injectable()
 export class LongListInterceptor implements NestInterceptor {
-  readonly #limiter = new ListLimiter({ running: 2, waiting: 100 });
+  readonly #limiter = new ListLimiter({ running: 2, waiting: 100, queueTimeoutMs: QUEUE_TIMEOUT_MS });
 
   constructor(@Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane) {}
 
