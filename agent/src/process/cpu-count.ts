@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
 /** Counts the online CPUs. `os.cpus()` also reads the frequency of each one, which blocks the thread on a large host. */
-export function onlineCpuCount(): number {
-  return readFileSync('/proc/stat', 'latin1').match(/^cpu\d/gm)?.length ?? 1;
+export function onlineCpuCount(procStat = readFileSync('/proc/stat', 'latin1')): number {
+  return procStat.match(/^cpu\d/gm)?.length ?? 1;
 }

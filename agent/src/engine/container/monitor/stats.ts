@@ -14,9 +14,9 @@ const NANOS_PER_MICRO = 1000;
 
 /** Reads a usage sample from a running container's cgroup and network namespace. Unavailable counters are 0. */
 export async function readStats(host: CgroupHost, cgroupsPath: string, pid: number): Promise<ContainerStats> {
-  const [group, hostCpuNano, interfaces] = await Promise.all([
+  const [group, procStat, interfaces] = await Promise.all([
     host.version === 2 ? readVersion2(host, cgroupsPath) : readVersion1(host, cgroupsPath),
-    readHostCpu(),
+    readOptional('/proc/stat'),
     readInterfaces(pid),
   ]);
   const limit = group.memoryLimitBytes;
@@ -24,8 +24,8 @@ export async function readStats(host: CgroupHost, cgroupsPath: string, pid: numb
     ...group,
     memoryLimitBytes: limit <= 0 || limit > totalmem() ? totalmem() : limit,
     timeMs: Date.now(),
-    hostCpuNano,
-    onlineCpus: onlineCpuCount(),
+    hostCpuNano: parseHostCpuNano(procStat),
+    onlineCpus: onlineCpuCount(procStat),
     interfaces,
   };
 }
@@ -119,8 +119,8 @@ function sumIo(operations: readonly (readonly [string, number])[]): {
   return { blockReadBytes: sum('r'), blockWriteBytes: sum('w') };
 }
 
-async function readHostCpu(): Promise<number> {
-  const first = (await readOptional('/proc/stat')).split('\n', 1)[0] ?? '';
+function parseHostCpuNano(procStat: string): number {
+  const first = procStat.split('\n', 1)[0] ?? '';
   // user nice system idle iowait irq softirq steal. Guest time is included in user.
   const fields = first.trim().split(/\s+/).slice(1, 9).map(Number);
   return fields.reduce((sum, ticks) => sum + ticks, 0) * NANOS_PER_TICK;
