@@ -91,10 +91,12 @@ export class Worker {
       this.setCondition('portConflict', portConflictParams(held)),
     );
     options.networks.encryption?.watch(
-      ({ isUnpublished, failed, blocked }) => {
+      ({ hasNewLabels, isUnpublished, failed, blocked }) => {
         this.setCondition('encryptionFailed', failed);
         this.setCondition('encryptionBlocked', blocked);
-        this.#descriptions.report({ isForced: isUnpublished });
+        if (hasNewLabels || isUnpublished) {
+          this.#descriptions.report({ isForced: isUnpublished });
+        }
       },
       () => this.isConnected,
     );

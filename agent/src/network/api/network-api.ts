@@ -64,6 +64,8 @@ export interface NetworkApi {
 
 /** The state of this node's WireGuard tunnel. */
 export interface EncryptionStatus {
+  /** The engine labels have changed since the previous status. */
+  readonly hasNewLabels: boolean;
   /** The leader distributes another key, so the node description must be sent again. */
   readonly isUnpublished: boolean;
   /** The parameters of the conditions `encryptionFailed` and `encryptionBlocked`. */

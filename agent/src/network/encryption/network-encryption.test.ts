@@ -118,17 +118,22 @@ afterEach(async () => {
   rmSync(root, { recursive: true });
 });
 
-test('nodes that all start at the same instant rotate and stay linked, although the leader is gone', async () => {
-  await startNodes(4);
-  const before = publishedKeys();
-  // The first attempts collide. Later draws follow the golden ratio, which spreads them evenly.
-  let draws = -4;
-  vi.spyOn(Math, 'random').mockImplementation(() => (Math.max(0, (draws += 1)) * 0.618) % 1);
-  await distribute({ generation: 1 });
-  await vi.advanceTimersByTimeAsync(60_000);
-  expect(new Set([...before, ...publishedKeys()]).size).toBe(8);
-  expect(nodes.map((node) => nodes.filter((peer) => node.isLinkedTo(peer)).length)).toEqual([3, 3, 3, 3]);
-});
+test.each([2, 3, 4])(
+  '%i nodes that start at the same instant rotate and stay linked without a leader',
+  async (count) => {
+    await startNodes(count);
+    const before = publishedKeys();
+    // The first attempts collide. Later draws follow the golden ratio, which spreads them evenly.
+    let draws = -count;
+    vi.spyOn(Math, 'random').mockImplementation(() => (Math.max(0, (draws += 1)) * 0.618) % 1);
+    await distribute({ generation: 1 });
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(new Set([...before, ...publishedKeys()]).size).toBe(2 * count);
+    expect(nodes.map((node) => nodes.filter((peer) => node.isLinkedTo(peer)).length)).toEqual(
+      nodes.map(() => count - 1),
+    );
+  },
+);
 
 test('a node without managers follows several rotations, also after its restart', async () => {
   const [a, b] = await startNodes(2);
@@ -202,4 +207,19 @@ test('wakes up every second only while there is a tunnel', async () => {
   expect(await untilNextTimer()).toBe(15_000);
   await distribute();
   expect(await untilNextTimer()).toBe(1000);
+});
+
+test('reports new labels after a rotation, but not after each reconcile pass', async () => {
+  const [a] = await startNodes(2);
+  let changes = 0;
+  a.encryption.watch(
+    ({ hasNewLabels }) => (changes += Number(hasNewLabels)),
+    () => true,
+  );
+  await distribute();
+  await distribute();
+  expect(changes).toBe(1);
+  await distribute({ to: [a], generation: 1 });
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(changes).toBe(2);
 });

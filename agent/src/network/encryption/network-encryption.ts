@@ -9,11 +9,12 @@ import type { EncryptionStatus } from '../api/network-api.ts';
 import { StateFile } from '../state/state-file.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 import { AnnouncedKeys, pruneAnnouncedKeys, recordSwitch, withAnnouncedKeys } from './announced-keys.ts';
+import { KeyRotator } from './key-rotator.ts';
 import { KeyPair, isRotationDue, newKeyPair } from './node-keys.ts';
 import { RotationChannel, type KeySwitch } from './rotation-channel.ts';
-import { SilentPeers, hasSession } from './silent-peers.ts';
+import { SilentPeers } from './silent-peers.ts';
 import { TunnelDevice, type TunnelDeviceOptions } from './tunnel-device.ts';
-import type { TunnelPeer, TunnelPlan } from './tunnel-plan.ts';
+import { formatPeers, type TunnelPeer, type TunnelPlan } from './tunnel-plan.ts';
 
 /** A deleted device or a dead wireguard-go is noticed within one tick. */
 const TICK_MS = 1000;
@@ -24,10 +25,6 @@ const CHECK_MS = 15_000;
  * this node starts the handshake. In the other order, this node would drop them.
  */
 const FOLLOW_DELAY_MS = 20;
-/** Peers rotate one at a time, so each attempt starts at a random time within this many milliseconds per peer. */
-const ROTATION_SPREAD_MS = 500;
-const ROTATION_RETRY_MS = 3000;
-const NAMES_MAX = 4;
 const DISABLED = 'wireguard-port of swarmd is 0; set it to a free UDP port';
 
 export interface NetworkEncryptionOptions extends TunnelDeviceOptions {
@@ -49,12 +46,11 @@ export class NetworkEncryption {
   });
   readonly #silentPeers = new SilentPeers();
   readonly #mutex = new Mutex();
+  readonly #rotator: KeyRotator;
   #key: KeyPair;
   #isStored: boolean;
   #announced: AnnouncedKeys;
   #storedAnnounced: AnnouncedKeys;
-  /** Set while a rotation is due: the time of the next attempt, and the peers that the last one waited for. */
-  #rotation: { readonly atMs: number; readonly waitsFor: string } | undefined;
   #self: WireGuardPeer | undefined;
   #plan: TunnelPlan | undefined;
   /** Why this node cannot have a tunnel. */
@@ -63,6 +59,7 @@ export class NetworkEncryption {
   #failure: string | undefined;
   #silent: readonly TunnelPeer[] = [];
   #listener: ((status: EncryptionStatus) => void) | undefined;
+  #reportedLabels: Record<string, string> | undefined;
   #isConnected = (): boolean => false;
   #timer: NodeJS.Timeout | undefined;
   #ticks = 0;
@@ -78,6 +75,15 @@ export class NetworkEncryption {
     const stored = this.#read(this.#keyFile);
     this.#key = stored ?? newKeyPair(Date.now(), 0);
     this.#isStored = stored !== undefined;
+    this.#rotator = new KeyRotator({
+      channel: this.#channel,
+      logger: options.logger,
+      isDue: () =>
+        !this.#isClosed && this.#plan !== undefined && this.#isRotationDue() && this.#device.exists,
+      peers: () => this.#peers(),
+      observe: () => this.#mutex.run(() => this.#device.observe()),
+      switchKey: () => this.#mutex.run(() => this.#switchKey()),
+    });
   }
 
   /** Checks whether this host can encrypt. A tunnel from before a restart is not touched. */
@@ -105,6 +111,7 @@ export class NetworkEncryption {
 
   watch(listener: (status: EncryptionStatus) => void, isConnected: () => boolean): void {
     this.#listener = listener;
+    this.#reportedLabels = undefined;
     this.#isConnected = isConnected;
   }
 
@@ -230,33 +237,6 @@ export class NetworkEncryption {
     return true;
   }
 
-  /** Rotates the key of a tunnel once every peer that has a session is ready to follow. The others get it from the leader. */
-  async #rotateIfDue(): Promise<void> {
-    if (this.#isClosed || this.#plan === undefined || !this.#isRotationDue() || !this.#device.exists) {
-      this.#rotation = undefined;
-      return;
-    }
-    const spreadMs = Math.random() * (this.#plan.peers?.length ?? 0) * ROTATION_SPREAD_MS;
-    const rotation = (this.#rotation ??= { atMs: performance.now() + spreadMs, waitsFor: '' });
-    if (performance.now() < rotation.atMs) {
-      return;
-    }
-    const state = await this.#mutex.run(() => this.#device.observe());
-    if (this.#channel.isPeerRotating) {
-      return;
-    }
-    const connected = this.#peers().filter((peer) => hasSession(peer, state, Date.now()));
-    const pending = await this.#channel.whenReady(
-      connected.map(({ address }) => address),
-      () => this.#mutex.run(() => this.#switchKey()),
-    );
-    const waitsFor = formatPeers(connected.filter(({ address }) => pending.has(address)));
-    if (waitsFor !== '' && waitsFor !== rotation.waitsFor) {
-      this.#options.logger.warn({ peers: waitsFor }, 'the WireGuard key rotation waits for swarmd on peers');
-    }
-    this.#rotation = { atMs: performance.now() + ROTATION_RETRY_MS + spreadMs, waitsFor };
-  }
-
   async #switchKey(): Promise<void> {
     const from = this.#key.publicKey;
     if (this.#isClosed || !this.#isRotationDue() || !this.#replaceKey()) {
@@ -298,7 +278,7 @@ export class NetworkEncryption {
         this.#timer = undefined;
         this.#mutex
           .run(() => this.#tick())
-          .then(() => this.#rotateIfDue())
+          .then(() => this.#rotator.rotateIfDue())
           .catch((err: unknown) => {
             this.#options.logger.warn({ err }, 'failed to check the WireGuard tunnel');
           })
@@ -332,7 +312,11 @@ export class NetworkEncryption {
   #notify(isRetryDue: boolean): void {
     const cause = this.#plan === undefined ? undefined : (this.#failure ?? this.#obstacle);
     const peers = formatPeers(this.#silent);
+    const labels = this.labels();
+    const hasNewLabels = !isDeepEqual(labels, this.#reportedLabels);
+    this.#reportedLabels = labels;
     this.#listener?.({
+      hasNewLabels,
       isUnpublished: isRetryDue && this.#self !== undefined && this.#self.publicKey !== this.#key.publicKey,
       failed: cause === undefined ? undefined : { cause },
       blocked: peers === '' ? undefined : { peers: peers.slice(0, 1024), port: String(this.#options.port) },
@@ -348,10 +332,4 @@ export class NetworkEncryption {
       return undefined;
     }
   }
-}
-
-function formatPeers(peers: readonly TunnelPeer[]): string {
-  const names = peers.map(({ hostname, address, port }) => `${hostname} (${address}:${String(port)})`);
-  const rest = names.length - NAMES_MAX;
-  return [...names.slice(0, NAMES_MAX), ...(rest > 0 ? [`+${String(rest)}`] : [])].join(', ');
 }

@@ -1,9 +1,10 @@
-import { closeSync, existsSync, writeFileSync } from 'node:fs';
+import { closeSync, writeFileSync } from 'node:fs';
 
 import type { Logger } from 'pino';
 
 import { mountDetached } from '../../process/detached-mount.ts';
 import type { KernelOp } from '../kernel/reconcile.ts';
+import { isKernelWireGuardLoaded } from './tunnel-device.ts';
 
 /** Long enough for wireguard-go to decrypt the next packet. */
 const GRO_FLUSH_TIMEOUT_NS = 100_000;
@@ -19,7 +20,7 @@ export function enableReceiveBatching(additions: readonly KernelOp[], logger: Pi
       ? [object.name]
       : [],
   );
-  if (devices.length === 0 || existsSync('/sys/module/wireguard')) {
+  if (devices.length === 0 || isKernelWireGuardLoaded()) {
     return;
   }
   // /sys shows the devices of the namespace that mounted it, which may not be ours.

@@ -147,7 +147,7 @@ export class TunnelDevice {
   }
 
   async #hasKernelSupport(): Promise<boolean> {
-    if (existsSync('/sys/module/wireguard')) {
+    if (isKernelWireGuardLoaded()) {
       return true;
     }
     // Creating a device loads the module.
@@ -243,6 +243,11 @@ async function waitUntil(failure: string, isDone: () => boolean | Promise<boolea
   if (!(await pollUntil(isDone, { timeoutMs: START_TIMEOUT_MS, intervalMs: POLL_MS }))) {
     throw new SwarmError('deadline_exceeded', `${failure} within ${String(START_TIMEOUT_MS / 1000)}s`);
   }
+}
+
+/** A device uses the kernel's WireGuard if it is loaded, and wireguard-go otherwise. */
+export function isKernelWireGuardLoaded(): boolean {
+  return existsSync('/sys/module/wireguard');
 }
 
 function isInstalled(command: string): boolean {

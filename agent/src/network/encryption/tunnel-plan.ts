@@ -62,3 +62,12 @@ export function planTunnel(
     peers: cluster.wireguardPeers && [...byAddress.values()],
   };
 }
+
+const NAMES_MAX = 4;
+
+/** Lists the first few peers, for a message. */
+export function formatPeers(peers: readonly TunnelPeer[]): string {
+  const names = peers.map(({ hostname, address, port }) => `${hostname} (${address}:${String(port)})`);
+  const rest = names.length - NAMES_MAX;
+  return [...names.slice(0, NAMES_MAX), ...(rest > 0 ? [`+${String(rest)}`] : [])].join(', ');
+}
