@@ -21,6 +21,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'sched.volumeAmbiguous': ['swarm volume use {volume} --node NODE'],
   'sched.volumeStale': ['swarm volume inspect {volume}'],
   'sched.volumeMissing': ['swarm volume restore {volume}'],
+  'sched.volumeNotShared': ['swarm volume inspect {volume}'],
   'sched.volumeSplit': ['swarm volume move {other} --from {otherNode} --to {node}'],
   'sched.volumeMoving': ['swarm volume transfers'],
   'sched.volumeRestoring': ['swarm volume transfers'],

@@ -39,6 +39,8 @@ export const en = {
     'sched.volumeAmbiguous': 'Volume {volume} has different copies on {nodes}.',
     'sched.volumeStale': 'The copy of volume {volume} on {nodes} is stale.',
     'sched.volumeMissing': 'External volume {volume} does not exist on any node.',
+    'sched.volumeNotShared':
+      'Shared volume {volume} exists only on {nodes}, so this node would create an empty one.',
     'sched.volumeSplit': 'Volume {volume} is on {node}, but volume {other} is on {otherNode}.',
     'sched.volumeMoving': 'Volume {volume} is being moved to {node}.',
     'sched.volumeRestoring': 'Volume {volume} is being restored on {node}.',
@@ -179,6 +181,8 @@ export const en = {
     'sched.volumeStale':
       'Find the current copy, or restore the volume from a backup. “swarm volume use” selects a stale copy, without the later writes.',
     'sched.volumeMissing': 'Create the volume on a node, or restore it from a backup.',
+    'sched.volumeNotShared':
+      'Add the driver and its options to the mount, or create the volume on this node.',
     'sched.volumeSplit': 'Move one of the volumes so that both are on the same node.',
     'sched.volumeMoving': 'No action is needed. The task starts when the move finishes.',
     'sched.volumeRestoring': 'No action is needed. The task starts when the restore finishes.',

@@ -36,6 +36,8 @@ export const fr: Texts = {
     'sched.volumeAmbiguous': 'Le volume {volume} a des copies différentes sur {nodes}.',
     'sched.volumeStale': 'La copie du volume {volume} sur {nodes} est obsolète.',
     'sched.volumeMissing': 'Le volume externe {volume} n’existe sur aucun nœud.',
+    'sched.volumeNotShared':
+      'Le volume partagé {volume} n’existe que sur {nodes} ; ce nœud créerait un volume vide.',
     'sched.volumeSplit': 'Le volume {volume} est sur {node}, mais le volume {other} est sur {otherNode}.',
     'sched.volumeMoving': 'Le volume {volume} est en cours de déplacement vers {node}.',
     'sched.volumeRestoring': 'Le volume {volume} est en cours de restauration sur {node}.',
@@ -187,6 +189,7 @@ export const fr: Texts = {
     'sched.volumeStale':
       'Retrouvez la copie à jour, ou restaurez le volume depuis une sauvegarde. « swarm volume use » sélectionne une copie obsolète, sans les écritures ultérieures.',
     'sched.volumeMissing': 'Créez le volume sur un nœud, ou restaurez-le depuis une sauvegarde.',
+    'sched.volumeNotShared': 'Ajoutez le pilote et ses options au montage, ou créez le volume sur ce nœud.',
     'sched.volumeSplit': 'Déplacez l’un des volumes pour que les deux soient sur le même nœud.',
     'sched.volumeMoving': 'Aucune action n’est requise. La tâche démarre à la fin du déplacement.',
     'sched.volumeRestoring': 'Aucune action n’est requise. La tâche démarre à la fin de la restauration.',

@@ -93,6 +93,11 @@ function locateAbsent(index: VolumeIndex, { service, claim }: SlotClaim, stale: 
   if (claim.isExternal && !claim.isPerNode && !isFailoverEnabled(index.tx)) {
     return { wait: WAIT.missing(claim.name) };
   }
+  // Only a global task gets here while other nodes have the volume. Its node would create a plain directory.
+  const shared = index.copies(claim.name).filter(({ observed }) => observed?.storage === 'network');
+  if (shared.length > 0 && isNodeLocal(claim) && !isFailoverEnabled(index.tx)) {
+    return { wait: WAIT.notShared(claim.name, shared) };
+  }
   const isUnsearched =
     isDataDirectory(claim.name) && isNodeLocal(claim) && !isGlobal(service) && !index.isKnown(claim.name);
   return isUnsearched ? { wait: WAIT.searching(claim.name) } : {};

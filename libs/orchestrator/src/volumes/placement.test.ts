@@ -153,6 +153,22 @@ describe('a volume that exists before its service', () => {
     cluster.setNode('c', 'drain');
     expect(cluster.nodesOf('db')).toEqual([]);
   });
+
+  test('with network options is not replaced by a local volume for a global service', () => {
+    const cluster = new VolumeCluster();
+    const network: Partial<ObservedVolume> = { storage: 'network' };
+    cluster.report('b', { data: network });
+    cluster.report('c', { data: network });
+    cluster.deploy(db({ mode: { type: 'global' } }));
+    expect(cluster.nodesOf('db').toSorted()).toEqual(['b', 'c']);
+    expect(cluster.tasksBySlot('db').get('a')?.status.reason).toEqual({
+      code: 'sched.volumeNotShared',
+      params: { volume: 'data', nodes: 'host-b, host-c' },
+    });
+    cluster.report('a', { data: network });
+    cluster.settle();
+    expect(cluster.nodesOf('db').toSorted()).toEqual(['a', 'b', 'c']);
+  });
 });
 
 describe('services that share a volume', () => {

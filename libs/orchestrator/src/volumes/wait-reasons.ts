@@ -61,6 +61,10 @@ export const WAIT = {
   },
   missing: (volume: string): Explanation =>
     waiting('volumeMissing', { volume }, `external volume ${volume} does not exist`),
+  notShared(volume: string, copies: readonly Volume[]): Explanation {
+    const nodes = nodeNames(copies);
+    return waiting('volumeNotShared', { volume, nodes }, `shared volume ${volume} exists only on ${nodes}`);
+  },
   split(one: Volume, other: Volume): Explanation {
     const params = { volume: one.name, node: one.nodeName, other: other.name, otherNode: other.nodeName };
     const text = `volume ${one.name} is on ${one.nodeName}, but ${other.name} is on ${other.nodeName}`;
