@@ -65,3 +65,12 @@ test('an older node is promoted while no such feature is used, and blocks them b
   promote();
   expect(() => apply(ENCRYPTED)).toThrow('on all managers: upgrade host-a');
 });
+
+test('a manager that has not reported its level yet is not described as outdated', () => {
+  const { apply } = setUp(SESSION_LEVEL);
+  const manager = { raftId: 2, addr: '10.0.0.2:2377', reachability: 'reachable', isLeader: false } as const;
+  apply((tx) => tx.patch('node', 'a', { manager }));
+  expect(() => apply(ENCRYPTED)).toThrow('host-a did not report it yet; try again');
+  apply((tx) => tx.patch('node', 'a', { manager: { ...manager, apiUrl: 'https://10.0.0.2:9443' } }));
+  expect(() => apply(ENCRYPTED)).toThrow('on all managers: upgrade host-a');
+});

@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { supports, type ManagerFeature, type Node, type SessionFeature } from '@skep/model';
+import { sessionLevelOf, supports, type ManagerFeature, type Node, type SessionFeature } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { nameOfNode } from './node-name.ts';
@@ -40,6 +40,16 @@ function isManagerWithout(node: Node, feature: ManagerFeature): boolean {
   );
 }
 
+/** A new manager announces its address and level after it has joined the Raft group. One of 0.1.0 has no level. */
+function isLevelPending({ manager, description }: Node): boolean {
+  return (
+    manager !== undefined &&
+    manager.level === undefined &&
+    manager.apiUrl === undefined &&
+    sessionLevelOf(description) > 0
+  );
+}
+
 function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
   return tx
     .list('node')
@@ -55,11 +65,16 @@ function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
  */
 export function assertManagersSupport(tx: ReadTx, feature: ManagerFeature, subject: string): void {
   const old = managersWithout(tx, feature);
-  if (old.length > 0) {
-    throw new SwarmError(
-      'failed_precondition',
-      `${subject} require a newer version of Skep on all managers: upgrade ${old.join(', ')}, then try again`,
-      { details: { nodes: old } },
-    );
+  if (old.length === 0) {
+    return;
   }
+  const joining = new Set(tx.list('node').filter(isLevelPending).map(nameOfNode));
+  const names = old.join(', ');
+  throw new SwarmError(
+    'failed_precondition',
+    old.every((name) => joining.has(name))
+      ? `${subject} require the version of all managers, and ${names} did not report it yet; try again in a moment`
+      : `${subject} require a newer version of Skep on all managers: upgrade ${names}, then try again`,
+    { details: { nodes: old } },
+  );
 }
