@@ -76,17 +76,25 @@ async function listen(kind: Parameters<typeof startReceiver>[0], port: number): 
   return receiver;
 }
 
+/** Waits for `count` selected messages. The timeout applies to a stall, because throughput depends on the machine's load. */
 async function received(
   { messages }: LogReceiver,
   count: number,
   isSelected: (message: ReceivedLog) => boolean = () => true,
 ): Promise<ReceivedLog[]> {
-  await until(
-    `${String(count)} messages arrive`,
-    () => messages().filter(isSelected).length >= count,
-    TIMEOUT_MS,
-  );
-  return messages().filter(isSelected);
+  for (;;) {
+    const all = messages();
+    const { length } = all;
+    // The engine shares this event loop, so a scan of all messages on each poll would slow its delivery.
+    if (length >= count && all.filter(isSelected).length >= count) {
+      return all.filter(isSelected);
+    }
+    await until('the next message', () => messages().length > length, TIMEOUT_MS).catch((cause: unknown) => {
+      const last = String(all.findLast(isSelected)?.['log']).trim().slice(0, 80);
+      const state = JSON.stringify({ received: all.filter(isSelected).length, last, problems });
+      throw new Error(`expected ${String(count)} messages: ${state}`, { cause });
+    });
+  }
 }
 
 const rootOf = (id: string): string => `${fixture.root}/data/engine/containers/${id}`;

@@ -1,7 +1,6 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
 import { until } from '@skep/kernel/testing';
@@ -40,9 +39,13 @@ export async function startReceiver(
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const messages: ReceivedLog[] = [];
-  createInterface({ input: child.stdout }).on('line', (line) =>
-    messages.push(JSON.parse(line) as ReceivedLog),
-  );
+  // A receiver that is killed during a write leaves an unfinished line, which is not a message.
+  let unfinished = '';
+  child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
+    const text = unfinished + chunk;
+    messages.push(...parseLines(text));
+    unfinished = text.slice(text.lastIndexOf('\n') + 1);
+  });
   await until('the receiver listens', () => messages.length > 0);
   messages.shift();
   return { messages: () => messages, stop: stopper(child) };
