@@ -7,12 +7,12 @@ import type { DeviceState } from './wg-config.ts';
 
 /** Peers rotate one at a time, so each attempt starts at a random time within this many milliseconds per peer. */
 const SPREAD_MS = 500;
-/** Attempts start on a tick, and a collision aligns the ticks of two nodes. The jitter must therefore span several ticks. */
 const RETRY_MS = 2000;
+/** Attempts start on a tick, and a collision aligns the ticks of two nodes. The jitter must therefore span several ticks. */
 const RETRY_JITTER_MS = 4000;
 
 interface KeyRotatorPorts {
-  readonly channel: Pick<RotationChannel, 'isPeerRotating' | 'whenReady'>;
+  readonly channel: Pick<RotationChannel, 'hasJustSwitched' | 'isPeerRotating' | 'whenReady'>;
   readonly logger: Pick<Logger, 'warn'>;
   readonly isDue: () => boolean;
   readonly peers: () => readonly TunnelPeer[];
@@ -47,7 +47,9 @@ export class KeyRotator {
     if (channel.isPeerRotating) {
       return;
     }
-    const connected = peers().filter((peer) => hasSession(peer, state, Date.now()));
+    const connected = peers().filter(
+      (peer) => hasSession(peer, state, Date.now()) || channel.hasJustSwitched(peer.address),
+    );
     const pending = await channel.whenReady(
       connected.map(({ address }) => address),
       switchKey,

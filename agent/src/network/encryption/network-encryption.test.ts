@@ -31,6 +31,8 @@ class FakeNode {
   socket: EventEmitter | undefined;
   isOff = false;
   isConnected = true;
+  /** How long a message waits for wireguard-go to encrypt it. A key change in that time loses it. */
+  queueMs = 0;
   readonly device = {
     exists: true,
     ensureNamespace: () => false,
@@ -44,8 +46,15 @@ class FakeNode {
     },
     openSocket: () => {
       const send = (message: string, _port: number, address: string, done: () => void): void => {
-        const peer = nodes.find((node) => node.address === address && this.isLinkedTo(node));
-        setTimeout(() => peer?.socket?.emit('message', Buffer.from(message), { address: this.address }), 1);
+        const transmit = (): void => {
+          const peer = nodes.find((node) => node.address === address && this.isLinkedTo(node));
+          setTimeout(() => peer?.socket?.emit('message', Buffer.from(message), { address: this.address }), 1);
+        };
+        if (this.queueMs === 0) {
+          transmit();
+        } else {
+          setTimeout(transmit, this.queueMs);
+        }
         done();
       };
       const close = (): void => (this.socket = undefined);
@@ -134,6 +143,28 @@ test.each([2, 3, 4])(
     );
   },
 );
+
+test.each([10, 60, 200])('nodes stay linked if messages wait %i ms in a busy device', async (queueMs) => {
+  const [a, b] = await startNodes(2);
+  [a.queueMs, b.queueMs] = [queueMs, queueMs];
+  const before = publishedKeys();
+  let draws = 0;
+  vi.spyOn(Math, 'random').mockImplementation(() => ((draws += 1) * 0.618) % 1);
+  await distribute({ generation: 1 });
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(new Set([...before, ...publishedKeys()]).size).toBe(4);
+  expect(a.isLinkedTo(b)).toBe(true);
+});
+
+test('a node keeps its key until the handshake with a peer that has announced a switch', async () => {
+  const [a, b] = await startNodes(2);
+  await distribute();
+  const before = b.publicKey;
+  b.socket?.emit('message', Buffer.from(`switch ${a.publicKey} ${'A'.repeat(43)}=`), { address: a.address });
+  await distribute({ to: [b], generation: 1 });
+  await vi.advanceTimersByTimeAsync(6000);
+  expect(b.publicKey).toBe(before);
+});
 
 test('a node without managers follows several rotations, also after its restart', async () => {
   const [a, b] = await startNodes(2);

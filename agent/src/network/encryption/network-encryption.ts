@@ -243,7 +243,7 @@ export class NetworkEncryption {
       return;
     }
     const addresses = this.#peers().map(({ address }) => address);
-    await this.#channel.announce(addresses, from, this.#key.publicKey);
+    await this.#channel.announceAndFlush(addresses, from, this.#key.publicKey);
     await this.#reconcile();
     // Starts the handshake with each peer that has switched first, and would otherwise retry after 5 seconds.
     await this.#channel.announce(addresses, from, this.#key.publicKey);
