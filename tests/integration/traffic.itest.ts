@@ -1,4 +1,6 @@
-import { describe, expect, test, vi } from 'vitest';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { assert, describe, expect, test, vi } from 'vitest';
 
 import { testSize } from '@skep/kernel/testing';
 import { mustCall, waitUntil } from '@skep/lab';
@@ -199,4 +201,22 @@ describe('traffic continues', () => {
       expectNoFailure(await trafficDuring(fixture.lab, HOSTS, waitForStoppingTasks));
     },
   );
+
+  test('when tasks stop and one host learns of it late', async () => {
+    // The paused host must not be marked as down.
+    await docker('swarm', 'update', '--dispatcher-heartbeat', '10s');
+    const { agent } = fixture.lab.host('h4');
+    assert(agent !== undefined);
+    const traffic = await trafficDuring(fixture.lab, ['h4'], async () => {
+      process.kill(agent.pid, 'SIGSTOP');
+      try {
+        await docker('service', 'scale', '--detach', 'web=1');
+        await delay(1200);
+      } finally {
+        process.kill(agent.pid, 'SIGCONT');
+      }
+      await waitForStoppingTasks();
+    });
+    expectNoFailure(traffic);
+  });
 });

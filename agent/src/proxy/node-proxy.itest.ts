@@ -8,6 +8,7 @@ import { afterAll, afterEach, beforeEach, expect, onTestFinished, test, vi } fro
 
 import { reservePort } from '@skep/kernel/testing';
 
+import { readTcpActivity } from '../network/kernel/tcp-activity.ts';
 import { findHaproxy } from './haproxy/haproxy-process.ts';
 import type { ProxyAssignment } from './plan/proxy-input.ts';
 import { assignment, endpoint, owner } from './testing/assignments.ts';
@@ -94,6 +95,19 @@ test('reuses its connections to a task that was added while it ran', async () =>
   const agent = new Agent({ keepAlive: true });
   expect((await get('app.test', agent)).body).toBe((await get('app.test', agent)).body);
   agent.destroy();
+});
+
+test('closes its idle connections to a stopping task, whose node waits for that', async () => {
+  const proxied = async () =>
+    (await readTcpActivity(process.pid, true)).connections.filter(({ localPort }) => localPort === appPort)
+      .length;
+  await apply();
+  const agent = new Agent({ keepAlive: true });
+  onTestFinished(() => agent.destroy());
+  await get('app.test', agent);
+  await expect.poll(proxied).toBe(1);
+  await apply({ endpoints: [endpoint('app', '127.0.1.2')] });
+  await expect.poll(proxied, { timeout: 3000 }).toBe(0);
 });
 
 test('reloads without a failed request when it runs out of spare backends', async () => {

@@ -1,16 +1,18 @@
 import type { Logger } from 'pino';
 
+import { processTimers } from '@skep/io/timers';
 import type { Timers } from '@skep/kernel';
 import type { LogSettings, NodeDescription, NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
 import type { NodeBuilds } from '../builds/node-builds.ts';
 import type { MembershipState, NodeTls } from '../cluster/identity-store.ts';
-import type { DialManager } from '../cluster/manager-client.ts';
+import { dialManager, type DialManager } from '../cluster/manager-client.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NodeImages } from '../images/node-images.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
 import type { connectInNamespace } from '../network/kernel/namespace-connect.ts';
+import { readTcpActivity } from '../network/kernel/tcp-activity.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeProxy } from '../proxy/node-proxy.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
@@ -26,7 +28,17 @@ export interface WorkerRuntime {
   random(): number;
   readonly timers: Timers;
   readonly dial: DialManager;
+  /** Absent in a simulation, where tasks have no traffic. */
+  readonly readTcpActivity?: typeof readTcpActivity;
 }
+
+export const processRuntime: WorkerRuntime = {
+  nowMs: () => Date.now(),
+  random: () => Math.random(),
+  timers: processTimers,
+  dial: dialManager,
+  readTcpActivity,
+};
 
 /** The state that a worker persists across restarts. */
 export type WorkerStorage = Pick<

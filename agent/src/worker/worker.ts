@@ -1,7 +1,6 @@
 import type { Logger } from 'pino';
 
 import { limitConcurrency } from '@skep/io/concurrency';
-import { processTimers } from '@skep/io/timers';
 import { defined } from '@skep/kernel';
 import { isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
 import {
@@ -12,7 +11,7 @@ import {
   type ManagerMessage,
 } from '@skep/wire';
 
-import { dialManager, managerClient } from '../cluster/manager-client.ts';
+import { managerClient } from '../cluster/manager-client.ts';
 import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { ContainerSummary } from '../engine/api/container-api.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
@@ -40,18 +39,12 @@ import { listTaskContainers, removeTaskContainer } from './task/task-containers.
 import type { TaskNode } from './task/task-files.ts';
 import { TaskRunner, type RunnerPorts } from './task/task-runner.ts';
 import { VolumeWriters } from './task/volume-writers.ts';
-import type { WorkerOptions, WorkerRuntime } from './worker-options.ts';
+import { waitForWithdrawal } from './task/withdrawal.ts';
+import { processRuntime, type WorkerOptions, type WorkerRuntime } from './worker-options.ts';
 
 const NO_CONTAINER = { kind: 'none' } as const;
 /** Concurrency for removing task containers when the node leaves. */
 const REMOVAL_CONCURRENCY = 8;
-
-const processRuntime: WorkerRuntime = {
-  nowMs: () => Date.now(),
-  random: () => Math.random(),
-  timers: processTimers,
-  dial: dialManager,
-};
 
 /** Runs the tasks that are assigned to this node, and reports their status to the leader. */
 export class Worker {
@@ -256,7 +249,7 @@ export class Worker {
 
   #newRunnerPorts(): RunnerPorts {
     const { engine, log, parallelStarts, images } = this.#options;
-    const { timers } = this.#runtime;
+    const { timers, readTcpActivity } = this.#runtime;
     const nowMs = (): number => this.#runtime.nowMs();
     return {
       containers: engine.containers,
@@ -274,7 +267,14 @@ export class Worker {
       node: () => this.#taskNode(),
       payloads: () => this.#assignments,
       networkReady: () => this.#network.ready(),
-      proxyReady: () => this.#proxy.applied(),
+      withdrawn: (task, containerId) => {
+        const current = { assignments: this.#assignments, proxyReady: this.#proxy.applied() };
+        return waitForWithdrawal(
+          { ...current, containers: engine.containers, timers, readTcpActivity },
+          task,
+          containerId,
+        );
+      },
       report: (taskId, status) => {
         this.#reporter.report(taskId, status);
         this.#oneOffTasks.changed(taskId);

@@ -123,6 +123,7 @@ class FakeHost {
       node: () => ({ id: 'n1', hostname: 'h1', os: 'linux', architecture: 'x86_64' }),
       payloads: () => ({ secrets: new Map(), configs: new Map() }),
       networkReady: () => Promise.resolve(),
+      withdrawn: () => Promise.resolve(),
       report: (_taskId, status) => {
         this.reports.push(status.state);
         this.statuses.push(status);
@@ -226,26 +227,19 @@ describe('TaskRunner', () => {
 
   test('waits for endpoint withdrawal to propagate before the stop signal', async () => {
     const host = new FakeHost();
-    const waits: { readonly delayMs: number; readonly run: () => void }[] = [];
-    const timers: Timers = {
-      after: (delayMs, run_) => {
-        waits.push({ delayMs, run: run_ });
-        return () => undefined;
-      },
-    };
-    const networks = [{ networkId: 'front', addresses: ['10.0.1.3/24'], aliases: [] }];
-    const task = { ...newTask('running'), networks };
+    const withdrawal = Promise.withResolvers<undefined>();
+    const withdrawn = vi.fn(() => withdrawal.promise);
+    const task = newTask('running');
     const runner = new TaskRunner(
-      { ...host.ports, timers },
+      { ...host.ports, withdrawn },
       { task, status: task.status, container: { kind: 'none' } },
     );
     runner.reconcile();
     await until(() => host.reports.includes('running'));
     runner.assign({ ...task, desiredState: 'shutdown' });
-    await until(() => waits.length === 1);
+    await until(() => withdrawn.mock.calls.length === 1);
     expect(host.calls).not.toContain('stop');
-    expect(waits[0]?.delayMs).toBeGreaterThan(0);
-    waits[0]?.run();
+    withdrawal.resolve(undefined);
     await until(() => host.reports.includes('shutdown'));
     expect(host.calls).toContain('stop');
   });

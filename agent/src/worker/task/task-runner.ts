@@ -1,7 +1,6 @@
 import type { Logger } from 'pino';
 
 import type { Limiter } from '@skep/io/concurrency';
-import { sleep } from '@skep/io/timers';
 import { SwarmError, assertNever, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import {
   imagesOf,
@@ -36,8 +35,6 @@ const PAYLOAD_RETRY_MS = 500;
 /** Retry interval and limit for a host port that Docker may be about to release. */
 const PORT_RETRY_MS = 1_000;
 const PORT_RETRIES_MAX = 60;
-/** Delay between removing a task's endpoints from load balancing and sending the stop signal. */
-const WITHDRAW_MS = 300;
 /** Retry interval after a failure to stop or remove a container. */
 const REMOVE_RETRY_MS = 2_000;
 
@@ -53,8 +50,8 @@ export interface RunnerPorts extends HookPorts {
   readonly payloads: () => Payloads;
   /** Resolves when the network state of the latest assignments has been applied. */
   networkReady(): Promise<void>;
-  /** Likewise for the routes of the ingress proxy, if there is one. It does not wait for long. */
-  proxyReady?(): Promise<unknown> | undefined;
+  /** Resolves when the other nodes no longer send traffic to a stopping task. */
+  withdrawn(task: Task, containerId: string): Promise<void>;
   report(taskId: string, status: TaskStatus): void;
   onRemoved(taskId: string): void;
 }
@@ -436,7 +433,7 @@ export class TaskRunner {
     // Withdraw the endpoints on all nodes before sending the signal.
     this.#recordHealth(isUnhealthy ? id : undefined)
       .then(() => this.#ports.networkReady())
-      .then(() => this.#waitForWithdrawal())
+      .then(() => this.#ports.withdrawn(this.#task, id))
       .then(() => this.#hooks.beforeStop(this.#task, id))
       .then((remainingMs) => {
         const { stopSignal: signal } = this.#task.spec.container;
@@ -455,13 +452,6 @@ export class TaskRunner {
     if (id !== undefined) {
       const details = await this.#ports.containers.inspect(id).catch(() => undefined);
       this.#health = details?.state.health;
-    }
-  }
-
-  /** Gives other nodes time to remove the endpoints. They received the update at the same time as this one. */
-  async #waitForWithdrawal(): Promise<void> {
-    if (this.#task.networks.length > 0) {
-      await Promise.all([sleep(WITHDRAW_MS, { timers: this.#ports.timers }), this.#ports.proxyReady?.()]);
     }
   }
 
