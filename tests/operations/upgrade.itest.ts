@@ -178,7 +178,9 @@ async function expectNoDowntime(work: () => Promise<CommandResult>): Promise<Com
     udp: {},
   });
   expect(http.succeeded).toBeGreaterThan(50);
-  expect(await containers()).toEqual(before);
+  // The state of a replaced task shows whether it failed or its node was marked down.
+  const tasks = await fixture.docker('h1', 'service ps --no-trunc web');
+  expect(await containers(), tasks.stdout + tasks.stderr).toEqual(before);
   return result ?? { exitCode: 0, stdout: '', stderr: '' };
 }
 

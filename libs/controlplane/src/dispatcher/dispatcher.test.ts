@@ -23,9 +23,10 @@ class Leader {
   readonly #pending: (() => void)[] = [];
   readonly dispatcher: Dispatcher;
 
-  constructor() {
+  constructor(prepare: (tx: WriteTx) => unknown = () => undefined) {
     const cluster = this.#cluster;
-    cluster.addNode('n1');
+    cluster.addNode('n1', { name: 'worker-1' });
+    cluster.run(prepare);
     this.dispatcher = new Dispatcher({
       nodeId: 'another',
       clock: { nowMs: () => cluster.nowMs, monotonicMs: () => cluster.nowMs },
@@ -133,6 +134,31 @@ describe('after an election', () => {
     expect(leader.state).toBe('down');
   });
 
+  test.each([
+    ['running', 'ready'],
+    ['paused', 'down'],
+  ] as const)(
+    'during a %s upgrade, a node that has not connected after 14 seconds is %s',
+    (state, expected) => {
+      const timing = { startedAtMs: 0, monitorMs: 0, timeoutMs: 1 };
+      const upgrade = {
+        id: 'u1',
+        run: 'r1',
+        decisions: 1,
+        state,
+        parallel: 1,
+        packages: [],
+        nodes: [],
+        leftOut: [],
+      };
+      const leader = new Leader((tx) => tx.create('upgrade', { ...upgrade, ...timing }));
+      leader.advance(14_000);
+      expect(leader.state).toBe(expected);
+      leader.advance(1_500);
+      expect(leader.state).toBe('down');
+    },
+  );
+
   test('a node that has connected has three heartbeats to open its session', () => {
     const leader = new Leader();
     leader.advance(2_000);
@@ -165,4 +191,10 @@ test.each([
   await leader.resolveUpdates();
   const [welcome] = received;
   expect(welcome?.t === 'welcome' && welcome.level).toBe(managerLevel);
+});
+
+test('the error for a stream to a node without a session names the node', () => {
+  expect(() => new Leader().dispatcher.openStream('n1', { kind: 'listVolumes' })).toThrow(
+    'node worker-1 is not connected',
+  );
 });

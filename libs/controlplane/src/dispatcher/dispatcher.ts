@@ -1,6 +1,7 @@
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, every, isSwarmError, type Clock, type Timers } from '@skep/kernel';
 import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
+import { nodeTitle } from '@skep/orchestrator';
 import { isInstalling } from '@skep/orchestrator/control/upgrade';
 import type { AppliedEntry } from '@skep/store';
 import {
@@ -24,9 +25,15 @@ import { AssignmentPublisher } from './assignment-publisher.ts';
 import { CloneGuard } from './nodes/clone-guard.ts';
 import { storeDataPath } from './nodes/data-path.ts';
 import { ConditionReports } from './nodes/node-conditions.ts';
-import { NodeLiveness, reconnectTimeoutMs } from './nodes/node-liveness.ts';
+import { NodeLiveness } from './nodes/node-liveness.ts';
 import { recordExecEnd, storeDescription } from './nodes/node-records.ts';
-import { applyReports, heartbeatMs, markDown, gracePeriodMs, systemContext } from './nodes/node-status.ts';
+import {
+  applyReports,
+  markDown,
+  gracePeriodMs,
+  reconnectGraceMs,
+  systemContext,
+} from './nodes/node-status.ts';
 import { registerNode, effectiveRole, type Hello } from './nodes/registration.ts';
 import { RetainedLogIndex } from './nodes/retained-log-index.ts';
 import { StatusBatcher, type PendingReport } from './nodes/status-batcher.ts';
@@ -124,15 +131,11 @@ export class Dispatcher {
     const nowMs = this.#ports.clock.monotonicMs();
     this.#ports.view((tx) => {
       this.clones.start(tx.list('node'));
+      const graceMs = reconnectGraceMs(tx);
       for (const node of tx.list('node')) {
         // A node that never had a session has no tasks to fail over.
         if (node.status.state === 'ready' || node.status.state === 'disconnected') {
-          this.#liveness.awaitReconnect(
-            node.id,
-            nowMs,
-            reconnectTimeoutMs(heartbeatMs(tx)),
-            node.sessionEpoch,
-          );
+          this.#liveness.awaitReconnect(node.id, nowMs, graceMs, node.sessionEpoch);
           this.images.expect(node.id, sessionLevelOf(node.description), nowMs);
         }
       }
@@ -254,7 +257,8 @@ export class Dispatcher {
   openStream(nodeId: string, open: StreamOpen): AgentStream {
     const session = this.#sessions.get(nodeId);
     if (session === undefined) {
-      throw new SwarmError('unavailable', `node ${nodeId} is not connected to the leader right now`);
+      const name = this.#ports.view((tx) => nodeTitle(tx, nodeId));
+      throw new SwarmError('unavailable', `node ${name} is not connected to the leader`);
     }
     return session.streams.open(open);
   }

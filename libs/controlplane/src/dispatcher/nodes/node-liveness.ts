@@ -25,7 +25,7 @@ const STALL_MS = 500;
 /** After a failover, each reconnect gives the missing nodes at least this much more time. */
 const NEXT_RETURN_MS = 1_000;
 /** The upper limit of those extensions. */
-const AWAIT_MAX_MS = 15_000;
+export const AWAIT_MAX_MS = 15_000;
 /** The time for a slow host to replace and restart swarmd. */
 const RESTART_MS = 60_000;
 

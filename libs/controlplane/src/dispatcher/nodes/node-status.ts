@@ -1,9 +1,10 @@
 import { errorMessage } from '@skep/kernel';
 import type { EventRecord, TaskStatus } from '@skep/model';
+import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { UpdateContext } from '../../state/state-access.ts';
-import { heartbeatTimeoutMs, type SilentNode } from './node-liveness.ts';
+import { AWAIT_MAX_MS, heartbeatTimeoutMs, reconnectTimeoutMs, type SilentNode } from './node-liveness.ts';
 import type { NodeUpdatePorts } from './node-update-ports.ts';
 import type { PendingReport } from './status-batcher.ts';
 
@@ -13,6 +14,15 @@ export function heartbeatMs(tx: ReadTx): number {
 
 /** The heartbeat timeout of a node that has connected to this leader. */
 export const gracePeriodMs = (tx: ReadTx): number => heartbeatTimeoutMs(heartbeatMs(tx));
+
+/**
+ * The time that nodes have to reach a new leader. An upgrade changes the leader on purpose, while hosts are busy with
+ * restarts, and must not replace tasks.
+ */
+export function reconnectGraceMs(tx: ReadTx): number {
+  const timeoutMs = reconnectTimeoutMs(heartbeatMs(tx));
+  return latestUpgrade(tx)?.state === 'running' ? Math.max(timeoutMs, AWAIT_MAX_MS) : timeoutMs;
+}
 
 /** Messages in status reports are truncated to this length, so that many reports fit into one entry. */
 const TEXT_LENGTH_MAX = 2_000;
