@@ -1,9 +1,13 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 
 import { USAGE_METRICS, UsageHistory } from '@skep/controlplane/usage-history';
 import { processTimers } from '@skep/io/timers';
 import { until } from '@skep/kernel/testing';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { QueryOf, UsageHistoryView, UsageTrendsView } from '@skep/contract';
 import { type UsageView } from '@skep/controlplane';
@@ -161,6 +165,7 @@ test('every manager serves the history with reservations and limits', async () =
     const web = await getHistory(server, { service: 'web', range: '5m', points: 5 });
     expect(web).toMatchObject({
       target: { kind: 'service', id: 'web', name: 'web' },
+      createdAtMs: START,
       fromMs: START - MINUTE,
       stepMs: MINUTE,
       knownSinceMs: START,
@@ -197,6 +202,33 @@ test('a new leader has the earlier history', async () => {
   const gaps = series.cpusUsed?.avg.filter((value) => value === null) ?? [];
   expect(gaps.length).toBeLessThan(4);
   expect(series.cpusUsed?.avg.at(-2)).toEqual(near(1.5));
+});
+
+test('a restarted manager loads its history from disk', async () => {
+  const usageDir = mkdtempSync(join(tmpdir(), 'skep-usage-'));
+  onTestFinished(() => rmSync(usageDir, { recursive: true, force: true }));
+  // Only the disk can supply the history.
+  await follower.stop();
+  await leader.stop();
+  leader = await TestApiServer.start(cluster.first, {
+    timers,
+    usageDir,
+    usageHistory: historyOfLastHours(2),
+  });
+  const isSaved = async (): Promise<boolean> =>
+    (await readdir(usageDir)).some((name) => name.endsWith('.usage'));
+  // The write takes real time.
+  await vi.waitFor(
+    async () => {
+      await advance(30_000);
+      expect(await isSaved()).toBe(true);
+    },
+    { timeout: 10_000 },
+  );
+  await leader.stop();
+  leader = await TestApiServer.start(cluster.first, { timers, usageDir });
+  await until(async () => (await getHistory(leader, { range: '24h' })).knownSinceMs === START - 2 * HOUR);
+  follower = await TestApiServer.start(cluster.managers[1]!, { timers });
 });
 
 /** Returns a history with the cluster's usage of the last hours. */

@@ -82,6 +82,8 @@ export const UsageHistoryView = z.object({
   /** The start of the first step. The last step may be incomplete. */
   fromMs: z.int(),
   stepMs: z.int(),
+  /** The creation time of the target. Steps before it have no data because the target did not exist. */
+  createdAtMs: z.int().optional(),
   /** The start of the first step with data. Absent if there is none. */
   knownSinceMs: z.int().optional(),
   /** The average and peak of each step. Metrics without data in the range are omitted. */

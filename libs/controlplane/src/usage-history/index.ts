@@ -5,5 +5,6 @@ export { hostUsage } from './host-usage.ts';
 export { UsageSample, CLUSTER_SERIES_ID } from './usage-sample.ts';
 export { UsageArchiver, type HourlyUsage, type UsageArchive } from './usage-archiver.ts';
 export { usageDuties } from './usage-duties.ts';
+export { UsagePersister } from './usage-persister.ts';
 export { UsageReplica } from './usage-replica.ts';
 export type { UsageLeaderClient } from './usage-replicator.ts';

@@ -16,6 +16,8 @@ export interface UsageChanges {
   readonly untilMs: number;
   /** The start of the sender's cluster series, rounded down to ten minutes. Absent if that series is empty. */
   readonly beginMs?: number;
+  /** Set if the sender loaded its history from disk and has not fetched it since. It may lack later steps. */
+  readonly restoredUntilMs?: number;
   /** The number of metrics of each kind in the sender's version. */
   readonly widths: Readonly<Record<string, number>>;
   readonly series: readonly PackedSeries[];

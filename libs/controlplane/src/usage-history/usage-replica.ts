@@ -14,13 +14,17 @@ export interface ChangesRequest {
   readonly after: string;
 }
 
-/** One manager's copy of the usage history and the progress of its controllers. It outlives terms, but not the process. */
+/** One manager's copy of the usage history and the progress of its controllers. It outlives terms. */
 export class UsageReplica {
   readonly history: UsageHistory;
   /** The time up to which the copy is complete, and the leader that supplied it (absent: this manager sampled it). */
   position: { readonly untilMs: number; readonly leaderId?: string } = { untilMs: 0 };
   /** The last hour that was archived, counted from the Unix epoch. */
   archivedHour = 0;
+  /** Increases whenever the copy gains steps before its position. */
+  generation = 0;
+  /** See {@link UsageChanges.restoredUntilMs}. */
+  restoredUntilMs: number | undefined;
   readonly #timers: Timers;
 
   constructor(history: UsageHistory, timers: Timers) {
@@ -30,7 +34,9 @@ export class UsageReplica {
 
   /** Returns a page for another manager. It has only steps that were complete at `nowMs`. */
   page(request: ChangesRequest, nowMs: number): UsageChanges {
-    return this.history.changes(request, { nowMs, bytesMax: PAGE_BYTES });
+    const { restoredUntilMs } = this;
+    const page = this.history.changes(request, { nowMs, bytesMax: PAGE_BYTES });
+    return restoredUntilMs === undefined ? page : { ...page, restoredUntilMs };
   }
 
   async merge(changes: UsageChanges): Promise<void> {
@@ -40,10 +46,22 @@ export class UsageReplica {
     }
   }
 
-  /** Merges older history that a follower sent to the leader, and schedules its hours for archiving. */
+  /** Merges older history that a follower sent to the leader. */
   async backfill(changes: UsageChanges): Promise<void> {
     await this.merge(changes);
+    this.markPastChanged();
+  }
+
+  /** Records that the history up to `untilMs` was loaded from disk. */
+  markRestored(untilMs: number): void {
+    this.restoredUntilMs = this.position.leaderId === undefined ? untilMs : undefined;
+    this.markPastChanged();
+  }
+
+  /** Schedules the entire history for archiving and saving. */
+  markPastChanged(): void {
     this.archivedHour = 0;
+    this.generation += 1;
   }
 }
 

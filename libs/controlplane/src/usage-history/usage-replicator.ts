@@ -31,6 +31,8 @@ export class UsageReplicator implements Controller {
   #isFirstPass = true;
   /** The term and the start of the leader's history at the last alignment. */
   #alignedWith: string | undefined;
+  /** The last term in which a restarted leader was sent the steps of its downtime. */
+  #backfilledTerm: number | undefined;
 
   constructor(client: UsageLeaderClient, replica: UsageReplica, { signal }: Term) {
     this.#client = client;
@@ -68,6 +70,7 @@ export class UsageReplicator implements Controller {
       untilMs ??= page.untilMs;
       if (page.next === undefined) {
         this.#replica.position = { untilMs, leaderId };
+        this.#replica.restoredUntilMs = undefined;
         return page;
       }
       after = page.next;
@@ -76,28 +79,33 @@ export class UsageReplicator implements Controller {
   }
 
   /**
-   * Backfills the leader if its history starts later, or schedules a full fetch if it starts earlier. It runs once for
-   * each start that a leader reports, because a second attempt would have the same result.
+   * Backfills the leader if its history starts later or lacks its downtime, and schedules a full fetch if it starts
+   * earlier. It runs once for each state that a leader reports, because a second attempt would have the same result.
    */
   async #align(term: number, page: UsageChanges): Promise<void> {
     const coverage = this.#replica.history.compareCoverage(page);
-    const leaderStart = `${String(term)}/${String(page.beginMs)}`;
-    if (coverage === 'same' || leaderStart === this.#alignedWith) {
-      return;
+    const { beginMs, restoredUntilMs, untilMs } = page;
+    const leaderStart = `${String(term)}/${String(beginMs)}`;
+    const isNewStart = coverage !== 'same' && leaderStart !== this.#alignedWith;
+    if (isNewStart && coverage === 'longer') {
+      await this.#backfill(0, untilMs);
+    } else if (restoredUntilMs !== undefined && term !== this.#backfilledTerm) {
+      await this.#backfill(restoredUntilMs, untilMs);
+      this.#backfilledTerm = term;
     }
-    if (coverage === 'longer') {
-      await this.#backfill(page.untilMs);
-    } else {
+    if (isNewStart && coverage === 'shorter') {
       this.#replica.position = { untilMs: 0 };
-      this.#replica.archivedHour = 0;
+      this.#replica.markPastChanged();
     }
-    this.#alignedWith = leaderStart;
+    if (isNewStart) {
+      this.#alignedWith = leaderStart;
+    }
   }
 
   /** Sends the steps that were complete at a time of the leader's clock. The leader samples the later ones. */
-  async #backfill(leaderNowMs: number): Promise<void> {
+  async #backfill(sinceMs: number, leaderNowMs: number): Promise<void> {
     for (let after: string | undefined = ''; after !== undefined;) {
-      const page: UsageChanges = this.#replica.page({ sinceMs: 0, after }, leaderNowMs);
+      const page: UsageChanges = this.#replica.page({ sinceMs, after }, leaderNowMs);
       after = (await this.#client.backfill(page)) ? page.next : undefined;
     }
   }

@@ -48,6 +48,7 @@ export class UsageHistoryService {
     const steps = found && downsample(found, span, query.points ?? POINTS);
     return defined({
       target: { kind, id, name },
+      createdAtMs: target.createdAtMs,
       ...lines(target, steps ?? { first: span.fromMs, stepMs: 1 }),
       reserved: target.reserved,
       limit: target.limit,

@@ -17,6 +17,7 @@ export interface UsageTarget {
   readonly kind: UsageHistoryView['target']['kind'];
   readonly id: string;
   readonly name: string;
+  readonly createdAtMs: number | undefined;
   /** The ID of its series. */
   readonly key: string;
   readonly reserved: Amounts;
@@ -32,23 +33,31 @@ export function targetOf(
   selfId: string,
 ): UsageTarget {
   if (service !== undefined) {
-    const { id, spec } = resolveService(tx, service);
-    return tasksTarget({ kind: 'service', id, name: spec.name }, tx.tasksByService(id));
+    const { id, spec, createdAtMs } = resolveService(tx, service);
+    return tasksTarget({ kind: 'service', id, name: spec.name, createdAtMs }, tx.tasksByService(id));
   }
   if (task !== undefined) {
     const found = taskByName(tx, task) ?? resolveTask(tx, task);
-    return tasksTarget({ kind: 'task', id: found.id, name: taskName(found) }, [found]);
+    return tasksTarget(
+      { kind: 'task', id: found.id, name: taskName(found), createdAtMs: found.createdAtMs },
+      [found],
+    );
   }
   if (node !== undefined) {
     const found = findNode(tx, node, selfId);
     return nodesTarget(
-      { kind: 'node', id: found.id, name: nodeName(found) },
+      { kind: 'node', id: found.id, name: nodeName(found), createdAtMs: found.createdAtMs },
       [found],
       tx.tasksByNode(found.id),
     );
   }
   const cluster = tx.cluster();
-  const facts = { kind: 'cluster', id: cluster?.id ?? '', name: cluster?.spec.name ?? '' } as const;
+  const facts = {
+    kind: 'cluster',
+    id: cluster?.id ?? '',
+    name: cluster?.spec.name ?? '',
+    createdAtMs: cluster?.createdAtMs,
+  } as const;
   return { ...nodesTarget(facts, tx.list('node'), tx.list('task')), key: CLUSTER_SERIES_ID };
 }
 
@@ -63,7 +72,7 @@ function taskByName(tx: ReadTx, name: string): Task | undefined {
     .sort((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b.status.atMs - a.status.atMs)[0];
 }
 
-type Facts = Pick<UsageTarget, 'kind' | 'id' | 'name'>;
+type Facts = Pick<UsageTarget, 'kind' | 'id' | 'name' | 'createdAtMs'>;
 
 function tasksTarget(facts: Facts, tasks: readonly Task[]): UsageTarget {
   const limits = tasks.filter(isRunning).map(({ spec }) => spec.resources?.limits);
