@@ -25,6 +25,7 @@ import { stackGitEndpoints } from './endpoints/stack-git.ts';
 import { stackEndpoints } from './endpoints/stacks.ts';
 import { systemEndpoints } from './endpoints/system.ts';
 import { taskEndpoints } from './endpoints/tasks.ts';
+import { templateEndpoints } from './endpoints/templates.ts';
 import { upgradeEndpoints } from './endpoints/upgrade.ts';
 import { usageHistoryEndpoints } from './endpoints/usage-history.ts';
 import { usageTrendEndpoints } from './endpoints/usage-trends.ts';
@@ -65,6 +66,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof registryEndpoints &
   typeof stackEndpoints &
   typeof stackGitEndpoints &
+  typeof templateEndpoints &
   typeof accessEndpoints &
   typeof dockerListenerEndpoints &
   typeof upgradeEndpoints &
@@ -103,6 +105,7 @@ export const ENDPOINTS: Endpoints = {
   ...registryEndpoints,
   ...stackEndpoints,
   ...stackGitEndpoints,
+  ...templateEndpoints,
   ...accessEndpoints,
   ...dockerListenerEndpoints,
   ...upgradeEndpoints,

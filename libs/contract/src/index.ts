@@ -52,6 +52,7 @@ export { BootstrapView, PASSWORD_LENGTH_MIN, Password, SetupTokenView } from './
 export { RedeployQuery, RedeployResult } from './endpoints/redeploy.ts';
 export { WebhookCreated, type StackGitDeployed } from './endpoints/stack-git.ts';
 export { StackDeployed } from './endpoints/stacks.ts';
+export type { TemplateRepositoryView } from './endpoints/templates.ts';
 export { UPLOAD_PART_BYTES, UpgradePlanView, UpgradeView } from './endpoints/upgrade.ts';
 export {
   USAGE_HISTORY_MAX_MS,

@@ -31,3 +31,8 @@ export function closest(word: string, candidates: readonly string[]): string[] {
     ? []
     : [...new Set(scored.filter(({ steps }) => steps === best).map(({ candidate }) => candidate))];
 }
+
+/** Formats suggestions for an error message: `did you mean a or b?`. Returns undefined if there are none. */
+export function didYouMean(suggestions: readonly string[]): string | undefined {
+  return suggestions.length === 0 ? undefined : `did you mean ${suggestions.join(' or ')}?`;
+}

@@ -1,7 +1,7 @@
 export { assert, assertNever, present, InvariantError, INVARIANT_EXIT_CODE } from './assert.ts';
 export { backoffMs, type BackoffPolicy } from './backoff.ts';
 export { ManualClock, type Clock, type TimestampMs } from './clock.ts';
-export { closest } from './closest.ts';
+export { closest, didYouMean } from './closest.ts';
 export { decodeCbor, encodeCbor } from './codec.ts';
 export { escapeControls, escapeLine } from './control-characters.ts';
 export { lacksHardwareVirtualization } from './cpu-info.ts';

@@ -10,6 +10,7 @@ import { NotificationChannel, NotificationState } from './notification.ts';
 import { ProxySettings } from './proxy-settings.ts';
 import { RebalanceState } from './rebalance.ts';
 import { LogDriver } from './service.ts';
+import { TEMPLATE_REPOSITORIES_MAX, TemplateRepository } from './template-repository.ts';
 
 export const ClusterSpec = z.strictObject({
   name: z.string().min(1).max(255),
@@ -107,6 +108,8 @@ export const Cluster = z.strictObject({
   dockerListener: DockerListener.optional(),
   /** Absent until the first rebalance or change of its settings. */
   rebalance: RebalanceState.optional(),
+  /** Sorted by name. Absent if there are none. */
+  templateRepositories: z.array(TemplateRepository).max(TEMPLATE_REPOSITORIES_MAX).optional(),
   /** The JWK thumbprint of the ACME account key, from which each proxy computes its HTTP-01 responses. It is public. */
   acmeThumbprint: z.string().optional(),
 });

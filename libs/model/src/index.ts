@@ -274,6 +274,12 @@ export {
   isServingTask,
   isTerminalState,
 } from './task-state.ts';
+export {
+  StackTemplate,
+  StackTemplateParameter,
+  TEMPLATE_REPOSITORIES_MAX,
+  TemplateRepository,
+} from './template-repository.ts';
 export { ContainerStatus, CrashLoop, NetworkAttachment, Task, TaskReason, TaskStatus } from './task.ts';
 export {
   PackageDigest,

@@ -1,4 +1,4 @@
-import { closest } from '@skep/kernel/closest';
+import { closest, didYouMean } from '@skep/kernel/closest';
 import { fail, ok, type Result } from '@skep/kernel/errors';
 import { formatPrefix, parseIp, parsePrefix, prefixOf } from '@skep/kernel/ip';
 import { parseBytes, parseDurationMs } from '@skep/kernel/units';
@@ -225,10 +225,8 @@ function parseOption(option: string, text: string): Result<Partial<Route>> {
   if (known !== undefined) {
     return OPTIONS[known](text);
   }
-  const [similar] = closest(option, ROUTE_OPTIONS);
-  return invalid(
-    `unknown option; ${similar === undefined ? `use ${ROUTE_OPTIONS.join(', ')}` : `did you mean ${similar}?`}`,
-  );
+  const suggestion = didYouMean(closest(option, ROUTE_OPTIONS).slice(0, 1));
+  return invalid(`unknown option; ${suggestion ?? `use ${ROUTE_OPTIONS.join(', ')}`}`);
 }
 
 /** The default is the service's only TCP target port, and otherwise the standard port of the protocol. */

@@ -167,6 +167,11 @@ export const UpdateStatus = z.strictObject({
    * The number of slots whose new task failed in a completed update. Absent if zero, and when 0.2.0 wrote the status.
    */
   failedSlots: z.int().positive().optional(),
+  /**
+   * The update restores an earlier revision of the service or its stack. It has the states and the policy of an update,
+   * and is reported as a rollback. A leader up to 0.2.0 drops the field.
+   */
+  isRevisionRollback: z.literal(true).optional(),
 });
 export type UpdateStatus = z.infer<typeof UpdateStatus>;
 

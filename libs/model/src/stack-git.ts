@@ -55,6 +55,13 @@ export const StackGit = z.strictObject({
   deployedAtMs: z.int(),
   revision: z.int().positive(),
   /** Why the newest commit is not deployed. */
-  error: z.strictObject({ message: z.string(), sinceMs: z.int() }).optional(),
+  error: z
+    .strictObject({
+      message: z.string(),
+      sinceMs: z.int(),
+      /** `build_failed`: a build failed, timed out or was cancelled. Other errors have no code. */
+      code: z.enum(['build_failed']).optional(),
+    })
+    .optional(),
 });
 export type StackGit = z.infer<typeof StackGit>;

@@ -55,6 +55,8 @@ export const VERSION_GATES = {
   taskStreams: { session: 9 },
   /** `STARTED_WITH_ANONYMOUS_VOLUMES`. */
   anonymousVolumeStatus: { session: 9 },
+  /** The host request `imageTags`. */
+  imageTags: { session: 9 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -98,6 +100,7 @@ export const VERSION_GATES = {
   standardFieldNames: { manager: 7 },
   /** `StackGit.build`. */
   gitBuilds: { manager: 7 },
+  templateRepositories: { manager: 7 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

@@ -50,6 +50,12 @@ export const HostRequest = z.discriminatedUnion('ask', [
     image: z.string().min(1).max(1024),
     logins: z.array(RegistryCredentials).max(10),
   }),
+  /** The tags of a repository in its registry, newest versions first. Only for agents with the gate `imageTags`. */
+  z.strictObject({
+    ask: z.literal('imageTags'),
+    image: z.string().min(1).max(1024),
+    logins: z.array(RegistryCredentials).max(10),
+  }),
   /** The `VOLUME` paths of an image, from the node or else its registry. Only for agents with the gate `volumeInventory`. */
   z.strictObject({
     ask: z.literal('imageVolumes'),
@@ -203,6 +209,7 @@ export const HOST_RESPONSES = {
     totalBytes: z.number().optional(),
   }),
   resolveImage: z.object({ digest: z.string() }),
+  imageTags: z.object({ tags: z.array(z.string()), isTruncated: z.boolean() }),
   imageVolumes: z.object({ paths: z.array(z.string()) }),
   removeImage: z.object({ untagged: z.array(z.string()), deleted: z.array(z.string()) }),
   removeVolume: z.null(),

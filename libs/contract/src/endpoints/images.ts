@@ -50,6 +50,28 @@ export const imageEndpoints = {
     }),
     response: hostPage(ImageView),
   }),
+  listImageTags: endpoint({
+    method: 'GET',
+    path: '/images/:repository/tags',
+    tag: 'images',
+    summary:
+      'List the tags of a repository in its registry, newest versions first, with the stored credentials',
+    access: 'service.write',
+    isAtLeader: true,
+    params: z.strictObject({
+      /** Such as `nginx` or `registry.example.com/team/app`. A tag or digest is ignored. */
+      repository: ImageName.max(512),
+    }),
+    query: z.strictObject({
+      /** Also uses the registry credentials of this service. */
+      service: Ref.optional(),
+    }),
+    response: z.object({
+      tags: z.array(z.string()),
+      /** The repository has more than the 10,000 tags that are listed. */
+      isTruncated: z.boolean(),
+    }),
+  }),
   pullImage: endpoint({
     method: 'POST',
     path: '/images/pull',

@@ -49,6 +49,8 @@ export const systemEndpoints = {
         .union([Severity, z.array(Severity).max(3)])
         .transform((value) => (typeof value === 'string' ? [value] : value))
         .optional(),
+      /** Names of objects. Matches any of them exactly. */
+      name: QueryList.optional(),
       /** A node ID. Selects the events of that node and the exits of its tasks. */
       node: z.string().min(1).max(256).optional(),
       /** Selects events of the services that the caller changed within the time range of the list. */

@@ -18,9 +18,9 @@ export const VolumePlacementView = z.object({
   storage: VolumeStorage,
   /**
    * `bound`: slots of services return to it. `unused`: no existing service is bound to it. `stale`: no task may use it.
-   * `lost`: bound, but its node is down or removed.
+   * `unavailable`: bound, but its node is down or removed. Its data may be intact.
    */
-  state: z.enum(['bound', 'unused', 'stale', 'lost']),
+  state: z.enum(['bound', 'unused', 'stale', 'unavailable']),
   stale: StaleVolume.optional(),
   /** Absent until the node has reported the copy. */
   hasData: z.boolean().optional(),

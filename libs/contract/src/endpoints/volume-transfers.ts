@@ -147,7 +147,7 @@ export const volumeTransferEndpoints = {
     method: 'POST',
     path: '/cluster/recovery',
     tag: 'cluster',
-    summary: 'Start restoring every lost volume from its newest backup, and move its services with it',
+    summary: 'Start restoring every unavailable volume from its newest backup, and move its services with it',
     access: 'cluster.backup',
     body: z.strictObject({
       /** Only the volumes of this lost node. */
@@ -165,7 +165,7 @@ export const volumeTransferEndpoints = {
     method: 'DELETE',
     path: '/cluster/recovery',
     tag: 'cluster',
-    summary: 'Resume scheduled backups after a cluster restore, even if some volumes are still lost',
+    summary: 'Resume scheduled backups after a cluster restore, even if some volumes are still unavailable',
     access: 'cluster.backup',
     response: Removed,
   }),

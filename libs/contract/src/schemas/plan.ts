@@ -49,6 +49,10 @@ export const Plan = z.strictObject({
    * everything under that path.
    */
   missingFiles: z.array(z.string()).optional(),
+  /** External secrets or configs that do not exist. A blocker reports them too. */
+  missingPayloads: z
+    .array(z.strictObject({ kind: z.enum(['secret', 'config']), name: z.string() }))
+    .optional(),
   impact: z.strictObject({
     tasksStarted: z.int().nonnegative(),
     tasksRestarted: z.int().nonnegative(),

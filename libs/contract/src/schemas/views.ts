@@ -165,8 +165,17 @@ export const TaskCounts = z.strictObject({
 });
 export type TaskCounts = z.infer<typeof TaskCounts>;
 
+/** The counts that the console and the CLI show. A slot is healthy if a task of it is, or has completed as intended. */
+const SlotCounts = z.strictObject({ healthy: z.int().nonnegative(), desired: z.int().nonnegative() });
+
 /** A service with its task counts. */
-export const ServiceView = z.strictObject({ ...Service.shape, tasks: TaskCounts, ...whyShape });
+export const ServiceView = z.strictObject({
+  ...Service.shape,
+  tasks: TaskCounts,
+  /** Absent in the response to a change, and up to 0.2.0. */
+  slots: SlotCounts.optional(),
+  ...whyShape,
+});
 export type ServiceView = z.infer<typeof ServiceView>;
 
 export const TaskView = z.strictObject({ ...Task.shape, ...whyShape });
@@ -213,6 +222,8 @@ export const StackView = z.strictObject({
   /** Present while the stack is stopped. It is below `services` if a stop or start was interrupted. */
   stoppedServices: z.int().positive().optional(),
   tasks: TaskCounts,
+  /** The sum over the stack's services. Absent up to 0.2.0. */
+  slots: SlotCounts.optional(),
 });
 export type StackView = z.infer<typeof StackView>;
 
