@@ -2,7 +2,8 @@ import type { Finding } from './explain.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
 import { conditionFindings, nodeProblem, quorumFinding } from './findings.ts';
 import { faultTolerance } from './managers.ts';
-import type { CrashLoop, ServiceSummary } from './service-state.ts';
+import type { ServiceSummary } from './service-state.ts';
+import type { CrashLoop } from './slot-health.ts';
 import { compareSeverity, nodeState, type ViewState } from './view-state.ts';
 
 export interface SummarisedService {
@@ -41,9 +42,12 @@ export interface Cluster {
   readonly quorum: boolean;
 }
 
-const ORDER: readonly Problem['kind'][] = ['quorum', 'manager', 'service', 'node'];
+const ORDER: readonly Problem['kind'][] = ['quorum', 'manager', 'node', 'service'];
 
-/** Lists the cluster's problems, most severe first. */
+/** An unreachable manager can be the cause of failed services, even if the quorum tolerates its loss. */
+const severityOf = ({ kind, family }: Problem) => (kind === 'manager' ? 'bad' : family);
+
+/** Lists the cluster's problems, most severe first. Nodes come before the services that they may have broken. */
 export function problemsOf(cluster: Cluster): readonly Problem[] {
   const problems: Problem[] = [];
   if (!cluster.quorum) {
@@ -78,7 +82,7 @@ export function problemsOf(cluster: Cluster): readonly Problem[] {
   }
   return problems.toSorted(
     (a, b) =>
-      compareSeverity(a.family, b.family) ||
+      compareSeverity(severityOf(a), severityOf(b)) ||
       ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) ||
       (a.key < b.key ? -1 : 1),
   );

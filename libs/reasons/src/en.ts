@@ -1,6 +1,7 @@
 import { autoscaleEn } from './autoscale-en.ts';
 import { certificatesEn } from './certificates-en.ts';
 import { domainsEn } from './domains-en.ts';
+import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
 import { USAGE_EN } from './usage-en.ts';
 
@@ -13,6 +14,7 @@ export const en = {
   problems: {
     ...autoscaleEn.problems,
     ...certificatesEn.problems,
+    ...rolloutsEn.problems,
     ...schedulesEn.problems,
     ...domainsEn.problems,
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
@@ -108,8 +110,8 @@ export const en = {
     'service.jobRunning': 'Job delayed, {healthy} of {desired} completed.',
     'service.pausedBy': 'Update paused by {by}.',
     'service.paused': 'Update paused.',
-    'service.rollingBack': 'Update failed; rolling back, {done} of {total} done.',
-    'service.rollbackPaused': 'The update and its rollback both failed.',
+    'service.rollingBack': 'Rolling back, {done} of {total} done.',
+    'service.rollbackPaused': 'The rollback failed and is paused.',
     'service.rolledBack': 'The last update was rolled back.',
     'service.updated': 'Update completed.',
     'service.watchFailing': 'The image watch of {service} is failing: {error}',
@@ -152,6 +154,7 @@ export const en = {
   next: {
     ...autoscaleEn.next,
     ...certificatesEn.next,
+    ...rolloutsEn.next,
     ...schedulesEn.next,
     ...domainsEn.next,
     'sched.constraint': 'Make a node satisfy the constraint, or change the placement constraints of {self}.',
@@ -313,6 +316,7 @@ export const en = {
   events: {
     ...autoscaleEn.events,
     ...certificatesEn.events,
+    ...rolloutsEn.events,
     ...schedulesEn.events,
     'node.ready': 'Node {name} is ready.',
     'node.down': 'Node {name} is down.',
@@ -327,13 +331,6 @@ export const en = {
     'manager.reachable': 'Manager {name} is reachable again.',
     'manager.unreachable': 'Manager {name} is unreachable.',
     'leader.changed': 'Manager {name} is the new leader.',
-    'rollout.blocked': 'Deployment of {name} blocked: dependency {dependency} failed.',
-    'rollout.completed': 'Update of {name} completed.',
-    'rollout.incomplete': 'Update of {name} completed, but new tasks failed in {failed} of {total} slots.',
-    'rollout.paused': 'Update of {name} paused: new tasks failed in {failed} of {total} slots.',
-    'rollout.pausedBy': '{by} paused the update of {name}.',
-    'rollout.resumed': '{by} resumed the update of {name}.',
-    'rollout.rolled-back': 'Rolling back {name}: new tasks failed in {failed} of {total} slots.',
     'service.created': '{by} created service {name}.',
     'service.updated': '{by} updated service {name}.',
     'service.removed': '{by} removed service {name}.',
@@ -370,6 +367,7 @@ export const en = {
     role: 'role {what}',
     changed: 'changed {what}',
     ownChanged: 'changed own {what}',
+    rollback: 'rollback to revision {what}',
     toRevision: 'to revision {what}',
     revision: 'revision {what}',
     allSessions: 'all sessions',
@@ -410,6 +408,8 @@ export const en = {
   },
   /** Headings and labels for printed explanations. */
   labels: {
+    /** Separates a name from its headline. */
+    colon: ': ',
     noFailure: 'No failure found.',
     notRunning: 'No failure found, but not running normally (state: {state}).',
     uncheckedDataPath:

@@ -66,5 +66,28 @@ test('includes the reason of a failed task', () => {
   expect(textOf({ ...event, attributes: common })).toBeUndefined();
   expect(textOf({ ...event, attributes: { service: 'web', slot: '2' } })).toBeUndefined();
   const ofGlobal = { ...common, slot: '0', reason: 'run.oom', 'reason.limit': '64 MiB' };
-  expect(textOf({ ...event, attributes: ofGlobal }, 'fr')).toMatch(/^web: Mémoire insuffisante/);
+  expect(textOf({ ...event, attributes: ofGlobal }, 'fr')).toMatch(/^web\u202F: Mémoire insuffisante/);
+});
+
+test.each([
+  ['rollout.completed', 'Rollback of web completed.'],
+  ['rollout.paused', 'ann paused the rollback of web.'],
+  ['rollout.resumed', 'ann resumed the rollback of web.'],
+  ['service.updated', 'ann rolled back service web.'],
+  ['stack.deployed', 'ann rolled back stack web to revision 2.'],
+])('describes %s of a rollback', (action, text) => {
+  expect(textOf({ action, attributes: { by: 'user:ann', rollback: 'true', toRevision: '2' } })).toBe(text);
+});
+
+test('recognizes a rollback that 0.2.0 recorded', () => {
+  expect(textOf({ action: 'rollout.completed', message: 'web: rollback completed' })).toBe(
+    'Rollback of web completed.',
+  );
+});
+
+test('does not count rejected tasks as exits', () => {
+  const attributes = { service: 'web', slot: '1', count: '3', within: '10s', rejected: 'true' };
+  expect(textOf({ action: 'task.looping', attributes })).toBe(
+    'web.1: failed to start 3 times in 10s; retrying.',
+  );
 });

@@ -1,11 +1,14 @@
 import { explainFinding, type Reader } from './explain.ts';
 import { conditionFinding } from './findings.ts';
+import { isLegacyRollback } from './legacy-status.ts';
+import { principalName } from './principal-name.ts';
 import { fill, type Params } from './texts.ts';
 
 export interface EventFacts {
   readonly action: string;
   readonly severity: 'info' | 'warning' | 'error';
   readonly target: { readonly name?: string | undefined };
+  readonly message?: string;
   readonly attributes?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -27,7 +30,7 @@ export function describeEvent(event: EventFacts, reader: Reader): string | undef
     service === undefined || slot === undefined || slot === '0' ? service : `${service}.${slot}`;
   if (TASK_FAILURE_ACTIONS.has(action)) {
     const reason = reasonOf(attributes, reader);
-    return slotName === undefined || reason === undefined ? undefined : `${slotName}: ${reason}`;
+    return fill(reader.texts.events['task.reason'], { place: slotName, reason });
   }
   if (action === 'node.condition') {
     return explainFinding(
@@ -36,9 +39,10 @@ export function describeEvent(event: EventFacts, reader: Reader): string | undef
     ).headline;
   }
   const texts: Readonly<Record<string, string>> = reader.texts.events;
-  const text = texts[variantOf(action, event)];
-  // Users are shown by name. Tokens and hosts keep their prefix.
-  const by = attributes['by']?.replace(/^user:/, '');
+  const key = variantOf(action, event);
+  const isRollback = attributes['rollback'] === 'true' || isLegacyRollback(event.message);
+  const text = (isRollback ? texts[`${key}.rollback`] : undefined) ?? texts[key];
+  const by = attributes['by'] === undefined ? undefined : principalName(attributes['by']);
   return text === undefined
     ? undefined
     : fill(text, { ...attributes, by, name: target.name, place: slotName });
@@ -48,6 +52,9 @@ export function describeEvent(event: EventFacts, reader: Reader): string | undef
 function variantOf(action: string, { severity, attributes }: EventFacts): string {
   if (action === 'rollout.completed' && severity !== 'info') {
     return 'rollout.incomplete';
+  }
+  if (action === 'task.looping' && attributes?.['rejected'] === 'true') {
+    return 'task.retrying';
   }
   if (action === 'service.autoscaled' && attributes?.['metric'] !== undefined) {
     return `${action}.${attributes['metric']}`;

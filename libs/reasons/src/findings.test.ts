@@ -157,12 +157,15 @@ describe('a service', () => {
     });
   });
   test('whose update was paused manually suggests resuming it', () => {
-    for (const state of ['paused', 'rollback_paused'] as const) {
+    for (const [state, headline, next] of [
+      ['paused', 'Update paused by ada.', 'Resume the update, or roll back.'],
+      ['rollback_paused', 'Rollback paused by ada.', 'Resume the rollback.'],
+    ] as const) {
       const message = `${state === 'paused' ? 'update' : 'rollback'} paused by user:ada`;
       const updateStatus = { state, startedAtMs: NOW, message };
       expect(explainService(service({ updateStatus }), [task({})])).toMatchObject({
-        headline: 'Update paused by ada.',
-        next: 'Resume the update, or roll back.',
+        headline,
+        next,
         command: 'swarm service resume web',
       });
     }

@@ -7,9 +7,9 @@ import {
   isWaitingForLostVolume,
   isWaitingForPort,
   isWaitingForTransfer,
-  type CrashLoop,
   type ServiceSummary,
 } from './service-state.ts';
+import { isRejected, type CrashLoop } from './slot-health.ts';
 import type { Params } from './texts.ts';
 import { isActive, activeCrashLoop, nodeState, taskState } from './view-state.ts';
 
@@ -114,6 +114,9 @@ export function causeFinding(
   const last = taskFinding(culprit, nodeOf);
   if (loop === undefined || isWaitingForLostVolume(culprit)) {
     return last;
+  }
+  if (isRejected(culprit)) {
+    return { ...last, sinceMs: loop.sinceMs };
   }
   const isCovered = COVERED_BY_LOOP.has(last.code) || culprit.status.reason === undefined;
   return { ...loopFinding(loop, culprit.serviceName), cause: isCovered ? undefined : last };

@@ -1,6 +1,7 @@
 import { autoscaleFr } from './autoscale-fr.ts';
 import { certificatesFr } from './certificates-fr.ts';
 import { domainsFr } from './domains-fr.ts';
+import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import type { Texts } from './texts.ts';
 import { USAGE_FR } from './usage-fr.ts';
@@ -9,6 +10,7 @@ export const fr: Texts = {
   problems: {
     ...autoscaleFr.problems,
     ...certificatesFr.problems,
+    ...rolloutsFr.problems,
     ...schedulesFr.problems,
     ...domainsFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
@@ -108,8 +110,8 @@ export const fr: Texts = {
     'service.jobRunning': 'Le job est retardé, tâches terminées : {healthy} sur {desired}.',
     'service.pausedBy': 'Mise à jour suspendue par {by}.',
     'service.paused': 'Mise à jour suspendue.',
-    'service.rollingBack': 'La mise à jour a échoué ; rollback en cours ({done} sur {total}).',
-    'service.rollbackPaused': 'La mise à jour et son rollback ont échoué.',
+    'service.rollingBack': 'Rollback en cours ({done} sur {total}).',
+    'service.rollbackPaused': 'Le rollback a échoué et est suspendu.',
     'service.rolledBack': 'La dernière mise à jour a été annulée par un rollback.',
     'service.updated': 'Mise à jour terminée.',
     'service.watchFailing': 'La surveillance de l’image de {service} échoue : {error}',
@@ -157,6 +159,7 @@ export const fr: Texts = {
   next: {
     ...autoscaleFr.next,
     ...certificatesFr.next,
+    ...rolloutsFr.next,
     ...schedulesFr.next,
     ...domainsFr.next,
     'sched.constraint':
@@ -325,6 +328,7 @@ export const fr: Texts = {
   events: {
     ...autoscaleFr.events,
     ...certificatesFr.events,
+    ...rolloutsFr.events,
     ...schedulesFr.events,
     'node.ready': 'Le nœud {name} est prêt.',
     'node.down': 'Le nœud {name} est hors ligne.',
@@ -339,16 +343,6 @@ export const fr: Texts = {
     'manager.reachable': 'Le manager {name} est de nouveau joignable.',
     'manager.unreachable': 'Le manager {name} est injoignable.',
     'leader.changed': 'Le manager {name} est le nouveau leader.',
-    'rollout.blocked': 'Déploiement de {name} bloqué : la dépendance {dependency} a échoué.',
-    'rollout.completed': 'Mise à jour de {name} terminée.',
-    'rollout.incomplete':
-      'Mise à jour de {name} terminée, mais de nouvelles tâches ont échoué (slots : {failed} sur {total}).',
-    'rollout.paused':
-      'Mise à jour de {name} suspendue : de nouvelles tâches ont échoué (slots : {failed} sur {total}).',
-    'rollout.pausedBy': '{by} a suspendu la mise à jour de {name}.',
-    'rollout.resumed': '{by} a repris la mise à jour de {name}.',
-    'rollout.rolled-back':
-      'Rollback de {name} : de nouvelles tâches ont échoué (slots : {failed} sur {total}).',
     'service.created': '{by} a créé le service {name}.',
     'service.updated': '{by} a modifié le service {name}.',
     'service.removed': '{by} a supprimé le service {name}.',
@@ -385,6 +379,7 @@ export const fr: Texts = {
     role: 'rôle {what}',
     changed: 'modifié : {what}',
     ownChanged: 'modifié sur son propre compte : {what}',
+    rollback: 'rollback vers la révision {what}',
     toRevision: 'vers la révision {what}',
     revision: 'révision {what}',
     allSessions: 'toutes les sessions',
@@ -423,6 +418,7 @@ export const fr: Texts = {
     143: 'processus arrêté (SIGTERM)',
   },
   labels: {
+    colon: ' : ',
     noFailure: 'Aucune panne détectée.',
     notRunning: 'Aucune panne détectée, mais l’état n’est pas nominal ({state}).',
     uncheckedDataPath:

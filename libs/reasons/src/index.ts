@@ -1,5 +1,5 @@
 export { dependencyFinding } from './findings.ts';
-export { failedSlots, isOfCurrentRun, mayComplete } from './service-state.ts';
+export { failedSlots, isOfCurrentRun } from './service-state.ts';
 export { crashLoopOf } from '@skep/model/crash-loop';
 
 export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedService } from './attention.ts';
@@ -37,13 +37,17 @@ export {
 export { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
 export { exitMeaning, explainFinding, type Finding, type Reader, type Why } from './explain.ts';
 export {
+  isAutomaticRollback,
   isOnVersion,
+  isRollbackRollout,
   isWaitingForLostVolume,
   pausedBy,
+  rolloutState,
   summarise,
-  type CrashLoop,
   type ServiceSummary,
 } from './service-state.ts';
+export { hasFailed, isRejected, loopOf, mayComplete, type CrashLoop } from './slot-health.ts';
+export { countSlots, countTasks, expectedTasks } from './task-counts.ts';
 export { slotKeyOf, slotsOf, type Slot } from './slots.ts';
 export { fill, type Texts } from './texts.ts';
 export {
@@ -70,5 +74,6 @@ export {
   isAutoscaleProblem,
 } from './autoscale.ts';
 export { imageWatchFindings } from './image-watch.ts';
+export { principalName } from './principal-name.ts';
 export { portConflictFindings } from './port-conflicts.ts';
 export { describeStayReason } from './rebalance.ts';

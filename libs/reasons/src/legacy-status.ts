@@ -12,3 +12,8 @@ export function isLegacyPlainExit(err: string): boolean {
 export function legacyFailedSlots(message: string): number {
   return Number(/ failed in (\d+) of \d+ places$/.exec(message)?.[1] ?? 0);
 }
+
+/** Whether a rollout event of 0.2.0, which has no `rollback` attribute, is about a rollback. */
+export function isLegacyRollback(message = ''): boolean {
+  return /(?:^|: )rollback (?:completed|paused|resumed)/.test(message);
+}

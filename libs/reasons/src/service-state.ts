@@ -1,9 +1,22 @@
-import { crashLoopOf } from '@skep/model/crash-loop';
+import type { UpdateState } from '@skep/model';
 import { runsInProgress } from '@skep/model/schedule-labels';
 
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { legacyFailedSlots, legacyPausedBy } from './legacy-status.ts';
+import { principalName } from './principal-name.ts';
 import { scheduleState } from './schedule-state.ts';
+import {
+  failureOf,
+  hasFailed,
+  isCompleted,
+  isRejected,
+  isUnplaced,
+  latestOf,
+  loopingOf,
+  mayComplete,
+  rejectedTaskOf,
+  type CrashLoop,
+} from './slot-health.ts';
 import { slotsOf, type Slot } from './slots.ts';
 import {
   isEnded,
@@ -15,19 +28,10 @@ import {
   type ViewState,
 } from './view-state.ts';
 
-/** A service's crash loop, described by the slot with the most exits. */
-export interface CrashLoop {
-  readonly count: number;
-  readonly sinceMs: number;
-  readonly lastMs: number;
-  readonly exitCode?: number | undefined;
-  /** The number of slots that are in a crash loop. */
-  readonly places: number;
-}
-
 export interface ServiceSummary {
   readonly state: ViewState;
   readonly desired: number;
+  /** The slots that are up: one of their tasks runs and is healthy, or has completed as intended. */
   readonly healthy: number;
   readonly slots: readonly Slot[];
   /** The state family of each slot, for the slot bar. Missing slots are `wait`. */
@@ -92,24 +96,12 @@ export function isOnVersion(service: ServiceFacts, task: TaskFacts): boolean {
   }
 }
 
-/** Whether exit code 0 is a success: in a job, and in a service whose restart policy does not restart after it. */
-export function mayComplete({ spec }: Pick<ServiceFacts, 'spec'>): boolean {
-  return spec.mode.type.endsWith('-job') || (spec.task.restart?.condition ?? 'any') !== 'any';
-}
-
 /** Tasks of a job's earlier runs are history and do not affect its state. */
 export function isOfCurrentRun(
   service: Pick<ServiceFacts, 'jobIteration'>,
   task: Pick<TaskFacts, 'jobIteration'>,
 ): boolean {
   return task.jobIteration === undefined || task.jobIteration === service.jobIteration;
-}
-
-const latestOf = (slot: Slot): TaskFacts | undefined => slot.current ?? slot.history[0];
-
-function isCompleted(slot: Slot): boolean {
-  const task = latestOf(slot);
-  return task?.status.state === 'complete' && task.desiredState !== 'remove';
 }
 
 /** The last attempt of a slot that failed and is not retried. */
@@ -131,53 +123,6 @@ function isHealthy(task: TaskFacts | undefined, isJob: boolean, node: NodeFacts 
     return task.status.state === 'complete';
   }
   return isActive(task) && taskState(task, node).family === 'ok';
-}
-
-/** Whether a task exited unexpectedly. Completion is expected only in a job. */
-function hasFailed(task: TaskFacts | undefined, isJob: boolean): boolean {
-  const state = task?.status.state;
-  return state === 'failed' || state === 'rejected' || (state === 'complete' && !isJob);
-}
-
-/** Returns a slot's latest task that failed or is unhealthy, unless a healthy replacement is running. */
-function failureOf(slot: Slot, isJob: boolean): TaskFacts | undefined {
-  const { current } = slot;
-  if (hasFailed(current, isJob)) {
-    return current;
-  }
-  if (current?.status.state === 'running' && current.status.container?.health !== 'unhealthy') {
-    return undefined;
-  }
-  if (current?.status.container?.health === 'unhealthy') {
-    return current;
-  }
-  const last = slot.history[0];
-  return hasFailed(last, isJob) ? last : undefined;
-}
-
-interface Looping {
-  readonly keys: ReadonlySet<string>;
-  readonly loop: CrashLoop | undefined;
-  /** The last terminated task of the slot with the most exits. */
-  readonly culprit: TaskFacts | undefined;
-}
-
-/** Finds the slots that are in a crash loop, even if their latest task is running. */
-function loopingOf(slots: readonly Slot[], nowMs: number): Looping {
-  const found = slots.flatMap((slot) => {
-    const loop = slot.current === undefined ? undefined : crashLoopOf(slot.current, nowMs);
-    return loop === undefined ? [] : [{ slot, loop }];
-  });
-  const worst = found.toSorted((a, b) => b.loop.count - a.loop.count)[0];
-  return {
-    keys: new Set(found.map(({ slot }) => slot.key)),
-    loop: worst === undefined ? undefined : { ...worst.loop, places: found.length },
-    culprit: worst?.slot.history.find((task) => isEnded(task)) ?? worst?.slot.current,
-  };
-}
-
-function isUnplaced(task: TaskFacts | undefined): boolean {
-  return task?.status.state === 'pending' && (task.status.reason?.code.startsWith('sched.') ?? false);
 }
 
 /** A transfer that keeps a task stopped for longer than this counts as an outage. */
@@ -225,6 +170,8 @@ interface SlotCounts {
   readonly held: number;
   readonly hasLostVolume: boolean;
   readonly looping: number;
+  /** The label for tasks that crash or are rejected again and again. */
+  readonly failingLabel: string | undefined;
   readonly isInGrace: boolean;
   readonly completed: number;
   readonly givenUp: number;
@@ -238,23 +185,64 @@ export function failedSlots({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>
 /** Returns who paused a service's update. Returns undefined if it is not paused, or paused after failures. */
 export function pausedBy({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): string | undefined {
   const { state, message = '', pausedBy: actor = legacyPausedBy(message) } = updateStatus ?? {};
-  return state === 'paused' || state === 'rollback_paused' ? actor?.replace(/^user:/, '') : undefined;
+  return (state === 'paused' || state === 'rollback_paused') && actor !== undefined
+    ? principalName(actor)
+    : undefined;
+}
+
+const ROLLBACK_STATES: Partial<Record<UpdateState, UpdateState>> = {
+  updating: 'rollback_started',
+  paused: 'rollback_paused',
+  completed: 'rollback_completed',
+};
+
+/** Returns the state to report for a rollout. A rollback to a revision is stored as an update, whose policy it follows. */
+export function rolloutState({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): UpdateState | undefined {
+  return updateStatus?.isRevisionRollback === true
+    ? (ROLLBACK_STATES[updateStatus.state] ?? updateStatus.state)
+    : updateStatus?.state;
+}
+
+/** Whether a service's latest rollout is a rollback of any kind, in progress or completed. */
+export function isRollbackRollout(service: Pick<ServiceFacts, 'updateStatus'>): boolean {
+  return rolloutState(service)?.startsWith('rollback') === true;
+}
+
+/** Whether the managers rolled back after a failed update. Only an automatic rollback drops the previous spec. */
+export function isAutomaticRollback({
+  updateStatus,
+  previousSpec,
+}: Pick<ServiceFacts, 'updateStatus' | 'previousSpec'>): boolean {
+  return updateStatus?.state.startsWith('rollback') === true && previousSpec === undefined;
+}
+
+/** `task` is the last attempt of a slot that is being retried. */
+function failingLabelOf(task: TaskFacts | undefined): string | undefined {
+  if (!isRejected(task)) {
+    return task && 'service.looping';
+  }
+  return reasonCodeOf(task).startsWith('image.') ? 'service.pullFailed' : 'service.startFailed';
+}
+
+function pausedState(service: ServiceFacts, by: string): ViewState {
+  const isRollback = rolloutState(service) === 'rollback_paused';
+  return view('warn', 'paused', 'service.paused', isRollback ? { by, rollbackBy: by } : { by });
 }
 
 function updateState(service: ServiceFacts, facts: SlotCounts, updated: number): ViewState | undefined {
   const counts = { done: updated, total: facts.desired };
   const by = pausedBy(service);
   if (by !== undefined) {
-    return view('warn', 'paused', 'service.paused', { by });
+    return pausedState(service, by);
   }
-  switch (service.updateStatus?.state) {
+  if (service.updateStatus?.state === 'updating' && (facts.looping > 0 || facts.hasLostVolume)) {
+    return undefined;
+  }
+  switch (rolloutState(service)) {
     case 'updating':
-      if (facts.looping > 0 || facts.hasLostVolume) {
-        return undefined;
-      }
       return view('go', 'updating', 'service.updating', counts);
     case 'rollback_started':
-      return view('warn', 'rolled-back', 'service.rollingBack', counts);
+      return view(isAutomaticRollback(service) ? 'warn' : 'go', 'rolled-back', 'service.rollingBack', counts);
     case 'paused':
       return view('warn', 'paused', 'service.paused');
     case 'rollback_paused':
@@ -283,12 +271,12 @@ function dependencyState(service: ServiceFacts, facts: SlotCounts): ViewState | 
     : view('go', 'pending', 'service.waiting', params);
 }
 
-function jobState({ healthy, desired, givenUp, looping, unplaced }: SlotCounts): ViewState {
+function jobState({ healthy, desired, givenUp, failingLabel, unplaced }: SlotCounts): ViewState {
   if (givenUp > 0) {
     return view('bad', 'failed', 'service.jobFailed', { healthy, desired });
   }
-  if (looping > 0) {
-    return view('bad', 'failed', 'service.looping', { healthy, desired });
+  if (failingLabel !== undefined) {
+    return view('bad', 'failed', failingLabel, { healthy, desired });
   }
   if (unplaced > 0) {
     return view('warn', 'attention', 'service.unplaced', { count: unplaced });
@@ -312,10 +300,10 @@ function healthState(service: ServiceFacts, facts: SlotCounts): ViewState {
   const counts = { healthy: facts.healthy, desired: facts.desired };
   const isShort = facts.healthy < facts.desired;
   const isLate = facts.failures.length > 0 || !facts.isInGrace;
-  if (facts.looping > 0) {
+  if (facts.failingLabel !== undefined) {
     return facts.healthy === 0
-      ? view('bad', 'failed', 'service.looping', counts)
-      : view('warn', 'attention', 'service.looping', counts);
+      ? view('bad', 'failed', facts.failingLabel, counts)
+      : view('warn', 'attention', facts.failingLabel, counts);
   }
   if (facts.desired > 0 && facts.healthy === 0 && isLate) {
     return view('bad', 'failed', facts.unplaced === facts.desired ? 'service.unplaced' : 'service.down', {
@@ -332,7 +320,7 @@ function healthState(service: ServiceFacts, facts: SlotCounts): ViewState {
   if (isShort) {
     return view('go', 'starting', 'service.starting', counts);
   }
-  if (service.updateStatus?.state === 'rollback_completed') {
+  if (isAutomaticRollback(service)) {
     return view('warn', 'rolled-back', 'service.rolledBack');
   }
   return settledState(facts);
@@ -411,6 +399,15 @@ function stoppedSummary({ spec }: ServiceFacts, tasks: readonly TaskFacts[]): Se
   };
 }
 
+function updatedCount(service: ServiceFacts, slots: readonly Slot[], nowMs: number): number {
+  return slots.filter(
+    ({ current }) =>
+      current !== undefined &&
+      isOnVersion(service, current) &&
+      taskStateAt(current, undefined, nowMs).family === 'ok',
+  ).length;
+}
+
 /** Computes a service's state from its tasks. */
 export function summarise(
   service: ServiceFacts,
@@ -431,22 +428,15 @@ export function summarise(
   const isOneShot = mayComplete(service);
   const completed = new Set(isOneShot ? shown.filter(isCompleted) : []);
   const looping = loopingOf(slots, nowMs);
-  const healthy = shown.filter(
-    (slot) =>
-      completed.has(slot) ||
-      (!looping.keys.has(slot.key) && isHealthy(latestOf(slot), isJob, nodeOfTask(slot.current))),
-  ).length;
+  const failing = looping.culprit ?? slots.map(rejectedTaskOf).find((task) => task !== undefined);
+  const isServed = ({ key, serving, current }: Slot): boolean =>
+    isHealthy(serving, isJob, nodeOfTask(serving)) && (serving !== current || !looping.keys.has(key));
+  const healthy = shown.filter((slot) => completed.has(slot) || isServed(slot)).length;
   const failures = slots.flatMap((slot) => failureOf(slot, isOneShot) ?? []);
   const givenUp = all.flatMap((slot) => givenUpTask(slot) ?? []);
   const waiting = slots.filter((slot) => !isHealthy(slot.current, isJob, nodeOfTask(slot.current)));
   const youngest = Math.max(service.updatedAtMs, ...waiting.map((slot) => slot.current?.createdAtMs ?? 0));
   const { unplaced: unplacedTasks, held } = waitingTasks(slots, nowMs);
-  const updated = slots.filter(
-    (slot) =>
-      slot.current !== undefined &&
-      isOnVersion(service, slot.current) &&
-      taskStateAt(slot.current, undefined, nowMs).family === 'ok',
-  ).length;
   const facts: SlotCounts = {
     desired,
     healthy,
@@ -455,13 +445,16 @@ export function summarise(
     held: held.length,
     hasLostVolume: unplacedTasks.some(isWaitingForLostVolume),
     looping: looping.keys.size,
+    failingLabel: failingLabelOf(failing),
     isInGrace: nowMs - youngest < START_GRACE_MS,
     completed: completed.size,
     givenUp: givenUp.length,
   };
   const checking = waiting.map(latestOf).find(isAwaitingHealthCheck);
-  const state = stateOf(service, facts, updated, nowMs);
-  const bar = shown.map((slot): Family => (looping.keys.has(slot.key) ? 'bad' : familyOf(slot, nodeOf)));
+  const state = stateOf(service, facts, updatedCount(service, slots, nowMs), nowMs);
+  const bar = shown.map((slot): Family =>
+    isServed(slot) ? 'ok' : looping.keys.has(slot.key) ? 'bad' : familyOf(slot, nodeOf),
+  );
   while (bar.length < Math.min(desired, 1000)) {
     bar.push('wait');
   }
@@ -476,7 +469,7 @@ export function summarise(
         ? undefined
         : ([
             ...unplacedTasks.filter(isWaitingForLostVolume),
-            looping.culprit,
+            failing,
             ...failures,
             ...unplacedTasks,
             ...held,

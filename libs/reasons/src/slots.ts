@@ -7,6 +7,8 @@ export interface Slot {
   readonly slot: number;
   readonly nodeId: string | undefined;
   readonly current: TaskFacts | undefined;
+  /** The newest active task that runs. During a start-first update it can be older than `current`. */
+  readonly serving: TaskFacts | undefined;
   readonly history: readonly TaskFacts[];
 }
 
@@ -29,6 +31,7 @@ export function slotsOf(tasks: readonly TaskFacts[]): readonly Slot[] {
       slot: first?.slot ?? 0,
       nodeId: first?.nodeId,
       current,
+      serving: sorted.find((task) => isActive(task) && task.status.state === 'running'),
       history: sorted.filter((task) => task !== current),
     };
   });

@@ -101,7 +101,7 @@ describe('task', () => {
   );
 
   test('is bad in every phase of a crash loop, and recovers after it', () => {
-    const loop = { count: 9, sinceMs: NOW - 50_000, lastMs: NOW };
+    const loop = { count: 9, sinceMs: NOW - 50_000, lastMs: NOW, exitCode: 1 };
     const down = node({ status: { state: 'down', addr: '' } });
     const at = (row: TaskFacts, on = node(), nowMs = NOW) => taskStateAt(row, on, nowMs);
     const broken = { family: 'bad', glyph: 'attention' };
@@ -278,13 +278,26 @@ test('lists each problem once, most severe first', () => {
   const of = service();
   const services = [{ service: of, summary: summary(of, []) }];
   const problems = problemsOf({ nodes, services, quorum: false });
-  expect(problems.map(({ kind }) => kind)).toEqual(['quorum', 'manager', 'service', 'node']);
+  expect(problems.map(({ kind }) => kind)).toEqual(['quorum', 'manager', 'node', 'service']);
+  const tolerant = [...nodes, manager('m4', 'reachable'), manager('m5', 'reachable')];
+  expect(problemsOf({ nodes: tolerant, services, quorum: true })[0]).toMatchObject({
+    kind: 'manager',
+    family: 'warn',
+  });
   expect(verdictOf({ nodes, services, quorum: true })).toMatchObject({
     family: 'bad',
     servicesDown: 1,
     nodesDown: 1,
   });
   expect(nodeState(down).label).toBe('node.down');
+});
+
+test('a node is drained only when all of its tasks have ended', () => {
+  const drained = node({ spec: { role: 'worker', availability: 'drain' } });
+  const stopping = task({ desiredState: 'shutdown' });
+  expect(nodeState(drained, [task({ state: 'shutdown' }), stopping]).label).toBe('node.draining');
+  expect(nodeState(drained, [task({ state: 'shutdown' })]).label).toBe('node.drained');
+  expect(nodeState(drained).label).toBe('node.drain');
 });
 
 describe('a crash loop', () => {

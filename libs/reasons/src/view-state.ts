@@ -88,17 +88,28 @@ export function taskState(task: TaskFacts, node?: NodeFacts): ViewState {
   return TASK_STATES[state];
 }
 
-/** Returns the crash loop of a task's slot, while the task is waiting or running. */
+/**
+ * Returns the repeated failures of a task's slot, while the task is waiting or running. If the last container never ran,
+ * they end as soon as this one does.
+ */
 export function activeCrashLoop(task: TaskFacts, nowMs: number): ReturnType<typeof crashLoopOf> {
-  return isActive(task) && !isEnded(task) ? crashLoopOf(task, nowMs) : undefined;
+  const hasRecovered = task.status.state === 'running' && task.loop?.exitCode === undefined;
+  return isActive(task) && !isEnded(task) && !hasRecovered ? crashLoopOf(task, nowMs) : undefined;
 }
 
 /** Returns a task's display state. A crash loop stays bad while its next task waits or runs, so it does not flap. */
 export function taskStateAt(task: TaskFacts, node: NodeFacts | undefined, nowMs: number): ViewState {
   const state = taskState(task, node);
-  return state.family === 'bad' || activeCrashLoop(task, nowMs) === undefined
-    ? state
-    : view('bad', 'attention', state.family === 'ok' ? 'task.again' : state.label);
+  const loop = activeCrashLoop(task, nowMs);
+  if (state.family === 'bad' || loop === undefined) {
+    return state;
+  }
+  // Without an exit code nothing has started, so nothing has crashed.
+  return view(
+    'bad',
+    loop.exitCode === undefined ? 'rejected' : 'attention',
+    state.family === 'ok' ? 'task.again' : state.label,
+  );
 }
 
 /** Whether a task is shown on its node: it has not terminated, or it failed and has no replacement yet. */
@@ -111,7 +122,8 @@ const CONDITION_LABELS: Readonly<Record<string, string>> = {
   cloned: 'node.cloned',
 };
 
-export function nodeState(node: NodeFacts): ViewState {
+/** Returns a node's display state. With the node's `tasks`, it also distinguishes draining from drained. */
+export function nodeState(node: NodeFacts, tasks?: readonly TaskFacts[]): ViewState {
   switch (node.status.state) {
     case 'down':
     case 'disconnected':
@@ -130,7 +142,12 @@ export function nodeState(node: NodeFacts): ViewState {
   }
   switch (node.spec.availability) {
     case 'drain':
-      return view('warn', 'paused', 'node.drain');
+      if (tasks === undefined) {
+        return view('warn', 'paused', 'node.drain');
+      }
+      return tasks.every(isEnded)
+        ? view('warn', 'paused', 'node.drained')
+        : view('warn', 'updating', 'node.draining');
     case 'pause':
       return view('warn', 'paused', 'node.pause');
     case 'active':

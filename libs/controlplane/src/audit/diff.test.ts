@@ -8,6 +8,13 @@ test.each([
   [{ a: { b: 1, c: 2 } }, { a: { c: 2, b: 3 } }, ['a.b']],
   [{ ports: [{ p: 1 }, { p: 2 }] }, { ports: [{ p: 1 }, { p: 3 }] }, ['ports[1].p']],
   [{ ports: [{ p: 1 }] }, { ports: [{ p: 1 }, { p: 2 }] }, ['ports[1]']],
+  [
+    { ports: [{ p: 2 }, { p: 4 }] },
+    { ports: [{ p: 1 }, { p: 2 }, { p: 3 }, { p: 4 }] },
+    ['ports[0]', 'ports[2]'],
+  ],
+  [{ ports: [{ p: 1 }, { p: 2 }] }, { ports: [{ p: 2 }] }, ['ports[0]']],
+  [{ ports: [{ p: 1 }, { p: 2 }] }, { ports: [{ p: 2 }, { p: 1 }] }, ['ports[0]', 'ports[1]']],
   [{ env: ['A=1'] }, { env: ['A=1', 'B=2'] }, ['env']],
   [{ a: 1, b: undefined }, { a: 1 }, []],
 ])('%j and %j differ in %j', (before, after, paths) => {

@@ -30,14 +30,34 @@ function collect(before: unknown, after: unknown, path: string, changes: FieldCh
     return;
   }
   if (isObjectList(before) && isObjectList(after)) {
-    for (let index = 0; index < Math.max(before.length, after.length); index += 1) {
-      collect(before[index], after[index], `${path}[${String(index)}]`, changes);
+    const [removed, added] = withoutCommonEntries(before, after);
+    for (let index = 0; index < Math.max(removed.length, added.length); index += 1) {
+      collect(removed[index], added[index], `${path}[${String(index)}]`, changes);
     }
     return;
   }
   if (!isDeepEqual(before, after)) {
     changes.push(defined({ path, before, after }));
   }
+}
+
+/**
+ * Replaces with undefined the entries that both lists have in the same order. Otherwise an inserted mount would look
+ * like a change to each of the following ones.
+ */
+function withoutCommonEntries(before: readonly unknown[], after: readonly unknown[]): [unknown[], unknown[]] {
+  const removed = [...before];
+  let next = 0;
+  const added = after.map((entry) => {
+    const found = before.findIndex((other, index) => index >= next && isDeepEqual(other, entry));
+    if (found === -1) {
+      return entry;
+    }
+    removed[found] = undefined;
+    next = found + 1;
+    return undefined;
+  });
+  return [removed, added];
 }
 
 /** Formats changes as one line for an audit entry. */

@@ -5,7 +5,7 @@ import type { WriteTx } from '@skep/store';
 import type { EventDraft } from '../state/state-access.ts';
 import { revisionOf } from './revision.ts';
 
-export type ServiceChange = 'created' | 'updated' | 'removed';
+export type ServiceChange = 'created' | 'updated' | 'rolled back' | 'removed';
 
 interface ChangedService {
   readonly name: string;
@@ -18,12 +18,14 @@ export function changeEvent(
   { name, id }: ChangedService,
   { actor }: { readonly actor: Actor },
 ): EventDraft {
+  // A rollback is a `service.updated` event, so that filters on that action match it.
+  const isRollback = change === 'rolled back';
   return {
-    action: `service.${change}`,
+    action: `service.${isRollback ? 'updated' : change}`,
     severity: 'info',
     target: defined<EventDraft['target']>({ kind: 'service', id, name }),
     message: `service ${name} was ${change} by ${actor.name}`,
-    attributes: { by: actor.name },
+    attributes: { by: actor.name, ...(isRollback ? { rollback: 'true' } : {}) },
   };
 }
 

@@ -147,29 +147,28 @@ describe('restarts', () => {
     expect(cluster.tasks(id)[0]?.restarts?.count).toBe(11);
   });
 
-  test.each(['complete', 'failed'] as const)(
-    'detects a crash loop in a slot whose tasks repeatedly end as %s',
-    (endsAs) => {
-      const cluster = setUp();
-      const looping: string[] = [];
-      cluster.store.onApplied(({ history }) => {
-        const events = history.flatMap(({ record }) => (record.type === 'event' ? record : []));
-        looping.push(
-          ...events.filter(({ action }) => action === 'task.looping').map(({ message }) => message),
-        );
-      });
-      cluster.images.set('x', { endsAs, runsMs: 1000 });
-      const restart = { delayNs: 2 * SECOND };
-      const id = deploy(cluster, aSpec('web', 1, { task: { container: { image: 'x' }, restart } }));
-      cluster.pass(4000);
-      expect(crashLoopOf(cluster.tasks(id)[0]!, cluster.nowMs)).toBeUndefined();
-      cluster.pass(26_000);
-      const loop = crashLoopOf(cluster.tasks(id)[0]!, cluster.nowMs);
-      expect(loop?.count).toBeGreaterThanOrEqual(8);
-      expect(cluster.nowMs - loop!.sinceMs).toBeGreaterThan(20_000);
-      expect(looping).toEqual([expect.stringMatching(/^web\.1: exited 3 times in 6/)]);
-    },
-  );
+  test.each([
+    ['complete', 'exited 3 times in 6'],
+    ['failed', 'exited 3 times in 6'],
+    ['rejected', 'failed to start 3 times in'],
+  ] as const)('detects a crash loop in a slot whose tasks repeatedly end as %s', (endsAs, message) => {
+    const cluster = setUp();
+    const looping: string[] = [];
+    cluster.store.onApplied(({ history }) => {
+      const events = history.flatMap(({ record }) => (record.type === 'event' ? record : []));
+      looping.push(...events.filter(({ action }) => action === 'task.looping').map(({ message }) => message));
+    });
+    cluster.images.set('x', { endsAs, runsMs: 1000 });
+    const restart = { delayNs: 2 * SECOND };
+    const id = deploy(cluster, aSpec('web', 1, { task: { container: { image: 'x' }, restart } }));
+    cluster.pass(4000);
+    expect(crashLoopOf(cluster.tasks(id)[0]!, cluster.nowMs)).toBeUndefined();
+    cluster.pass(26_000);
+    const loop = crashLoopOf(cluster.tasks(id)[0]!, cluster.nowMs);
+    expect(loop?.count).toBeGreaterThanOrEqual(8);
+    expect(cluster.nowMs - loop!.sinceMs).toBeGreaterThan(20_000);
+    expect(looping).toEqual([expect.stringContaining(`web.1: ${message}`)]);
+  });
 
   test('clears the crash loop when the service is updated', () => {
     const cluster = setUp();

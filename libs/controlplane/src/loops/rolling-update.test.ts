@@ -3,8 +3,9 @@ import { describe, expect, test } from 'vitest';
 import type { ServiceSpec, UpdateConfig } from '@skep/model';
 import { updateNode } from '@skep/orchestrator/control/node';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
-import { createService, rollbackService, updateService } from '@skep/orchestrator/control/service';
+import { createService, rollbackService, updateService, withImage } from '@skep/orchestrator/control/service';
 
+import { serviceSummary } from '../state/service-summary.ts';
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 
 const SECOND = 1e9;
@@ -147,6 +148,58 @@ describe('rolling updates', () => {
     expect(service(cluster, id)?.spec.task.container.image).toBe('good:1');
     expect(service(cluster, id)?.previousSpec).toBeUndefined();
   });
+
+  test('a manual rollback of a paused start-first update is reported as one, and no slot goes down', () => {
+    const cluster = setUp();
+    cluster.images.set('bad', { endsAs: 'rejected' });
+    const id = deploy(cluster, aSpec('web', 4));
+    cluster.until(() => cluster.running(id).length === 4);
+    const events: string[] = [];
+    cluster.store.onApplied(({ history }) => {
+      const records = history.flatMap(({ record }) => (record.type === 'event' ? record : []));
+      const rollouts = records.filter(({ action }) => action.startsWith('rollout.'));
+      events.push(...rollouts.map(({ action, attributes }) => `${action} ${attributes?.['rollback'] ?? ''}`));
+    });
+    const summary = () => serviceSummary(cluster.store.view(), service(cluster, id)!, cluster.nowMs);
+    cluster.check = () => expect(summary().healthy).toBe(4);
+    update(cluster, id, 'bad', { order: 'start-first' });
+    cluster.pass(60_000);
+    expect(summary().state.label).toBe('service.paused');
+    cluster.run((tx) => rollbackService(tx, { service: id }));
+    cluster.until(() => service(cluster, id)?.updateStatus?.state === 'rollback_completed');
+    expect(summary().state.label).toBe('service.healthy');
+    expect(events).toEqual(['rollout.paused ', 'rollout.completed true']);
+  });
+
+  test.each([
+    ['good', 'completed', 'service.healthy', /^rollback completed$/],
+    ['bad', 'paused', 'service.rollbackPaused', /^rollback paused due to failure/],
+  ])(
+    'a rollback to a %s revision has the states of an update, and is reported as a rollback',
+    (name, state, label, message) => {
+      const cluster = setUp();
+      cluster.images.set('bad', { endsAs: 'rejected' });
+      const id = deploy(cluster, aSpec('web', 2));
+      cluster.until(() => cluster.running(id).length === 2);
+      const marks: unknown[] = [];
+      cluster.store.onApplied(({ history }) => {
+        const records = history.flatMap(({ record }) => (record.type === 'event' ? record : []));
+        const rollouts = records.filter(({ action }) => action.startsWith('rollout.'));
+        marks.push(...rollouts.map(({ attributes }) => attributes?.['rollback']));
+      });
+      const labelNow = () =>
+        serviceSummary(cluster.store.view(), service(cluster, id)!, cluster.nowMs).state.label;
+      const spec = withImage(service(cluster, id)!.spec, name);
+      cluster.run((tx) => updateService(tx, { service: id, spec, isRollback: true }));
+      expect(labelNow()).toBe('service.rollingBack');
+      cluster.until(() => service(cluster, id)?.updateStatus?.state === state);
+      expect(service(cluster, id)?.updateStatus?.message).toMatch(message);
+      expect(labelNow()).toBe(label);
+      update(cluster, id, 'next');
+      cluster.until(() => service(cluster, id)?.updateStatus?.state === 'completed');
+      expect(marks).toEqual(['true', undefined]);
+    },
+  );
 
   test('start-first with a failing image keeps the old tasks', () => {
     const cluster = setUp();

@@ -82,6 +82,13 @@ test('reports the outcome of a recent rollout', () => {
   ]);
   const undone = service('web', 0, status('rollback_started', 'manually requested rollback'));
   expect(alerts({ services: [{ ...undone, previousSpec: undone.spec }] })).toEqual([]);
+  const finished = service('web', 0, { ...status('completed'), state: 'rollback_completed' });
+  expect(alerts({ services: [{ ...finished, previousSpec: finished.spec }] })).toEqual([
+    `info news:back:web:${at} service.rolledBack`,
+  ]);
+  expect(alerts(web({ ...status('completed'), isRevisionRollback: true }))).toEqual([
+    `info news:back:web:${at} service.rolledBack`,
+  ]);
   // A rollback can finish between two checks.
   expect(alerts(web({ ...status('completed'), state: 'rollback_completed' }))).toEqual([
     `error news:back:web:${at} service.rolledBack`,

@@ -9,10 +9,12 @@ import {
   autoscaleFinding,
   certificateProblem,
   conditionFindings,
+  isAutomaticRollback,
   isAutoscaleProblem,
   isWaitingForLostVolume,
   nodeName,
   pausedBy,
+  rolloutState,
   problemsOf,
   serviceProblem,
   stackOf,
@@ -46,6 +48,8 @@ const DISK_FREE_CRITICAL = 0.025;
 const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
   'service.down': MINUTE_MS,
   'service.looping': 10_000,
+  'service.pullFailed': 30_000,
+  'service.startFailed': 30_000,
   'service.jobFailed': 0,
   'service.runFailed': 0,
   'service.runTimedOut': 0,
@@ -291,7 +295,8 @@ function missedRunEvent(service: ServiceFacts, nowMs: number): Condition | undef
 
 /** Returns the one-time event for a rollout that completed or was rolled back. */
 function rolloutEvent(service: ServiceFacts, nowMs: number): Condition | undefined {
-  const { state, startedAtMs, completedAtMs } = service.updateStatus ?? {};
+  const { startedAtMs, completedAtMs } = service.updateStatus ?? {};
+  const state = rolloutState(service);
   const atMs = completedAtMs ?? startedAtMs ?? 0;
   if (startedAtMs === undefined || nowMs - atMs > EVENT_MAX_AGE_MS) {
     return undefined;
@@ -299,15 +304,11 @@ function rolloutEvent(service: ServiceFacts, nowMs: number): Condition | undefin
   const common = { kind: 'rollout', ...serviceSubject(service), holdMs: 0 } as const;
   const params = { self: service.spec.name };
   // A manual rollback is reported when it completes, and an automatic one at once.
-  // Only an automatic rollback drops the previous spec.
-  const isAutomatic =
-    state?.startsWith('rollback') === true &&
-    state !== 'rollback_paused' &&
-    service.previousSpec === undefined;
+  const isAutomatic = isAutomaticRollback(service) && state !== 'rollback_paused';
   if (isAutomatic || state === 'rollback_completed') {
     const key = `${EVENT_PREFIX}back:${service.id}:${String(startedAtMs)}`;
     const finding = { code: 'service.rolledBack', params, sinceMs: startedAtMs };
-    return { ...common, key, severity: isAutomatic ? 'error' : 'warning', finding };
+    return { ...common, key, severity: isAutomatic ? 'error' : 'info', finding };
   }
   return state === 'completed'
     ? {

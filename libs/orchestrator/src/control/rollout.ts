@@ -79,7 +79,7 @@ function transition(tx: WriteTx, service: Service, { states, verb, by, errorSuff
   if (status === undefined || state === undefined) {
     throw new SwarmError('failed_precondition', `service ${service.spec.name} ${errorSuffix}`);
   }
-  const subject = state.startsWith('rollback') ? 'rollback' : 'update';
+  const subject = state.startsWith('rollback') || status.isRevisionRollback === true ? 'rollback' : 'update';
   const { pausedBy: _earlier, ...rest } = status;
   const actor = RESUMED[state] === undefined ? {} : { pausedBy: by };
   return tx.update('service', {

@@ -331,7 +331,11 @@ function findPayloads(
   });
   if (missing.length > 0) {
     const noun = missing.length === 1 ? kind : `${kind}s`;
-    throw invalidField(`task.container.${kind}s`, `${noun} not found: ${missing.join(', ')}`, 'not_found');
+    const message = `${noun} not found: ${missing.join(', ')}`;
+    throw new SwarmError('invalid_argument', message, {
+      fields: [{ path: `task.container.${kind}s`, code: 'not_found', message }],
+      details: { missingPayloads: [...new Set(missing)].map((name) => ({ kind, name })) },
+    });
   }
   return found;
 }

@@ -50,7 +50,7 @@ export interface UpdateServiceInput {
   readonly version?: number | undefined;
   /** See `DomainCheck`. */
   readonly isStackDeploy?: boolean;
-  /** `spec` is an earlier revision, so the current image counts as rolled back. */
+  /** `spec` is an earlier revision. Except in a stack deploy, the current image then counts as rolled back. */
   readonly isRollback?: boolean | undefined;
   /** The replica count of `spec` is a manual scale. Otherwise an autoscaled service keeps its count. */
   readonly isScale?: boolean | undefined;
@@ -75,18 +75,25 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   assertDomainsFree(tx, input.spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
   const withCount = input.isScale === true ? withManualReplicas : withAutoscaledReplicas;
   const spec = withCount(resolveServiceSpec(tx, input.spec, service.id), service.spec);
-  const record = input.isRollback === true ? rollbackRecord(tx, service, spec) : {};
-  return replaceSpec(tx, { ...service, ...record }, spec);
+  const isRollback = input.isRollback === true;
+  const record = isRollback && input.isStackDeploy !== true ? rollbackRecord(tx, service, spec) : {};
+  return replaceSpec(tx, { ...service, ...record }, spec, isRollback);
 }
 
-function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec): Service {
+function startedStatus(startedAtMs: number, isRollback: boolean): UpdateStatus {
+  return isRollback
+    ? { state: 'updating', startedAtMs, message: 'rollback in progress', isRevisionRollback: true }
+    : { state: 'updating', startedAtMs, message: 'update in progress' };
+}
+
+function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec, isRollback: boolean): Service {
   assertStaysInStack(service, spec);
   const change = specChange(service.spec, spec);
   const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
   const isNewRun = isJob(spec) && change !== 'in-place';
   const isRollout = !isJob(spec) && (change === 'replace' || (change === 'none' && isRetryable(service)));
   const status = isRollout
-    ? ({ state: 'updating', startedAtMs: tx.nowMs, message: 'update in progress' } as const)
+    ? startedStatus(tx.nowMs, isRollback)
     : isJob(spec)
       ? undefined
       : unfinishedStatus(service);

@@ -268,12 +268,21 @@ function replaceTerminated(
 function loopEvent(task: Task, { count, sinceMs, lastMs, exitCode }: CrashLoop): PlannedEvent {
   const code = exitCode === undefined ? '' : ` (last exit code ${String(exitCode)})`;
   const within = formatDurationMs(lastMs - sinceMs);
+  const isRejected = task.status.state === 'rejected';
+  const times = `${String(count)} times in ${within}`;
+  const outcome = isRejected ? `failed to start ${times}; retrying` : `exited ${times}${code}; restarting`;
   return {
     action: 'task.looping',
     severity: 'error',
     taskId: task.id,
-    message: `${slotName(task)}: exited ${String(count)} times in ${within}${code}; restarting`,
-    attributes: { service: task.serviceName, slot: String(task.slot), count: String(count), within },
+    message: `${slotName(task)}: ${outcome}`,
+    attributes: {
+      service: task.serviceName,
+      slot: String(task.slot),
+      count: String(count),
+      within,
+      ...(isRejected ? { rejected: 'true' } : {}),
+    },
   };
 }
 

@@ -216,7 +216,10 @@ function directFailure(
   }
   const isLooping = ([latest = {}]: readonly Pick<Task, 'loop'>[]): boolean =>
     (crashLoopOf(latest, nowMs)?.count ?? 0) >= CRASH_LOOP_COUNT_FAILED;
-  return holds(isLooping) ? 'looping' : undefined;
+  if (!holds(isLooping)) {
+    return undefined;
+  }
+  return holds((attempts) => attempts.find(hasExited)?.status.state === 'rejected') ? 'failed' : 'looping';
 }
 
 /** Stores what a service waits for, so that clients and alerts can report it, and records an event for a new failure. */

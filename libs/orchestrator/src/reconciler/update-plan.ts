@@ -1,4 +1,4 @@
-import type { Service, UpdateState } from '@skep/model';
+import type { Service, UpdateState, UpdateStatus } from '@skep/model';
 
 import { isRunning, type Slot, type SlotFacts } from '../tasks/slot.ts';
 import { isRollback, rolloutPolicy, type RolloutPolicy } from './rollout-policy.ts';
@@ -101,7 +101,7 @@ function applyFailureAction(progress: readonly SlotProgress[], rollout: Rollout)
     return false;
   }
   const cause = `due to failure or early termination of task ${task.id}`;
-  const attributes = { failed: String(failed.length), total: String(progress.length) };
+  const attributes = eventAttributes(failed.length, progress, rollout);
   if (policy.failureAction === 'rollback' && !isRollingBack && service.previousSpec !== undefined) {
     rollBack(plan);
     plan.updateStatus = {
@@ -119,9 +119,10 @@ function applyFailureAction(progress: readonly SlotProgress[], rollout: Rollout)
   }
   const state: UpdateState = isRollingBack ? 'rollback_paused' : 'paused';
   plan.updateStatus = {
+    ...revisionRollbackField(service),
     state,
     startedAtMs,
-    message: `${isRollingBack ? 'rollback' : 'update'} paused ${cause}`,
+    message: `${operationOf(rollout)} paused ${cause}`,
   };
   plan.events.push({
     action: 'rollout.paused',
@@ -130,6 +131,31 @@ function applyFailureAction(progress: readonly SlotProgress[], rollout: Rollout)
     attributes,
   });
   return true;
+}
+
+/** The mark of a rollback to a revision lasts until that rollout ends. */
+function revisionRollbackField({ updateStatus }: Service): Pick<UpdateStatus, 'isRevisionRollback'> {
+  return updateStatus?.isRevisionRollback === true && updateStatus.state === 'updating'
+    ? { isRevisionRollback: true }
+    : {};
+}
+
+function operationOf(rollout: Rollout): 'rollback' | 'update' {
+  return rollout.isRollback || revisionRollbackField(rollout.service).isRevisionRollback === true
+    ? 'rollback'
+    : 'update';
+}
+
+function eventAttributes(
+  failed: number,
+  progress: readonly SlotProgress[],
+  rollout: Rollout,
+): Record<string, string> {
+  return {
+    failed: String(failed),
+    total: String(progress.length),
+    ...(operationOf(rollout) === 'rollback' ? { rollback: 'true' } : {}),
+  };
 }
 
 /** Switches to the previous spec and discards the planned creates and starts. The next pass replans immediately. */
@@ -217,13 +243,14 @@ function completeAfterMonitor(progress: readonly SlotProgress[], rollout: Rollou
   const failing = progress.filter(
     ({ failedTask, facts }) => failedTask !== undefined && !hasPassedMonitor(facts, rollout),
   );
-  const operation = rollout.isRollback ? 'rollback' : 'update';
+  const operation = operationOf(rollout);
   // The console of 0.2.0 matches the end of this message, including the word "places".
   const message =
     failing.length === 0
       ? `${operation} completed`
       : `${operation} completed; new tasks failed in ${String(failing.length)} of ${String(progress.length)} places`;
   plan.updateStatus = {
+    ...revisionRollbackField(rollout.service),
     state: rollout.isRollback ? 'rollback_completed' : 'completed',
     startedAtMs,
     completedAtMs: nowMs,
@@ -234,6 +261,6 @@ function completeAfterMonitor(progress: readonly SlotProgress[], rollout: Rollou
     action: 'rollout.completed',
     severity: failing.length === 0 ? 'info' : 'warning',
     message,
-    attributes: { failed: String(failing.length), total: String(progress.length) },
+    attributes: eventAttributes(failing.length, progress, rollout),
   });
 }

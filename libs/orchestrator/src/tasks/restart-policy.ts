@@ -53,6 +53,7 @@ export function decideRestart(service: Service, task: Task, nowMs: number): Rest
     n: String(loop.count),
     t: formatDurationMs(nowMs - loop.sinceMs),
     d: formatDurationMs(delayMs),
+    ...(task.status.state === 'rejected' ? { rejections: String(loop.count) } : {}),
   };
   return { action: 'restart', delayMs, restarts, loop, reason: { code: 'run.crashloop', params } };
 }

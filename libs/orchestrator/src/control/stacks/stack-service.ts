@@ -32,6 +32,7 @@ interface ServiceDeploy {
   readonly image: string;
   /** See DeployStackInput. */
   readonly isReset: boolean;
+  readonly isRollback?: boolean;
   /** The file sets no restart policy, and the service may be a one-shot. */
   readonly mayRunOnce: boolean;
   /** The secrets and configs whose data changed, as `config/name`. */
@@ -47,7 +48,7 @@ interface ServiceDeploy {
 export function deployService(
   tx: WriteTx,
   spec: ServiceSpec,
-  { image, isReset, mayRunOnce, replaced, env }: ServiceDeploy,
+  { image, isReset, isRollback = false, mayRunOnce, replaced, env }: ServiceDeploy,
 ): StackChange {
   const existing = tx.byName('service', spec.name);
   const stamped = withDigest(mayRunOnce ? withDefaultRestart(spec, existing) : spec, fileDigest(spec));
@@ -68,7 +69,7 @@ export function deployService(
   const target = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, image), replaced) : fromFile;
   return {
     kind: 'service',
-    op: changeService(tx, existing, target),
+    op: changeService(tx, existing, target, isRollback),
     id: existing.id,
     name: spec.name,
     ...(isUnchanged ? { desired: fromFile } : {}),
@@ -101,10 +102,15 @@ function withNewBuild(current: ServiceSpec, file: ServiceSpec, image: string): S
   return image !== imageOf(file) && isOfFile ? withImage(current, image) : current;
 }
 
-function changeService(tx: WriteTx, existing: Service, target: ServiceSpec): 'none' | 'update' {
+function changeService(
+  tx: WriteTx,
+  existing: Service,
+  target: ServiceSpec,
+  isRollback: boolean,
+): 'none' | 'update' {
   const resolved = target === existing.spec ? target : resolveServiceSpec(tx, target, existing.id);
   if (isRetryable(existing) || !isSameSpec(withoutDigest(resolved), withoutDigest(existing.spec))) {
-    updateService(tx, { service: existing.id, spec: target, isStackDeploy: true });
+    updateService(tx, { service: existing.id, spec: target, isStackDeploy: true, isRollback });
     return 'update';
   }
   return 'none';

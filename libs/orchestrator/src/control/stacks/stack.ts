@@ -53,6 +53,8 @@ export interface DeployStackInput {
   readonly prune?: boolean;
   /** Reverts manual changes even in services whose definition is unchanged since the last deploy. */
   readonly isReset?: boolean;
+  /** The input is an earlier revision of the stack. */
+  readonly isRollback?: boolean;
   /** Set for a plan. Existing secrets are not compared with the given data, so a plan cannot be used to guess them. */
   readonly isBlind?: boolean;
   /** The Compose file and its variables, with secrets removed. */
@@ -134,13 +136,12 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     yield track(deployPayload(tx, 'config', { payload, input, env }));
   }
   const replaced = replacedPayloads(tx.byName('stack', input.name), changes);
+  const options = { isReset: input.isReset === true, isRollback: input.isRollback === true, replaced, env };
   for (const spec of servicesToDeploy(input)) {
     const image = input.images?.get(spec.name) ?? spec.task.container.image;
     const mayRunOnce = input.oneShotCandidates?.includes(spec.name) === true;
     yield track(
-      withServiceContext(spec.name, () =>
-        deployService(tx, spec, { image, isReset: input.isReset === true, mayRunOnce, replaced, env }),
-      ),
+      withServiceContext(spec.name, () => deployService(tx, spec, { ...options, image, mayRunOnce })),
     );
   }
   if (input.prune === true) {

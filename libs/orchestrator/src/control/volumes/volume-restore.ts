@@ -204,7 +204,7 @@ export function recoverVolumes(tx: WriteTx, input: RecoverVolumesInput, env: Con
   const lost = node === undefined ? lostCopies(index) : copiesOnNode(lostCopies(index), tx, node);
   if (node !== undefined && lost.length === 0 && readyNodesNamed(tx, node).length > 0) {
     throw precondition(
-      `${node} is up and has no lost volume; to move its volumes, run "swarm node drain ${node} --move-volumes"`,
+      `${node} is up and has no unavailable volume; to move its volumes, run "swarm node drain ${node} --move-volumes"`,
     );
   }
   const nodes = NodeSet.fromStore(tx);

@@ -1,0 +1,39 @@
+/** The French texts about rollouts, rollbacks and tasks that fail to start. */
+export const rolloutsFr = {
+  problems: {
+    'run.retrying': '{rejections} échecs de démarrage en {t} ; nouvelle tentative après {d}.',
+    'service.pullFailed': 'Échec du téléchargement de l’image, {healthy} sur {desired} en exécution.',
+    'service.startFailed': 'Échec du démarrage des tâches, {healthy} sur {desired} en exécution.',
+    'service.rollbackPausedBy': 'Rollback suspendu par {rollbackBy}.',
+  },
+  next: {
+    'service.rollbackPausedBy': 'Reprenez le rollback.',
+    'run.retrying': 'Consultez l’erreur de la tâche précédente.',
+    'run.loopNoCode': 'Consultez l’erreur de la tâche précédente.',
+    'service.pullFailed': 'Vérifiez le nom de l’image et les identifiants du registre.',
+    'service.startFailed': 'Examinez les tâches du service.',
+  },
+  events: {
+    'rollout.blocked': 'Déploiement de {name} bloqué : la dépendance {dependency} a échoué.',
+    'rollout.completed': 'Mise à jour de {name} terminée.',
+    'rollout.incomplete':
+      'Mise à jour de {name} terminée, mais de nouvelles tâches ont échoué (slots : {failed} sur {total}).',
+    'rollout.paused':
+      'Mise à jour de {name} suspendue : de nouvelles tâches ont échoué (slots : {failed} sur {total}).',
+    'rollout.pausedBy': '{by} a suspendu la mise à jour de {name}.',
+    'rollout.resumed': '{by} a repris la mise à jour de {name}.',
+    'rollout.rolled-back':
+      'Rollback de {name} : de nouvelles tâches ont échoué (slots : {failed} sur {total}).',
+    'rollout.completed.rollback': 'Rollback de {name} terminé.',
+    'rollout.incomplete.rollback':
+      'Rollback de {name} terminé, mais des tâches ont échoué (slots : {failed} sur {total}).',
+    'rollout.paused.rollback':
+      'Rollback de {name} suspendu : des tâches ont échoué (slots : {failed} sur {total}).',
+    'rollout.pausedBy.rollback': '{by} a suspendu le rollback de {name}.',
+    'rollout.resumed.rollback': '{by} a repris le rollback de {name}.',
+    'service.updated.rollback': '{by} a lancé le rollback du service {name}.',
+    'stack.deployed.rollback': '{by} a lancé le rollback de la stack {name} vers la révision {toRevision}.',
+    'task.reason': '{place} : {reason}',
+    'task.retrying': '{place} : {count} échecs de démarrage en {within} ; les tentatives continuent.',
+  },
+} as const;
