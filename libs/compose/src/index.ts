@@ -29,4 +29,5 @@ export { parseShortPort } from './specs/short-syntax.ts';
 export { STACK_IMAGE_LABEL } from './specs/names.ts';
 export { UNCHANGED, withoutSecrets, type StoredText } from './files/stored-text.ts';
 export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts';
+export { parseTemplate, type TemplateResult } from './template/parse-template.ts';
 export { listNames, mergeServices } from './diagnostics/warnings.ts';

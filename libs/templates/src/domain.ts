@@ -40,13 +40,12 @@ export function webApplication(
 
 /** Returns the Compose file and the parameters that apply to these values. The domain is the first parameter. */
 export function selectVariant(template: Template, values: Values): Template {
-  const { withDomain } = template;
+  const { withDomain, ...common } = template;
   if (withDomain === undefined) {
     return template;
   }
   const { questions, source } = (values[DOMAIN_VARIABLE] ?? '') === '' ? template : withDomain;
-  const { name, title, about } = template;
-  return { name, title, about, questions: [withDomain.parameter, ...questions], source };
+  return { ...common, questions: [withDomain.parameter, ...questions], source };
 }
 
 /**

@@ -12,7 +12,9 @@ export {
   isGenerated,
   missingParameters,
 } from './parameters.ts';
+export { searchTemplates } from './search.ts';
 export type { TemplateParameter, Template, LocalizedText } from './template.ts';
+export { templateImages, templateVersion } from './version.ts';
 
 /** Sorted by name. */
 export const TEMPLATES: readonly Template[] = [

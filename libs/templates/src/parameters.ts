@@ -57,5 +57,8 @@ export function defaultDataNode(nodes: readonly CandidateNode[]): string | undef
 }
 
 export function missingParameters({ questions }: Template, values: Values): readonly TemplateParameter[] {
-  return questions.filter(({ name, kind }) => kind !== 'domain' && (values[name] ?? '').trim() === '');
+  return questions.filter(
+    ({ name, kind, isOptional }) =>
+      kind !== 'domain' && isOptional !== true && (values[name] ?? '').trim() === '',
+  );
 }

@@ -1,3 +1,5 @@
+import type { TemplateCategory } from '@skep/model/template-categories';
+
 export interface LocalizedText {
   readonly en: string;
   readonly fr: string;
@@ -13,15 +15,26 @@ export interface TemplateParameter {
   readonly kind: 'domain' | 'text' | 'port' | 'node' | 'secret' | 'password';
   /** The label of the form field. `swarm template ls` prints this field name as JSON. */
   readonly ask: LocalizedText;
-  readonly fallback?: string;
-  readonly example?: string;
+  readonly fallback?: string | undefined;
+  readonly example?: string | undefined;
+  /** Whether the value may be empty. */
+  readonly isOptional?: boolean | undefined;
+  /** The user enters the value, and it becomes part of a secret. */
+  readonly isSensitive?: boolean | undefined;
 }
 
 export interface Template {
-  /** The value for `--template`, and the default stack name. */
+  /** The value for `--template`. A template from a Git repository is named `REPOSITORY/NAME`. */
   readonly name: string;
   readonly title: string;
   readonly about: LocalizedText;
+  readonly category: TemplateCategory;
+  /** Additional search terms. */
+  readonly keywords?: readonly string[] | undefined;
+  /** An HTTP or HTTPS URL. */
+  readonly homepage?: string | undefined;
+  /** Overrides the version in the image tag; see `templateVersion`. */
+  readonly version?: string | undefined;
   /** The parameters. `swarm template ls` prints this field name as JSON. */
   readonly questions: readonly TemplateParameter[];
   readonly source: string;

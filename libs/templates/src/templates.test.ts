@@ -52,6 +52,45 @@ const VARIANTS = TEMPLATES.flatMap((template) => [
       ]),
 ]);
 
+/**
+ * The data of each template, as `SERVICE VOLUME:PATH`. Deployed stacks keep their data only if these entries stay the
+ * same, so add entries but never change one.
+ */
+const DATA: Readonly<Record<string, readonly string[]>> = {
+  caddy: ['caddy data:/data'],
+  gitea: ['gitea data:/data'],
+  grafana: ['grafana charts:/var/lib/grafana', 'prometheus samples:/prometheus'],
+  matomo: ['db db:/var/lib/mysql', 'web site:/var/www/html'],
+  n8n: ['n8n data:/home/node/.n8n'],
+  nextcloud: ['cron files:/var/www/html', 'db db:/var/lib/postgresql/data', 'web files:/var/www/html'],
+  postgres: ['db data:/var/lib/postgresql/data', 'dump dumps:/dumps'],
+  redis: ['redis data:/data'],
+  rustfs: ['rustfs data:/data'],
+  'uptime-kuma': ['kuma data:/app/data'],
+  vaultwarden: ['vaultwarden data:/data'],
+  // The page is a config.
+  website: [],
+  wordpress: ['db db:/var/lib/mysql', 'web site:/var/www/html'],
+};
+
+const PLAIN_FILES = 'plain files; the service "db" dumps the database';
+const NO_SQLITE_CLIENT = 'the image has no SQLite client; SQLite recovers from the journal in the same copy';
+
+/** Services with data but no backup command, and why the copy of their frozen volume is enough. */
+const WITHOUT_BACKUP_COMMAND: Readonly<Record<string, string>> = {
+  caddy_caddy: 'certificates and keys are plain files',
+  grafana_grafana: NO_SQLITE_CLIENT,
+  grafana_prometheus:
+    'Prometheus replays its write-ahead log; a snapshot would need the unauthenticated admin API',
+  matomo_web: PLAIN_FILES,
+  n8n_n8n: NO_SQLITE_CLIENT,
+  nextcloud_cron: PLAIN_FILES,
+  nextcloud_web: PLAIN_FILES,
+  postgres_dump: 'the volume holds dumps, and only a complete one has its final name',
+  rustfs_rustfs: 'objects are files, and the image has no dump program',
+  wordpress_web: PLAIN_FILES,
+};
+
 describe.each(VARIANTS)('$title', ({ template, given }) => {
   const defaults = {
     ...defaultValues(template, { node: 'worker-1', randomBytes: fakeRandomBytes() }),
@@ -98,6 +137,54 @@ describe.each(VARIANTS)('$title', ({ template, given }) => {
         { type: 'replicated', replicas: 1 },
         { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
       ]).toContainEqual(mode);
+    }
+  });
+
+  const volumes = (result.ok ? result.stack.services : []).flatMap((service) =>
+    (service.task.container.mounts ?? [])
+      .filter(({ type }) => type !== 'tmpfs')
+      .map((mount) => ({ service, ...mount })),
+  );
+  const data = volumes.filter(({ target }) => target !== '/backup');
+
+  test('keeps its data in the same named volumes, on the node in NODE', () => {
+    const entries = data.map(({ service, source = '', target }) =>
+      `${service.name} ${source}:${target}`.replaceAll(`${template.name}_`, ''),
+    );
+    expect(entries.toSorted()).toEqual(DATA[template.name]);
+    for (const { service, type } of volumes) {
+      expect(type).toBe('volume');
+      expect(service.task.placement?.constraints).toEqual(['node.hostname == worker-1']);
+    }
+  });
+
+  test('has a backup command for its data, or a reason to have none', () => {
+    for (const { name, labels = {} } of data.map(({ service }) => service)) {
+      expect('skep.backup.before' in labels, name).toBe(!(name in WITHOUT_BACKUP_COMMAND));
+    }
+  });
+
+  test('writes its dumps to a volume, stops at the first error, and deletes them afterwards', () => {
+    for (const service of result.ok ? result.stack.services : []) {
+      const { 'skep.backup.before': before = '', 'skep.backup.after': after = '' } = service.labels ?? {};
+      const hasVolume = volumes.some((volume) => volume.service === service && volume.target === '/backup');
+      const [written, deleted] = [before, after].map(
+        (command) => new Set(command.match(/\/backup\/[\w.]+/g)),
+      );
+      expect(hasVolume, service.name).toBe(before !== '');
+      expect(written?.size !== 0, service.name).toBe(hasVolume);
+      expect(deleted).toEqual(written);
+      // Outside of a substitution, these operators would hide an exit code.
+      expect(before.replaceAll(/\$\([^)]*\)/g, '')).not.toMatch(/[;|\n]/);
+    }
+  });
+
+  test('reads secrets only into variables, because arguments are visible in the process list', () => {
+    for (const { name, labels = {}, task } of result.ok ? result.stack.services : []) {
+      const { command = [], args = [], healthcheck } = task.container;
+      const hooks = [labels['skep.backup.before'], labels['skep.backup.after']];
+      const scripts = [...command, ...args, ...(healthcheck?.test ?? []), ...hooks].join('\n');
+      expect(scripts.replaceAll(/(?:^|\s)\w+="\$\([^)]+\)"/g, ''), name).not.toContain('/run/secrets');
     }
   });
 
@@ -189,6 +276,11 @@ describe('with a domain', () => {
       );
     },
   );
+
+  test('every template with such a variant is checked above', () => {
+    const names = TEMPLATES.filter(({ withDomain }) => withDomain !== undefined).map(({ name }) => name);
+    expect(names).toEqual(APPLICATIONS.map(([name]) => name));
+  });
 
   test('proxies and databases have no such variant', () => {
     const others = TEMPLATES.filter(({ withDomain }) => withDomain === undefined);

@@ -1,4 +1,4 @@
-import { closest } from '@skep/kernel/closest';
+import { closest, didYouMean } from '@skep/kernel/closest';
 
 import { DIAGNOSTICS_MAX, type DocumentPath, type Report } from '../diagnostics/diagnostics.ts';
 import { noEffect } from '../diagnostics/warnings.ts';
@@ -256,8 +256,5 @@ function unknownKey(key: string, validKeys: readonly string[]): string {
   if (ZERO_WIDTH.test(key)) {
     return 'this key contains an invisible character, probably copied from a web page; retype it';
   }
-  const suggestions = closest(key, validKeys);
-  return suggestions.length === 0
-    ? `unknown key ${key}; custom keys must start with x-`
-    : `unknown key ${key}; did you mean ${suggestions.join(' or ')}?`;
+  return `unknown key ${key}; ${didYouMean(closest(key, validKeys)) ?? 'custom keys must start with x-'}`;
 }

@@ -53,7 +53,22 @@ export function variablesIn(text: string): string[] {
     : [];
 }
 
-interface Variable {
+/** Returns the variables of a text with their operators, without those in the argument of an operator. */
+export function referencesIn(text: string): Variable[] {
+  const references: Variable[] = [];
+  let dollar = text.indexOf('$');
+  while (dollar !== -1) {
+    const found = variableAt(text, dollar);
+    if (typeof found === 'string') {
+      break;
+    }
+    references.push(found);
+    dollar = text.indexOf('$', found.end);
+  }
+  return references.filter(({ name }) => name !== '');
+}
+
+export interface Variable {
   /** Empty for a literal dollar sign. */
   readonly name: string;
   readonly operator?: string | undefined;

@@ -26,6 +26,11 @@ export function isFinalBuildError(error: unknown): boolean {
   return isSwarmError(error) && error.details['isFinal'] === true;
 }
 
+/** Whether an error is the result of a build, unlike a failure to fetch its context or to start it. */
+export function isFailedBuild(error: SwarmError): boolean {
+  return error.details['hasBuild'] === true;
+}
+
 /**
  * Runs the builds of a commit one after another, and returns their images. It changes nothing in the store.
  * @throws SwarmError `failed_precondition` that names the service and the log, or the reason of `signal`.
@@ -82,7 +87,10 @@ function buildError(subject: string, cause: unknown, build: BuildView | undefine
     `failed to build ${subject}, so nothing was deployed: ${errorMessage(cause)}${log}`,
     {
       cause,
-      details: { isFinal: build !== undefined && build.error?.code !== 'unavailable' },
+      details: {
+        isFinal: build !== undefined && build.error?.code !== 'unavailable',
+        hasBuild: build !== undefined,
+      },
     },
   );
 }

@@ -14,7 +14,7 @@ export class FetchTimeout {
   constructor(ports: ControllerPorts, timeoutMs: number, host: string) {
     this.#ports = ports;
     const seconds = String(timeoutMs / 1000);
-    this.#message = `fetching the stack's files from ${host} timed out after ${seconds}s: the server may be slow, or the repository very large`;
+    this.#message = `fetching from ${host} timed out after ${seconds}s: the server may be slow, or the repository very large`;
     this.#remainingMs = timeoutMs;
     this.#resume();
   }

@@ -13,7 +13,7 @@ export interface GitAddress {
   readonly user?: string;
 }
 
-const SECRET_HINT = 'store user:token in a cluster secret and set it as the Git secret of the stack';
+const SECRET_HINT = 'store user:token in a cluster secret and set it as the Git secret';
 const EXAMPLES = 'https://git.example/team/shop.git or git@git.example:team/shop.git';
 const NOT_REMOTE = `must be a remote URL that the managers can reach, such as ${EXAMPLES}`;
 /** `[user@]host:path`: the colon comes before any slash. */

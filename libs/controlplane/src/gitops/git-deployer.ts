@@ -8,6 +8,7 @@ import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';
 import { FOLLOWS_GIT, type DeployResult } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import { planGitBuild, type GitBuildPlan } from './build-plan.ts';
+import { isFailedBuild } from './commit-builder.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
 import { StackFetcher, type GitLocation, type FetchedStack } from './stack-fetcher.ts';
 
@@ -191,13 +192,15 @@ export class GitDeployer<C extends Requester> {
     const target = { kind: 'stack', name };
     const text = `Git sync of stack ${name} failed: ${message}`;
     const attributes = { why: message };
+    // Builds require the `gitBuilds` feature, so no older manager has to store this field.
+    const code = isFailedBuild(error) ? ({ code: 'build_failed' } as const) : {};
     const events = [
       { action: 'stack.gitFailed', severity: 'error', target, message: text, attributes } as const,
     ];
     try {
       await this.#ports.update({ actor, requestId, events }, (tx) => {
         const sinceMs = tx.nowMs;
-        changeStackGit(tx, name, (git) => ({ ...git, error: { message, sinceMs } }));
+        changeStackGit(tx, name, (git) => ({ ...git, error: { message, sinceMs, ...code } }));
       });
     } catch (failure) {
       this.#ports.log.warn(

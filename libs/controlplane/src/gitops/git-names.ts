@@ -19,13 +19,13 @@ export function checkRef(ref: string): Result<string> {
 }
 
 /** Validates and normalizes a path relative to the repository root. The root is the empty path. */
-export function checkPath(path: string): Result<string> {
+export function checkPath(path: string, example = 'deploy/compose.yaml'): Result<string> {
   const segments = path.split('/').filter((segment) => segment !== '' && segment !== '.');
   // eslint-disable-next-line no-control-regex -- git reads one path per line.
   if (path.startsWith('/') || segments.includes('..') || /[\u0000-\u001f]/.test(path)) {
     return invalidField(
       'paths',
-      `"${path}" must be a path relative to the repository root, such as deploy/compose.yaml`,
+      `"${path}" must be a path relative to the repository root, such as ${example}`,
     );
   }
   return ok(segments.join('/'));

@@ -4,7 +4,7 @@ import type { BuildEvent, BuildView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { globalTimers } from '@skep/kernel/testing';
 import type { Stack, StackGit } from '@skep/model';
-import type { ReadTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { ControllerLoop } from '../leadership/controller.ts';
@@ -48,6 +48,8 @@ class Fixture {
   readonly builds: { readonly request: GitBuildRequest; readonly finish: (code?: string) => void }[] = [];
   readonly confirmLeadership = vi.fn(() => Promise.resolve());
   readonly find = vi.fn<Repository['find']>(() => Promise.resolve({ name: 'HEAD', commit: this.head }));
+  /** Runs when the context of a build is fetched. */
+  readonly fetchContext = vi.fn(() => Promise.resolve());
   readonly loop: ControllerLoop<GitSyncController<Requester>>;
 
   constructor(names: readonly string[] = ['shop'], git: StackGit = GIT) {
@@ -84,6 +86,8 @@ class Fixture {
     const tx = {
       list: (kind: string) => (kind === 'stack' ? [...this.stacks.values()] : []),
       byName: (_: string, name: string) => this.stacks.get(name),
+      get: () => undefined,
+      update: (_: string, stack: Stack) => this.stacks.set(stack.name, stack),
     };
     const file = { type: 'file', size: 0, data: Buffer.from('services: { web: { build: . } }') } as const;
     const repository: Repository = {
@@ -109,7 +113,7 @@ class Fixture {
       timers: globalTimers,
       log: { debug: vi.fn(), info: vi.fn(), warn: vi.fn() },
       view: (fn) => fn(tx as unknown as ReadTx),
-      update: () => Promise.resolve({ value: undefined as never, rev: 0 }),
+      update: (_options, fn) => Promise.resolve({ value: fn(tx as unknown as WriteTx), rev: 0 }),
       stacks: {
         deploy,
         plan: () => ({ blockers: [] }),
@@ -118,7 +122,9 @@ class Fixture {
       confirmLeadership: this.confirmLeadership,
       withRepository: (_source, _signal, work) => work(repository),
       withContexts: (_commit, _signal, work) =>
-        work({ pack: ({ options }) => Promise.resolve({ options, input: Readable.from([]) }) }),
+        work({
+          pack: ({ options }) => this.fetchContext().then(() => ({ options, input: Readable.from([]) })),
+        }),
       runBuild: (request) => this.#build(request),
       newId: () => 'sync',
       callerFor: () => CALLER,
@@ -311,6 +317,23 @@ describe('with builds', () => {
       expect(sync.builds).toHaveLength(count + 1);
     },
   );
+
+  test('only the error of a build has the code build_failed', async () => {
+    const sync = await building();
+    const recorded = async () => {
+      await sync.controller.deploy(request).catch(() => undefined);
+      await pass(0);
+      const { message = '', code } = sync.stacks.get('shop')?.git?.error ?? {};
+      return [/no space|no route|refused/.exec(message)?.[0], code];
+    };
+    sync.builds[0]!.finish('no space');
+    expect(await recorded()).toEqual(['no space', 'build_failed']);
+    sync.head = 'c';
+    sync.fetchContext.mockRejectedValue(new SwarmError('failed_precondition', 'no route'));
+    expect(await recorded()).toEqual(['no route', undefined]);
+    sync.find.mockRejectedValue(new SwarmError('failed_precondition', 'refused'));
+    expect(await recorded()).toEqual(['refused', undefined]);
+  });
 
   test('the removal of the stack cancels the build', async () => {
     const sync = await building();

@@ -8,3 +8,4 @@ export type { GitBuildRequest, GitOpsPorts, Repository } from './gitops-ports.ts
 export { invalidField } from './invalid-field.ts';
 export { INITIAL_POLL_STATE, nextPollMs, type PollState } from './poll-schedule.ts';
 export { readStackText } from './stack-files.ts';
+export { TemplateCatalog, type TemplateCatalogPorts } from './template-catalog.ts';

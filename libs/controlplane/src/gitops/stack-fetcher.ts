@@ -1,12 +1,11 @@
-import { SwarmError, unwrap } from '@skep/kernel';
-import type { GitCommit, Secret, StackGit, StackGitOwner } from '@skep/model';
+import { unwrap } from '@skep/kernel';
+import type { GitCommit, StackGit, StackGitOwner } from '@skep/model';
 
 import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import { FetchTimeout } from './fetch-timeout.ts';
-import { parseGitAddress, type GitAddress } from './git-address.ts';
-import { checkSecretHost, readCredentials } from './git-credentials.ts';
-import { checkPath, checkRef } from './git-names.ts';
+import { withGitSource } from './git-access.ts';
+import { checkPath } from './git-names.ts';
 import type { GitSource } from './git/git-repository.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
 import { readStackText, type StackText } from './stack-files.ts';
@@ -52,40 +51,15 @@ export class StackFetcher<C extends Requester> {
     location: GitLocation,
     options: ReadOptions<C>,
   ): Promise<FetchedStack | undefined> {
-    const { caller, purpose } = options;
-    const address = unwrap(parseGitAddress(location.address));
-    if (location.ref !== undefined) {
-      unwrap(checkRef(location.ref));
-    }
+    const { caller, owner, purpose } = options;
     location.paths?.forEach((path) => unwrap(checkPath(path)));
-    const source = {
-      address,
-      hostKeys: location.hostKeys,
-      checkAddress: this.#ports.addressCheck(caller, options.owner),
-    };
-    if (location.secret === undefined) {
-      return this.#fetch(name, { place: location, source }, options);
-    }
-    const secret = this.#secretOf(location.secret, address);
-    const credentials = unwrap(readCredentials(location.secret, secret.data, address));
-    const use = {
-      target: { kind: 'secret', id: secret.id, name: location.secret },
-      sentTo: `${address.host} (${address.url}) to ${purpose} stack ${name}`,
-    };
-    // Polls repeat, so only those that fetch a new commit always get an entry.
-    const audit = (isRoutine: boolean, error?: unknown): Promise<void> =>
-      purpose === 'poll' && isRoutine
-        ? this.#ports.audit.recordRepeatedCredentialUse({ ...use, error }, caller)
-        : this.#ports.audit.recordCredentialUse(caller, { ...use, error });
-    try {
-      const authenticated = { ...source, secret: location.secret, credentials };
-      const fetched = await this.#fetch(name, { place: location, source: authenticated }, options);
-      await audit(fetched === undefined || fetched.stack.problem !== undefined);
-      return fetched;
-    } catch (error) {
-      await audit(true, error);
-      throw error;
-    }
+    // Polls repeat, so only those that fetch a new commit always get an audit entry.
+    const isRoutine = (fetched: FetchedStack | undefined): boolean =>
+      purpose === 'poll' && (fetched === undefined || fetched.stack.problem !== undefined);
+    const request = { location, caller, owner, purpose: `${purpose} stack ${name}`, isRoutine };
+    return withGitSource<C, FetchedStack | undefined>(this.#ports, request, (source) =>
+      this.#fetch(name, { place: location, source }, options),
+    );
   }
 
   async #fetch(
@@ -119,16 +93,5 @@ export class StackFetcher<C extends Requester> {
     } finally {
       timeout.stop();
     }
-  }
-
-  #secretOf(secret: string, address: GitAddress): Secret {
-    const found = this.#ports.view((tx) => tx.byName('secret', secret));
-    if (found === undefined) {
-      const message = `secret ${secret} with the credentials for ${address.host} not found; create it with "swarm secret create ${secret} FILE"`;
-      const fields = [{ path: 'secret', code: 'not_found', message: 'does not exist' }];
-      throw new SwarmError('failed_precondition', message, { fields });
-    }
-    unwrap(checkSecretHost(found.spec, address));
-    return found;
   }
 }

@@ -1,4 +1,4 @@
-import type { ExportInput, StoredText } from '@skep/compose';
+import type { ExportInput, StoredText, TemplateResult } from '@skep/compose';
 
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 
@@ -10,6 +10,7 @@ export type ComposeJob =
       readonly source: string;
       readonly variables: Readonly<Record<string, string>>;
     }
+  | { readonly kind: 'template'; readonly name: string; readonly source: string }
   | { readonly kind: 'export'; readonly stack: ExportInput };
 
 export type ComposeResponse =
@@ -18,4 +19,5 @@ export type ComposeResponse =
   | { readonly kind: 'read'; readonly reading: ParsedCompose }
   | { readonly kind: 'clean'; readonly stored: StoredText }
   | { readonly kind: 'export'; readonly source: string }
+  | { readonly kind: 'template'; readonly result: TemplateResult }
   | { readonly kind: 'failed'; readonly reason: string };

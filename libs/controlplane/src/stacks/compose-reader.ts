@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads';
 import { isErrno } from '@skep/io/fs';
 import type { Logger } from 'pino';
 
-import type { ExportInput, StoredText } from '@skep/compose';
+import type { ExportInput, StoredText, TemplateResult } from '@skep/compose';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { ComposeResponse, ComposeJob } from './compose-job.ts';
@@ -60,6 +60,12 @@ export class ComposeReader {
   async export(stack: ExportInput): Promise<string> {
     const response = await this.#submit({ kind: 'export', stack }, 0);
     return response.source;
+  }
+
+  /** Converts a Compose file to a template. @throws SwarmError like {@link read}. */
+  async template(name: string, source: string): Promise<TemplateResult> {
+    const response = await this.#submit({ kind: 'template', name, source }, source.length);
+    return response.result;
   }
 
   async close(): Promise<void> {

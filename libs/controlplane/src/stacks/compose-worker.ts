@@ -1,7 +1,7 @@
 import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 
-import { exportStack, withoutSecrets } from '@skep/compose';
+import { exportStack, parseTemplate, withoutSecrets } from '@skep/compose';
 import { assert, errorMessage } from '@skep/kernel';
 
 import type { ComposeResponse, ComposeJob } from './compose-job.ts';
@@ -33,6 +33,8 @@ function runJob(job: ComposeJob): ComposeResponse {
         return { kind: 'read', reading: parseCompose(job.text, job.kept) };
       case 'clean':
         return { kind: 'clean', stored: withoutSecrets(job.source, job.variables) };
+      case 'template':
+        return { kind: 'template', result: parseTemplate(job.name, job.source) };
       case 'export':
         return { kind: 'export', source: exportStack(job.stack) };
     }

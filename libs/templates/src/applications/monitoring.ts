@@ -1,3 +1,4 @@
+import { sqliteHooks } from '../backup.ts';
 import { webApplication } from '../domain.ts';
 import { NODE, password, port, type Template } from '../template.ts';
 
@@ -6,6 +7,9 @@ export const uptimeKuma: Template = webApplication(
   {
     name: 'uptime-kuma',
     title: 'Uptime Kuma',
+    category: 'monitoring',
+    keywords: ['status', 'availability', 'alerts'],
+    homepage: 'https://github.com/louislam/uptime-kuma',
     about: {
       en: 'Uptime monitoring and alerts for websites and services. Create the administrator account on the first visit.',
       fr: 'Supervision de la disponibilité des sites et services, avec alertes. Créez le compte administrateur à la première visite.',
@@ -20,12 +24,14 @@ export const uptimeKuma: Template = webApplication(
 -     - "$PORT:3001"
     volumes:
       - data:/app/data
+      - backup:/backup
     healthcheck:
       test: [CMD, /app/extra/healthcheck]
       interval: 30s
       start_period: 2m
     deploy:
-+     labels:
+      labels:
+        ${sqliteHooks('/app/data', 'kuma.db')}
 +       skep.domain: $HTTPS_DOMAIN
 +       skep.domain.port: "3001"
       placement:
@@ -33,6 +39,7 @@ export const uptimeKuma: Template = webApplication(
 
 volumes:
   data:
+  backup:
 `,
   },
 );
@@ -98,6 +105,9 @@ export const grafana: Template = webApplication(
   {
     name: 'grafana',
     title: 'Grafana, Prometheus',
+    category: 'monitoring',
+    keywords: ['prometheus', 'metrics', 'dashboard', 'graphs'],
+    homepage: 'https://grafana.com',
     about: {
       en: 'Dashboards for the CPU, memory and disk usage of every node, with Prometheus. Sign in as "admin".',
       fr: 'Tableaux de bord CPU, mémoire et disque de chaque nœud, avec Prometheus. Connectez-vous avec le compte « admin ».',

@@ -1,3 +1,4 @@
+import { dumpHooks, postgresHooks } from '../backup.ts';
 import { webApplication } from '../domain.ts';
 import { NODE, password, port, type Template } from '../template.ts';
 
@@ -12,6 +13,9 @@ export const rustfs: Template = webApplication(
   {
     name: 'rustfs',
     title: 'RustFS',
+    category: 'storage',
+    keywords: ['s3', 'minio', 'bucket'],
+    homepage: 'https://rustfs.com',
     about: {
       en: 'S3-compatible object storage. The access key is "admin", and the web console is at /rustfs/console/.',
       fr: 'Stockage objet compatible S3. La clé d’accès est « admin » ; la console web se trouve sous /rustfs/console/.',
@@ -60,9 +64,18 @@ volumes:
   },
 );
 
+/** Unlike `SAVE`, `--rdb` does not block the server's clients. */
+const REDIS_HOOKS = dumpHooks(
+  ['REDISCLI_AUTH="$$(cat /run/secrets/password)" redis-cli --rdb /backup/dump.rdb'],
+  ['/backup/dump.rdb'],
+);
+
 export const redis: Template = {
   name: 'redis',
   title: 'Redis',
+  category: 'database',
+  keywords: ['cache', 'queue', 'key-value', 'nosql', 'db'],
+  homepage: 'https://redis.io',
   about: {
     en: 'In-memory data store with persistence and password authentication.',
     fr: 'Base de données en mémoire, avec persistance et authentification par mot de passe.',
@@ -71,19 +84,27 @@ export const redis: Template = {
   source: `services:
   redis:
     image: redis:8.10-alpine
-    entrypoint: [sh, -c]
+    entrypoint: [sh, -ec]
+    # Redis reads the password from standard input ("-"), because arguments are visible in the process list.
     command:
-      - exec docker-entrypoint.sh redis-server --appendonly yes --requirepass "$$(cat /run/secrets/password)"
+      - |
+        escaped="$$(sed 's/[\\\\"]/\\\\&/g' /run/secrets/password)"
+        exec docker-entrypoint.sh redis-server - --appendonly yes <<EOF
+        requirepass "$$escaped"
+        EOF
     secrets: [password]
     ports:
       - "$PORT:6379"
     volumes:
       - data:/data
+      - backup:/backup
     healthcheck:
       test: REDISCLI_AUTH="$$(cat /run/secrets/password)" redis-cli ping | grep -q PONG
       interval: 10s
       start_period: 30s
     deploy:
+      labels:
+        ${REDIS_HOOKS}
       placement:
         constraints: [node.hostname == $NODE]
 
@@ -93,12 +114,16 @@ secrets:
 
 volumes:
   data:
+  backup:
 `,
 };
 
 export const postgres: Template = {
   name: 'postgres',
   title: 'PostgreSQL',
+  category: 'database',
+  keywords: ['sql', 'db'],
+  homepage: 'https://www.postgresql.org',
   about: {
     en: 'Relational database with a daily dump at 03:00 UTC. Dumps are kept for a week in the volume "dumps".',
     fr: 'Base de données relationnelle, avec un dump quotidien à 03:00 UTC. Les dumps sont conservés une semaine dans le volume « dumps ».',
@@ -120,11 +145,14 @@ export const postgres: Template = {
       - "$PORT:5432"
     volumes:
       - data:/var/lib/postgresql/data
+      - backup:/backup
     healthcheck:
       test: [CMD, pg_isready, -q, -h, 127.0.0.1, -U, app]
       interval: 10s
       start_period: 1m
     deploy:
+      labels:
+        ${postgresHooks('app')}
       placement:
         constraints: [node.hostname == $NODE]
 
@@ -173,5 +201,6 @@ secrets:
 volumes:
   data:
   dumps:
+  backup:
 `,
 };

@@ -1,3 +1,4 @@
+import { dumpHooks, postgresHooks, sqliteHooks } from '../backup.ts';
 import { webApplication } from '../domain.ts';
 import { NODE, domain, password, port, secret, type Template } from '../template.ts';
 
@@ -6,6 +7,9 @@ export const nextcloud: Template = webApplication(
   {
     name: 'nextcloud',
     title: 'Nextcloud',
+    category: 'collaboration',
+    keywords: ['files', 'drive', 'calendar', 'contacts'],
+    homepage: 'https://nextcloud.com',
     about: {
       en: 'File sharing, calendars and contacts, with PostgreSQL. Sign in as "admin".',
       fr: 'Partage de fichiers, agendas et contacts, avec PostgreSQL. Connectez-vous avec le compte « admin ».',
@@ -88,11 +92,14 @@ export const nextcloud: Template = webApplication(
     secrets: [db_password]
     volumes:
       - db:/var/lib/postgresql/data
+      - backup:/backup
     healthcheck:
       test: [CMD, pg_isready, -q, -h, 127.0.0.1, -U, nextcloud]
       interval: 10s
       start_period: 1m
     deploy:
+      labels:
+        ${postgresHooks('nextcloud')}
       placement:
         constraints: [node.hostname == $NODE]
 
@@ -105,6 +112,7 @@ secrets:
 volumes:
   files:
   db:
+  backup:
 `,
   },
 );
@@ -114,6 +122,9 @@ export const gitea: Template = webApplication(
   {
     name: 'gitea',
     title: 'Gitea',
+    category: 'collaboration',
+    keywords: ['git', 'forge', 'code', 'github', 'gitlab'],
+    homepage: 'https://about.gitea.com',
     about: {
       en: 'Git hosting with issues and code review. The first user to register becomes the administrator.',
       fr: 'Hébergement Git avec tickets et revue de code. Le premier inscrit devient administrateur.',
@@ -150,12 +161,14 @@ export const gitea: Template = webApplication(
       - "$SSH_PORT:22"
     volumes:
       - data:/data
+      - backup:/backup
     healthcheck:
       test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:3000/api/healthz"]
       interval: 10s
       start_period: 1m
     deploy:
-+     labels:
+      labels:
+        ${sqliteHooks('/data/gitea', 'gitea.db')}
 +       skep.domain: $HTTPS_DOMAIN
 +       skep.domain.port: "3000"
       placement:
@@ -167,8 +180,15 @@ secrets:
 
 volumes:
   data:
+  backup:
 `,
   },
+);
+
+/** The command names its file by the time. Older files with such names belong to the user and stay. */
+const VAULTWARDEN_HOOKS = dumpHooks(
+  ['/vaultwarden backup', 'mv "$$(ls -t /data/db_*.sqlite3 | head -n 1)" /backup/db.sqlite3'],
+  ['/backup/db.sqlite3'],
 );
 
 export const vaultwarden: Template = webApplication(
@@ -176,6 +196,9 @@ export const vaultwarden: Template = webApplication(
   {
     name: 'vaultwarden',
     title: 'Vaultwarden',
+    category: 'collaboration',
+    keywords: ['bitwarden', 'passwords', 'vault'],
+    homepage: 'https://github.com/dani-garcia/vaultwarden',
     about: {
       en: 'Password manager compatible with Bitwarden clients. Browsers require HTTPS, so set a domain or run it behind a reverse proxy. Invite users at /admin. To avoid the warning about an unhashed admin token, enter the output of "vaultwarden hash" as the password.',
       fr: 'Gestionnaire de mots de passe compatible avec les clients Bitwarden. Les navigateurs exigent HTTPS : indiquez un domaine ou placez-le derrière un reverse proxy. Invitez les utilisateurs depuis /admin. Pour éviter l’avertissement sur le jeton admin non haché, saisissez la sortie de « vaultwarden hash » comme mot de passe.',
@@ -200,12 +223,14 @@ export const vaultwarden: Template = webApplication(
 -     - "$PORT:80"
     volumes:
       - data:/data
+      - backup:/backup
     healthcheck:
       test: [CMD, /healthcheck.sh]
       interval: 15s
       start_period: 30s
     deploy:
-+     labels:
+      labels:
+        ${VAULTWARDEN_HOOKS}
 +       skep.domain: $HTTPS_DOMAIN
 +       skep.domain.port: "80"
       placement:
@@ -217,6 +242,7 @@ secrets:
 
 volumes:
   data:
+  backup:
 `,
   },
 );
@@ -226,6 +252,9 @@ export const n8n: Template = webApplication(
   {
     name: 'n8n',
     title: 'n8n',
+    category: 'collaboration',
+    keywords: ['automation', 'workflow', 'integration'],
+    homepage: 'https://n8n.io',
     about: {
       en: 'Workflow automation. Create the owner account on the first visit.',
       fr: 'Automatisation de workflows. Créez le compte propriétaire à la première visite.',

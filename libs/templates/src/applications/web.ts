@@ -1,3 +1,4 @@
+import { dumpHooks } from '../backup.ts';
 import { webApplication } from '../domain.ts';
 import { NODE, domain, port, secret, type Template } from '../template.ts';
 
@@ -6,6 +7,9 @@ export const website: Template = webApplication(
   {
     name: 'website',
     title: 'nginx',
+    category: 'web',
+    keywords: ['nginx', 'static', 'html'],
+    homepage: 'https://nginx.org',
     about: {
       en: 'Web server with two replicas and a sample page that you can replace.',
       fr: 'Serveur web à deux réplicas, avec une page d’exemple à remplacer.',
@@ -45,6 +49,9 @@ configs:
 export const caddy: Template = {
   name: 'caddy',
   title: 'Caddy',
+  category: 'web',
+  keywords: ['proxy', 'reverse', 'https', 'tls', 'server'],
+  homepage: 'https://caddyserver.com',
   about: {
     en: 'Reverse proxy with automatic HTTPS. To expose a service of another stack, attach it to the network "proxy".',
     fr: 'Reverse proxy avec HTTPS automatique. Pour exposer un service d’une autre stack, connectez-le au réseau « proxy ».',
@@ -100,6 +107,15 @@ volumes:
 `,
 };
 
+const mariadbHooks = (name: string): string =>
+  dumpHooks(
+    [
+      'export MYSQL_PWD="$$(cat /run/secrets/db_password)"',
+      `mariadb-dump --single-transaction --routines --events --result-file=/backup/${name}.sql ${name}`,
+    ],
+    [`/backup/${name}.sql`],
+  );
+
 /** Returns the `db` service of an application that needs MySQL. Root can only connect from inside the container. */
 const mariadb = (name: string): string => `  db:
     image: mariadb:11.4
@@ -112,11 +128,14 @@ const mariadb = (name: string): string => `  db:
     secrets: [db_password]
     volumes:
       - db:/var/lib/mysql
+      - backup:/backup
     healthcheck:
       test: [CMD, healthcheck.sh, --connect, --innodb_initialized]
       interval: 10s
       start_period: 2m
     deploy:
+      labels:
+        ${mariadbHooks(name)}
       placement:
         constraints: [node.hostname == $NODE]
 `;
@@ -126,6 +145,9 @@ export const wordpress: Template = webApplication(
   {
     name: 'wordpress',
     title: 'WordPress',
+    category: 'web',
+    keywords: ['blog', 'cms', 'php'],
+    homepage: 'https://wordpress.org',
     about: {
       en: 'Websites and blogs, with MariaDB. Create the administrator account on the first visit.',
       fr: 'Sites et blogs, avec MariaDB. Créez le compte administrateur à la première visite.',
@@ -169,6 +191,7 @@ secrets:
 volumes:
   site:
   db:
+  backup:
 `,
   },
 );
@@ -178,6 +201,9 @@ export const matomo: Template = webApplication(
   {
     name: 'matomo',
     title: 'Matomo',
+    category: 'monitoring',
+    keywords: ['analytics', 'statistics', 'visitors'],
+    homepage: 'https://matomo.org',
     about: {
       en: 'Self-hosted web analytics, with MariaDB. Create the administrator account on the first visit.',
       fr: 'Mesure d’audience web auto-hébergée, avec MariaDB. Créez le compte administrateur à la première visite.',
@@ -218,6 +244,7 @@ secrets:
 volumes:
   site:
   db:
+  backup:
 `,
   },
 );

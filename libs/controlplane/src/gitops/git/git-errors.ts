@@ -7,6 +7,8 @@ export interface GitErrorContext {
   readonly secret?: string | undefined;
   /** The secret is a token without a user name. */
   readonly isUserGuessed?: boolean | undefined;
+  /** How to trust a changed SSH host key. The default is that of a stack. */
+  readonly hostKeyRemedy?: string | undefined;
   /** The name of the manager that runs git. */
   readonly hostname: string;
 }
@@ -14,7 +16,9 @@ export interface GitErrorContext {
 type MessageBuilder = (context: GitErrorContext) => string;
 
 const SECRET_HINT =
-  'store user:token, a token or an SSH key in a cluster secret and set it as the Git secret of the stack';
+  'store user:token, a token or an SSH key in a cluster secret and set it as the Git secret';
+
+const STACK_HOST_KEY_REMEDY = 'trust it in the console or with "swarm stack git STACK --forget-host-key"';
 
 const userHint = ({ isUserGuessed }: GitErrorContext): string =>
   isUserGuessed === true
@@ -48,8 +52,8 @@ const MESSAGES: readonly (readonly [RegExp, MessageBuilder])[] = [
   ],
   [
     /REMOTE HOST IDENTIFICATION HAS CHANGED|Host key verification failed/,
-    ({ address: { host } }) =>
-      `the SSH host key of ${host} has changed, which may indicate a man-in-the-middle attack; if the server's administrator confirms the new key, trust it in the console or with "swarm stack git STACK --forget-host-key"`,
+    ({ address: { host }, hostKeyRemedy = STACK_HOST_KEY_REMEDY }) =>
+      `the SSH host key of ${host} has changed, which may indicate a man-in-the-middle attack; if the server's administrator confirms the new key, ${hostKeyRemedy}`,
   ],
   [
     /could not read (?:Username|Password)|Authentication failed|Access denied|error: 40[13]/i,
@@ -79,7 +83,7 @@ const MESSAGES: readonly (readonly [RegExp, MessageBuilder])[] = [
   [
     /File too large|No space left|Disk quota/i,
     ({ hostname }) =>
-      `the repository is too large for manager ${hostname}: move the stack's files to a separate repository`,
+      `the repository is too large for manager ${hostname}: move the Compose files to a separate repository`,
   ],
 ];
 

@@ -55,6 +55,8 @@ export interface GitSource {
   readonly secret?: string | undefined;
   /** Lines of `known_hosts`. */
   readonly hostKeys?: string | undefined;
+  /** See {@link GitErrorContext}. */
+  readonly hostKeyRemedy?: string;
   /** Applied to every address that git connects to. Absent: git connects directly. */
   readonly checkAddress?: AddressCheck | undefined;
 }
@@ -198,10 +200,7 @@ export class GitRepository {
 
   /** The error for files that exceed the limit together. It names the largest one. */
   async #tooLarge(commit: string, paths: readonly string[]): Promise<SwarmError> {
-    const { output } = await this.#run(['cat-file', '--batch-check', '--follow-symlinks'], {
-      input: batchInput(commit, paths),
-    });
-    const [{ path, size } = { path: '', size: 0 }] = [...parseBatch(output, paths, { hasData: false })]
+    const [{ path, size } = { path: '', size: 0 }] = [...(await this.#sizes(commit, paths))]
       .flatMap(([name, entry]) => (entry.type === 'file' ? [{ path: name, size: entry.size }] : []))
       .sort((a, b) => b.size - a.size);
     return new SwarmError(
@@ -212,23 +211,46 @@ export class GitRepository {
 
   /** Lists the file at a path, or the files below it. Returns undefined if there are none. */
   async list(commit: string, path: string): Promise<ListedFile[] | undefined> {
-    const tree = await this.#tree(['-r', '-z', commit, ...(path === '' ? [] : ['--', path])]);
-    const files = tree.slice(0, LISTED_MAX);
+    const files = (await this.#filesBelow(commit, path)).slice(0, LISTED_MAX);
     if (files.length === 0) {
       return undefined;
     }
     await this.#prefetch(files);
-    const paths = files.map((file) => file.path);
-    const { output } = await this.#run(['cat-file', '--batch-check', '--follow-symlinks'], {
-      input: batchInput(commit, paths),
-    });
-    const entries = parseBatch(output, paths, { hasData: false });
+    const entries = await this.#sizes(
+      commit,
+      files.map((file) => file.path),
+    );
     return files.flatMap((file) => {
       const entry = entries.get(file.path);
       const inner = file.path === path ? '' : file.path.slice(path === '' ? 0 : path.length + 1);
       const mode = file.mode === '100755' ? 0o755 : 0o644;
       return entry?.type === 'file' ? [{ path: inner, size: entry.size, mode }] : [];
     });
+  }
+
+  /** Lists the paths of all files below a directory, without fetching them. */
+  async paths(commit: string, directory: string): Promise<string[]> {
+    return (await this.#filesBelow(commit, directory)).map(({ path }) => path);
+  }
+
+  /** Like {@link read}, but without the data, and so without a size limit. */
+  async stat(commit: string, paths: readonly string[]): Promise<Map<string, GitEntry>> {
+    if (paths.length === 0) {
+      return new Map();
+    }
+    await this.#prefetch(await this.#tree(['-z', commit, '--', ...paths]));
+    return this.#sizes(commit, paths);
+  }
+
+  async #sizes(commit: string, paths: readonly string[]): Promise<Map<string, GitEntry>> {
+    const { output } = await this.#run(['cat-file', '--batch-check', '--follow-symlinks'], {
+      input: batchInput(commit, paths),
+    });
+    return parseBatch(output, paths, { hasData: false });
+  }
+
+  #filesBelow(commit: string, path: string): Promise<TreeFile[]> {
+    return this.#tree(['-r', '-z', commit, ...(path === '' ? [] : ['--', path])]);
   }
 
   /** Lists the submodules of a commit. Like `git submodule update`, it needs their entries in `.gitmodules`. */
@@ -330,11 +352,11 @@ function batchInput(commit: string, paths: readonly string[]): string {
 }
 
 function errorContextOf(
-  { address, secret, credentials }: GitSource,
+  { address, secret, credentials, hostKeyRemedy }: GitSource,
   { hostname }: GitContext,
 ): GitErrorContext {
   const isUserGuessed = credentials?.type === 'password' && credentials.isUserGuessed;
-  return { address, secret, hostname, isUserGuessed };
+  return { address, secret, hostname, isUserGuessed, hostKeyRemedy };
 }
 
 /** Resolves and checks an SSH server here, so that ssh connects to the address that was checked. */
