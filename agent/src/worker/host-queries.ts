@@ -22,6 +22,7 @@ import { isStoredElsewhere } from '../volume/local/mount-options.ts';
 import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import { measureDiskUsage } from './disk-usage.ts';
+import { listImageTags } from './pull/image-tags.ts';
 import { PullTracker, type Tagging } from './pull/pull-tracker.ts';
 import { ensureTaggedImage, listManifestDigests } from './pull/tagged-image.ts';
 import { tryCredentials } from './pull/try-credentials.ts';
@@ -123,6 +124,8 @@ export class HostQueryHandler {
         );
         return { digest };
       }
+      case 'imageTags':
+        return listImageTags(images, query);
       case 'imageVolumes':
         return this.#imageVolumes(query);
       case 'removeImage': {

@@ -9,6 +9,7 @@ export {
   repositoryName,
   type ImageReference,
 } from './core/reference.ts';
+export { newestTagsFirst } from './core/tag-order.ts';
 export { MEDIA_TYPES, detectCompression, isIndexType, isManifestType } from './core/media-types.ts';
 export {
   choosePlatform,

@@ -1,7 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { FieldProblem } from '@skep/contract';
+import { roleHolds, type FieldProblem } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
+import type { ImageProblems } from '@skep/controlplane/stacks';
 import type { Clock } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
 import { withImage } from '@skep/orchestrator/control/service';
@@ -16,6 +17,8 @@ import {
 import { HostsService } from '../agents/hosts.service.ts';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import type { Caller } from '../request/request-context.ts';
+import { ImageChecks } from './image-checks.ts';
+import { RegistryQueries, queryNodeOf } from './registry-queries.ts';
 import { VolumeChecks } from './volume-checks.ts';
 
 const imageOf = (spec: ServiceSpec): string => spec.task.container.image;
@@ -25,29 +28,59 @@ const imageOf = (spec: ServiceSpec): string => spec.task.container.image;
 export class ImagePins {
   /** One instance for all plans and writes, because it caches the configs of images. */
   readonly volumes: VolumeChecks;
+  readonly #checks: ImageChecks;
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(HostsService) hosts: HostsService,
+    @Inject(RegistryQueries) registries: RegistryQueries,
   ) {
-    this.volumes = new VolumeChecks(hosts);
+    this.#checks = new ImageChecks(registries);
+    this.volumes = new VolumeChecks(hosts, (image) => this.#checks.isUnresponsive(image));
   }
 
   /**
    * Await this before the change: a new leader must first learn which images the nodes have.
    * @throws SwarmError `permission_denied` for a registry that the caller may not use, before any node contacts it.
    */
-  async settle(
-    specs: readonly ServiceSpec[],
-    caller: Caller,
-    purpose: 'plan' | 'write' = 'write',
-  ): Promise<void> {
-    await this.#checkRegistries(specs, caller);
+  async settle(specs: readonly ServiceSpec[], caller: Caller): Promise<void> {
+    await this.#checkAddedRegistries(specs, caller);
     await Promise.all([
       this.controlPlane.images.settle(specs.map(imageOf)),
-      this.volumes.prepare(specs, purpose),
+      this.volumes.prepare(specs, 'write'),
     ]);
+  }
+
+  /**
+   * Does what `settle` does for a plan, and checks that new images exist, except those that the deploy builds.
+   * @throws as `settle` does.
+   */
+  async review(
+    specs: readonly ServiceSpec[],
+    caller: Caller,
+    built: readonly string[] = [],
+  ): Promise<ImageProblems> {
+    await this.#checkAddedRegistries(specs, caller);
+    // Viewers may request plans, but must not browse private repositories with the stored credentials.
+    const pulled = roleHolds(caller.principal.role, 'service.write')
+      ? specs.filter((spec) => !built.includes(imageOf(spec).split('@')[0] ?? ''))
+      : [];
+    const [problems] = await Promise.all([
+      this.controlPlane.images.settle(specs.map(imageOf)).then(() => this.#imageProblems(pulled)),
+      this.volumes.prepare(specs, 'plan'),
+    ]);
+    return problems;
+  }
+
+  /** @throws SwarmError `permission_denied`, for the field `path`, if the caller may not use one of the registries. */
+  async checkRegistries(registries: readonly string[], { principal }: Caller, path: string): Promise<void> {
+    const isAllowed = this.controlPlane.view((tx) => mayReachLoopback(tx, principal, this.clock.nowMs()));
+    for (const registry of isAllowed ? [] : registries) {
+      if (await isLoopbackRegistry(registry)) {
+        throw this.controlPlane.view((tx) => loopbackDeniedError(tx, `the registry ${registry}`, path));
+      }
+    }
   }
 
   /**
@@ -86,16 +119,32 @@ export class ImagePins {
     return [{ path: 'task.container.image', code: 'outdated_build', message }];
   }
 
-  async #checkRegistries(specs: readonly ServiceSpec[], { principal }: Caller): Promise<void> {
-    const registries = this.controlPlane.view((tx) =>
-      mayReachLoopback(tx, principal, this.clock.nowMs()) ? [] : addedRegistries(tx, specs),
+  #checkAddedRegistries(specs: readonly ServiceSpec[], caller: Caller): Promise<void> {
+    const registries = this.controlPlane.view((tx) => addedRegistries(tx, specs));
+    return this.checkRegistries(registries, caller, 'task.container.image');
+  }
+
+  /** Checks the changed images that no node has. Tasks can pull the others from a node. */
+  async #imageProblems(specs: readonly ServiceSpec[]): Promise<ImageProblems> {
+    const lookups = this.controlPlane.view((tx) =>
+      specs.flatMap((spec) => {
+        const image = imageOf(spec);
+        const service = tx.byName('service', spec.name);
+        const serviceId = service?.id ?? '';
+        const isNeeded =
+          service?.spec.task.container.image !== image &&
+          this.controlPlane.images.sourceOf(tx, image) === 'unknown' &&
+          queryNodeOf(tx, serviceId) !== undefined;
+        return isNeeded ? [{ name: spec.name, image, serviceId }] : [];
+      }),
     );
-    for (const registry of registries) {
-      if (await isLoopbackRegistry(registry)) {
-        const what = `the registry ${registry}`;
-        throw this.controlPlane.view((tx) => loopbackDeniedError(tx, what, 'task.container.image'));
-      }
-    }
+    const problems = await Promise.all(
+      lookups.map(async ({ name, image, serviceId }) => {
+        const problem = await this.#checks.check(image, serviceId);
+        return problem === undefined ? [] : [[name, problem] as const];
+      }),
+    );
+    return new Map(problems.flat());
   }
 
   #resolve(tx: ReadTx, spec: ServiceSpec, before: ServiceSpec | undefined): string {

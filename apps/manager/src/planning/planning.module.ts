@@ -20,6 +20,7 @@ import { HistoryModule } from '../history/history.module.ts';
 import { isMaskedFor, withCurrentValues } from '../masking/mask.ts';
 import type { Caller } from '../request/request-context.ts';
 import { ImagePins } from './image-pins.ts';
+import { RegistryQueries } from './registry-queries.ts';
 
 type Ports = StackPorts<Caller>;
 type Dependencies = [ControlPlane, Duties, ComposeReader, HistoryReader, ImagePins, Writer];
@@ -46,6 +47,7 @@ function stackPorts(...[controlPlane, { ports }, compose, history, images, write
   imports: [AgentsModule, HistoryModule],
   providers: [
     ImagePins,
+    RegistryQueries,
     {
       provide: PORTS,
       inject: [CONTROL_PLANE, Duties, ComposeReader, HistoryReader, ImagePins, Writer],
@@ -54,7 +56,7 @@ function stackPorts(...[controlPlane, { ports }, compose, history, images, write
     { provide: StackDeployer, inject: [PORTS], useFactory: (ports: Ports) => new StackDeployer(ports) },
     { provide: ServicePlanner, inject: [PORTS], useFactory: (ports: Ports) => new ServicePlanner(ports) },
   ],
-  exports: [ImagePins, ServicePlanner, StackDeployer],
+  exports: [ImagePins, RegistryQueries, ServicePlanner, StackDeployer],
 })
 export class PlanningModule {
   constructor(@Inject(Duties) duties: Duties, @Inject(ComposeReader) compose: ComposeReader) {

@@ -31,10 +31,16 @@ const keyOf = (image: string): string => image.slice(image.indexOf('@') + 1);
 /** Finds the volume warnings of service changes, with a cache of the `VOLUME` paths of images. */
 export class VolumeChecks {
   readonly #hosts: Pick<HostsService, 'view' | 'send' | 'credentialsFor'>;
+  readonly #isUnresponsive: (image: string) => boolean;
   readonly #lookups = new Map<string, Lookup>();
 
-  constructor(hosts: Pick<HostsService, 'view' | 'send' | 'credentialsFor'>) {
+  /** Requests do not wait for the registry of an image for which `isUnresponsive` is true. */
+  constructor(
+    hosts: Pick<HostsService, 'view' | 'send' | 'credentialsFor'>,
+    isUnresponsive: (image: string) => boolean,
+  ) {
     this.#hosts = hosts;
+    this.#isUnresponsive = isUnresponsive;
   }
 
   /** Call before the transaction. It never fails: without the config of an image, that one warning is left out. */
@@ -93,16 +99,21 @@ export class VolumeChecks {
       const logins = this.#hosts.credentialsFor(image, serviceId);
       return this.#hosts.send(first, { ...request, logins }, REGISTRY_TIMEOUT_MS);
     };
+    const found = Promise.any(local);
+    const done = found.catch(fromRegistry).then(
+      ({ paths }) => {
+        lookup.paths = paths;
+      },
+      () => undefined,
+    );
     const lookup: Lookup = {
       startedAtMs: nowMs,
-      done: Promise.any(local)
-        .catch(fromRegistry)
-        .then(
-          ({ paths }) => {
-            lookup.paths = paths;
-          },
-          () => undefined,
-        ),
+      done: this.#isUnresponsive(image)
+        ? found.then(
+            () => done,
+            () => undefined,
+          )
+        : done,
     };
     this.#lookups.delete(keyOf(image));
     this.#lookups.set(keyOf(image), lookup);
@@ -129,7 +140,7 @@ export class VolumeChecks {
 }
 
 /** The nodes most likely to have the image of a service: those that run it, then managers, where stacks are built. */
-function candidateNodes(tx: ReadTx, serviceId: string): string[] {
+export function candidateNodes(tx: ReadTx, serviceId: string): string[] {
   const running = new Set(tx.tasksByService(serviceId).map(({ nodeId }) => nodeId));
   return tx
     .list('node')

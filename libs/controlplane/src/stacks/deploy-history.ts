@@ -21,6 +21,11 @@ export interface Deployed {
   readonly actions: readonly PlanAction[];
 }
 
+interface Rollback {
+  /** The earlier revision that a rollback deploys. */
+  readonly toRevision?: number | undefined;
+}
+
 interface ObjectChange {
   readonly kind: string;
   readonly op: string;
@@ -31,7 +36,7 @@ interface ObjectChange {
 /** Records an event and a revision for each service that a deploy changes. */
 export function recordServiceChanges(
   tx: WriteTx,
-  stack: Pick<Stack, 'name' | 'revision' | 'message'>,
+  stack: Pick<Stack, 'name' | 'revision' | 'message'> & Rollback,
   changes: readonly ObjectChange[],
   caller: Requester,
 ): void {
@@ -42,8 +47,9 @@ export function recordServiceChanges(
       continue;
     }
     const service = services.find(({ spec }) => spec.name === name);
+    const isRollback = change === 'updated' && stack.toRevision !== undefined;
     tx.record({
-      ...changeEvent(change, { name, id: service?.id ?? id }, caller),
+      ...changeEvent(isRollback ? 'rolled back' : change, { name, id: service?.id ?? id }, caller),
       type: 'event',
       atMs: tx.nowMs,
     });
@@ -59,8 +65,12 @@ export function recordServiceChanges(
 }
 
 /** Records the revision of the stack, and what the deploy did to each service. */
-export function recordHistory(tx: WriteTx, { stack, actions }: Deployed, caller: Requester): void {
-  recordServiceChanges(tx, stack, actions, caller);
+export function recordHistory(
+  tx: WriteTx,
+  { stack, actions, toRevision }: Deployed & Rollback,
+  caller: Requester,
+): void {
+  recordServiceChanges(tx, { ...stack, toRevision }, actions, caller);
   tx.record(
     defined({
       type: 'stackRevision',
@@ -74,6 +84,22 @@ export function recordHistory(tx: WriteTx, { stack, actions }: Deployed, caller:
       message: stack.message,
     }),
   );
+}
+
+export function deployEvent(
+  { stack: { id, name, revision }, toRevision }: Deployed & Rollback,
+  caller: Requester,
+): EventDraft {
+  const by = caller.actor.name;
+  const event = { action: 'stack.deployed', severity: 'info', target: { kind: 'stack', id, name } } as const;
+  const attributes = { by, revision: String(revision) };
+  return toRevision === undefined
+    ? { ...event, message: `stack ${name} revision ${String(revision)} was deployed by ${by}`, attributes }
+    : {
+        ...event,
+        message: `stack ${name} was rolled back to revision ${String(toRevision)} by ${by}`,
+        attributes: { ...attributes, rollback: 'true', toRevision: String(toRevision) },
+      };
 }
 
 export function removalEvents(
@@ -104,8 +130,9 @@ const OPS: readonly [PlanAction['op'], string][] = [
   ['remove', 'removed'],
 ];
 
-export function summaryOf({ stack, actions }: Deployed): AuditDetail {
-  return [...coded('revision', String(stack.revision)), ...changeParts(actions)];
+export function summaryOf({ stack, actions, toRevision }: Deployed & Rollback): AuditDetail {
+  const rollback = toRevision === undefined ? [] : coded('rollback', String(toRevision));
+  return [...coded('revision', String(stack.revision)), ...rollback, ...changeParts(actions)];
 }
 
 export function changeParts(actions: readonly ObjectChange[]): AuditDetailPart[] {

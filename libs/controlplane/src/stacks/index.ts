@@ -9,6 +9,7 @@ export { mergeTextEdit } from './spec-merge.ts';
 export { unpackTexts } from './stack-snapshot.ts';
 export { StackDeployer, type DeployResult } from './stack-deployer.ts';
 export type { Requester, StackAuthorizer, StackPorts } from './stack-ports.ts';
+export type { ImageProblems } from './image-warnings.ts';
 export { ignoredNetworkWarnings, socketWarnings } from './stack-warnings.ts';
 export {
   assertNoBlockers,

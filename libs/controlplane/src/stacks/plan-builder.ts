@@ -126,11 +126,12 @@ export interface PlanParts {
   readonly warnings?: readonly FieldProblem[];
   readonly blockers?: readonly FieldProblem[];
   readonly missingFiles?: readonly string[];
+  readonly missingPayloads?: Plan['missingPayloads'];
 }
 
 /** Builds a plan. Its ID is a digest of the actions, so it needs no state and is valid on every manager. */
 export function toPlan(parts: PlanParts): Plan {
-  const { baseRev, actions, warnings = [], blockers = [], missingFiles = [] } = parts;
+  const { baseRev, actions, warnings = [], blockers = [], missingFiles = [], missingPayloads } = parts;
   const sum = (key: 'tasksStarted' | 'tasksRestarted' | 'tasksStopped'): number =>
     actions.reduce((total, action) => total + action[key], 0);
   return {
@@ -143,6 +144,7 @@ export function toPlan(parts: PlanParts): Plan {
     warnings: [...warnings, ...waitingWarnings(actions)],
     blockers: [...blockers],
     ...(missingFiles.length === 0 ? {} : { missingFiles: [...missingFiles] }),
+    ...(missingPayloads === undefined ? {} : { missingPayloads }),
     impact: {
       tasksStarted: sum('tasksStarted'),
       tasksRestarted: sum('tasksRestarted'),

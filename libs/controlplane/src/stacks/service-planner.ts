@@ -6,6 +6,7 @@ import { createService, scaleService, updateService } from '@skep/orchestrator/c
 import type { WriteTx } from '@skep/store';
 
 import { dryRunWithReview, toBlockers } from './dry-run.ts';
+import { imageWarnings, type ImageProblems } from './image-warnings.ts';
 import { toPlan, toPlanAction } from './plan-builder.ts';
 import type { Requester, SpecMask, StackPorts } from './stack-ports.ts';
 import { ignoredNetworkWarnings } from './stack-warnings.ts';
@@ -38,12 +39,7 @@ export class ServicePlanner<C extends Requester> {
         ? this.#ports.view((tx) => this.#ports.authorizer.maskFor(tx, caller))
         : undefined;
     try {
-      if (request.kind === 'service') {
-        await this.#ports.images.settle([request.spec], caller, 'plan');
-      } else {
-        const { spec } = this.#ports.view((tx) => resolveService(tx, request.service));
-        await this.#ports.images.volumes.prepare([spec], 'plan');
-      }
+      const imageProblems = await this.#prepare(request, caller);
       const { value, warnings, blockers } = await dryRunWithReview(this.#ports, caller, (tx) => {
         const change = this.#change(
           tx,
@@ -56,7 +52,12 @@ export class ServicePlanner<C extends Requester> {
         return {
           action,
           ...problems,
-          warnings: [...problems.warnings, ...networks, ...replicaWarnings(request, change)],
+          warnings: [
+            ...imageWarnings(imageProblems, [action]),
+            ...problems.warnings,
+            ...networks,
+            ...replicaWarnings(request, change),
+          ],
         };
       });
       return toPlan({
@@ -68,6 +69,15 @@ export class ServicePlanner<C extends Requester> {
     } catch (error: unknown) {
       return toPlan({ baseRev, actions: [], blockers: toBlockers(error) });
     }
+  }
+
+  async #prepare(request: ServiceRequest, caller: C): Promise<ImageProblems> {
+    if (request.kind === 'service') {
+      return this.#ports.images.review([request.spec], caller);
+    }
+    const { spec } = this.#ports.view((tx) => resolveService(tx, request.service));
+    await this.#ports.images.volumes.prepare([spec], 'plan');
+    return new Map();
   }
 
   #change(tx: WriteTx, request: ServiceRequest): Change {

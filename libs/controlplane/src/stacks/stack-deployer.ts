@@ -18,6 +18,7 @@ import type { WriteTx } from '@skep/store';
 
 import type { UpdateResult } from '../state/state-access.ts';
 import {
+  deployEvent,
   recordHistory,
   recordServiceChanges,
   removalEvents,
@@ -25,10 +26,11 @@ import {
   type Deployed,
 } from './deploy-history.ts';
 import { dryRunWithReview } from './dry-run.ts';
+import { imageWarnings } from './image-warnings.ts';
 import { composeError } from './parse-compose.ts';
 import { toPlan, toPlanAction, type PlannedObject } from './plan-builder.ts';
 import { StackBatches, fitsInBatches } from './stack-batches.ts';
-import { stackBlockers, stackError } from './stack-errors.ts';
+import { missingPayloadsOf, stackBlockers, stackError } from './stack-errors.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 import { StackSources, isManaged, type DesiredStack } from './stack-sources.ts';
 import { ignoredNetworkWarnings, orderWarnings, socketWarnings } from './stack-warnings.ts';
@@ -39,7 +41,7 @@ type PlanBody = RequestOf<'planStack'>['body'];
 
 type DeployOptions = Pick<
   DeployStackInput,
-  'prune' | 'isReset' | 'isBlind' | 'message' | 'packed' | 'git' | 'deployed'
+  'prune' | 'isReset' | 'isRollback' | 'isBlind' | 'message' | 'packed' | 'git' | 'deployed'
 >;
 
 /** The code of the warning that the next commit will overwrite a manual deploy. */
@@ -67,6 +69,8 @@ interface DeployRequest<C> {
   readonly packed: string | undefined;
   readonly planId: string | undefined;
   readonly follow: GitStateUpdate | undefined;
+  /** The earlier revision that a rollback deploys. */
+  readonly toRevision: number | undefined;
   readonly caller: C;
 }
 
@@ -89,7 +93,8 @@ export class StackDeployer<C extends Requester> {
       return toPlan({ ...base, actions: [], blockers: errors });
     }
     try {
-      await this.#ports.images.settle(stack.services, caller, 'plan');
+      const built = [...stack.builtNames.values()];
+      const imageProblems = await this.#ports.images.review(stack.services, caller, built);
       const { value, ...review } = await dryRunWithReview(
         this.#ports,
         caller,
@@ -105,6 +110,7 @@ export class StackDeployer<C extends Requester> {
         ...base,
         actions,
         warnings: orderWarnings(warnings, [
+          ...imageWarnings(imageProblems, actions),
           ...secretWarnings(stack, actions),
           ...clusterWarnings,
           ...volumes.warnings,
@@ -115,15 +121,26 @@ export class StackDeployer<C extends Requester> {
         blockers: [...volumes.blockers, ...review.blockers],
       });
     } catch (error: unknown) {
-      return toPlan({ ...base, actions: [], blockers: stackBlockers(error, stack) });
+      return toPlan({
+        ...base,
+        actions: [],
+        blockers: stackBlockers(error, stack),
+        missingPayloads: missingPayloadsOf(error),
+      });
     }
   }
 
   /** @throws SwarmError `invalid_argument` with the position of each error, or `version_conflict` for a stale plan. */
   async deploy(name: string, body: DeployBody, caller: C, follow?: GitStateUpdate): Promise<DeployResult> {
     const { prune, reset, revision } = body;
+    // Deploying the current revision again is not a rollback.
+    const isCurrent = this.#ports.view((tx) => tx.byName('stack', name)?.revision) === revision;
+    const toRevision = isCurrent ? undefined : revision;
     const message =
-      body.message ?? (revision === undefined ? undefined : `rollback to revision ${String(revision)}`);
+      body.message ??
+      (revision === undefined
+        ? undefined
+        : `${isCurrent ? 'redeploy of' : 'rollback to'} revision ${String(revision)}`);
     const { stack, errors, warnings } = await this.sources.read(name, body);
     if (stack === undefined) {
       throw composeError(errors);
@@ -135,8 +152,13 @@ export class StackDeployer<C extends Requester> {
       follow === undefined
         ? [...warnings, ...this.#stopWarnings(name), ...this.#gitWarnings(name)]
         : warnings;
-    const options = defined<DeployOptions>({ prune: prune !== false, isReset: reset === true, message });
-    const request = { stack, options, packed, planId: body.planId, follow, caller };
+    const options = defined<DeployOptions>({
+      prune: prune !== false,
+      isReset: reset === true,
+      isRollback: toRevision !== undefined,
+      message,
+    });
+    const request = { stack, options, packed, planId: body.planId, follow, toRevision, caller };
     this.#batches.assertUnlocked(name);
     const { value, rev } = await this.#write(request)
       .catch((error: unknown) => {
@@ -164,7 +186,7 @@ export class StackDeployer<C extends Requester> {
 
   /** Deploys in one Raft entry. `validated` is the outcome of the complete deploy, if batches have done most of it. */
   #write(request: DeployRequest<C>, validated?: Outcome): Promise<UpdateResult<Outcome>> {
-    const { stack, packed, follow, caller } = request;
+    const { stack, packed, follow, toRevision, caller } = request;
     const { name } = stack;
     const write = (options: DeployOptions) =>
       this.#ports.writer.write<Outcome>(
@@ -172,16 +194,8 @@ export class StackDeployer<C extends Requester> {
         {
           action: 'stack.deploy',
           target: (deployed) => ({ kind: 'stack', id: deployed.stack.id, name }),
-          detail: (deployed) => summaryOf(deployed),
-          events: (deployed) => [
-            {
-              action: 'stack.deployed',
-              severity: 'info',
-              target: { kind: 'stack', id: deployed.stack.id, name },
-              message: `stack ${name} revision ${String(deployed.stack.revision)} was deployed by ${caller.actor.name}`,
-              attributes: { by: caller.actor.name, revision: String(deployed.stack.revision) },
-            },
-          ],
+          detail: (deployed) => summaryOf({ ...deployed, toRevision }),
+          events: (deployed) => [deployEvent({ ...deployed, toRevision }, caller)],
         },
         (tx) => {
           const git = follow?.(tx.byName('stack', name), tx.nowMs);
@@ -191,7 +205,7 @@ export class StackDeployer<C extends Requester> {
           });
           assertNoBlockers(deployed.volumes);
           assertPlan(request.planId, deployed.actions);
-          recordHistory(tx, deployed, caller);
+          recordHistory(tx, { ...deployed, toRevision }, caller);
           return { ...(validated ?? deployed), stack: deployed.stack, services: deployed.services };
         },
       );
@@ -205,7 +219,7 @@ export class StackDeployer<C extends Requester> {
   }
 
   #writeInBatches(request: DeployRequest<C>, tooLarge: unknown): Promise<UpdateResult<Outcome>> {
-    const { stack, options, caller } = request;
+    const { stack, options, toRevision, caller } = request;
     const { name } = stack;
     const after = (done: readonly StackChange[]): DeployOptions => {
       const services = done.filter(({ kind, op }) => kind === 'service' && op !== 'remove');
@@ -231,7 +245,7 @@ export class StackDeployer<C extends Requester> {
         const input = this.#input(tx, stack, { options: after(done), caller });
         const changes = deployStackBatch(tx, { ...input, limit }, this.#ports);
         const revision = (tx.byName('stack', name)?.revision ?? 0) + 1;
-        recordServiceChanges(tx, { name, revision, message: options.message }, changes, caller);
+        recordServiceChanges(tx, { name, revision, message: options.message, toRevision }, changes, caller);
         record(deployedServices(tx, changes));
         return changes;
       },

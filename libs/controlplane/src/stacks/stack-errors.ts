@@ -1,5 +1,5 @@
 import type { StackSpecs } from '@skep/compose';
-import type { FieldProblem } from '@skep/contract';
+import type { FieldProblem, Plan } from '@skep/contract';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import { toBlockers } from './dry-run.ts';
@@ -32,6 +32,11 @@ export function stackError(error: unknown, stack: StackSpecs): unknown {
   return new SwarmError(code, message, { cause: error, temporary, fields, details });
 }
 
+/** Returns the secrets or configs whose absence caused an error of a deploy. */
+export function missingPayloadsOf(error: unknown): Plan['missingPayloads'] {
+  return isSwarmError(error) ? (error.details['missingPayloads'] as Plan['missingPayloads']) : undefined;
+}
+
 function serviceOf(error: unknown): string | undefined {
   const service = isSwarmError(error) ? error.details['stackService'] : undefined;
   return typeof service === 'string' ? service : undefined;
@@ -51,5 +56,5 @@ function remedyOf(
     return '';
   }
   const network = services.find(({ name }) => name === service)?.task.networks?.[Number(index)];
-  return `; create it with "docker ${kind} create ${kind === 'network' ? `--driver overlay ${network?.target ?? 'NAME'}` : 'NAME FILE'}"`;
+  return `; create it with "swarm ${kind} create ${kind === 'network' ? (network?.target ?? 'NAME') : 'NAME FILE'}"`;
 }

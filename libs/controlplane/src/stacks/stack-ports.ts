@@ -6,6 +6,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 import type { Change } from '../audit/audit-detail.ts';
 import type { ChangesState, UpdateResult } from '../state/state-access.ts';
 import type { ComposeReader } from './compose-reader.ts';
+import type { ImageProblems } from './image-warnings.ts';
 import type { ServiceUpdate, VolumeProblems } from './volume-problems.ts';
 
 /** The user on whose behalf a change is made. The API extends it with what it needs for authorization. */
@@ -35,7 +36,9 @@ export type SpecMask = (spec: ServiceSpec, current: ServiceSpec | undefined) => 
 
 /** Pins images that only nodes have to their digests, and checks volumes. */
 interface ImageResolver<C> {
-  settle(specs: readonly ServiceSpec[], caller: C, purpose?: 'plan'): Promise<void>;
+  settle(specs: readonly ServiceSpec[], caller: C): Promise<void>;
+  /** Replaces `settle` in a plan. It also checks that new images exist, except those that are `built`. */
+  review(specs: readonly ServiceSpec[], caller: C, built?: readonly string[]): Promise<ImageProblems>;
   pinned(tx: ReadTx, spec: ServiceSpec, before?: ServiceSpec): ServiceSpec;
   ofStack(tx: ReadTx, specs: readonly ServiceSpec[]): ReadonlyMap<string, string>;
   outdatedBuild(tx: ReadTx, spec: ServiceSpec): FieldProblem[];

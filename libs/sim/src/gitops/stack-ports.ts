@@ -26,6 +26,7 @@ export function stackPorts(
     },
     images: {
       settle: () => Promise.resolve(),
+      review: () => Promise.resolve(new Map()),
       pinned: (_tx, spec) => spec,
       ofStack: () => new Map(),
       outdatedBuild: () => [],
