@@ -173,8 +173,8 @@ test('the database of a lost node waits, and one command recovers it from its la
   const lost = await boundNode();
   await fixture.lab.crash(lost);
   await waitUntil(
-    'the volume is lost',
-    async () => (await placements().catch(() => [])).some(({ state }) => state === 'lost'),
+    'the volume is unavailable',
+    async () => (await placements().catch(() => [])).some(({ state }) => state === 'unavailable'),
     WAIT,
   );
   await fixture.waitReplicas('h1', 'shop_db', '0/1');

@@ -46,7 +46,8 @@ export function describeDeployOutcomes(
           const deployed = await version(name, 0);
           expect(deployed, deployed.stderr).toMatchObject({ exitCode: 0 });
         }
-        expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +1/1 `, 'm'));
+        // As in the console, the completed migration counts as a healthy slot.
+        expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +2/2 `, 'm'));
 
         const failed = await version('v3', 1);
         expect(failed, failed.stderr).toMatchObject({ exitCode: 6 });

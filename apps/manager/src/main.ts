@@ -69,6 +69,7 @@ async function main(): Promise<void> {
     clock: systemClock,
     logger,
     randomBytes: (count) => randomBytes(count),
+    usageDir: join(config.dataRoot, 'raft', 'usage'),
   });
   await apiServer.start();
   projector.start();

@@ -36,6 +36,8 @@ export interface AppParts {
   readonly build: string;
   /** Resource usage recorded before this manager started. Default: empty. */
   readonly usageHistory?: UsageHistory | undefined;
+  /** The directory that stores the usage history. Default: it is kept only in memory. */
+  readonly usageDir?: string | undefined;
   /** Default: the real ACME client, DNS and HTTP. */
   readonly certificateNetwork?: CertificateNetwork | undefined;
   /** Default: a new reader, with a new worker thread. */
@@ -57,6 +59,7 @@ export class PartsModule implements OnApplicationShutdown {
       { provide: tokens.LOGGER, useValue: parts.logger },
       { provide: tokens.RANDOM_BYTES, useValue: parts.randomBytes },
       { provide: tokens.USAGE_HISTORY, useValue: parts.usageHistory ?? new UsageHistory() },
+      { provide: tokens.USAGE_DIR, useValue: parts.usageDir ?? null },
       { provide: tokens.CERTIFICATE_NETWORK, useValue: parts.certificateNetwork ?? certificateNetwork },
       { provide: tokens.CONSOLE_BUILD, useValue: parts.build },
       { provide: tokens.CONTROLLER_PORTS, inject: [Ids], useFactory: (ids: Ids) => dutyPorts(parts, ids) },

@@ -173,6 +173,12 @@ describe('services', () => {
     });
     const rolledBack = await client.call('rollbackService', { params: { service: 'web' } });
     expect(rolledBack.item.spec.task.container.image).toBe('nginx:1.27');
+    const events = await client.call('listEvents', { query: { target: 'web', action: 'service.updated' } });
+    expect(events.items.map(({ attributes }) => attributes?.['rollback'])).toEqual([
+      'true',
+      undefined,
+      undefined,
+    ]);
     const { items } = await client.call('listServices', { query: { name: 'we', label: ['nope'] } });
     expect(items).toEqual([]);
     await client.call('removeService', { params: { service: 'web' } });
@@ -363,6 +369,8 @@ networks:
     expect(reported).toMatchObject([
       { action: 'service.created', target: { kind: 'service', name: 'shop_app' } },
     ]);
+    const named = await client.call('listEvents', { query: { name: ['shop', 'shop_app', 'sho'] } });
+    expect(named.items.map(({ action }) => action).sort()).toEqual(['service.created', 'stack.deployed']);
     const text = await client.call('getStackSource', { params: { stack: 'shop' } });
     expect([text.source, text.message]).toEqual([source, 'first']);
     const exported = await client.call('exportStack', { params: { stack: 'shop' } });
@@ -624,6 +632,17 @@ secrets: {key: {file: key.txt}}
     expect(JSON.stringify(plan)).not.toContain('PLANTED');
     const { item } = await deploy({ revision: 1, planId: plan.planId });
     expect(item).toMatchObject({ revision: 3, message: 'rollback to revision 1' });
+    const events = await client.call('listEvents', { query: { target: 'past', action: 'stack.deployed' } });
+    expect(events.items.map(({ attributes }) => attributes?.['toRevision'])).toEqual([
+      '1',
+      undefined,
+      undefined,
+    ]);
+    const { items: services } = await client.call('listServices', { query: { stack: 'past' } });
+    expect(services).toMatchObject([
+      { updateStatus: { state: 'updating', isRevisionRollback: true }, slots: { healthy: 0, desired: 1 } },
+    ]);
+    expect(item.slots).toEqual({ healthy: 0, desired: 1 });
     expect(JSON.stringify(item)).not.toContain('packed');
     expect(secretData()).toBe('PLANTED a,page of a, $1');
     expect((await client.call('getStackSource', { params })).source).toBe(text('a'));

@@ -346,6 +346,8 @@ describe('through the API', () => {
       expect(seen).toEqual(all.items.map(({ id }) => id));
       const events = await client.call('listEvents', { query: { target: 'b', action: 'service.updated' } });
       expect(events.items).toMatchObject([{ action: 'service.updated', target: { name: 'b' } }]);
+      const named = await client.call('listEvents', { query: { name: ['b', 'z'], action: 'service.' } });
+      expect([...new Set(named.items.map(({ target }) => target.name))]).toEqual(['b']);
       const { items } = await client.call('listServiceRevisions', { params: { service: 'b' } });
       expect(items).toMatchObject([
         { number: 2, spec: { mode: { replicas: 4 } } },

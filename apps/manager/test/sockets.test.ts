@@ -273,6 +273,16 @@ describe('logs', () => {
     expect(await socket.frame('src')).toMatchObject({ taskIndex: 1, state: 'unreachable' });
   });
 
+  test('does not warn of a task of a node that has not started', async () => {
+    putTask('t1');
+    cluster.first.streams = () => {
+      throw new SwarmError('failed_precondition', 'task t1 is preparing and has no logs yet');
+    };
+    const socket = await server.socket('/logs/stream', await server.bearer('viewer')).open();
+    socket.send({ t: 'start', select: { nodes: ['manager-1'] }, follow: false });
+    expect(await socket.frame('src')).toMatchObject({ state: 'ended' });
+  });
+
   test('detects log levels, and a stack trace inherits the level of its error', async () => {
     putTask('t1');
     const source = new FakeStream();

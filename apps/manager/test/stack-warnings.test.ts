@@ -60,8 +60,7 @@ test('groups warnings repeated in 20 services, with the most serious first', asy
 test('a missing external network is reported with service, line and command', async () => {
   const source =
     'services:\n  web:\n    image: a\n    networks: [proxy]\nnetworks: {proxy: {external: true}}';
-  const message =
-    'shop_web: network proxy not found; create it with "docker network create --driver overlay proxy"';
+  const message = 'shop_web: network proxy not found; create it with "swarm network create proxy"';
   expect((await plan(source)).blockers).toMatchObject([{ line: 4, message }]);
   await expect(admin.call('deployStack', { params: { stack: 'shop' }, body: { source } })).rejects.toThrow(
     `${message} (line 4)`,
@@ -102,8 +101,11 @@ test.each([
 });
 
 test('a missing external secret is reported with the command that creates it', async () => {
-  const { blockers } = await plan('services: {a: {image: a, secrets: [p]}}\nsecrets: {p: {external: true}}');
-  expect(blockers[0]?.message).toMatch(/^shop_a: secret not found: p; .*docker secret create/);
+  const { blockers, missingPayloads } = await plan(
+    'services: {a: {image: a, secrets: [p]}}\nsecrets: {p: {external: true}}',
+  );
+  expect(blockers[0]?.message).toMatch(/^shop_a: secret not found: p; .*swarm secret create/);
+  expect(missingPayloads).toEqual([{ kind: 'secret', name: 'p' }]);
 });
 
 test('missing external volumes share one warning, which names each volume once', async () => {

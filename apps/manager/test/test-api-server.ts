@@ -43,6 +43,7 @@ export interface TestApiServerOptions {
   readonly config?: Partial<ManagerConfig>;
   /** Initial usage history. */
   readonly usageHistory?: UsageHistory;
+  readonly usageDir?: string;
   readonly timers?: Timers;
   /** By default, no domain has a DNS record and no CA is reachable. */
   readonly certificateNetwork?: CertificateNetwork;
@@ -117,6 +118,7 @@ export class TestApiServer {
       logger,
       randomBytes: (count) => randomBytes(count),
       usageHistory: options.usageHistory,
+      usageDir: options.usageDir,
       timers: options.timers,
       certificateNetwork: options.certificateNetwork ?? OFFLINE_NETWORK,
       composeReader,

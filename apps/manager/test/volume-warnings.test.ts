@@ -19,8 +19,10 @@ let respond: (hostRequest: HostRequest, nodeId: string) => unknown;
 function streamOf(request: StreamRequest): FakeStream {
   const stream = new FakeStream();
   if (request.kind === 'host' && request.open.kind === 'host') {
-    requests.push({ ...request.open.question, nodeId: request.nodeId });
-    const response = respond(request.open.question, request.nodeId);
+    const { question } = request.open;
+    const isImageCheck = question.ask === 'resolveImage';
+    requests.push(...(isImageCheck ? [] : [{ ...question, nodeId: request.nodeId }]));
+    const response = isImageCheck ? { digest: 'sha256:1' } : respond(question, request.nodeId);
     if (response instanceof SwarmError) {
       stream.end(response);
     } else if (response !== undefined) {

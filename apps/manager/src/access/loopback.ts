@@ -32,17 +32,22 @@ export function loopbackDeniedError(tx: ReadTx, what: string, path: string): Swa
   });
 }
 
-const registriesOf = (spec: ServiceSpec): string[] =>
-  imagesOf(spec.task.container).map((image) => imageRepositoryOf(image).registry);
+const registryOf = (image: string): string => imageRepositoryOf(image).registry;
+
+/** The registries of `images`, apart from Docker Hub and those that the service `current` uses already. */
+export function unusedRegistries(images: readonly string[], current: ServiceSpec | undefined): string[] {
+  const existing = current === undefined ? [] : imagesOf(current.task.container).map(registryOf);
+  return images
+    .map(registryOf)
+    .filter((registry) => registry !== 'docker.io' && !existing.includes(registry));
+}
 
 /** The registries that `specs` name and that their services do not use already. */
 export function addedRegistries(tx: ReadTx, specs: readonly ServiceSpec[]): string[] {
-  const added = specs.flatMap((spec) => {
-    const before = tx.byName('service', spec.name)?.spec;
-    const existing = before === undefined ? [] : registriesOf(before);
-    return registriesOf(spec).filter((registry) => !existing.includes(registry));
-  });
-  return [...new Set(added)].filter((registry) => registry !== 'docker.io');
+  const added = specs.flatMap(({ name, task }) =>
+    unusedRegistries(imagesOf(task.container), tx.byName('service', name)?.spec),
+  );
+  return [...new Set(added)];
 }
 
 /**

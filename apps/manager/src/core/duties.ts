@@ -12,7 +12,7 @@ export interface DutyPorts extends ControllerPorts, Pick<ControlPlane, 'nodeId' 
 /** Ties duties to the lifetime of the Nest application: none starts before all providers exist, or outlives them. */
 @Injectable()
 export class Duties implements OnApplicationBootstrap, OnApplicationShutdown {
-  readonly #duties: { readonly duty: LeaderDuty; readonly role: DutyRole }[] = [];
+  readonly #duties: { readonly duty: LeaderDuty; readonly role: DutyRole | 'any' }[] = [];
   #removers: (() => void)[] = [];
 
   constructor(
@@ -20,8 +20,8 @@ export class Duties implements OnApplicationBootstrap, OnApplicationShutdown {
     @Inject(CONTROLLER_PORTS) readonly ports: DutyPorts,
   ) {}
 
-  /** Registers a duty and returns it. Call it from a constructor or a provider factory. */
-  add<D extends LeaderDuty>(duty: D, role: DutyRole = 'leader'): D {
+  /** Registers a duty and returns it. Call it from a constructor or a provider factory. The role `any` outlasts elections. */
+  add<D extends LeaderDuty>(duty: D, role: DutyRole | 'any' = 'leader'): D {
     this.#duties.push({ duty, role });
     return duty;
   }
@@ -32,7 +32,15 @@ export class Duties implements OnApplicationBootstrap, OnApplicationShutdown {
   }
 
   onApplicationBootstrap(): void {
-    this.#removers = this.#duties.map(({ duty, role }) => this.controlPlane.addDuty(duty, role));
+    this.#removers = this.#duties.map(({ duty, role }) => {
+      if (role !== 'any') {
+        return this.controlPlane.addDuty(duty, role);
+      }
+      duty.start();
+      return () => {
+        duty.stop();
+      };
+    });
   }
 
   onApplicationShutdown(): void {

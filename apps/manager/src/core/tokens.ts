@@ -9,4 +9,5 @@ export const RANDOM_BYTES = Symbol('RandomBytes');
 export const DATABASE = Symbol('Database');
 export const PROJECTOR = Symbol('Projector');
 export const CONSOLE_BUILD = Symbol('ConsoleBuild');
+export const USAGE_DIR = Symbol('UsageDir');
 export const USAGE_HISTORY = Symbol('UsageHistory');

@@ -246,6 +246,9 @@ export class HistoryReader {
     if (query.target !== undefined) {
       and.push({ OR: [{ targetName: query.target }, { targetId: { startsWith: query.target } }] });
     }
+    if ('name' in query && query.name !== undefined) {
+      and.push({ targetName: { in: query.name } });
+    }
     const { sinceMs, untilMs } = query;
     if (sinceMs !== undefined || untilMs !== undefined) {
       and.push({

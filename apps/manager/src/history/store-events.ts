@@ -32,16 +32,21 @@ export function eventsOfStore(
 }
 
 function matchesEvent(event: EventView, query: EventQuery): boolean {
-  const { action, kind, target, severity, node, sinceMs, untilMs } = query;
+  const { action, kind, target, name, severity, node, sinceMs, untilMs } = query;
   return (
     (action === undefined || action.some((prefix) => event.action.startsWith(prefix))) &&
     (kind === undefined || kind.includes(event.target.kind)) &&
     (target === undefined || isAbout(event, target)) &&
+    (name === undefined || hasName(event, name)) &&
     (severity === undefined || severity.includes(event.severity)) &&
     (node === undefined || isOnNode(event, node)) &&
     (sinceMs === undefined || event.atMs >= sinceMs) &&
     (untilMs === undefined || event.atMs < untilMs)
   );
+}
+
+function hasName({ target: { name } }: EventView, names: readonly string[]): boolean {
+  return name !== undefined && names.includes(name);
 }
 
 function isAbout({ target: { name, id } }: EventView, ref: string): boolean {

@@ -27,12 +27,11 @@ import type {
   Secret,
   Service,
   Stack,
-  Task,
   User,
 } from '@skep/model';
 import { ownerNameOf } from '@skep/orchestrator/control/access';
 import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
-import { mayComplete, slotsOf, taskFacts, type NodeLookup, type Slot } from '@skep/reasons';
+import { countSlots, countTasks, expectedTasks } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import type { Principal } from '../access/principal.ts';
@@ -52,6 +51,7 @@ export function toClusterView(cluster: Cluster): ClusterView {
     dockerListener: _dockerListener,
     notificationChannels: _channels,
     notified: _notified,
+    templateRepositories: _templateRepositories,
     changedFrom: _changedFrom,
     deployerRights: deployerPermissions,
     ...rest
@@ -112,70 +112,11 @@ export function toTokenView(tx: ReadTx, token: ApiToken): TokenView {
 }
 
 export function toServiceView(tx: ReadTx, service: Service): ServiceView {
-  return { ...service, tasks: countTasks(tx, service) };
+  return { ...service, tasks: taskCountsOf(tx, service) };
 }
 
-/**
- * Returns the running and desired task counts, like Docker's ServiceStatus. Tasks on a node that is down do not count
- * as running.
- */
-export function countTasks(tx: ReadTx, service: Service): TaskCounts {
-  return countIn(service, tx.tasksByService(service.id), (id) => tx.get('node', id));
-}
-
-/** Like {@link countTasks}, for a given list of tasks. */
-export function countIn(service: Service, tasks: readonly Task[], nodeOf: NodeLookup): TaskCounts {
-  const { mode } = service.spec;
-  const running = tasks.filter(({ status, nodeId = '' }) => {
-    const node = status.state === 'running' ? nodeOf(nodeId) : undefined;
-    return node !== undefined && node.status.state !== 'down';
-  }).length;
-  if (service.stopped !== undefined) {
-    return { running, desired: 0 };
-  }
-  const desired = tasks.filter(({ desiredState }) => desiredState === 'running').length;
-  if (service.schedule !== undefined) {
-    return { running, desired, completed: completed(service, tasks) };
-  }
-  switch (mode.type) {
-    case 'replicated':
-      return { running, desired: mode.replicas, ...completedOneShots(service, tasks) };
-    case 'global':
-      return { running, desired, ...completedOneShots(service, tasks) };
-    case 'replicated-job':
-      return {
-        running,
-        desired: Math.min(mode.maxConcurrent, mode.totalCompletions),
-        completed: completed(service, tasks),
-      };
-    case 'global-job':
-      return { running, desired, completed: completed(service, tasks) };
-  }
-}
-
-/** Slots of a one-shot service whose newest task exited with code 0; absent when there are none. */
-function completedOneShots(service: Service, tasks: readonly Task[]): Pick<TaskCounts, 'completed'> {
-  const isDone = ({ current, history }: Slot): boolean => {
-    const latest = current ?? history[0];
-    return latest?.status.state === 'complete' && latest.desiredState !== 'remove';
-  };
-  const count = mayComplete(service) ? slotsOf(tasks.map(taskFacts)).filter(isDone).length : 0;
-  return count === 0 ? {} : { completed: count };
-}
-
-/** How many tasks should run now. Completed tasks of jobs and one-shot services are not missing. */
-export function expectedTasks(
-  { spec: { mode } }: Service,
-  { desired, completed: done = 0 }: TaskCounts,
-): number {
-  const total = mode.type === 'replicated-job' ? mode.totalCompletions : desired;
-  return mode.type.startsWith('global') ? desired : Math.max(0, Math.min(desired, total - done));
-}
-
-function completed(service: Service, tasks: readonly Task[]): number {
-  return tasks.filter(
-    (task) => task.status.state === 'complete' && task.jobIteration === service.jobIteration,
-  ).length;
+export function taskCountsOf(tx: ReadTx, service: Service): TaskCounts {
+  return countTasks(service, tx.tasksByService(service.id), (id) => tx.get('node', id));
 }
 
 export function servicesOfStack(tx: ReadTx, name: string): Service[] {
@@ -192,10 +133,24 @@ export function toStackRow(stack: Stack): StackRow {
   };
 }
 
-export function toStackView(tx: ReadTx, stack: Stack, services: readonly Service[]): StackView {
+export type ServiceCounts = Pick<ServiceView, 'tasks'> & {
+  readonly slots: NonNullable<ServiceView['slots']>;
+};
+
+export function toStackView(
+  stack: Stack,
+  services: readonly Service[],
+  countsOf: (service: Service) => ServiceCounts,
+): StackView {
   const counts = services.map((service) => {
-    const tasks = countTasks(tx, service);
-    return { running: tasks.running, desired: expectedTasks(service, tasks) };
+    const { tasks, slots } = countsOf(service);
+    const desired = expectedTasks(service, tasks);
+    // The extra task of a start-first update must not hide a task that another service lacks.
+    return {
+      running: service.stopped === undefined ? Math.min(tasks.running, desired) : tasks.running,
+      desired,
+      slots,
+    };
   });
   const stoppedServices = services.filter(({ stopped }) => stopped !== undefined).length;
   return {
@@ -207,6 +162,7 @@ export function toStackView(tx: ReadTx, stack: Stack, services: readonly Service
       running: counts.reduce((sum, { running }) => sum + running, 0),
       desired: counts.reduce((sum, { desired }) => sum + desired, 0),
     },
+    slots: countSlots(counts.map(({ slots }) => slots)),
   };
 }
 

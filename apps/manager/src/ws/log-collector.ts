@@ -86,10 +86,10 @@ class LogBatch {
     if (item.type === 'lines') {
       const task = this.#task(item.taskId);
       for (const line of item.lines) {
-        if (this.#chars >= CHARS_MAX) {
+        if (this.#chars >= CHARS_MAX || this.#lines.length >= LINES_MAX) {
           task.problem =
             'lines are missing because the response is too large; lower tail or use the log stream';
-        } else if (this.#lines.length < LINES_MAX) {
+        } else {
           this.#chars += line.text.length;
           this.#lines.push({ ...line, taskId: item.taskId });
         }

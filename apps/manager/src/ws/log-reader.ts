@@ -115,7 +115,10 @@ export class LogReader {
       this.#openSource(source, start).catch((error: unknown) => {
         const { code, message } = toSwarmError(error);
         if ('taskId' in source) {
-          this.#send({ t: 'src', taskIndex: this.#indexOf(source.taskId), state: 'unreachable', message });
+          // A task of a selected node that has not started yet has no lines that could be missing.
+          const isUnstarted = code === 'failed_precondition' && start.select.nodes !== undefined;
+          const state = isUnstarted ? 'ended' : 'unreachable';
+          this.#send({ t: 'src', taskIndex: this.#indexOf(source.taskId), state, message });
         } else {
           this.#send({ t: 'error', code, message });
         }

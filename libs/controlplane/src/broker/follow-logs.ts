@@ -1,5 +1,5 @@
 import { defined, isSwarmError } from '@skep/kernel';
-import { compareTaskStates, type Task } from '@skep/model';
+import { compareTaskStates, isTerminalState, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { LogCursor } from './log-cursor.ts';
@@ -17,9 +17,16 @@ export interface LogSelection {
   covers(event: StoreEvent): boolean;
 }
 
-/** Whether a task has (or had) a container whose output can be read. */
-export function hasContainer(task: Task): boolean {
+/** Whether a task has reached or passed the state in which it gets a container. */
+export function isPastPreparing(task: Task): boolean {
   return task.nodeId !== undefined && compareTaskStates(task.status.state, 'starting') >= 0;
+}
+
+/** Whether a task has or had a container. One that was rejected or stopped while it was preparing has no logs. */
+function hasLogs(task: Task): boolean {
+  const { state, container } = task.status;
+  const hasStarted = task.startedAtMs !== undefined || container?.containerId !== undefined;
+  return isPastPreparing(task) && (hasStarted || !isTerminalState(state));
 }
 
 /**
@@ -96,7 +103,7 @@ class LogReader {
   }
 
   #read(task: Task): void {
-    if (!this.#cursors.has(task.id) && hasContainer(task)) {
+    if (!this.#cursors.has(task.id) && hasLogs(task)) {
       this.#open(task);
     }
   }

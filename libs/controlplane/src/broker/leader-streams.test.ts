@@ -1,3 +1,4 @@
+import type { Task } from '@skep/model';
 import { createService } from '@skep/orchestrator/control/service';
 import type { StreamOpen } from '@skep/wire';
 import { expect, test, vi } from 'vitest';
@@ -52,4 +53,36 @@ test('following service logs scans the task list once, and then handles only cha
   cluster.run((tx) => tx.setTaskStatus(task?.id ?? '', { state: 'failed', atMs: 1, message: '' }));
   cluster.until(() => cluster.running(serviceId).length === 10);
   expect([opened.length, scans]).toEqual([11, 1]);
+});
+
+test('logs skip tasks that ended without a container', () => {
+  const cluster = new MiniCluster();
+  cluster.addNode('n1');
+  const serviceId = cluster.run((tx) => createService(tx, aSpec('web', 1), cluster)).id;
+  cluster.until(() => cluster.running(serviceId).length === 1);
+  const tx = cluster.store.view();
+  const tasks = tx.tasksByService(serviceId).flatMap(({ startedAtMs = 1, ...task }): Task[] => {
+    const status = { atMs: 1, message: '' };
+    return [
+      { ...task, id: 'rejected', status: { ...status, state: 'rejected' } },
+      { ...task, id: 'cancelled', status: { ...status, state: 'shutdown' } },
+      { ...task, id: 'starting', status: { ...status, state: 'starting' } },
+      { ...task, id: 'crashed', status: { ...status, state: 'failed', container: { containerId: 'c1' } } },
+      { ...task, id: 'orphaned', startedAtMs, status: { ...status, state: 'orphaned' } },
+    ];
+  });
+  vi.spyOn(tx, 'tasksByService').mockReturnValue(tasks);
+  const opened: StreamOpen[] = [];
+  const streams = new LeaderStreams(
+    {
+      view: (fn) => fn(tx),
+      openOnNode: (_nodeId, open) => new AgentStream(opened.push(open), vi.fn(), vi.fn()),
+      onApplied: () => () => undefined,
+      retainedLogs: { mayHave: () => false },
+      onSession: () => () => undefined,
+    },
+    vi.fn(),
+  );
+  streams.open({ ...LOGS, serviceId });
+  expect(opened).toMatchObject([{ taskId: 'starting' }, { taskId: 'crashed' }, { taskId: 'orphaned' }]);
 });

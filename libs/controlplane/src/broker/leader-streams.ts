@@ -4,7 +4,7 @@ import { nodeTitle } from '@skep/orchestrator';
 import type { StoreEvent } from '@skep/store';
 import { isTaskStream } from '@skep/wire';
 
-import { hasContainer, readLogs, type LogRequest } from './follow-logs.ts';
+import { isPastPreparing, readLogs, type LogRequest } from './follow-logs.ts';
 import { HostClient } from './host-client.ts';
 import { MergedStream, type StreamSource } from './merged-stream.ts';
 import { openRetainedLogs, searchRetainedLogs } from './retained-logs.ts';
@@ -105,7 +105,7 @@ export class LeaderStreams {
 
   #openTaskLogs(request: LogRequest & { readonly taskId: string }): StreamChannel {
     const task = this.#task(request.taskId);
-    if (!hasContainer(task) && !request.follow) {
+    if (!isPastPreparing(task) && !request.follow) {
       throw new SwarmError(
         'failed_precondition',
         `task ${task.id} is ${task.status.state} and has no logs yet`,
@@ -116,7 +116,7 @@ export class LeaderStreams {
       tasks: (tx) => [tx.get('task', request.taskId)].filter((found) => found !== undefined),
       isComplete: (tx) => {
         const found = tx.get('task', request.taskId);
-        return found === undefined || hasContainer(found);
+        return found === undefined || isPastPreparing(found);
       },
       covers: ({ kind, id }) => kind === 'task' && id === request.taskId,
     });

@@ -5,7 +5,7 @@ import type { Task } from '@skep/model';
 import { LANGUAGES } from '@skep/reasons/languages';
 
 import { snapshotNodes } from '../../views/findings.ts';
-import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';
+import { ServiceViewCache, subjectOf, viewOf } from './service-views.ts';
 
 const reader = { texts: LANGUAGES.en, time: String };
 const NOW = 1_000_000;
@@ -56,7 +56,7 @@ function cluster(): Cluster {
 
 test('serializes only changed services, and each text equals the view', () => {
   const fixture = cluster();
-  const lines = new ServiceJsonCache();
+  const lines = new ServiceViewCache();
   const stringify = vi.spyOn(JSON, 'stringify');
   const list = (): number => {
     const tx = fixture.view;
@@ -87,4 +87,21 @@ test('serializes only changed services, and each text equals the view', () => {
   } finally {
     stringify.mockRestore();
   }
+});
+
+test('reuses the counts of a service until its task or node changes', () => {
+  const fixture = cluster();
+  const cache = new ServiceViewCache();
+  const countsOf = (id: string) => {
+    const tx = fixture.view;
+    return cache.counts(subjectOf(tx, tx.get('service', id)!), { nodeOf: snapshotNodes(tx), nowMs: NOW });
+  };
+  const down = { tasks: { running: 0, desired: 1 }, slots: { healthy: 0, desired: 1 } };
+  const [a, b] = [countsOf('a'), countsOf('b')];
+  expect(a).toEqual({ tasks: { running: 1, desired: 1 }, slots: { healthy: 1, desired: 1 } });
+  fixture.change((tx) => tx.setTaskStatus('a1', { state: 'failed', atMs: 2, message: 'ended' }));
+  expect(countsOf('a')).toEqual(down);
+  expect(countsOf('b')).toBe(b);
+  fixture.change((tx) => tx.patch('node', 'n1', { status: { state: 'down', addr: '10.0.0.1' } }));
+  expect(countsOf('b')).toEqual(down);
 });

@@ -7,12 +7,14 @@ import { ImageUpdater } from './image-updater.ts';
 import { RollbackImages } from './rollback-images.ts';
 import { SchedulesController } from './schedules.controller.ts';
 import { ServiceComposeService } from './service-compose.service.ts';
+import { ServiceViewCache } from './service-views.ts';
 import { ServicesController } from './services.controller.ts';
 import { ServicesService } from './services.service.ts';
 
 @Module({
   imports: [AgentsModule, HistoryModule, PlanningModule],
   controllers: [SchedulesController, ServicesController],
-  providers: [ImageUpdater, RollbackImages, ServiceComposeService, ServicesService],
+  providers: [ImageUpdater, RollbackImages, ServiceComposeService, ServiceViewCache, ServicesService],
+  exports: [ServiceViewCache],
 })
 export class ServicesModule {}

@@ -27,7 +27,7 @@ import {
   scaleService,
   updateService,
 } from '@skep/orchestrator/control/service';
-import type { Reader } from '@skep/reasons';
+import { isRollbackRollout, type Reader } from '@skep/reasons';
 import type { WriteTx } from '@skep/store';
 
 import { specTarget } from '../../audit/targets.ts';
@@ -41,7 +41,7 @@ import type { Caller } from '../../request/request-context.ts';
 import { validateValue } from '../../request/validate.ts';
 import { snapshotNodes, nodesOf } from '../../views/findings.ts';
 import { toServiceView } from '../../views/views.ts';
-import { ServiceJsonCache, subjectOf, viewOf } from './service-views.ts';
+import { ServiceViewCache, subjectOf, viewOf } from './service-views.ts';
 
 /** A service reference, the expected version, and whether a new replica count is a manual scale. */
 interface Target {
@@ -61,18 +61,20 @@ interface Command {
   readonly detail?: AuditDetail;
 }
 
+const UPDATE: Command = { action: 'service.update', change: 'updated' };
+const ROLLBACK: Command = { action: 'service.rollback', change: 'rolled back' };
+
 type Changed = ResponseOf<'putService'>;
 
 @Injectable()
 export class ServicesService {
-  readonly #jsonCache = new ServiceJsonCache();
-
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(Ids) private readonly ids: Ids,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(ImagePins) private readonly pins: ImagePins,
+    @Inject(ServiceViewCache) private readonly views: ServiceViewCache,
   ) {}
 
   list(query: RequestOf<'listServices'>['query'], reader: Reader): Promise<StreamableFile> {
@@ -91,7 +93,7 @@ export class ServicesService {
       return { page: { ...found, items, rev: tx.logIndex }, nodeOf: snapshotNodes(tx) };
     });
     const context = { nodeOf, nowMs: this.clock.nowMs(), reader };
-    return listResponse(page, (subject) => this.#jsonCache.serialize(subject, context));
+    return listResponse(page, (subject) => this.views.serialize(subject, context));
   }
 
   /** Returns a service with the explanation of its problem, if any. */
@@ -131,7 +133,7 @@ export class ServicesService {
       [this.controlPlane.view((tx) => change.toSpec(resolveService(tx, change.ref).spec))],
       caller,
     );
-    const command = defined<Command>({ action: 'service.update', change: 'updated', detail });
+    const command = defined<Command>({ ...(change.isRollback === true ? ROLLBACK : UPDATE), detail });
     return this.#change(command, caller, (tx) => {
       const before = resolveService(tx, change.ref);
       const spec = this.pins.pinned(tx, change.toSpec(before.spec), before.spec);
@@ -175,7 +177,7 @@ export class ServicesService {
 
   /** `image` is the image of the previous spec, pinned to the digest that ran. */
   rollback(target: Target & { readonly image: string | undefined }, caller: Caller): Promise<Changed> {
-    return this.#change({ action: 'service.rollback', change: 'updated' }, caller, (tx) => {
+    return this.#change(ROLLBACK, caller, (tx) => {
       const before = resolveService(tx, target.ref);
       const input = { service: before.id, image: target.image, version: target.query.version };
       return { before, after: rollbackService(tx, input) };
@@ -205,7 +207,10 @@ export class ServicesService {
             severity: 'info',
             target: specTarget('service')(service),
             message: service.updateStatus?.message ?? '',
-            attributes: { by: caller.actor.name },
+            attributes: {
+              by: caller.actor.name,
+              ...(isRollbackRollout(service) ? { rollback: 'true' } : {}),
+            },
           },
         ],
       },

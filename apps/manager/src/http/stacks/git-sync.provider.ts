@@ -1,7 +1,14 @@
 import type { FactoryProvider } from '@nestjs/common';
 import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
-import { GitContexts, GitRepository, GitSyncController, type GitOpsPorts } from '@skep/controlplane/gitops';
-import { StackDeployer } from '@skep/controlplane/stacks';
+import {
+  GitContexts,
+  GitRepository,
+  GitSyncController,
+  TemplateCatalog,
+  type GitOpsPorts,
+  type TemplateCatalogPorts,
+} from '@skep/controlplane/gitops';
+import { ComposeReader, StackDeployer } from '@skep/controlplane/stacks';
 import { errorMessage } from '@skep/kernel';
 
 import { BuildsService } from '../../agents/builds.service.ts';
@@ -16,26 +23,49 @@ export type GitSync = ControllerLoop<GitSyncController<Caller>>;
 
 type Dependencies = [ControlPlane, Duties, AuditLog, StackDeployer<Caller>, BuildsService];
 
+/** The prefix of a manager's temporary directories. */
+const prefixOf = (nodeId: string): string => `skep-git-${nodeId}-`;
+
+/** The ports that Git sync and template repositories have in common. */
+function gitPorts(
+  controlPlane: ControlPlane,
+  { ports }: Duties,
+  audit: AuditLog,
+): Omit<TemplateCatalogPorts<Caller>, 'compose'> {
+  const context = { hostname: ports.hostname, prefix: prefixOf(ports.nodeId) };
+  return {
+    ...ports,
+    audit,
+    withRepository: (source, signal, work) => GitRepository.use(source, { ...context, signal }, work),
+    addressCheck: (caller, owner) => addressCheck(controlPlane, caller, owner, ports.clock.nowMs()),
+  };
+}
+
+export const templateCatalogProvider: FactoryProvider<TemplateCatalog<Caller>> = {
+  provide: TemplateCatalog,
+  inject: [CONTROL_PLANE, Duties, AuditLog, ComposeReader],
+  useFactory: (controlPlane: ControlPlane, duties: Duties, audit: AuditLog, compose: ComposeReader) =>
+    new TemplateCatalog({ ...gitPorts(controlPlane, duties, audit), compose }),
+};
+
 /** Runs the Git sync controller with the git program, builds, authorization and the audit log. */
 export const gitSyncProvider: FactoryProvider<GitSync> = {
   provide: GIT_SYNC,
   inject: [CONTROL_PLANE, Duties, AuditLog, StackDeployer, BuildsService],
   useFactory: (...[controlPlane, duties, audit, stacks, builds]: Dependencies) => {
-    const { nodeId, hostname, newId, clock, log } = duties.ports;
-    const prefix = `skep-git-${nodeId}-`;
+    const { nodeId, hostname, newId, log } = duties.ports;
+    const prefix = prefixOf(nodeId);
     GitRepository.removeStaleDirectories(prefix).catch((error: unknown) => {
       log.warn({ reason: errorMessage(error) }, 'failed to remove old git directories');
     });
     const ports: GitOpsPorts<Caller> = {
       ...duties.ports,
+      ...gitPorts(controlPlane, duties, audit),
       stacks,
-      audit,
       confirmLeadership: () => controlPlane.catchUp(),
-      withRepository: (source, signal, work) => GitRepository.use(source, { hostname, prefix, signal }, work),
       withContexts: (commit, signal, work) => GitContexts.use(commit, { hostname, prefix, signal }, work),
       runBuild: (request, caller) => builds.run(request, caller),
       callerFor: (owner) => callerFor(owner, hostname, newId()),
-      addressCheck: (caller, owner) => addressCheck(controlPlane, caller, owner, clock.nowMs()),
     };
     return duties.add(new ControllerLoop(ports, (term) => new GitSyncController(ports, term)));
   },

@@ -3,16 +3,21 @@ import { Controller, Inject } from '@nestjs/common';
 import type { Plan, RequestOf, ResponseOf, StackView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { ServicePlanner, StackDeployer } from '@skep/controlplane/stacks';
+import type { Clock } from '@skep/kernel';
+import type { Service, Stack } from '@skep/model';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
+import type { ReadTx } from '@skep/store';
 
 import { assertAccess } from '../../access/authorization.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
+import { nodesOf } from '../../views/findings.ts';
 import { servicesOfStack, toStackView } from '../../views/views.ts';
+import { ServiceViewCache, subjectOf } from '../services/service-views.ts';
 
 @Controller()
 export class StacksController {
@@ -21,6 +26,8 @@ export class StacksController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(ServicePlanner) private readonly plans: ServicePlanner<Caller>,
     @Inject(HistoryReader) private readonly history: HistoryReader,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(ServiceViewCache) private readonly serviceViews: ServiceViewCache,
   ) {}
 
   @Handles('listStacks')
@@ -28,7 +35,7 @@ export class StacksController {
     return this.controlPlane.view((tx) => {
       const page = toPage(tx.list('stack'), query, ({ id, name }) => ({ id, name }));
       const services = Map.groupBy(tx.list('service'), ({ spec }) => spec.labels?.[STACK_LABEL]);
-      const items = page.items.map((stack) => toStackView(tx, stack, services.get(stack.name) ?? []));
+      const items = page.items.map((stack) => this.#toView(tx, stack, services.get(stack.name) ?? []));
       return { ...page, items, rev: tx.logIndex };
     });
   }
@@ -92,7 +99,14 @@ export class StacksController {
   #view(name: string): StackView {
     return this.controlPlane.view((tx) => {
       const stack = resolveStack(tx, name);
-      return toStackView(tx, stack, servicesOfStack(tx, stack.name));
+      return this.#toView(tx, stack, servicesOfStack(tx, stack.name));
     });
+  }
+
+  #toView(tx: ReadTx, stack: Stack, services: readonly Service[]): StackView {
+    const context = { nodeOf: nodesOf(tx), nowMs: this.clock.nowMs() };
+    return toStackView(stack, services, (service) =>
+      this.serviceViews.counts(subjectOf(tx, service), context),
+    );
   }
 }

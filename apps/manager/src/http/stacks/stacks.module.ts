@@ -4,15 +4,23 @@ import { AgentsModule } from '../../agents/agents.module.ts';
 import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';
 import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
-import { gitSyncProvider } from './git-sync.provider.ts';
+import { ServicesModule } from '../services/services.module.ts';
+import { gitSyncProvider, templateCatalogProvider } from './git-sync.provider.ts';
 import { StackGitController } from './stack-git.controller.ts';
 import { StackStopController } from './stack-stop.controller.ts';
 import { StacksController } from './stacks.controller.ts';
+import { TemplateRepositoriesController } from './template-repositories.controller.ts';
 import { WebhookController } from './webhook.controller.ts';
 
 @Module({
-  imports: [AgentsModule, HistoryModule, PlanningModule],
-  controllers: [StackGitController, StackStopController, StacksController, WebhookController],
-  providers: [WebhookReceiver, gitSyncProvider],
+  imports: [AgentsModule, HistoryModule, PlanningModule, ServicesModule],
+  controllers: [
+    StackGitController,
+    StackStopController,
+    StacksController,
+    TemplateRepositoriesController,
+    WebhookController,
+  ],
+  providers: [WebhookReceiver, gitSyncProvider, templateCatalogProvider],
 })
 export class StacksModule {}

@@ -1,9 +1,10 @@
 import { NodeAvailability, NodeRole, NodeState, TaskState, UpdateState, type Node } from '@skep/model';
 import { isGoodBackup, missingBackupParts } from '@skep/orchestrator';
+import { expectedTasks } from '@skep/reasons';
 import type { Kind, ReadTx } from '@skep/store';
 
 import { nodeName } from '../../core/lookup.ts';
-import { countTasks, expectedTasks } from '../../views/views.ts';
+import { taskCountsOf } from '../../views/views.ts';
 import type { Sample } from './gauges.ts';
 import { firstByName } from './series-limit.ts';
 
@@ -85,7 +86,7 @@ function serviceSamples(tx: ReadTx): Sample[] {
   const longRunning = services
     .filter(({ spec }) => spec.mode.type === 'replicated' || spec.mode.type === 'global')
     .map((service) => {
-      const tasks = countTasks(tx, service);
+      const tasks = taskCountsOf(tx, service);
       return { name: service.spec.name, tasks: { ...tasks, desired: expectedTasks(service, tasks) } };
     });
   return [

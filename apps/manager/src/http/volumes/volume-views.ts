@@ -36,7 +36,7 @@ export function toPlacementView(
   const nodeState = copyNodeState(index.tx, copy);
   const bound = new Map(index.boundServices(copy).map(({ id, spec }) => [spec.name, id]));
   const isLost = nodeState === 'down' || nodeState === 'removed';
-  const used = bound.size === 0 ? 'unused' : isLost ? 'lost' : 'bound';
+  const used = bound.size === 0 ? 'unused' : isLost ? 'unavailable' : 'bound';
   const volumes = [{ name, sourceName: name }];
   return defined<VolumePlacementView>({
     name,
