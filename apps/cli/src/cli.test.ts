@@ -287,7 +287,10 @@ describe('output', () => {
           op: 'keep',
           name: 'front',
           changes: [],
-          drift: [{ path: 'mode.replicas', before: 5, after: 2 }],
+          drift: [
+            { path: 'image', before: `${'r'.repeat(60)}/api:1.19.0`, after: `${'r'.repeat(60)}/api:1.18.0` },
+            { path: 'mode.replicas', before: 5, after: 2 },
+          ],
           tasksStarted: 0,
           tasksRestarted: 0,
           tasksStopped: 0,
@@ -307,7 +310,10 @@ describe('output', () => {
     });
     expect(text).toContain('~ update service web\n    mode.replicas: 1 → 3');
     expect(text).not.toContain('keep network front');
-    expect(text).toContain('(use --reset to revert it):\n    front mode.replicas: 5 (Compose file: 2)\n');
+    expect(text).toMatch(
+      /to revert it\):\n {4}front image: …r+\/api:1.19.0" \(Compose file: …r+\/api:1.18.0"\)\n/,
+    );
+    expect(text).toContain('\n    front mode.replicas: 5 (Compose file: 2)\n');
     expect(text).toContain('blocked: port 80 is taken');
   });
 });

@@ -25,7 +25,7 @@ import { registerRegistry } from './commands/registry.ts';
 import { registerSchedule } from './commands/schedule/schedule.ts';
 import { registerService } from './commands/service/service.ts';
 import { registerStack } from './commands/stack/stack.ts';
-import { registerTemplate } from './commands/stack/template.ts';
+import { registerTemplate } from './commands/stack/template-catalog.ts';
 import { registerSystem } from './commands/system/system.ts';
 import { registerExec } from './commands/task/exec.ts';
 import { registerLogs } from './commands/task/logs.ts';

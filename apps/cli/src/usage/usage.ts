@@ -1,6 +1,6 @@
 import type { Command, CommanderError } from 'commander';
 
-import { SwarmError, closest } from '@skep/kernel';
+import { SwarmError, closest, didYouMean } from '@skep/kernel';
 
 import { suggestFlag, suggestCommand } from './suggestions.ts';
 import { allCommands, pathOf, rootOf } from './tree.ts';
@@ -39,7 +39,7 @@ function remedyOf(command: Command, path: string, code: string, text: string): s
     const subcommands = command.commands.flatMap((each) => [each.name(), ...each.aliases()]);
     const suggestion = suggestCommand(path, word, subcommands);
     return suggestion === undefined
-      ? didYouMean(
+      ? typoRemedy(
           closest(word, subcommands).map((verb) =>
             ['swarm', path, verb].filter((part) => part !== '').join(' '),
           ),
@@ -63,11 +63,12 @@ function flagRemedy(command: Command, path: string, argument: string): string {
   const isGlobal = command.parent !== null && flagsOf(rootOf(command)).includes(flag);
   return isGlobal
     ? `; global options go before the command: swarm ${flag} ... ${path}`
-    : didYouMean(flag.startsWith('--') ? closest(flag, flags) : []);
+    : typoRemedy(flag.startsWith('--') ? closest(flag, flags) : []);
 }
 
-function didYouMean(candidates: readonly string[]): string {
-  return candidates.length === 0 ? '' : `; did you mean ${candidates.join(' or ')}?`;
+function typoRemedy(suggestions: readonly string[]): string {
+  const question = didYouMean(suggestions);
+  return question === undefined ? '' : `; ${question}`;
 }
 
 function flagsOf(command: Command): string[] {

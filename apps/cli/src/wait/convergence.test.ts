@@ -103,6 +103,38 @@ describe('convergence', () => {
     expect(evaluate(aService(done), [aTask('running')]).state).toBe('converged');
   });
 
+  test('of a rollback to a revision has the outcomes of an update', () => {
+    const at = (state: UpdateStatus['state']) =>
+      aService({
+        updateStatus: { ...updateStatusOf(state), isRevisionRollback: true },
+        tasks: { running: 1, desired: 1 },
+      });
+    const outcomes = (['updating', 'completed', 'paused'] as const).map((state) =>
+      evaluate(at(state), [aTask('running')]),
+    );
+    expect(outcomes).toMatchObject([
+      { state: 'waiting', text: '1/1 running, rollback started' },
+      { state: 'converged' },
+      { state: 'failed', code: 'failed_precondition', reason: 'The rollback failed and is paused.' },
+    ]);
+  });
+
+  test('fails with the name of an image that does not exist', () => {
+    const reason = { code: 'image.notfound', params: { ref: 'web:typo', registry: 'docker.io' } };
+    const status = { state: 'rejected', atMs: 0, message: '', reason } as const;
+    const rejected = aTask('rejected', { desiredState: 'shutdown', status });
+    const retry = aTask('assigned', {
+      id: 't2',
+      createdAtMs: 1,
+      loop: { count: 5, sinceMs: NOW - 20_000, lastMs: NOW },
+    });
+    const paused = aService({ updateStatus: updateStatusOf('paused') });
+    expect([evaluate(aService(), [rejected, retry]), evaluate(paused, [rejected])]).toMatchObject([
+      { state: 'failed', reason: 'web.1: Image web:typo was not found in docker.io.' },
+      { state: 'failed', reason: 'Update paused. web.1: Image web:typo was not found in docker.io.' },
+    ]);
+  });
+
   test('fails when another change supersedes or removes the service', () => {
     expect(evaluate(aService({ specVersion: 6, updateStatus: updateStatusOf('updating') }))).toMatchObject({
       code: 'version_conflict',

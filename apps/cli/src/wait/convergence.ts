@@ -2,7 +2,14 @@ import type { ServiceView } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { ErrorCode } from '@skep/kernel';
 import { CRASH_LOOP_COUNT_FAILED, type Task } from '@skep/model';
-import { dependencyFinding, isOfCurrentRun, mayComplete, pausedBy, explainFinding } from '@skep/reasons';
+import {
+  dependencyFinding,
+  isOfCurrentRun,
+  mayComplete,
+  pausedBy,
+  rolloutState,
+  explainFinding,
+} from '@skep/reasons';
 
 import { formatStopped } from '../terminal/stopped-text.ts';
 import {
@@ -142,7 +149,9 @@ function evaluateUpdate(
   const isReplaced = view.specVersion > target.specVersion;
   const wasPaused = target.updateStatus?.state === state && !isReplaced;
   if ((state === 'paused' || state === 'rollback_paused') && !wasPaused) {
-    return stopped(state === 'paused' || by !== undefined ? 'service.paused' : 'service.rollbackPaused');
+    return stopped(
+      rolloutState(view) === 'paused' || by !== undefined ? 'service.paused' : 'service.rollbackPaused',
+    );
   }
   if (state === 'rollback_started') {
     return 'waiting';
@@ -214,7 +223,7 @@ function formatProgress({ spec, tasks, updateStatus }: ServiceView): string {
     tasks.completed === undefined
       ? `${String(tasks.running)}/${String(tasks.desired)} running`
       : `${String(tasks.completed)}/${String(total)} completed`;
-  const state = updateStatus?.state;
+  const state = rolloutState({ updateStatus });
   return state === undefined || state === 'completed' || state === 'rollback_completed'
     ? counts
     : `${counts}, ${state.replace('_', ' ')}`;

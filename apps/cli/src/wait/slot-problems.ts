@@ -1,6 +1,4 @@
 import {
-  compareTaskStates,
-  crashLoopOf,
   effectiveRestartPolicy,
   hasExited,
   isTerminalState,
@@ -12,6 +10,8 @@ import {
 import {
   causeFinding,
   explainFinding,
+  loopOf,
+  slotsOf,
   taskFacts,
   taskFinding,
   type Finding,
@@ -80,15 +80,15 @@ export function findCrashLoops(
   tasks: readonly Task[],
   nowMs: number,
 ): Extract<SlotProblem, { readonly kind: 'loops' }>[] {
-  return groupBySlot(tasks)
-    .flatMap(([newest, ...older]) => {
-      const isDesired = newest !== undefined && compareTaskStates(newest.desiredState, 'running') <= 0;
-      const loop = isDesired ? crashLoopOf(newest, nowMs) : undefined;
-      if (newest === undefined || loop === undefined) {
-        return [];
-      }
-      const last = [newest, ...older].find((task) => isTerminalState(task.status.state)) ?? newest;
-      return [{ kind: 'loops' as const, task: last, loop }];
+  const byId = new Map(tasks.map((task) => [task.id, task]));
+  return [...Map.groupBy(tasks.map(taskFacts), ({ serviceId }) => serviceId).values()]
+    .flatMap(slotsOf)
+    .flatMap((slot) => {
+      const found = loopOf(slot, nowMs);
+      const task = byId.get(found?.task.id ?? '');
+      return found === undefined || task === undefined
+        ? []
+        : [{ kind: 'loops' as const, task, loop: found.loop }];
     })
     .sort((a, b) => b.loop.count - a.loop.count);
 }

@@ -1,7 +1,7 @@
 import { allPages, type ResponseOf } from '@skep/contract';
 import { errorMessage } from '@skep/kernel';
 import { supports } from '@skep/model';
-import { imageWatchFindings } from '@skep/reasons';
+import { expectedTasks, isRejected, imageWatchFindings } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreMissingEndpoint, ignoreNotFound } from '../../connection/errors.ts';
@@ -187,7 +187,9 @@ async function checkServices(connection: Connection): Promise<readonly Finding[]
   const names = bad.map(({ spec }) => spec.name).join(', ');
   const nowMs = Date.now();
   const reader = terminalReader(nowMs);
-  const findings = findCrashLoops(tasks.items, nowMs).map(async (loop) => {
+  // A rejected task has no logs, and the note of its service has the cause.
+  const loops = findCrashLoops(tasks.items, nowMs).filter(({ task }) => !isRejected(task));
+  const findings = loops.map(async (loop) => {
     const lines = await lastLogLines(connection, loop.task, 3);
     return {
       isOk: false,
@@ -210,18 +212,14 @@ async function checkServices(connection: Connection): Promise<readonly Finding[]
   ];
 }
 
-/**
- * Whether a service lacks tasks. A completed one-shot task is not missing, and a global service does not count it as
- * desired.
- */
-function isUnderReplicated({
-  spec,
-  tasks: { running, desired, completed = 0 },
-  why,
-}: ResponseOf<'getService'>): boolean {
-  return spec.mode.type === 'global'
-    ? running < desired || why?.code === 'service.down'
-    : running + completed < desired;
+/** States in which the count can be complete for a moment, or has no desired tasks left. */
+const DEGRADED_STATES: ReadonlySet<string> = new Set(['service.down', 'service.degraded', 'service.looping']);
+
+function isUnderReplicated(service: ResponseOf<'getService'>): boolean {
+  return (
+    service.tasks.running < expectedTasks(service, service.tasks) ||
+    DEGRADED_STATES.has(service.why?.code ?? '')
+  );
 }
 
 /** A cluster that is older than this should have a backup. */

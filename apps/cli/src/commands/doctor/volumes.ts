@@ -21,7 +21,7 @@ export function checkVolumes(
   const findings = [
     ...(recoverySinceMs === undefined ? [] : [recoveryFinding(recoverySinceMs, nowMs)]),
     ...(atRisk.length === 0 ? [] : [failoverFinding(atRisk)]),
-    ...copies.filter(({ state }) => state === 'lost').map(lostFinding),
+    ...copies.filter(({ state }) => state === 'unavailable').map(unavailableFinding),
     ...duplicateFindings(copies),
     ...copies
       .filter((copy) => copy.state === 'stale' && copy.hasData !== false && !isNodeLost(copy))
@@ -29,7 +29,10 @@ export function checkVolumes(
     ...backupHints(bound.filter(({ lastBackup }) => lastBackup === undefined)),
   ];
   return findings.every(({ isOk }) => isOk)
-    ? [{ isOk: true, text: `volumes: ${String(bound.length)} bound to services, none lost` }, ...findings]
+    ? [
+        { isOk: true, text: `volumes: ${String(bound.length)} bound to services, none unavailable` },
+        ...findings,
+      ]
     : findings;
 }
 
@@ -45,14 +48,14 @@ function failoverFinding(services: readonly string[]): Finding {
   );
 }
 
-function lostFinding(copy: Copy): Finding {
+function unavailableFinding(copy: Copy): Finding {
   const { name, node, nodeState, lastBackup } = copy;
   const remedy =
     lastBackup === undefined
       ? `it has no known backup; bring the node back, or remove its record with "swarm volume rm ${name} --node ${node}"`
       : `bring the node back, or run "swarm recover ${node}"`;
   return problem(
-    `${copyTitle(copy)} is lost (node ${nodeState}; used by ${boundServices(copy).join(', ')}); ${remedy}`,
+    `${copyTitle(copy)} is unavailable (node ${nodeState}; used by ${boundServices(copy).join(', ')}); ${remedy}`,
   );
 }
 

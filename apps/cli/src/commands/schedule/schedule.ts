@@ -1,6 +1,7 @@
 import { allPages, type ServiceView } from '@skep/contract';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 import { SCHEDULE_DEFAULTS, SCHEDULE_LABELS, type JobRun, type ScheduleState } from '@skep/model';
+import { principalName } from '@skep/reasons';
 
 import { parseCount } from '../../flags/parse.ts';
 import { note, print, printList, type ListOptions } from '../../terminal/output.ts';
@@ -84,7 +85,7 @@ function registerHistory(parent: Command): void {
             error,
           }) => [
             String(number),
-            by === undefined ? trigger : `${trigger} (${by})`,
+            by === undefined ? trigger : `${trigger} (${principalName(by)})`,
             time(startedAtMs ?? tickMs) + (lastTickMs === undefined ? '' : ` to ${time(lastTickMs)}`),
             startedAtMs === undefined ? '' : formatDurationMs(Math.max(0, endedAtMs - startedAtMs)),
             state,

@@ -1,5 +1,6 @@
 import type { ServiceRevisionView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
+import { principalName } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
 import { parseCount } from '../../flags/parse.ts';
@@ -31,14 +32,18 @@ export function registerRevisions(service: Command): void {
             number === undefined ? '' : String(number),
             String(revision),
             spec.task.container.image,
-            actor.name,
+            principalName(actor.name),
             actor.via,
             ago(atMs, nowMs),
             message ?? '',
           ],
           id: ({ revision }) => String(revision),
           // Template fields of 0.1.0 and 0.2.0.
-          fields: ({ revision, atMs }) => ({ Version: String(revision), When: ago(atMs, nowMs) }),
+          fields: ({ revision, actor, atMs }) => ({
+            Version: String(revision),
+            By: actor.name,
+            When: ago(atMs, nowMs),
+          }),
         },
         options,
       );

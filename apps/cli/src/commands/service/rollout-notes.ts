@@ -1,9 +1,12 @@
 import type { ServiceView } from '@skep/contract';
 
-/** States that the task counts do not show: the old tasks still run, or a job has none to count. */
+/** States that the task counts do not show or do not explain. */
 const NOTED_STATES: ReadonlySet<string> = new Set([
   'service.waiting',
   'service.blocked',
+  'service.unplaced',
+  'service.pullFailed',
+  'service.startFailed',
   'service.jobFailed',
   'service.runFailed',
   'service.runTimedOut',
@@ -14,7 +17,7 @@ const NOTED_STATES: ReadonlySet<string> = new Set([
   'service.rollbackPaused',
 ]);
 
-/** Describes a rollout that does not progress or a job that failed; undefined for any other service. */
+/** Describes a stalled rollout, tasks that cannot start or a failed job; undefined for any other service. */
 export function rolloutNote({ why }: Pick<ServiceView, 'why'>): string | undefined {
   return why !== undefined && NOTED_STATES.has(why.code) ? why.headline : undefined;
 }

@@ -24,6 +24,18 @@ test('service notes list the tasks of unhealthy services only, in batches of 100
   expect([...notes.keys()]).toEqual(unhealthy.map(({ id }) => id));
 });
 
+test.each([
+  'service.unplaced',
+  'service.pullFailed',
+  'service.startFailed',
+  'service.updating',
+  'service.rollingBack',
+])('the note for %s is the headline from the manager', async (code) => {
+  const client = { call: () => Promise.resolve({ items: [] }) } as unknown as Client;
+  const notes = await serviceNotes({ client }, [{ id: 'web', why: { code, headline: 'Cause.' } as never }]);
+  expect([...notes]).toEqual([['web', 'Cause.']]);
+});
+
 /** A task whose slot has failed three times in the last minute. */
 function taskOf(serviceId: string): Task {
   const nowMs = Date.now();

@@ -1,6 +1,6 @@
 import { allPages, type ServiceView } from '@skep/contract';
 import { formatHost, SwarmError } from '@skep/kernel';
-import type { PortConfig, ServiceMode, Task } from '@skep/model';
+import type { PortConfig, Task } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { parseCount } from '../../flags/parse.ts';
@@ -13,7 +13,6 @@ import {
   shortId,
   type ListOptions,
 } from '../../terminal/output.ts';
-import { formatSchedule } from '../../terminal/schedule-text.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
@@ -25,6 +24,7 @@ import { addTaskListOptions, printServiceTasks, type TaskListOptions } from '../
 import { noteRemainingVolumes } from '../volume/placements.ts';
 import { registerAutoscale } from './autoscale.ts';
 import { registerServiceCreate } from './create.ts';
+import { formatReplicas } from './replicas.ts';
 import { registerRevisions } from './revisions.ts';
 import { rolloutNote } from './rollout-notes.ts';
 import { registerRollout } from './rollout.ts';
@@ -69,12 +69,14 @@ function registerLs(service: Command): void {
 /** Services per task query, limited because their IDs are part of the URL. */
 const BATCH_SIZE = 100;
 
-/** Returns a note, by service id, for each crash loop, stalled rollout and failed job. Skips the tasks of healthy services. */
+/** Returns a note, by service id, for each problem that the task counts do not explain. Skips the tasks of healthy services. */
 export async function serviceNotes(
   { client }: Pick<Connection, 'client'>,
   all: readonly Pick<ServiceView, 'id' | 'why'>[],
 ): Promise<ReadonlyMap<string, string>> {
-  const unhealthy = all.filter(({ why }) => why !== undefined).map(({ id }) => id);
+  const unhealthy = all
+    .filter((service) => service.why !== undefined && rolloutNote(service) === undefined)
+    .map(({ id }) => id);
   const tasks: Task[] = [];
   for (let first = 0; first < unhealthy.length; first += BATCH_SIZE) {
     const service = unhealthy.slice(first, first + BATCH_SIZE);
@@ -88,7 +90,9 @@ export async function serviceNotes(
   return new Map(
     all.flatMap((service) => {
       const [worst] = findCrashLoops(services.get(service.id) ?? [], nowMs);
-      const text = worst === undefined ? rolloutNote(service) : formatProblem(worst, { reader });
+      const { code, headline } = service.why ?? {};
+      const stalled = code === 'service.updating' || code === 'service.rollingBack' ? headline : undefined;
+      const text = worst === undefined ? (rolloutNote(service) ?? stalled) : formatProblem(worst, { reader });
       return text === undefined ? [] : [[service.id, text] as const];
     }),
   );
@@ -106,38 +110,23 @@ export function printServices(
     {
       items,
       header: ['ID', 'NAME', 'MODE', 'REPLICAS', 'IMAGE', 'PORTS', ...(hasNotes ? ['NOTE'] : [])],
-      row: ({ id, spec, tasks, endpoint, schedule, stopped }) => [
-        shortId(id),
-        spec.name,
-        spec.mode.type,
-        stopped === undefined
-          ? activeReplicas({ spec, tasks, schedule })
-          : `${String(tasks.running)}/0 (stopped)`,
-        isTable ? imageTitle(spec.task.container.image) : spec.task.container.image,
-        (endpoint?.ports ?? []).map(formatPort).join(', '),
-        ...(hasNotes ? [notes.get(id) ?? ''] : []),
-      ],
+      row: (service) => {
+        const { id, spec, endpoint } = service;
+        return [
+          shortId(id),
+          spec.name,
+          spec.mode.type,
+          formatReplicas(service, Date.now()),
+          isTable ? imageTitle(spec.task.container.image) : spec.task.container.image,
+          (endpoint?.ports ?? []).map(formatPort).join(', '),
+          ...(hasNotes ? [notes.get(id) ?? ''] : []),
+        ];
+      },
       id: ({ id }) => shortId(id),
       fields: ({ id }) => ({ Note: notes.get(id) ?? '' }),
     },
     options,
   );
-}
-
-function activeReplicas({ spec, tasks, schedule }: Pick<ServiceView, 'spec' | 'tasks' | 'schedule'>): string {
-  return schedule === undefined
-    ? replicasOf(spec.mode, tasks)
-    : `${String(tasks.running)}/${String(tasks.desired)} (${formatSchedule(schedule, Date.now())})`;
-}
-
-function replicasOf(mode: ServiceMode, { running, desired, completed }: ServiceView['tasks']): string {
-  const counts = `${String(running)}/${String(desired)}`;
-  if (mode.type === 'replicated-job') {
-    return `${counts} (${String(completed ?? 0)}/${String(mode.totalCompletions)} completed)`;
-  }
-  return mode.type === 'global-job' || completed !== undefined
-    ? `${counts} (${String(completed ?? 0)} completed)`
-    : counts;
 }
 
 function formatPort({

@@ -1,5 +1,5 @@
 import { mergeServices, locateInTexts, type NamedText } from '@skep/compose';
-import type { FieldProblem, Plan, PlanAction } from '@skep/contract';
+import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
 
 import { note } from '../../terminal/output.ts';
 import { isLegacyBuildWarning } from './legacy-warnings.ts';
@@ -56,23 +56,39 @@ function renderAction({ op, kind, name, changes }: PlanAction): string[] {
   const shown = op === 'update' ? changes : [];
   return [
     `${SIGNS[op]} ${op} ${kind} ${name}`,
-    ...shown.map(({ path, before, after }) => `    ${path}: ${formatValue(before)} → ${formatValue(after)}`),
+    ...shown.map((change) => `    ${change.path}: ${formatValues(change).join(' → ')}`),
   ];
 }
 
 function renderDrift(actions: readonly PlanAction[]): string[] {
   const lines = actions.flatMap(({ name, drift = [] }) =>
-    drift.map(
-      ({ path, before, after }) =>
-        `    ${name} ${path}: ${formatValue(before)} (Compose file: ${formatValue(after)})`,
-    ),
+    drift.map((change) => {
+      const [running, inFile] = formatValues(change);
+      return `    ${name} ${change.path}: ${running} (Compose file: ${inFile})`;
+    }),
   );
   return lines.length === 0
     ? []
     : ['drift since the last deploy is kept (use --reset to revert it):', ...lines];
 }
 
-function formatValue(value: unknown): string {
-  const text = value === undefined ? '(none)' : JSON.stringify(value);
-  return text.length > 60 ? `${text.slice(0, 59)}…` : text;
+const VALUE_MAX = 60;
+/** The number of characters that a shortened value keeps before the first difference. */
+const CONTEXT = 30;
+
+/** Formats both values of a change. Long values are shortened around their first difference, such as an image tag. */
+function formatValues({ before, after }: FieldChange): [string, string] {
+  const [from = '', to = ''] = [before, after].map((value) =>
+    value === undefined ? '(none)' : JSON.stringify(value),
+  );
+  let common = 0;
+  while (common < from.length && from[common] === to[common]) {
+    common += 1;
+  }
+  const start = Math.max(from.length, to.length) > VALUE_MAX ? common - CONTEXT : 0;
+  const shorten = (full: string): string => {
+    const text = start > 0 ? `…${full.slice(start)}` : full;
+    return text.length > VALUE_MAX ? `${text.slice(0, VALUE_MAX - 1)}…` : text;
+  };
+  return [shorten(from), shorten(to)];
 }

@@ -7,6 +7,7 @@ import type { WaitFlags } from '../../wait/flags.ts';
 import { waitForDeploy } from '../../wait/stack-deploy.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { collect, type Command } from '../command.ts';
+import { formatCounts } from '../service/replicas.ts';
 import { serviceNotes, printServices } from '../service/service.ts';
 import { registerLogs } from '../task/logs.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
@@ -295,7 +296,7 @@ function registerLists(stack: Command): void {
           row: (item) => [
             item.name,
             String(item.services),
-            `${String(item.tasks.running)}/${String(item.tasks.desired)}${stoppedSuffix(item)}`,
+            formatCounts(item) + stoppedSuffix(item),
             String(item.revision),
             ago(item.updatedAtMs, nowMs),
             item.deployedBy,

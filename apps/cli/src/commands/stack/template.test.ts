@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 
 import { TEMPLATES } from '@skep/templates';
 
-import { domainToPrompt, mergeParameters, findTemplate, variantOf } from './template.ts';
+import { findTemplate } from './template-catalog.ts';
+import { domainToPrompt, mergeParameters, variantOf } from './template.ts';
 
 test('suggests a similar name for an unknown template', () => {
   expect(findTemplate('gitea').title).toBe('Gitea');

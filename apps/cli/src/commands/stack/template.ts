@@ -1,11 +1,10 @@
 import { randomBytes } from 'node:crypto';
 
-import { isCancel, text as promptText } from '@clack/prompts';
+import { isCancel, password as promptPassword, text as promptText } from '@clack/prompts';
 
-import { SwarmError, closest } from '@skep/kernel';
+import { SwarmError } from '@skep/kernel';
 import {
   DOMAIN_VARIABLE,
-  TEMPLATES,
   defaultValues,
   defaultDataNode,
   isValidDomain,
@@ -16,72 +15,15 @@ import {
 } from '@skep/templates';
 
 import type { Connection } from '../../connection/connection.ts';
-import { printRaw, printList, type ListOptions } from '../../terminal/output.ts';
-import type { Command } from '../command.ts';
+import { sanitizeLine } from '../../terminal/sanitize.ts';
 import { variablesFromFlags, type FileOptions } from './input.ts';
+import { resolveTemplate } from './template-catalog.ts';
 
 export interface TemplateOptions {
   readonly template?: string;
 }
 
 type Values = Readonly<Record<string, string>>;
-
-export function registerTemplate(program: Command): void {
-  const template = program
-    .command('template')
-    .description('browse application templates for "swarm stack deploy --template"');
-  template
-    .command('ls')
-    .description('list templates')
-    .examples('swarm template ls')
-    .listOptions('names')
-    .action((options: ListOptions) => {
-      printList<Template>(
-        {
-          items: TEMPLATES,
-          header: ['NAME', 'APPLICATION', 'DESCRIPTION'],
-          row: ({ name, title, about }) => [name, title, about.en],
-          id: ({ name }) => name,
-          // Template field of 0.2.0.
-          fields: ({ title }) => ({ Program: title }),
-        },
-        options,
-      );
-    });
-  template
-    .command('show <template>')
-    .description('print the Compose file and the parameters of a template')
-    .examples('swarm template show wordpress > compose.yaml')
-    .action((name: string) => {
-      printRaw(sourceWithParameters(findTemplate(name)));
-    });
-}
-
-export function findTemplate(name: string): Template {
-  const found = TEMPLATES.find((template) => template.name === name);
-  if (found === undefined) {
-    const similar = closest(
-      name,
-      TEMPLATES.map((template) => template.name),
-    );
-    const remedy = similar.length === 0 ? 'see "swarm template ls"' : `did you mean ${similar.join(' or ')}?`;
-    throw new SwarmError('not_found', `template "${name}" not found; ${remedy}`);
-  }
-  return found;
-}
-
-function sourceWithParameters(template: Template): string {
-  const { about, questions, source, withDomain } = template;
-  const lines = questions.map(({ name, ask, kind, fallback, example }) => {
-    const value = fallback ?? (kind === 'secret' || kind === 'password' ? 'generated' : (example ?? ''));
-    return `#   ${name}: ${ask.en}${value === '' ? '' : ` (${value})`}`;
-  });
-  if (withDomain !== undefined) {
-    const { name, example = '' } = withDomain.parameter;
-    lines.push(`# With a domain: swarm stack deploy --template ${template.name} -e ${name}=${example} STACK`);
-  }
-  return `# ${about.en}\n${lines.join('\n')}\n${source}`;
-}
 
 export interface TemplateInput {
   readonly source: string;
@@ -96,7 +38,7 @@ export interface TemplateInput {
  * @throws SwarmError for conflicting flags, and for missing parameters without a terminal.
  */
 export async function readTemplate(
-  { client }: Connection,
+  connection: Connection,
   stack: string,
   options: TemplateOptions & FileOptions & { readonly git?: string },
 ): Promise<TemplateInput | undefined> {
@@ -106,7 +48,8 @@ export async function readTemplate(
   if (options.composeFile !== undefined || options.git !== undefined) {
     throw new SwarmError('invalid_argument', '--template cannot be used with -c or --git');
   }
-  const template = findTemplate(options.template);
+  const { client } = connection;
+  const template = await resolveTemplate(() => connection, options.template);
   const [nodes, stacks] = [await client.call('listNodes', {}), await client.call('listStacks', {})];
   const exists = stacks.items.some(({ name }) => name === stack);
   const current = exists
@@ -129,7 +72,9 @@ const DOMAIN_RULE = 'use one host name, such as app.example.com';
 
 /** Selects the variant of a template. @throws SwarmError if the domain is not a host name. */
 export function variantOf(template: Template, values: Values): Template {
-  const domain = values[DOMAIN_VARIABLE] ?? '';
+  // In a template from a repository, the variable is an ordinary parameter.
+  const isOrdinary = template.questions.some(({ name }) => name === DOMAIN_VARIABLE);
+  const domain = isOrdinary ? '' : (values[DOMAIN_VARIABLE] ?? '');
   if (domain !== '' && template.withDomain === undefined) {
     throw new SwarmError(
       'invalid_argument',
@@ -177,10 +122,11 @@ async function promptParameters(parameters: readonly TemplateParameter[]): Promi
     );
   }
   const entries: [string, string][] = [];
-  for (const { name, kind, ask, example } of parameters) {
-    const response = await promptText({
-      message: ask.en,
-      ...(example === undefined ? {} : { placeholder: example }),
+  for (const { name, kind, ask, example, isSensitive } of parameters) {
+    const prompt = isSensitive === true ? promptPassword : promptText;
+    const response = await prompt({
+      message: sanitizeLine(ask.en),
+      ...(example === undefined ? {} : { placeholder: sanitizeLine(example) }),
       validate: (value = '') => {
         if (kind === 'domain') {
           return isValidDomain(value.trim()) ? undefined : DOMAIN_RULE;

@@ -45,7 +45,7 @@ export function registerRecover(program: Command): void {
     .addOption(
       new Option(
         '--finish',
-        'end the recovery of a restored cluster even if volumes are still lost',
+        'end the recovery of a restored cluster even if volumes are still unavailable',
       ).conflicts(['to', 'dryRun']),
     )
     .option('-y, --yes', 'do not prompt for confirmation');
@@ -68,8 +68,8 @@ async function finish(
   { items, recoverySinceMs }: Placements,
   { yes }: RecoverOptions,
 ): Promise<void> {
-  const lost = recoverySinceMs === undefined ? [] : items.filter(({ state }) => state === 'lost');
-  noteWarnings(lost.map((copy) => `${copyTitle(copy)} is still lost`));
+  const lost = recoverySinceMs === undefined ? [] : items.filter(({ state }) => state === 'unavailable');
+  noteWarnings(lost.map((copy) => `${copyTitle(copy)} is still unavailable`));
   if (lost.length > 0 && yes !== true) {
     await confirmOnTerminal('End the recovery without this data?');
   }
@@ -164,12 +164,12 @@ function printPlan({ items, skipped, warnings }: Plan, backups: Backups, placeme
       ago(timeOf(backup), nowMs),
       to.node,
     ]);
-    print(renderTable(['VOLUMES', 'LOST NODE', 'SERVICES', 'BACKUP', 'BACKUP AGE', 'RESTORE TO'], rows));
+    print(renderTable(['VOLUMES', 'NODE', 'SERVICES', 'BACKUP', 'BACKUP AGE', 'RESTORE TO'], rows));
     print('Changes made after these backups are not restored.');
   }
   skipped.forEach((each) => print(`Cannot restore ${skippedTitle(each)}: ${each.reason}`));
   if (items.length === 0 && skipped.length === 0) {
-    print('No volumes are lost.');
+    print('No volumes are unavailable.');
   }
   noteWarnings(warnings);
 }
@@ -186,7 +186,7 @@ async function checkResult(
     client.call('listVolumePlacements', { headers: LINEARIZABLE }),
   );
   const lost = after.items.filter(
-    ({ state, nodeId }) => state === 'lost' && (nodes?.all.has(nodeId) ?? true),
+    ({ state, nodeId }) => state === 'unavailable' && (nodes?.all.has(nodeId) ?? true),
   );
   // A global service keeps a separate copy on each node, and no task waits for that of a lost node.
   const awaited = lost.filter(({ users }) => users.some(({ slot }) => slot > 0));
@@ -201,7 +201,7 @@ function failIfLost(titles: readonly string[], { recoverySinceMs }: Placements):
     return;
   }
   const lines = [
-    `still lost: ${titles.join(', ')}`,
+    `still unavailable: ${titles.join(', ')}`,
     'Bring the node back, or start without the data: swarm volume use NAME --node NODE --empty',
     ...(recoverySinceMs === undefined ? [] : ['To resume scheduled backups anyway: swarm recover --finish']),
   ];

@@ -11,7 +11,7 @@ import { checkVolumes } from '../doctor/volumes.ts';
 const on = (node: string) => ({ node, nodeId: `id-${node}` });
 const meta = { version: 1, createdAtMs: 0, updatedAtMs: 0 };
 const DB = [{ service: 'db', slot: 1, serviceId: 's1' }];
-const LOST = { state: 'lost', nodeState: 'down' } as const;
+const UNAVAILABLE = { state: 'unavailable', nodeState: 'down' } as const;
 const STALE: Partial<VolumePlacementView> = {
   state: 'stale',
   users: [],
@@ -85,12 +85,12 @@ function tasks(status: object): object {
 describe('volume ls and inspect', () => {
   const directory = placed('h2', { name: '/srv/files', type: 'directory' });
 
-  test('merge node reports with lost copies and data directories, and keep the Docker fields', async () => {
+  test('merge node reports with unavailable copies and data directories, and keep the Docker fields', async () => {
     const { swarm } = await fakeManager(
-      cluster([placed('h1', STALE), placed('h2'), placed('h3', LOST), directory]),
+      cluster([placed('h1', STALE), placed('h2'), placed('h3', UNAVAILABLE), directory]),
     );
     expect((await swarm('volume ls')).stdout).toMatch(
-      /\/srv\/files +h2 +directory.*\ndata +h1 .*stale \(moved\).*\ndata +h2 +local +2 KiB +bound +db .*\ndata +h3 +lost \(node down\) +db/,
+      /\/srv\/files +h2 +directory.*\ndata +h1 .*stale \(moved\).*\ndata +h2 +local +2 KiB +bound +db .*\ndata +h3 +unavailable \(node down\) +db/,
     );
     expect((await swarm('volume ls -q')).stdout).toBe('data\n');
     expect((await swarm('volume ls --format {{.Mountpoint}}')).stdout).toContain('/var/data');
@@ -139,10 +139,10 @@ describe('volume rm', () => {
       [placed('h2', STALE)],
       { flags: ' --node h2', writes: [REST], message: /only copy/ },
     ],
-    ['keeps a lost copy', [placed('h2', LOST)], { exit: 6, writes: [], message: /--force/ }],
+    ['keeps an unavailable copy', [placed('h2', UNAVAILABLE)], { exit: 6, writes: [], message: /--force/ }],
     [
-      'forgets a lost copy by force',
-      [placed('h2', LOST)],
+      'forgets an unavailable copy by force',
+      [placed('h2', UNAVAILABLE)],
       { flags: ' -f', writes: ['DELETE /volume-placements?volume=data&node=id-h2'], message: /No files/ },
     ],
   ])('without a terminal %s', async (_title, copies, { flags = '', exit = 0, writes, message }) => {
@@ -297,7 +297,7 @@ describe('backups and recovery', () => {
     item: { id: 'j1', type: 'backup', state: 'running', bytes: 0, ...change },
   });
 
-  test('recover restores images first, and fails while a data directory stays lost', async () => {
+  test('recover restores images first, and fails while a data directory stays unavailable', async () => {
     const restore = { type: 'restore', backup: 'b1', from: on('h3') } as const;
     const skipped = [{ volume: '/srv/files', ...on('h3'), reason: 'copy it by hand' }];
     const schedule = {
@@ -305,7 +305,9 @@ describe('backups and recovery', () => {
       frequency: { type: 'interval', intervalMs: 300_000 },
     };
     const { swarm, writes } = await fakeManager({
-      ...cluster([placed('h3', { ...LOST, name: '/srv/files', type: 'directory' })], { recoverySinceMs: 1 }),
+      ...cluster([placed('h3', { ...UNAVAILABLE, name: '/srv/files', type: 'directory' })], {
+        recoverySinceMs: 1,
+      }),
       'POST /cluster/recovery': { rev: 1, items: [transfer(restore).item], skipped, warnings: [] },
       'GET /cluster/backups': { rev: 1, items: [backup] },
       'GET /cluster/backup-schedule': {
@@ -324,7 +326,7 @@ describe('backups and recovery', () => {
       'POST /cluster/backup-jobs {"type":"restore-images"}',
       'POST /cluster/recovery {}',
     ]);
-    expect(stderr).toMatch(/still lost: \/srv\/files on h3.*--finish/s);
+    expect(stderr).toMatch(/still unavailable: \/srv\/files on h3.*--finish/s);
     expect(exitCode).toBe(6);
   });
 
@@ -385,7 +387,12 @@ describe('doctor', () => {
     ['a global service with failover', [placed('h1', replica(0))], { isFailoverEnabled: true }, undefined],
     ['failover', [placed('h1')], { isFailoverEnabled: true }, /db would start.*--volume-failover=false/],
     ['an unexplained copy', [placed('h1'), placed('h2', { state: 'unused', users: [] })], {}, /several/],
-    ['a lost volume', [placed('h1', { ...LOST, ...saved })], {}, /swarm recover h1/],
+    [
+      'an unavailable volume',
+      [placed('h1', { ...UNAVAILABLE, ...saved })],
+      {},
+      /is unavailable \(node down.*swarm recover h1/,
+    ],
     ['a stale copy', [placed('h1', STALE), placed('h2')], {}, /volume rm data --node h1/],
     ['a recovery', [], { recoverySinceMs: 0 }, /swarm recover/],
   ])('%s', (_title, items, extra, expected) => {

@@ -50,7 +50,7 @@ export function renderReport(report: Report, reader: Reader, nowMs: number): str
     [labels.change, placement?.change === command ? undefined : placement?.change],
   ];
   return [
-    `${name}: ${headline}`,
+    `${name}${labels.colon}${headline}`,
     ...columns(rows, '  '),
     ...section(labels.nodes, columns(nodeRows(placement, reader), '    ')),
     ...section(
@@ -68,7 +68,7 @@ function withoutFailure(
   const running = unchecked.length === 0 ? labels.noIssues : labels.noFailure;
   const headline = state === undefined ? running : labels.notRunning.replace('{state}', state);
   const notes = [hint, autoscaling, ...unchecked].filter((line) => line !== undefined);
-  return [`${name}: ${headline}`, ...notes.map((line) => `  ${line}`)].join('\n');
+  return [`${name}${labels.colon}${headline}`, ...notes.map((line) => `  ${line}`)].join('\n');
 }
 
 function section(title: string, lines: readonly string[]): readonly string[] {

@@ -230,7 +230,8 @@ describe('swarm why', () => {
   });
   test('prints French in a French locale', async () => {
     vi.stubEnv('LC_ALL', 'fr_FR.UTF-8');
-    expect(await swarm('why', 'web.1')).toMatch(/^web\.1: Mémoire insuffisante/);
+    expect(await swarm('why', 'web.1')).toMatch(/^web\.1\u202F: Mémoire insuffisante/);
+    expect(await swarm('why', 'node-1')).toContain('node-1\u202F: Aucun problème détecté.');
   });
   test('reports a healthy node', async () => {
     expect(await swarm('why', 'node-1')).toBe('node-1: No issues found.\n');

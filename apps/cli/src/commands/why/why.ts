@@ -207,7 +207,7 @@ async function buildReport(
   }
   const { container, err } = task.status;
   // A task that never had a container has no logs.
-  const hasRun = container?.containerId !== undefined || task.loop !== undefined;
+  const hasRun = container?.containerId !== undefined || task.loop?.exitCode !== undefined;
   return defined({
     ...report,
     task: task.id,

@@ -71,8 +71,8 @@ export async function dryRun(
     kind === 'service'
       ? []
       : [...source.matchAll(OMISSION)].map(([, setting = '']) => `a Compose file cannot express ${setting}`);
-  // checkCapacity reports pending tasks.
-  const others = warnings.filter(({ code }) => code !== 'unplaceable');
+  // checkCapacity reports pending tasks, and the migration copies the images that no registry has.
+  const others = warnings.filter(({ code }) => code !== 'unplaceable' && !code.startsWith('image_'));
   return [
     ...blockers.map(({ message }) => blocker(message)),
     ...[...omissions, ...others.map(({ message }) => message)].map(difference),

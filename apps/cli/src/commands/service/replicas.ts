@@ -1,0 +1,32 @@
+import type { ServiceView } from '@skep/contract';
+
+import { formatSchedule } from '../../terminal/schedule-text.ts';
+
+/**
+ * Formats the healthy and desired slots of a service or stack, as the console shows them. It counts running tasks instead
+ * for managers up to 0.2.0, and if no task is desired, because scripts wait for 0/0 until the last task has stopped.
+ */
+export function formatCounts({ tasks, slots }: Pick<ServiceView, 'tasks' | 'slots'>): string {
+  return slots === undefined || slots.desired === 0
+    ? `${String(tasks.running)}/${String(tasks.desired)}`
+    : `${String(slots.healthy)}/${String(slots.desired)}`;
+}
+
+/** Formats the REPLICAS column. A job has Docker's format, with the console's counts in parentheses. */
+export function formatReplicas(service: ServiceView, nowMs: number): string {
+  const { spec, tasks, slots, schedule, stopped } = service;
+  const { mode } = spec;
+  if (stopped !== undefined) {
+    return `${formatCounts(service)} (stopped)`;
+  }
+  if (schedule !== undefined) {
+    return `${formatCounts(service)} (${formatSchedule(schedule, nowMs)})`;
+  }
+  if (!mode.type.endsWith('-job')) {
+    return (
+      formatCounts(service) + (tasks.completed === undefined ? '' : ` (${String(tasks.completed)} completed)`)
+    );
+  }
+  const total = mode.type === 'replicated-job' ? `/${String(mode.totalCompletions)}` : '';
+  return `${formatCounts({ tasks })} (${String(slots?.healthy ?? tasks.completed ?? 0)}${total} completed)`;
+}
