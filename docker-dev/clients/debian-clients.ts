@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** Ignored by git. The packages are downloaded again if it is removed. */
-const CACHE = fileURLToPath(new URL('../../.cache/debian-clients', import.meta.url));
+export const CACHE = fileURLToPath(new URL('../../.cache/debian-clients', import.meta.url));
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const PLUGINS = 'usr/libexec/docker/cli-plugins';
 const FETCH_TIMEOUT_MS = 300_000;
@@ -123,12 +123,31 @@ function fetchMissing(
   if (missing.length === 0) {
     return;
   }
+  const suites = [...new Set(missing.map(([, { suite }]) => suite))];
+  withApt(suites, settings, (apt, folder) => {
+    for (const [name, client] of missing) {
+      const download = join(folder, name);
+      mkdirSync(download);
+      apt(download, 'download', `${client.package}/${client.suite}`);
+      unpack(download, join(CACHE, name));
+    }
+  });
+}
+
+/** Runs apt-get in a directory and returns its output. */
+type Apt = (cwd: string, ...action: readonly string[]) => string;
+
+/** Runs `work` with current package lists, which are in a temporary folder in the cache. */
+export function withApt(
+  suites: readonly string[],
+  settings: readonly string[],
+  work: (apt: Apt, folder: string) => void,
+): void {
   mkdirSync(CACHE, { recursive: true });
   const folder = mkdtempSync(join(CACHE, 'fetch-'));
   try {
     mkdirSync(join(folder, 'lists', 'partial'), { recursive: true });
     mkdirSync(join(folder, 'cache', 'archives', 'partial'), { recursive: true });
-    const suites = [...new Set(missing.map(([, { suite }]) => suite))];
     const sources = debianMirrors().flatMap((uri) =>
       suites.map((suite) => `deb [signed-by=${KEYRING}] ${uri} ${suite} main\n`),
     );
@@ -145,17 +164,13 @@ function fetchMissing(
       'APT::Sandbox::User=root',
       ...settings,
     ].flatMap((option) => ['-o', option]);
-    const apt = (cwd: string, ...action: readonly string[]): void => {
-      const stdio: StdioOptions = ['ignore', 'ignore', 'inherit'];
-      spawnSync('apt-get', ['-qq', ...options, ...action], { cwd, stdio, timeout: FETCH_TIMEOUT_MS });
+    const apt: Apt = (cwd, ...action) => {
+      const stdio: StdioOptions = ['ignore', 'pipe', 'inherit'];
+      const how = { cwd, stdio, timeout: FETCH_TIMEOUT_MS, encoding: 'utf8' } as const;
+      return spawnSync('apt-get', ['-qq', ...options, ...action], how).stdout;
     };
     apt(folder, 'update');
-    for (const [name, client] of missing) {
-      const download = join(folder, name);
-      mkdirSync(download);
-      apt(download, 'download', `${client.package}/${client.suite}`);
-      unpack(download, join(CACHE, name));
-    }
+    work(apt, folder);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -1,4 +1,5 @@
 export { startDockerLab } from '../bench/docker-lab.ts';
+export { debianLayer, type LayerRecipe } from '../images/debian-layer.ts';
 export { run, must, type CommandResult } from '../lab/command.ts';
 export { Host } from '../lab/host.ts';
 export { Lab, type HostReport, type LabReport, type UpOptions } from '../lab/lab.ts';
