@@ -14,6 +14,8 @@ const REFRESH_MS = 2_000;
 export interface EventFilter {
   readonly limit: number;
   readonly target?: string;
+  /** Exact names of the target object. */
+  readonly name?: readonly string[];
   /** Kinds of the target object. */
   readonly kind?: readonly string[];
   /** Action prefixes. */
@@ -33,13 +35,14 @@ export type EventPage = ResponseOf<'listEvents'>;
 
 /** Fetches the newest page of events, or the page before the event with the ID `cursor`. */
 export function fetchEvents(
-  { kind, action, severity, ...rest }: EventFilter,
+  { name, kind, action, severity, ...rest }: EventFilter,
   options: { readonly cursor?: string; readonly signal?: AbortSignal },
 ): Promise<EventPage> {
   const { cursor, signal } = options;
   return call('listEvents', {
     query: {
       ...rest,
+      ...(name === undefined ? {} : { name: [...name] }),
       ...(kind === undefined ? {} : { kind: [...kind] }),
       ...(action === undefined ? {} : { action: [...action] }),
       ...(severity === undefined ? {} : { severity: [...severity] }),

@@ -28,11 +28,16 @@ function useOnChange(value: string | undefined, onChange: () => void): void {
   }, [value, onChange]);
 }
 
-/** Polls the copies of all volumes, or of one volume or node. Reloads at once when a node goes down or returns. */
-export function usePlacements({ volume, node }: { volume?: string; node?: string } = {}): Placements {
+/** Polls the copies of all volumes, or of one volume, node or service. Reloads at once when a node goes down or returns. */
+export function usePlacements({
+  volume,
+  node,
+  service,
+}: { volume?: string; node?: string; service?: string } = {}): Placements {
   const query = {
     ...(volume === undefined || volume === '' ? {} : { volume }),
     ...(node === undefined ? {} : { node }),
+    ...(service === undefined ? {} : { service }),
   };
   const placements = usePolling(
     JSON.stringify(query),

@@ -5,7 +5,7 @@ import { IntlProvider } from 'use-intl';
 
 import type { Texts } from '@skep/reasons';
 
-import { resolveLocale, usePreferences, type Locale } from '../ui/browser/preferences.ts';
+import { preferences, resolveLocale, usePreferences, type Locale } from '../ui/browser/preferences.ts';
 import type { Messages } from './messages.ts';
 
 interface Catalogue {
@@ -17,6 +17,11 @@ const LOADERS: Readonly<Record<Locale, () => Promise<Catalogue>>> = {
   en: () => import('./en.ts'),
   fr: () => import('./fr.ts'),
 };
+
+// The download starts before hydration. `Localised` repeats the import and reports a failure.
+if (typeof window !== 'undefined') {
+  LOADERS[resolveLocale(preferences().locale, navigator.languages)]().catch(() => undefined);
+}
 
 interface Loaded extends Catalogue {
   readonly locale: Locale;

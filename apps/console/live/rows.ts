@@ -53,3 +53,8 @@ export function splitImage(image: string): { readonly name: string; readonly dig
   const digest = at < 0 ? undefined : image.slice(at + 1).replace(/^sha256:/, '');
   return { name, digest: digest?.slice(0, 7) };
 }
+
+/** Whether the node is connected. Otherwise its version and usage are only the last known values. */
+export function isReporting(node: NodeRow): boolean {
+  return node.status.state === 'ready';
+}

@@ -108,6 +108,14 @@ beforeEach(() => {
 });
 
 describe('the first connection', () => {
+  test('notifies for the welcome and the complete snapshot, not for each topic', () => {
+    const seen: string[] = [];
+    harness.client.start();
+    harness.client.subscribe(() => seen.push(harness.client.connection.freshness));
+    harness.welcome(5);
+    expect(seen).toEqual(['connecting', 'live']);
+  });
+
   test('sends hello without a resume point, and is live after the complete snapshot', () => {
     harness.client.start();
     expect(harness.client.connection.freshness).toBe('connecting');

@@ -328,9 +328,10 @@ export class StreamClient {
     const isSame = (Object.keys(change) as (keyof Connection)[]).every(
       (key) => key === 'asOfMs' || Object.is(next[key], this.#connection[key]),
     );
-    const wasLive = this.#connection.freshness === 'live' && next.freshness === 'live';
-    this.#connection = isSame && wasLive ? Object.assign(this.#connection, change) : next;
-    if (!(isSame && wasLive)) {
+    // In these states every frame advances `asOfMs`, and that alone must not rerender the page.
+    const isSilent = isSame && (next.freshness === 'live' || next.freshness === 'connecting');
+    this.#connection = isSilent ? Object.assign(this.#connection, change) : next;
+    if (!isSilent) {
       for (const listener of this.#listeners) {
         listener();
       }

@@ -1,6 +1,5 @@
-import { describeEvent, type Reader } from '@skep/reasons';
+import { principalName, describeEvent, type Reader } from '@skep/reasons';
 
-import { principalName } from './principal-name.ts';
 import type { EventRow } from './rows.ts';
 
 /** The fields that an event and a chart annotation share. */

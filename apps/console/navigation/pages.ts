@@ -1,8 +1,11 @@
 import {
+  BellRing,
   Box,
   Boxes,
+  ChartLine,
   CircleGauge,
   Cpu,
+  DatabaseBackup,
   Disc3,
   FileLock2,
   Globe,
@@ -15,12 +18,13 @@ import {
   ScrollText,
   ShieldCheck,
   SlidersHorizontal,
+  Warehouse,
   type LucideIcon,
 } from 'lucide-react';
 
 import type { Permission } from '@skep/contract';
 
-export const SIDEBAR_GROUPS = ['run', 'cluster', 'data', 'control'] as const;
+export const SIDEBAR_GROUPS = ['run', 'cluster', 'data', 'monitoring', 'control'] as const;
 
 interface SidebarPosition {
   readonly group: (typeof SIDEBAR_GROUPS)[number];
@@ -94,6 +98,7 @@ interface NewStackQuery {
   readonly text?: 'running';
   readonly way?: 'git' | 'template';
   readonly template?: string;
+  readonly view?: 'repositories';
 }
 
 const FILTER = query<{ readonly q?: string }>();
@@ -134,7 +139,11 @@ export const PAGES = {
     shortcut: 'g s',
   },
   service: { path: '/service', query: BY_NAME, parent: 'services' },
-  task: { path: '/task', query: query<{ id: string; tab?: string }>(), parent: 'services' },
+  task: {
+    path: '/task',
+    query: query<{ id: string; service?: string; slot?: string; node?: string; tab?: string }>(),
+    parent: 'services',
+  },
   deploy: { path: '/deploy', query: query<DeployQuery>(), parent: 'services' },
   domains: {
     path: '/domains',
@@ -148,7 +157,7 @@ export const PAGES = {
     // Comma-separated names.
     query: query<{ services?: string; stacks?: string; nodes?: string }>(),
     label: 'shell.entries.logs',
-    sidebar: { group: 'run', icon: Logs },
+    sidebar: { group: 'monitoring', icon: Logs },
     permission: 'task.logs',
     shortcut: 'g l',
   },
@@ -190,7 +199,7 @@ export const PAGES = {
     path: '/volumes',
     query: FILTER,
     label: 'shell.entries.volumes',
-    sidebar: { group: 'cluster', icon: HardDrive },
+    sidebar: { group: 'data', icon: HardDrive },
     permission: 'node.read',
   },
   // Without `node`, the page shows all copies of the volume.
@@ -199,13 +208,27 @@ export const PAGES = {
     query: query<{ name: string; node?: string; path?: string }>(),
     parent: 'volumes',
   },
-  recovery: { path: '/volumes/recovery', query: query<{ node?: string | undefined }>() },
+  recovery: { path: '/volumes/recovery', query: query<{ node?: string | undefined }>(), parent: 'volumes' },
   images: {
     path: '/images',
     query: FILTER,
     label: 'shell.entries.images',
     sidebar: { group: 'cluster', icon: Disc3 },
     permission: 'node.read',
+  },
+  registries: {
+    path: '/settings/registries',
+    // Opens the login dialog for that registry.
+    query: query<{ login?: string }>(),
+    label: 'shell.entries.registries',
+    sidebar: { group: 'cluster', icon: Warehouse },
+    permission: 'cluster.read',
+  },
+  backups: {
+    path: '/settings/backups',
+    label: 'shell.entries.backups',
+    sidebar: { group: 'data', icon: DatabaseBackup },
+    permission: 'cluster.read',
   },
   secrets: {
     path: '/secrets',
@@ -214,12 +237,25 @@ export const PAGES = {
     shortcut: 'g c',
   },
   configs: { path: '/configs', parent: 'secrets' },
+  usage: {
+    path: '/usage',
+    query: query<{ readonly range?: string }>(),
+    label: 'shell.entries.usage',
+    sidebar: { group: 'monitoring', icon: ChartLine },
+    permission: 'cluster.read',
+  },
   events: {
     path: '/events',
     query: FILTER,
     label: 'shell.entries.events',
-    sidebar: { group: 'control', icon: ScrollText },
+    sidebar: { group: 'monitoring', icon: ScrollText },
     shortcut: 'g e',
+  },
+  notifications: {
+    path: '/settings/notifications',
+    label: 'shell.entries.notifications',
+    sidebar: { group: 'monitoring', icon: BellRing },
+    permission: 'cluster.read',
   },
   audit: {
     path: '/audit',
@@ -233,19 +269,6 @@ export const PAGES = {
   dockerClients: { path: '/access/docker', label: 'access.parts.docker', section: 'access' },
   cluster: { path: '/settings/cluster', label: 'settings.parts.cluster', section: 'settings' },
   managers: { path: '/settings/managers', label: 'settings.parts.managers', section: 'settings' },
-  registries: {
-    path: '/settings/registries',
-    // Opens the login dialog for that registry.
-    query: query<{ login?: string }>(),
-    label: 'settings.parts.registries',
-    section: 'settings',
-  },
-  backups: { path: '/settings/backups', label: 'settings.parts.backups', section: 'settings' },
-  notifications: {
-    path: '/settings/notifications',
-    label: 'settings.parts.notifications',
-    section: 'settings',
-  },
   upgrade: { path: '/settings/upgrade', label: 'settings.parts.upgrade', section: 'settings' },
   me: { path: '/me', label: 'shell.settings', shortcut: 'g ,' },
   login: { path: '/login', query: query<{ next?: string }>(), isPublic: true },

@@ -24,3 +24,20 @@ const builders: object = Object.fromEntries(
 );
 
 export const routes = builders as { readonly [Name in PageName]: Route<(typeof PAGES)[Name]> };
+
+interface LinkedTask {
+  readonly id: string;
+  readonly serviceName: string;
+  readonly slot?: number;
+  readonly nodeId?: string | undefined;
+}
+
+/** Returns the parameters that identify a task's slot. A global service has one slot per node. */
+export function slotQuery({ serviceName, slot = 0, nodeId = '' }: LinkedTask) {
+  return { service: serviceName, slot: slot > 0 ? String(slot) : '', node: slot > 0 ? '' : nodeId };
+}
+
+/** Returns the link to a task. It includes the slot, so that it still works after the task is removed. */
+export function taskHref(task: LinkedTask, tab = ''): string {
+  return routes.task({ id: task.id, ...slotQuery(task), tab });
+}

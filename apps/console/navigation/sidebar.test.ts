@@ -28,6 +28,13 @@ test('a page is hidden without its permission or that of its section', () => {
   expect(entry('settings', ['cluster.read'])?.href).toBe('/settings/cluster');
 });
 
+test('registries, backups and notifications have their own entries, at their earlier addresses', () => {
+  for (const key of ['registries', 'backups', 'notifications']) {
+    expect(entry(key, ['cluster.read'])?.paths).toEqual([`/settings/${key}`]);
+    expect(entry('settings', ['cluster.read'])?.paths).not.toContain(`/settings/${key}`);
+  }
+});
+
 test('a section opens its fallback page for a user who may not see the first one', () => {
   expect(entry('access', ['user.read'])?.href).toBe('/access/users');
   expect(entry('access', [])?.href).toBe('/access/tokens');

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { isRecord } from '@skep/kernel/json';
 import type { ServiceSpec } from '@skep/model';
 
-import { FIELD_LABELS, fieldLabel } from './field-labels.ts';
+import { FIELD_LABELS, fieldLabel, labelPaths } from './field-labels.ts';
 
 test.each([
   ['mode.replicas', 'replicas', ''],
@@ -64,4 +64,15 @@ test.each(Object.keys(FIELD_LABELS))('%s exists in the service spec', (path) => 
     .split('.')
     .reduce<unknown>((inner, key) => (isRecord(inner) ? inner[key] : undefined), full);
   expect(value).toBeDefined();
+});
+
+test.each([
+  ['task.restart.delayNs', 'RESTART delay'],
+  ['task.container.healthcheck.startPeriodNs, mode.replicas 1 -> 2', 'HEALTH start_period, REPLICAS 1 → 2'],
+  ['update.delayNs 0 -> 10000000000, update.order', 'UPDATE delay 0s → 10s, UPDATE order'],
+  ['to revision 3: task.container.image update -> name', 'to revision 3: IMAGE update → name'],
+  ['labels.teamNs, task.container.tty', 'LABELS teamNs, task.container.tty'],
+  ['image update', 'image update'],
+])('labels the paths in the audit detail "%s"', (detail, expected) => {
+  expect(labelPaths(detail, (key) => key.toUpperCase())).toBe(expected);
 });

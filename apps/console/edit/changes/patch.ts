@@ -37,13 +37,25 @@ export function identityOf(item: unknown): string | undefined {
   return key === undefined ? undefined : JSON.stringify([key, item[key], item['protocol'], item['hostIp']]);
 }
 
+/** The optional fields of list entries that the form covers. If an entry lacks one, the user has cleared it. */
+const CLEARABLE: ReadonlySet<string> = new Set([
+  'readOnly',
+  'source',
+  'volume',
+  'bind',
+  'tmpfs',
+  'aliases',
+  'publishedPort',
+]);
+
 /** Replaces a list. An entry that already existed keeps the fields that the form does not cover. */
 function mergeList(before: readonly unknown[], after: readonly unknown[]): readonly unknown[] {
   const existing = new Map(before.map((item) => [identityOf(item), item]));
   return after.map((item) => {
     const identity = identityOf(item);
     const old = identity === undefined ? undefined : existing.get(identity);
-    return isRecord(old) && isRecord(item) ? { ...old, ...item } : item;
+    const kept = Object.entries(isRecord(old) ? old : {}).filter(([key]) => !CLEARABLE.has(key));
+    return isRecord(item) ? { ...Object.fromEntries(kept), ...item } : item;
   });
 }
 

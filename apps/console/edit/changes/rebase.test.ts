@@ -4,7 +4,8 @@ import { describe, expect, test } from 'vitest';
 import { isDeepEqual } from '@skep/kernel/deep-equal';
 
 import { fromSpec } from '../service/form-from-spec.ts';
-import { EMPTY_FORM, toSpec, type ServiceForm } from '../service/service-form.ts';
+import { toSpec } from '../service/form-to-spec.ts';
+import { EMPTY_FORM, type ServiceForm } from '../service/service-form.ts';
 import { applyPatch, diffPatch } from './patch.ts';
 import { rebase } from './rebase.ts';
 
@@ -80,7 +81,7 @@ describe('patch', () => {
 
   test('keeps unknown fields of list entries', () => {
     const target = {
-      mounts: [{ type: 'bind', source: '/a', target: '/b', bind: { propagation: 'rslave' } }],
+      mounts: [{ type: 'bind', source: '/a', target: '/b', consistency: 'cached' }],
     };
     const patch = {
       mounts: [
@@ -90,7 +91,7 @@ describe('patch', () => {
     };
     expect(applyPatch(target, patch)).toEqual({
       mounts: [
-        { type: 'bind', source: '/a', target: '/b', readOnly: true, bind: { propagation: 'rslave' } },
+        { type: 'bind', source: '/a', target: '/b', readOnly: true, consistency: 'cached' },
         { type: 'tmpfs', target: '/t' },
       ],
     });
@@ -107,7 +108,7 @@ describe('conversion between form and spec', () => {
     env: 'A=1\nB=two words',
     cpuReserved: '0.25',
     memoryLimit: '512M',
-    networks: ['front'],
+    networks: [{ name: 'front' }],
     mounts: [{ type: 'volume', source: 'data', target: '/data', readOnly: true }],
     secrets: [{ id: 's1', name: 'key', target: 'key' }],
     constraints: 'node.role==worker',
@@ -117,7 +118,7 @@ describe('conversion between form and spec', () => {
     command: "sh -c 'a b'",
     args: '--x',
     user: '1000',
-    update: 'careful',
+    updateOrder: 'start-first',
     restart: 'on-failure',
     labels: 'team=shop',
   };

@@ -11,9 +11,13 @@ test('reports only the differing entries of an unordered list', () => {
   });
 });
 
+test('treats a list that is not set as empty', () => {
+  expect(diffSet('task.container.env', undefined, ['A=1'])).toEqual({ removed: [], added: ['A=1'] });
+  expect(diffSet('task.container.env', ['A=1'], undefined)).toEqual({ removed: ['A=1'], added: [] });
+});
+
 test.each([
   ['command arguments', 'task.container.args', ['-a', '-b'], ['-b', '-c']],
-  ['a new list', 'task.container.env', undefined, ['A=1']],
   ['a reordered list', 'task.container.env', ['A=1', 'B=2'], ['B=2', 'A=1']],
 ])('returns undefined for %s', (_name, path, before, after) => {
   expect(diffSet(path, before, after)).toBeUndefined();

@@ -23,7 +23,7 @@ export interface SetDiff {
  * Returns the entries removed from and added to an unordered list. Returns `undefined` for other values, or if only the
  * order differs.
  */
-export function diffSet(path: string, before: unknown, after: unknown): SetDiff | undefined {
+export function diffSet(path: string, before: unknown = [], after: unknown = []): SetDiff | undefined {
   const isSet = UNORDERED_FIELDS.has(path.split('.').at(-1) ?? '');
   if (!isSet || !Array.isArray(before) || !Array.isArray(after)) {
     return undefined;

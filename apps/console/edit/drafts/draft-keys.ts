@@ -4,6 +4,9 @@ export type DraftTarget =
   | { readonly kind: 'service'; readonly id: string }
   /** The compose file of a service. */
   | { readonly kind: 'text'; readonly id: string }
+  /** A new stack from a Git repository. */
+  | { readonly kind: 'git' }
+  | { readonly kind: 'template'; readonly name: string }
   /** An empty name means a new stack. */
   | { readonly kind: 'stack'; readonly name: string };
 
@@ -11,14 +14,19 @@ export function draftKeyPrefix(clusterId: string, user: string): string {
   return `${clusterId}/${user}/`;
 }
 
-/** Parses a draft key. Returns `undefined` for the draft of a recommendation, which only its link opens. */
+/** Parses a draft key. Returns `undefined` for a draft without a fixed URL, such as a recommendation's draft. */
 export function parseDraftKey(prefix: string, key: string): DraftTarget | undefined {
   const [kind, of = '', ...rest] = key.startsWith(prefix) ? key.slice(prefix.length).split('/') : [];
+  if (kind === 'template') {
+    // A template from a repository is named REPOSITORY/NAME.
+    return { kind, name: [of, ...rest].join('/') };
+  }
   if (rest.length > 0) {
     return kind === 'service' && rest.join('/') === 'text' ? { kind: 'text', id: of } : undefined;
   }
   switch (kind) {
     case 'deploy':
+    case 'git':
       return { kind };
     case 'service':
       return { kind, id: of };

@@ -1,13 +1,17 @@
-import { isDeepEqual } from '@skep/kernel/deep-equal';
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import type { FileTarget, ServiceSpec } from '@skep/model';
 import { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from '@skep/model/peer-discovery';
 import { REBALANCE_LABEL, rebalanceChoiceOf } from '@skep/model/rebalance-label';
 import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 
-import { bytesText, cpusText, durationText } from '../changes/value-text.ts';
+import { bytesText, cpusText } from '../changes/value-text.ts';
+import { mountRowOf } from './mount-rows.ts';
+import { networkRowOf } from './network-rows.ts';
+import { optionText } from './option-text.ts';
+import { otherFieldsText } from './other-fields.ts';
 import { splitLabels } from './route-rows.ts';
-import { UPDATE_PRESETS, type PayloadRow, type ServiceForm } from './service-form.ts';
+import type { PayloadRow, ServiceForm } from './service-form.ts';
+import { optionValues } from './spec-options.ts';
 
 const FORM_MODES = {
   replicated: 'replicated',
@@ -24,12 +28,11 @@ const FIELD_LABELS: readonly string[] = [
   SCHEDULE_LABELS.timeZone,
 ];
 
-function updateOf(update: ServiceSpec['update']): ServiceForm['update'] {
-  if (update === undefined) {
-    return 'balanced';
+function healthCommandOf(test: readonly string[]): string {
+  if (test.length === 0) {
+    return '';
   }
-  const found = (['careful', 'fast'] as const).find((name) => isDeepEqual(UPDATE_PRESETS[name], update));
-  return found ?? 'custom';
+  return test[0] === 'CMD-SHELL' ? test.slice(1).join(' ') : JSON.stringify(test);
 }
 
 function payload(id: string, name: string, { name: target, ...access }: FileTarget): PayloadRow {
@@ -38,36 +41,25 @@ function payload(id: string, name: string, { name: target, ...access }: FileTarg
 }
 
 function containerForm(container: ServiceSpec['task']['container']) {
-  const { healthcheck } = container;
-  const isShell = healthcheck?.test?.[0] === 'CMD-SHELL';
   return {
     image: container.image,
     env: (container.env ?? []).join('\n'),
-    mounts: (container.mounts ?? []).map((mount) => ({
-      type: mount.type,
-      source: mount.source ?? '',
-      target: mount.target,
-      readOnly: mount.readOnly ?? false,
-    })),
+    mounts: (container.mounts ?? []).map((mount) => mountRowOf(mount)),
     secrets: (container.secrets ?? []).map((each) => payload(each.secretId, each.secretName, each.file)),
     configs: (container.configs ?? []).map((each) => payload(each.configId, each.configName, each.file)),
-    healthCommand: isShell ? (healthcheck.test ?? []).slice(1).join(' ') : '',
-    healthInterval: isShell ? durationText(healthcheck.intervalNs) : '',
-    healthRetries: isShell && healthcheck.retries !== undefined ? String(healthcheck.retries) : '',
+    healthCommand: healthCommandOf(container.healthcheck?.test ?? []),
     command: (container.command ?? []).map(shellQuoteIfNeeded).join(' '),
     args: (container.args ?? []).map(shellQuoteIfNeeded).join(' '),
     user: container.user ?? '',
   };
 }
 
-/**
- * Converts a spec to a form. Fields that the form lacks are preserved, because a change is sent as the diff of two
- * forms (`diffPatch`).
- */
+/** Converts a spec to a form. `other` holds the settings that have no form field. */
 export function fromSpec(spec: ServiceSpec, networkName: (target: string) => string): ServiceForm {
   const { resources, placement, restart, networks } = spec.task;
   const { routes, others } = splitLabels(spec.labels ?? {});
   return {
+    ...optionValues((option) => optionText(option, spec)),
     ...containerForm(spec.task.container),
     name: spec.name,
     mode: FORM_MODES[spec.mode.type],
@@ -87,11 +79,11 @@ export function fromSpec(spec: ServiceSpec, networkName: (target: string) => str
     memoryReserved: bytesText(resources?.reservations?.memoryBytes),
     cpuLimit: cpusText(resources?.limits?.nanoCpus),
     memoryLimit: bytesText(resources?.limits?.memoryBytes),
-    networks: (networks ?? []).map(({ target }) => networkName(target)),
+    networks: (networks ?? []).map((each) => networkRowOf(each, networkName)),
     peerDiscovery: hasPeerDiscovery(spec),
     constraints: (placement?.constraints ?? []).join('\n'),
     rebalance: rebalanceChoiceOf(spec.labels),
-    update: updateOf(spec.update),
+    other: otherFieldsText(spec),
     restart: restart?.condition ?? 'any',
     labels: Object.entries(others)
       .filter(([key]) => !FIELD_LABELS.includes(key))

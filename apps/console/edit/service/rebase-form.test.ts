@@ -29,7 +29,13 @@ describe('concurrent edits of a service', () => {
         { ports: [port('443', '8443')] },
         { ports: [port('443', '8443'), port('80', '8080')] },
       ],
-      ['networks', { networks: ['a'] }, { networks: ['a', 'b'] }, { networks: [] }, { networks: ['b'] }],
+      [
+        'networks',
+        { networks: [{ name: 'a' }] },
+        { networks: [{ name: 'a' }, { name: 'b' }] },
+        { networks: [] },
+        { networks: [{ name: 'b' }] },
+      ],
     ],
   )('merges %s', (_name, base, theirs, mine, expected) => {
     const { value, conflicts } = rebaseForm(form(base), form(theirs), form(mine));

@@ -39,7 +39,7 @@ const MERGERS: Mergers<ServiceForm> = {
   ),
   routes: mergeBy(({ name }) => name),
   mounts: mergeBy(({ target }) => target),
-  networks: mergeBy((name) => name),
+  networks: mergeBy(({ name }) => name),
   secrets: mergeBy(({ id }) => id),
   configs: mergeBy(({ id }) => id),
 };

@@ -3,7 +3,9 @@ import { describe, expect, test } from 'vitest';
 import type { ServiceSpec } from '@skep/model';
 
 import { diffPatch } from '../changes/patch.ts';
+import { fieldOfPath, routeLabelOfPath } from './field-paths.ts';
 import { fromSpec } from './form-from-spec.ts';
+import { toSpec } from './form-to-spec.ts';
 import { rebaseForm } from './rebase-form.ts';
 import {
   defaultPortOf,
@@ -13,14 +15,7 @@ import {
   withValue,
   type RouteRow,
 } from './route-rows.ts';
-import {
-  EMPTY_FORM,
-  completeForm,
-  fieldOfPath,
-  routeLabelOfPath,
-  toSpec,
-  type ServiceForm,
-} from './service-form.ts';
+import { EMPTY_FORM, completeForm, type ServiceForm } from './service-form.ts';
 
 const row = (name: string, values: RouteRow['values']): RouteRow => ({ name, values });
 

@@ -2,8 +2,11 @@ import { describe, expect, test } from 'vitest';
 
 import { ServiceSpec } from '@skep/model';
 
+import { fieldOfPath } from './field-paths.ts';
 import { fromSpec } from './form-from-spec.ts';
-import { EMPTY_FORM, fieldOfPath, nameFromImage, toSpec, type ServiceForm } from './service-form.ts';
+import { toSpec } from './form-to-spec.ts';
+import { EMPTY_FORM, nameFromImage, type ServiceForm } from './service-form.ts';
+import { UPDATE_PRESETS } from './update-presets.ts';
 
 const form = (part: Partial<ServiceForm>): ServiceForm => ({ ...EMPTY_FORM, image: 'nginx:alpine', ...part });
 
@@ -64,7 +67,7 @@ test('builds a valid spec from a fully filled form', () => {
       cpuReserved: '0,5',
       memoryReserved: '256M',
       memoryLimit: '1.5 GiB',
-      networks: ['front'],
+      networks: [{ name: 'front' }],
       mounts: [{ type: 'volume', source: 'data', target: '/data', readOnly: true }],
       secrets: [{ id: 's1', name: 'key', target: '' }],
       configs: [{ id: 'c1', name: 'conf', target: '/etc/conf' }],
@@ -75,7 +78,7 @@ test('builds a valid spec from a fully filled form', () => {
       command: '/bin/sh -c "echo \'hi\'"',
       args: '--a b',
       user: '1000',
-      update: 'careful',
+      ...UPDATE_PRESETS.careful,
       restart: 'on-failure',
       labels: 'team=shop\nbare',
     }),
@@ -102,6 +105,13 @@ describe('errors name the field', () => {
     [{ memoryLimit: '12 parsecs' }, 'memoryLimit', 'bytes'],
     [{ healthCommand: 'x', healthInterval: 'soon' }, 'healthInterval', 'duration'],
     [{ healthCommand: 'x', healthRetries: '-1' }, 'healthRetries', 'number'],
+    [{ updateRatio: '2' }, 'updateRatio', 'ratio'],
+    [{ ulimits: 'nofile=many' }, 'ulimits', 'ulimitLine'],
+    [{ sysctls: '=1' }, 'sysctls', 'pairLine'],
+    [{ logOptions: 'max-size=1m' }, 'logDriver', 'missing'],
+    [{ other: '{' }, 'other', 'json'],
+    [{ other: '{"task":null}' }, 'other', 'ownField'],
+    [{ other: '{"task":{"container":{"image":"x"}}}' }, 'other', 'ownField'],
     [{ env: 'A=1\nA=2' }, 'env', 'envTwice'],
     [{ env: 'no equals' }, 'env', 'envLine'],
     [{ labels: '=x' }, 'labels', 'labelLine'],
@@ -119,6 +129,8 @@ test.each([
   ['task.resources.limits.memoryBytes', 'memoryLimit'],
   ['task.resources.limits.nanoCpus', 'cpuLimit'],
   ['task.placement.constraints[0]', 'constraints'],
+  ['task.container.healthcheck.timeoutNs', 'healthTimeout'],
+  ['task.placement', 'constraints'],
   ['name', 'name'],
   ['elsewhere', undefined],
 ])('the path %s belongs to %s', (path, field) => {
@@ -127,7 +139,7 @@ test.each([
 
 test('a job has a schedule and no update policy, and other modes drop the schedule', () => {
   const job = form({ name: 'report', mode: 'job', schedule: '30 3 * * *', timeZone: 'Europe/Paris' });
-  const { spec } = toSpec({ ...job, update: 'careful' });
+  const { spec } = toSpec({ ...job, ...UPDATE_PRESETS.careful });
   expect(spec.mode.type).toBe('replicated-job');
   expect(spec.labels).toEqual({ 'skep.schedule': '30 3 * * *', 'skep.schedule.timezone': 'Europe/Paris' });
   expect(spec.update).toBeUndefined();

@@ -35,12 +35,15 @@ interface SessionResult {
 
 async function fetchSession(): Promise<SessionResult> {
   let bootstrap: Bootstrap | undefined;
+  // Both requests run concurrently. An error of `getMe` is ignored unless its response is needed.
+  const me = call('getMe');
+  me.catch(() => undefined);
   try {
     bootstrap = await call('getBootstrap');
     if (bootstrap.state === 'setup') {
       return { state: { kind: 'setup' }, bootstrap };
     }
-    return { state: { kind: 'signed-in', me: await call('getMe') }, bootstrap };
+    return { state: { kind: 'signed-in', me: await me }, bootstrap };
   } catch (error: unknown) {
     const code = error instanceof ApiError ? error.problem.code : 'internal';
     return { state: { kind: code === 'unauthenticated' ? 'signed-out' : 'unreachable' }, bootstrap };

@@ -45,7 +45,7 @@ export function SignInForm({ name = '', onDone }: { readonly name?: string; read
         onChange={setPassword}
       />
       <InlineProblem error={action.error} messages={{ unauthenticated: t('invalidCredentials') }} />
-      <Button type="submit" tone="primary" busy={action.isBusy} className="h-8! w-full">
+      <Button type="submit" tone="primary" busy={action.isBusy} className="h-9! w-full">
         {t('signIn')}
       </Button>
     </Form>

@@ -32,10 +32,13 @@ function FreshnessPill() {
   const t = useTranslations('shell.freshness');
   const format = useFormatter();
   const { freshness, asOfMs, lagMs } = useConnection();
-  const time = asOfMs === 0 ? '' : format.dateTime(asOfMs, { timeStyle: 'medium', hourCycle: 'h23' });
-  const text = t(freshness, { time, lag: format.number(lagMs / 1_000, { maximumFractionDigits: 1 }) });
+  // Without a first connection, there is no state whose time could be shown.
+  const key =
+    asOfMs === 0 && (freshness === 'reconnecting' || freshness === 'offline') ? 'neverConnected' : freshness;
+  const time = format.dateTime(asOfMs, { timeStyle: 'medium', hourCycle: 'h23' });
+  const text = t(key, { time, lag: format.number(lagMs / 1_000, { maximumFractionDigits: 1 }) });
   return (
-    <Tooltip text={t(`${freshness}Hint`, { time })}>
+    <Tooltip text={t(`${key}Hint`, { time })}>
       <span
         role="status"
         tabIndex={0}

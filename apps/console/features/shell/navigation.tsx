@@ -4,12 +4,12 @@ import clsx from 'clsx';
 import { PanelLeftClose, PanelLeftOpen } from 'lucide-react';
 import Link from 'next/link';
 import { usePathname } from 'next/navigation';
-import { memo, useMemo } from 'react';
+import { memo, useEffect, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { verdictOf, type Family } from '@skep/reasons';
 
-import { useCluster } from '../../live/live.tsx';
+import { useCluster, useIsLoaded } from '../../live/live.tsx';
 import { SIDEBAR_GROUPS } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
 import { sidebarEntries, type EntryKey, type SidebarEntry } from '../../navigation/sidebar.ts';
@@ -46,6 +46,21 @@ export function useEntries(): readonly SidebarEntry[] {
   return useMemo(() => sidebarEntries(permissions ?? []), [permissions]);
 }
 
+const PREFETCH_DELAY_MS = 2_000;
+
+/** Returns whether the links may prefetch their pages. That takes about 100 requests, so the current page loads first. */
+function useCanPrefetch(): boolean {
+  const isLoaded = useIsLoaded();
+  const [canPrefetch, setCanPrefetch] = useState(false);
+  useEffect(() => {
+    const timer = isLoaded ? setTimeout(() => setCanPrefetch(true), PREFETCH_DELAY_MS) : undefined;
+    return () => {
+      clearTimeout(timer);
+    };
+  }, [isLoaded]);
+  return canPrefetch;
+}
+
 export function Navigation() {
   return <SideBar badges={useBadges()} />;
 }
@@ -57,6 +72,7 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
   const entries = useEntries();
   const { navigation } = usePreferences();
   const isWide = useIsWide();
+  const canPrefetch = useCanPrefetch();
   const isRail = !isWide || navigation === 'rail';
   return (
     <nav
@@ -77,7 +93,7 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
         <Logo size={22} />
         <span className={clsx('text-md font-semibold tracking-[-0.01em]', isRail && 'sr-only')}>Skep</span>
       </Link>
-      <div className="flex-1 space-y-4 overflow-y-auto px-2 py-2">
+      <div className="flex-1 space-y-3 overflow-y-auto px-2 py-2">
         {SIDEBAR_GROUPS.map((group) => (
           <section key={group} aria-labelledby={`nav-${group}`}>
             <h2
@@ -95,6 +111,7 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
                     entry={entry}
                     isCurrent={entry.paths.includes(pathname)}
                     isRail={isRail}
+                    canPrefetch={canPrefetch}
                     badge={badges[entry.key]}
                   />
                 ))}
@@ -124,19 +141,21 @@ interface NavigationEntryProps {
   readonly entry: SidebarEntry;
   readonly isCurrent: boolean;
   readonly isRail: boolean;
+  readonly canPrefetch: boolean;
   readonly badge: Badge | undefined;
 }
 
-function NavigationEntry({ entry, isCurrent, isRail, badge }: NavigationEntryProps) {
+function NavigationEntry({ entry, isCurrent, isRail, canPrefetch, badge }: NavigationEntryProps) {
   const t = useTranslations();
   const Icon = entry.icon;
   const label = t(entry.label);
   const link = (
     <Link
       href={entry.href}
+      prefetch={canPrefetch ? 'auto' : false}
       aria-current={isCurrent ? 'page' : undefined}
       className={clsx(
-        'relative flex h-8 items-center gap-2.5 rounded-sm px-2 font-medium focus-visible:outline-offset-[-2px]',
+        'relative flex h-7 items-center gap-2.5 rounded-sm px-2 font-medium comfortable:h-8 focus-visible:outline-offset-[-2px]',
         isCurrent
           ? 'bg-raised text-text before:absolute before:inset-y-1.5 before:-left-2 before:w-0.5 before:rounded-full before:bg-accent'
           : 'text-muted hover:bg-raised hover:text-text',

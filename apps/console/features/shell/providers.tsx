@@ -9,18 +9,27 @@ import { INDEXES, LiveProvider, type Live } from '../../live/live.tsx';
 import { LiveStore } from '../../live/store.ts';
 import { StreamClient, type Socket, type SocketHandlers } from '../../live/stream-client.ts';
 import { useClickCapture } from '../../ui/browser/click-capture.ts';
+import { NavigateProvider } from '../../ui/browser/navigate.tsx';
 import { applyPreferences, preferences, resolveLocale } from '../../ui/browser/preferences.ts';
+import { isFilterFocused } from '../../ui/keyboard/filter-focus.ts';
+import { SessionProvider } from '../session/session.tsx';
 import { Boot } from './boot.tsx';
 
 /** WebSocket close code for an expired session. It equals the one in `SOCKET_CLOSE` of the contract. */
 const SIGNED_OUT = 4401;
 const HIDDEN_COMMIT_MS = 1_000;
+const FILTERING_COMMIT_MS = 400;
 const IDLE_AFTER_MS = 5 * 60_000;
 
-/** Commits once per frame, or once per second in a hidden tab, which gets no animation frames. */
+/**
+ * Commits once per frame, or once per second in a hidden tab, which gets no animation frames. Commits are also less
+ * frequent while a filter has the focus, because each one restarts the rendering of its results.
+ */
 function scheduleCommit(commit: () => void): void {
   if (document.hidden) {
     setTimeout(commit, HIDDEN_COMMIT_MS);
+  } else if (isFilterFocused()) {
+    setTimeout(commit, FILTERING_COMMIT_MS);
   } else {
     requestAnimationFrame(commit);
   }
@@ -118,7 +127,7 @@ function useTabVisibility({ client }: Live): void {
   }, [client]);
 }
 
-/** Provides the state that lives as long as the tab: the live store, the socket and the locale. */
+/** Provides the state that lives as long as the tab: the live store, the socket, the session and the locale. */
 export function Providers({ children }: { readonly children: ReactNode }) {
   const [live] = useState(createLive);
   useTabVisibility(live);
@@ -131,7 +140,12 @@ export function Providers({ children }: { readonly children: ReactNode }) {
   }, [live]);
   return (
     <LiveProvider live={live}>
-      <Localised fallback={<Boot />}>{children}</Localised>
+      {/* In this order, the session and the socket do not wait for the translations. */}
+      <SessionProvider>
+        <Localised fallback={<Boot />}>
+          <NavigateProvider>{children}</NavigateProvider>
+        </Localised>
+      </SessionProvider>
     </LiveProvider>
   );
 }

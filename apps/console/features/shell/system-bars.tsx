@@ -77,14 +77,14 @@ function useConnectionBar(): Bar | undefined {
   const format = useFormatter();
   const { freshness, asOfMs, managers, lagMs } = useConnection();
   if (freshness === 'offline') {
-    const time = asOfMs === 0 ? '–' : format.dateTime(asOfMs, { timeStyle: 'medium', hourCycle: 'h23' });
+    const time = format.dateTime(asOfMs, { timeStyle: 'medium', hourCycle: 'h23' });
     return {
       key: 'offline',
       tone: 'bad',
       role: 'status',
       text: (
         <>
-          {t('offline', { time })} <ManagerLinks managers={managers} />
+          {asOfMs === 0 ? t('neverConnected') : t('offline', { time })} <ManagerLinks managers={managers} />
         </>
       ),
     };

@@ -50,10 +50,30 @@ test('shows CPU throttling only if it occurred', () => {
   expect(keysWith([null, 0.1])).toEqual(['cpusUsed', 'cpusThrottled']);
 });
 
+test.each([
+  ['at the creation of a young service', { createdAtMs: 70_000, knownSinceMs: 180_000 }, 1],
+  ['with the range if an old service lacks data', { createdAtMs: -1e9, knownSinceMs: 180_000 }, 0],
+  ['with the range if the manager is too old to send the creation time', { knownSinceMs: 180_000 }, 0],
+  ['at the first value if the clocks differ', { createdAtMs: 200_000, knownSinceMs: 60_000 }, 1],
+  ['two steps before the end at the latest', { createdAtMs: 190_000, knownSinceMs: 180_000 }, 2],
+])('starts %s', (_name, times, skipped) => {
+  const avg = [null, null, null, 1];
+  const [chart] = chartsOf({ ...history, ...times, series: { cpusUsed: { avg, max: avg } } }, labels);
+  const values = avg.slice(skipped);
+  expect(chart?.data).toMatchObject({ fromMs: skipped * 60_000, lines: [{ avg: values, max: values }] });
+});
+
 test('gives each mark the glyph, color and link of its event', () => {
   expect(history.annotations.map((mark) => markOf(mark, mark.message))).toEqual([
-    { atMs: 1, glyph: '↺', tone: 'warn', text: 'back', href: '/service?name=web&tab=versions' },
-    { atMs: 2, glyph: '✕', tone: 'bad', text: 'killed', href: '/task?id=t1' },
-    { atMs: 3, glyph: '✕', tone: 'bad', text: 'gone' },
+    {
+      atMs: 1,
+      kind: 'rollback',
+      glyph: '↺',
+      tone: 'warn',
+      text: 'back',
+      href: '/service?name=web&tab=revisions',
+    },
+    { atMs: 2, kind: 'outOfMemory', glyph: '✕', tone: 'bad', text: 'killed', href: '/task?id=t1' },
+    { atMs: 3, kind: 'nodeDown', glyph: '▼', tone: 'bad', text: 'gone' },
   ]);
 });

@@ -1,7 +1,7 @@
 import type { UsageHistoryFigure, UsageHistoryView, UsageMark } from '@skep/contract';
 
 import { routes } from '../../navigation/routes.ts';
-import type { ChartData, ChartMark, ChartUnit } from '../../ui/charts/chart-model.ts';
+import type { ChartData, ChartMark, ChartUnit, MarkKind } from '../../ui/charts/chart-model.ts';
 
 type ChartName = 'cpu' | 'memory' | 'network' | 'diskTraffic' | 'disk';
 
@@ -27,17 +27,44 @@ interface Labels {
   readonly limit: string;
 }
 
-/** Returns the charts for which the history has data. */
+/** Returns the number of leading steps in which the target did not exist. Two steps remain, so the axis has a length. */
+function stepsBeforeCreation({
+  series,
+  fromMs,
+  stepMs,
+  createdAtMs = fromMs,
+  knownSinceMs = fromMs,
+}: UsageHistoryView): number {
+  const count = Object.values(series)[0]?.avg.length ?? 0;
+  return Math.max(
+    0,
+    Math.min(count - 2, Math.floor((Math.min(createdAtMs, knownSinceMs) - fromMs) / stepMs)),
+  );
+}
+
+/** Returns the charts for which the history has data. They start when the target was created, at the earliest. */
 export function chartsOf(
-  { series, reserved, limit, fromMs, stepMs }: UsageHistoryView,
+  history: UsageHistoryView,
   labels: Labels,
 ): readonly { readonly name: ChartName; readonly data: ChartData }[] {
+  const { series, reserved, limit, stepMs } = history;
+  const skipped = stepsBeforeCreation(history);
+  const fromMs = history.fromMs + skipped * stepMs;
   return CHARTS.flatMap(({ name, unit, figures, amount }) => {
     const lines = figures.flatMap((key) => {
       const samples = series[key];
       const isShown =
         key !== HIDDEN_IF_ZERO || samples?.max.some((value) => value !== null && value > 0) === true;
-      return samples === undefined || !isShown ? [] : [{ key, label: labels.figure(key), ...samples }];
+      return samples === undefined || !isShown
+        ? []
+        : [
+            {
+              key,
+              label: labels.figure(key),
+              avg: samples.avg.slice(skipped),
+              max: samples.max.slice(skipped),
+            },
+          ];
     });
     const bounds =
       amount === undefined
@@ -50,20 +77,26 @@ export function chartsOf(
   });
 }
 
-const FAILURE_ACTIONS: ReadonlySet<string> = new Set(['task.oom', 'task.failed', 'node.down']);
+/** All other events belong to updates. */
+const MARKS: Readonly<Record<string, { readonly kind: MarkKind; readonly glyph: string }>> = {
+  'task.oom': { kind: 'outOfMemory', glyph: '✕' },
+  'task.failed': { kind: 'taskFailed', glyph: '✕' },
+  'node.down': { kind: 'nodeDown', glyph: '▼' },
+  'rollout.rolled-back': { kind: 'rollback', glyph: '↺' },
+};
 
 /** Converts an event to a chart mark with the console's usual glyph. `text` is the localized description. */
 export function markOf({ atMs, action, severity, target }: UsageMark, text: string): ChartMark {
-  const glyph = FAILURE_ACTIONS.has(action) ? '✕' : action === 'rollout.rolled-back' ? '↺' : '▲';
   const tone = severity === 'error' ? 'bad' : severity === 'warning' ? 'warn' : 'go';
-  return { atMs, glyph, tone, text, href: hrefOf(target) };
+  const { kind, glyph } = MARKS[action] ?? { kind: tone === 'go' ? 'update' : 'updateProblem', glyph: '▲' };
+  return { atMs, kind, glyph, tone, text, href: hrefOf(target) };
 }
 
 /** Returns the link to a service's revisions, a task or a node. */
 function hrefOf({ kind, id, name }: NonNullable<UsageMark['target']> = { kind: '' }): string | undefined {
   switch (kind) {
     case 'service':
-      return name === undefined ? undefined : routes.service({ name, tab: 'versions' });
+      return name === undefined ? undefined : routes.service({ name, tab: 'revisions' });
     case 'task':
       return id === undefined ? undefined : routes.task({ id });
     case 'node':

@@ -15,6 +15,8 @@ import { useQueryState } from '../../ui/browser/query-state.ts';
 import type { ChartMark } from '../../ui/charts/chart-model.ts';
 import { Chart } from '../../ui/charts/chart.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
+import { ScrollStrip } from '../../ui/layout/scroll-strip.tsx';
 import { Empty, Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { chartsOf, markOf } from './chart-data.ts';
@@ -39,19 +41,33 @@ const POINTS = 240;
 interface UsageChartsProps {
   /** Object ids. Empty means the entire cluster. */
   readonly of: Pick<QueryOf<'getUsageHistory'>, 'node' | 'service' | 'task'>;
+  /** Shows only the CPU and memory usage of the last hour. */
+  readonly isCompact?: boolean;
 }
 
 /** Shows charts of usage history. The time range is a URL parameter. */
-export function UsageCharts({ of }: UsageChartsProps) {
+export function UsageCharts({ of, isCompact = false }: UsageChartsProps) {
   const t = useTranslations('usage');
   const [rangeParam, setRange] = useQueryState('range', '1h');
   const ranges = of.task === undefined ? RANGES : TASK_RANGES;
-  const range = ranges.find((each) => each === rangeParam) ?? '1h';
+  const range = ranges.find((each) => !isCompact && each === rangeParam) ?? '1h';
   const { data, error, reload } = usePolling(
     `${JSON.stringify(of)} ${range}`,
     (signal) => call('getUsageHistory', { query: { ...of, range, points: POINTS }, signal }),
     POLL_INTERVALS_MS[range],
   );
+  const charts =
+    data === undefined ? (
+      <Pending query={{ error, reload }} errorTitle={t('historyFailed')} rows={6} />
+    ) : (
+      <>
+        <InlineProblem error={error} />
+        <Charts history={data} range={range} isCompact={isCompact} />
+      </>
+    );
+  if (isCompact) {
+    return <div className="flex h-full flex-col gap-2">{charts}</div>;
+  }
   const names = {
     '1h': t('range1h'),
     '6h': t('range6h'),
@@ -61,28 +77,29 @@ export function UsageCharts({ of }: UsageChartsProps) {
   };
   return (
     <div className="space-y-4">
-      <div className="no-scrollbar overflow-x-auto">
-        <ViewSwitch
-          label={t('range')}
-          value={range}
-          options={ranges.map((value) => ({ value, label: names[value] }))}
-          onChange={setRange}
-        />
-      </div>
-      {data === undefined ? (
-        <Pending query={{ error, reload }} errorTitle={t('historyFailed')} />
-      ) : (
-        <>
-          <InlineProblem error={error} />
-          <Charts history={data} range={range} />
-        </>
-      )}
+      <ScrollStrip>
+        <div>
+          <ViewSwitch
+            label={t('range')}
+            value={range}
+            options={ranges.map((value) => ({ value, label: names[value] }))}
+            onChange={setRange}
+          />
+        </div>
+      </ScrollStrip>
+      {charts}
       {of.service === undefined ? null : <TaskTrends service={of.service} />}
     </div>
   );
 }
 
-function Charts({ history, range }: { readonly history: UsageHistoryView; readonly range: Range }) {
+interface ChartsProps {
+  readonly history: UsageHistoryView;
+  readonly range: Range;
+  readonly isCompact: boolean;
+}
+
+function Charts({ history, range, isCompact }: ChartsProps) {
   const t = useTranslations('usage');
   // Memoized separately from the marks, whose texts change with the nodes and every minute.
   const charts = useMemo(() => {
@@ -96,11 +113,12 @@ function Charts({ history, range }: { readonly history: UsageHistoryView; readon
       readBytesPerSecond: t('read'),
       writtenBytesPerSecond: t('written'),
     };
-    const isHost = history.target.kind === 'node' || history.target.kind === 'cluster';
+    const { kind } = history.target;
+    const limit = kind === 'task' ? t('limitLinePerTask') : t('limitLine');
     return chartsOf(history, {
       figure: (figure) => labels[figure] ?? figure,
-      reserved: t('reservedLine'),
-      limit: isHost ? t('capacityLine') : t('limitLine'),
+      reserved: kind === 'task' ? t('reservedLinePerTask') : t('reservedLine'),
+      limit: kind === 'node' || kind === 'cluster' ? t('capacityLine') : limit,
     });
   }, [history, t]);
   const marks = useMarks(history);
@@ -111,23 +129,39 @@ function Charts({ history, range }: { readonly history: UsageHistoryView; readon
     diskTraffic: t('diskTraffic'),
     disk: t('disk'),
   };
+  const render = ({ name, data }: (typeof charts)[number]) => (
+    <Chart
+      key={name}
+      title={titles[name]}
+      data={data}
+      marks={marks}
+      file={`${history.target.name || 'cluster'}-${name}-${range}`}
+    />
+  );
+  if (isCompact) {
+    return (
+      <div className="grid flex-1 grid-cols-1 gap-4 md:grid-cols-2">
+        {(['cpu', 'memory'] as const).map((name) => {
+          const chart = charts.find((each) => each.name === name);
+          return chart === undefined ? (
+            <Panel key={name} title={titles[name]}>
+              <p className="font-medium">{t('noHistory')}</p>
+              <p className="text-muted">{t('noHistoryText')}</p>
+            </Panel>
+          ) : (
+            render(chart)
+          );
+        })}
+      </div>
+    );
+  }
   return (
     <>
       {history.recommendation === undefined ? null : (
         <Recommendation name={history.target.name} proposal={history.recommendation} />
       )}
       {charts.length === 0 ? <Empty title={t('noHistory')}>{t('noHistoryText')}</Empty> : null}
-      <div className="grid items-start gap-4 lg:grid-cols-2">
-        {charts.map(({ name, data }) => (
-          <Chart
-            key={name}
-            title={titles[name]}
-            data={data}
-            marks={marks}
-            file={`${history.target.name || 'cluster'}-${name}-${range}`}
-          />
-        ))}
-      </div>
+      <div className="grid gap-4 lg:grid-cols-2">{charts.map(render)}</div>
     </>
   );
 }

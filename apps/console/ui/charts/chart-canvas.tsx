@@ -4,14 +4,22 @@ import { useEffect, useEffectEvent, useRef } from 'react';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 
-import { maxValue, isolatedSteps, shownBounds, axisMax } from './chart-model.ts';
+import {
+  CHART_PX,
+  PLOT_MARGINS,
+  isLabelUncut,
+  maxValue,
+  isolatedSteps,
+  shownBounds,
+  axisMax,
+} from './chart-model.ts';
 import type { ChartData } from './chart-model.ts';
 import { seriesStyle } from './series.tsx';
 
-/** The width of the y-axis labels. */
-const AXIS_PX = 64;
-const CHART_PX = 150;
-const FONT = '11px ui-sans-serif, system-ui, sans-serif';
+/** The distances between time ticks. Labels have no seconds, so closer ticks would repeat. */
+const TICK_STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880, 5760, 10_080, 20_160].map(
+  (minutes) => minutes * 60_000,
+);
 /** The sync key that gives all charts of a page the same crosshair. */
 const CURSOR_SYNC_KEY = 'page';
 
@@ -20,7 +28,8 @@ const NO_CROSSHAIR = { left: -10, top: -10 };
 
 interface ChartCanvasProps {
   readonly data: ChartData;
-  readonly formatValue: (value: number) => string;
+  /** `top` is the maximum of the axis. */
+  readonly formatValue: (value: number, top: number) => string;
   readonly formatTime: (atMs: number) => string;
   /** Reports the step under the crosshair, which another chart can also move. */
   readonly onStep: (step: number | undefined) => void;
@@ -95,6 +104,15 @@ function toColumns(data: ChartData): uPlot.AlignedData {
   ];
 }
 
+function timeLabels(plot: uPlot, ticks: number[], formatTime: (atMs: number) => string): (string | null)[] {
+  const { min = 0, max = 0 } = plot.scales['x'] ?? {};
+  const plotPx = plot.width - PLOT_MARGINS.left - PLOT_MARGINS.right;
+  return ticks.map((atMs) => {
+    const label = formatTime(atMs);
+    return isLabelUncut(label, ((max - atMs) / (max - min)) * plotPx) ? label : null;
+  });
+}
+
 interface PlotOptions extends Omit<ChartCanvasProps, 'data'> {
   readonly crosshair: typeof NO_CROSSHAIR;
 }
@@ -112,12 +130,13 @@ function optionsOf(
     maxValue([...data.lines.map(({ max }) => max), bounds.map(({ value }) => value)]),
     data.unit,
   );
-  const axis = { stroke: muted, font: FONT, ticks: { show: false } } as const;
+  const font = `11px ${getComputedStyle(host).fontFamily}`;
+  const axis = { stroke: muted, font, ticks: { show: false } } as const;
   return {
     width: host.clientWidth,
     height: CHART_PX,
     ms: 1,
-    padding: [8, 0, 0, 0],
+    padding: [PLOT_MARGINS.top, PLOT_MARGINS.right, 0, 0],
     legend: { show: false },
     cursor: {
       ...crosshair,
@@ -130,17 +149,19 @@ function optionsOf(
     axes: [
       {
         ...axis,
-        size: 24,
+        size: PLOT_MARGINS.bottom,
+        gap: 9,
+        incrs: TICK_STEPS_MS,
         space: 80,
         grid: { show: false },
-        values: (_plot, splits) => splits.map(formatTime),
+        values: (plot, splits) => timeLabels(plot, splits, formatTime),
       },
       {
         ...axis,
-        size: AXIS_PX,
+        size: PLOT_MARGINS.left,
         grid: { stroke: grid, width: 1 },
         splits: () => [0, top / 2, top],
-        values: (_plot, splits) => splits.map(formatValue),
+        values: (_plot, splits) => splits.map((value) => formatValue(value, top)),
       },
     ],
     series: [

@@ -2,6 +2,9 @@ import { expect, test } from 'vitest';
 
 import {
   maxValue,
+  isLabelUncut,
+  hidesPeak,
+  missingSpans,
   isolatedSteps,
   placeMarks,
   shownBounds,
@@ -14,14 +17,22 @@ import {
 } from './chart-model.ts';
 
 const line: ChartLine = { key: 'cpusUsed', label: 'CPU', avg: [1, null, 3], max: [2, null, 8] };
-const mark = (atMs: number): ChartMark => ({ atMs, glyph: '▲', tone: 'go', text: String(atMs) });
+const mark = (atMs: number): ChartMark => ({
+  atMs,
+  kind: 'update',
+  glyph: '▲',
+  tone: 'go',
+  text: String(atMs),
+});
 
 test('rounds the axis maximum up to a round number', () => {
-  expect([0, 0.07, 1, 3, 4.1, 7].map((highest) => axisMax(highest, 'cpus'))).toEqual([1, 0.1, 1, 4, 5, 10]);
+  expect([0, 0.07, 1, 3, 4.1, 7].map((highest) => axisMax(highest, 'cpus'))).toEqual([
+    0.001, 0.1, 1, 4, 5, 10,
+  ]);
   expect([300, 512, 513, 1_500].map((highest) => axisMax(highest * 2 ** 20, 'bytes') / 2 ** 20)).toEqual([
     512, 512, 1_024, 2_048,
   ]);
-  expect([0.2, 1, 3].map((highest) => axisMax(highest, 'bytesPerSecond'))).toEqual([2, 2, 4]);
+  expect([0, 1, 3].map((highest) => axisMax(highest, 'bytesPerSecond'))).toEqual([2, 2, 4]);
 });
 
 test('finds the maximum of lines with gaps, and 0 without values', () => {
@@ -44,11 +55,40 @@ test('finds isolated values between gaps', () => {
   expect(isolatedSteps([1, 2, null])).toEqual([]);
 });
 
+test.each([
+  ['1--1-1', ['1-3', '4-5']],
+  ['---11', ['0-3']],
+  ['11---', ['2-5']],
+  // The step of the creation, and samples that have not arrived yet.
+  ['-11--', []],
+])('finds the missing spans of %s', (pattern, spans) => {
+  const avg = Array.from(pattern, (step) => (step === '-' ? null : 0));
+  const lines = [
+    { ...line, avg: avg.map(() => null) },
+    { ...line, avg },
+  ];
+  const found = missingSpans({ lines, stepMs: 60_000 });
+  expect(found.map(({ first, end }) => `${String(first)}-${String(end)}`)).toEqual(spans);
+});
+
+test('omits a time label that the right edge would cut', () => {
+  expect([isLabelUncut('12:30', 0), isLabelUncut('12:30', 10), isLabelUncut('Dec 30, 12:30', 10)]).toEqual([
+    false,
+    true,
+    false,
+  ]);
+});
+
 test('groups nearby marks and omits marks outside the range', () => {
-  const placed = placeMarks([mark(52), mark(50), mark(90), mark(-1)], { fromMs: 0, untilMs: 100 }, 0.05);
+  const placed = placeMarks(
+    [mark(52), mark(50), mark(90), mark(-1), mark(109), mark(110)],
+    { fromMs: 0, untilMs: 100, stepMs: 10 },
+    0.05,
+  );
   expect(placed.map(({ position, marks }) => [position, marks.map(({ atMs }) => atMs)])).toEqual([
     [0.5, [50, 52]],
     [0.9, [90]],
+    [1, [109]],
   ]);
 });
 
@@ -70,4 +110,10 @@ test('exports gaps as empty CSV cells', () => {
       '',
     ].join('\r\n'),
   );
+});
+
+test('a line hides its peak if no step average comes close to it', () => {
+  expect(hidesPeak({ avg: [1, null, 3], max: [8, null, 3] })).toBe(true);
+  expect(hidesPeak({ avg: [1, null, 3], max: [2, null, 3.1] })).toBe(false);
+  expect(hidesPeak({ avg: [null], max: [null] })).toBe(false);
 });

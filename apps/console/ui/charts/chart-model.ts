@@ -16,7 +16,11 @@ interface ChartBound {
   readonly value: number;
 }
 
+/** The entries of the legend. */
+export type MarkKind = 'update' | 'updateProblem' | 'rollback' | 'taskFailed' | 'outOfMemory' | 'nodeDown';
+
 export interface ChartMark {
+  readonly kind: MarkKind;
   readonly atMs: number;
   readonly glyph: string;
   readonly tone: 'go' | 'warn' | 'bad';
@@ -33,6 +37,16 @@ export interface ChartData {
   readonly bounds: readonly ChartBound[];
 }
 
+/** The height of a chart, and the margins around its plot area, in pixels. */
+export const CHART_PX = 150;
+export const PLOT_MARGINS = { top: 8, right: 12, bottom: 24, left: 64 } as const;
+
+/** The lowest maximum of a CPU axis. */
+const CPUS_AXIS_MIN = 0.001;
+/** Samples reach every manager within this time. */
+const SAMPLE_LAG_MS = 120_000;
+/** A generous average for the font of the axes. */
+const CHARACTER_PX = 6.5;
 /** A bound above this multiple of the maximum would flatten the lines, so only the caption shows it. */
 const BOUND_RATIO_MAX = 4;
 const ROUND_FACTORS = [1, 2, 4, 5, 10] as const;
@@ -52,15 +66,15 @@ export function shownBounds({ lines, bounds }: Pick<ChartData, 'lines' | 'bounds
 
 /** Returns a round maximum for the y-axis. For bytes it is a power of two, so that the middle tick is one too. */
 export function axisMax(highest: number, unit: ChartUnit): number {
-  if (highest <= 0) {
-    return 1;
-  }
   if (unit !== 'cpus') {
     let top = 2;
     while (top < highest) {
       top *= 2;
     }
     return top;
+  }
+  if (highest <= CPUS_AXIS_MIN) {
+    return CPUS_AXIS_MIN;
   }
   const size = 10 ** Math.floor(Math.log10(highest));
   return size * (ROUND_FACTORS.find((each) => each * size >= highest) ?? 10);
@@ -70,6 +84,11 @@ interface Summary {
   readonly average: number;
   readonly peak: number;
   readonly peakAtMs: number;
+}
+
+/** Whether the peak is visibly above the drawn line, which shows the average of each step. */
+export function hidesPeak({ avg, max }: Pick<ChartLine, 'avg' | 'max'>): boolean {
+  return maxValue([max]) > maxValue([avg]) * 1.05;
 }
 
 /** Returns the average and peak of a line, or `undefined` if it has no values. */
@@ -96,6 +115,44 @@ export function isolatedSteps(values: Values): number[] {
   );
 }
 
+/** Consecutive steps without data. `end` is exclusive. */
+export interface Gap {
+  readonly first: number;
+  readonly end: number;
+}
+
+export function gapsOf(values: Values): Gap[] {
+  const gaps: { first: number; end: number }[] = [];
+  values.forEach((value, step) => {
+    const last = gaps.at(-1);
+    if (value === null && last?.end === step) {
+      last.end += 1;
+    } else if (value === null) {
+      gaps.push({ first: step, end: step + 1 });
+    }
+  });
+  return gaps;
+}
+
+/**
+ * Returns the spans in which no line has data. It omits the steps at the edges that are normally empty: the one in
+ * which the object was created, and the newest, whose samples are still on their way.
+ */
+export function missingSpans({ lines, stepMs }: Pick<ChartData, 'lines' | 'stepMs'>): Gap[] {
+  const anyLine = (lines[0]?.avg ?? []).map(
+    (_, step) => lines.map(({ avg }) => avg[step] ?? null).find((value) => value !== null) ?? null,
+  );
+  const pendingSteps = Math.max(1, SAMPLE_LAG_MS / stepMs);
+  return gapsOf(anyLine).filter(({ first, end }) =>
+    end === anyLine.length ? end - first > pendingSteps : end > 1,
+  );
+}
+
+/** Returns whether a centered time label fits, given the distance from its tick to the end of the plot area. */
+export function isLabelUncut(label: string, distancePx: number): boolean {
+  return (label.length * CHARACTER_PX) / 2 <= distancePx + PLOT_MARGINS.right;
+}
+
 interface PlacedMark {
   /** From 0 (left) to 1 (right). */
   readonly position: number;
@@ -103,19 +160,23 @@ interface PlacedMark {
   readonly marks: readonly ChartMark[];
 }
 
-/** Positions marks on the time axis. Overlapping marks are grouped at the position of the first. */
+/**
+ * Positions marks on the time axis. Overlapping marks are grouped at the position of the first. The axis ends at
+ * `untilMs`, the start of the last step, so the marks of that step are at its end.
+ */
 export function placeMarks(
   marks: readonly ChartMark[],
-  { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
+  { fromMs, untilMs, stepMs }: Pick<ChartData, 'fromMs' | 'stepMs'> & { readonly untilMs: number },
   minDistance: number,
 ): readonly PlacedMark[] {
   const placed: { position: number; marks: ChartMark[] }[] = [];
-  for (const mark of [...marks].sort((a, b) => a.atMs - b.atMs)) {
-    const position = (mark.atMs - fromMs) / Math.max(1, untilMs - fromMs);
+  const inRange = marks.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs + stepMs);
+  for (const mark of inRange.sort((a, b) => a.atMs - b.atMs)) {
+    const position = Math.min(1, (mark.atMs - fromMs) / Math.max(1, untilMs - fromMs));
     const last = placed.at(-1);
     if (last !== undefined && position - last.position < minDistance) {
       last.marks.push(mark);
-    } else if (position >= 0 && position <= 1) {
+    } else {
       placed.push({ position, marks: [mark] });
     }
   }

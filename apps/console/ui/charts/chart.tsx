@@ -8,10 +8,14 @@ import { useFormatter, useTranslations } from 'use-intl';
 import { download } from '../browser/download.ts';
 import { lazyNamed } from '../browser/lazy.tsx';
 import { Button } from '../controls/button.tsx';
-import { scaleBytes } from '../format/quantity.tsx';
+import { scaleBytes, useCpusParts, useDuration } from '../format/quantity.tsx';
 import { Panel } from '../layout/panel.tsx';
 import { Tooltip } from '../popups/tooltip.tsx';
 import {
+  CHART_PX,
+  PLOT_MARGINS,
+  hidesPeak,
+  missingSpans,
   placeMarks,
   summaryOf,
   formatMarks,
@@ -19,6 +23,7 @@ import {
   type ChartData,
   type ChartMark,
   type ChartUnit,
+  type Gap,
 } from './chart-model.ts';
 import { seriesStyle } from './series.tsx';
 
@@ -28,14 +33,17 @@ const ChartCanvas = lazyNamed(async () => (await import('./chart-canvas.tsx')).C
 const DAY_MS = 86_400_000;
 /** The width of a mark's touch target, as a share of the chart's width on a phone. */
 const MARK_SHARE = 0.08;
+/** The maximum number of missing spans whose times are listed. */
+const LISTED_SPANS_MAX = 3;
+const GAP_CLASS = 'border-x border-dashed border-muted/40 bg-muted/10';
 const MARK_TONES = { go: 'text-go', warn: 'text-warn', bad: 'text-bad' } as const;
 
-function useValueText(unit: ChartUnit): (value: number) => string {
+function useValueText(unit: ChartUnit): (value: number, axisTop?: number) => string {
   const format = useFormatter();
-  const t = useTranslations('common');
-  return (value) => {
+  const cpusParts = useCpusParts();
+  return (value, axisTop) => {
     if (unit === 'cpus') {
-      return `${format.number(value, { maximumFractionDigits: value < 1 ? 2 : 1 })} ${t('cpu')}`;
+      return cpusParts(value, axisTop).join(' ');
     }
     const scaled = scaleBytes(value);
     const number = format.number(scaled.value, { maximumFractionDigits: scaled.value < 10 ? 1 : 0 });
@@ -104,25 +112,33 @@ function Plot({ title, data, marks }: Omit<ChartProps, 'file'>) {
   const t = useTranslations('usage');
   const valueText = useValueText(data.unit);
   const timeText = useTimeText(data);
+  const duration = useDuration();
   const [step, setStep] = useState<number>();
   const summaries = data.lines.map((line) => {
     const summary = summaryOf(line, data);
+    const isTitle = line.label === title && data.lines.length === 1;
     return summary === undefined
       ? t('lineUnknown', { name: line.label })
-      : t('lineSummary', {
+      : t(isTitle ? 'onlyLineSummary' : 'lineSummary', {
           name: line.label,
           average: valueText(summary.average),
           peak: valueText(summary.peak),
           time: timeText(summary.peakAtMs),
         });
   });
-  const steps = data.lines[0]?.avg.length ?? 0;
+  const lastStep = Math.max(1, (data.lines[0]?.avg.length ?? 0) - 1);
+  const placed = placeMarks(marks, { ...data, untilMs: data.fromMs + lastStep * data.stepMs }, MARK_SHARE);
+  const gaps = missingSpans(data);
+  const gapTexts = useGapTexts(data, gaps);
   return (
-    <figure aria-label={[title, ...summaries].join('. ')} className="m-0">
-      <Marks data={data} marks={marks} untilMs={data.fromMs + Math.max(1, steps - 1) * data.stepMs} />
-      <Suspense fallback={<div className="h-[150px]" />}>
-        <ChartCanvas data={data} formatValue={valueText} formatTime={timeText} onStep={setStep} />
-      </Suspense>
+    <figure aria-label={[title, ...summaries, ...gapTexts].join('. ')} className="m-0">
+      <Marks data={data} placed={placed} />
+      <div className="relative">
+        <GapBands gaps={gaps} lastStep={lastStep} />
+        <Suspense fallback={<div style={{ height: CHART_PX }} />}>
+          <ChartCanvas data={data} formatValue={valueText} formatTime={timeText} onStep={setStep} />
+        </Suspense>
+      </div>
       <figcaption className="mt-2 flex flex-wrap gap-x-4 gap-y-1 text-xs text-muted figures">
         {data.lines.map((line, index) => {
           const value = step === undefined ? undefined : line.avg[step];
@@ -135,7 +151,9 @@ function Plot({ title, data, marks }: Omit<ChartProps, 'file'>) {
               />
               {step === undefined
                 ? summaries[index]
-                : `${line.label} ${value === undefined || value === null ? '–' : valueText(value)}`}
+                : value === undefined || value === null
+                  ? t('lineUnknown', { name: line.label })
+                  : `${line.label} ${valueText(value)}`}
             </span>
           );
         })}
@@ -148,23 +166,90 @@ function Plot({ title, data, marks }: Omit<ChartProps, 'file'>) {
             {bound.label} {valueText(bound.value)}
           </span>
         ))}
+        {gapTexts.map((text) => (
+          <span key={text} className="inline-flex items-center gap-1.5">
+            <span aria-hidden="true" className={clsx('size-3 shrink-0', GAP_CLASS)} />
+            {text}
+          </span>
+        ))}
+        {data.lines.some(hidesPeak) ? (
+          <span>{t('lineAverages', { duration: duration(data.stepMs) })}</span>
+        ) : null}
+        <MarkLegend placed={placed} />
         {step === undefined ? null : <span>{timeText(data.fromMs + step * data.stepMs)}</span>}
       </figcaption>
     </figure>
   );
 }
 
-/** Shows event annotations above the plot. */
-function Marks({ data, marks, untilMs }: Pick<ChartProps, 'data' | 'marks'> & { readonly untilMs: number }) {
+/** Returns the description of the missing spans, or nothing if there are none. */
+function useGapTexts(data: ChartData, gaps: readonly Gap[]): readonly string[] {
+  const t = useTranslations('usage');
   const timeText = useTimeText(data);
-  const placed = placeMarks(marks, { fromMs: data.fromMs, untilMs }, MARK_SHARE);
+  const at = (step: number) => timeText(data.fromMs + step * data.stepMs);
+  const spans = gaps
+    .slice(-LISTED_SPANS_MAX)
+    .map(({ first, end }) =>
+      end === data.lines[0]?.avg.length
+        ? t('gapSince', { from: at(first) })
+        : first === 0
+          ? t('gapBefore', { until: at(end) })
+          : t('gapBetween', { from: at(first), until: at(end) }),
+    );
+  return gaps.length === 0 ? [] : [t('gaps', { spans: spans.join(', '), more: gaps.length - spans.length })];
+}
+
+/** Shades each missing span, from the last value before it to the first value after it. */
+function GapBands({ gaps, lastStep }: { readonly gaps: readonly Gap[]; readonly lastStep: number }) {
+  const t = useTranslations('usage');
+  const percent = (steps: number) => `${String((Math.max(0, steps) / lastStep) * 100)}%`;
+  return (
+    <div aria-hidden="true" className="pointer-events-none absolute" style={PLOT_MARGINS}>
+      {gaps.map(({ first, end }) => (
+        <div
+          key={first}
+          className={clsx('@container absolute inset-y-0', GAP_CLASS)}
+          style={{ left: percent(first - 1), right: percent(lastStep - end) }}
+        >
+          <span className="mt-5 hidden text-center text-xs text-muted @min-[3.25rem]:block">
+            {t('noData')}
+          </span>
+        </div>
+      ))}
+    </div>
+  );
+}
+
+type PlacedMarks = ReturnType<typeof placeMarks>;
+
+/** Returns the mark that represents a group. */
+function worstOf(group: readonly ChartMark[]): ChartMark | undefined {
+  return group.find(({ tone }) => tone === 'bad') ?? group.find(({ tone }) => tone === 'warn') ?? group[0];
+}
+
+/** Explains the glyphs that the chart shows. */
+function MarkLegend({ placed }: { readonly placed: PlacedMarks }) {
+  const t = useTranslations('usage.marks');
+  const shown = placed.flatMap(({ marks }) => worstOf(marks) ?? []);
+  const entries = new Map(shown.map((mark) => [`${mark.kind} ${mark.tone}`, mark]));
+  return [...entries].map(([key, { kind, glyph, tone }]) => (
+    <span key={key} className="inline-flex items-center gap-1.5">
+      <span aria-hidden="true" className={MARK_TONES[tone]}>
+        {glyph}
+      </span>
+      {t(kind)}
+    </span>
+  ));
+}
+
+/** Shows event annotations above the plot. */
+function Marks({ data, placed }: { readonly data: ChartData; readonly placed: PlacedMarks }) {
+  const timeText = useTimeText(data);
   return placed.length === 0 ? null : (
-    // The margin matches the width of the y-axis labels.
-    <div className="relative ml-16 h-6">
+    <div className="relative h-6" style={{ marginLeft: PLOT_MARGINS.left, marginRight: PLOT_MARGINS.right }}>
       {placed.map(({ position, marks: group }) => {
         const text = formatMarks(group, timeText);
-        const worst =
-          group.find(({ tone }) => tone === 'bad') ?? group.find(({ tone }) => tone === 'warn') ?? group[0];
+        const worst = worstOf(group);
         const attributes = {
           'aria-label': text,
           className: clsx(
@@ -196,7 +281,7 @@ function ValueTable({ title, data }: Pick<ChartProps, 'title' | 'data'>) {
   const valueText = useValueText(data.unit);
   const timeText = useTimeText(data);
   const cell = (value: number | null | undefined) =>
-    value === null || value === undefined ? '–' : valueText(value);
+    value === null || value === undefined ? t('noData') : valueText(value);
   const steps = (data.lines[0]?.avg ?? []).map((_, step) => step).reverse();
   return (
     <div className="max-h-60 overflow-auto" tabIndex={0} role="region" aria-label={title}>

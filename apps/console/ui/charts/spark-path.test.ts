@@ -1,20 +1,30 @@
 import { expect, test } from 'vitest';
 
-import { sparkPath, sparkTop } from './spark-path.ts';
+import { firstKnownStep, sparkPaths, sparkTop } from './spark-path.ts';
 
-test('breaks the line at gaps', () => {
-  expect(sparkPath([0, 1, null, 2, null], 2)).toBe('M0 1.00h0L1 0.50M3 0.00h0');
+test('breaks the line and the area at gaps, and marks them', () => {
+  expect(sparkPaths([0, 1, null, 2], 2)).toEqual({
+    width: 4,
+    line: 'M0 1.00L0.5 1.00L1.5 0.50H2M3 0.00L3.5 0.00H4',
+    area: 'M0 1.00L0.5 1.00L1.5 0.50H2V1H0ZM3 0.00L3.5 0.00H4V1H3Z',
+    gaps: 'M2 0H3V1H2Z',
+  });
 });
 
-test('draws zero values on the baseline', () => {
-  expect(sparkPath([0, 0], 0)).toBe('M0 1.00h0L1 1.00');
-  expect(sparkPath([null], 0)).toBe('');
+test('draws a single value across the width, without a gap for the current step', () => {
+  expect(sparkPaths([1, null], 2)).toMatchObject({ width: 1, line: 'M0 0.50L0.5 0.50H1', gaps: '' });
+});
+
+test('draws zero values on the baseline, and missing values not at all', () => {
+  expect(sparkPaths([0], 0).line).toBe('M0 1.00L0.5 1.00H1');
+  expect(sparkPaths([null, null], 0)).toMatchObject({ line: '', area: '', gaps: 'M0 0H1V1H0Z' });
+});
+
+test('starts at the first value of any line', () => {
+  expect(firstKnownStep([[null, null, 1], [null, 0, 1], [null]])).toBe(1);
+  expect(firstKnownStep([[null]])).toBe(0);
 });
 
 test('scales to the given maximum, or leaves headroom above the values', () => {
-  const heightOf = (values: readonly (number | null)[], max?: number) =>
-    sparkPath(values, sparkTop(values, max)).match(/[\d.]+(?=h0)/)?.[0];
-  expect([heightOf([1], 8), heightOf([4], 8)]).toEqual(['0.88', '0.50']);
-  expect([heightOf([1, null]), heightOf([4])]).toEqual(['0.33', '0.33']);
-  expect(sparkTop([], undefined)).toBe(0);
+  expect([sparkTop([1], 8), sparkTop([4, null], undefined), sparkTop([], undefined)]).toEqual([8, 6, 0]);
 });

@@ -64,6 +64,16 @@ export function CopyButton({ text, label, className }: CopyButtonProps) {
   );
 }
 
+/** Shows an ID on one line with a button that copies all of it. */
+export function CopyId({ id, shown = id }: { readonly id: string; readonly shown?: string }) {
+  return (
+    <span className="flex items-center">
+      <code className="truncate">{shown}</code>
+      <CopyButton text={id} className="-my-1.5 shrink-0" />
+    </span>
+  );
+}
+
 interface CopyFieldProps {
   readonly label: string;
   /** The text to copy. */
@@ -78,11 +88,9 @@ export function CopyField({ label, text, shown, hasVisibleLabel = false }: CopyF
   const field = (
     <div className="flex items-start gap-1 rounded-sm border border-line bg-bg py-1 pr-1 pl-3">
       <code
-        // A long command scrolls horizontally, so it must be focusable.
-        tabIndex={0}
         role="group"
         aria-label={label}
-        className="min-w-0 flex-1 self-center overflow-x-auto py-1 leading-5 whitespace-pre"
+        className="min-w-0 flex-1 self-center py-1 leading-5 wrap-anywhere whitespace-pre-wrap"
       >
         {shown ?? text}
       </code>

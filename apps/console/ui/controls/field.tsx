@@ -140,7 +140,7 @@ export function TextAreaField({ rows = 6, example, value, onChange, ...field }: 
           rows={rows}
           value={value}
           onChange={(event) => onChange(event.target.value)}
-          className={clsx(CONTROL, 'resize-y py-1.5 font-mono text-code')}
+          className={clsx(CONTROL, 'block resize-y py-1.5 font-mono text-code')}
         />
       )}
     </Field>
@@ -148,7 +148,7 @@ export function TextAreaField({ rows = 6, example, value, onChange, ...field }: 
 }
 
 export function Select({ className, ...rest }: SelectHTMLAttributes<HTMLSelectElement>) {
-  return <select {...rest} data-control="" className={clsx(CONTROL, 'h-8 pr-6', className)} />;
+  return <select {...rest} data-control="" className={clsx(CONTROL, 'select-arrow h-8 pr-6', className)} />;
 }
 
 interface CheckboxProps {
@@ -202,7 +202,7 @@ interface StepperFieldProps extends Omit<FieldProps, 'children'> {
   readonly moreLabel: string;
 }
 
-/** Shows a labelled number input with decrement and increment buttons. */
+/** Shows a labelled number input with decrement and increment buttons. The arrow keys do the same. */
 export function StepperField(props: StepperFieldProps) {
   const { value, onChange, min = 0, max = 100_000, lessLabel, moreLabel, ...field } = props;
   const clamp = (next: number) =>
@@ -216,7 +216,7 @@ export function StepperField(props: StepperFieldProps) {
   const step = 'flex w-8 items-center justify-center text-muted hover:bg-raised hover:text-text';
   return (
     <Field {...field}>
-      {({ id }) => (
+      {(control) => (
         <div className="inline-flex h-8 overflow-hidden rounded-sm border border-control/70 bg-bg focus-within:border-accent">
           <button
             type="button"
@@ -228,7 +228,7 @@ export function StepperField(props: StepperFieldProps) {
             <Minus size={14} />
           </button>
           <input
-            id={id}
+            {...control}
             inputMode="numeric"
             value={typed ?? String(value)}
             onChange={(event) => {
@@ -236,6 +236,12 @@ export function StepperField(props: StepperFieldProps) {
               setTyped(digits);
               if (digits !== '') {
                 onChange(clamp(Number(digits)));
+              }
+            }}
+            onKeyDown={(event) => {
+              if (event.key === 'ArrowUp' || event.key === 'ArrowDown') {
+                event.preventDefault();
+                stepTo(value + (event.key === 'ArrowUp' ? 1 : -1));
               }
             }}
             onBlur={() => {

@@ -15,6 +15,8 @@ export function Form({ canSubmit = true, onSubmit, ...form }: FormProps) {
       {...form}
       onSubmit={(event) => {
         event.preventDefault();
+        // React passes the event from a dialog to the form that opened it.
+        event.stopPropagation();
         if (canSubmit) {
           onSubmit();
         }

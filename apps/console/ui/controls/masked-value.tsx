@@ -7,7 +7,9 @@ import { useTranslations } from 'use-intl';
 import { IconButton } from './button.tsx';
 import { MASK, Masked } from './masked.tsx';
 
-const SECRET_LIKE = /pass|secret|token|key|credential|private/i;
+export const HIDDEN_VALUE = '••••••••';
+
+export const isSecretName = (name: string): boolean => /pass|secret|token|key|credential|private/i.test(name);
 
 /** Shows a value. If its name suggests a secret, it is masked until the user reveals it. */
 export function MaskedValue({ name, value }: { readonly name: string; readonly value: string }) {
@@ -16,12 +18,12 @@ export function MaskedValue({ name, value }: { readonly name: string; readonly v
   if (value === MASK) {
     return <Masked />;
   }
-  if (!SECRET_LIKE.test(name)) {
+  if (!isSecretName(name)) {
     return <code className="break-all">{value}</code>;
   }
   return (
     <span className="inline-flex items-center gap-1">
-      <code className="break-all">{isShown ? value : '••••••••'}</code>
+      <code className="break-all">{isShown ? value : HIDDEN_VALUE}</code>
       <IconButton
         label={isShown ? t('hideValue', { name }) : t('showValue', { name })}
         className="-my-1"

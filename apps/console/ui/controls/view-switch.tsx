@@ -27,8 +27,10 @@ export function ViewSwitch<T extends string>({ label, value, options, onChange }
             onChange(option.value);
           }}
           className={clsx(
-            'inline-flex h-7 items-center px-2.5 text-sm font-medium whitespace-nowrap transition-colors duration-[120ms] focus-visible:outline-offset-[-2px] comfortable:h-8',
-            option.value === value ? 'bg-raised text-text' : 'bg-surface text-muted hover:text-text',
+            'inline-flex h-7 items-center border-b-2 px-2.5 pt-0.5 text-sm font-medium whitespace-nowrap transition-colors duration-[120ms] focus-visible:outline-offset-[-2px] comfortable:h-8',
+            option.value === value
+              ? 'border-accent bg-raised text-text'
+              : 'border-transparent bg-surface text-muted hover:text-text',
           )}
         >
           {option.label}

@@ -11,7 +11,7 @@ import { Form } from '../controls/form.tsx';
 import { InlineProblem } from '../status/problem.tsx';
 import { Dialog, type DialogProps } from './dialog.tsx';
 
-interface SharedProps extends Pick<DialogProps, 'title' | 'description' | 'width' | 'isModal'> {
+interface SharedProps extends Pick<DialogProps, 'title' | 'description' | 'width' | 'isModal' | 'isDirty'> {
   /** The label of the confirm button. */
   readonly confirm: string;
   readonly cancel?: string | undefined;
@@ -22,7 +22,7 @@ interface SharedProps extends Pick<DialogProps, 'title' | 'description' | 'width
   readonly children?: ReactNode;
 }
 
-interface ConfirmDialogProps extends SharedProps {
+interface ConfirmDialogProps extends SharedProps, Pick<DialogProps, 'isSubmitted'> {
   readonly busy?: boolean;
   /** A click handler, or the id of the form that the confirm button submits. */
   readonly onConfirm: (() => void) | { readonly form: string };
@@ -71,7 +71,12 @@ export function ActionDialog(props: ActionDialogProps) {
   const [typed, setTyped] = useState('');
   const blocked =
     dialog.blocked ?? (typeName === undefined || typed === typeName ? undefined : t('nameRequired'));
-  const run = () => void action.run();
+  const [isSent, setSent] = useState(false);
+  const run = () => {
+    setSent(true);
+    void action.run();
+  };
+  const body = { className: 'space-y-4', onChange: () => setSent(false) };
   const content = (
     <>
       {children}
@@ -79,6 +84,7 @@ export function ActionDialog(props: ActionDialogProps) {
         <TextField
           label={t.rich('typeToConfirm', { name: typeName, code: (chunks) => <code>{chunks}</code> })}
           mono
+          data-confirmation=""
           value={typed}
           onChange={setTyped}
         />
@@ -92,13 +98,19 @@ export function ActionDialog(props: ActionDialogProps) {
     </>
   );
   return (
-    <ConfirmDialog {...dialog} busy={action.isBusy} blocked={blocked} onConfirm={isForm ? { form } : run}>
+    <ConfirmDialog
+      {...dialog}
+      isSubmitted={isSent && action.error === undefined}
+      busy={action.isBusy}
+      blocked={blocked}
+      onConfirm={isForm ? { form } : run}
+    >
       {isForm ? (
-        <Form id={form} className="space-y-4" canSubmit={blocked === undefined} onSubmit={run}>
+        <Form id={form} {...body} canSubmit={blocked === undefined} onSubmit={run}>
           {content}
         </Form>
       ) : (
-        <div className="space-y-4">{content}</div>
+        <div {...body}>{content}</div>
       )}
     </ConfirmDialog>
   );

@@ -6,6 +6,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import { useNow } from '../../live/clock.ts';
 import { usePreferences } from '../browser/preferences.ts';
 import { Tooltip } from '../popups/tooltip.tsx';
+import { scaleCpus, scaleShare } from './small-amounts.ts';
 import { dayParts } from './wall-time.ts';
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
@@ -51,13 +52,34 @@ export function Bytes({
   );
 }
 
-export function Cpus({ nanos }: { readonly nanos: number }) {
+/** Returns a function that formats a number of CPUs as a number and a unit. See {@link scaleCpus}. */
+export function useCpusParts(): (
+  cpus: number,
+  reference?: number,
+) => readonly [number: string, unit: string] {
   const format = useFormatter();
   const t = useTranslations('common');
+  return (cpus, reference) => {
+    const { prefix, value, unit, digits } = scaleCpus(cpus, reference);
+    return [prefix + format.number(value, { maximumFractionDigits: digits }), t(unit)];
+  };
+}
+
+/** Returns a function that formats a fraction in whole percent, and a small one as `<1%`. */
+export function usePercentText(): (share: number) => string {
+  const format = useFormatter();
+  return (share) => {
+    const { prefix, value } = scaleShare(share);
+    return prefix + format.number(value, { style: 'percent', maximumFractionDigits: 0 });
+  };
+}
+
+export function Cpus({ nanos }: { readonly nanos: number }) {
+  const [number, unit] = useCpusParts()(nanos / 1e9);
   return (
     <span className="whitespace-nowrap figures">
-      {format.number(nanos / 1e9, { maximumFractionDigits: 2 })}
-      <span className="text-muted">{` ${t('cpu')}`}</span>
+      {number}
+      <span className="text-muted">{` ${unit}`}</span>
     </span>
   );
 }
@@ -139,15 +161,15 @@ export function RelTime({ atMs }: { readonly atMs: number }) {
   const format = useFormatter();
   const { time } = usePreferences();
   const t = useTranslations('common');
-  const ageSecond = useNow(1_000);
-  const ageMinute = useNow(30_000);
+  // An older time shows no seconds, so it does not rerender every second.
+  const isRecent = useNow(30_000) - atMs < 2 * MINUTE_MS;
+  const ageMs = useNow(isRecent ? 1_000 : 30_000) - atMs;
   const duration = useDuration();
-  if (atMs === 0) {
-    return <Fragment>{t('never')}</Fragment>;
+  // Reproducible images have the epoch as their date, and Go's zero time is before it.
+  if (atMs <= 0) {
+    return <Fragment>{t('unknownTime')}</Fragment>;
   }
   const full = format.dateTime(atMs, { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' });
-  const fresh = ageSecond - atMs;
-  const ageMs = fresh < 120_000 ? fresh : Math.max(120_000, ageMinute - atMs);
   const text =
     time === 'relative'
       ? ageMs < 5_000

@@ -15,7 +15,7 @@ function endTyping(): void {
   typedAtMs = Number.NEGATIVE_INFINITY;
 }
 
-function isTextField(target: HTMLElement): boolean {
+export function isTextField(target: HTMLElement): boolean {
   return (
     target.isContentEditable ||
     target.matches('input:not([type=checkbox]):not([type=radio]), textarea, select')

@@ -6,6 +6,8 @@ import Link from 'next/link';
 import { useEffect, useRef, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { ScrollStrip } from './scroll-strip.tsx';
+
 export interface Crumb {
   readonly label: string;
   readonly href: string;
@@ -39,7 +41,7 @@ export function Page(props: PageProps) {
   }, []);
   return (
     <div className={clsx('flex min-h-full flex-col', width === 'reading' && 'max-w-[1280px]')}>
-      <header className="px-4 pt-4 pb-3 sm:px-6">
+      <header className="px-4 pt-3 pb-3 sm:px-6 sm:pt-4">
         {crumbs.length === 0 ? null : (
           <nav aria-label={t('breadcrumb')} className="mb-1 flex items-center gap-1 text-xs text-muted">
             {crumbs.map((crumb, at) => (
@@ -56,7 +58,7 @@ export function Page(props: PageProps) {
             ))}
           </nav>
         )}
-        <div className="flex min-h-8 flex-wrap items-center gap-x-4 gap-y-2">
+        <div className="flex min-h-8 flex-wrap items-center justify-between gap-x-4 gap-y-2">
           <h1
             ref={h1}
             tabIndex={-1}
@@ -65,7 +67,8 @@ export function Page(props: PageProps) {
             {heading ?? title}
           </h1>
           {aside}
-          <div className="flex flex-1 flex-wrap items-center justify-end gap-2 max-sm:justify-start max-sm:basis-full">
+          {/* On a phone, the actions stay next to the title if they fit. If they wrap, they fill each line. */}
+          <div className="flex flex-wrap items-center justify-end gap-2 max-sm:*:grow max-sm:empty:hidden sm:flex-1">
             {actions}
           </div>
         </div>
@@ -95,7 +98,7 @@ export interface Tab {
   readonly count?: number;
 }
 
-/** Shows the tabs of a detail page. They are links, because each has a URL. */
+/** Shows the tabs of a detail page. They are links, so each has a URL and a history entry. */
 export function Tabs({
   tabs,
   current,
@@ -105,40 +108,30 @@ export function Tabs({
   readonly current: string;
   readonly label: string;
 }) {
-  const nav = useRef<HTMLElement>(null);
-  useEffect(() => {
-    const tab = nav.current?.querySelector<HTMLElement>('[aria-current]');
-    // `scrollIntoView` would also scroll the page.
-    if (nav.current !== null && tab !== null && tab !== undefined) {
-      nav.current.scrollLeft = tab.offsetLeft - (nav.current.clientWidth - tab.offsetWidth) / 2;
-    }
-  }, [current]);
   return (
-    <nav
-      ref={nav}
-      aria-label={label}
-      className="no-scrollbar relative flex gap-1 overflow-x-auto border-b border-line px-3 sm:px-5"
-    >
-      {tabs.map((tab) => (
-        <Link
-          key={tab.key}
-          href={tab.href}
-          prefetch={false}
-          replace
-          scroll={false}
-          aria-current={tab.key === current ? 'page' : undefined}
-          className={clsx(
-            '-mb-px inline-flex h-9 items-center gap-1.5 border-b-2 px-2 font-medium whitespace-nowrap focus-visible:outline-offset-[-2px]',
-            tab.key === current
-              ? 'border-accent text-text'
-              : 'border-transparent text-muted hover:border-line hover:text-text',
-          )}
-        >
-          {tab.label}
-          {tab.count === undefined ? null : <span className="text-xs text-muted figures">{tab.count}</span>}
-        </Link>
-      ))}
-    </nav>
+    // The negative margin merges the border with that of a table directly below.
+    <ScrollStrip className="-mb-px border-b border-line">
+      <nav aria-label={label} className="-mb-px flex gap-1 px-3 sm:px-5">
+        {tabs.map((tab) => (
+          <Link
+            key={tab.key}
+            href={tab.href}
+            prefetch={false}
+            scroll={false}
+            aria-current={tab.key === current ? 'page' : undefined}
+            className={clsx(
+              'inline-flex h-9 items-center gap-1.5 border-b-2 px-2 font-medium whitespace-nowrap focus-visible:outline-offset-[-2px]',
+              tab.key === current
+                ? 'border-accent text-text'
+                : 'border-transparent text-muted hover:border-line hover:text-text',
+            )}
+          >
+            {tab.label}
+            {tab.count === undefined ? null : <span className="text-xs text-muted figures">{tab.count}</span>}
+          </Link>
+        ))}
+      </nav>
+    </ScrollStrip>
   );
 }
 

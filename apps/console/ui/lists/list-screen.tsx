@@ -16,7 +16,7 @@ interface ListScreenProps extends FilterBarProps {
 
 /** Shows a filterable list with its loading, empty and no-match states. */
 export function ListScreen({ isLoaded = true, empty, note, children, ...bar }: ListScreenProps) {
-  const { total, shown, filter, setFilter } = bar.list;
+  const { total, shown, applied, setFilter } = bar.list;
   if (!isLoaded) {
     return <Loading />;
   }
@@ -27,7 +27,7 @@ export function ListScreen({ isLoaded = true, empty, note, children, ...bar }: L
     <>
       <FilterBar {...bar} />
       {note}
-      {shown.length === 0 ? <NoMatch filter={filter} onClear={() => setFilter('')} /> : children}
+      {shown.length === 0 ? <NoMatch filter={applied} onClear={() => setFilter('')} /> : children}
     </>
   );
 }

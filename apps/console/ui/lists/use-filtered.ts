@@ -5,12 +5,15 @@ import { useMemo } from 'react';
 import { useQueryState } from '../browser/query-state.ts';
 import { chipsOf, countFieldValues, type Chip } from './chips.ts';
 import { matchesFilter, parseFilter, type FilterFields } from './filter.ts';
+import { useAppliedFilter } from './use-applied-filter.ts';
 
 export interface Filtered<T> {
   /** The number of rows before filtering. */
   readonly total: number;
   readonly shown: readonly T[];
   readonly filter: string;
+  /** The filter that `shown` reflects. It follows `filter` with a delay while the user types. */
+  readonly applied: string;
   readonly setFilter: (text: string) => void;
   readonly chips?: readonly Chip[];
   /** The source of the filter's suggestions. */
@@ -41,16 +44,17 @@ export function useFiltered<T extends object>(
   chipKeys: readonly string[],
 ): Filtered<T> {
   const [filter, setFilter] = useQueryState('q');
+  const applied = useAppliedFilter(filter);
   const cachedFieldsOf = useMemo(() => memoizeByRow(fieldsOf), [fieldsOf]);
   const fields = useMemo(() => rows.map((row) => cachedFieldsOf(row)), [rows, cachedFieldsOf]);
   const counts = useMemo(() => countFieldValues(fields, chipKeys), [fields, chipKeys]);
   const total = rows.length;
   const chips = useMemo(() => chipsOf(counts, filter, total), [counts, filter, total]);
   const shown = useMemo(() => {
-    const terms = parseFilter(filter);
+    const terms = parseFilter(applied);
     return rows.filter((row) => matchesFilter(terms, cachedFieldsOf(row), counts));
-  }, [rows, cachedFieldsOf, counts, filter]);
-  return { total, shown, filter, setFilter, chips, fields };
+  }, [rows, cachedFieldsOf, counts, applied]);
+  return { total, shown, filter, applied, setFilter, chips, fields };
 }
 
 /**
@@ -59,9 +63,10 @@ export function useFiltered<T extends object>(
  */
 export function useTextFilter<T>(rows: readonly T[], fieldsOf: (row: T) => FilterFields): Filtered<T> {
   const [filter, setFilter] = useQueryState('q');
+  const applied = useAppliedFilter(filter);
   const shown = useMemo(() => {
-    const terms = parseFilter(filter);
+    const terms = parseFilter(applied);
     return rows.filter((row) => matchesFilter(terms, fieldsOf(row)));
-  }, [rows, fieldsOf, filter]);
-  return { total: rows.length, shown, filter, setFilter };
+  }, [rows, fieldsOf, applied]);
+  return { total: rows.length, shown, filter, applied, setFilter };
 }

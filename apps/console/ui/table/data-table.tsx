@@ -3,15 +3,25 @@
 import clsx from 'clsx';
 import { ArrowDown, ArrowUp } from 'lucide-react';
 import { useRouter } from 'next/navigation';
-import { Fragment, memo, useMemo, useRef, useState, type KeyboardEvent, type ReactNode } from 'react';
+import {
+  Fragment,
+  memo,
+  useCallback,
+  useLayoutEffect,
+  useMemo,
+  useRef,
+  useState,
+  type KeyboardEvent,
+  type ReactNode,
+} from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useIsPhone } from '../browser/media.ts';
 import { useQueryState } from '../browser/query-state.ts';
-import { isInSequence } from '../keyboard/keyboard.ts';
+import { isInSequence, isTextField, useShortcuts } from '../keyboard/keyboard.ts';
 import { useFrozenOrder } from './frozen-order.ts';
 import { PhoneList } from './phone-list.tsx';
-import { useRowWindow } from './row-window.ts';
+import { ROW_PX, pulseClass, useRowWindow } from './row-window.ts';
 import { extendSelection, toggleSelection, type Selection } from './selection.ts';
 
 export interface Column<T> {
@@ -57,7 +67,6 @@ const START = 'pl-[var(--edge,1.5rem)]';
 const END = 'pr-[var(--edge,1.5rem)]';
 /** The minimum width of a flexible column, so that names stay readable. */
 const FLEX_MIN_PX = 180;
-const ROW_PX = 32;
 const NOTE_PX = 24;
 
 const collator = new Intl.Collator(undefined, { numeric: true });
@@ -136,6 +145,17 @@ function adjacentRow(row: Element, step: number): HTMLElement | undefined {
   return undefined;
 }
 
+/** Returns whether a key press is the row's. A link or button in the row keeps only the keys that activate it. */
+function isForRow(event: KeyboardEvent<HTMLTableRowElement>): boolean {
+  const { target, currentTarget: row, key } = event;
+  if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || isInSequence(event)) {
+    return false;
+  }
+  // React also delivers the events of the row's menus and dialogs, which are not in it.
+  const isOnControl = target instanceof HTMLElement && row.contains(target) && !isTextField(target);
+  return target === row || (isOnControl && key !== 'Enter' && key !== ' ');
+}
+
 function NoteRow({ span, children }: { readonly span: number; readonly children: ReactNode }) {
   return (
     <tr className="h-6 border-b border-line/60 align-top">
@@ -147,8 +167,30 @@ function NoteRow({ span, children }: { readonly span: number; readonly children:
   );
 }
 
-/** Shared props instead of a component, which would rerender in every row whenever any row changes. */
 const SELECT_BOX = { type: 'checkbox', className: 'size-4 align-middle accent-accent' } as const;
+
+interface RowCheckboxProps {
+  readonly rowKey: string;
+  readonly label: string;
+  readonly isChecked: boolean;
+  readonly onSelect: (key: string, isRange: boolean) => void;
+}
+
+/** Memoized, because React rewrites the attributes of an input on every render. */
+const RowCheckbox = memo(function RowCheckbox({ rowKey, label, isChecked, onSelect }: RowCheckboxProps) {
+  return (
+    <input
+      {...SELECT_BOX}
+      // Space selects the row, so its checkbox is not a tab stop.
+      tabIndex={-1}
+      aria-label={label}
+      checked={isChecked}
+      onChange={(event) => {
+        onSelect(rowKey, (event.nativeEvent as MouseEvent).shiftKey);
+      }}
+    />
+  );
+});
 
 function Grid<T>(props: GridProps<T>) {
   const { label, columns, rows, rowKey, rowHref, note, actions, keys, sort, onSort, isDim, selection } =
@@ -164,6 +206,16 @@ function Grid<T>(props: GridProps<T>) {
   const anchor = useRef<string>(undefined);
   const firstKey = rows[0] === undefined ? undefined : rowKey(rows[0]);
   const activeKey = rows.some((row) => rowKey(row) === active) ? active : firstKey;
+
+  // `j` and `k` enter the table from anywhere on the page. A focused row handles them first.
+  const enter = () => {
+    const table = body.current;
+    const row = table?.querySelector('tr[tabindex="0"]') ?? table?.querySelector('tr[data-row]');
+    if (row instanceof HTMLElement) {
+      row.focus();
+    }
+  };
+  useShortcuts({ j: enter, k: enter });
 
   const move = (event: KeyboardEvent<HTMLTableRowElement>, step: number) => {
     event.preventDefault();
@@ -193,9 +245,14 @@ function Grid<T>(props: GridProps<T>) {
     anchor.current = key;
   };
 
+  const latestSelect = useRef(select);
+  useLayoutEffect(() => {
+    latestSelect.current = select;
+  });
+  const onSelect = useCallback((key: string, isRange: boolean) => latestSelect.current(key, isRange), []);
+
   const onKey = (event: KeyboardEvent<HTMLTableRowElement>, row: T) => {
-    const isForPage = event.ctrlKey || event.metaKey || event.altKey || isInSequence(event);
-    if (event.target !== event.currentTarget || isForPage) {
+    if (!isForRow(event)) {
       return;
     }
     if (event.key === 'j' || event.key === 'ArrowDown') {
@@ -251,7 +308,7 @@ function Grid<T>(props: GridProps<T>) {
             )}
           </tr>
         </thead>
-        <tbody>
+        <tbody className={pulseClass(rows.length)}>
           {visible.before > 0 ? <tr aria-hidden="true" style={{ height: visible.before }} /> : null}
           {rows.slice(visible.from, visible.to).map((row, index) => {
             const key = rowKey(row);
@@ -278,15 +335,11 @@ function Grid<T>(props: GridProps<T>) {
                 >
                   {selection === undefined ? null : (
                     <td className={clsx('w-8 py-0', START)}>
-                      {/* Space selects the row, so its checkbox is not a tab stop. */}
-                      <input
-                        {...SELECT_BOX}
-                        tabIndex={-1}
-                        aria-label={selection.labelOf(row)}
-                        checked={selection.selected.has(key)}
-                        onChange={(event) => {
-                          select(key, (event.nativeEvent as MouseEvent).shiftKey);
-                        }}
+                      <RowCheckbox
+                        rowKey={key}
+                        label={selection.labelOf(row)}
+                        isChecked={selection.selected.has(key)}
+                        onSelect={onSelect}
                       />
                     </td>
                   )}

@@ -1,10 +1,13 @@
 'use client';
 
+import clsx from 'clsx';
 import { useEffect, useRef, useState, type ReactNode, type RefObject } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { useIsPhone } from '../browser/media.ts';
 import { observeViewport } from '../browser/near-viewport.ts';
 import { Button } from '../controls/button.tsx';
+import { pulseClass } from './row-window.ts';
 import { toggleSelection, type Selection } from './selection.ts';
 
 interface PhoneListProps<T> {
@@ -40,22 +43,24 @@ function useInfiniteScroll(total: number): {
   return { count, end };
 }
 
+const isOpen = ({ isSelecting, selected }: Pick<Selection<unknown>, 'isSelecting' | 'selected'>) =>
+  isSelecting || selected.size > 0;
+
 /** Shows rows as cards. To save space, checkboxes appear only in selection mode. */
 export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneListProps<T>) {
-  const [isSelecting, setSelecting] = useState(false);
   const { count, end } = useInfiniteScroll(rows.length);
-  const shown = isSelecting || (selection?.selected.size ?? 0) > 0 ? selection : undefined;
+  const shown = selection !== undefined && isOpen(selection) ? selection : undefined;
   return (
     <>
-      {selection === undefined ? null : (
-        <SelectBar
-          selection={selection}
-          keys={rows.map(rowKey)}
-          isOpen={shown !== undefined}
-          onOpen={setSelecting}
-        />
+      {shown === undefined ? null : (
+        <div className="px-4 pb-2">
+          <Button onClick={() => shown.onChange(new Set(rows.map(rowKey)))}>{shown.labelOfAll}</Button>
+        </div>
       )}
-      <ul aria-label={label} className="divide-y divide-line border-y border-line">
+      <ul
+        aria-label={label}
+        className={clsx('divide-y divide-line border-y border-line', pulseClass(rows.length))}
+      >
         {rows.slice(0, count).map((row) => {
           const key = rowKey(row);
           return (
@@ -84,37 +89,25 @@ export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneList
   );
 }
 
-interface SelectBarProps {
-  readonly selection: Pick<Selection<unknown>, 'onChange' | 'labelOfAll'>;
-  readonly keys: readonly string[];
-  readonly isOpen: boolean;
-  readonly onOpen: (isOpen: boolean) => void;
+interface SelectButtonProps {
+  readonly selection: Pick<Selection<unknown>, 'isSelecting' | 'selected' | 'onChange'>;
+  readonly onSelecting: (isSelecting: boolean) => void;
 }
 
-function SelectBar({ selection, keys, isOpen, onOpen }: SelectBarProps) {
+/** Starts and ends the selection mode of a `PhoneList`. A table always has its checkboxes. */
+export function SelectButton({ selection, onSelecting }: SelectButtonProps) {
   const t = useTranslations('common');
-  return (
-    <div className="flex justify-end gap-2 px-4 pb-2">
-      {isOpen ? (
-        <Button
-          onClick={() => {
-            selection.onChange(new Set(keys));
-          }}
-        >
-          {selection.labelOfAll}
-        </Button>
-      ) : null}
-      <Button
-        aria-expanded={isOpen}
-        onClick={() => {
-          if (isOpen) {
-            selection.onChange(new Set());
-          }
-          onOpen(!isOpen);
-        }}
-      >
-        {t(isOpen ? 'cancelSelection' : 'select')}
-      </Button>
-    </div>
-  );
+  const isExpanded = isOpen(selection);
+  return useIsPhone() ? (
+    <Button
+      className="ml-auto"
+      aria-expanded={isExpanded}
+      onClick={() => {
+        selection.onChange(new Set());
+        onSelecting(!isExpanded);
+      }}
+    >
+      {t(isExpanded ? 'cancelSelection' : 'select')}
+    </Button>
+  ) : null;
 }

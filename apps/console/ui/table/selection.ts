@@ -1,5 +1,7 @@
 export interface Selection<T> {
   readonly selected: ReadonlySet<string>;
+  /** On a phone, shows the checkboxes before a row is selected. */
+  readonly isSelecting: boolean;
   readonly onChange: (selected: ReadonlySet<string>) => void;
   /** The accessible labels of a row's checkbox and of the select-all checkbox. */
   readonly labelOf: (row: T) => string;
