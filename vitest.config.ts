@@ -10,6 +10,7 @@ const ISOLATED = [
   'agent/src/network/{encryption/network-encryption,reconciler/kernel-reconciler}.test.ts',
   'apps/cli/src/commands/{why/why,engine/image-push}.test.ts',
   'apps/cli/src/migrate/apply/apply.test.ts',
+  'apps/console/logs/logs.worker.test.ts',
   'apps/console/ui/format/wall-time.test.ts',
 ];
 

@@ -1,14 +1,13 @@
-import type { LogsClientFrame, LogsSelect, LogsServerFrame } from '@skep/contract';
+import type { LogsClientFrame, LogsLine, LogsSelect, LogsServerFrame } from '@skep/contract';
 import { backoffMs } from '@skep/kernel/backoff';
 
-import type { FromWorker, LogRange, ToWorker } from './messages.ts';
+import type { FromWorker, ToWorker } from './messages.ts';
+import { startOf } from './range.ts';
 import { hasAddedSources } from './selection.ts';
 import { StreamErrors } from './stream-errors.ts';
+import { Tails } from './tails.ts';
 import { TaskIndexes } from './task-indexes.ts';
-import { millisecondsOf } from './time.ts';
 import { LogView } from './view.ts';
-
-type Start = Extract<LogsClientFrame, { t: 'start' }>;
 
 /**
  * This worker owns the log socket and the buffer, so that a flood of lines never blocks the page. The page receives
@@ -22,14 +21,19 @@ const RETRY_MAX_MS = 8_000;
 const HEALTHY_AFTER_MS = 5_000;
 /** The histogram's smallest bucket is one second. */
 const HISTOGRAM_MS = 1_000;
+/** No frame reports that a silent source has recovered, so failed sources are requested again. */
+const RECHECK = { baseMs: 10_000, maxMs: 60_000 };
 const FLAG_LATE = 1;
 
 const view = new LogView();
 const taskIndexes = new TaskIndexes();
 const errors = new StreamErrors();
+const tails = new Tails();
+let hiddenTasks: readonly number[] = [];
 let open: Extract<ToWorker, { t: 'open' }> | undefined;
 let socket: WebSocket | undefined;
-let lastNs: string | undefined;
+/** The last connection ended before it had delivered the tails. */
+let isInterrupted = false;
 let window = { from: 0, to: 60 };
 let isDirty = false;
 let timer: ReturnType<typeof setTimeout> | undefined;
@@ -41,6 +45,8 @@ let unacked = 0;
 let failures = 0;
 let healthyTimer: ReturnType<typeof setTimeout> | undefined;
 let retryTimer: ReturnType<typeof setTimeout> | undefined;
+let recheckTimer: ReturnType<typeof setTimeout> | undefined;
+let rechecks = 0;
 
 function post(message: FromWorker): void {
   postMessage(message);
@@ -49,11 +55,14 @@ function post(message: FromWorker): void {
 function report(): void {
   timer = undefined;
   isDirty = false;
+  view.setStart(tails.commonStartMs(hiddenTasks));
   post({
     t: 'view',
     total: view.total,
     shown: view.shownCount,
     counts: view.counts,
+    cutoff: view.cutoff,
+    boundary: view.countBefore(open?.range.boundaryMs ?? 0),
     from: window.from,
     lines: view.slice(window.from, window.to),
   });
@@ -86,6 +95,32 @@ function acknowledge(bytes: number): void {
 
 function reportErrors(): void {
   post({ t: 'troubles', refused: errors.error, notes: errors.notes });
+  scheduleRecheck();
+}
+
+function scheduleRecheck(): void {
+  if (errors.hasGaps) {
+    recheckTimer ??= setTimeout(recheck, backoffMs(rechecks, RECHECK));
+  }
+}
+
+/** Only this resets the backoff, because a new connection looks healthy until a source fails again. */
+function recheck(): void {
+  recheckTimer = undefined;
+  rechecks = errors.hasGaps ? rechecks + 1 : 0;
+  if (errors.hasGaps) {
+    reconnect();
+    scheduleRecheck();
+  }
+}
+
+function reconnect(): void {
+  // A socket that is still connecting sends the current selection when it opens.
+  if (socket?.readyState !== WebSocket.CONNECTING) {
+    isInterrupted ||= socket?.readyState === WebSocket.OPEN && tails.isLoading(Date.now());
+    socket?.close();
+    connect();
+  }
 }
 
 function markHealthy(): void {
@@ -95,36 +130,34 @@ function markHealthy(): void {
   }
 }
 
+function addLines(lines: readonly LogsLine[]): void {
+  const nowMs = Date.now();
+  for (const [tsNs, remoteIndex, stream, level, text, flags] of lines) {
+    const task = taskIndexes.of(remoteIndex);
+    if (errors.recordLine(task, nowMs)) {
+      reportErrors();
+    }
+    if (tails.accept(task, tsNs, nowMs)) {
+      view.push({ tsNs, task, isErr: stream === 2, level, text, isLate: (flags & FLAG_LATE) !== 0 });
+    }
+  }
+}
+
 function receive(frame: LogsServerFrame, bytes: number): void {
   switch (frame.t) {
-    case 'l': {
+    case 'l':
       markHealthy();
-      const nowMs = Date.now();
-      let hasRecovered = false;
-      for (const [tsNs, remoteIndex, stream, level, text, flags] of frame.b) {
-        const task = taskIndexes.of(remoteIndex);
-        hasRecovered = errors.recordLine(task, nowMs) || hasRecovered;
-        view.push({
-          tsNs,
-          task,
-          isErr: stream === 2,
-          level,
-          text,
-          isLate: (flags & FLAG_LATE) !== 0,
-        });
-        lastNs = tsNs;
-      }
-      if (hasRecovered) {
-        reportErrors();
-      }
+      addLines(frame.b);
       acknowledge(bytes);
       scheduleReport();
       break;
-    }
     case 'tasks':
       post({ t: 'tasks', tasks: taskIndexes.add(frame.add) });
       break;
     case 'src':
+      if (frame.state === 'unreachable') {
+        tails.markUnreachable(taskIndexes.of(frame.taskIndex));
+      }
       errors.recordStatus(
         {
           task: taskIndexes.of(frame.taskIndex),
@@ -138,10 +171,13 @@ function receive(frame: LogsServerFrame, bytes: number): void {
       reportErrors();
       break;
     case 'pos':
-      lastNs = frame.tsNs;
       break;
     case 'end':
       isComplete = frame.isFinal === true || (open !== undefined && canEnd(open));
+      // A complete stream without lines must also clear the warnings of earlier connections.
+      if (isComplete) {
+        markHealthy();
+      }
       post({ t: 'socket', state: 'ended' });
       break;
     case 'error':
@@ -159,19 +195,6 @@ function canEnd({ select, range }: Extract<ToWorker, { t: 'open' }>): boolean {
   return range.untilMs !== undefined || (select.services ?? select.stacks ?? select.nodes) === undefined;
 }
 
-/** Returns the start position: after the last received line, or else the start of the requested range. */
-function startOf({ tail, lastMs, sinceMs, untilMs }: LogRange): Omit<Start, 't' | 'select' | 'follow'> {
-  const since =
-    lastNs === undefined
-      ? (sinceMs ?? (lastMs === undefined ? undefined : Date.now() - lastMs))
-      : millisecondsOf(lastNs) + 1;
-  return {
-    ...(lastNs === undefined ? { tail } : {}),
-    ...(since === undefined ? {} : { sinceMs: since }),
-    ...(untilMs === undefined ? {} : { untilMs }),
-  };
-}
-
 /**
  * Changes the selection and keeps the buffer. The next connection omits removed objects, because one missing object
  * fails the entire request.
@@ -182,10 +205,8 @@ function reselect(select: LogsSelect): void {
   }
   const hasGrown = open.range.untilMs === undefined && hasAddedSources(select, open.select);
   open = { ...open, select };
-  // A socket that is still connecting sends the current selection when it opens.
-  if ((hasGrown || errors.isPermanent) && socket?.readyState !== WebSocket.CONNECTING) {
-    socket?.close();
-    connect();
+  if (hasGrown || errors.isPermanent) {
+    reconnect();
   }
 }
 
@@ -199,6 +220,7 @@ function connect(): void {
   errors.connected();
   const current = new WebSocket(open.url);
   socket = current;
+  let hasStarted = false;
   post({ t: 'socket', state: 'connecting' });
   current.onopen = () => {
     if (socket !== current || open === undefined) {
@@ -208,10 +230,18 @@ function connect(): void {
     taskIndexes.connected();
     healthyTimer = setTimeout(markHealthy, HEALTHY_AFTER_MS);
     post({ t: 'socket', state: 'open' });
-    send({ t: 'start', select, follow: range.untilMs === undefined, ...startOf(range) });
+    const start = startOf(
+      range,
+      { newestMs: tails.newestMs, hasGaps: isInterrupted || errors.hasGaps },
+      Date.now(),
+    );
+    isInterrupted = false;
+    hasStarted = true;
+    tails.connected(start.tail, Date.now());
+    send({ t: 'start', select, follow: range.untilMs === undefined, ...start });
   };
   current.onmessage = (event: MessageEvent<unknown>) => {
-    if (typeof event.data === 'string') {
+    if (socket === current && typeof event.data === 'string') {
       receive(JSON.parse(event.data) as LogsServerFrame, event.data.length);
     }
   };
@@ -221,6 +251,7 @@ function connect(): void {
     }
     clearTimeout(healthyTimer);
     isComplete ||= errors.isPermanent;
+    isInterrupted ||= hasStarted && tails.isLoading(Date.now());
     post({ t: 'socket', state: isComplete ? 'ended' : 'lost' });
     if (!isComplete) {
       retryTimer = setTimeout(connect, backoffMs(failures, { baseMs: RETRY_MS, maxMs: RETRY_MAX_MS }));
@@ -240,6 +271,7 @@ addEventListener('message', (event: MessageEvent<ToWorker>) => {
       reselect(message.select);
       break;
     case 'filter':
+      hiddenTasks = message.filter.hiddenTasks;
       post({ t: 'filtered', id: message.id, error: view.setFilter(message.filter) });
       scheduleReport();
       break;
@@ -255,7 +287,7 @@ addEventListener('message', (event: MessageEvent<ToWorker>) => {
     case 'close':
       open = undefined;
       socket?.close();
-      for (const each of [timer, histogramTimer, healthyTimer, retryTimer]) {
+      for (const each of [timer, histogramTimer, healthyTimer, retryTimer, recheckTimer]) {
         clearTimeout(each);
       }
       break;

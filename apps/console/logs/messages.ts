@@ -3,7 +3,7 @@ import type { LogsNotice, LogsSelect, LogsTask } from '@skep/contract';
 import type { Histogram } from './histogram.ts';
 import type { LogFilter } from './matcher.ts';
 import type { LogLine } from './ring.ts';
-import type { Counts } from './view.ts';
+import type { Counts, Cutoff } from './view.ts';
 
 /** The lines to read from each task: a tail followed by new lines, or a time range. */
 export interface LogRange {
@@ -14,6 +14,8 @@ export interface LogRange {
   readonly sinceMs?: number;
   /** The end of the range. If set, the stream does not follow. */
   readonly untilMs?: number;
+  /** Where the log started before the user loaded older lines. */
+  readonly boundaryMs?: number;
 }
 
 /** Messages from the page to the log worker. */
@@ -47,6 +49,9 @@ export type FromWorker =
       readonly total: number;
       readonly shown: number;
       readonly counts: Counts;
+      readonly cutoff: Cutoff | undefined;
+      /** The index of the first line at or after `boundaryMs`, or 0 without it. */
+      readonly boundary: number;
       readonly from: number;
       readonly lines: readonly LogLine[];
     }

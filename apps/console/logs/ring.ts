@@ -26,13 +26,18 @@ export interface RingLimits {
  */
 export class LogRing {
   readonly #limits: RingLimits;
+  readonly #onEvict: ((line: LogLine) => void) | undefined;
   #lines: LogLine[] = [];
   #first = 0;
   #start = 0;
   #bytes = 0;
 
-  constructor(limits: RingLimits = { lines: LINES_MAX, bytes: BYTES_MAX }) {
+  constructor(
+    limits: RingLimits = { lines: LINES_MAX, bytes: BYTES_MAX },
+    onEvict?: (line: LogLine) => void,
+  ) {
     this.#limits = limits;
+    this.#onEvict = onEvict;
   }
 
   /** The sequence number of the oldest buffered line. */
@@ -67,6 +72,9 @@ export class LogRing {
   #dropOldest(): void {
     const oldest = this.#lines[this.#start];
     this.#bytes -= (oldest?.text.length ?? 0) * 2 + LINE_OVERHEAD_BYTES;
+    if (oldest !== undefined) {
+      this.#onEvict?.(oldest);
+    }
     this.#start += 1;
     this.#first += 1;
     // Compact only when half of the array is unused, for amortized constant time.

@@ -7,6 +7,7 @@ import {
   DEFAULT_LOG_SETTINGS,
   parseLogSettings,
   toLogFilter,
+  sortedLabels,
   taskLabels,
   toLogQuery,
   nameColumnWidth,
@@ -74,4 +75,8 @@ test('ignores invalid URL parameters', () => {
     ...DEFAULT_LOG_SETTINGS,
     hiddenLevels: ['E'],
   });
+});
+
+test('sorts labels by service and slot number, without duplicates', () => {
+  expect(sortedLabels(['web.10', 'web.2', 'api.1', 'web.2'])).toEqual(['api.1', 'web.2', 'web.10']);
 });

@@ -39,6 +39,11 @@ export function taskLabels(tasks: readonly LogsTask[]): readonly string[] {
   });
 }
 
+/** Returns the distinct labels in natural order. The position selects the colour, so arrival order must not affect it. */
+export function sortedLabels(labels: readonly string[]): readonly string[] {
+  return [...new Set(labels)].toSorted(new Intl.Collator('en', { numeric: true }).compare);
+}
+
 const NAME_WIDTH_MIN = 13;
 const NAME_WIDTH_MAX = 32;
 

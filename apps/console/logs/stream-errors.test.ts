@@ -64,3 +64,23 @@ test('clears the unreachable state on a new line, but not on a late one', () => 
   expect(errors.recordLine(1, 20_001)).toBe(false);
   expect(errors.notes).toEqual([]);
 });
+
+test('a source that ends after it failed stays unreachable until another connection reads it', () => {
+  const errors = connected();
+  const ended: SourceStatus = { ...lost(1), state: 'ended' };
+  errors.recordStatus(lost(1), 0);
+  errors.recordStatus(ended, 0);
+  expect([errors.notes, errors.hasGaps]).toEqual([[lost(1)], true]);
+  errors.connected();
+  errors.recordStatus(ended, 0);
+  expect([errors.notes, errors.hasGaps]).toEqual([[ended], false]);
+});
+
+test('only failures that can end are requested again', () => {
+  const errors = connected();
+  errors.recordStatus({ ...lost(-1), notice: { code: 'truncated', shown: 100, total: 101 } }, 0);
+  errors.recordError({ code: 'not_found', message: 'no service b' });
+  expect(errors.hasGaps).toBe(false);
+  errors.recordError({ code: 'unavailable', message: 'no leader' });
+  expect(errors.hasGaps).toBe(true);
+});

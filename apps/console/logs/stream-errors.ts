@@ -43,6 +43,14 @@ export class StreamErrors {
     );
   }
 
+  /** Whether a source has failed, so that a new connection may deliver lines that are missing. */
+  get hasGaps(): boolean {
+    return (
+      (this.#error !== undefined && !PERMANENT_CODES.has(this.#error.code)) ||
+      this.notes.some(({ state, notice }) => state === 'unreachable' && notice?.code !== 'truncated')
+    );
+  }
+
   connected(): void {
     this.#connection += 1;
     this.#isHealthy = false;
@@ -54,7 +62,11 @@ export class StreamErrors {
   }
 
   recordStatus(note: SourceStatus, atMs: number): void {
-    this.#statuses.set(note.task, { note, atMs, connection: this.#connection });
+    const previous = this.#statuses.get(note.task);
+    // A source also ends after it has failed, and its lines are still missing.
+    if (note.state !== 'ended' || previous?.connection !== this.#connection) {
+      this.#statuses.set(note.task, { note, atMs, connection: this.#connection });
+    }
   }
 
   /**

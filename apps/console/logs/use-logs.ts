@@ -8,7 +8,7 @@ import type { Histogram } from './histogram.ts';
 import { NO_FILTER, type LogFilter } from './matcher.ts';
 import type { FromWorker, LogRange, StreamError, SourceStatus, ToWorker } from './messages.ts';
 import type { LogLine } from './ring.ts';
-import type { Counts } from './view.ts';
+import type { Counts, Cutoff } from './view.ts';
 
 /** If one filter pass takes longer, the worker restarts and matches the pattern literally. */
 const SLOW_PATTERN_MS = 1_500;
@@ -17,7 +17,9 @@ export interface LogsState {
   readonly total: number;
   readonly shown: number;
   readonly counts: Counts;
+  readonly cutoff: Cutoff | undefined;
   readonly histogram: Histogram | undefined;
+  readonly boundary: number;
   readonly from: number;
   readonly lines: readonly LogLine[];
   readonly tasks: readonly LogsTask[];
@@ -32,7 +34,9 @@ const INITIAL_STATE: LogsState = {
   total: 0,
   shown: 0,
   counts: { E: 0, W: 0, I: 0, D: 0 },
+  cutoff: undefined,
   histogram: undefined,
+  boundary: 0,
   from: 0,
   lines: [],
   tasks: [],
@@ -60,8 +64,8 @@ function addTasks(existing: readonly LogsTask[], added: readonly LogsTask[]): re
 function reduce(state: LogsState, message: FromWorker): LogsState {
   switch (message.t) {
     case 'view': {
-      const { total, shown, counts, from, lines } = message;
-      return { ...state, total, shown, counts, from, lines };
+      const { total, shown, counts, cutoff, boundary, from, lines } = message;
+      return { ...state, total, shown, counts, cutoff, boundary, from, lines };
     }
     case 'histogram':
       return { ...state, histogram: message.histogram };
@@ -95,6 +99,7 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
   const pending = useRef<(text: string) => void>(undefined);
   const filter = useRef(NO_FILTER);
   const filterId = useRef(0);
+  const visible = useRef<ToWorker>({ t: 'window', from: 0, to: 60 });
   const restart = useRef<() => void>(() => undefined);
   /** Whether the worker has sent a message. Its start-up time must not count against the pattern. */
   const isUp = useRef(false);
@@ -148,6 +153,7 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
         range: JSON.parse(key) as LogRange,
       };
       created.postMessage(open);
+      created.postMessage(visible.current);
       created.postMessage({
         t: 'filter',
         id: (filterId.current += 1),
@@ -166,6 +172,9 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
       worker.current?.postMessage({ t: 'close' } satisfies ToWorker);
       worker.current?.terminate();
       worker.current = undefined;
+      startTransition(() => {
+        setState(INITIAL_STATE);
+      });
     };
   }, [key, path, resetWatchdog]);
 
@@ -182,7 +191,8 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
     [resetWatchdog],
   );
   const setWindow = useCallback((from: number, to: number) => {
-    worker.current?.postMessage({ t: 'window', from, to } satisfies ToWorker);
+    visible.current = { t: 'window', from, to };
+    worker.current?.postMessage(visible.current);
   }, []);
   const toText = useCallback(
     (names: readonly string[]) =>

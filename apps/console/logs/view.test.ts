@@ -151,3 +151,39 @@ test('converts nanosecond timestamps to milliseconds', () => {
   expect(isoTime('1700000000123456789')).toBe('2023-11-14T22:13:20.123Z');
   expect(isoTime('')).toBe('');
 });
+
+describe('cutoff', () => {
+  const at = (second: number) => line(String(second), { tsNs: `${String(second)}000000000`, level: 'E' });
+
+  test('lines before the common start are in neither the list, the counts, the histogram nor the text', () => {
+    const view = new LogView();
+    view.push(at(10));
+    view.push(at(500));
+    view.setStart(400_000);
+    view.push(at(20));
+    expect(view.cutoff).toEqual({ atMs: 400_000, reason: 'tail' });
+    expect([view.total, view.shownCount, view.counts.E, view.histogram()?.fromMs]).toEqual([
+      1, 1, 1, 500_000,
+    ]);
+    expect(view.toText(() => 'web.1')).toBe('1970-01-01T00:08:20.000Z web.1 500');
+    view.setStart(undefined);
+    expect([view.cutoff, view.total, view.counts.E]).toEqual([undefined, 3, 3]);
+  });
+
+  test('a full buffer is complete only after its newest evicted line', () => {
+    const view = new LogView({ lines: 2, bytes: 1_000_000 });
+    view.setStart(15_000);
+    [30, 10, 20, 40].forEach((second) => view.push(at(second)));
+    expect([view.cutoff, view.total]).toEqual([{ atMs: 30_000, reason: 'buffer' }, 2]);
+  });
+});
+
+test('counts the filtered lines before a time', () => {
+  const view = new LogView();
+  for (const [index, text] of ['a', 'b', 'a', 'a', 'b'].entries()) {
+    view.push(line(text, { tsNs: `${String(index + 1)}000000` }));
+  }
+  expect([1, 4, 9].map((atMs) => view.countBefore(atMs))).toEqual([0, 3, 5]);
+  view.setFilter({ ...NO_FILTER, pattern: 'a' });
+  expect(view.countBefore(4)).toBe(2);
+});

@@ -1,4 +1,4 @@
-import { LevelCounts, type Histogram } from './histogram.ts';
+import { LEVELS, LevelCounts, type Histogram } from './histogram.ts';
 import { createMatcher, type LogFilter, type Matcher } from './matcher.ts';
 import { LogRing, type RingLimits, type LogLine } from './ring.ts';
 import { isoTime, millisecondsOf } from './time.ts';
@@ -12,6 +12,16 @@ export interface Counts {
   readonly D: number;
 }
 
+/** Why a log does not start with its first line. */
+export interface Cutoff {
+  /** The log is complete from this time. */
+  readonly atMs: number;
+  /** `tail`: older lines were not requested. `buffer`: they were evicted. */
+  readonly reason: 'tail' | 'buffer';
+}
+
+const noCounts = () => ({ E: 0, W: 0, I: 0, D: 0 });
+
 /** A filtered view of the ring buffer, updated incrementally as lines are added and evicted. */
 export class LogView {
   readonly #ring: LogRing;
@@ -19,14 +29,32 @@ export class LogView {
   readonly #levels = new LevelCounts();
   #shown: number[] = [];
   #start = 0;
-  readonly #counts = { E: 0, W: 0, I: 0, D: 0 };
+  readonly #counts = noCounts();
+  #startMs: number | undefined;
+  /** The buffered lines before `#startMs`. */
+  #cutCounts = noCounts();
+  /** The time of the newest evicted line. */
+  #evictedMs: number | undefined;
 
   constructor(limits?: RingLimits) {
-    this.#ring = new LogRing(limits);
+    this.#ring = new LogRing(limits, (line) => {
+      this.#evictedMs = Math.max(this.#evictedMs ?? 0, millisecondsOf(line.tsNs));
+      if (this.#isCut(line)) {
+        this.#cutCounts[line.level ?? 'I'] -= 1;
+        this.#counts[line.level ?? 'I'] -= 1;
+      }
+    });
   }
 
   get total(): number {
-    return this.#ring.size;
+    return LEVELS.reduce((rest, level) => rest - this.#cutCounts[level], this.#ring.size);
+  }
+
+  get cutoff(): Cutoff | undefined {
+    if (this.#evictedMs !== undefined) {
+      return { atMs: Math.max(this.#evictedMs, this.#startMs ?? 0), reason: 'buffer' };
+    }
+    return this.#startMs === undefined ? undefined : { atMs: this.#startMs, reason: 'tail' };
   }
 
   get shownCount(): number {
@@ -35,7 +63,23 @@ export class LogView {
 
   /** Total lines per level, including evicted lines. Lines without a level count as `I`. */
   get counts(): Counts {
-    return { ...this.#counts };
+    const counts = noCounts();
+    for (const level of LEVELS) {
+      counts[level] = this.#counts[level] - this.#cutCounts[level];
+    }
+    return counts;
+  }
+
+  /** Hides the lines before a time. Only some tasks have lines there, so the others would seem to be silent. */
+  setStart(startMs: number | undefined): void {
+    if (startMs !== this.#startMs) {
+      this.#startMs = startMs;
+      this.#reindex();
+    }
+  }
+
+  #isCut({ tsNs }: LogLine): boolean {
+    return this.#startMs !== undefined && millisecondsOf(tsNs) < this.#startMs;
   }
 
   /** Sets the filter. For an invalid pattern, keeps the old filter and returns the error message. */
@@ -45,6 +89,12 @@ export class LogView {
       return matcher.error;
     }
     this.#matcher = matcher;
+    this.#reindex();
+    return undefined;
+  }
+
+  #reindex(): void {
+    this.#cutCounts = noCounts();
     this.#levels.clear();
     this.#shown = [];
     this.#start = 0;
@@ -54,11 +104,12 @@ export class LogView {
         this.#index(line);
       }
     }
-    return undefined;
   }
 
   #index(line: LogLine): void {
-    if (this.#matcher.matches(line)) {
+    if (this.#isCut(line)) {
+      this.#cutCounts[line.level ?? 'I'] += 1;
+    } else if (this.#matcher.matches(line)) {
       this.#levels.add(line);
       if (this.#matcher.isInRange(line)) {
         this.#shown.push(line.seq);
@@ -77,6 +128,17 @@ export class LogView {
       this.#shown = this.#shown.slice(this.#start);
       this.#start = 0;
     }
+  }
+
+  /** Returns the number of filtered lines before a time. Lines arrive in order, apart from a few late ones. */
+  countBefore(atMs: number): number {
+    let [low, high] = [0, this.shownCount];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      const isBefore = this.#linesOf(middle, middle + 1).some(({ tsNs }) => millisecondsOf(tsNs) < atMs);
+      [low, high] = isBefore ? [middle + 1, high] : [low, middle];
+    }
+    return low;
   }
 
   /** Returns the filtered lines from index `from` to `to` (exclusive), with their match offsets. */
@@ -100,9 +162,9 @@ export class LogView {
 
   /** Returns the histogram of all buffered lines that match, ignoring the time range. */
   histogram(): Histogram | undefined {
-    const oldest = this.#ring.first > 0 ? this.#ring.at(this.#ring.first) : undefined;
-    if (oldest !== undefined) {
-      this.#levels.dropBefore(millisecondsOf(oldest.tsNs));
+    const oldest = this.#ring.at(this.#ring.first);
+    if (oldest !== undefined && this.#evictedMs !== undefined) {
+      this.#levels.dropBefore(Math.max(this.#evictedMs, millisecondsOf(oldest.tsNs)));
     }
     return this.#levels.toHistogram();
   }

@@ -27,6 +27,8 @@ const SIDES = [0, 1] as const;
 
 interface LogHistogramProps {
   readonly histogram: Histogram;
+  /** Whether lines before the first bar are missing. */
+  readonly isCutOff: boolean;
   readonly selection: TimeRange | undefined;
   readonly onSelect: (selection: TimeRange | undefined) => void;
 }
@@ -35,7 +37,21 @@ interface LogHistogramProps {
  * Shows lines per level over time. The user selects a time range by dragging, or by moving its edges with the arrow
  * keys.
  */
-export function LogHistogram({ histogram, selection, onSelect }: LogHistogramProps) {
+export function LogHistogram({ isCutOff, ...props }: LogHistogramProps) {
+  const t = useTranslations('logs');
+  return (
+    <div className="flex gap-1.5 border-b border-line px-4 pt-2 pb-1 sm:px-6">
+      {isCutOff ? (
+        <span className="grid h-10 shrink-0 place-items-center hatch rounded-sm px-3 text-2xs">
+          {t('notLoaded')}
+        </span>
+      ) : null}
+      <Bars {...props} />
+    </div>
+  );
+}
+
+function Bars({ histogram, selection, onSelect }: Omit<LogHistogramProps, 'isCutOff'>) {
   const t = useTranslations('logs');
   const format = useFormatter();
   const box = useRef<HTMLDivElement>(null);
@@ -63,7 +79,7 @@ export function LogHistogram({ histogram, selection, onSelect }: LogHistogramPro
     format.dateTime(fromMs + edge * stepMs, { dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' });
   const leftOf = (edge: number) => `${String((edge / count) * 100)}%`;
   return (
-    <div className="border-b border-line px-4 pt-2 pb-1 sm:px-6">
+    <div className="min-w-0 flex-1">
       <div
         ref={box}
         className="relative h-10 touch-pan-y select-none"

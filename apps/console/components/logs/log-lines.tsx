@@ -9,6 +9,7 @@ import {
   useRef,
   useState,
   type CSSProperties,
+  type RefObject,
 } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -18,8 +19,10 @@ import { nameColumnWidth } from '../../logs/settings.ts';
 import { isoTime, millisecondsOf } from '../../logs/time.ts';
 import type { LogsHandle } from '../../logs/use-logs.ts';
 import { seriesStyle } from '../../ui/charts/series.tsx';
+import { Button } from '../../ui/controls/button.tsx';
 import { useClock } from '../../ui/format/quantity.tsx';
 import { Ansi } from './ansi.tsx';
+import { useBoundary } from './use-boundary.ts';
 
 const ROW_PX = 20;
 const OVERSCAN_ROWS = 30;
@@ -57,9 +60,37 @@ function isSelecting(): boolean {
   return (window.getSelection()?.toString() ?? '') !== '';
 }
 
+/** Requests the rows to render. Wrapped rows surround `anchor`, or else end with the last line. */
+function useRowWindow(
+  box: RefObject<HTMLElement | null>,
+  { setWindow, shown }: LogsHandle,
+  isWrapped: boolean,
+  anchor: number | undefined,
+) {
+  const [rowsBefore, setRowsBefore] = useState(WRAPPED_ROWS);
+  const [rowsAfter, setRowsAfter] = useState(WRAPPED_ROWS);
+  const wrappedFrom = Math.max(0, (anchor ?? shown) - rowsBefore);
+  const wrappedTo = anchor === undefined ? shown + 50 : anchor + rowsAfter;
+  const updateWindow = useCallback(() => {
+    const element = box.current;
+    if (isWrapped) {
+      setWindow(wrappedFrom, wrappedTo);
+    } else if (element !== null) {
+      const first = Math.floor(element.scrollTop / ROW_PX);
+      const count = Math.ceil(element.clientHeight / ROW_PX);
+      setWindow(Math.max(0, first - OVERSCAN_ROWS), first + count + OVERSCAN_ROWS);
+    }
+  }, [box, isWrapped, setWindow, wrappedFrom, wrappedTo]);
+  return {
+    updateWindow,
+    showEarlier: () => setRowsBefore(rowsBefore + WRAPPED_ROWS),
+    showLater: isWrapped && wrappedTo < shown ? () => setRowsAfter(rowsAfter + WRAPPED_ROWS) : undefined,
+  };
+}
+
 /**
- * Shows log lines as a virtual list of 20 px rows. With wrapping, it renders the last few hundred lines at their
- * natural height.
+ * Shows log lines as a virtual list of 20 px rows. With wrapping, it renders a few hundred lines at their natural
+ * height.
  */
 export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollow }: LogLinesProps) {
   const t = useTranslations('logs');
@@ -68,29 +99,25 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
   const seenCount = useRef(0);
   const followedAt = useRef(0);
   const [missed, setMissed] = useState(0);
-  const { setWindow, shown, from, lines } = logs;
+  const { shown, boundary, from, lines } = logs;
+  const { isHeld, isActive, release } = useBoundary(box, logs, {
+    isFollowing,
+    rowPx: isWrapped ? undefined : ROW_PX,
+  });
+  const { updateWindow, showEarlier, showLater } = useRowWindow(
+    box,
+    logs,
+    isWrapped,
+    isActive ? boundary : undefined,
+  );
 
-  const updateWindow = useCallback(() => {
-    const element = box.current;
-    if (element === null) {
-      return;
-    }
-    if (isWrapped) {
-      setWindow(Math.max(0, shown - WRAPPED_ROWS), shown + 50);
-      return;
-    }
-    const first = Math.floor(element.scrollTop / ROW_PX);
-    const count = Math.ceil(element.clientHeight / ROW_PX);
-    setWindow(Math.max(0, first - OVERSCAN_ROWS), first + count + OVERSCAN_ROWS);
-  }, [isWrapped, setWindow, shown]);
-
-  /** Stops following. Resets the followed position, which would otherwise stop the next follow immediately. */
   const stopFollowing = useCallback(() => {
     seenCount.current = shown;
-    followedAt.current = 0;
     onFollow(false);
   }, [onFollow, shown]);
 
+  // Wrapped rows differ in height, so the end moves when new rows replace the first ones.
+  const firstWrapped = isWrapped ? from : 0;
   useLayoutEffect(() => {
     const element = box.current;
     if (element === null) {
@@ -107,10 +134,14 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
       // oxlint-disable-next-line react/set-state-in-effect
       setMissed(0);
     } else {
+      // The old position would stop the next follow at once. Until the pause has rendered, it keeps a resize from scrolling.
+      followedAt.current = isFollowing ? followedAt.current : 0;
+      // Lines that are loaded again are not new.
+      seenCount.current = isHeld ? shown : seenCount.current;
       setMissed(Math.max(0, shown - seenCount.current));
     }
     updateWindow();
-  }, [shown, isFollowing, stopFollowing, updateWindow, lines.length]);
+  }, [shown, isFollowing, isHeld, stopFollowing, updateWindow, lines.length, firstWrapped]);
 
   // The histogram and notices appear later and shrink the list, which would hide its last lines.
   const onResize = useEffectEvent(() => {
@@ -126,12 +157,19 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
     if (box.current !== null) {
       observer.observe(box.current);
     }
+    // A resize or rotation moves the scroll position. Its event comes before the scroll event, which would pause.
+    const onWindowResize = () => {
+      followedAt.current = 0;
+      onResize();
+    };
+    window.addEventListener('resize', onWindowResize);
     return () => {
+      window.removeEventListener('resize', onWindowResize);
       observer.disconnect();
     };
   }, []);
 
-  const rows = lines.map((line) => (
+  const rows = lines.map((line, index) => (
     <Row
       key={line.seq}
       line={line}
@@ -139,6 +177,7 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
       name={names[line.task] ?? ''}
       colour={colours[line.task] ?? 0}
       isWrapped={isWrapped}
+      isBoundary={boundary > 0 && from + index === boundary}
     />
   ));
   return (
@@ -153,21 +192,44 @@ export function LogLines({ logs, names, colours, isWrapped, isFollowing, onFollo
           const element = box.current;
           if (element !== null && isFollowing && hasScrolledUp(element, followedAt.current)) {
             stopFollowing();
-          } else if (element !== null && !isFollowing && endOf(element) - element.scrollTop < ROW_PX * 2) {
-            onFollow(true);
+          } else if (
+            element !== null &&
+            !isFollowing &&
+            !isHeld &&
+            endOf(element) - element.scrollTop < ROW_PX * 2
+          ) {
+            if (showLater === undefined) {
+              onFollow(true);
+            } else {
+              showLater();
+            }
           }
           updateWindow();
         }}
+        onWheel={release}
+        onPointerDown={release}
         onKeyDown={(event) => {
+          release();
           if (event.key === 'End') {
             onFollow(true);
           }
         }}
         style={{ '--name': `${String(nameColumnWidth(names))}ch` } as CSSProperties}
-        className="absolute inset-0 overflow-auto bg-bg py-1 focus-visible:outline-offset-[-2px]"
+        className={clsx(
+          'absolute inset-0 overflow-auto bg-bg py-1 focus-visible:outline-offset-[-2px]',
+          // Scroll anchoring moves up when the first rows are removed, which would look like a scroll by the user.
+          isFollowing && '[overflow-anchor:none]',
+        )}
       >
         {isWrapped ? (
-          <div>{rows}</div>
+          <div>
+            {from > 0 ? (
+              <Button tone="ghost" className="mx-2 sm:mx-4" onClick={showEarlier}>
+                {t('showEarlier', { count: from })}
+              </Button>
+            ) : null}
+            {rows}
+          </div>
         ) : (
           <div className="relative min-w-full" style={{ height: shown * ROW_PX, width: 'max-content' }}>
             <div style={{ transform: `translateY(${String(from * ROW_PX)}px)` }}>{rows}</div>
@@ -195,24 +257,32 @@ interface RowProps {
   readonly name: string;
   readonly colour: number;
   readonly isWrapped: boolean;
+  /** The lines above this one were added by "Load older". */
+  readonly isBoundary: boolean;
 }
 
-function Row({ line, clock, name, colour, isWrapped }: RowProps) {
+function Row({ line, clock, name, colour, isWrapped, isBoundary }: RowProps) {
   const ms = millisecondsOf(line.tsNs);
   const time = Number.isFinite(ms) ? `${clock(ms)}.${String(ms % 1000).padStart(3, '0')}` : '';
   return (
     <div
+      data-boundary={isBoundary ? '' : undefined}
       className={clsx(
         'flex gap-2 px-4 font-mono text-xs leading-5 hover:bg-surface sm:px-6',
         isWrapped ? 'max-sm:flex-wrap max-sm:gap-y-0' : 'h-5 whitespace-pre',
         line.level === 'E' && 'bg-bad/10',
+        isBoundary && 'border-t border-dashed border-accent',
       )}
     >
       <time dateTime={isoTime(line.tsNs)} className="shrink-0 text-muted select-none">
         {time}
       </time>
       <span className={clsx('w-2 shrink-0', LEVEL_TEXT[line.level ?? 'I'])}>{line.level ?? ' '}</span>
-      <span title={name} className="series shrink-0 truncate sm:w-(--name)" style={seriesStyle(colour)}>
+      <span
+        title={name}
+        className="series shrink-0 truncate max-sm:max-w-48 sm:w-(--name)"
+        style={seriesStyle(colour)}
+      >
         {name}
       </span>
       <span

@@ -1,13 +1,13 @@
 'use client';
 
 import clsx from 'clsx';
+import { CaseSensitive, Regex } from 'lucide-react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { LEVELS, type Level } from '../../logs/histogram.ts';
-import type { LogsHandle } from '../../logs/use-logs.ts';
+import type { LogSettings } from '../../logs/settings.ts';
 import { seriesPattern, seriesStyle } from '../../ui/charts/series.tsx';
 import { IconButton } from '../../ui/controls/button.tsx';
-import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { LEVEL_TEXT } from './log-lines.tsx';
 
 interface ToggleProps {
@@ -27,6 +27,29 @@ export function Toggle({ label, isOn, onToggle, children }: ToggleProps) {
     >
       {children}
     </IconButton>
+  );
+}
+
+interface MatchTogglesProps {
+  readonly settings: LogSettings;
+  readonly onChange: (part: Partial<LogSettings>) => void;
+}
+
+export function MatchToggles({ settings: { isRegex, isCaseSensitive }, onChange }: MatchTogglesProps) {
+  const t = useTranslations('logs');
+  return (
+    <>
+      <Toggle label={t('regex')} isOn={isRegex} onToggle={() => onChange({ isRegex: !isRegex })}>
+        <Regex size={14} />
+      </Toggle>
+      <Toggle
+        label={t('case')}
+        isOn={isCaseSensitive}
+        onToggle={() => onChange({ isCaseSensitive: !isCaseSensitive })}
+      >
+        <CaseSensitive size={16} />
+      </Toggle>
+    </>
   );
 }
 
@@ -149,35 +172,5 @@ export function TaskToggles({ names, hidden, onChange }: TaskTogglesProps) {
         </button>
       ) : null}
     </div>
-  );
-}
-
-export function Notices({ logs, names }: { readonly logs: LogsHandle; readonly names: readonly string[] }) {
-  const t = useTranslations('logs');
-  const dropped = logs.notes.reduce((sum, note) => sum + note.dropped, 0);
-  const unreachable = logs.notes.filter((note) => note.state === 'unreachable');
-  const lines = [
-    logs.patternError === undefined ? undefined : t('badPattern', { error: logs.patternError }),
-    logs.isPatternSlow ? t('slowPattern') : undefined,
-    logs.refused?.message,
-    dropped > 0 ? t('dropped', { count: dropped }) : undefined,
-    ...unreachable.map(({ task, message = '', notice }) => {
-      if (notice === undefined) {
-        return t('unreachable', { task: names[task] ?? '', message });
-      }
-      return notice.code === 'truncated'
-        ? t('truncated', { shown: notice.shown, total: notice.total })
-        : t('nodeUnreachable', { node: notice.node });
-    }),
-  ].filter((line) => line !== undefined);
-  return lines.length === 0 ? null : (
-    <ul className="border-b border-line bg-raised px-4 py-1.5 text-xs sm:px-6" role="status">
-      {lines.map((line) => (
-        <li key={line} className="flex items-center gap-2">
-          <StateGlyph glyph="attention" family="warn" size={10} />
-          {line}
-        </li>
-      ))}
-    </ul>
   );
 }

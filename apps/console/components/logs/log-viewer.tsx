@@ -1,6 +1,6 @@
 'use client';
 
-import { ArrowDownToLine, CaseSensitive, Download, PanelBottom, Regex, WrapText } from 'lucide-react';
+import { ArrowDownToLine, Download, PanelBottom, WrapText } from 'lucide-react';
 import { useCallback, useEffect, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -10,8 +10,15 @@ import { isEnded } from '@skep/reasons';
 import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 import type { LogRange } from '../../logs/messages.ts';
-import { DEFAULT_LOG_SETTINGS, toLogFilter, taskLabels, type LogSettings } from '../../logs/settings.ts';
-import { useLogs } from '../../logs/use-logs.ts';
+import { longerTail } from '../../logs/range.ts';
+import {
+  DEFAULT_LOG_SETTINGS,
+  sortedLabels,
+  toLogFilter,
+  taskLabels,
+  type LogSettings,
+} from '../../logs/settings.ts';
+import { useLogs, type LogsHandle } from '../../logs/use-logs.ts';
 import { download } from '../../ui/browser/download.ts';
 import { useIsPhone } from '../../ui/browser/media.ts';
 import { IconButton, LinkButton } from '../../ui/controls/button.tsx';
@@ -20,7 +27,9 @@ import { FilterBox } from '../../ui/lists/filter-box.tsx';
 import { sendDockRequest } from '../dock/dock-requests.ts';
 import { LogHistogram } from './log-histogram.tsx';
 import { LogLines } from './log-lines.tsx';
-import { LevelToggles, Notices, SocketState, TaskToggles, Toggle } from './log-toggles.tsx';
+import { Notices, useGaps } from './log-notices.tsx';
+import { LevelToggles, MatchToggles, SocketState, TaskToggles, Toggle } from './log-toggles.tsx';
+import { LogToolbar } from './log-toolbar.tsx';
 
 const LAST_LINES: LogRange = { tail: 500 };
 const NO_KEYS: Readonly<Record<string, () => void>> = {};
@@ -44,6 +53,8 @@ interface LogViewerProps {
   readonly endedHref?: string;
   /** The viewer is in the dock. */
   readonly isPinned?: boolean;
+  /** On a phone, whether all controls are shown. Set it if the page has the options button. */
+  readonly areOptionsOpen?: boolean;
 }
 
 /** Shows the merged logs of several tasks, with filters and a follow mode. */
@@ -51,27 +62,51 @@ export function LogViewer(props: LogViewerProps) {
   return <Viewer key={JSON.stringify([props.chosen ?? props.select, props.range, props.path])} {...props} />;
 }
 
+/** Returns the logs, and a function that reads them again with a longer tail if that can add lines. */
+function useGrowingLogs({ select, range: initial = LAST_LINES, path }: LogViewerProps) {
+  const [range, setRange] = useState(initial);
+  const [isFollowing, setFollowing] = useState(true);
+  const logs = useLogs(select, range, path);
+  const tail = longerTail(range.tail);
+  const { cutoff } = logs;
+  const loadOlder =
+    cutoff?.reason === 'tail' && tail !== undefined
+      ? () => {
+          setRange({ ...range, tail, boundaryMs: cutoff.atMs });
+          setFollowing(false);
+        }
+      : undefined;
+  return { logs, range, loadOlder, isFollowing, setFollowing };
+}
+
+/** Returns the message for a log without visible lines. It must not claim silence for lines that were not read. */
+function useEmptyText(logs: LogsHandle, hasGaps: boolean, hint: string | undefined): string {
+  const t = useTranslations('logs');
+  const c = useTranslations('common');
+  if (logs.total > 0) {
+    return t('noMatch', { total: logs.total });
+  }
+  if (hasGaps) {
+    return t('noneLoaded');
+  }
+  return logs.socket === 'connecting' ? c('loading') : (hint ?? t('empty'));
+}
+
 function Viewer(props: LogViewerProps) {
-  const {
-    select,
-    name,
-    emptyHint,
-    range = LAST_LINES,
-    first = DEFAULT_LOG_SETTINGS,
-    onSettingsChange,
-  } = props;
+  const { select, name, first = DEFAULT_LOG_SETTINGS, onSettingsChange } = props;
   const { isCurrentOnly = false, isPinned = false, path, chosen } = props;
   const t = useTranslations('logs');
   const c = useTranslations('common');
-  const logs = useLogs(select, range, path);
+  const { logs, range, loadOlder, isFollowing, setFollowing } = useGrowingLogs(props);
   const isPhone = useIsPhone();
   const [settings, setSettings] = useState(first);
   const [wrapChoice, setWrap] = useState<boolean>();
-  const [isFollowing, setFollowing] = useState(true);
   const isWrapped = wrapChoice ?? isPhone;
   const names = useMemo(() => taskLabels(logs.tasks), [logs.tasks]);
-  const slotNames = useMemo(() => [...new Set(names)], [names]);
+  const slotNames = useMemo(() => sortedLabels(names), [names]);
   const colours = useMemo(() => names.map((each) => slotNames.indexOf(each)), [names, slotNames]);
+  const gaps = useGaps(logs, names);
+  const emptyText = useEmptyText(logs, gaps.all.length > 0, props.emptyHint);
 
   const { store } = useLive();
   const ended = isCurrentOnly
@@ -99,7 +134,8 @@ function Viewer(props: LogViewerProps) {
   useShortcuts(isPinned ? NO_KEYS : { f: () => setFollowing(true), w: () => setWrap(!isWrapped) });
   const save = () => {
     void logs.toText(names).then((text) => {
-      download(`${name}_${new Date().toISOString().slice(0, 16).replaceAll(':', '-')}Z.log`, text);
+      const header = gaps.all.map((gap) => `# ${gap}\n`).join('');
+      download(`${name}_${new Date().toISOString().slice(0, 16).replaceAll(':', '-')}Z.log`, header + text);
     });
   };
   const pin = () => {
@@ -113,85 +149,84 @@ function Viewer(props: LogViewerProps) {
     sendDockRequest({ kind: 'logs', select, name, view });
   };
   return (
-    <section className="flex min-h-0 flex-1 flex-col" aria-label={t('title')}>
-      <div className="flex flex-wrap items-center gap-2 border-b border-line px-4 py-2 sm:px-6">
-        <FilterBox
-          isInDock={isPinned}
-          value={settings.pattern}
-          onChange={(pattern) => change({ pattern })}
-          label={t('filter')}
-          placeholder={settings.isRegex ? t('filterRegex') : t('filter')}
-        />
-        <Toggle
-          label={t('regex')}
-          isOn={settings.isRegex}
-          onToggle={() => change({ isRegex: !settings.isRegex })}
-        >
-          <Regex size={14} />
-        </Toggle>
-        <Toggle
-          label={t('case')}
-          isOn={settings.isCaseSensitive}
-          onToggle={() => change({ isCaseSensitive: !settings.isCaseSensitive })}
-        >
-          <CaseSensitive size={16} />
-        </Toggle>
-        {logs.shown < logs.total ? (
-          <span className="text-xs text-muted figures">
-            {c('shownOf', { shown: logs.shown, total: logs.total })}
-          </span>
-        ) : null}
-        <LevelToggles
-          counts={logs.counts}
-          hidden={settings.hiddenLevels}
-          onChange={(hiddenLevels) => change({ hiddenLevels })}
-        />
-        <TaskToggles
-          names={slotNames}
-          hidden={settings.hiddenNames}
-          onChange={(hiddenNames) => change({ hiddenNames })}
-        />
-        <span className="flex flex-1 items-center justify-end gap-1">
-          {props.endedHref === undefined ? null : (
+    <section
+      className="flex min-h-0 flex-1 flex-col"
+      aria-label={isPinned ? t('pinned', { name }) : t('title')}
+    >
+      <LogToolbar
+        areOptionsOpen={props.areOptionsOpen}
+        filter={
+          <FilterBox
+            isInDock={isPinned}
+            value={settings.pattern}
+            onChange={(pattern) => change({ pattern })}
+            label={t('filter')}
+            placeholder={settings.isRegex ? t('filterRegex') : t('filter')}
+          />
+        }
+        matching={<MatchToggles settings={settings} onChange={change} />}
+        count={
+          logs.shown < logs.total ? (
+            <span className="text-xs text-muted figures">
+              {c('shownOf', { shown: logs.shown, total: logs.total })}
+            </span>
+          ) : null
+        }
+        toggles={
+          <>
+            <LevelToggles
+              counts={logs.counts}
+              hidden={settings.hiddenLevels}
+              onChange={(hiddenLevels) => change({ hiddenLevels })}
+            />
+            <TaskToggles
+              names={slotNames}
+              hidden={settings.hiddenNames}
+              onChange={(hiddenNames) => change({ hiddenNames })}
+            />
+          </>
+        }
+        link={
+          props.endedHref === undefined ? null : (
             <LinkButton href={props.endedHref} tone="ghost">
               {t('ended.title')}
             </LinkButton>
-          )}
-          <SocketState state={logs.socket} isFollowing={isFollowing && settings.cut === undefined} />
-          <Toggle label={t('wrap')} isOn={isWrapped} onToggle={() => setWrap(!isWrapped)}>
-            <WrapText size={14} />
-          </Toggle>
-          <Toggle label={t('follow')} isOn={isFollowing} onToggle={() => setFollowing(!isFollowing)}>
-            <ArrowDownToLine size={14} />
-          </Toggle>
-          <IconButton label={t('download')} onClick={save}>
-            <Download size={14} />
-          </IconButton>
-          {isPinned ? null : (
-            <IconButton label={t('pin')} onClick={pin}>
-              <PanelBottom size={14} />
+          )
+        }
+        status={<SocketState state={logs.socket} isFollowing={isFollowing && settings.cut === undefined} />}
+        actions={
+          <>
+            <Toggle label={t('wrap')} isOn={isWrapped} onToggle={() => setWrap(!isWrapped)}>
+              <WrapText size={14} />
+            </Toggle>
+            <Toggle label={t('follow')} isOn={isFollowing} onToggle={() => setFollowing(!isFollowing)}>
+              <ArrowDownToLine size={14} />
+            </Toggle>
+            <IconButton label={t('download')} onClick={save}>
+              <Download size={14} />
             </IconButton>
-          )}
-        </span>
-      </div>
+            {isPinned ? null : (
+              <IconButton label={t('pin')} onClick={pin}>
+                <PanelBottom size={14} />
+              </IconButton>
+            )}
+          </>
+        }
+      />
       {logs.histogram === undefined ? null : (
         <LogHistogram
           histogram={logs.histogram}
+          isCutOff={logs.cutoff !== undefined}
           selection={settings.cut}
           onSelect={(cut) => change({ cut })}
         />
       )}
-      <Notices logs={logs} names={names} />
+      <Notices logs={logs} failures={gaps.failures} onLoadOlder={loadOlder} />
       {logs.shown === 0 && (logs.refused === undefined || logs.total > 0) ? (
-        <p className="px-4 py-8 text-muted sm:px-6">
-          {logs.socket === 'connecting'
-            ? c('loading')
-            : logs.total > 0
-              ? t('noMatch', { total: logs.total })
-              : (emptyHint ?? t('empty'))}
-        </p>
+        <p className="px-4 py-8 text-muted sm:px-6">{emptyText}</p>
       ) : null}
       <LogLines
+        key={range.tail}
         logs={logs}
         names={names}
         colours={colours}

@@ -98,7 +98,7 @@ function EndedTasks({ scope }: { readonly scope: Scope }) {
         query={query}
         errorTitle={t('failed')}
         isEmpty={items.length === 0}
-        empty={<Empty title={t('empty')}>{retention}</Empty>}
+        empty={missing.length === 0 ? <Empty title={t('empty')}>{retention}</Empty> : null}
       >
         <p className="px-4 pb-3 text-muted sm:px-6">
           {retention} {total > items.length ? t('newest', { shown: items.length, total }) : null}

@@ -37,11 +37,12 @@ export function EndedTasksTable({ tasks, scope }: EndedTasksTableProps) {
       header: t('columns.node'),
       cell: ({ node, nodeId }) => <NodeLink name={node} id={nodeId} />,
       sort: ({ node }) => node,
+      width: '10rem',
     },
     {
       key: 'started',
       header: t('columns.started'),
-      cell: ({ startedAtMs }) => (startedAtMs === undefined ? null : <RelTime atMs={startedAtMs} />),
+      cell: ({ startedAtMs }) => (startedAtMs === undefined ? '–' : <RelTime atMs={startedAtMs} />),
       width: '9rem',
       hideBelow: 'md',
     },
@@ -55,7 +56,9 @@ export function EndedTasksTable({ tasks, scope }: EndedTasksTableProps) {
     {
       key: 'exitCode',
       header: t('columns.exitCode'),
-      cell: ({ exitCode }) => <span className={exitCode ? 'text-bad figures' : 'figures'}>{exitCode}</span>,
+      cell: ({ exitCode }) => (
+        <span className={exitCode ? 'text-bad figures' : 'figures'}>{exitCode ?? '–'}</span>
+      ),
       sort: ({ exitCode = -1 }) => exitCode,
       align: 'end',
       width: '8.5rem',
@@ -63,7 +66,7 @@ export function EndedTasksTable({ tasks, scope }: EndedTasksTableProps) {
     {
       key: 'size',
       header: t('columns.size'),
-      cell: ({ sizeBytes }) => (sizeBytes === undefined ? null : <Bytes value={sizeBytes} />),
+      cell: ({ sizeBytes }) => (sizeBytes === undefined ? '–' : <Bytes value={sizeBytes} />),
       sort: ({ sizeBytes = -1 }) => sizeBytes,
       align: 'end',
       width: '7rem',
@@ -92,7 +95,7 @@ export function EndedTasksTable({ tasks, scope }: EndedTasksTableProps) {
       initialSort="-ended"
       card={(task) => (
         <>
-          <span className="block font-medium">{nameOf(task)}</span>
+          {link(task)}
           <span className="block text-xs text-muted">
             {task.node} · <RelTime atMs={task.endedAtMs} />
             {task.exitCode === undefined ? null : ` · ${t('exited', { code: task.exitCode })}`}

@@ -1,9 +1,11 @@
 'use client';
 
+import clsx from 'clsx';
 import { useSearchParams } from 'next/navigation';
 import { Suspense, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { OptionsButton } from '../../components/logs/options-button.tsx';
 import { useIsLoaded } from '../../live/live.tsx';
 import type { TimeRange } from '../../logs/histogram.ts';
 import { parseLogSettings, parseList, toLogQuery, type LogSettings } from '../../logs/settings.ts';
@@ -47,6 +49,7 @@ function Explorer() {
   const [choice, setChoice] = useState(() => parseLogSettings(new URLSearchParams(search.toString())));
   // A time range in the initial URL limits what is fetched.
   const [between, setBetween] = useState(choice.cut);
+  const [areOptionsOpen, setOptionsOpen] = useState(false);
   const withEnded = ended === 'yes';
   const span = isSpan(last) ? last : 'live';
   const sources = useMemo<Sources>(
@@ -67,10 +70,9 @@ function Explorer() {
     setBetween(time);
     saveChoice({ ...choice, cut: undefined }, time);
   };
-  const canReadAll = available.services.length <= NAMES_MAX;
   return (
     <>
-      <div className="flex flex-wrap items-center gap-x-4 gap-y-2 border-b border-line px-4 pb-3 sm:px-6">
+      <div className="flex flex-wrap items-center gap-2 border-line px-4 sm:gap-x-4 sm:border-b sm:px-6 sm:pb-3">
         <SourcePicker
           selected={sources}
           available={available}
@@ -78,40 +80,35 @@ function Explorer() {
             setters[kind](names.join(','));
           }}
         />
-        <TimePicker
-          span={span}
-          between={between}
-          onSpan={(next) => {
-            setLast(next);
-            setRange(undefined);
-          }}
-          onBetween={setRange}
-        />
-        <Checkbox
-          label={t('previous')}
-          checked={withEnded}
-          onChange={(isOn) => {
-            setEnded(isOn ? 'yes' : 'no');
-          }}
-        />
+        <span className="flex sm:hidden">
+          <OptionsButton isOpen={areOptionsOpen} onChange={setOptionsOpen} />
+        </span>
+        <div
+          className={clsx(
+            'w-full flex-wrap items-center gap-x-4 gap-y-2 sm:contents',
+            areOptionsOpen ? 'flex' : 'hidden',
+          )}
+        >
+          <TimePicker
+            span={span}
+            between={between}
+            onSpan={(next) => {
+              setLast(next);
+              setRange(undefined);
+            }}
+            onBetween={setRange}
+          />
+          <Checkbox
+            label={t('previous')}
+            checked={withEnded}
+            onChange={(isOn) => {
+              setEnded(isOn ? 'yes' : 'no');
+            }}
+          />
+        </div>
       </div>
       {select === undefined ? (
-        <Empty
-          title={t('chooseTitle')}
-          action={
-            <Button
-              tone="primary"
-              blocked={canReadAll ? undefined : t('tooMany', { count: NAMES_MAX })}
-              onClick={() => {
-                setServices(ALL);
-              }}
-            >
-              {t('allServices')}
-            </Button>
-          }
-        >
-          <p>{t('chooseText')}</p>
-        </Empty>
+        <NoSelection serviceCount={available.services.length} onSelectAll={() => setServices(ALL)} />
       ) : (
         <Suspense fallback={<Loading />}>
           {isTruncated(sources, available) ? (
@@ -125,6 +122,7 @@ function Explorer() {
               select={select}
               chosen={key}
               name="logs"
+              areOptionsOpen={areOptionsOpen}
               range={rangeOf(span, between)}
               isCurrentOnly={!withEnded}
               first={
@@ -138,5 +136,37 @@ function Explorer() {
         </Suspense>
       )}
     </>
+  );
+}
+
+interface NoSelectionProps {
+  readonly serviceCount: number;
+  readonly onSelectAll: () => void;
+}
+
+function NoSelection({ serviceCount, onSelectAll }: NoSelectionProps) {
+  const t = useTranslations('logs');
+  if (serviceCount === 0) {
+    return (
+      <Empty
+        title={t('noServices')}
+        action={<LinkButton href={routes.services()}>{t('goToServices')}</LinkButton>}
+      >
+        {t('noServicesText')}
+      </Empty>
+    );
+  }
+  const blocked = serviceCount <= NAMES_MAX ? undefined : t('tooMany', { count: NAMES_MAX });
+  return (
+    <Empty
+      title={t('chooseTitle')}
+      action={
+        <Button tone="primary" blocked={blocked} onClick={onSelectAll}>
+          {t('allServices')}
+        </Button>
+      }
+    >
+      {t('chooseText')}
+    </Empty>
   );
 }

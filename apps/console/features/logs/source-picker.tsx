@@ -5,6 +5,7 @@ import { X } from 'lucide-react';
 import { useId, useRef, useState, type KeyboardEvent, type RefObject } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { ScrollStrip } from '../../ui/layout/scroll-strip.tsx';
 import { fuzzyBest } from '../../ui/lists/fuzzy.ts';
 import { ALL, KINDS, NAMES_MAX, type Sources, type SourceKind } from './sources.ts';
 
@@ -27,44 +28,46 @@ export function SourcePicker({ selected, available, onChange }: SourcePickerProp
   const field = useRef<HTMLInputElement>(null);
   const picked = KINDS.flatMap((kind) => selected[kind].map((name): Option => ({ kind, name })));
   return (
-    <div className="flex min-w-0 flex-wrap items-center gap-1.5">
+    <div className="relative flex min-w-0 items-center gap-1.5 max-sm:flex-1 sm:flex-wrap">
       {picked.length === 0 ? null : (
-        <ul aria-label={t('sources')} className="contents">
-          {picked.map(({ kind, name }) => {
-            const isGone = name !== ALL && !available[kind].includes(name);
-            const shown = name === ALL ? t('allServices') : name;
-            return (
-              <li
-                key={`${kind} ${name}`}
-                title={isGone ? t('gone', { name }) : undefined}
-                className="inline-flex h-7 items-center gap-1 rounded-sm border border-line bg-raised pl-2"
-              >
-                {name === ALL ? null : <span className="text-xs text-muted">{t(`kinds.${kind}`)}</span>}
-                <span className={clsx('max-w-48 truncate font-medium', isGone && 'line-through')}>
-                  {shown}
-                </span>
-                {isGone ? <span className="sr-only">{t('gone', { name })}</span> : null}
-                <button
-                  type="button"
-                  aria-label={t('removeSource', { name: shown })}
-                  onClick={({ detail }) => {
-                    onChange(
-                      kind,
-                      selected[kind].filter((each) => each !== name),
-                    );
-                    // Keyboard activation: move the focus before the button unmounts.
-                    if (detail === 0) {
-                      field.current?.focus();
-                    }
-                  }}
-                  className="grid size-6 place-items-center rounded-sm text-muted hover:text-text focus-visible:outline-offset-[-2px]"
+        <ScrollStrip className="sm:contents">
+          <ul aria-label={t('sources')} className="flex gap-1.5 sm:contents">
+            {picked.map(({ kind, name }) => {
+              const isGone = name !== ALL && !available[kind].includes(name);
+              const shown = name === ALL ? t('allServices') : name;
+              return (
+                <li
+                  key={`${kind} ${name}`}
+                  title={isGone ? t('gone', { name }) : undefined}
+                  className="relative inline-flex h-8 shrink-0 items-center gap-1 rounded-sm border border-line bg-raised pl-2"
                 >
-                  <X size={12} aria-hidden="true" />
-                </button>
-              </li>
-            );
-          })}
-        </ul>
+                  {name === ALL ? null : <span className="text-xs text-muted">{t(`kinds.${kind}`)}</span>}
+                  <span className={clsx('max-w-48 truncate font-medium', isGone && 'line-through')}>
+                    {shown}
+                  </span>
+                  {isGone ? <span className="sr-only">{t('gone', { name })}</span> : null}
+                  <button
+                    type="button"
+                    aria-label={t('removeSource', { name: shown })}
+                    onClick={({ detail }) => {
+                      onChange(
+                        kind,
+                        selected[kind].filter((each) => each !== name),
+                      );
+                      // Keyboard activation: move the focus before the button unmounts.
+                      if (detail === 0) {
+                        field.current?.focus();
+                      }
+                    }}
+                    className="grid size-6 place-items-center rounded-sm text-muted hover:text-text focus-visible:outline-offset-[-2px]"
+                  >
+                    <X size={12} aria-hidden="true" />
+                  </button>
+                </li>
+              );
+            })}
+          </ul>
+        </ScrollStrip>
       )}
       <SourceCombobox
         field={field}
@@ -117,7 +120,7 @@ function SourceCombobox({ field, options, onAdd }: SourceComboboxProps) {
     }
   };
   return (
-    <div className="relative w-64 max-w-full">
+    <div className="max-w-full max-sm:min-w-24 max-sm:flex-1 sm:relative sm:w-64">
       <input
         ref={field}
         role="combobox"
@@ -142,7 +145,7 @@ function SourceCombobox({ field, options, onAdd }: SourceComboboxProps) {
           setOpen(false);
         }}
         onKeyDown={onKey}
-        className="h-7 w-full rounded-sm border border-control/70 bg-bg px-2 text-sm hover:border-control focus-visible:border-accent focus-visible:outline-offset-0 comfortable:h-8"
+        className="h-8 w-full rounded-sm border border-control/70 bg-bg px-2 text-sm text-ellipsis hover:border-control focus-visible:border-accent focus-visible:outline-offset-0"
       />
       <ul
         id={`${id}-list`}
