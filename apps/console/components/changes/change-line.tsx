@@ -2,9 +2,9 @@
 
 import { useTranslations } from 'use-intl';
 
+import { entryText } from '../../edit/changes/entry-text.ts';
 import { fieldLabel } from '../../edit/changes/field-labels.ts';
 import { diffSet } from '../../edit/changes/set-diff.ts';
-import { valueText } from '../../edit/changes/value-text.ts';
 
 interface ChangeLineProps {
   readonly path: string;
@@ -14,14 +14,19 @@ interface ChangeLineProps {
   readonly isUserDefined?: boolean;
 }
 
-/** Shows the old and new value of one field. For unordered lists, it shows only the entries that differ. */
+/** Formats the two values of a field. For unordered lists, it returns only the entries that differ. */
+export function changeTexts({ path, before, after }: ChangeLineProps): Record<'from' | 'to', string> {
+  const items = diffSet(path, before, after);
+  const asList = (values: readonly unknown[]) => values.map((value) => entryText(path, value)).join(', ');
+  return items === undefined
+    ? { from: entryText(path, before), to: entryText(path, after) }
+    : { from: asList(items.removed), to: asList(items.added) };
+}
+
+/** Shows the old and new value of one field. */
 export function ChangeLine({ path, before, after, isUserDefined = false }: ChangeLineProps) {
   const t = useTranslations('plan');
-  const items = diffSet(path, before, after);
-  const asText = (value: unknown) => valueText(path, value);
-  const asList = (values: readonly unknown[]) => values.map((value) => asText(value)).join(', ');
-  const from = items === undefined ? asText(before) : asList(items.removed);
-  const to = items === undefined ? asText(after) : asList(items.added);
+  const { from, to } = changeTexts({ path, before, after });
   return (
     <li className="grid grid-cols-[minmax(96px,30%)_1fr] gap-x-3 py-0.5">
       <span className="min-w-0 break-words text-muted" title={path}>
@@ -47,7 +52,7 @@ export function ChangeLine({ path, before, after, isUserDefined = false }: Chang
 }
 
 /** Shows the field's label, or its path if it has none. */
-function FieldName({ path }: { readonly path: string }) {
+export function FieldName({ path }: { readonly path: string }) {
   const t = useTranslations('plan');
   const field = fieldLabel(path);
   return field === undefined ? (

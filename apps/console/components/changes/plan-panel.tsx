@@ -8,6 +8,7 @@ import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract
 
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { ChangeLine } from './change-line.tsx';
+import { DriftTable } from './drift-table.tsx';
 
 const SIGNS: Readonly<Record<PlanAction['op'], { readonly sign: string; readonly tone: string }>> = {
   create: { sign: '+', tone: 'text-ok' },
@@ -69,7 +70,7 @@ function ActionLine({ action, isOnlyService }: ActionLineProps) {
   );
 }
 
-export function Changes({ changes }: { readonly changes: readonly FieldChange[] }) {
+function Changes({ changes }: { readonly changes: readonly FieldChange[] }) {
   return changes.length === 0 ? null : (
     <ul className="mt-1 ml-5 text-xs">
       {changes.slice(0, CHANGES_SHOWN).map((change) => (
@@ -91,14 +92,9 @@ function DriftList({ actions }: { readonly actions: readonly PlanAction[] }) {
         <StateGlyph glyph="attention" family="warn" className="mt-1" />
         {t('drifted')}
       </p>
-      <ul className="mt-1 ml-5 space-y-1">
-        {actions.map(({ name, drift = [] }) => (
-          <li key={name}>
-            <code className="font-semibold">{name}</code>
-            <Changes changes={drift} />
-          </li>
-        ))}
-      </ul>
+      <div className="ml-5">
+        <DriftTable isKept objects={actions.map(({ name, drift = [] }) => ({ name, changes: drift }))} />
+      </div>
     </div>
   );
 }
@@ -247,10 +243,17 @@ interface PlanRegionProps {
   readonly children: ReactNode;
 }
 
-/** A live region for a plan, dimmed while the next plan is loading. */
+const LOADING_BAR =
+  'before:absolute before:inset-x-0 before:-top-2 before:h-0.5 before:animate-pulse-soft before:rounded-full before:bg-accent';
+
+/** A live region for a plan. A bar above it shows that the next plan is loading, so the text keeps its contrast. */
 export function PlanRegion({ isLoading, className, children }: PlanRegionProps) {
   return (
-    <div aria-live="polite" aria-busy={isLoading} className={clsx(className, isLoading && 'opacity-60')}>
+    <div
+      aria-live="polite"
+      aria-busy={isLoading}
+      className={clsx('relative', className, isLoading && LOADING_BAR)}
+    >
       {children}
     </div>
   );

@@ -8,12 +8,14 @@ import type { ServiceSummary } from '@skep/reasons';
 import { splitImage, type ServiceRow } from '../../live/rows.ts';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
+import { portUrl, type Port } from './port-links.ts';
 
-type Port = NonNullable<NonNullable<ServiceRow['endpoint']>['ports']>[number];
-
-/** Shortens an image reference by eliding the registry host, then the middle. Keeps the tag. */
-export function middleEllipsis(full: string, max: number): string {
-  if (full.length <= max) {
+/**
+ * Shortens an image reference by eliding the registry host, then the middle. Keeps the tag. A `suffix` that is shown
+ * after the name takes precedence over the host, but not over the rest.
+ */
+export function middleEllipsis(full: string, max: number, suffix = ''): string {
+  if (full.length + suffix.length <= max) {
     return full;
   }
   const text = full.replace(/^[^/]*[.:][^/]*\//, '…/');
@@ -26,11 +28,12 @@ export function middleEllipsis(full: string, max: number): string {
 
 export function ImageName({ image, max = 34 }: { readonly image: string; readonly max?: number }) {
   const { name, digest } = splitImage(image);
+  const suffix = digest === undefined ? '' : ` ${digest}`;
   return (
     <Tooltip text={<code>{image}</code>}>
       <span className="mono whitespace-nowrap">
-        {middleEllipsis(name, max)}
-        {digest === undefined ? null : <span className="text-muted">{` ${digest}`}</span>}
+        {middleEllipsis(name, max, suffix)}
+        {digest === undefined ? null : <span className="text-muted">{suffix}</span>}
       </span>
     </Tooltip>
   );
@@ -74,11 +77,11 @@ export function PortsCell({ service, max = 3 }: PortsCellProps) {
         const published = port.publishedPort ?? 0;
         const key = `${port.hostIp ?? ''}-${String(published)}-${String(port.targetPort)}-${port.protocol}`;
         const text = portText(port);
-        const isOpenable = port.protocol === 'tcp' && published > 0 && port.publishMode === 'ingress';
-        return isOpenable ? (
+        const url = portUrl(port);
+        return url !== undefined ? (
           <a
             key={key}
-            href={`http://${window.location.hostname}:${String(published)}`}
+            href={url}
             target="_blank"
             rel="noreferrer"
             className="rounded-sm underline-offset-2 hover:text-accent hover:underline"

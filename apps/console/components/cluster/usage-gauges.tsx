@@ -1,6 +1,6 @@
 'use client';
 
-import { useFormatter, useTranslations } from 'use-intl';
+import { useTranslations } from 'use-intl';
 
 import type { ServiceUsage } from '@skep/contract';
 
@@ -9,7 +9,7 @@ import type { ServiceRow } from '../../live/rows.ts';
 import { usageBar } from '../../live/usage.ts';
 import { ThroughputGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
-import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
+import { Bytes, Cpus, usePercentText } from '../../ui/format/quantity.tsx';
 
 type Kind = 'cpu' | 'memory';
 
@@ -39,11 +39,10 @@ export function CapacityGauge({
   trend,
 }: CapacityGaugeProps) {
   const t = useTranslations('usage');
-  const format = useFormatter();
+  const percentText = usePercentText();
   const { capacity, reserved } = allocation;
   const shareOf = (value: number) => (capacity === 0 ? 0 : value / capacity);
-  const percent = (value: number) =>
-    format.number(shareOf(value), { style: 'percent', maximumFractionDigits: 0 });
+  const percent = (value: number) => percentText(shareOf(value));
   const amounts = {
     reserved: () => <Amount kind={kind} value={reserved} />,
     capacity: () => <Amount kind={kind} value={capacity} />,
@@ -107,17 +106,16 @@ interface ContainerGaugeProps {
   readonly used: number | undefined;
   readonly reserved: number | undefined;
   readonly limit: number | undefined;
+  /** Whether the reservation and the limit are sums over several tasks. */
+  readonly scope: 'total' | 'perTask';
 }
 
-function ContainerGauge({ kind, used, reserved, limit }: ContainerGaugeProps) {
+function ContainerGauge({ kind, used, reserved, limit, scope }: ContainerGaugeProps) {
   const t = useTranslations('usage');
-  const format = useFormatter();
+  const percentText = usePercentText();
   const { share, mark } = usageBar({ used, reserved, limit });
   const bound = limit ?? reserved;
-  const percent =
-    used === undefined || bound === undefined
-      ? '–'
-      : format.number(used / bound, { style: 'percent', maximumFractionDigits: 0 });
+  const percent = used === undefined || bound === undefined ? '–' : percentText(used / bound);
   return (
     <Gauge
       name={t(`used.${kind}`)}
@@ -137,11 +135,11 @@ function ContainerGauge({ kind, used, reserved, limit }: ContainerGaugeProps) {
         <>
           {reserved === undefined
             ? t('noReservation')
-            : t.rich('reservedAmount', { amount: () => <Amount kind={kind} value={reserved} /> })}
+            : t.rich(`reservedAmount.${scope}`, { amount: () => <Amount kind={kind} value={reserved} /> })}
           {' · '}
           {limit === undefined
             ? t('noLimit')
-            : t.rich('limitAmount', { amount: () => <Amount kind={kind} value={limit} /> })}
+            : t.rich(`limitAmount.${scope}`, { amount: () => <Amount kind={kind} value={limit} /> })}
         </>
       }
     />
@@ -161,16 +159,19 @@ export function ContainerGauges({ usage, resources, tasks = 1 }: ContainerGauges
   const t = useTranslations('usage');
   const times = (value: number | undefined) => (value === undefined ? undefined : value * tasks);
   const { reservations, limits } = resources ?? {};
+  const scope = tasks > 1 ? 'total' : 'perTask';
   return (
     <Gauges>
       <ContainerGauge
         kind="cpu"
+        scope={scope}
         used={usage?.cpusUsed === undefined ? undefined : usage.cpusUsed * 1e9}
         reserved={times(reservations?.nanoCpus)}
         limit={times(limits?.nanoCpus)}
       />
       <ContainerGauge
         kind="memory"
+        scope={scope}
         used={usage?.memoryUsedBytes}
         reserved={times(reservations?.memoryBytes)}
         limit={times(limits?.memoryBytes)}
@@ -202,11 +203,11 @@ interface ShareCellProps {
 /** Shows usage as a share of capacity in a table cell. */
 export function ShareCell({ name, used, capacity }: ShareCellProps) {
   const t = useTranslations('usage');
-  const format = useFormatter();
+  const percentText = usePercentText();
   if (used === undefined || capacity === undefined || capacity === 0) {
     return <span className="text-muted">–</span>;
   }
-  const percent = format.number(used / capacity, { style: 'percent', maximumFractionDigits: 0 });
+  const percent = percentText(used / capacity);
   return (
     <span className="inline-flex items-center gap-2">
       <ShareBar share={used / capacity} label={t('bar', { name, percent })} className="h-2 w-10" />

@@ -75,7 +75,7 @@ function EventLine({ group: { event, message, events }, time }: EventLineProps) 
           glyph={SEVERITY_GLYPH[event.severity]}
           family={SEVERITY_FAMILY[event.severity]}
           size={10}
-          className="self-center"
+          className="relative top-px"
         />
         <span className="min-w-0 break-words">
           {message}

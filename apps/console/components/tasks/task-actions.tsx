@@ -1,32 +1,34 @@
 'use client';
 
 import { ScrollText, SquareTerminal } from 'lucide-react';
-import { useRouter } from 'next/navigation';
 import { useTranslations } from 'use-intl';
 
 import { useRow } from '../../live/live.tsx';
 import { shellName, type TaskRow } from '../../live/rows.ts';
-import { routes } from '../../navigation/routes.ts';
+import { taskHref } from '../../navigation/routes.ts';
+import { useNavigate } from '../../ui/browser/navigate.tsx';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { sendDockRequest } from '../dock/dock-requests.ts';
+import { shellBlocker } from './task-rows.ts';
 
 export function TaskActions({ task, name }: { readonly task: TaskRow; readonly name: string }) {
   const t = useTranslations('tasks');
-  const router = useRouter();
+  const navigate = useNavigate();
   const node = useRow('nodes', task.nodeId);
+  const blocker = shellBlocker(task, node);
   return (
     <span className="inline-flex items-center">
       <IconButton
         label={t('logsOf', { name })}
         onClick={() => {
-          router.push(routes.task({ id: task.id, tab: 'logs' }));
+          navigate(taskHref(task, 'logs'));
         }}
       >
         <ScrollText size={14} strokeWidth={1.75} />
       </IconButton>
       <IconButton
         label={t('shellOf', { name })}
-        blocked={task.status.state === 'running' ? undefined : t('shellNeedsRunning')}
+        blocked={blocker === undefined ? undefined : t(blocker)}
         onClick={() => {
           sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
         }}

@@ -11,10 +11,10 @@ import { useTaskUsage, type Usage } from '../../api/use-usage.ts';
 import { useNodeOf, useTasksOf } from '../../live/live.tsx';
 import { nodeName, shellName, taskName, type NodeRow, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
-import { routes } from '../../navigation/routes.ts';
+import { taskHref } from '../../navigation/routes.ts';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
-import { NoMatch } from '../../ui/layout/states.tsx';
+import { Empty, NoMatch } from '../../ui/layout/states.tsx';
 import { FilterBar } from '../../ui/lists/filter-bar.tsx';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
@@ -26,6 +26,7 @@ import { useTaskHeadline } from '../cluster/use-explanations.ts';
 import { sendDockRequest } from '../dock/dock-requests.ts';
 import { TaskActions } from './task-actions.tsx';
 import { taskFilterFields } from './task-filter.ts';
+import { compareTasks, shellBlocker, stateSinceMs } from './task-rows.ts';
 
 interface Row {
   readonly task: TaskRow;
@@ -35,14 +36,20 @@ interface Row {
 
 const CHIP_FIELDS = ['state', 'node'];
 
+function hasReason({ task, state }: Pick<Row, 'task' | 'state'>): boolean {
+  return state.family === 'bad' || (state.family === 'wait' && task.status.reason !== undefined);
+}
+
 interface TasksTableProps {
   readonly tasks: readonly TaskRow[];
   readonly label: string;
   readonly usage: Usage<TaskUsage>;
+  /** Omits the Node column, for the tasks of one node. */
+  readonly hidesNode?: boolean;
 }
 
 /** Shows tasks with their usage, and the reason below each failed or blocked task. */
-export function TasksTable({ tasks, label, usage }: TasksTableProps) {
+export function TasksTable({ tasks, label, usage, hidesNode = false }: TasksTableProps) {
   const t = useTranslations('tasks');
   const router = useRouter();
   const nodeOf = useNodeOf();
@@ -56,12 +63,7 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
           const node = task.nodeId === undefined ? undefined : nodeOf(task.nodeId);
           return { task, node, state: stateOf(task, node) };
         })
-        .toSorted(
-          (a, b) =>
-            Number(isEnded(a.task)) - Number(isEnded(b.task)) ||
-            a.task.slot - b.task.slot ||
-            b.task.createdAtMs - a.task.createdAtMs,
-        ),
+        .toSorted((a, b) => compareTasks(a.task, b.task)),
     [tasks, nodeOf, stateOf],
   );
   const fieldsOf = useCallback(
@@ -70,9 +72,9 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
   );
   const list = useFiltered(rows, fieldsOf, CHIP_FIELDS);
   const { shown, filter, setFilter } = list;
-  const columns = useColumns(usage);
+  const columns = useColumns(usage, hidesNode);
   const reason = ({ task, state }: Row) =>
-    state.family === 'bad' || (state.family === 'wait' && task.status.reason !== undefined) ? (
+    hasReason({ task, state }) ? (
       <span className="flex gap-1.5">
         <span aria-hidden="true" className="text-muted">
           └
@@ -80,6 +82,9 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
         <span className="truncate">{headlineOf(task)}</span>
       </span>
     ) : null;
+  if (tasks.length === 0) {
+    return <Empty title={t('empty')}>{t('emptyText')}</Empty>;
+  }
   return (
     <>
       <div className="pt-3">
@@ -93,12 +98,12 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
           columns={columns}
           rows={shown}
           rowKey={({ task }) => task.id}
-          rowHref={({ task }) => routes.task({ id: task.id })}
+          rowHref={({ task }) => taskHref(task)}
           note={reason}
           keys={{
-            l: ({ task }) => router.push(routes.task({ id: task.id, tab: 'logs' })),
+            l: ({ task }) => router.push(taskHref(task, 'logs')),
             x: ({ task, node }) => {
-              if (task.status.state === 'running') {
+              if (shellBlocker(task, node) === undefined) {
                 sendDockRequest({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
               }
             },
@@ -108,16 +113,16 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
           card={({ task, node, state }) => (
             <div className="space-y-0.5">
               <div className="flex items-baseline justify-between gap-3">
-                <EntityLink href={routes.task({ id: task.id })} className="truncate py-1">
+                <EntityLink href={taskHref(task)} className="truncate py-1">
                   {taskName(task, node)}
                 </EntityLink>
                 <StateBadge state={state} />
               </div>
               <p className="flex justify-between gap-3 text-xs text-muted">
                 <span>{node === undefined ? t('noNode') : nodeName(node)}</span>
-                <RelTime atMs={task.status.atMs} />
+                <RelTime atMs={stateSinceMs(task, node)} />
               </p>
-              {state.family === 'bad' ? <p className="text-xs">{headlineOf(task)}</p> : null}
+              {hasReason({ task, state }) ? <p className="text-xs">{headlineOf(task)}</p> : null}
             </div>
           )}
         />
@@ -126,9 +131,9 @@ export function TasksTable({ tasks, label, usage }: TasksTableProps) {
   );
 }
 
-function useColumns(usage: Usage<TaskUsage>): readonly Column<Row>[] {
+function useColumns(usage: Usage<TaskUsage>, hidesNode: boolean): readonly Column<Row>[] {
   const t = useTranslations('tasks');
-  return useMemo(
+  const columns = useMemo<readonly Column<Row>[]>(
     () => [
       {
         key: 'state',
@@ -141,7 +146,7 @@ function useColumns(usage: Usage<TaskUsage>): readonly Column<Row>[] {
         key: 'name',
         header: t('task'),
         cell: ({ task, node }) => (
-          <EntityLink href={routes.task({ id: task.id })} className="block truncate">
+          <EntityLink href={taskHref(task)} className="block truncate">
             {taskName(task, node)}
           </EntityLink>
         ),
@@ -188,8 +193,8 @@ function useColumns(usage: Usage<TaskUsage>): readonly Column<Row>[] {
         key: 'since',
         header: t('since'),
         width: '120px',
-        cell: ({ task }) => <MutedTime atMs={task.status.atMs} />,
-        sort: ({ task }) => task.status.atMs,
+        cell: ({ task, node }) => <MutedTime atMs={stateSinceMs(task, node)} />,
+        sort: ({ task, node }) => stateSinceMs(task, node),
       },
       {
         key: 'id',
@@ -201,6 +206,7 @@ function useColumns(usage: Usage<TaskUsage>): readonly Column<Row>[] {
     ],
     [t, usage],
   );
+  return useMemo(() => columns.filter(({ key }) => !hidesNode || key !== 'node'), [columns, hidesNode]);
 }
 
 interface TasksTabProps {
@@ -211,5 +217,12 @@ interface TasksTabProps {
 
 /** Shows the tasks of one service or node. */
 export function TasksTab({ by, id, label }: TasksTabProps) {
-  return <TasksTable tasks={useTasksOf(by, id)} usage={useTaskUsage(by, id)} label={label} />;
+  return (
+    <TasksTable
+      tasks={useTasksOf(by, id)}
+      usage={useTaskUsage(by, id)}
+      label={label}
+      hidesNode={by === 'node'}
+    />
+  );
 }

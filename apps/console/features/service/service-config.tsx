@@ -1,5 +1,7 @@
 'use client';
 
+import { useRouter } from 'next/navigation';
+import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { formatHost } from '@skep/kernel/host-port';
@@ -7,24 +9,24 @@ import { hasPeerDiscovery } from '@skep/model/peer-discovery';
 import { hasSecretVariables, secretVariableOf } from '@skep/model/secret-variables';
 
 import { EnvironmentFacts, MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
-import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
+import { routes } from '../../navigation/routes.ts';
+import { Button } from '../../ui/controls/button.tsx';
 import { MASK, Masked } from '../../ui/controls/masked.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, FactsPanel } from '../../ui/layout/panel.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { NetworkNames } from './network-names.tsx';
 
 export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');
   const duration = useDuration();
-  const networks = useRows('networks');
   const { spec } = service;
+  const { name } = spec;
   const { container } = spec.task;
-  const networkNames = (spec.task.networks ?? []).map(
-    ({ target }) => networks.find((network) => network.id === target)?.spec.name ?? target,
-  );
   return (
     <div className="grid items-start gap-4 px-4 py-4 sm:px-6 lg:grid-cols-2">
-      <FactsPanel title={t('sections.command')}>
+      <Section service={name} section="command">
         <Fact name={t('image')}>
           <code>{container.image}</code>
         </Fact>
@@ -37,14 +39,18 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
         <Fact name={t('user')}>{container.user ?? <FromImage />}</Fact>
         <Fact name={t('directory')}>{container.dir ?? <FromImage />}</Fact>
         <Fact name={t('stopGrace')}>{duration((container.stopGracePeriodNs ?? 10e9) / 1e6)}</Fact>
-      </FactsPanel>
-      <FactsPanel title={t('sections.environment')}>
+      </Section>
+      <Section service={name} section="environment">
         {(container.env ?? []).length === 0 && !hasSecretVariables(container) ? <EmptyFact /> : null}
         <EnvironmentFacts env={container.env} />
         <SecretVariables container={container} />
-      </FactsPanel>
-      <FactsPanel title={t('sections.ports')}>
-        {(spec.endpoint?.ports ?? []).length === 0 ? <EmptyFact /> : null}
+      </Section>
+      <Section service={name} section="ports">
+        {(spec.endpoint?.ports ?? []).length === 0 ? (
+          <Fact name={t('publishedPorts')}>
+            <span className="text-muted">{t('none')}</span>
+          </Fact>
+        ) : null}
         {(spec.endpoint?.ports ?? []).map((port) => (
           <Fact
             key={`${port.hostIp ?? ''} ${String(port.publishedPort)} ${String(port.targetPort)} ${port.protocol}`}
@@ -61,20 +67,58 @@ export function ServiceConfig({ service }: { readonly service: ServiceRow }) {
             <span className="text-muted">{t(`publish.${port.publishMode}`)}</span>
           </Fact>
         ))}
-        <Fact name={t('networks')}>{networkNames.length === 0 ? t('none') : networkNames.join(', ')}</Fact>
+        <Fact name={t('networks')}>
+          <NetworkNames spec={spec} />
+        </Fact>
         <SlotNames spec={spec} />
-      </FactsPanel>
-      <HealthSection health={container.healthcheck} />
-      <StorageSections container={container} />
-      <FactsPanel title={t('sections.labels')}>
+      </Section>
+      <HealthSection name={name} health={container.healthcheck} />
+      <StorageSections name={name} container={container} />
+      <Section service={name} section="labels">
         {Object.keys(spec.labels ?? {}).length === 0 ? <EmptyFact /> : null}
         {Object.entries(spec.labels ?? {}).map(([key, value]) => (
           <Fact key={key} name={<code className="break-all">{key}</code>}>
             <code className="break-all">{value}</code>
           </Fact>
         ))}
-      </FactsPanel>
+      </Section>
     </div>
+  );
+}
+
+/** The sections that the service form collapses unless its URL names them. */
+const FORM_PARTS = ['command', 'health', 'storage'] as const;
+
+interface SectionProps {
+  readonly service: string;
+  readonly section: 'command' | 'environment' | 'ports' | 'health' | 'storage' | 'payloads' | 'labels';
+  readonly children: ReactNode;
+}
+
+/** A group of settings, with a button that opens the service form. */
+function Section({ service, section, children }: SectionProps) {
+  const t = useTranslations('service');
+  const s = useTranslations('services');
+  const router = useRouter();
+  const blocked = useBlocked('service.write');
+  const part = FORM_PARTS.find((each) => each === section);
+  const title = t(`sections.${section}`);
+  return (
+    <FactsPanel
+      title={title}
+      actions={
+        <Button
+          tone="ghost"
+          aria-label={t('editSection', { section: title })}
+          blocked={blocked}
+          onClick={() => router.push(routes.deploy(part === undefined ? { service } : { service, part }))}
+        >
+          {s('edit')}
+        </Button>
+      }
+    >
+      {children}
+    </FactsPanel>
   );
 }
 
@@ -128,11 +172,17 @@ function SlotNames({ spec }: Pick<ServiceRow, 'spec'>) {
   );
 }
 
-function HealthSection({ health }: { readonly health: Container['healthcheck'] }) {
+function HealthSection({
+  name,
+  health,
+}: {
+  readonly name: string;
+  readonly health: Container['healthcheck'];
+}) {
   const t = useTranslations('service');
   const duration = useDuration();
   return (
-    <FactsPanel title={t('sections.health')}>
+    <Section service={name} section="health">
       {health?.test === undefined || health.test.length === 0 ? (
         <Fact name={t('test')}>
           <FromImage />
@@ -147,19 +197,19 @@ function HealthSection({ health }: { readonly health: Container['healthcheck'] }
           <Fact name={t('retries')}>{health.retries ?? 3}</Fact>
         </>
       )}
-    </FactsPanel>
+    </Section>
   );
 }
 
-function StorageSections({ container }: { readonly container: Container }) {
+function StorageSections({ name, container }: { readonly name: string; readonly container: Container }) {
   const t = useTranslations('service');
   return (
     <>
-      <FactsPanel title={t('sections.storage')}>
+      <Section service={name} section="storage">
         {(container.mounts ?? []).length === 0 ? <EmptyFact /> : null}
         <MountFacts mounts={container.mounts} />
-      </FactsPanel>
-      <FactsPanel title={t('sections.payloads')}>
+      </Section>
+      <Section service={name} section="payloads">
         {(container.secrets ?? []).length + (container.configs ?? []).length === 0 ? <EmptyFact /> : null}
         {(container.secrets ?? []).map((secret) => (
           <Fact key={secret.file.name} name={t('secret')}>
@@ -171,7 +221,7 @@ function StorageSections({ container }: { readonly container: Container }) {
             <code>{config.configName}</code> → <code>{config.file.name}</code>
           </Fact>
         ))}
-      </FactsPanel>
+      </Section>
     </>
   );
 }

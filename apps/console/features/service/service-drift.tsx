@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
-import { Changes } from '../../components/changes/plan-panel.tsx';
+import { DriftTable } from '../../components/changes/drift-table.tsx';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -48,7 +48,7 @@ export function ServiceDrift({ service, stack }: ServiceDriftProps) {
           <summary className="inline-block rounded-sm text-muted underline-offset-2 hover:underline">
             {t('showDifferences')}
           </summary>
-          <Changes changes={drift.changes} />
+          <DriftTable objects={[{ name: service.spec.name, changes: drift.changes }]} />
         </details>
       )}
       <LinkButton href={routes.stack({ name: stack, tab: 'source' })} className="mt-2">

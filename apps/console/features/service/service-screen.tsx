@@ -1,7 +1,6 @@
 'use client';
 
 import clsx from 'clsx';
-import { Ellipsis, ImageUp, ListOrdered, Scaling } from 'lucide-react';
 import { useRouter, useSearchParams } from 'next/navigation';
 import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
@@ -10,22 +9,20 @@ import type { ServiceSummary } from '@skep/reasons';
 
 import { useDomainsOf } from '../../api/use-domains.ts';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
-import { PortsCell } from '../../components/cluster/service-cells.tsx';
 import { useConnection, useIsLoaded, useRows, useSummary } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { lazyNamed, usePreload } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
-import { Button, IconButton, LinkButton } from '../../ui/controls/button.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { Page, PageFill, Tabs } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
-import { Menu } from '../../ui/popups/menu.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { OpenLink } from '../domains/open-link.tsx';
-import { ServiceActions, useServiceDialog, useServiceEntries } from '../services/service-actions.tsx';
+import { ServiceActions, useServiceDialog } from '../services/service-actions.tsx';
 import { useServiceShell } from '../services/service-shell.ts';
-import { ServiceOverview } from './service-overview.tsx';
+import { HeaderActions } from './header-actions.tsx';
+import { OVERVIEW_PANELS, ServiceOverview } from './overview/service-overview.tsx';
 
 const LogViewer = lazyNamed(async () => (await import('../../components/logs/log-viewer.tsx')).LogViewer);
 const ServiceConfig = lazyNamed(async () => (await import('./service-config.tsx')).ServiceConfig);
@@ -33,16 +30,16 @@ const EventsTab = lazyNamed(async () => (await import('../history/events-tab.tsx
 const TasksTab = lazyNamed(async () => (await import('../../components/tasks/tasks-table.tsx')).TasksTab);
 const ServiceVersions = lazyNamed(async () => (await import('./service-versions.tsx')).ServiceVersions);
 const ServiceYaml = lazyNamed(async () => (await import('./service-yaml.tsx')).ServiceYaml);
+const ServiceMetrics = lazyNamed(async () => (await import('./service-metrics.tsx')).ServiceMetrics);
 
-const UsageCharts = lazyNamed(async () => (await import('../usage/usage-charts.tsx')).UsageCharts);
-
-const TABS = ['overview', 'tasks', 'logs', 'metrics', 'versions', 'config', 'yaml', 'events'] as const;
+const TABS = ['overview', 'tasks', 'logs', 'metrics', 'revisions', 'config', 'yaml', 'events'] as const;
 type TabKey = (typeof TABS)[number];
 
 /** Task events carry their service's name. A stack or node can have the same name, so filter by kind. */
 const EVENT_KINDS = ['service', 'task'];
 
 export function ServiceScreen() {
+  usePreload(OVERVIEW_PANELS);
   return (
     <ServiceActions>
       <ServiceLookup />
@@ -54,7 +51,9 @@ function ServiceLookup() {
   const t = useTranslations('service');
   const search = useSearchParams();
   const name = search.get('name') ?? '';
-  const tab = TABS.find((key) => key === search.get('tab')) ?? 'overview';
+  // Releases up to 0.2.0 link to the revisions as `versions`.
+  const requested = search.get('tab') === 'versions' ? 'revisions' : search.get('tab');
+  const tab = TABS.find((key) => key === requested) ?? 'overview';
   const isLoaded = useIsLoaded();
   const found = useRows('services').find(({ id, spec }) => spec.name === name || id === name);
   const service = useLastKnown(found, name);
@@ -116,20 +115,8 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
     <Page
       title={name}
       crumbs={[{ label: s('title'), href: routes.services() }]}
-      aside={
-        <span className="flex flex-wrap items-center gap-x-4 gap-y-1">
-          <StateBadge state={summary.state} />
-          <PortsCell service={service} />
-        </span>
-      }
-      actions={
-        isGone ? null : (
-          <>
-            <OpenLink domains={domains.data} />
-            <HeaderActions service={service} />
-          </>
-        )
-      }
+      aside={<StateBadge state={summary.state} />}
+      actions={isGone ? null : <HeaderActions service={service} domains={domains.data} />}
       tabs={<Tabs tabs={tabs} current={tab} label={t('tabsLabel')} />}
     >
       {isGone ? (
@@ -145,7 +132,13 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
       >
         <Suspense fallback={<Loading />}>
           {tab === 'overview' ? (
-            <ServiceOverview service={service} summary={summary} domains={domains} isRemoved={isGone} />
+            <ServiceOverview
+              key={service.id}
+              service={service}
+              summary={summary}
+              domains={domains}
+              isRemoved={isGone}
+            />
           ) : null}
           {tab === 'tasks' ? <TasksTab by="service" id={service.id} label={t('tabs.tasks')} /> : null}
           {tab === 'logs' ? (
@@ -157,12 +150,8 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
               />
             </PageFill>
           ) : null}
-          {tab === 'metrics' ? (
-            <div className="px-4 py-4 sm:px-6">
-              <UsageCharts of={{ service: service.id }} />
-            </div>
-          ) : null}
-          {tab === 'versions' ? <ServiceVersions key={service.id} service={service} /> : null}
+          {tab === 'metrics' ? <ServiceMetrics service={service} summary={summary} /> : null}
+          {tab === 'revisions' ? <ServiceVersions key={service.id} service={service} /> : null}
           {tab === 'config' ? <ServiceConfig service={service} /> : null}
           {tab === 'yaml' ? <ServiceYaml key={service.id} service={service} /> : null}
           {tab === 'events' ? (
@@ -171,44 +160,5 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
         </Suspense>
       </div>
     </Page>
-  );
-}
-
-function HeaderActions({ service }: { readonly service: ServiceRow }) {
-  const s = useTranslations('services');
-  const router = useRouter();
-  const { image, scale, edit, pull, restart, rollback, run, remove } = useServiceEntries(service);
-  const { name } = service.spec;
-  const versions = {
-    key: 'versions',
-    label: s('versions'),
-    icon: <ListOrdered size={14} />,
-    onSelect: () => router.push(routes.service({ name, tab: 'versions' })),
-  };
-  return (
-    <>
-      <Button
-        icon={<ImageUp size={14} strokeWidth={1.75} />}
-        blocked={image.blocked}
-        onClick={image.onSelect}
-      >
-        {image.label}
-      </Button>
-      <Button
-        icon={<Scaling size={14} strokeWidth={1.75} />}
-        blocked={scale.blocked}
-        onClick={scale.onSelect}
-      >
-        {scale.label}
-      </Button>
-      <Menu
-        trigger={
-          <IconButton label={s('actionsOf', { name })} tone="plain">
-            <Ellipsis size={16} />
-          </IconButton>
-        }
-        entries={[edit, run, pull, restart, rollback, versions, 'line', remove]}
-      />
-    </>
   );
 }

@@ -1,5 +1,6 @@
 'use client';
 
+import { principalName } from '@skep/reasons';
 import { GitCompare, History } from 'lucide-react';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
@@ -7,15 +8,12 @@ import { useTranslations } from 'use-intl';
 import type { Plan, ServiceRevisionView } from '@skep/contract';
 
 import { call, useSyncedCall } from '../../api/call.ts';
-import { useHistoryCaughtUp } from '../../api/use-history-caught-up.ts';
 import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
 import { ChangeLine } from '../../components/changes/change-line.tsx';
 import { PlanDuration } from '../../components/changes/plan-duration.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { specChanges } from '../../edit/changes/patch.ts';
-import { useConnection } from '../../live/live.tsx';
-import { principalName } from '../../live/principal-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -27,6 +25,7 @@ import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { CompareVersions } from './compare-versions.tsx';
 import { revisionNumber } from './revision-number.ts';
+import { useRevisions } from './use-revisions.ts';
 
 const REVISIONS_MAX = 50;
 const CHANGES_SHOWN = 3;
@@ -34,19 +33,9 @@ const CHANGES_SHOWN = 3;
 /** Tab that lists a service's revisions with their authors and changes, and offers a rollback to each. */
 export function ServiceVersions({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('versions');
-  const { deps } = useConnection();
   const [rollbackTarget, setRollbackTarget] = useState<ServiceRevisionView>();
   const [compared, setCompared] = useState<ServiceRevisionView>();
-  const isWritten = useHistoryCaughtUp(service.version);
-  const query = useQuery(
-    `${service.id} ${String(service.version)} ${deps.db} ${String(isWritten)}`,
-    (signal) =>
-      call('listServiceRevisions', {
-        params: { service: service.id },
-        query: { limit: REVISIONS_MAX },
-        signal,
-      }),
-  );
+  const query = useRevisions(service, REVISIONS_MAX);
   if (query.data === undefined) {
     return toProblem(query.error).code === 'unavailable' ? (
       <div className="px-4 py-4 sm:px-6">
@@ -226,10 +215,10 @@ function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
       onClose={onClose}
     >
       {plan.data === undefined || plan.error !== undefined ? null : (
-        <div aria-busy={plan.isLoading} className={plan.isLoading ? 'opacity-60' : ''}>
+        <PlanRegion isLoading={plan.isLoading}>
           <PlanPanel plan={plan.data} />
           <PlanDuration plan={plan.data} />
-        </div>
+        </PlanRegion>
       )}
     </ActionDialog>
   );

@@ -1,7 +1,7 @@
 'use client';
 
-import { Download } from 'lucide-react';
-import { useMemo } from 'react';
+import { Download, Eye } from 'lucide-react';
+import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
@@ -17,6 +17,7 @@ import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { useUserDraft } from '../session/use-user-draft.ts';
+import { maskYaml } from './mask-yaml.ts';
 import { TextEditor, type TextDraft } from './text-editor.tsx';
 
 /** Tab that shows a service as a Compose file. It is editable with the `service.write` permission. */
@@ -34,12 +35,16 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
     [live],
   );
   const draft = useUserDraft<TextDraft>(`service/${service.id}/text`, base);
+  const masked = useMemo(() => maskYaml(live ?? ''), [live]);
+  const [isRevealed, setRevealed] = useState(false);
   if (live === undefined || draft.value === undefined) {
     return <Pending query={{ error, reload }} errorTitle={t('yamlFailed')} />;
   }
   // The text follows the live service until the user edits it.
   const isEdited = draft.value.text !== draft.value.from;
   const value = isEdited ? draft.value : { text: live, from: live };
+  // The masked text is read-only, so that a mask can never be saved as a value.
+  const isMasked = !isRevealed && !isEdited && masked !== live;
   const label = t('yamlLabel', { name });
   const file = `${name}.yaml`;
   const actions = (
@@ -64,7 +69,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
           {t('yamlConcurrentChange')}
         </Banner>
       ) : null}
-      {forbidden === undefined ? (
+      {forbidden === undefined && !isMasked ? (
         <TextEditor
           service={service}
           label={label}
@@ -81,6 +86,7 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
             </>
           }
           onChange={(text) => {
+            setRevealed(true);
             draft.set({ text, from: value.from });
             if (text === value.from) {
               draft.done();
@@ -89,9 +95,22 @@ export function ServiceYaml({ service }: { readonly service: ServiceRow }) {
           onDone={draft.done}
         />
       ) : (
-        <Panel title={t('yamlTitle')} isFlush actions={actions}>
+        <Panel
+          title={t('yamlTitle')}
+          isFlush
+          actions={
+            <>
+              {isMasked ? (
+                <Button icon={<Eye size={14} />} onClick={() => setRevealed(true)}>
+                  {forbidden === undefined ? t('yamlRevealToEdit') : t('yamlReveal')}
+                </Button>
+              ) : null}
+              {actions}
+            </>
+          }
+        >
           <div className="h-[max(320px,calc(100dvh-290px))] overflow-hidden rounded-b-md">
-            <YamlEditor text={value.text} label={label} />
+            <YamlEditor text={isMasked ? masked : value.text} label={label} />
           </div>
         </Panel>
       )}

@@ -8,7 +8,7 @@ import { call } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import type { QueryResult } from '../../api/use-request.ts';
 import { PlanDuration } from '../../components/changes/plan-duration.tsx';
-import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
 const PLAN_DEBOUNCE_MS = 250;
@@ -52,21 +52,17 @@ export function PlanSection({ planned: { query }, isRollback = false }: PlanSect
     return null;
   }
   return (
-    <section
-      aria-live="polite"
-      aria-busy={query.isLoading}
-      className="rounded-sm border border-line bg-bg px-3 py-2"
-    >
+    <PlanRegion isLoading={query.isLoading} className="rounded-sm border border-line bg-bg px-3 py-2">
       {query.error !== undefined ? <InlineProblem error={query.error} /> : null}
       {query.data === undefined && query.error === undefined ? (
         <p className="text-muted">{t('planning')}</p>
       ) : null}
       {query.data === undefined ? null : (
-        <div className={query.isLoading ? 'opacity-60' : ''}>
+        <>
           <PlanPanel plan={query.data} />
           {isRollback ? null : <PlanDuration plan={query.data} />}
-        </div>
+        </>
       )}
-    </section>
+    </PlanRegion>
   );
 }

@@ -11,13 +11,13 @@ import {
   Trash2,
   type LucideIcon,
 } from 'lucide-react';
-import { useRouter } from 'next/navigation';
 import { createContext, useCallback, useContext, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
+import { useNavigate } from '../../ui/browser/navigate.tsx';
 import type { MenuEntry } from '../../ui/popups/menu-list.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import type { ServiceAction } from './service-dialogs.tsx';
@@ -60,7 +60,7 @@ export function ServiceActions({ children }: { readonly children: ReactNode }) {
 /** Returns the menu entries that a service's row and its page have in common. */
 export function useServiceEntries(service: ServiceRow): Readonly<Record<ServiceAction | 'edit', MenuEntry>> {
   const t = useTranslations('services');
-  const router = useRouter();
+  const navigate = useNavigate();
   const openDialog = useServiceDialog();
   const operate = useBlocked('service.operate');
   const write = useBlocked('service.write');
@@ -74,7 +74,7 @@ export function useServiceEntries(service: ServiceRow): Readonly<Record<ServiceA
     icon: <Icon size={14} />,
     blocked,
     onSelect: () =>
-      key === 'edit' ? router.push(routes.deploy({ service: spec.name })) : openDialog(key, service),
+      key === 'edit' ? navigate(routes.deploy({ service: spec.name })) : openDialog(key, service),
   });
   return {
     scale: { ...entry('scale', Scaling, scaleBlocked), shortcut: 's' },

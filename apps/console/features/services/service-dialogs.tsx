@@ -10,8 +10,9 @@ import { useWaitForRevision } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { updateOrder } from '../../live/update-order.ts';
 import { routes } from '../../navigation/routes.ts';
-import { StepperField, TextField } from '../../ui/controls/field.tsx';
+import { StepperField } from '../../ui/controls/field.tsx';
 import { ActionDialog, type ActionDialogProps } from '../../ui/dialogs/action-dialog.tsx';
+import { ImageField } from '../deploy/image-field.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isServicePage } from './is-service-page.ts';
 import { PlanSection, usePlan } from './plan-section.tsx';
@@ -123,8 +124,18 @@ function ImageDialog({ service, onClose }: DialogProps) {
         })
       }
     >
-      <TextField label={t('image')} hint={t('imageHint')} mono autoFocus value={image} onChange={setImage} />
-      <PlanSection planned={planned} />
+      {/* The minimum height reserves space for the list of tags. */}
+      <div className="min-h-52 space-y-4">
+        <ImageField
+          label={t('image')}
+          hint={t('imageHint')}
+          service={service.id}
+          autoFocus
+          value={image}
+          onChange={setImage}
+        />
+        <PlanSection planned={planned} />
+      </div>
     </ServiceActionDialog>
   );
 }

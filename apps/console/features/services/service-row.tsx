@@ -1,7 +1,6 @@
 'use client';
 
 import { Ellipsis, SquareTerminal, Terminal } from 'lucide-react';
-import { useRouter } from 'next/navigation';
 import { memo, Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -12,6 +11,7 @@ import { useServiceHeadline } from '../../components/cluster/use-explanations.ts
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { useNavigate } from '../../ui/browser/navigate.tsx';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
@@ -27,7 +27,7 @@ const ScaleNote = lazyNamed(async () => (await import('./scale-note.tsx')).Scale
 export const RowActions = memo(function RowActions({ row }: { readonly row: SummarisedService }) {
   const t = useTranslations('services');
   const tasks = useTranslations('tasks');
-  const router = useRouter();
+  const navigate = useNavigate();
   const openShell = useServiceShell();
   const exec = useBlocked('task.exec');
   const { service, summary } = row;
@@ -38,7 +38,7 @@ export const RowActions = memo(function RowActions({ row }: { readonly row: Summ
       <span className="hidden items-center opacity-0 group-focus-within:opacity-100 group-hover:opacity-100 group-focus:opacity-100 md:inline-flex">
         <IconButton
           label={t('logsOf', { name })}
-          onClick={() => router.push(routes.service({ name, tab: 'logs' }))}
+          onClick={() => navigate(routes.service({ name, tab: 'logs' }))}
         >
           <Terminal size={14} />
         </IconButton>
@@ -56,7 +56,7 @@ export const RowActions = memo(function RowActions({ row }: { readonly row: Summ
             label: t('logs'),
             shortcut: 'l',
             icon: <Terminal size={14} />,
-            onSelect: () => router.push(routes.service({ name, tab: 'logs' })),
+            onSelect: () => navigate(routes.service({ name, tab: 'logs' })),
           },
           {
             key: 'shell',

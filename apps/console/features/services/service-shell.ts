@@ -8,8 +8,8 @@ import { sendDockRequest } from '../../components/dock/dock-requests.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { shellName } from '../../live/rows.ts';
 
-export function runningTask({ slots }: ServiceSummary): Slot['current'] {
-  return slots.find(({ current }) => current?.status.state === 'running')?.current;
+export function runningTask({ slots }: ServiceSummary): Slot['serving'] {
+  return slots.find(({ serving }) => serving !== undefined)?.serving;
 }
 
 /** Returns a function that opens a shell in a running task of a service, if there is one. */

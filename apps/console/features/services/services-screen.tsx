@@ -1,6 +1,5 @@
 'use client';
 
-import { Plus } from 'lucide-react';
 import { useRouter } from 'next/navigation';
 import { useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
@@ -19,7 +18,6 @@ import { useIsLoaded, useSummaries } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
@@ -30,6 +28,8 @@ import { useFiltered, type Filtered } from '../../ui/lists/use-filtered.ts';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { SelectButton } from '../../ui/table/phone-list.tsx';
+import { DeployMenu } from '../deploy/deploy-menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useCan } from '../session/session.tsx';
 import { BulkBar, type BulkAction } from './bulk-bar.tsx';
@@ -103,14 +103,14 @@ function useColumns(
       {
         key: 'cpu',
         header: t('cpu'),
-        width: '118px',
+        width: '136px',
         align: 'end',
         hideBelow: 'xl',
         cell: ({ service }) => (
           <span className="flex items-center justify-end gap-2">
             <Sparkline values={trends.get(service.id)?.cpusUsed} className="h-4 w-10 shrink-0" />
             {/* A minimum width keeps the sparklines aligned. */}
-            <span className="min-w-14 text-right">
+            <span className="min-w-17 text-right">
               <UsedCpus usage={usage.of(service.id)?.usage} />
             </span>
           </span>
@@ -189,6 +189,14 @@ function Services() {
   const { shown } = list;
   useShortcuts({ n: () => router.push(routes.deploy()) });
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
+  const [isSelecting, setSelecting] = useState(false);
+  const selection = {
+    selected,
+    isSelecting,
+    onChange: setSelected,
+    labelOf: ({ service }: SummarisedService) => t('select', { name: service.spec.name }),
+    labelOfAll: t('selectAll'),
+  };
   const [bulk, setBulk] = useState<{
     readonly verb: BulkAction;
     readonly services: readonly SummarisedService[];
@@ -226,41 +234,26 @@ function Services() {
       </span>
     );
   return (
-    <Page
-      title={t('title')}
-      actions={
-        <LinkButton href={routes.deploy()} tone="primary" icon={<Plus size={16} />}>
-          {t('deploy')}
-        </LinkButton>
-      }
-    >
+    <Page title={t('title')} actions={<DeployMenu />}>
       <ScaleAnnouncer />
       <ListScreen
         isLoaded={isLoaded}
         list={list}
         label={t('filter')}
         example={t('filterHint')}
+        action={<SelectButton selection={selection} onSelecting={setSelecting} />}
         empty={
           <Empty
             title={t('empty')}
             command="swarm service create --name hello --publish 8080:80 nginx:alpine"
-            action={
-              <LinkButton href={routes.deploy()} tone="primary">
-                {t('deploy')}
-              </LinkButton>
-            }
+            action={<DeployMenu />}
           >
             {t('emptyText')}
           </Empty>
         }
       >
         <DataTable
-          selection={{
-            selected,
-            onChange: setSelected,
-            labelOf: ({ service }) => t('select', { name: service.spec.name }),
-            labelOfAll: t('selectAll'),
-          }}
+          selection={selection}
           label={t('title')}
           columns={columns}
           rows={shown}

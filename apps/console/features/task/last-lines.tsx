@@ -65,8 +65,8 @@ function ReadLines({ taskId }: { readonly taskId: string }) {
     return null;
   }
   const { lines, problem, isGone } = tail;
+  const problemMessage = problem === '' ? t('logsFailed') : t('logsFailedReason', { why: problem ?? '' });
   if (lines.length === 0) {
-    const problemMessage = problem === '' ? t('logsFailed') : t('logsFailedReason', { why: problem ?? '' });
     const none = isGone === true ? t('logsRemoved') : t('noOutput');
     return <p className="mt-2 text-xs text-muted">{problem === undefined ? none : problemMessage}</p>;
   }
@@ -76,6 +76,7 @@ function ReadLines({ taskId }: { readonly taskId: string }) {
       <pre className="mono mt-1 max-h-60 overflow-auto rounded-sm border border-line bg-bg px-2 py-1.5 break-words whitespace-pre-wrap">
         {lines.map(({ text }) => text).join('\n')}
       </pre>
+      {problem === undefined ? null : <p className="mt-1 text-xs text-muted">{problemMessage}</p>}
     </figure>
   );
 }

@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import type { Messages } from '../../i18n/messages.ts';
 import type { TaskRow } from '../../live/rows.ts';
-import { routes } from '../../navigation/routes.ts';
+import { routes, taskHref } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CredentialsLink } from '../registries/credentials-link.tsx';
 
@@ -33,14 +33,15 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 /** For other exits, the logs show the cause and an earlier revision may work. */
 const DEFAULT_REMEDIES: readonly Remedy[] = ['logs', 'versions'];
 
-function hrefOf(remedy: Remedy, { id, serviceName: name }: TaskRow): string {
+function hrefOf(remedy: Remedy, task: TaskRow): string {
+  const name = task.serviceName;
   switch (remedy) {
     case 'nodes':
       return routes.nodes();
     case 'logs':
-      return routes.task({ id, tab: 'logs' });
+      return taskHref(task, 'logs');
     case 'versions':
-      return routes.service({ name, tab: 'versions' });
+      return routes.service({ name, tab: 'revisions' });
     case 'image':
     case 'ports':
       return routes.deploy({ service: name });

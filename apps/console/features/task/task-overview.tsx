@@ -7,13 +7,12 @@ import { isEnded, slotKeyOf, slotsOf, taskState, type Slot } from '@skep/reasons
 
 import { useTaskUsage } from '../../api/use-usage.ts';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
-import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { ContainerGauges } from '../../components/cluster/usage-gauges.tsx';
 import { useTaskHeadline } from '../../components/cluster/use-explanations.ts';
 import { useNodeOf, useRow, useRows, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
-import { routes } from '../../navigation/routes.ts';
+import { taskHref } from '../../navigation/routes.ts';
 import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -95,7 +94,7 @@ function TaskFacts({ task, isExitShown }: TaskFactsProps) {
         {node === undefined ? t('noNode') : <NodeLink name={nodeName(node)} id={node.id} />}
       </Fact>
       <Fact name={t('image')}>
-        <ImageName image={task.image} max={46} />
+        <code className="break-all">{task.image}</code>
       </Fact>
       <Fact name={t('id')}>
         <code>{task.id}</code>
@@ -114,11 +113,11 @@ function TaskFacts({ task, isExitShown }: TaskFactsProps) {
         <Fact name={t('health')}>{t(`healthStates.${container.health}`)}</Fact>
       )}
       {task.networks.map((attachment) => (
-        <Fact
-          key={attachment.networkId}
-          name={networks.find((network) => network.id === attachment.networkId)?.spec.name ?? t('network')}
-        >
-          <code>{attachment.addresses.join(', ')}</code>
+        <Fact key={attachment.networkId} name={t('network')}>
+          <code>{attachment.addresses.join(', ')}</code>{' '}
+          <span className="text-muted">
+            {networks.find(({ id }) => id === attachment.networkId)?.spec.name}
+          </span>
         </Fact>
       ))}
       <Fact name={t('desired')}>{task.desiredState}</Fact>
@@ -157,7 +156,7 @@ function Attempts({ task, slot }: AttemptsProps) {
             {attempt.id === task.id ? (
               <span className="text-xs text-muted">{t('thisTask')}</span>
             ) : (
-              <EntityLink href={routes.task({ id: attempt.id })} className="mono">
+              <EntityLink href={taskHref(attempt)} className="mono">
                 {attempt.id.slice(0, 12)}
               </EntityLink>
             )}

@@ -2,25 +2,28 @@
 
 import { LayoutGrid } from 'lucide-react';
 import { useSearchParams } from 'next/navigation';
-import { Suspense, useState } from 'react';
+import { Suspense, useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isEnded } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { sendDockRequest } from '../../components/dock/dock-requests.ts';
-import { useIsLoaded, useRemovedRow, useRow, useTasksOf } from '../../live/live.tsx';
+import { useIsLoaded, useRemovedRow, useRow, useRows, useTasksOf } from '../../live/live.tsx';
 import { shellName, taskName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
-import { routes } from '../../navigation/routes.ts';
+import { routes, slotQuery, taskHref } from '../../navigation/routes.ts';
 import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { replaceQuery } from '../../ui/browser/query-state.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { Page, PageFill, Tabs } from '../../ui/layout/page.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import { latestAttempt } from './latest-attempt.ts';
 import { TaskOverview } from './task-overview.tsx';
 
 const LogViewer = lazyNamed(async () => (await import('../../components/logs/log-viewer.tsx')).LogViewer);
@@ -33,42 +36,84 @@ const UsageCharts = lazyNamed(async () => (await import('../usage/usage-charts.t
 
 const TABS = ['overview', 'logs', 'metrics', 'shell', 'access'] as const;
 
+type Tab = (typeof TABS)[number];
+
 export function TaskScreen() {
   const t = useTranslations('task');
   const search = useSearchParams();
   const id = search.get('id') ?? '';
+  const tab = TABS.find((key) => key === search.get('tab')) ?? 'overview';
   const isLoaded = useIsLoaded();
-  const found = useRow('tasks', id);
-  // A crash loop removes old tasks within seconds, possibly while this page loads.
-  const removed = useRemovedRow('tasks', id);
-  const task = useLastKnown(found ?? removed, id);
-  if (!isLoaded || task === undefined) {
-    return (
-      <AbsentPage
-        title={t('title')}
-        message={t('unknown')}
-        hint={t('unknownText')}
-        back={{ label: t('toServices'), href: routes.services() }}
-        logsHref={routes.endedTasks({ task: id })}
-      />
-    );
+  const { task, isGone } = useTask(id);
+  const service = useRows('services').find(({ spec }) => spec.name === search.get('service'));
+  const latest = latestAttempt(useTasksOf('service', service?.id), search);
+  // Some links have only the ID. The address gets the slot too, because users reload and share it.
+  const taskWithoutSlot = search.has('slot') || search.has('node') ? undefined : task;
+  useEffect(() => {
+    if (taskWithoutSlot !== undefined) {
+      replaceQuery(slotQuery(taskWithoutSlot));
+    }
+  }, [taskWithoutSlot]);
+  if (isLoaded && task !== undefined) {
+    return <TaskPage task={task} isGone={isGone} tab={tab} />;
   }
+  if (isLoaded && latest !== undefined) {
+    return <LatestAttempt key={id} removedId={id} latest={latest} tab={tab} />;
+  }
+  const name = service?.spec.name;
   return (
-    <TaskPage
-      task={task}
-      isGone={found === undefined}
-      tab={TABS.find((key) => key === search.get('tab')) ?? 'overview'}
+    <AbsentPage
+      title={t('title')}
+      message={t('unknown')}
+      hint={t('unknownText')}
+      back={
+        name === undefined
+          ? { label: t('toServices'), href: routes.services() }
+          : { label: t('toService', { name }), href: routes.service({ name }) }
+      }
+      logsHref={routes.endedTasks({ task: id })}
     />
+  );
+}
+
+/** Returns a task, or its last known state. A crash loop removes tasks within seconds, even while the page loads. */
+function useTask(id: string): { readonly task: TaskRow | undefined; readonly isGone: boolean } {
+  const found = useRow('tasks', id);
+  const removed = useRemovedRow('tasks', id);
+  return { task: useLastKnown(found ?? removed, id), isGone: found === undefined };
+}
+
+interface LatestAttemptProps {
+  readonly removedId: string;
+  readonly latest: TaskRow;
+  readonly tab: Tab;
+}
+
+/** Shows the latest attempt in the slot of a removed task. It stays on that attempt while a crash loop adds more. */
+function LatestAttempt({ removedId, latest, tab }: LatestAttemptProps) {
+  const t = useTranslations('task');
+  const [id] = useState(latest.id);
+  const { task = latest, isGone } = useTask(id);
+  const logs = <LinkButton href={routes.endedTasks({ task: removedId })}>{t('removedLogs')}</LinkButton>;
+  // A link to one task must not open a shell in another.
+  return (
+    <TaskPage task={task} isGone={isGone} tab={tab === 'shell' || tab === 'access' ? 'overview' : tab}>
+      <Banner tone="off" role="status" actions={logs}>
+        {t('replaced', { id: removedId.slice(0, 12) })}
+      </Banner>
+    </TaskPage>
   );
 }
 
 interface TaskPageProps {
   readonly task: TaskRow;
   readonly isGone: boolean;
-  readonly tab: (typeof TABS)[number];
+  readonly tab: Tab;
+  /** A banner above the tab's content. */
+  readonly children?: ReactNode;
 }
 
-function TaskPage({ task, isGone, tab }: TaskPageProps) {
+function TaskPage({ task, isGone, tab, children }: TaskPageProps) {
   const t = useTranslations('task');
   const s = useTranslations('services');
   const node = useRow('nodes', task.nodeId);
@@ -106,30 +151,19 @@ function TaskPage({ task, isGone, tab }: TaskPageProps) {
           tabs={TABS.map((key) => ({
             key,
             label: t(`tabs.${key}`),
-            href: routes.task({ id: task.id, tab: key === 'overview' ? '' : key }),
+            href: taskHref(task, key === 'overview' ? '' : key),
           }))}
         />
       }
     >
+      {children === undefined ? null : <div className="px-4 pt-4 sm:px-6">{children}</div>}
       {isGone ? (
         <div className="px-4 pt-4 sm:px-6">
           <RemovedBanner name={name} />
         </div>
       ) : null}
-      {tab === 'logs' ? (
-        <PageFill>
-          <Suspense fallback={<Loading />}>
-            <LogViewer select={{ tasks: [task.id], previous: true }} name={name} />
-          </Suspense>
-        </PageFill>
-      ) : null}
-      {tab === 'metrics' ? (
-        <div className="px-4 py-4 sm:px-6">
-          <Suspense fallback={<Loading />}>
-            <UsageCharts of={{ task: task.id }} />
-          </Suspense>
-        </div>
-      ) : null}
+      {tab === 'logs' ? <LogsTab task={task} name={name} /> : null}
+      {tab === 'metrics' ? <MetricsTab task={task} isGone={isGone} /> : null}
       {tab === 'shell' ? <ShellTab task={task} name={shellName(task, node)} /> : null}
       {tab === 'access' ? (
         <Suspense fallback={<Loading />}>
@@ -138,6 +172,43 @@ function TaskPage({ task, isGone, tab }: TaskPageProps) {
       ) : null}
       {tab === 'overview' ? <TaskOverview task={task} /> : null}
     </Page>
+  );
+}
+
+/** A container that failed to start can still have output, such as that of a hook. */
+const hasNoContainer = ({ status, startedAtMs }: TaskRow) =>
+  startedAtMs === undefined && status.state !== 'running' && status.container?.containerId === undefined;
+
+function NotStarted({ task }: { readonly task: TaskRow }) {
+  const t = useTranslations('task');
+  return <Empty title={t(isEnded(task) ? 'neverStarted' : 'notStarted')}>{t('notStartedText')}</Empty>;
+}
+
+function LogsTab({ task, name }: { readonly task: TaskRow; readonly name: string }) {
+  return hasNoContainer(task) ? (
+    <NotStarted task={task} />
+  ) : (
+    <PageFill>
+      <Suspense fallback={<Loading />}>
+        <LogViewer select={{ tasks: [task.id], previous: true }} name={name} />
+      </Suspense>
+    </PageFill>
+  );
+}
+
+function MetricsTab({ task, isGone }: Pick<TaskPageProps, 'task' | 'isGone'>) {
+  const t = useTranslations('task');
+  if (hasNoContainer(task)) {
+    return <NotStarted task={task} />;
+  }
+  return isGone ? (
+    <Empty title={t('metricsRemoved')}>{t('metricsRemovedText')}</Empty>
+  ) : (
+    <div className="px-4 py-4 sm:px-6">
+      <Suspense fallback={<Loading />}>
+        <UsageCharts of={{ task: task.id }} />
+      </Suspense>
+    </div>
   );
 }
 
@@ -159,7 +230,7 @@ function ShellTab({ task, name }: { readonly task: TaskRow; readonly name: strin
         title={t('needsRunning')}
         action={
           replacement === undefined ? null : (
-            <LinkButton href={routes.task({ id: replacement.id, tab: 'shell' })}>{t('otherTask')}</LinkButton>
+            <LinkButton href={taskHref(replacement, 'shell')}>{t('otherTask')}</LinkButton>
           )
         }
       >

@@ -7,7 +7,7 @@ import { crashLoopOf, isEnded, type Why } from '@skep/reasons';
 import { useCrashLoopExplanation, useTaskExplanation } from '../../components/cluster/use-explanations.ts';
 import { useNow } from '../../live/clock.ts';
 import type { TaskRow } from '../../live/rows.ts';
-import { routes } from '../../navigation/routes.ts';
+import { taskHref } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -107,11 +107,7 @@ export function LoopCard({ task, last }: LoopCardProps) {
   return (
     <Banner
       tone="bad"
-      actions={
-        last === undefined ? null : (
-          <LinkButton href={routes.task({ id: last.id })}>{t('lastAttempt')}</LinkButton>
-        )
-      }
+      actions={last === undefined ? null : <LinkButton href={taskHref(last)}>{t('lastAttempt')}</LinkButton>}
     >
       <h2 className="text-md font-semibold break-words">{why.headline}</h2>
       <NextStep why={why} />

@@ -1,11 +1,11 @@
 'use client';
 
+import { principalName } from '@skep/reasons';
 import { useRef, useState, type ReactNode, type Ref } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call, useSyncedCall } from '../../../api/call.ts';
 import { useMutation, useQuery } from '../../../api/use-request.ts';
-import { principalName } from '../../../live/principal-name.ts';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { lazyDialog } from '../../../ui/browser/lazy.tsx';
 import { Button } from '../../../ui/controls/button.tsx';

@@ -11,14 +11,15 @@ import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useServiceDialog } from '../../services/service-actions.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { offerUndo } from '../../undo/offer.ts';
+import { hasFailed, type RolloutReport } from './rollout-report.ts';
 
 interface RolloutControlsProps {
   readonly service: ServiceRow;
-  readonly isRunning: boolean;
+  readonly report: RolloutReport;
 }
 
 /** Buttons that pause, resume or roll back an update. Pausing needs no confirmation, because resuming undoes it. */
-export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
+export function RolloutControls({ service, report }: RolloutControlsProps) {
   const t = useTranslations('service');
   const s = useTranslations('services');
   const openDialog = useServiceDialog();
@@ -26,6 +27,10 @@ export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
   const syncedCall = useSyncedCall();
   const state = service.updateStatus?.state ?? '';
   const verb = state.endsWith('paused') ? 'resume' : 'pause';
+  // A rollback to a revision is stored as an update: it can fail and be rolled back like one.
+  const isUpdate = !state.startsWith('rollback');
+  // Resuming a failed update replaces more working tasks. Resuming a rollback is safe.
+  const isRisky = isUpdate && hasFailed(report);
   const { name } = service.spec;
   const action = useMutation(async () => {
     await syncedCall(verb === 'pause' ? 'pauseRollout' : 'resumeRollout', {
@@ -34,11 +39,23 @@ export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
     offerUndo({ name, change: { kind: 'rollout', id: service.id, verb } });
   });
   return (
-    <span className="flex flex-wrap items-center gap-2">
+    <span className="flex flex-wrap items-center gap-2 max-sm:basis-full max-sm:*:grow">
       <InlineProblem error={action.error} />
-      {isRunning ? (
+      {service.previousSpec === undefined || !isUpdate ? null : (
         <Button
-          tone={verb === 'resume' ? 'primary' : 'plain'}
+          tone={isRisky ? 'primary' : 'plain'}
+          icon={<History size={14} strokeWidth={1.75} />}
+          blocked={operate}
+          onClick={() => {
+            openDialog('rollback', service);
+          }}
+        >
+          {s('rollback')}
+        </Button>
+      )}
+      {!report.isFinished ? (
+        <Button
+          tone={verb === 'resume' && !isRisky ? 'primary' : 'plain'}
           icon={
             verb === 'pause' ? <Pause size={14} strokeWidth={1.75} /> : <Play size={14} strokeWidth={1.75} />
           }
@@ -49,17 +66,6 @@ export function RolloutControls({ service, isRunning }: RolloutControlsProps) {
           {t(`rolloutVerbs.${verb}`)}
         </Button>
       ) : null}
-      {service.previousSpec === undefined || state.startsWith('rollback') ? null : (
-        <Button
-          icon={<History size={14} strokeWidth={1.75} />}
-          blocked={operate}
-          onClick={() => {
-            openDialog('rollback', service);
-          }}
-        >
-          {s('rollback')}
-        </Button>
-      )}
     </span>
   );
 }

@@ -4,72 +4,73 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
 
-import { useTaskHeadline } from '../../../components/cluster/use-explanations.ts';
+import {
+  useServiceExplanation,
+  useTaskExplanation,
+  useTaskHeadline,
+} from '../../../components/cluster/use-explanations.ts';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { LinkButton } from '../../../ui/controls/button.tsx';
 import { RelTime } from '../../../ui/format/quantity.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
 import { LastLines } from '../../task/last-lines.tsx';
-import type { RolloutFailure, RolloutReport } from './rollout-report.ts';
+import { FailureBanner } from '../failure-banner.tsx';
+import { coversCulprit, type RolloutReport } from './rollout-report.ts';
 
-interface FirstFailureProps {
-  readonly failure: RolloutFailure;
-  /** The task whose failure the page already explains. */
-  readonly culprit: ServiceSummary['culprit'];
-}
-
-/** Shows the error and the last log lines of the first failed task. */
-function FirstFailure({ failure: { first }, culprit }: FirstFailureProps) {
-  const t = useTranslations('service');
-  const reasonOf = useTaskHeadline();
-  return (
-    <>
-      <p className="break-words">{reasonOf(first)}</p>
-      <p className="text-muted">
-        {t('culprit', { slot: first.slot })} <RelTime atMs={first.status.atMs} />
-      </p>
-      {/* The page already shows the logs of another task of this version. */}
-      {culprit?.specVersion === first.specVersion ? null : <LastLines task={first} />}
-    </>
-  );
-}
-
-interface RolloutNoteProps {
+interface RolloutFailureProps {
   readonly report: RolloutReport;
-  readonly culprit: ServiceSummary['culprit'];
+  readonly summary: ServiceSummary;
 }
 
-export function RolloutFailureBanner({ report, culprit }: RolloutNoteProps) {
+/** Explains why the new tasks fail, and what the update does about it. */
+export function RolloutFailureBanner({ report, summary }: RolloutFailureProps) {
   const t = useTranslations('service');
+  const explainService = useServiceExplanation();
+  const explainTask = useTaskExplanation();
   const { failure, onFailure, allowed } = report;
-  return failure === undefined ? null : (
-    <Banner tone="bad">
-      <p className="font-semibold">
-        {t('rolloutFailed', { count: failure.count })} {t(`failurePolicy.${onFailure}`, { allowed })}
-      </p>
-      <FirstFailure failure={failure} culprit={culprit} />
-    </Banner>
+  if (failure === undefined) {
+    return null;
+  }
+  const culprit = coversCulprit(report, summary.culprit) ? summary.culprit : undefined;
+  const why = (culprit === undefined ? undefined : explainService(summary)) ?? explainTask(failure.first);
+  return (
+    <FailureBanner task={culprit ?? failure.first} why={why} tone="bad">
+      {t('rolloutFailed', { count: failure.count })} {t(`failurePolicy.${onFailure}`, { allowed })}
+    </FailureBanner>
   );
+}
+
+interface AutoRollbackProps {
+  readonly service: ServiceRow;
+  readonly report: RolloutReport;
 }
 
 export function AutoRollbackBanner({
   service,
   report: { isAutomatic, isFinished, cause },
-  culprit,
-}: RolloutNoteProps & { readonly service: ServiceRow }) {
+}: AutoRollbackProps) {
   const t = useTranslations('service');
+  const reasonOf = useTaskHeadline();
   return !isAutomatic ? null : (
     <Banner
       tone="warn"
       actions={
-        <LinkButton href={routes.service({ name: service.spec.name, tab: 'versions' })}>
-          {t('tabs.versions')}
+        <LinkButton href={routes.service({ name: service.spec.name, tab: 'revisions' })}>
+          {t('tabs.revisions')}
         </LinkButton>
       }
     >
       <p className="font-semibold">{isFinished ? t('autoRolledBack') : t('autoRollingBack')}</p>
-      {cause === undefined ? null : <FirstFailure failure={cause} culprit={culprit} />}
+      {cause === undefined ? null : (
+        <>
+          <p className="break-words">{reasonOf(cause.first)}</p>
+          <p className="text-muted">
+            {t('culprit', { slot: cause.first.slot })} <RelTime atMs={cause.first.status.atMs} />
+          </p>
+          <LastLines task={cause.first} />
+        </>
+      )}
     </Banner>
   );
 }

@@ -4,22 +4,24 @@ import clsx from 'clsx';
 import Link from 'next/link';
 import { useTranslations } from 'use-intl';
 
+import type { ServiceRevisionView } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
 import { useNodeOf } from '../../../live/live.tsx';
-import { nodeName, type TaskRow } from '../../../live/rows.ts';
+import type { TaskRow } from '../../../live/rows.ts';
 import { useTaskState } from '../../../live/task-state.ts';
-import { routes } from '../../../navigation/routes.ts';
+import { taskHref } from '../../../navigation/routes.ts';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';
 import { StateBadge, useStateLabel } from '../../../ui/status/state-badge.tsx';
 import { FAMILY_TEXT, StateGlyph } from '../../../ui/status/state-glyph.tsx';
+import { revisionOfTasks } from '../revision-number.ts';
+import { shortTaskName } from '../task-name.ts';
 import type { RolloutReport } from './rollout-report.ts';
 
 const TILES_MAX = 60;
 
 interface Tile {
   readonly task: TaskRow;
-  /** `.3`, or the node of a global service. */
   readonly name: string;
   readonly state: ViewState;
 }
@@ -44,24 +46,26 @@ function Counts({ tiles }: { readonly tiles: readonly Tile[] }) {
 
 interface LaneProps {
   readonly title: string;
+  readonly revision: number | undefined;
   readonly tasks: readonly TaskRow[];
   readonly isOld: boolean;
 }
 
-function Lane({ title, tasks, isOld }: LaneProps) {
+function Lane({ title, revision, tasks, isOld }: LaneProps) {
   const t = useTranslations('service');
   const nodeOf = useNodeOf();
   const label = useStateLabel();
   const stateOf = useTaskState();
   const tiles = tasks.map((task): Tile => {
     const node = task.nodeId === undefined ? undefined : nodeOf(task.nodeId);
-    const nodeLabel = node === undefined ? '·' : nodeName(node);
-    return { task, name: task.slot > 0 ? `.${String(task.slot)}` : nodeLabel, state: stateOf(task, node) };
+    return { task, name: shortTaskName(task, node), state: stateOf(task, node) };
   });
   return (
     <div className="min-w-0 flex-1 basis-64">
       <h3 className="mb-1.5 text-xs text-muted">
-        {title} <span className="figures">{tasks.length}</span>
+        <span className="mr-1 font-medium text-text">{title}</span>{' '}
+        {revision === undefined ? null : `${t('revisionNumber', { revision })} · `}
+        {t('taskCount', { count: tasks.length })}
       </h3>
       {tiles.length === 0 ? (
         <p className="flex h-7 items-center text-xs text-muted">{isOld ? t('noneLeft') : t('noneYet')}</p>
@@ -75,7 +79,7 @@ function Lane({ title, tasks, isOld }: LaneProps) {
           {tiles.map(({ task, name, state }) => (
             <li key={task.id} className="max-w-full animate-rise">
               <Link
-                href={routes.task({ id: task.id })}
+                href={taskHref(task)}
                 prefetch={false}
                 className={clsx(
                   'inline-flex h-7 max-w-full items-center gap-1.5 rounded-sm border border-line px-2 text-xs hover:border-control',
@@ -97,13 +101,37 @@ function Lane({ title, tasks, isOld }: LaneProps) {
   );
 }
 
+interface RolloutLanesProps {
+  readonly report: RolloutReport;
+  readonly specVersion: number;
+  readonly revisions: readonly ServiceRevisionView[];
+}
+
 /** Shows the old and the new tasks side by side, in slot order. */
-export function RolloutLanes({ report: { isRollback, old, fresh } }: { readonly report: RolloutReport }) {
+export function RolloutLanes({
+  report: { isRollback, old, fresh },
+  specVersion,
+  revisions,
+}: RolloutLanesProps) {
   const t = useTranslations('service');
+  const oldRevision = revisionOfTasks(
+    old.map((task) => task.specVersion),
+    revisions,
+  );
   return (
     <div className="flex flex-wrap gap-4">
-      <Lane title={isRollback ? t('failedVersion') : t('oldVersion')} tasks={old} isOld />
-      <Lane title={isRollback ? t('formerVersion') : t('newVersion')} tasks={fresh} isOld={false} />
+      <Lane
+        title={isRollback ? t('failedVersion') : t('oldVersion')}
+        revision={oldRevision}
+        tasks={old}
+        isOld
+      />
+      <Lane
+        title={isRollback ? t('formerVersion') : t('newVersion')}
+        revision={revisionOfTasks([specVersion], revisions)}
+        tasks={fresh}
+        isOld={false}
+      />
     </div>
   );
 }

@@ -1,8 +1,10 @@
 import { effectiveUpdateConfig } from '@skep/model/defaults';
 import {
+  isAutomaticRollback,
   failedSlots,
   isActive,
   isOnVersion,
+  isRollbackRollout,
   mayComplete,
   pausedBy,
   slotsOf,
@@ -105,15 +107,16 @@ export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
     return undefined;
   }
   const { state } = updateStatus;
-  const isRollback = state.startsWith('rollback');
+  // A rollback to a revision is stored as an update, and follows the update policy.
+  const usesRollbackPolicy = state.startsWith('rollback');
   const isFinished = state === 'completed' || state === 'rollback_completed';
-  const isAutomatic = isRollback && service.previousSpec === undefined;
-  const policy = effectiveUpdateConfig(isRollback ? spec.rollback : spec.update);
+  const isAutomatic = isAutomaticRollback(service);
+  const policy = effectiveUpdateConfig(usesRollbackPolicy ? spec.rollback : spec.update);
   const slots = slotsOf(tasks).map((slot) => slotStateOf(slot, input, policy));
   const wait = isFinished ? undefined : waitOf(slots, input, policy);
   const fresh = slots.flatMap((slot) => slot.fresh ?? []);
   return {
-    isRollback,
+    isRollback: isRollbackRollout(service),
     isAutomatic,
     isFinished,
     policy,
@@ -131,7 +134,7 @@ export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
     allowed: Math.floor((policy.maxFailurePerMille * input.desired) / 1000),
     // Without a spec to roll back to, the managers pause.
     onFailure:
-      policy.failureAction === 'rollback' && (isRollback || service.previousSpec === undefined)
+      policy.failureAction === 'rollback' && (usesRollbackPolicy || service.previousSpec === undefined)
         ? 'pause'
         : policy.failureAction,
     cause: isAutomatic ? causeOf(input) : undefined,
@@ -263,4 +266,16 @@ function causeOf({ service, tasks }: RolloutInput): RolloutFailure | undefined {
   const first = firstOf(failed);
   const slots = new Set(failed.map(({ slot, nodeId }) => (slot > 0 ? slot : nodeId)));
   return first === undefined ? undefined : { first, count: slots.size };
+}
+
+/** Whether the update's failure is also the reason why the service is unhealthy, so that one banner explains both. */
+export function coversCulprit({ failure, cause }: RolloutReport, culprit: TaskRow | undefined): boolean {
+  return (
+    culprit !== undefined && [failure, cause].some((each) => each?.first.specVersion === culprit.specVersion)
+  );
+}
+
+/** Whether new tasks have failed. The tasks themselves may have left the task history since the update paused. */
+export function hasFailed({ failure, wait }: RolloutReport): boolean {
+  return failure !== undefined || (wait?.kind === 'paused' && wait.by === undefined);
 }

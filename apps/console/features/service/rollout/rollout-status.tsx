@@ -44,7 +44,11 @@ export function RolloutStatus({
   const t = useTranslations('service');
   const duration = useDuration();
   const formatWait = useWaitText();
-  const { batch, wait, minRemainingMs, policy } = report;
+  const { batch, wait, minRemainingMs, policy, failure } = report;
+  if (failure !== undefined && wait?.kind === 'paused' && wait.by === undefined) {
+    // The failure banner explains the pause.
+    return null;
+  }
   return (
     <div>
       {wait === undefined ? null : (

@@ -2,8 +2,10 @@
 
 import { useTranslations } from 'use-intl';
 
+import type { ServiceRevisionView } from '@skep/contract';
 import type { ServiceSummary, ViewState } from '@skep/reasons';
 
+import { useServiceExplanation } from '../../../components/cluster/use-explanations.ts';
 import { useNow } from '../../../live/clock.ts';
 import { useNodeOf, useTasksOf } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
@@ -12,10 +14,11 @@ import { useDuration } from '../../../ui/format/quantity.tsx';
 import { LiveRegion } from '../../../ui/status/live-region.tsx';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../../ui/status/state-badge.tsx';
+import { FailureBanner } from '../failure-banner.tsx';
 import { RolloutControls } from './rollout-controls.tsx';
 import { RolloutFailureBanner, AutoRollbackBanner } from './rollout-failure.tsx';
 import { RolloutLanes } from './rollout-lanes.tsx';
-import { rolloutReport, type RolloutReport } from './rollout-report.ts';
+import { coversCulprit, rolloutReport, type RolloutReport } from './rollout-report.ts';
 import { RolloutStatus } from './rollout-status.tsx';
 
 /** How long a finished update stays visible. */
@@ -38,29 +41,39 @@ function endState({ isRollback, isAutomatic, failure }: RolloutReport): ViewStat
 interface RolloutStripProps {
   readonly service: ServiceRow;
   readonly summary: ServiceSummary;
+  readonly revisions: readonly ServiceRevisionView[];
 }
 
 /**
  * Shows an update that is running, paused or just finished: its progress, failures, tasks and controls.
  * An automatic rollback stays visible until the next change, so that users do not miss it.
+ * A failure that the update does not explain gets its own banner.
  */
-export function RolloutStrip({ service, summary }: RolloutStripProps) {
+export function RolloutStrip(props: RolloutStripProps) {
+  const { service, summary } = props;
   const nowMs = useNow(1_000);
   const nodeOf = useNodeOf();
   const tasks = useTasksOf('service', service.id);
+  const why = useServiceExplanation()(summary);
+  const { culprit } = summary;
   const { completedAtMs, state } = service.updateStatus ?? {};
   const isPast = completedAtMs !== undefined && nowMs - completedAtMs > LINGER_MS;
-  if (isPast && (state === 'completed' || service.previousSpec !== undefined)) {
-    return null;
-  }
-  const report = rolloutReport({ service, tasks, desired: summary.desired, nodeOf, nowMs });
-  if (report === undefined) {
-    return null;
-  }
-  return isPast ? (
-    <AutoRollbackBanner service={service} report={report} culprit={summary.culprit} />
-  ) : (
-    <Rollout service={service} summary={summary} report={report} nowMs={nowMs} />
+  const isHidden = isPast && (state === 'completed' || service.previousSpec !== undefined);
+  const report = isHidden
+    ? undefined
+    : rolloutReport({ service, tasks, desired: summary.desired, nodeOf, nowMs });
+  const isCovered = report !== undefined && !isPast && coversCulprit(report, culprit);
+  return (
+    <>
+      {culprit === undefined || why === undefined || isCovered ? null : (
+        <FailureBanner task={culprit} why={why} tone={summary.state.family === 'bad' ? 'bad' : 'warn'} />
+      )}
+      {report === undefined ? null : isPast ? (
+        <AutoRollbackBanner service={service} report={report} />
+      ) : (
+        <Rollout {...props} report={report} nowMs={nowMs} />
+      )}
+    </>
   );
 }
 
@@ -69,12 +82,14 @@ interface RolloutProps extends RolloutStripProps {
   readonly nowMs: number;
 }
 
-function Rollout({ service, summary, report, nowMs }: RolloutProps) {
+function Rollout({ service, summary, revisions, report, nowMs }: RolloutProps) {
   const t = useTranslations('service');
   const duration = useDuration();
   const stateOf = useTaskState();
   const { isRollback, isAutomatic, isFinished, done, fresh, failure } = report;
   const { startedAtMs = 0, completedAtMs = nowMs } = service.updateStatus ?? {};
+  // A successful update needs only its header.
+  const isSuccess = isFinished && endState(report).family === 'ok';
   const counts = { done, total: summary.desired };
   const progress = t(isRollback ? 'rollbackProgress' : 'rolloutProgress', {
     ...counts,
@@ -87,28 +102,30 @@ function Rollout({ service, summary, report, nowMs }: RolloutProps) {
   ];
   return (
     <section aria-label={t('rollout')} className="rounded-md border border-line bg-surface">
-      <header className="flex flex-wrap items-center gap-x-4 gap-y-2 border-b border-line px-4 py-2">
+      <header className="flex flex-wrap items-center gap-x-4 gap-y-2 px-4 py-2">
         <h2 className="font-semibold">{t('rollout')}</h2>
         <StateBadge state={isFinished ? endState(report) : summary.state} />
         <span className="text-muted figures">{progress}</span>
         <span className="flex-1" />
-        {isFinished && isRollback ? null : <RolloutControls service={service} isRunning={!isFinished} />}
+        {isFinished && isRollback ? null : <RolloutControls service={service} report={report} />}
       </header>
-      <div className="space-y-3 px-4 py-3">
-        <SlotBar
-          slots={[
-            ...fresh.map((task) => stateOf(task, undefined).family),
-            ...Array.from({ length: Math.max(0, summary.desired - fresh.length) }, () => 'wait' as const),
-          ]}
-          label={progress}
-          size="large"
-        />
-        <RolloutStatus report={report} spec={service.spec} />
-        <AutoRollbackBanner service={service} report={report} culprit={summary.culprit} />
-        <RolloutFailureBanner report={report} culprit={summary.culprit} />
-        <RolloutLanes report={report} />
-        <LiveRegion text={announcements.join(' ')} />
-      </div>
+      {isSuccess ? null : (
+        <div className="space-y-3 border-t border-line px-4 py-3">
+          <SlotBar
+            slots={[
+              ...fresh.map((task) => stateOf(task, undefined).family),
+              ...Array.from({ length: Math.max(0, summary.desired - fresh.length) }, () => 'wait' as const),
+            ]}
+            label={progress}
+            size="large"
+          />
+          <RolloutStatus report={report} spec={service.spec} />
+          <AutoRollbackBanner service={service} report={report} />
+          <RolloutFailureBanner report={report} summary={summary} />
+          <RolloutLanes report={report} specVersion={service.specVersion} revisions={revisions} />
+        </div>
+      )}
+      <LiveRegion text={announcements.join(' ')} />
     </section>
   );
 }

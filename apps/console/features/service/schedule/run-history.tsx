@@ -4,9 +4,8 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { JobRun } from '@skep/model';
-import type { ViewState } from '@skep/reasons';
+import { principalName, type ViewState } from '@skep/reasons';
 
-import { principalName } from '../../../live/principal-name.ts';
 import { lazyDialog } from '../../../ui/browser/lazy.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { DateTime, useDuration } from '../../../ui/format/quantity.tsx';
@@ -27,6 +26,9 @@ const STYLES: Readonly<Record<JobRun['state'], Pick<ViewState, 'family' | 'glyph
 
 const COLUMNS = ['run', 'state', 'time', 'duration', 'trigger', 'exitCodes', 'logs'] as const;
 
+/** Keeps the Logs button visible if the table scrolls sideways. */
+const PINNED = 'sticky right-0 bg-surface';
+
 /** Table of the runs of a scheduled job. */
 export function RunHistory({ name, runs }: { readonly name: string; readonly runs: readonly JobRun[] }) {
   const t = useTranslations('jobSchedule');
@@ -34,11 +36,15 @@ export function RunHistory({ name, runs }: { readonly name: string; readonly run
   const shown = runs.find(({ number }) => number === opened);
   return (
     <div role="region" aria-label={t('history')} tabIndex={0} className="max-h-96 overflow-auto">
-      <table className="w-full text-left whitespace-nowrap [&_td]:px-4 [&_td]:py-1.5">
+      <table className="w-full text-left whitespace-nowrap [&_td]:px-4 [&_td]:py-1.5 max-sm:[&_tr>:first-child]:hidden">
         <thead className="text-xs text-muted">
           <tr>
             {COLUMNS.map((column) => (
-              <th key={column} scope="col" className="px-4 py-1.5 font-medium">
+              <th
+                key={column}
+                scope="col"
+                className={`px-4 py-1.5 font-medium ${column === 'logs' ? PINNED : ''}`}
+              >
                 {t(`columns.${column}`)}
               </th>
             ))}
@@ -101,7 +107,7 @@ function RunRow({ run, onLogs }: { readonly run: JobRun; readonly onLogs: () => 
           .toReversed()
           .join(', ')}
       </td>
-      <td>
+      <td className={PINNED}>
         {tasks.length === 0 ? null : (
           <Button aria-label={t('logsOf', { run: number })} onClick={onLogs}>
             {t('columns.logs')}

@@ -4,11 +4,10 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ResponseOf } from '@skep/contract';
-import type { ServiceSummary } from '@skep/reasons';
+import { principalName, type ServiceSummary } from '@skep/reasons';
 
-import { call, useSyncedCall } from '../../../api/call.ts';
-import { useMutation, useQuery } from '../../../api/use-request.ts';
-import { principalName } from '../../../live/principal-name.ts';
+import { useSyncedCall } from '../../../api/call.ts';
+import { useMutation } from '../../../api/use-request.ts';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { lazyDialog } from '../../../ui/browser/lazy.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
@@ -19,6 +18,7 @@ import { Pending } from '../../../ui/layout/states.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { RunHistory } from './run-history.tsx';
+import type { ScheduleQuery } from './use-schedule.ts';
 
 const ScheduleDialog = lazyDialog(async () => (await import('./schedule-dialog.tsx')).ScheduleDialog);
 
@@ -28,7 +28,11 @@ interface ScheduleProps {
 }
 
 /** Panel with the schedule of a job, its next runs and its history. */
-export function ServiceSchedule({ service, summary }: ScheduleProps) {
+export function ServiceSchedule({
+  service,
+  summary,
+  query,
+}: ScheduleProps & { readonly query: ScheduleQuery }) {
   const t = useTranslations('jobSchedule');
   const blocked = useBlocked('service.write');
   const [isEditing, setEditing] = useState(false);
@@ -45,7 +49,7 @@ export function ServiceSchedule({ service, summary }: ScheduleProps) {
           {t(hasSchedule ? 'edit' : 'add')}
         </Button>
       </div>
-      {hasSchedule ? <Details service={service} summary={summary} /> : null}
+      {hasSchedule ? <Details name={service.spec.name} query={query} /> : null}
       {isEditing ? <ScheduleDialog service={service} onClose={() => setEditing(false)} /> : null}
     </Panel>
   );
@@ -81,11 +85,8 @@ function Operations({ service: { id, spec, schedule }, summary }: ScheduleProps)
   );
 }
 
-function Details({ service: { id, version, spec }, summary }: ScheduleProps) {
+function Details({ name, query }: { readonly name: string; readonly query: ScheduleQuery }) {
   const t = useTranslations('jobSchedule');
-  // A new task does not change the service.
-  const key = [version, ...summary.slots.map(({ current }) => current?.id)].join();
-  const query = useQuery(key, (signal) => call('getSchedule', { params: { service: id }, signal }));
   if (query.data === undefined || query.error !== undefined) {
     return <Pending query={query} errorTitle={t('failed')} rows={3} />;
   }
@@ -97,7 +98,7 @@ function Details({ service: { id, version, spec }, summary }: ScheduleProps) {
         {runs.length === 0 ? (
           <p className="px-4 py-3 text-muted">{t('noRuns')}</p>
         ) : (
-          <RunHistory name={spec.name} runs={runs} />
+          <RunHistory name={name} runs={runs} />
         )}
       </div>
     </>

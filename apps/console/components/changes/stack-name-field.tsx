@@ -1,0 +1,18 @@
+'use client';
+
+import type { ComponentProps } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { TextField } from '../../ui/controls/field.tsx';
+
+const EXAMPLE = 'shop';
+
+type StackNameFieldProps = Omit<ComponentProps<typeof TextField>, 'label'> & { readonly value: string };
+
+export function StackNameField(props: StackNameFieldProps) {
+  const t = useTranslations('stackEditor');
+  const name = props.value.trim();
+  const prefixHint = name === '' ? t('emptyNameHint') : t('nameHint', { name });
+  const hint = props.readOnly === true ? undefined : prefixHint;
+  return <TextField label={t('name')} hint={hint} mono className="max-w-72" example={EXAMPLE} {...props} />;
+}

@@ -1,0 +1,101 @@
+'use client';
+
+import { useTranslations } from 'use-intl';
+
+import { secretVariableOf } from '@skep/model/secret-variables';
+import type { ServiceSummary } from '@skep/reasons';
+
+import type { ServiceRow } from '../../../live/rows.ts';
+import { routes } from '../../../navigation/routes.ts';
+import { Bytes, Cpus, RelTime, useDuration } from '../../../ui/format/quantity.tsx';
+import { EntityLink } from '../../../ui/layout/page.tsx';
+import { Fact, FactsPanel } from '../../../ui/layout/panel.tsx';
+import { NetworkNames } from '../network-names.tsx';
+import { UpdatePolicy } from '../rollout/update-policy.tsx';
+
+interface DetailsPanelProps {
+  readonly service: ServiceRow;
+  readonly summary: ServiceSummary;
+}
+
+export function DetailsPanel({ service, summary }: DetailsPanelProps) {
+  const t = useTranslations('service');
+  const duration = useDuration();
+  const { spec } = service;
+  const { container, resources, restart, placement } = spec.task;
+  const secretVariables = (container.secrets ?? []).flatMap(({ file }) => secretVariableOf(file.name) ?? []);
+  const digest = container.image.split('@')[1];
+  return (
+    <FactsPanel title={t('details')}>
+      {digest === undefined ? null : (
+        <Fact name={t('digest')}>
+          <code className="text-muted">{digest.slice(0, 19)}…</code>
+        </Fact>
+      )}
+      <Fact name={t('mode')}>
+        {spec.mode.type === 'replicated'
+          ? t('modeReplicated', { count: spec.mode.replicas })
+          : t(`modes.${spec.mode.type}`)}
+      </Fact>
+      {summary.stack === undefined ? null : (
+        <Fact name={t('stack')}>
+          <EntityLink href={routes.stack({ name: summary.stack })}>{summary.stack}</EntityLink>
+        </Fact>
+      )}
+      <Fact name={t('networks')}>
+        <NetworkNames spec={spec} />
+      </Fact>
+      <Fact name={t('sections.environment')}>
+        <EntityLink href={routes.service({ name: spec.name, tab: 'config' })}>
+          {t('variables', { count: (container.env ?? []).length + secretVariables.length })}
+        </EntityLink>
+      </Fact>
+      <Fact name={t('reserved')}>
+        <Amounts {...resources?.reservations} none={t('none')} />
+      </Fact>
+      <Fact name={t('limits')}>
+        <Amounts {...resources?.limits} none={t('noLimit')} />
+      </Fact>
+      <Fact name={t('restart')}>
+        {t(`restartOn.${restart?.condition ?? (summary.isJob ? 'on-failure' : 'any')}`, {
+          delay: duration((restart?.delayNs ?? 5e9) / 1e6),
+        })}
+      </Fact>
+      {(placement?.constraints ?? []).length === 0 ? null : (
+        <Fact name={t('constraints')}>
+          {(placement?.constraints ?? []).map((constraint) => (
+            <code key={constraint} className="block">
+              {constraint}
+            </code>
+          ))}
+        </Fact>
+      )}
+      {summary.isJob ? null : (
+        <Fact name={t('update')}>
+          <UpdatePolicy spec={spec} policy={spec.update} />
+        </Fact>
+      )}
+      <Fact name={t('created')}>
+        <RelTime atMs={service.createdAtMs} />
+      </Fact>
+    </FactsPanel>
+  );
+}
+
+interface AmountsProps {
+  readonly nanoCpus?: number | undefined;
+  readonly memoryBytes?: number | undefined;
+  readonly none: string;
+}
+
+function Amounts({ nanoCpus, memoryBytes, none }: AmountsProps) {
+  if (nanoCpus === undefined && memoryBytes === undefined) {
+    return <span className="text-muted">{none}</span>;
+  }
+  return (
+    <span className="space-x-2">
+      {nanoCpus === undefined ? null : <Cpus nanos={nanoCpus} />}
+      {memoryBytes === undefined ? null : <Bytes value={memoryBytes} />}
+    </span>
+  );
+}

@@ -1,0 +1,99 @@
+'use client';
+
+import { Suspense } from 'react';
+
+import type { ServiceSummary } from '@skep/reasons';
+
+import { routeLabelsOf, type Domains } from '../../../api/use-domains.ts';
+import type { ServiceRow } from '../../../live/rows.ts';
+import { lazyNamed, lazyPanel } from '../../../ui/browser/lazy.tsx';
+import { RolloutStrip } from '../rollout/rollout-strip.tsx';
+import { useSchedule } from '../schedule/use-schedule.ts';
+import { useRevisions } from '../use-revisions.ts';
+import { DetailsPanel } from './details-panel.tsx';
+import { SlotsPanel } from './slots-panel.tsx';
+import { SummaryStrip } from './summary-strip.tsx';
+
+const UsageCharts = lazyPanel(async () => (await import('../../usage/usage-charts.tsx')).UsageCharts);
+const RecentLogs = lazyPanel(async () => (await import('./recent-logs.tsx')).RecentLogs);
+const VolumesPanel = lazyNamed(async () => (await import('./volumes-panel.tsx')).VolumesPanel);
+const ServiceDrift = lazyNamed(async () => (await import('../service-drift.tsx')).ServiceDrift);
+const ServiceDomains = lazyNamed(
+  async () => (await import('../../domains/service-domains.tsx')).ServiceDomains,
+);
+const ServiceAutoscale = lazyPanel(
+  async () => (await import('../autoscale/service-autoscale.tsx')).ServiceAutoscale,
+);
+const ServiceRedeploy = lazyNamed(
+  async () => (await import('../redeploy/service-redeploy.tsx')).ServiceRedeploy,
+);
+const ServiceSchedule = lazyNamed(
+  async () => (await import('../schedule/service-schedule.tsx')).ServiceSchedule,
+);
+
+/** The panels of the main column, which appear together. */
+export const OVERVIEW_PANELS = [UsageCharts, RecentLogs, ServiceAutoscale];
+
+/** Enough to find the revisions of the tasks in an update. */
+const REVISIONS_MAX = 10;
+
+interface ServiceOverviewProps {
+  readonly service: ServiceRow;
+  readonly summary: ServiceSummary;
+  readonly domains: Domains;
+  readonly isRemoved: boolean;
+}
+
+/** Tab that shows a service's state, problems, update, usage, logs, tasks, volumes and main settings. */
+export function ServiceOverview({ service, summary, domains, isRemoved }: ServiceOverviewProps) {
+  const revisions = useRevisions(service, REVISIONS_MAX);
+  const schedule = useSchedule(service, summary);
+  const shared = { service, summary };
+  const mounts = service.spec.task.container.mounts ?? [];
+  return (
+    <div className="space-y-4 px-4 py-4 sm:px-6">
+      <SummaryStrip {...shared} domains={domains} revisions={revisions} schedule={schedule} />
+      <RolloutStrip {...shared} revisions={revisions.data?.items ?? []} />
+      {isRemoved ? (
+        <div className="grid items-start gap-4 lg:grid-cols-2">
+          <SlotsPanel {...shared} />
+          <DetailsPanel {...shared} />
+        </div>
+      ) : (
+        <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-[minmax(0,3fr)_minmax(0,2fr)]">
+          <div className="flex min-w-0 flex-col gap-4 max-lg:contents">
+            <Suspense>
+              {summary.isJob ? <ServiceSchedule {...shared} query={schedule} /> : null}
+              {/* The height of the loaded charts, so that the logs do not move. */}
+              <div className="grid min-h-70 grid-cols-1">
+                <UsageCharts of={{ service: service.id }} isCompact />
+              </div>
+              <RecentLogs {...shared} />
+              <div className="empty:hidden max-lg:order-last">
+                <ServiceAutoscale service={service} />
+              </div>
+            </Suspense>
+          </div>
+          <div className="flex min-w-0 flex-col gap-4 max-lg:contents">
+            <SlotsPanel {...shared} />
+            <Suspense>
+              {mounts.some(({ type }) => type === 'volume' || type === 'bind') ? (
+                <VolumesPanel service={service} />
+              ) : null}
+              {summary.stack === undefined ? null : <ServiceDrift service={service} stack={summary.stack} />}
+            </Suspense>
+            <DetailsPanel {...shared} />
+            <Suspense>
+              <ServiceRedeploy service={service} />
+            </Suspense>
+          </div>
+        </div>
+      )}
+      {isRemoved || routeLabelsOf(service).length === 0 ? null : (
+        <Suspense>
+          <ServiceDomains serviceId={service.id} query={domains} />
+        </Suspense>
+      )}
+    </div>
+  );
+}
