@@ -2,7 +2,6 @@ import type { Metadata, Viewport } from 'next';
 import localFont from 'next/font/local';
 import type { ReactNode } from 'react';
 
-import { SessionProvider } from '../features/session/session.tsx';
 import { Providers } from '../features/shell/providers.tsx';
 import { BEFORE_PAINT } from '../ui/browser/before-paint.ts';
 import '../styles/theme.css';
@@ -36,9 +35,7 @@ export default function RootLayout({ children }: { readonly children: ReactNode 
         <script dangerouslySetInnerHTML={{ __html: BEFORE_PAINT }} />
       </head>
       <body>
-        <Providers>
-          <SessionProvider>{children}</SessionProvider>
-        </Providers>
+        <Providers>{children}</Providers>
       </body>
     </html>
   );

@@ -1,226 +1,170 @@
 'use client';
 
-import { ChevronRight } from 'lucide-react';
-import { useSearchParams } from 'next/navigation';
-import { useEffect, useRef, useState, type ReactNode } from 'react';
+import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { REBALANCE_CHOICES } from '@skep/model/rebalance-label';
 
 import type { ServiceForm } from '../../edit/service/service-form.ts';
+import { PRESET_NAMES, UPDATE_PRESETS, presetOf } from '../../edit/service/update-presets.ts';
 import { useRows } from '../../live/live.tsx';
-import type { FormPart } from '../../navigation/pages.ts';
 import { Checkbox, TextAreaField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
-import type { FieldErrors } from './field-errors.ts';
-import { MountRows, PayloadRows } from './field-rows.tsx';
+import { CreateInPlace } from './create-in-place.tsx';
+import { ErrorLine, MountRows, PayloadRows } from './field-rows.tsx';
+import { NetworkRows } from './network-fields.tsx';
+import type { FormParts } from './option-fields.tsx';
+import { Section } from './section.tsx';
 
 /** Keys of the form's string fields. */
 export type TextKey = {
   [K in keyof ServiceForm]: ServiceForm[K] extends string ? K : never;
 }[keyof ServiceForm];
 
-/** Marks a changed field and offers to reset it. */
-export interface ChangeMark {
-  readonly isDirty: boolean;
-  readonly aside: ReactNode;
-}
-
-interface SectionProps {
-  /** Value of the `part` URL parameter that opens this section. */
-  readonly part?: FormPart;
-  readonly title: string;
-  /** One-line summary of the values, visible while the section is collapsed. */
-  readonly summary: string;
-  readonly isInvalid: boolean;
-  readonly children: ReactNode;
-}
-
-/** Collapsible section. It expands when the URL names it or a field becomes invalid, and only the user collapses it. */
-function Section({ part, title, summary, isInvalid, children }: SectionProps) {
-  const isLinked = useSearchParams().get('part') === part;
-  const detailsRef = useRef<HTMLDetailsElement>(null);
-  useEffect(() => {
-    if (isLinked) {
-      detailsRef.current?.querySelector<HTMLElement>('input, textarea, select, button')?.focus();
-    }
-  }, [isLinked]);
-  const [isOpen, setOpen] = useState(isInvalid || isLinked);
-  const [wasInvalid, setWasInvalid] = useState(isInvalid);
-  if (wasInvalid !== isInvalid) {
-    setWasInvalid(isInvalid);
-    setOpen(isOpen || isInvalid);
-  }
-  return (
-    <details
-      ref={detailsRef}
-      className="group border-b border-line/60 last:border-b-0"
-      open={isOpen}
-      onToggle={(event) => {
-        setOpen(event.currentTarget.open);
-      }}
-    >
-      <summary className="flex min-h-10 items-center gap-3 px-4 hover:bg-raised focus-visible:outline-offset-[-2px]">
-        <ChevronRight
-          size={14}
-          aria-hidden="true"
-          className="shrink-0 text-muted transition-transform group-open:rotate-90"
-        />
-        <span className="shrink-0 font-medium">{title}</span>
-        <span className="mono min-w-0 flex-1 truncate text-right text-muted">{summary}</span>
-      </summary>
-      <div className="space-y-4 px-4 pt-1 pb-4">{children}</div>
-    </details>
-  );
-}
-
-interface AdvancedFieldsProps {
-  readonly form: ServiceForm;
-  readonly change: (part: Partial<ServiceForm>) => void;
-  readonly errors: FieldErrors;
+interface AdvancedFieldsProps extends FormParts {
   readonly text: (key: TextKey, extra?: { readonly mono?: boolean; readonly example?: string }) => ReactNode;
-  readonly mark: (key: keyof ServiceForm) => ChangeMark;
 }
 
-export function AdvancedFields({ form, change, errors, text, mark }: AdvancedFieldsProps) {
+export function AdvancedFields({ text, ...parts }: AdvancedFieldsProps) {
   const t = useTranslations('deploy');
-  const join = useSummary();
-  const hasError = (...keys: readonly (keyof ServiceForm)[]) => keys.some((key) => errors[key] !== undefined);
-  const area = (key: 'constraints' | 'labels', example: string) => (
-    <TextAreaField
-      label={t(`fields.${key}`)}
-      hint={t(`hints.${key}`)}
-      error={errors[key]}
-      {...mark(key)}
-
-      rows={3}
-      example={example}
-      value={form[key]}
-      onChange={(text) => change({ [key]: text })}
-    />
-  );
+  const { form, change, errors } = parts;
   return (
     <Panel title={t('advanced')} isFlush>
-      <Section
-        part="resources"
-        title={t('sections.resources')}
-        summary={join(
-          form.cpuReserved && `${form.cpuReserved} CPU`,
-          form.memoryReserved,
-          form.cpuLimit && `≤ ${form.cpuLimit} CPU`,
-          form.memoryLimit && `≤ ${form.memoryLimit}`,
-        )}
-        isInvalid={hasError('cpuReserved', 'memoryReserved', 'cpuLimit', 'memoryLimit')}
-      >
-        <div className="grid gap-4 sm:grid-cols-2">
-          {text('cpuReserved', { mono: true, example: '0.25' })}
-          {text('memoryReserved', { mono: true, example: '256M' })}
-          {text('cpuLimit', { mono: true, example: '1' })}
-          {text('memoryLimit', { mono: true, example: '512M' })}
-        </div>
-      </Section>
-      <NetworksSection form={form} change={change} errors={errors} />
+      <ResourcesSection text={text} {...parts} />
+      <NetworksSection {...parts} />
       <Section
         part="storage"
         title={t('sections.storage')}
-        summary={join(...form.mounts.map((mount) => mount.target))}
-        isInvalid={hasError('mounts')}
+        parts={parts}
+        fields={['mounts']}
+        summary={form.mounts.map((mount) => mount.target)}
       >
-        <MountRows
-          mounts={form.mounts}
-          error={errors.mounts}
-          onChange={(mounts) => {
-            change({ mounts });
-          }}
-        />
+        <MountRows mounts={form.mounts} error={errors.mounts} onChange={(mounts) => change({ mounts })} />
       </Section>
-      <PayloadsSection form={form} change={change} errors={errors} />
-      <PlacementSection form={form} change={change} errors={errors}>
-        {area('constraints', 'node.labels.zone == east')}
-      </PlacementSection>
+      <PayloadsSection {...parts} />
+      <PlacementSection {...parts} />
       <Section
         part="health"
         title={t('sections.health')}
-        summary={join(form.healthCommand, form.healthInterval)}
-        isInvalid={hasError('healthCommand', 'healthInterval', 'healthRetries')}
+        parts={parts}
+        fields={['healthCommand']}
+        summary={[form.healthCommand]}
+        group="health"
       >
         {text('healthCommand', { mono: true, example: 'wget -qO- http://localhost:8080/health' })}
-        <div className="grid gap-4 sm:grid-cols-2">
-          {text('healthInterval', { mono: true, example: '30s' })}
-          {text('healthRetries', { mono: true, example: '3' })}
-        </div>
       </Section>
-      <UpdateSection form={form} change={change} errors={errors} />
+      {form.mode === 'job' ? null : <UpdateSections {...parts} />}
+      <RestartSection {...parts} />
       <Section
         part="command"
         title={t('sections.command')}
-        summary={join(form.command, form.args, form.user)}
-        isInvalid={hasError('command', 'args', 'user')}
+        parts={parts}
+        fields={['command', 'args', 'user']}
+        summary={[form.command, form.args, form.user]}
+        group="command"
       >
         {text('command', { mono: true })}
         {text('args', { mono: true, example: '--verbose --port 8080' })}
         {text('user', { mono: true, example: '1000:1000' })}
       </Section>
+      <Section title={t('sections.security')} parts={parts} group="security" />
+      <Section title={t('sections.logging')} parts={parts} group="logging" />
       <Section
         title={t('sections.labels')}
-        summary={join(...form.labels.split('\n'))}
-        isInvalid={hasError('labels')}
+        parts={parts}
+        fields={['labels']}
+        summary={form.labels.split('\n')}
+        group="labels"
       >
-        {area('labels', 'team=shop')}
+        <Lines field="labels" example="team=shop" {...parts} />
+      </Section>
+      <Section
+        title={t('fields.other')}
+        parts={parts}
+        fields={['other']}
+        summary={[form.other.replaceAll(/\s+/g, '')]}
+      >
+        <Lines field="other" example='{"task": {"container": {"openStdin": true}}}' {...parts} />
       </Section>
     </Panel>
   );
 }
 
-/** Returns a function that joins the non-default values into one line. */
-function useSummary(): (...parts: readonly string[]) => string {
-  const t = useTranslations('deploy');
-  return (...parts) => {
-    const values = parts.filter((part) => part !== '');
-    return values.length === 0 ? t('byDefault') : values.join(' · ');
-  };
+interface LinesProps extends FormParts {
+  readonly field: 'constraints' | 'labels' | 'other';
+  readonly example: string;
 }
 
-const PRESETS: readonly ServiceForm['update'][] = ['careful', 'balanced', 'fast', 'custom'];
-
-const RESTARTS: readonly ServiceForm['restart'][] = ['any', 'on-failure', 'none'];
-
-type PartProps = Pick<AdvancedFieldsProps, 'form' | 'change' | 'errors'>;
-
-function NetworksSection({ form, change, errors }: PartProps) {
+function Lines({ field, example, form, change, errors, mark }: LinesProps) {
   const t = useTranslations('deploy');
-  const join = useSummary();
+  return (
+    <TextAreaField
+      label={t(`fields.${field}`)}
+      hint={t(`hints.${field}`)}
+      error={errors[field]}
+      {...mark(field)}
+      rows={field === 'other' ? 8 : 3}
+      example={example}
+      value={form[field]}
+      onChange={(text) => change({ [field]: text })}
+    />
+  );
+}
+
+function ResourcesSection({ text, ...parts }: AdvancedFieldsProps) {
+  const t = useTranslations('deploy');
+  const { form } = parts;
+  return (
+    <Section
+      part="resources"
+      title={t('sections.resources')}
+      parts={parts}
+      fields={['cpuReserved', 'memoryReserved', 'cpuLimit', 'memoryLimit']}
+      summary={[
+        form.cpuReserved && `${form.cpuReserved} CPU`,
+        form.memoryReserved,
+        form.cpuLimit && `≤ ${form.cpuLimit} CPU`,
+        form.memoryLimit && `≤ ${form.memoryLimit}`,
+      ]}
+      group="resources"
+    >
+      <div className="grid gap-4 sm:grid-cols-2">
+        {text('cpuReserved', { mono: true, example: '0.25' })}
+        {text('memoryReserved', { mono: true, example: '256M' })}
+        {text('cpuLimit', { mono: true, example: '1' })}
+        {text('memoryLimit', { mono: true, example: '512M' })}
+      </div>
+    </Section>
+  );
+}
+
+function NetworksSection(parts: FormParts) {
+  const t = useTranslations('deploy');
+  const { form, change, errors } = parts;
   const networks = useRows('networks').filter((network) => network.spec.ingress !== true);
   return (
     <Section
       title={t('sections.networks')}
-      summary={join(...form.networks, form.peerDiscovery ? t('fields.peerDiscovery') : '')}
-      isInvalid={errors.networks !== undefined}
+      parts={parts}
+      fields={['networks']}
+      summary={[
+        ...form.networks.map(({ name }) => name),
+        form.peerDiscovery ? t('fields.peerDiscovery') : '',
+      ]}
+      group="networks"
     >
       {networks.length === 0 ? <p className="text-muted">{t('noNetworks')}</p> : null}
-      <div className="space-y-1">
-        {networks.map(({ id, spec }) => (
-          <label key={id} className="flex items-center gap-2">
-            <input
-              type="checkbox"
-              checked={form.networks.includes(spec.name)}
-              onChange={(event) => {
-                change({
-                  networks: event.target.checked
-                    ? [...form.networks, spec.name]
-                    : form.networks.filter((name) => name !== spec.name),
-                });
-              }}
-              className="size-4 accent-accent"
-            />
-            <code>{spec.name}</code>
-          </label>
-        ))}
-      </div>
-      {errors.networks === undefined ? null : (
-        <p className="text-xs font-medium text-bad">{errors.networks}</p>
-      )}
+      <NetworkRows
+        names={networks.map(({ spec }) => spec.name)}
+        chosen={form.networks}
+        onChange={(chosen) => change({ networks: chosen })}
+      />
+      <ErrorLine error={errors.networks} />
+      <CreateInPlace
+        kind="network"
+        onCreated={({ name }) => change({ networks: [...form.networks, { name }] })}
+      />
       <Checkbox
         label={t('fields.peerDiscovery')}
         hint={t('peerDiscoveryHint')}
@@ -231,16 +175,17 @@ function NetworksSection({ form, change, errors }: PartProps) {
   );
 }
 
-function PayloadsSection({ form, change, errors }: PartProps) {
+function PayloadsSection(parts: FormParts) {
   const t = useTranslations('deploy');
-  const join = useSummary();
+  const { form, change, errors } = parts;
   const secrets = useRows('secrets');
   const configs = useRows('configs');
   return (
     <Section
       title={t('sections.payloads')}
-      summary={join(...form.secrets.map(({ name }) => name), ...form.configs.map(({ name }) => name))}
-      isInvalid={(errors.secrets ?? errors.configs) !== undefined}
+      parts={parts}
+      fields={['secrets', 'configs']}
+      summary={[...form.secrets, ...form.configs].map(({ name }) => name)}
     >
       <PayloadRows
         label={t('fields.secrets')}
@@ -249,37 +194,45 @@ function PayloadsSection({ form, change, errors }: PartProps) {
         prefix="/run/secrets/"
         hasVariables
         error={errors.secrets}
-        onChange={(chosen) => {
-          change({ secrets: chosen });
-        }}
-      />
+        onChange={(chosen) => change({ secrets: chosen })}
+      >
+        <CreateInPlace
+          kind="secret"
+          onCreated={(secret) => change({ secrets: [...form.secrets, { ...secret, target: '' }] })}
+        />
+      </PayloadRows>
       <PayloadRows
         label={t('fields.configs')}
         choices={configs}
         chosen={form.configs}
         prefix="/"
         error={errors.configs}
-        onChange={(chosen) => {
-          change({ configs: chosen });
-        }}
-      />
+        onChange={(chosen) => change({ configs: chosen })}
+      >
+        <CreateInPlace
+          kind="config"
+          onCreated={(config) => change({ configs: [...form.configs, { ...config, target: '' }] })}
+        />
+      </PayloadRows>
     </Section>
   );
 }
 
-function PlacementSection({ form, change, errors, children }: PartProps & { readonly children: ReactNode }) {
+function PlacementSection(parts: FormParts) {
   const t = useTranslations('deploy');
-  const join = useSummary();
+  const { form, change } = parts;
   const isReplicated = form.mode === 'replicated';
   const isSet = isReplicated && form.rebalance !== 'default';
   return (
     <Section
       part="placement"
       title={t('sections.placement')}
-      summary={join(...form.constraints.split('\n'), isSet ? t(`rebalanceChoices.${form.rebalance}`) : '')}
-      isInvalid={errors.constraints !== undefined}
+      parts={parts}
+      fields={['constraints']}
+      summary={[...form.constraints.split('\n'), isSet ? t(`rebalanceChoices.${form.rebalance}`) : '']}
+      group="placement"
     >
-      {children}
+      <Lines field="constraints" example="node.labels.zone == east" {...parts} />
       {isReplicated ? (
         <SelectField
           label={t('fields.rebalance')}
@@ -294,39 +247,50 @@ function PlacementSection({ form, change, errors, children }: PartProps & { read
   );
 }
 
-function UpdateSection({ form, change, errors }: PartProps) {
+function UpdateSections(parts: FormParts) {
   const t = useTranslations('deploy');
-  const join = useSummary();
+  const preset = presetOf(parts.form);
+  return (
+    <>
+      <Section title={t('sections.update')} parts={parts} summary={[t(`presets.${preset}`)]} group="update">
+        <SelectField
+          label={t('preset')}
+          hint={t(`presetText.${preset}`)}
+          value={preset}
+          values={preset === 'custom' ? [...PRESET_NAMES, preset] : PRESET_NAMES}
+          name={(key) => t(`presets.${key}`)}
+          onChange={(key) => parts.change(key === 'custom' ? {} : UPDATE_PRESETS[key])}
+        />
+      </Section>
+      <Section title={t('sections.rollback')} parts={parts} group="rollback" />
+    </>
+  );
+}
+
+const RESTARTS: readonly ServiceForm['restart'][] = ['any', 'on-failure', 'none'];
+
+function RestartSection(parts: FormParts) {
+  const t = useTranslations('deploy');
+  const { form, change, errors } = parts;
   const isJob = form.mode === 'job';
   // In the form, `any` means the default, which is `on-failure` for a job.
   const restart = isJob && form.restart === 'any' ? 'on-failure' : form.restart;
   return (
     <Section
-      title={t('sections.update')}
-      summary={join(isJob ? '' : t(`presets.${form.update}`), t(`restarts.${restart}`))}
-      isInvalid={(errors.update ?? errors.restart) !== undefined}
+      title={t('sections.restart')}
+      parts={parts}
+      fields={['restart']}
+      summary={[t(`restarts.${restart}`)]}
+      group="restart"
     >
-      <div className="grid gap-4 sm:grid-cols-2">
-        {isJob ? null : (
-          <SelectField
-            label={t('fields.update')}
-            hint={t(`presetText.${form.update}`)}
-            error={errors.update}
-            value={form.update}
-            values={PRESETS.filter((key) => key !== 'custom' || form.update === 'custom')}
-            name={(key) => t(`presets.${key}`)}
-            onChange={(update) => change({ update })}
-          />
-        )}
-        <SelectField
-          label={t('fields.restart')}
-          error={errors.restart}
-          value={restart}
-          values={RESTARTS.filter((key) => key !== 'any' || !isJob)}
-          name={(key) => t(`restarts.${key}`)}
-          onChange={(restart) => change({ restart })}
-        />
-      </div>
+      <SelectField
+        label={t('fields.restart')}
+        error={errors.restart}
+        value={restart}
+        values={RESTARTS.filter((key) => key !== 'any' || !isJob)}
+        name={(key) => t(`restarts.${key}`)}
+        onChange={(restart) => change({ restart })}
+      />
     </Section>
   );
 }

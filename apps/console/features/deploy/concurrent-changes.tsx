@@ -1,5 +1,6 @@
 'use client';
 
+import { principalName } from '@skep/reasons';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -10,7 +11,6 @@ import type { Conflict } from '../../edit/changes/rebase.ts';
 import { formatShortChange } from '../../edit/changes/short-change.ts';
 import { rebaseForm } from '../../edit/service/rebase-form.ts';
 import type { ServiceForm } from '../../edit/service/service-form.ts';
-import { principalName } from '../../live/principal-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
@@ -63,7 +63,7 @@ export function ConcurrentChanges({ service, live, value, onChange }: Concurrent
               >
                 {t('rebase')}
               </Button>
-              <LinkButton href={routes.service({ name: service.spec.name, tab: 'versions' })}>
+              <LinkButton href={routes.service({ name: service.spec.name, tab: 'revisions' })}>
                 {t('viewChange')}
               </LinkButton>
             </>

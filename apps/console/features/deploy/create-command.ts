@@ -2,6 +2,10 @@ import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import type { ServiceSpec } from '@skep/model';
 import { secretVariableOf } from '@skep/model/secret-variables';
 
+import { bytesText } from '../../edit/changes/value-text.ts';
+import { optionText } from '../../edit/service/option-text.ts';
+import { OPTIONS } from '../../edit/service/spec-options.ts';
+
 type Ports = NonNullable<NonNullable<ServiceSpec['endpoint']>['ports']>;
 type Mounts = NonNullable<ServiceSpec['task']['container']['mounts']>;
 
@@ -22,7 +26,26 @@ function portOption(port: Ports[number]): string {
 
 function mountOption(mount: Mounts[number]): string {
   const source = mount.source === undefined ? '' : `,source=${mount.source}`;
-  return `--mount ${shellQuoteIfNeeded(`type=${mount.type}${source},target=${mount.target}${mount.readOnly === true ? ',readonly' : ''}`)}`;
+  const { name, options = {} } = mount.volume?.driver ?? {};
+  const { sizeBytes, mode } = mount.tmpfs ?? {};
+  const settings = {
+    'bind-propagation': mount.bind?.propagation,
+    'tmpfs-size': sizeBytes === undefined ? undefined : bytesText(sizeBytes),
+    'tmpfs-mode': mode?.toString(8),
+    'volume-driver': name,
+  };
+  const fields = [
+    `type=${mount.type}${source},target=${mount.target}`,
+    ...(mount.readOnly === true ? ['readonly'] : []),
+    ...Object.entries(settings).flatMap(([key, value]) => (value === undefined ? [] : [`${key}=${value}`])),
+    // The flag is a CSV record, and the options of NFS contain commas.
+    ...Object.entries(options).map((pair) => `"volume-opt=${pair.join('=').replaceAll('"', '""')}"`),
+  ];
+  return `--mount ${shellQuoteIfNeeded(fields.join(','))}`;
+}
+
+function networkOption(name: string, aliases: readonly string[] = []): string {
+  return aliases.length === 0 ? name : [`name=${name}`, ...aliases].join(',alias=');
 }
 
 function secretOption(name: string, target: string): string {
@@ -43,7 +66,7 @@ function modeOptions(mode: ServiceSpec['mode']): readonly string[] {
 function resourceOptions(resources: ServiceSpec['task']['resources']): readonly string[] {
   const { limits, reservations } = resources ?? {};
   const memory = (name: string, bytes: number | undefined) =>
-    bytes === undefined ? [] : [`--${name}-memory ${String(bytes)}`];
+    bytes === undefined ? [] : [`--${name}-memory ${bytesText(bytes)}`];
   const cpu = (name: string, nanos: number | undefined) =>
     nanos === undefined ? [] : [`--${name}-cpu ${String(nanos / 1e9)}`];
   return [
@@ -51,6 +74,35 @@ function resourceOptions(resources: ServiceSpec['task']['resources']): readonly 
     ...cpu('limit', limits?.nanoCpus),
     ...memory('reserve', reservations?.memoryBytes),
     ...cpu('reserve', reservations?.nanoCpus),
+  ];
+}
+
+function optionFlags(spec: ServiceSpec): readonly string[] {
+  return OPTIONS.flatMap(([, option]) => {
+    const text = optionText(option, spec);
+    if (option.flag === undefined || text === '') {
+      return [];
+    }
+    const flag = `--${option.flag}`;
+    return option.kind === 'flag'
+      ? [flag]
+      : text.split('\n').map((line) => `${flag} ${shellQuoteIfNeeded(line)}`);
+  });
+}
+
+function processOptions({ container, restart }: ServiceSpec['task']): readonly string[] {
+  const [test, command] = container.healthcheck?.test ?? [];
+  const values = {
+    entrypoint: container.command?.map((word) => shellQuoteIfNeeded(word)).join(' '),
+    user: container.user,
+    'health-cmd': test === 'CMD-SHELL' ? command : undefined,
+    'restart-condition': restart?.condition,
+  };
+  return [
+    ...Object.entries(values).flatMap(([flag, value]) =>
+      value === undefined ? [] : [`--${flag} ${shellQuoteIfNeeded(value)}`],
+    ),
+    ...(test === 'NONE' ? ['--no-healthcheck'] : []),
   ];
 }
 
@@ -71,7 +123,7 @@ export function serviceCreateCommand(spec: ServiceSpec): string {
     ...each('env', container.env),
     ...each(
       'network',
-      networks?.map(({ target }) => target),
+      networks?.map(({ target, aliases }) => networkOption(target, aliases)),
     ),
     ...each('constraint', placement?.constraints),
     ...resourceOptions(resources),
@@ -84,6 +136,8 @@ export function serviceCreateCommand(spec: ServiceSpec): string {
       'config',
       container.configs?.map(({ configName }) => configName),
     ),
+    ...processOptions(spec.task),
+    ...optionFlags(spec),
     shellQuoteIfNeeded(container.image),
     ...(container.args ?? []).map(shellQuoteIfNeeded),
   ];

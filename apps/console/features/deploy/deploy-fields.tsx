@@ -9,9 +9,11 @@ import { nameFromImage, type ServiceForm } from '../../edit/service/service-form
 import { IconButton } from '../../ui/controls/button.tsx';
 import { StepperField, TextAreaField, TextField } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
-import { AdvancedFields, type ChangeMark, type TextKey } from './advanced-fields.tsx';
+import { AdvancedFields, type TextKey } from './advanced-fields.tsx';
 import type { FieldErrors } from './field-errors.ts';
 import { PortRows } from './field-rows.tsx';
+import { ImageField } from './image-field.tsx';
+import { OptionFields, type ChangeMark } from './option-fields.tsx';
 import { RouteRows } from './route-fields.tsx';
 
 interface FieldsProps {
@@ -59,7 +61,15 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
     <>
       <Panel title={t('general')}>
         <div className="space-y-4">
-          {text('image', { mono: true, example: 'nginx:alpine' })}
+          <ImageField
+            label={t('fields.image')}
+            hint={t('hints.image')}
+            error={errors.image}
+            {...mark('image')}
+            service={base?.name}
+            value={form.image}
+            onChange={(image) => change({ image })}
+          />
           <TextField
             label={t('fields.name')}
             hint={base === undefined ? t('hints.name') : undefined}
@@ -112,6 +122,9 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
               {text('schedule', { mono: true, example: '30 3 * * *' })}
               {text('timeZone', { mono: true, example: 'Europe/Paris' })}
             </div>
+          ) : null}
+          {form.mode === 'job' ? (
+            <OptionFields group="job" form={form} change={change} errors={errors} mark={mark} />
           ) : null}
           <RouteRows
             form={form}

@@ -11,16 +11,17 @@ import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { currentData, useMutation } from '../../api/use-request.ts';
 import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
-import { EMPTY_FORM, completeForm, toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
+import { toSpec } from '../../edit/service/form-to-spec.ts';
+import { EMPTY_FORM, completeForm, type ServiceForm } from '../../edit/service/service-form.ts';
 import { routes } from '../../navigation/routes.ts';
 import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
-import { Loading } from '../../ui/layout/states.tsx';
+import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useUserDraft } from '../session/use-user-draft.ts';
 import { serviceCreateCommand } from './create-command.ts';
 import { DeployFields } from './deploy-fields.tsx';
@@ -34,6 +35,15 @@ const PLAN_DEBOUNCE_MS = 400;
 /** Page that creates a service (`/deploy`) or edits one (`/deploy?service=web`). */
 export function DeployScreen() {
   const service = useSearchParams().get('service');
+  const t = useTranslations('deploy');
+  const forbidden = useForbidden('service.write');
+  if (forbidden !== undefined) {
+    return (
+      <Page title={t('title')}>
+        <Empty title={t('forbidden')}>{forbidden}</Empty>
+      </Page>
+    );
+  }
   return service === null ? (
     <NewServiceScreen />
   ) : (
@@ -118,7 +128,8 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
   };
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
-      if ((event.metaKey || event.ctrlKey) && event.key === 'Enter') {
+      const isInDialog = event.target instanceof Element && event.target.closest('[role=dialog]') !== null;
+      if ((event.metaKey || event.ctrlKey) && event.key === 'Enter' && !isInDialog) {
         formRef.current?.requestSubmit();
       }
     };

@@ -3,13 +3,8 @@ import { useTranslations } from 'use-intl';
 import type { Plan } from '@skep/contract';
 
 import type { QueryResult } from '../../api/use-request.ts';
-import {
-  fieldOfPath,
-  routeLabelOfPath,
-  type FormError,
-  type FormField,
-  type ServiceForm,
-} from '../../edit/service/service-form.ts';
+import { fieldOfPath, routeLabelOfPath } from '../../edit/service/field-paths.ts';
+import type { FormError, FormField, ServiceForm } from '../../edit/service/service-form.ts';
 import { toProblem } from '../../ui/status/problem.tsx';
 
 export interface FieldErrors extends Partial<Record<FormField, string>> {

@@ -1,14 +1,17 @@
 'use client';
 
 import { Plus, X } from 'lucide-react';
+import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { formatHost } from '@skep/kernel/host-port';
 import { VARIABLE_TARGET_PREFIX, secretVariableOf } from '@skep/model/secret-variables';
 
-import type { MountRow, PayloadRow, PortRow } from '../../edit/service/service-form.ts';
+import { tmpfsErrorOf, type MountRow } from '../../edit/service/mount-rows.ts';
+import type { PayloadRow, PortRow } from '../../edit/service/service-form.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Select, TextInput } from '../../ui/controls/field.tsx';
+import { MountOptions } from './mount-options.tsx';
 
 export function replaceAt<T>(items: readonly T[], index: number, part: Partial<T>): readonly T[] {
   return items.map((item, at) => (at === index ? { ...item, ...part } : item));
@@ -122,6 +125,7 @@ export function MountRows({
   onChange,
 }: RowsProps<MountRow> & { readonly mounts: readonly MountRow[] }) {
   const t = useTranslations('deploy');
+  const isTargetError = error !== undefined && mounts.every((mount) => tmpfsErrorOf(mount) === undefined);
   return (
     <div>
       <div className="space-y-1.5">
@@ -155,7 +159,7 @@ export function MountRows({
             <TextInput
               mono
               aria-label={t('mountTargetOf', { index: index + 1 })}
-              aria-invalid={error === undefined ? undefined : true}
+              aria-invalid={isTargetError || undefined}
               example="/var/lib/data"
               className="w-40!"
               value={mount.target}
@@ -176,6 +180,11 @@ export function MountRows({
             >
               <X size={14} />
             </IconButton>
+            <MountOptions
+              mount={mount}
+              number={index + 1}
+              onChange={(part) => onChange(replaceAt(mounts, index, part))}
+            />
           </div>
         ))}
         <Button
@@ -185,6 +194,7 @@ export function MountRows({
           {t('addMount')}
         </Button>
       </div>
+      <p className="mt-1 text-xs text-muted">{t('hints.mounts')}</p>
       <ErrorLine error={error} />
     </div>
   );
@@ -198,6 +208,8 @@ interface PayloadRowsProps extends RowsProps<PayloadRow> {
   readonly prefix: string;
   /** A target can be an environment variable. One object can then be chosen several times. */
   readonly hasVariables?: boolean;
+  /** The button that creates one. */
+  readonly children: ReactNode;
 }
 
 /** The target of one secret or config: a file, or for a secret an environment variable. */
@@ -255,6 +267,7 @@ export function PayloadRows({
   hasVariables = false,
   error,
   onChange,
+  children,
 }: PayloadRowsProps) {
   const t = useTranslations('deploy');
   const available = choices.filter((choice) => hasVariables || !chosen.some(({ id }) => id === choice.id));
@@ -279,30 +292,29 @@ export function PayloadRows({
             </IconButton>
           </div>
         ))}
-        {available.length === 0 ? (
-          chosen.length === 0 ? (
-            <p className="text-muted">{t('noPayloads')}</p>
-          ) : null
-        ) : (
-          <Select
-            aria-label={t('choosePayload', { kind: label })}
-            className="w-60!"
-            value=""
-            onChange={(event) => {
-              const choice = available.find(({ id }) => id === event.target.value);
-              if (choice !== undefined) {
-                onChange([...chosen, { id: choice.id, name: choice.spec.name, target: '' }]);
-              }
-            }}
-          >
-            <option value="">{t('choose')}</option>
-            {available.map(({ id, spec }) => (
-              <option key={id} value={id}>
-                {spec.name}
-              </option>
-            ))}
-          </Select>
-        )}
+        <div className="flex flex-wrap items-center gap-1.5">
+          {available.length === 0 ? null : (
+            <Select
+              aria-label={t('choosePayload', { kind: label })}
+              className="w-60!"
+              value=""
+              onChange={(event) => {
+                const choice = available.find(({ id }) => id === event.target.value);
+                if (choice !== undefined) {
+                  onChange([...chosen, { id: choice.id, name: choice.spec.name, target: '' }]);
+                }
+              }}
+            >
+              <option value="">{t('choose')}</option>
+              {available.map(({ id, spec }) => (
+                <option key={id} value={id}>
+                  {spec.name}
+                </option>
+              ))}
+            </Select>
+          )}
+          {children}
+        </div>
       </div>
       <ErrorLine error={error} />
     </fieldset>

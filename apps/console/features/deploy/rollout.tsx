@@ -2,6 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
+import { useDomainsOf } from '../../api/use-domains.ts';
 import { PortsCell } from '../../components/cluster/service-cells.tsx';
 import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import { useRows, useSummary } from '../../live/live.tsx';
@@ -11,6 +12,7 @@ import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { LiveRegion } from '../../ui/status/live-region.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { OpenLink } from '../domains/open-link.tsx';
 
 /** Panel that shows the progress of a newly created service. */
 export function Rollout({ name, onAnother }: { readonly name: string; readonly onAnother: () => void }) {
@@ -20,6 +22,7 @@ export function Rollout({ name, onAnother }: { readonly name: string; readonly o
   const services = useRows('services');
   const service = services.find((each) => each.spec.name === name);
   const summary = useSummary(service);
+  const domains = useDomainsOf(service === undefined ? [] : [service]);
   if (service === undefined || summary === undefined) {
     return (
       <Panel title={t('rollout')}>
@@ -50,9 +53,8 @@ export function Rollout({ name, onAnother }: { readonly name: string; readonly o
       )}
       <PortsCell service={service} />
       <div className="flex flex-wrap gap-2">
-        <LinkButton href={routes.service({ name })} tone="primary">
-          {t('open')}
-        </LinkButton>
+        {summary.healthy > 0 ? <OpenLink domains={domains.data} services={[service]} tone="primary" /> : null}
+        <LinkButton href={routes.service({ name })}>{t('open')}</LinkButton>
         <LinkButton href={routes.service({ name, tab: 'logs' })}>{s('logs')}</LinkButton>
         <Button onClick={onAnother}>{t('another')}</Button>
       </div>

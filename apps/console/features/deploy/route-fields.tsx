@@ -6,6 +6,7 @@ import { useTranslations } from 'use-intl';
 
 import { ROUTE_CERTIFICATES, ROUTE_OPTIONS, ROUTE_PROTOCOLS, routeLabelOf } from '@skep/model/route-labels';
 
+import { toSpec } from '../../edit/service/form-to-spec.ts';
 import {
   defaultPortOf,
   locateLabel,
@@ -15,13 +16,13 @@ import {
   type RouteField,
   type RouteRow,
 } from '../../edit/service/route-rows.ts';
-import { toSpec, type ServiceForm } from '../../edit/service/service-form.ts';
+import { type ServiceForm } from '../../edit/service/service-form.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Checkbox, TextField, TextInput } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
-import type { ChangeMark } from './advanced-fields.tsx';
 import type { FieldErrors } from './field-errors.ts';
 import { ErrorLine, replaceAt, without } from './field-rows.tsx';
+import type { ChangeMark } from './option-fields.tsx';
 
 interface RouteRowsProps {
   readonly form: ServiceForm;

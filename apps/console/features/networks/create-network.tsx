@@ -9,7 +9,12 @@ import { useRows } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
-export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
+interface CreateNetworkProps {
+  readonly onCreated?: (network: { readonly id: string; readonly name: string }) => void;
+  readonly onClose: () => void;
+}
+
+export function CreateNetwork({ onCreated, onClose }: CreateNetworkProps) {
   const t = useTranslations('networks');
   const c = useTranslations('common');
   const syncedCall = useSyncedCall();
@@ -26,7 +31,7 @@ export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
     const subnets = [subnet, isIpv6 ? ipv6Subnet : '']
       .map((text) => text.trim())
       .filter((text) => text !== '');
-    await syncedCall('createNetwork', {
+    const { item } = await syncedCall('createNetwork', {
       body: {
         name: name.trim(),
         driver: 'overlay',
@@ -37,6 +42,7 @@ export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {
         ...(subnets.length === 0 ? {} : { ipam: { configs: subnets.map((one) => ({ subnet: one })) } }),
       },
     });
+    onCreated?.({ id: item.id, name: item.spec.name });
     onClose();
   });
   return (

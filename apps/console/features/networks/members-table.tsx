@@ -47,7 +47,12 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
         width: '380px',
         hideBelow: 'lg',
         // Truncated to one line. The other network's page has the full list.
-        cell: (member) => <OtherNetworks member={member} />,
+        cell: (member) =>
+          member.otherNetworks.length === 0 ? (
+            <span className="text-muted">–</span>
+          ) : (
+            <OtherNetworks member={member} />
+          ),
         sort: ({ otherNetworks }) => otherNetworks.length,
       },
     ],
@@ -67,6 +72,11 @@ export function MembersTable({ members }: { readonly members: readonly Member[] 
             <ServiceLink name={member.service.spec.name} className="truncate py-1" />
             <code className="text-muted">{member.address ?? ''}</code>
           </p>
+          {member.aliases.length === 0 ? null : (
+            <p className="text-xs wrap-anywhere text-muted">
+              {t('aliases')} <code className="text-text">{member.aliases.join(', ')}</code>
+            </p>
+          )}
           <p className="text-xs">
             <OtherNetworks member={member} isExpanded />
           </p>

@@ -10,14 +10,16 @@ import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { NodeLink, ServiceLink } from '../../components/cluster/entity-links.tsx';
+import { NodeBadge } from '../../components/cluster/node-badge.tsx';
 import { useIsLoaded, useNodeOf, useRows, useThrottledTasks } from '../../live/live.tsx';
 import { nodeName, taskName, type NetworkRow } from '../../live/rows.ts';
-import { routes } from '../../navigation/routes.ts';
+import { routes, taskHref } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
-import { CopyButton } from '../../ui/controls/copy.tsx';
+import { CopyId } from '../../ui/controls/copy.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Fact, FactsPanel, Panel } from '../../ui/layout/panel.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { MembersTable } from './members-table.tsx';
 import { addressesOn, membersOf, publishedPorts, type PublishedPort } from './network-members.ts';
 
@@ -26,14 +28,15 @@ const POLL_INTERVAL_MS = 5_000;
 /** Panel that lists the standalone containers on a network. Hidden if there are none. */
 function NetworkContainers({ network }: { readonly network: NetworkRow }) {
   const t = useTranslations('networks');
-  const { data } = usePolling(
+  const { data, error } = usePolling(
     network.spec.attachable === true ? network.id : undefined,
     (signal) => call('listNetworkContainers', { params: { network: network.id }, signal }),
     POLL_INTERVAL_MS,
   );
   const items = data?.items ?? [];
-  return items.length === 0 ? null : (
+  return items.length === 0 && error === undefined ? null : (
     <Panel title={t('containers')}>
+      <InlineProblem error={error} />
       <ul>
         {items.map(({ id, name, nodeId, node, addresses, isRunning }) => (
           <li key={id} className="flex min-h-6 items-center justify-between gap-3">
@@ -128,8 +131,7 @@ function NetworkFacts({ network }: { readonly network: NetworkRow }) {
   return (
     <FactsPanel title={t('overview')}>
       <Fact name={t('id')}>
-        <code>{network.id}</code>
-        <CopyButton text={network.id} className="-my-1.5" />
+        <CopyId id={network.id} />
       </Fact>
       <Fact name={t('driver')}>{spec.driver ?? 'overlay'}</Fact>
       <Fact name={t('subnet')}>
@@ -207,14 +209,21 @@ function Addresses({ network }: { readonly network: NetworkRow }) {
       <div className="space-y-3">
         {nodeGroups.map(({ nodeId, node, tasks: nodeTasks }) => (
           <section key={nodeId}>
-            <h3 className="font-medium">
-              {node === undefined ? nodeId : <NodeLink name={nodeName(node)} id={node.id} />}{' '}
-              <span className="text-muted figures">{nodeTasks.length}</span>
+            <h3 className="flex items-center gap-3 font-medium">
+              {node === undefined ? (
+                nodeId
+              ) : (
+                <NodeLink name={nodeName(node)} id={node.id} className="py-0.5" />
+              )}{' '}
+              {node === undefined || node.status.state === 'ready' ? null : <NodeBadge node={node} />}{' '}
+              <span className="ml-auto text-xs font-normal text-muted figures">
+                {t('taskCount', { count: nodeTasks.length })}
+              </span>
             </h3>
             <ul>
               {nodeTasks.slice(0, TASKS_MAX).map(({ task, addresses }) => (
                 <li key={task.id} className="flex min-h-6 items-center justify-between gap-3">
-                  <EntityLink href={routes.task({ id: task.id })} className="truncate py-0.5 font-normal!">
+                  <EntityLink href={taskHref(task)} className="truncate py-0.5 font-normal!">
                     {taskName(task, node)}
                   </EntityLink>
                   <code className="text-muted">{addresses.join(', ')}</code>

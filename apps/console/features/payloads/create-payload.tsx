@@ -12,20 +12,25 @@ import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 
 interface CreatePayloadProps {
   readonly kind: 'secret' | 'config';
+  readonly initialName?: string;
   readonly onClose: () => void;
+  readonly onCreated?: (payload: { readonly id: string; readonly name: string }) => void;
 }
 
 /** Dialog that creates a secret or config from text or a file. The value is never saved as a draft. */
-export function CreatePayload({ kind, onClose }: CreatePayloadProps) {
+export function CreatePayload({ kind, initialName = '', onClose, onCreated }: CreatePayloadProps) {
   const t = useTranslations('payloads');
   const c = useTranslations('common');
   const syncedCall = useSyncedCall();
-  const [name, setName] = useState('');
+  const [name, setName] = useState(initialName);
   const value = usePayloadValue(kind);
   const { bytes, isDirty } = value;
   const action = useMutation(async () => {
     const body = { name: name.trim(), data: toBase64(bytes) };
-    await (kind === 'secret' ? syncedCall('createSecret', { body }) : syncedCall('createConfig', { body }));
+    const { item } = await (kind === 'secret'
+      ? syncedCall('createSecret', { body })
+      : syncedCall('createConfig', { body }));
+    onCreated?.({ id: item.id, name: body.name });
     onClose();
   });
 
@@ -35,7 +40,7 @@ export function CreatePayload({ kind, onClose }: CreatePayloadProps) {
     <ActionDialog
       title={t(`create.${kind}`)}
       description={t(`createText.${kind}`)}
-      isModal={isDirty}
+      isDirty={isDirty}
       confirm={c('create')}
       blocked={unnamed ?? empty}
       action={action}

@@ -3,7 +3,6 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { Checkbox, Field, TextAreaField } from '../../ui/controls/field.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
@@ -19,10 +18,7 @@ export interface PayloadValue {
   readonly setTrimmed: (isTrimmed: boolean) => void;
 }
 
-/**
- * Holds the value of a secret or config, as text or a file. It is never persisted, so leaving the page needs
- * confirmation.
- */
+/** Holds the value of a secret or config, as text or a file. It is never persisted. */
 export function usePayloadValue(kind: 'secret' | 'config', initial = ''): PayloadValue {
   const [text, setText] = useState(initial);
   const [file, setFile] = useState<PayloadValue['file']>();
@@ -31,7 +27,6 @@ export function usePayloadValue(kind: 'secret' | 'config', initial = ''): Payloa
     file?.bytes ??
     new TextEncoder().encode(isTrimmed && kind === 'secret' ? text.replace(/\r?\n$/, '') : text);
   const isDirty = text !== initial || file !== undefined;
-  useLeaveGuard(isDirty);
   return { bytes, isDirty, text, setText, file, setFile, isTrimmed, setTrimmed };
 }
 

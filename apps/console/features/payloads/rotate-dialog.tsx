@@ -88,7 +88,7 @@ function RotateForm({ kind, versioned, onClose, currentData, error }: RotateForm
   const isSame = currentData !== undefined && (!value.isDirty || isSameData(value.bytes, currentData));
   return (
     <ActionDialog
-      isModal={value.isDirty}
+      isDirty={value.isDirty}
       title={t('rotateTitle', { name })}
       description={t('rotateText')}
       confirm={t('rotateApply', { count: selected.length })}

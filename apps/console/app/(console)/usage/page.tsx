@@ -1,0 +1,5 @@
+import { MetricsScreen } from '../../../features/overview/metrics-screen.tsx';
+
+export default function UsagePage() {
+  return <MetricsScreen />;
+}
