@@ -13,9 +13,14 @@ test('reads events and keep-alive lines, wherever the response is split', () => 
   }
 });
 
-test('keeps the end of a long log', () => {
-  const { text } = appendChunk(NO_OUTPUT, output('x'.repeat(LOG_LENGTH_MAX)) + output('end'));
-  expect([text.length, text.slice(-4)]).toEqual([LOG_LENGTH_MAX, 'xend']);
+test('keeps the end of a long log, and marks the cut', () => {
+  const { text } = appendChunk(NO_OUTPUT, output('x'.repeat(2 * LOG_LENGTH_MAX)) + output('end'));
+  const [mark, rest = ''] = text.split('\n');
+  expect([mark, rest.length, rest.slice(-4)]).toEqual([
+    '[earlier output was discarded]',
+    LOG_LENGTH_MAX,
+    'xend',
+  ]);
 });
 
 test('a carriage return overwrites its line, except at the end of it', () => {

@@ -3,6 +3,8 @@ import type { ViewState } from '@skep/reasons';
 
 /** As much as a node stores of a log. */
 export const LOG_LENGTH_MAX = 1024 * 1024;
+/** The line with which a node, too, marks a log whose start it has discarded. */
+const TRUNCATED_LINE = '[earlier output was discarded]\n';
 
 export interface BuildOutput {
   readonly text: string;
@@ -20,8 +22,12 @@ export function appendChunk(output: BuildOutput, chunk: string): BuildOutput {
   const rest = lines.pop() ?? '';
   const events = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as BuildEvent);
   const added = events.map((event) => (event.type === 'output' ? event.text : '')).join('');
+  const text = output.text + added;
   return {
-    text: (output.text + added).slice(-LOG_LENGTH_MAX),
+    text:
+      text.length > TRUNCATED_LINE.length + LOG_LENGTH_MAX
+        ? TRUNCATED_LINE + text.slice(-LOG_LENGTH_MAX)
+        : text,
     rest,
     isFinished: output.isFinished || events.some(({ type }) => type === 'finished'),
   };

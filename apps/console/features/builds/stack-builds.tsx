@@ -26,7 +26,8 @@ import { buildState } from './build-output.ts';
 const POLL_INTERVAL_MS = 10_000;
 const RECENT_COUNT = 10;
 const SHORT_COMMIT = 10;
-const NONE = 'none';
+/** The selection with no open log. */
+export const NO_BUILD = 'none';
 
 interface StackBuildsProps {
   readonly stack: string;
@@ -63,7 +64,7 @@ export function StackBuilds({ stack, ids, version, selected, onSelect }: StackBu
   }
   const builds = page.items.filter(({ id }) => ids?.includes(id) ?? true);
   const newest = builds[0]?.id;
-  const open = selected === NONE || builds.some(({ id }) => id === selected) ? selected : newest;
+  const open = selected === NO_BUILD || builds.some(({ id }) => id === selected) ? selected : newest;
   return (
     <Panel title={t('title')} isFlush>
       <InlineProblem error={query.error} padding="px-4 py-3" />
@@ -72,7 +73,7 @@ export function StackBuilds({ stack, ids, version, selected, onSelect }: StackBu
           <MissingBanner missing={page.missing} />
         </div>
       )}
-      {builds.length === 0 ? (
+      {builds.length === 0 && page.missing.length === 0 ? (
         <p className="px-4 py-3 text-muted">{t(ids === undefined ? 'empty' : 'notStarted')}</p>
       ) : (
         <ul className="divide-y divide-line/60">
@@ -81,7 +82,7 @@ export function StackBuilds({ stack, ids, version, selected, onSelect }: StackBu
               key={build.id}
               build={build}
               isOpen={build.id === open}
-              onToggle={() => onSelect(build.id === open ? NONE : build.id === newest ? '' : build.id)}
+              onToggle={() => onSelect(build.id === open ? NO_BUILD : build.id === newest ? '' : build.id)}
               onChanged={query.reload}
             />
           ))}
@@ -118,7 +119,7 @@ function BuildLine({ build, isOpen, onToggle, onChanged }: BuildLineProps) {
           type="button"
           aria-expanded={isOpen}
           onClick={onToggle}
-          className="flex min-h-7 min-w-0 flex-1 basis-64 items-center gap-2 rounded-sm text-left hover:text-accent"
+          className="flex min-h-7 min-w-0 flex-1 basis-64 items-center gap-x-2 rounded-sm text-left hover:text-accent max-sm:flex-wrap"
         >
           <ChevronRight size={14} className={clsx('shrink-0 text-muted', isOpen && 'rotate-90')} />
           <StateBadge state={buildState(build)} className="w-24 shrink-0" />

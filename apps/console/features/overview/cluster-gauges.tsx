@@ -30,9 +30,11 @@ export function ClusterGauges({ cluster, managers, tolerance }: ClusterGaugesPro
     const specs = new Map(services.map(({ service }) => [service.id, service.spec.task]));
     return clusterAllocation(nodes, tasks, (task) => specs.get(task.serviceId));
   }, [services, nodes, tasks]);
-  const healthy = services.reduce((sum, { summary }) => sum + summary.healthy, 0);
-  const desired = services.reduce((sum, { summary }) => sum + summary.desired, 0);
-  const bars = services.flatMap(({ summary }) => summary.bar);
+  // The tasks of a job end, so they are neither healthy nor missing.
+  const longRunning = services.filter(({ summary }) => !summary.isJob);
+  const healthy = longRunning.reduce((sum, { summary }) => sum + summary.healthy, 0);
+  const desired = longRunning.reduce((sum, { summary }) => sum + summary.desired, 0);
+  const bars = longRunning.flatMap(({ summary }) => summary.bar);
   const usage = useNodeUsage();
   const used = totalUsage(usage.all);
   const [trend] = useTrends('cluster', useCan('cluster.read')).values();
@@ -53,7 +55,7 @@ export function ClusterGauges({ cluster, managers, tolerance }: ClusterGaugesPro
         bar={
           <SlotBar slots={bars.length === 0 ? ['wait'] : bars} label={t('tasksBar', { healthy, desired })} />
         }
-        note={t('tasksNote', { services: services.length })}
+        note={t('tasksNote', { services: longRunning.length })}
       />
       <CapacityGauge
         kind="cpu"

@@ -5,14 +5,13 @@ import { useTranslations } from 'use-intl';
 import type { UpgradeView } from '@skep/contract';
 import type { SummarisedService } from '@skep/reasons';
 
-import { useUpgrade } from '../../api/use-upgrade.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
-import { isUpgradeActive, stepState, upgradeState } from '../upgrade/upgrade-state.ts';
+import { stepState, upgradeState } from '../upgrade/upgrade-state.ts';
 
 /** Shows the progress of a cluster upgrade, which concerns every user. */
 function UpgradeLine({ upgrade }: { readonly upgrade: UpgradeView }) {
@@ -43,16 +42,17 @@ export function rollingOut(services: readonly SummarisedService[]): readonly Sum
   );
 }
 
-export function Rollouts({ rollouts }: { readonly rollouts: readonly SummarisedService[] }) {
-  const t = useTranslations('overview');
+interface RolloutsProps {
+  readonly rollouts: readonly SummarisedService[];
+  /** The cluster upgrade, if one is active. */
+  readonly upgrade: UpgradeView | undefined;
+}
+
+export function Rollouts({ rollouts, upgrade }: RolloutsProps) {
   const s = useTranslations('services');
-  const upgrade = useUpgrade().data?.upgrade;
-  if (rollouts.length === 0 && !isUpgradeActive(upgrade)) {
-    return <p className="px-4 py-6 text-muted">{t('noProgress')}</p>;
-  }
   return (
     <ul className="divide-y divide-line/60">
-      {isUpgradeActive(upgrade) ? <UpgradeLine upgrade={upgrade} /> : null}
+      {upgrade === undefined ? null : <UpgradeLine upgrade={upgrade} />}
       {rollouts.map(({ service, summary }) => (
         <li key={service.id} className="space-y-1.5 px-4 py-2.5">
           <div className="flex items-baseline justify-between gap-3">

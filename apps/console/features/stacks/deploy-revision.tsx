@@ -7,7 +7,7 @@ import type { Plan } from '@skep/contract';
 
 import { call, useSyncedCall } from '../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
-import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
+import { PlanPanel, isDrifted, PlanRegion } from '../../components/changes/plan-panel.tsx';
 import { useRows } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -65,12 +65,12 @@ export function DeployRevision({ name, revision, current, onClose }: DeployRevis
       onClose={onClose}
     >
       {isFromGit ? <Banner tone="warn">{t('syncsFromGit')}</Banner> : null}
-      <section aria-live="polite" aria-busy={plan.isLoading} className={plan.isLoading ? 'opacity-60' : ''}>
+      <PlanRegion isLoading={plan.isLoading}>
         {plan.data === undefined && plan.error === undefined ? (
           <p className="text-muted">{p('planning')}</p>
         ) : null}
         {plan.data === undefined || plan.error !== undefined ? null : <PlanPanel plan={plan.data} />}
-      </section>
+      </PlanRegion>
       {isRedeploy || !(planned?.actions.some(isDrifted) === true || isReset) ? null : (
         <Checkbox label={t('reset')} hint={t('resetHint')} checked={isReset} onChange={setReset} />
       )}

@@ -3,49 +3,39 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { Plan, PlanAction } from '@skep/contract';
-
-import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-request.ts';
-import { Changes } from '../../components/changes/plan-panel.tsx';
+import { DriftTable } from '../../components/changes/drift-table.tsx';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
-import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import type { StackDriftState } from './use-stack-drift.ts';
 
 const DeployRevision = lazyDialog(async () => (await import('./deploy-revision.tsx')).DeployRevision);
 
 interface StackDriftProps {
   readonly name: string;
   readonly revision: number;
-  /** Cache key that changes with any service of the stack. */
-  readonly state: string;
+  readonly drift: StackDriftState;
 }
 
-/** Banner that shows a stack's drift, which is the plan of redeploying its current revision with `reset`. */
-export function StackDrift({ name, revision, state }: StackDriftProps) {
+/** Banner that shows how a stack differs from its Compose file. */
+export function StackDrift({ name, revision, drift }: StackDriftProps) {
   const t = useTranslations('stacks');
-  const problemText = useProblemText();
+  const p = useTranslations('plan');
   const blocked = useBlocked('stack.write');
   const [isOpen, setOpen] = useState(false);
-  const plan = useQuery<Plan>(`${name} ${String(revision)} ${state}`, (signal) =>
-    call('planStack', { params: { stack: name }, body: { revision, reset: true }, signal }),
-  );
-  const [blocker] = plan.data?.blockers ?? [];
-  const errorMessage = plan.error === undefined ? blocker?.message : problemText(toProblem(plan.error));
-  if (errorMessage !== undefined) {
+  if (drift.status === 'failed') {
     return (
       <Banner tone="off" role="status">
         <p className="font-semibold">{t('notCompared')}</p>
-        <p className="break-words text-muted">{errorMessage}</p>
+        <p className="break-words text-muted">{drift.reason}</p>
       </Banner>
     );
   }
-  const different = (plan.data?.actions ?? []).filter(({ op }) => op !== 'keep');
-  if (different.length === 0) {
+  if (drift.status !== 'drifted') {
     return null;
   }
+  const unmatched = drift.objects.filter(({ changes }) => changes.length === 0);
   return (
     <>
       <Banner
@@ -58,27 +48,18 @@ export function StackDrift({ name, revision, state }: StackDriftProps) {
         }
       >
         <p className="font-semibold">{t('drifted', { revision })}</p>
-        <ul className="mt-1 space-y-1">
-          {different.map((action) => (
-            <Difference key={`${action.kind} ${action.name}`} action={action} />
-          ))}
-        </ul>
+        {unmatched.map(({ op, kind, name: object }) => (
+          <p key={`${kind} ${object}`} className="mt-1 break-words">
+            <span className="text-muted">{p(`kind.${kind}`)}</span>{' '}
+            <code className="font-semibold">{object}</code>{' '}
+            {t(op === 'create' ? 'onlyInSource' : op === 'remove' ? 'onlyRunning' : 'differs')}
+          </p>
+        ))}
+        <DriftTable objects={drift.objects} />
       </Banner>
       {isOpen ? (
         <DeployRevision name={name} revision={revision} current={revision} onClose={() => setOpen(false)} />
       ) : null}
     </>
-  );
-}
-
-function Difference({ action: { op, kind, name, changes } }: { readonly action: PlanAction }) {
-  const t = useTranslations('stacks');
-  const p = useTranslations('plan');
-  return (
-    <li>
-      <span className="text-muted">{p(`kind.${kind}`)}</span> <code className="font-semibold">{name}</code>{' '}
-      {op === 'create' ? t('onlyInSource') : op === 'remove' ? t('onlyRunning') : null}
-      <Changes changes={changes} />
-    </li>
   );
 }

@@ -1,5 +1,6 @@
 'use client';
 
+import { principalName } from '@skep/reasons';
 import { ChevronRight, History } from 'lucide-react';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
@@ -10,7 +11,6 @@ import { call } from '../../api/call.ts';
 import { useHistoryCaughtUp } from '../../api/use-history-caught-up.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { useConnection } from '../../live/live.tsx';
-import { principalName } from '../../live/principal-name.ts';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -185,7 +185,7 @@ function RevisionLine({ revision: view, current, isOpen, onOpen, onRollback }: R
         <span className="mono pt-1 font-semibold">#{revision}</span>
         <div className="min-w-0 pt-1">
           <p>
-            {t('by', { name: principalName(deployedBy) })} <RelTime atMs={deployedAtMs} />
+            {t('by', { name: principalName(deployedBy) })} · <RelTime atMs={deployedAtMs} />
           </p>
           {message === undefined ? null : <p className="break-words text-muted">{message}</p>}
         </div>

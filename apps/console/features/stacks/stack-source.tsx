@@ -17,15 +17,17 @@ import { Fact, FactsPanel, Panel } from '../../ui/layout/panel.tsx';
 import { Empty, Pending } from '../../ui/layout/states.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { StackDrift } from './stack-drift.tsx';
+import type { StackDriftState } from './use-stack-drift.ts';
 
 interface StackSourceProps {
   readonly name: string;
   readonly revision: number | undefined;
   readonly services: readonly SummarisedService[];
+  readonly drift: StackDriftState;
 }
 
 /** Tab that shows the deployed Compose file beside an export of the running services, and the drift. */
-export function StackSource({ name, revision, services }: StackSourceProps) {
+export function StackSource({ name, revision, services, drift }: StackSourceProps) {
   const t = useTranslations('stacks');
   const forbidden = useForbidden('stack.write');
   const state = services.map(({ service }) => `${service.id} ${String(service.version)}`).join();
@@ -42,7 +44,7 @@ export function StackSource({ name, revision, services }: StackSourceProps) {
   const variables = Object.entries(deployed.data?.variables ?? {});
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
-      {revision === undefined ? null : <StackDrift name={name} revision={revision} state={state} />}
+      {revision === undefined ? null : <StackDrift name={name} revision={revision} drift={drift} />}
       <div className="grid items-start gap-4 lg:grid-cols-2">
         {revision === undefined ? (
           <Panel title={t('deployedText')}>

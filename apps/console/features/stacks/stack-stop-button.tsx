@@ -30,6 +30,7 @@ export function StackStopButton({ summary: { name, services } }: { readonly summ
   return services.length === 0 ? null : (
     <>
       <Button
+        className="max-sm:grow-0!"
         icon={<Icon size={14} strokeWidth={1.75} />}
         blocked={blocked}
         onClick={() => confirmation.open(verb)}

@@ -1,18 +1,15 @@
 'use client';
 
-import { Plus } from 'lucide-react';
 import { useRouter } from 'next/navigation';
 import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { stackState, type SummarisedService, type ViewState } from '@skep/reasons';
+import { principalName, stackState, type SummarisedService, type ViewState } from '@skep/reasons';
 
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
-import { principalName } from '../../live/principal-name.ts';
 import type { StackRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
@@ -23,6 +20,7 @@ import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { DeployMenu } from '../deploy/deploy-menu.tsx';
 
 export interface StackSummary {
   readonly name: string;
@@ -73,6 +71,21 @@ function barOf(row: StackSummary) {
   return row.services.flatMap(({ summary }) => summary.bar);
 }
 
+/** The services stay healthy when a sync fails, so the state column does not show the failure. */
+function SyncFailure({ message, className }: { readonly message: string; readonly className: string }) {
+  const t = useTranslations('stacks');
+  return (
+    <p title={message} className={className}>
+      <span className="font-medium text-bad">{t('syncFailed')}</span> <span lang="en">{message}</span>
+    </p>
+  );
+}
+
+function syncNote({ stack }: StackSummary, className: string) {
+  const error = stack?.git?.error;
+  return error === undefined ? null : <SyncFailure message={error.message} className={className} />;
+}
+
 const FACETS = ['state'];
 
 export function StacksScreen() {
@@ -93,28 +106,13 @@ export function StacksScreen() {
   const list = useFiltered(all, fieldsOf, FACETS);
   useShortcuts({ n: () => router.push(routes.newStack()) });
   return (
-    <Page
-      title={t('title')}
-      actions={
-        <LinkButton href={routes.newStack()} tone="primary" icon={<Plus size={16} />}>
-          {t('deploy')}
-        </LinkButton>
-      }
-    >
+    <Page title={t('title')} actions={<DeployMenu />}>
       <ListScreen
         isLoaded={isLoaded}
         list={list}
         label={t('filter')}
         empty={
-          <Empty
-            title={t('empty')}
-            command="swarm stack deploy -c compose.yaml shop"
-            action={
-              <LinkButton href={routes.newStack()} tone="primary">
-                {t('deploy')}
-              </LinkButton>
-            }
-          >
+          <Empty title={t('empty')} command="swarm stack deploy -c compose.yaml shop" action={<DeployMenu />}>
             {t('emptyText')}
           </Empty>
         }
@@ -125,6 +123,7 @@ export function StacksScreen() {
           rows={list.shown}
           rowKey={(row) => row.name}
           rowHref={(row) => routes.stack({ name: row.name })}
+          note={(row) => syncNote(row, 'truncate')}
           keys={{ e: (row) => router.push(routes.newStack({ from: row.name })) }}
           card={(row) => (
             <div className="space-y-1">
@@ -135,6 +134,7 @@ export function StacksScreen() {
                 <StateBadge state={row.state} />
               </div>
               <p className="text-xs text-muted">{t('services', { count: row.services.length })}</p>
+              {syncNote(row, 'line-clamp-3 text-xs break-words')}
             </div>
           )}
         />

@@ -1,6 +1,7 @@
 'use client';
 
-import { useSearchParams } from 'next/navigation';
+import { principalName } from '@skep/reasons';
+import { useRouter, useSearchParams } from 'next/navigation';
 import { Suspense, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -10,15 +11,14 @@ import { call } from '../../../api/call.ts';
 import { useQuery } from '../../../api/use-request.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import { useRows } from '../../../live/live.tsx';
-import { principalName } from '../../../live/principal-name.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { lazyNamed } from '../../../ui/browser/lazy.tsx';
 import { Page, Tabs } from '../../../ui/layout/page.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
 import { ErrorState, Loading } from '../../../ui/layout/states.tsx';
 import { useUserDraft } from '../../session/use-user-draft.ts';
+import { redactStackDraft, type StackDraft } from './stack-draft.ts';
 import { StackEditor } from './stack-editor.tsx';
-import type { StackDraft } from './use-stack-plan.ts';
 
 const NewGitStack = lazyNamed(async () => (await import('../git/new-git-stack.tsx')).NewGitStack);
 
@@ -84,6 +84,7 @@ interface YamlStackProps {
 function YamlStack({ from, isRunning }: YamlStackProps) {
   const t = useTranslations('stackEditor');
   const s = useTranslations('stacks');
+  const router = useRouter();
   const cluster = useRows('cluster')[0];
   const current = useRows('stacks').find((stack) => stack.name === from);
   const [openedRevision, setOpenedRevision] = useState<number>();
@@ -107,13 +108,17 @@ function YamlStack({ from, isRunning }: YamlStackProps) {
   if (openedRevision === undefined && query.data !== undefined && current !== undefined) {
     setOpenedRevision(query.data.revision ?? current.revision);
   }
-  const draft = useUserDraft<StackDraft>(`stack/${from}${isRunning ? '/running' : ''}`, base);
+  const draft = useUserDraft<StackDraft>(
+    `stack/${from}${isRunning ? '/running' : ''}`,
+    base,
+    redactStackDraft,
+  );
   if (query.error !== undefined && query.data === undefined) {
     return <ErrorState title={s('sourceFailed')} error={query.error} onRetry={query.reload} />;
   }
   return (
     <>
-      <div className="space-y-3 px-4 sm:px-6">
+      <div className="space-y-3 px-4 pt-4 empty:hidden sm:px-6">
         {draft.restoredAtMs === undefined ? null : (
           <RestoredDraft savedAtMs={draft.restoredAtMs} onDiscard={draft.discard} />
         )}
@@ -127,7 +132,15 @@ function YamlStack({ from, isRunning }: YamlStackProps) {
       {draft.value === undefined ? (
         <Loading />
       ) : (
-        <StackEditor value={draft.value} onChange={draft.set} isNameFixed={from !== ''} onDone={draft.done} />
+        <StackEditor
+          value={draft.value}
+          onChange={draft.set}
+          isNameFixed={from !== ''}
+          onDeployed={(name) => {
+            draft.done();
+            router.push(routes.stack({ name }));
+          }}
+        />
       )}
     </>
   );

@@ -1,7 +1,6 @@
 'use client';
 
 import { FolderOpen } from 'lucide-react';
-import { useRouter } from 'next/navigation';
 import { useEffect, useRef, useState, type DragEvent, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -9,18 +8,21 @@ import { useSyncedCall } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
 import { PlanDuration } from '../../../components/changes/plan-duration.tsx';
 import { Diagnostics, isDrifted, PlanPanel, PlanRegion } from '../../../components/changes/plan-panel.tsx';
+import { StackNameField } from '../../../components/changes/stack-name-field.tsx';
 import { YamlEditor, type YamlEditorHandle } from '../../../components/changes/yaml-editor.tsx';
-import { routes } from '../../../navigation/routes.ts';
+import { useLeaveGuard } from '../../../ui/browser/leave-guard.ts';
 import { pickFiles } from '../../../ui/browser/pick-files.ts';
 import { Button } from '../../../ui/controls/button.tsx';
 import { Checkbox, TextField } from '../../../ui/controls/field.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useBlocked } from '../../session/blocked.ts';
+import { CreateMissingPayloads } from './create-missing-payloads.tsx';
+import type { StackDraft } from './stack-draft.ts';
 import { StackFilesPanel } from './stack-files-panel.tsx';
 import { StackVariables } from './stack-variables.tsx';
 import { useLiveNames } from './use-live-names.ts';
-import { useStackPlan, type StackDraft, type StackPlan } from './use-stack-plan.ts';
+import { useStackPlan, type StackPlan } from './use-stack-plan.ts';
 
 /** Required template parameters are missing, so there is no plan. */
 interface MissingInput {
@@ -33,7 +35,7 @@ interface StackEditorProps {
   readonly value: StackDraft;
   readonly onChange: (value: StackDraft) => void;
   readonly isNameFixed: boolean;
-  readonly onDone: () => void;
+  readonly onDeployed: (name: string) => void;
   /** A template's parameter form, and the variables that it sets. */
   readonly templateFields?: ReactNode;
   readonly templateVariables?: readonly string[];
@@ -64,17 +66,26 @@ function useDeploy(value: StackDraft, plan: StackPlan) {
 
 /** Compose file editor with inline errors, beside the plan and the deploy button. */
 export function StackEditor(props: StackEditorProps) {
-  const { value, onChange, isNameFixed, onDone, templateFields, templateVariables = NONE, waitsFor } = props;
+  const {
+    value,
+    onChange,
+    isNameFixed,
+    onDeployed,
+    templateFields,
+    templateVariables = NONE,
+    waitsFor,
+  } = props;
   const t = useTranslations('stackEditor');
   const r = useTranslations('revisions');
-  const router = useRouter();
   const blocked = useBlocked('stack.write');
   const editor = useRef<YamlEditorHandle>(null);
   const nameInput = useRef<HTMLInputElement>(null);
   const [isSubmitted, setSubmitted] = useState(false);
   const [isReset, setReset] = useState(false);
   const names = useLiveNames();
-  const plan = useStackPlan(value, { isReset, isWaiting: waitsFor !== undefined });
+  const plan = useStackPlan(value, onChange, { isReset, isWaiting: waitsFor !== undefined });
+  // Attached files are kept in memory only.
+  useLeaveGuard(Object.keys({ ...plan.files.sent, ...plan.files.environment }).length > 0);
   const hasName = value.name.trim() !== '';
   const action = useDeploy(value, plan);
   const goTo = (line: number, column: number) => editor.current?.goTo(line, column);
@@ -98,20 +109,13 @@ export function StackEditor(props: StackEditorProps) {
       return;
     }
     if ((await action.run()) === true) {
-      onDone();
-      router.push(routes.stack({ name: value.name.trim() }));
-    }
-  };
-  const open = async (files: readonly File[]) => {
-    const text = files.length === 0 ? undefined : await plan.files.open(files);
-    if (text !== undefined) {
-      onChange({ ...value, source: text.source, name: value.name === '' ? (text.name ?? '') : value.name });
+      onDeployed(value.name.trim());
     }
   };
   const onDrop = (event: DragEvent) => {
     if (event.dataTransfer.files.length > 0) {
       event.preventDefault();
-      void open([...event.dataTransfer.files]);
+      void plan.files.open([...event.dataTransfer.files]);
     }
   };
   // A template already has a name, so its parameters get the focus.
@@ -122,7 +126,7 @@ export function StackEditor(props: StackEditorProps) {
     }
   }, [focusesName]);
   return (
-    <div className="grid min-h-0 flex-1 items-start gap-4 px-4 pt-3 pb-4 sm:px-6 lg:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]">
+    <div className="grid min-h-0 flex-1 content-start items-start gap-4 px-4 pt-3 pb-4 sm:px-6 lg:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]">
       <div
         className="flex min-w-0 flex-col gap-3"
         onDragOver={(event) => {
@@ -130,15 +134,10 @@ export function StackEditor(props: StackEditorProps) {
         }}
         onDrop={onDrop}
       >
-        <TextField
-          label={t('name')}
+        <StackNameField
           error={isSubmitted && !hasName ? t('nameMissing') : undefined}
-          hint={isNameFixed ? undefined : t('nameHint')}
           ref={nameInput}
-          mono
-          className="max-w-72"
           readOnly={isNameFixed}
-          example="shop"
           value={value.name}
           onChange={(text) => onChange({ ...value, name: text })}
         />
@@ -159,7 +158,7 @@ export function StackEditor(props: StackEditorProps) {
           <Button
             icon={<FolderOpen size={14} strokeWidth={1.75} />}
             onClick={() => {
-              void pickFiles({ multiple: true }).then(open);
+              void pickFiles({ multiple: true }).then(plan.files.open);
             }}
           >
             {t('openFiles')}
@@ -236,6 +235,7 @@ function PlanResult({ plan, hasName, waitsFor, onGo }: PlanResultProps) {
         <>
           <p className="font-semibold text-bad">{t('errors', { count: blockers.length })}</p>
           <Diagnostics diagnostics={blockers} family="bad" onGo={onGo} />
+          <CreateMissingPayloads missing={query.data?.missingPayloads ?? NONE} onClose={query.reload} />
           <Diagnostics diagnostics={query.data?.warnings ?? []} family="warn" onGo={onGo} />
         </>
       )}

@@ -20,9 +20,9 @@ interface StackFilesPanelProps {
 /** Panel that lists the files that the Compose file references, attached or missing. */
 export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
   const t = useTranslations('stackEditor');
-  const { sent, rejected, warnings } = files;
+  const { sent, rejected, warnings, lost } = files;
   const unresolved = missingPaths(missing, Object.keys(sent));
-  if (Object.keys(sent).length + unresolved.length + rejected.length + warnings.length === 0) {
+  if (Object.keys(sent).length + unresolved.length + rejected.length + warnings.length + lost.length === 0) {
     return null;
   }
   return (
@@ -64,6 +64,15 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
             </Button>
           </li>
         ))}
+        {lost.length === 0 ? null : (
+          <li className="flex gap-2">
+            <StateGlyph glyph="attention" family="warn" className="mt-1" />
+            <span className="min-w-0 flex-1 break-words">{t('filesLost', { paths: lost.join(', ') })}</span>
+            <IconButton label={t('dismissLost')} onClick={files.dismissLost}>
+              <X size={14} />
+            </IconButton>
+          </li>
+        )}
         {warnings.map((message) => (
           <li key={message} className="flex gap-2">
             <StateGlyph glyph="attention" family="warn" className="mt-1" />

@@ -38,14 +38,17 @@ export function TemplateFields(props: TemplateFieldsProps) {
     const firstInvalid = fields.find(({ ariaInvalid }) => ariaInvalid === 'true');
     (firstInvalid ?? fields[0])?.focus();
   }, [tries]);
+  if (visible.length === 0) {
+    return null;
+  }
   return (
     <Panel title={t('parameters')}>
       <div ref={list} className="space-y-3">
-        {visible.map(({ name, kind, ask, example }) => {
+        {visible.map(({ name, kind, ask, example, isOptional }) => {
           const value = values[name] ?? '';
           const field = {
             label: ask[locale],
-            error: tries > 0 && value.trim() === '' ? t('missing') : undefined,
+            error: tries > 0 && isOptional !== true && value.trim() === '' ? t('missing') : undefined,
             value,
             onChange: (text: string) => onChange(name, text),
           };

@@ -1,6 +1,7 @@
 'use client';
 
-import { useState } from 'react';
+import { useRouter } from 'next/navigation';
+import { useCallback, useEffect, useState } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
 import {
@@ -15,97 +16,173 @@ import {
   type Template,
 } from '@skep/templates';
 
+import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
+import type { Draft } from '../../../edit/drafts/use-draft.ts';
 import { carryEdits } from '../../../edit/files/carry-edits.ts';
 import { useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
-import { Button, LinkButton } from '../../../ui/controls/button.tsx';
+import { lazyDialog } from '../../../ui/browser/lazy.tsx';
+import { useLeaveGuard } from '../../../ui/browser/leave-guard.ts';
+import { Button } from '../../../ui/controls/button.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
+import { Loading } from '../../../ui/layout/states.tsx';
+import { useUserDraft } from '../../session/use-user-draft.ts';
+import { splitTemplateName } from '../templates/catalog.ts';
+import { TemplateSummary } from '../templates/template-summary.tsx';
+import type { DeployedStack } from './deployed-passwords.tsx';
 import { StackEditor } from './stack-editor.tsx';
+import { redactTemplateDraft, type TemplateDraft } from './template-draft.ts';
 import { TemplateFields } from './template-fields.tsx';
+
+const DeployedPasswords = lazyDialog(
+  async () => (await import('./deployed-passwords.tsx')).DeployedPasswords,
+);
 
 type Values = Readonly<Record<string, string>>;
 
 const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Uint8Array(count));
-const noop = (): void => undefined;
 
-/** Stack editor for a template. It saves no draft, because the parameters contain secrets. */
+const pick = (values: Values, parameters: Template['questions']): Values =>
+  Object.fromEntries(parameters.map(({ name }) => [name, values[name] ?? '']));
+
+/** Stack editor for a template. Its passwords stay in memory, and are shown once more after the deploy. */
 export function TemplateStack({ template }: { readonly template: Template }) {
+  const router = useRouter();
+  const { source } = template;
+  const { name } = splitTemplateName(template.name);
+  const redact = useCallback((value: TemplateDraft) => redactTemplateDraft(template, value), [template]);
+  const draft = useUserDraft(
+    `template/${template.name}`,
+    { name, source, origin: source, variables: {} },
+    redact,
+  );
+  const [deployed, setDeployed] = useState<DeployedStack>();
+  const open = (stack: DeployedStack) => router.push(routes.stack({ name: stack.name }));
+  if (deployed !== undefined && deployed.passwords.length > 0) {
+    return <DeployedPasswords {...deployed} onClose={() => open(deployed)} />;
+  }
+  if (deployed !== undefined || draft.value === undefined) {
+    return <Loading />;
+  }
+  return (
+    <TemplateForm
+      template={template}
+      draft={draft}
+      value={draft.value}
+      onDeployed={(stack) => {
+        draft.done();
+        setDeployed(stack);
+        if (stack.passwords.length === 0) {
+          open(stack);
+        }
+      }}
+    />
+  );
+}
+
+interface TemplateFormProps {
+  readonly template: Template;
+  readonly draft: Draft<TemplateDraft | undefined>;
+  readonly value: TemplateDraft;
+  readonly onDeployed: (stack: DeployedStack) => void;
+}
+
+/** Returns the values of a template's variables, and the passwords among them that a deploy would set. */
+function useTemplateVariables({ template, draft: { set }, value }: TemplateFormProps) {
+  const dataNode = defaultDataNode(useRows('nodes'));
+  const exists = useRows('stacks').some(({ name }) => name === value.name.trim());
+  const generated = template.questions.filter(isGenerated);
+  const passwords = generated.filter(({ kind }) => kind === 'password');
+  // The restored passwords count as defaults, so that discarding the draft does not replace them.
+  const [defaults] = useState<Values>(() => {
+    const fresh = defaultValues(template, { node: undefined, randomBytes });
+    return { ...fresh, ...pick({ ...fresh, ...value.variables }, passwords) };
+  });
+  const values = { ...defaults, ...value.variables };
+  // The user can copy a password without editing anything, so it joins the draft at once.
+  useEffect(() => {
+    if (passwords.some(({ name }) => !(name in value.variables))) {
+      set({ ...value, variables: { ...value.variables, ...pick(values, passwords) } });
+    }
+  });
+  const nodes = template.questions.filter(({ kind }) => kind === 'node');
+  const variables: Values = {
+    ...(dataNode === undefined ? {} : Object.fromEntries(nodes.map(({ name }) => [name, dataNode]))),
+    ...values,
+    // A new password would lock an existing stack out of its data.
+    ...(exists ? Object.fromEntries(generated.map(({ name }) => [name, UNCHANGED_SECRET])) : {}),
+  };
+  /** Returns the draft's variables after the editor has changed `variables`. */
+  const toEntered = (next: Values): Values => ({
+    ...Object.fromEntries(
+      Object.entries(next).filter(([key]) => !generated.some(({ name }) => name === key)),
+    ),
+    ...pick(values, passwords),
+  });
+  return { variables, exists, passwords: exists ? [] : passwords, toEntered };
+}
+
+function TemplateForm(props: TemplateFormProps) {
+  const { template, draft, value, onDeployed } = props;
   const t = useTranslations('templates');
   const locale = useLocale();
-  const stacks = useRows('stacks');
-  const dataNode = defaultDataNode(useRows('nodes'));
-  const [text, setText] = useState({ name: template.name, source: template.source });
-  const [values, setValues] = useState<Values>(() =>
-    defaultValues(template, { node: undefined, randomBytes }),
-  );
-  /** The variant of the Compose file that the text is derived from. */
-  const [origin, setOrigin] = useState(template.source);
+  const { variables, exists, passwords, toEntered } = useTemplateVariables(props);
+  useLeaveGuard(passwords.length > 0);
   /** Number of deploy attempts with missing parameters. */
   const [tries, setTries] = useState(0);
-  // A new password would lock an existing stack out of its data.
-  const exists = stacks.some(({ name }) => name === text.name.trim());
-  const hasNode = template.questions.some(({ kind }) => kind === 'node');
-  const generated = template.questions.filter(isGenerated).map(({ name }) => name);
-  const variables: Values = {
-    ...(hasNode && dataNode !== undefined ? { NODE: dataNode } : {}),
-    ...values,
-    ...(exists ? Object.fromEntries(generated.map((name) => [name, UNCHANGED_SECRET])) : {}),
-  };
   const variant = selectVariant(template, variables);
-  const isConflict = origin !== variant.source;
   const isComplete =
     missingParameters(variant, variables).length === 0 && isValidDomain(variables[DOMAIN_VARIABLE] ?? '');
-  const switchTo = (next: string, source: string | undefined) => {
-    if (source !== undefined) {
-      setText({ ...text, source });
-      setOrigin(next);
-    }
+  const isOutdated = value.origin !== template.source && value.origin !== template.withDomain?.source;
+  const resolveConflict = (source: string) => draft.set({ ...value, source, origin: variant.source });
+  const setParameter = (name: string, text: string) => {
+    const next = { ...value.variables, [name]: name === DOMAIN_VARIABLE ? text.trim() : text };
+    const origin = selectVariant(template, next).source;
+    const source =
+      origin === value.origin || isOutdated ? undefined : carryEdits(value.source, value.origin, origin);
+    draft.set({ ...value, variables: next, ...(source === undefined ? {} : { source, origin }) });
   };
   return (
     <>
       <div className="space-y-3 px-4 pt-3 sm:px-6">
-        <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
-          <p className="min-w-0 flex-1 basis-72">{template.about[locale]}</p>
-          <LinkButton href={routes.newStack({ way: 'template' })}>{t('allTemplates')}</LinkButton>
-        </div>
-        {exists ? <Banner tone="warn">{t('stackExists', { name: text.name.trim() })}</Banner> : null}
-        {isConflict ? (
+        <TemplateSummary template={template} />
+        {draft.restoredAtMs === undefined ? null : (
+          <RestoredDraft savedAtMs={draft.restoredAtMs} onDiscard={draft.discard} />
+        )}
+        {draft.lostSecrets && passwords.length > 0 ? (
+          <Banner tone="warn" role="status">
+            {t('passwordRegenerated')}
+          </Banner>
+        ) : null}
+        {exists ? <Banner tone="warn">{t('stackExists', { name: value.name.trim() })}</Banner> : null}
+        {value.origin === variant.source ? null : (
           <Banner
             tone="warn"
             role="status"
             actions={
               <>
-                <Button onClick={() => switchTo(variant.source, text.source)}>{t('keepFile')}</Button>
-                <Button onClick={() => switchTo(variant.source, variant.source)}>{t('resetFile')}</Button>
+                <Button onClick={() => resolveConflict(value.source)}>{t('keepFile')}</Button>
+                <Button onClick={() => resolveConflict(variant.source)}>{t('resetFile')}</Button>
               </>
             }
           >
-            {t('domainConflict')}
+            {t(isOutdated ? 'templateChanged' : 'domainConflict')}
           </Banner>
-        ) : null}
+        )}
       </div>
       <StackEditor
-        value={{ ...text, variables }}
+        value={{ ...value, variables }}
         isNameFixed={false}
-        waitsFor={
-          isComplete
-            ? undefined
-            : {
-                text: t('parametersMissing'),
-                onTry: () => {
-                  setTries(tries + 1);
-                },
-              }
-        }
-        onDone={noop}
+        waitsFor={isComplete ? undefined : { text: t('parametersMissing'), onTry: () => setTries(tries + 1) }}
+        onDeployed={(stack) => {
+          const shown = passwords.map(({ name, ask }) => ({
+            label: ask[locale],
+            text: variables[name] ?? '',
+          }));
+          onDeployed({ name: stack, passwords: shown });
+        }}
         onChange={({ variables: next, ...rest }) => {
-          setText(rest);
-          if (next !== variables) {
-            setValues({
-              ...next,
-              ...Object.fromEntries(generated.map((name) => [name, values[name] ?? ''])),
-            });
-          }
+          draft.set({ ...value, ...rest, variables: next === variables ? value.variables : toEntered(next) });
         }}
         templateVariables={variant.questions.map(({ name }) => name)}
         templateFields={
@@ -114,14 +191,7 @@ export function TemplateStack({ template }: { readonly template: Template }) {
             values={variables}
             exists={exists}
             tries={tries}
-            onChange={(name, value) => {
-              const next = { ...values, [name]: name === DOMAIN_VARIABLE ? value.trim() : value };
-              const { source } = selectVariant(template, next);
-              setValues(next);
-              if (source !== origin) {
-                switchTo(source, carryEdits(text.source, origin, source));
-              }
-            }}
+            onChange={setParameter}
           />
         }
       />

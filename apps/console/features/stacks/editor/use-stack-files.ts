@@ -1,6 +1,6 @@
 'use client';
 
-import { useMemo, useState } from 'react';
+import { useEffect, useMemo, useRef, useState } from 'react';
 
 import { toBase64 } from '../../../edit/files/base64.ts';
 import {
@@ -14,14 +14,9 @@ import {
   textOf,
   type LocalFile,
 } from '../../../edit/files/stack-files.ts';
+import { withAttachments, type Attachments, type StackDraft } from './stack-draft.ts';
 
 type Values = Readonly<Record<string, string>>;
-
-/** An opened Compose file with its suggested stack name. */
-export interface OpenedText {
-  readonly source: string;
-  readonly name: string | undefined;
-}
 
 export interface StackFiles {
   /** Values from the attached `.env` files. */
@@ -32,12 +27,15 @@ export interface StackFiles {
   readonly warnings: readonly string[];
   /** Files that were rejected, with the reasons. */
   readonly rejected: readonly RejectedFile[];
+  /** Paths of the files that a reload has detached. */
+  readonly lost: readonly string[];
+  readonly dismissLost: () => void;
   /** Changes whenever `sent` changes. */
   readonly key: string;
   /** Returns the files in the API's format. */
   readonly toBody: () => Values;
-  /** Adds dropped or selected files. Returns the editor's new text if they include a Compose file. */
-  readonly open: (files: readonly File[]) => Promise<OpenedText | undefined>;
+  /** Adds dropped or selected files. A Compose file among them replaces the editor's text. */
+  readonly open: (files: readonly File[]) => Promise<void>;
   readonly attach: (path: string, chosen: readonly File[]) => Promise<void>;
   readonly remove: (path: string) => void;
 }
@@ -80,24 +78,38 @@ async function readEnvFiles(files: readonly LocalFile[]): Promise<{ values: Valu
   };
 }
 
-/**
- * Holds the files attached to a Compose file. They stay in memory and out of drafts, because they may contain secrets.
- * `requested` has all paths that the manager has reported as missing.
- */
-export function useStackFiles(text: string, requested: readonly string[]): StackFiles {
-  const [environment, setEnvironment] = useState<Values>({});
-  const [given, setGiven] = useState<readonly LocalFile[]>([]);
-  const [chosen, setChosen] = useState<Readonly<Record<string, LocalFile>>>({});
+const NO_ATTACHMENTS: Attachments = { environment: {}, given: new Map(), chosen: new Map() };
+
+/** Manages the files that are attached to a draft. `requested` has all paths that the manager has reported as missing. */
+export function useStackFiles(
+  draft: StackDraft,
+  onChange: (draft: StackDraft) => void,
+  requested: readonly string[],
+): StackFiles {
+  const { source: text, attachments: { environment, given, chosen } = NO_ATTACHMENTS } = draft;
   const [rejected, setRejected] = useState<readonly RejectedFile[]>([]);
   const [warnings, setWarnings] = useState<readonly string[]>([]);
   const [version, setVersion] = useState(0);
   const sent = useMemo(() => {
-    const all = Object.entries({ ...Object.fromEntries(matchFiles(requested, given)), ...chosen });
+    const all = [...new Map([...matchFiles(requested, [...given.values()]), ...chosen])];
     const texts = [text, ...all.map(([path, file]) => (/\.ya?ml$/i.test(path) ? (textOf(file) ?? '') : ''))];
     return Object.fromEntries(all.filter(([path]) => isPathReferenced(path, texts)));
   }, [requested, given, chosen, text]);
+  // The user can edit the draft while files are being read.
+  const latest = useRef({ draft, onChange });
+  useEffect(() => {
+    latest.current = { draft, onChange };
+  });
+  const update = (change: (old: Attachments) => Partial<Attachments>, base = latest.current.draft) => {
+    const old = base.attachments ?? NO_ATTACHMENTS;
+    latest.current.onChange(withAttachments(base, { ...old, ...change(old) }));
+    setVersion((count) => count + 1);
+  };
 
   const open = async (files: readonly File[]) => {
+    if (files.length === 0) {
+      return;
+    }
     const results = await Promise.all(files.map(read));
     const { layers, environments, others } = classifyFiles(results.filter(isFile), text);
     const garbled = [...layers, ...environments].filter((file) => textOf(file) === undefined);
@@ -107,24 +119,28 @@ export function useStackFiles(text: string, requested: readonly string[]): Stack
     ]);
     const { values, warnings: found } = await readEnvFiles(environments);
     setWarnings((old) => (environments.length === 0 ? old : found));
-    setEnvironment((old) => ({ ...old, ...values }));
-    const added = [...others, ...environments];
-    setGiven((old) => [...added, ...old.filter(({ path }) => !added.some((file) => file.path === path))]);
-    setVersion((old) => old + 1);
+    const added = new Map([...others, ...environments].map((file) => [file.path, file]));
     const readable = layers.filter((file) => !garbled.includes(file));
-    const [first] = readable;
-    return first === undefined ? undefined : { source: joinLayers(readable), name: suggestedName(first) };
+    update(
+      (old) => ({
+        environment: { ...old.environment, ...values },
+        given: new Map([...added, ...[...old.given].filter(([path]) => !added.has(path))]),
+      }),
+      withComposeFiles(latest.current.draft, readable),
+    );
   };
   const attach = async (path: string, files: readonly File[]) => {
     const results = await Promise.all(files.map(read));
     setRejected(results.filter(isRejected));
-    setChosen((old) => ({ ...old, ...Object.fromEntries(assignPickedFiles(path, results.filter(isFile))) }));
-    setVersion((old) => old + 1);
+    update((old) => ({
+      chosen: new Map([...old.chosen, ...assignPickedFiles(path, results.filter(isFile))]),
+    }));
   };
   const remove = (path: string) => {
-    setGiven((old) => old.filter((file) => file !== sent[path]));
-    setChosen(({ [path]: _gone, ...rest }) => rest);
-    setVersion((old) => old + 1);
+    update((old) => ({
+      given: new Map([...old.given].filter(([, file]) => file !== sent[path])),
+      chosen: new Map([...old.chosen].filter(([each]) => each !== path)),
+    }));
   };
   const toBody = () =>
     Object.fromEntries(Object.entries(sent).map(([path, { bytes }]) => [path, toBase64(bytes)]));
@@ -133,10 +149,22 @@ export function useStackFiles(text: string, requested: readonly string[]): Stack
     sent,
     rejected,
     warnings,
+    lost: draft.lostFiles ?? [],
     toBody,
     open,
     attach,
     remove,
+    dismissLost: () => onChange({ ...draft, lostFiles: [] }),
     key: `${String(version)} ${Object.keys(sent).join(' ')}`,
   };
+}
+
+/** Replaces the draft's text with the opened Compose files, if any. An unnamed stack gets a name from the first one. */
+function withComposeFiles(draft: StackDraft, layers: readonly LocalFile[]): StackDraft {
+  const [first] = layers;
+  if (first === undefined) {
+    return draft;
+  }
+  const name = draft.name === '' ? (suggestedName(first) ?? '') : draft.name;
+  return { ...draft, name, source: joinLayers(layers) };
 }

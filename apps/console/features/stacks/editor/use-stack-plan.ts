@@ -10,18 +10,11 @@ import type { QueryResult } from '../../../api/use-request.ts';
 import { SOURCE_BYTES_MAX, textOf, usedVariables } from '../../../edit/files/stack-files.ts';
 import type { EditorDiagnostic } from '../../../edit/yaml/code-mirror.ts';
 import { toProblem } from '../../../ui/status/problem.tsx';
+import type { StackDraft } from './stack-draft.ts';
 import { useStackFiles, type StackFiles } from './use-stack-files.ts';
 
 const PLAN_DEBOUNCE_MS = 600;
 const NONE: readonly never[] = [];
-
-export interface StackDraft {
-  readonly name: string;
-  readonly source: string;
-  readonly variables: Readonly<Record<string, string>>;
-  /** Message for the revision history. */
-  readonly message?: string;
-}
 
 export interface StackPlan {
   readonly query: QueryResult<Plan>;
@@ -65,15 +58,17 @@ interface PlanOptions {
 
 /** Fetches the plan of a stack draft with its attached files, debounced. */
 export function useStackPlan(
-  { name, source, variables }: StackDraft,
+  draft: StackDraft,
+  onChange: (draft: StackDraft) => void,
   { isReset, isWaiting }: PlanOptions,
 ): StackPlan {
+  const { name, source, variables } = draft;
   const [requested, setRequested] = useState<readonly string[]>(NONE);
   const [deployError, setDeployError] = useState<{
     readonly source: string;
     readonly problems: readonly FieldProblem[];
   }>();
-  const files = useStackFiles(source, requested);
+  const files = useStackFiles(draft, onChange, requested);
   const texts = useMemo(() => {
     const composed = Object.entries(files.sent).filter(([path]) => /\.ya?ml$/i.test(path));
     return [source, ...composed.map(([, file]) => textOf(file) ?? '')];

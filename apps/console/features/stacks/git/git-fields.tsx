@@ -22,47 +22,14 @@ interface GitFieldsProps {
 export function GitFields({ form, onChange, errors, storedVariables }: GitFieldsProps) {
   const t = useTranslations('stackGit');
   const duration = useDuration();
-  const secrets = useRows('secrets');
   const change = (part: Partial<GitForm>) => {
     onChange({ ...form, ...part });
   };
   // Include an interval that was set through the CLI.
   const intervals = [...new Set([...POLL_INTERVALS_MS, form.pollIntervalMs])].sort((a, b) => a - b);
-  const names = [...new Set([form.secret, ...secrets.map(({ spec }) => spec.name)])].filter(
-    (name) => name !== '',
-  );
   return (
     <>
-      <TextField
-        label={t('address')}
-        hint={t('addressHint')}
-        error={errors['address']}
-        mono
-        inputMode="url"
-        example="https://git.example.com/team/shop.git"
-        value={form.address}
-        onChange={(text) => change({ address: text })}
-      />
-      <div className="grid gap-4 sm:grid-cols-2">
-        <TextField
-          label={t('ref')}
-          hint={t('refHint')}
-          error={errors['ref']}
-          mono
-          example="main"
-          value={form.ref}
-          onChange={(text) => change({ ref: text })}
-        />
-        <SelectField
-          label={t('secret')}
-          hint={t('secretHint')}
-          error={errors['secret']}
-          value={form.secret}
-          values={['', ...names.toSorted()]}
-          name={(name) => (name === '' ? t('noSecret') : name)}
-          onChange={(secret) => change({ secret })}
-        />
-      </div>
+      <RepositoryFields form={form} errors={errors} change={change} />
       <TextAreaField
         label={t('paths')}
         hint={t('pathsHint')}
@@ -100,6 +67,56 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
         onChange={(isPruning) => change({ isPruning })}
       />
       <BuildFields form={form} error={errors['build']} change={change} />
+    </>
+  );
+}
+
+type RepositoryForm = Pick<GitForm, 'address' | 'ref' | 'secret'>;
+
+interface RepositoryFieldsProps extends Pick<GitFieldsProps, 'errors'> {
+  readonly form: RepositoryForm;
+  readonly change: (part: Partial<RepositoryForm>) => void;
+}
+
+/** Form fields for a repository's URL, branch and credentials. */
+export function RepositoryFields({ form, errors, change }: RepositoryFieldsProps) {
+  const t = useTranslations('stackGit');
+  const secrets = useRows('secrets');
+  const names = [...new Set([form.secret, ...secrets.map(({ spec }) => spec.name)])].filter(
+    (name) => name !== '',
+  );
+  return (
+    <>
+      <TextField
+        label={t('address')}
+        hint={t('addressHint')}
+        error={errors['address']}
+        mono
+        inputMode="url"
+        example="https://git.example.com/team/shop.git"
+        value={form.address}
+        onChange={(text) => change({ address: text })}
+      />
+      <div className="grid gap-4 sm:grid-cols-2">
+        <TextField
+          label={t('ref')}
+          hint={t('refHint')}
+          error={errors['ref']}
+          mono
+          example="main"
+          value={form.ref}
+          onChange={(text) => change({ ref: text })}
+        />
+        <SelectField
+          label={t('secret')}
+          hint={t('secretHint')}
+          error={errors['secret']}
+          value={form.secret}
+          values={['', ...names.toSorted()]}
+          name={(name) => (name === '' ? t('noSecret') : name)}
+          onChange={(secret) => change({ secret })}
+        />
+      </div>
     </>
   );
 }

@@ -4,6 +4,7 @@ import type { StackGitView } from '@skep/contract';
 
 import {
   gitFormOf,
+  redactGitDraft,
   hasInvalidTimeout,
   keepsStoredVariables,
   toDeployBody,
@@ -113,4 +114,14 @@ test('stored variables are kept unless the user enters others', () => {
   expect(keepsStoredVariables(form, VIEW)).toBe(true);
   expect(keepsStoredVariables({ ...form, variables: 'TAG=2' }, VIEW)).toBe(false);
   expect(keepsStoredVariables(form, { ...VIEW, variables: [] })).toBe(false);
+});
+
+test.each([
+  ['https://ann:t0k@n@git.test/shop.git', 'https://git.test/shop.git'],
+  [' HTTPS://t0ken@git.test/shop.git', ' HTTPS://git.test/shop.git'],
+  ['ssh://git@git.test/shop.git', 'ssh://git@git.test/shop.git'],
+])('a stored draft has no variables, and the URL %s becomes %s', (address, stored) => {
+  const form = { ...gitFormOf(undefined), ref: 'main' };
+  const draft = { name: 'shop', form: { ...form, address, variables: 'KEY=1' }, base: undefined };
+  expect(redactGitDraft(draft)).toEqual({ ...draft, form: { ...form, address: stored } });
 });

@@ -50,6 +50,22 @@ export function gitFormOf(view: StackGitView | undefined): GitForm {
   };
 }
 
+export interface GitDraft {
+  /** Name of a new stack. */
+  readonly name: string;
+  readonly form: GitForm;
+  /** The settings from when the form was opened. A setting that has changed since must not look like an edit. */
+  readonly base: StackGitView | undefined;
+}
+
+/** Removes the variables, which are write-only, and credentials that the user has put in the URL. */
+export function redactGitDraft(draft: GitDraft): GitDraft {
+  const { form, base } = draft;
+  const address =
+    form.address === base?.address ? form.address : form.address.replace(/^(\s*https?:\/\/).*@/i, '$1');
+  return { ...draft, form: { ...form, address, variables: '' } };
+}
+
 const linesOf = (text: string): string[] =>
   text
     .split('\n')

@@ -1,6 +1,6 @@
 'use client';
 
-import { useEffect, useRef, useState, type ReactNode } from 'react';
+import { useEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Plan, StackGitView } from '@skep/contract';
@@ -8,36 +8,42 @@ import type { Plan, StackGitView } from '@skep/contract';
 import { call } from '../../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
 import { PlanPanel } from '../../../components/changes/plan-panel.tsx';
+import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
+import { StackNameField } from '../../../components/changes/stack-name-field.tsx';
+import type { Draft } from '../../../edit/drafts/use-draft.ts';
+import { useLeaveGuard } from '../../../ui/browser/leave-guard.ts';
 import { Button } from '../../../ui/controls/button.tsx';
 import { Form } from '../../../ui/controls/form.tsx';
 import { Banner, Panel } from '../../../ui/layout/panel.tsx';
+import { Loading } from '../../../ui/layout/states.tsx';
 import { InlineProblem, errorsByField } from '../../../ui/status/problem.tsx';
 import { StackBuilds } from '../../builds/stack-builds.tsx';
 import { useBlocked } from '../../session/blocked.ts';
+import { useUserDraft } from '../../session/use-user-draft.ts';
 import type { SyncStatus } from './follow-sync.ts';
 import { GitFields } from './git-fields.tsx';
 import {
   gitFormOf,
   hasInvalidTimeout,
   keepsStoredVariables,
+  redactGitDraft,
   sourceOf,
   toDeployBody,
   toPatch,
   toPlanBody,
+  type GitDraft,
   type GitForm,
 } from './git-form.ts';
 import { SyncBanner } from './sync-banner.tsx';
 import { useGitSync } from './use-git-sync.ts';
 
 interface GitSetupProps {
-  /** Name of the stack. Empty until the user enters one. */
-  readonly name: string;
+  /** Name of an existing stack. Without it, the form asks for a name. */
+  readonly name?: string;
   /** The existing configuration, when editing. */
   readonly view?: StackGitView;
-  /** Shown above the other fields, for the name of a new stack. */
-  readonly children?: ReactNode;
   readonly onCancel?: () => void;
-  readonly onDone: () => void;
+  readonly onDone: (name: string) => void;
 }
 
 /** Plans the form's source on request, and returns why the form cannot be planned or saved yet. */
@@ -74,14 +80,46 @@ function useGitPlan(name: string, form: GitForm, base: StackGitView | undefined)
 }
 
 /** Form that sets up or changes a stack's Git sync. A new source must be planned before it is deployed. */
-export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupProps) {
+export function GitSetup(props: GitSetupProps) {
+  const t = useTranslations('stackGit');
+  const { name, view } = props;
+  const [initial] = useState<GitDraft>(() => ({ name: '', form: gitFormOf(view), base: view }));
+  const draft = useUserDraft(name === undefined ? 'git' : `stack/${name}/git`, initial, redactGitDraft);
+  useLeaveGuard(draft.hasSecrets);
+  if (draft.value === undefined) {
+    return <Loading />;
+  }
+  return (
+    <>
+      <div className="space-y-3 px-4 pt-4 empty:hidden sm:px-6">
+        {draft.restoredAtMs === undefined ? null : (
+          <RestoredDraft savedAtMs={draft.restoredAtMs} onDiscard={draft.discard} />
+        )}
+        {draft.lostSecrets ? (
+          <Banner tone="warn" role="status">
+            {t('secretsLost')}
+          </Banner>
+        ) : null}
+      </div>
+      <GitSetupForm {...props} draft={draft} value={draft.value} />
+    </>
+  );
+}
+
+interface GitSetupFormProps extends GitSetupProps {
+  readonly draft: Pick<Draft<GitDraft>, 'set' | 'done'>;
+  readonly value: GitDraft;
+}
+
+function GitSetupForm({ name: fixedName, view, draft, value, onCancel, onDone }: GitSetupFormProps) {
   const t = useTranslations('stackGit');
   const c = useTranslations('common');
   const p = useTranslations('plan');
   const blocked = useBlocked('stack.write');
-  // A setting that changes while the form is open must not look like an edit.
-  const [base] = useState(view);
-  const [form, setForm] = useState<GitForm>(() => gitFormOf(base));
+  const name = fixedName ?? value.name.trim();
+  const { form } = value;
+  // A draft can outlive the Git sync that it changes.
+  const base = view === undefined ? undefined : value.base;
   const plan = useGitPlan(name, form, base);
   const { status, follow } = useGitSync(name);
   const action = useMutation(async () => {
@@ -91,8 +129,16 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
         ? call('deployStackGit', { params, body: toDeployBody(form) })
         : call('updateStackGit', { params, body: toPatch(form, base, view) }),
     );
-    onDone();
+    draft.done();
+    onDone(name);
   });
+  const cancel = () => {
+    // A running sync can still fail, and its input is then needed again.
+    if (!action.isBusy) {
+      draft.done();
+    }
+    onCancel?.();
+  };
   const errors = { ...errorsByField(plan.error), ...errorsByField(action.error) };
   return (
     <Form
@@ -104,24 +150,23 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
         <SyncProgress key={status.id} status={status} isRunning={action.isBusy} error={action.error} />
       )}
       <fieldset disabled={action.isBusy} className="min-w-0 space-y-4 disabled:opacity-70">
-        {children}
-        <GitFields form={form} onChange={setForm} errors={errors} storedVariables={base?.variables ?? []} />
+        {fixedName === undefined ? (
+          <StackNameField
+            autoFocus
+            value={value.name}
+            onChange={(text) => draft.set({ ...value, name: text })}
+          />
+        ) : null}
+        <GitFields
+          form={form}
+          onChange={(next) => draft.set({ ...value, form: next })}
+          errors={errors}
+          storedVariables={base?.variables ?? []}
+        />
       </fieldset>
       <div className="min-w-0 lg:sticky lg:top-4">
         <Panel title={p('title')} isSpaced>
-          <div aria-live="polite" aria-busy={plan.isLoading} className="space-y-3">
-            {plan.planned === undefined ? (
-              <p className="text-muted">
-                {plan.isLoading ? t('reading') : t(plan.isSameSource ? 'sameSource' : 'planText')}
-              </p>
-            ) : (
-              <>
-                {plan.isPartial ? <Banner tone="warn">{t('partialPlan')}</Banner> : null}
-                <PlanPanel plan={plan.planned} />
-              </>
-            )}
-            <InlineProblem error={plan.error} />
-          </div>
+          <GitPlan plan={plan} />
           {status === undefined ? <InlineProblem error={action.error} /> : null}
           <div className="flex flex-wrap gap-2">
             {plan.isSameSource ? null : (
@@ -138,12 +183,31 @@ export function GitSetup({ name, view, children, onCancel, onDone }: GitSetupPro
               {base === undefined ? t('deployAndSync') : t('save')}
             </Button>
             {onCancel === undefined ? null : (
-              <Button onClick={onCancel}>{c(action.isBusy ? 'close' : 'cancel')}</Button>
+              <Button onClick={cancel}>{c(action.isBusy ? 'close' : 'cancel')}</Button>
             )}
           </div>
         </Panel>
       </div>
     </Form>
+  );
+}
+
+function GitPlan({ plan }: { readonly plan: ReturnType<typeof useGitPlan> }) {
+  const t = useTranslations('stackGit');
+  return (
+    <div aria-live="polite" aria-busy={plan.isLoading} className="space-y-3">
+      {plan.planned === undefined ? (
+        <p className="text-muted">
+          {plan.isLoading ? t('reading') : t(plan.isSameSource ? 'sameSource' : 'planText')}
+        </p>
+      ) : (
+        <>
+          {plan.isPartial ? <Banner tone="warn">{t('partialPlan')}</Banner> : null}
+          <PlanPanel plan={plan.planned} />
+        </>
+      )}
+      <InlineProblem error={plan.error} />
+    </div>
   );
 }
 

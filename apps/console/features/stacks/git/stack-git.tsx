@@ -1,5 +1,6 @@
 'use client';
 
+import { principalName } from '@skep/reasons';
 import { FolderGit2, RefreshCw } from 'lucide-react';
 import { Suspense, useEffect, useRef, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
@@ -7,15 +8,12 @@ import { useTranslations } from 'use-intl';
 import type { StackGitDeployed, StackGitView } from '@skep/contract';
 
 import { call, useSyncedCall } from '../../../api/call.ts';
-import { usePolling } from '../../../api/use-polling.ts';
 import { useMutation, type Mutation } from '../../../api/use-request.ts';
 import { useRow } from '../../../live/live.tsx';
-import { principalName } from '../../../live/principal-name.ts';
 import { nodeName, type StackRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { lazyNamed } from '../../../ui/browser/lazy.tsx';
 import { useQueryState } from '../../../ui/browser/query-state.ts';
-import { useLastKnown } from '../../../ui/browser/use-last-known.ts';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CopyButton } from '../../../ui/controls/copy.tsx';
 import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
@@ -27,14 +25,11 @@ import { InlineProblem, toProblem } from '../../../ui/status/problem.tsx';
 import { StackBuilds } from '../../builds/stack-builds.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { GitWebhook } from './git-webhook.tsx';
-import { SHORT_COMMIT, SyncBanner } from './sync-banner.tsx';
+import { SHORT_COMMIT, SyncBanner, SyncErrorBanner } from './sync-banner.tsx';
+import { useGitStatus } from './use-git-status.ts';
 import { useGitSync } from './use-git-sync.ts';
 
 const GitSetup = lazyNamed(async () => (await import('./git-setup.tsx')).GitSetup);
-
-/** Poll interval for the time of the manager's last sync. */
-const POLL_INTERVAL_MS = 5_000;
-const BUILDING_POLL_INTERVAL_MS = 1_000;
 
 interface StackGitProps {
   readonly name: string;
@@ -46,14 +41,8 @@ export function StackGit({ name, stack }: StackGitProps) {
   const t = useTranslations('stackGit');
   const blocked = useBlocked('stack.write');
   const [isChanging, setChanging] = useState(false);
-  // Refetch when the stream reports a change. The stream does not carry the time of the last poll.
-  const query = usePolling(
-    stack === undefined ? undefined : `${name} ${JSON.stringify([stack.revision, stack.git])}`,
-    (signal) => call('getStackGit', { params: { stack: name }, signal }),
-    (data) => (data?.git?.runningSync === undefined ? POLL_INTERVAL_MS : BUILDING_POLL_INTERVAL_MS),
-  );
-  // A refetch must not unmount an open log or a sync that is being followed.
-  const response = useLastKnown(query.data, name);
+  const query = useGitStatus(name, stack);
+  const response = query.data;
   const view = response?.git ?? undefined;
   if (isChanging) {
     const close = () => {
@@ -121,7 +110,8 @@ function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps)
     builds.current?.scrollIntoView();
     builds.current?.focus();
   };
-  const actions = hasBuilds ? <Button onClick={showBuilds}>{t('showBuilds')}</Button> : undefined;
+  const isAboutBuilds = running !== undefined || view.error?.code === 'build_failed';
+  const actions = isAboutBuilds ? <Button onClick={showBuilds}>{t('showBuilds')}</Button> : undefined;
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
       {running === undefined ? (
@@ -215,15 +205,7 @@ function SyncProblems({ view, request: { error, clear }, actions }: SyncProblems
   }, [isRecorded, clear]);
   return (
     <>
-      {view.error === undefined ? null : (
-        <Banner tone="bad" role="alert" actions={actions}>
-          <p className="font-semibold">{t('notDeployed')}</p>
-          <p className="break-words whitespace-pre-line">{view.error.message}</p>
-          <p className="text-xs text-muted">
-            {t('detected')} <RelTime atMs={view.error.sinceMs} />
-          </p>
-        </Banner>
-      )}
+      {view.error === undefined ? null : <SyncErrorBanner error={view.error} actions={actions} />}
       {view.isReplaced ? <Banner tone="warn">{t('replaced')}</Banner> : null}
       {isRecorded ? null : <InlineProblem error={error} />}
     </>
@@ -318,7 +300,7 @@ function Repository({ view }: { readonly view: StackGitView }) {
         <BuildSetting build={view.build} />
       </Fact>
       <Fact name={t('setBy')}>
-        {principalName(view.setBy)} <RelTime atMs={view.setAtMs} />
+        {principalName(view.setBy)} · <RelTime atMs={view.setAtMs} />
       </Fact>
     </Facts>
   );

@@ -1,0 +1,132 @@
+'use client';
+
+import clsx from 'clsx';
+import { EthernetPort, Globe } from 'lucide-react';
+import type { ReactElement } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { startAfterOf } from '@skep/model/start-order';
+import type { Family, SummarisedService } from '@skep/reasons';
+
+import type { DomainItem } from '../../../api/use-domains.ts';
+import { PortsCell } from '../../../components/cluster/service-cells.tsx';
+import { routes } from '../../../navigation/routes.ts';
+import { EntityLink } from '../../../ui/layout/page.tsx';
+import { SlotBar } from '../../../ui/status/slot-bar.tsx';
+import { StateBadge } from '../../../ui/status/state-badge.tsx';
+import { DomainLink } from '../../domains/domain-cells.tsx';
+import { DriftBadge } from '../drift-badge.tsx';
+import { ResourceLink } from './resource-link.tsx';
+import { resourcesOf, shortName } from './resources.ts';
+
+/** These heights match the classes below, so that the layout needs no measurement. */
+const HEADER_PX = 66;
+const LINE_PX = 24;
+const LINES_PADDING_PX = 9;
+const LINES_MAX = 5;
+
+const BORDERS: Readonly<Partial<Record<Family, string>>> = {
+  bad: 'border-bad',
+  warn: 'border-warn',
+  go: 'border-go',
+};
+
+/** Returns the lines below a service's state: its domains, ports, volumes, secrets and configs. */
+export function linesOf(
+  stack: string,
+  { service }: SummarisedService,
+  domains: readonly DomainItem[],
+): readonly ReactElement[] {
+  const icon = { size: 13, 'aria-hidden': true, className: 'shrink-0 text-accent' };
+  const hasPorts = (service.endpoint?.ports ?? service.spec.endpoint?.ports ?? []).length > 0;
+  return [
+    ...domains
+      .filter((item) => item.service?.id === service.id && item.redirectTo === undefined)
+      .map((item) => (
+        <span
+          key={`domain ${item.domain}`}
+          className="flex min-w-0 items-center gap-2 [&_a]:min-w-0 [&_span]:truncate"
+        >
+          <Globe {...icon} />
+          <DomainLink item={item} />
+        </span>
+      )),
+    ...(hasPorts
+      ? [
+          <span key="ports" className="flex min-w-0 items-center gap-2 [&_a]:leading-6">
+            <EthernetPort {...icon} />
+            <PortsCell service={service} max={1} />
+          </span>,
+        ]
+      : []),
+    ...resourcesOf(service).map((resource) => (
+      <ResourceLink key={`${resource.kind} ${resource.name}`} stack={stack} {...resource} />
+    )),
+  ];
+}
+
+export function nodeHeight(lineCount: number): number {
+  return HEADER_PX + (lineCount === 0 ? 0 : LINES_PADDING_PX + Math.min(lineCount, LINES_MAX) * LINE_PX);
+}
+
+interface ServiceNodeProps {
+  readonly stack: string;
+  readonly row: SummarisedService;
+  readonly lines: readonly ReactElement[];
+  readonly isDrifted: boolean;
+}
+
+/** Card of one service in the diagram. It names its dependencies for screen readers, which skip the edges. */
+export function ServiceNode({ stack, row: { service, summary }, lines, isDrifted }: ServiceNodeProps) {
+  const t = useTranslations('stacks.overview');
+  const s = useTranslations('services');
+  const { name, labels } = service.spec;
+  const { healthy, desired, state } = summary;
+  const href = routes.service({ name });
+  const shown = lines.length > LINES_MAX ? lines.slice(0, LINES_MAX - 1) : lines;
+  return (
+    <div
+      className={clsx('h-full rounded-md border bg-surface', BORDERS[state.family] ?? 'border-control/60')}
+    >
+      <div className="flex h-[64px] flex-col justify-center gap-0.5 px-3">
+        <div title={name} className="flex items-center justify-between gap-2">
+          <EntityLink href={href} className="min-w-6 truncate text-base leading-6 font-semibold!">
+            {shortName(stack, name)}
+          </EntityLink>
+          {isDrifted ? <DriftBadge /> : null}
+          <span aria-hidden="true" className="ml-auto whitespace-nowrap figures">
+            {healthy}
+            <span className="text-muted">/{desired}</span>
+          </span>
+        </div>
+        <div className="flex items-center justify-between gap-3 overflow-hidden">
+          <StateBadge state={state} className="text-xs" />
+          <SlotBar
+            slots={summary.bar}
+            label={s('tasksOf', { healthy, desired })}
+            className="max-w-24 min-w-0 flex-1 justify-end overflow-hidden"
+          />
+        </div>
+      </div>
+      {startAfterOf(labels).map(({ service: other, condition }) => (
+        <p key={other} className="sr-only">
+          {t(`dependsOn.${condition}`, { name: shortName(stack, other) })}
+        </p>
+      ))}
+      {lines.length === 0 ? null : (
+        <ul className="border-t border-line px-3 py-[4px] text-xs *:flex *:h-[24px] *:items-center">
+          {shown.map((line) => (
+            <li key={line.key}>{line}</li>
+          ))}
+          {shown.length === lines.length ? null : (
+            <li>
+              <EntityLink href={href} className="ml-[21px] leading-6 font-normal! text-muted">
+                {t('more', { count: lines.length - shown.length })}
+              </EntityLink>
+            </li>
+          )}
+        </ul>
+      )}
+    </div>
+  );
+}
