@@ -62,7 +62,6 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
     <ActionDialog
       isForm
       title={t('create')}
-      isModal={passwordSetup.password !== undefined && passwordSetup.password !== ''}
       confirm={c('create')}
       blocked={missing}
       action={action}

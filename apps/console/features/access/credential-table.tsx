@@ -19,13 +19,16 @@ export function CredentialCard({
   readonly credential: Credential;
   readonly children: ReactNode;
 }) {
+  const t = useTranslations('tokens');
+  const format = useFormatter();
   const shell = useTranslations('shell');
   return (
     <div className="flex items-center gap-2">
       <div className="min-w-0 flex-1">
         <p className="text-base font-medium">{credential.name}</p>
         <p className="text-xs text-muted">
-          {shell(`roles.${credential.role}`)} · {credential.ownerName}
+          {shell(`roles.${credential.role}`)} · {credential.ownerName} ·{' '}
+          {t('expiresOn', { date: format.dateTime(credential.expiresAtMs, { dateStyle: 'medium' }) })}
         </p>
       </div>
       {children}

@@ -62,17 +62,19 @@ function RoleTable({ rules }: { readonly rules: AccessRules }) {
   const t = useTranslations('roles');
   const shell = useTranslations('shell');
   return (
-    // The table scrolls horizontally on small screens, so it must be focusable.
+    // The table scrolls horizontally if it does not fit, so it must be focusable.
     <div tabIndex={0} role="group" aria-label={t('table')} className="overflow-x-auto">
-      <table className="w-full min-w-[560px] border-collapse">
+      <table className="w-full border-collapse sm:min-w-[560px]">
         <thead>
-          <tr className="border-b border-line text-xs text-muted">
+          <tr className="border-b border-line align-bottom text-xs text-muted">
             <th scope="col" className="px-4 py-2 text-start font-medium">
               {t('permission')}
             </th>
             {ROLES.map((role) => (
               <th key={role} scope="col" className="px-2 py-2 font-medium">
-                {shell(`roles.${role}`)}
+                <span className="max-sm:inline-block max-sm:rotate-180 max-sm:whitespace-nowrap max-sm:[writing-mode:vertical-rl]">
+                  {shell(`roles.${role}`)}
+                </span>
               </th>
             ))}
           </tr>

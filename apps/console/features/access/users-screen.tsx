@@ -193,7 +193,12 @@ function useColumns(): readonly Column<UserView>[] {
         key: 'signedIn',
         header: t('signedIn'),
         width: '150px',
-        cell: ({ signedInAtMs }) => <MutedTime atMs={signedInAtMs ?? 0} />,
+        cell: ({ signedInAtMs }) =>
+          signedInAtMs === undefined ? (
+            <span className="text-muted">{c('never')}</span>
+          ) : (
+            <MutedTime atMs={signedInAtMs} />
+          ),
         sort: ({ signedInAtMs }) => signedInAtMs ?? 0,
       },
       {

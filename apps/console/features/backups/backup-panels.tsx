@@ -6,6 +6,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import type { BackupScheduleView } from '@skep/contract';
 
 import { Button } from '../../ui/controls/button.tsx';
+import { CopyField } from '../../ui/controls/copy.tsx';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { contentsOf, type Backup } from './backup-state.ts';
@@ -125,6 +126,7 @@ export function LatestBackupPanel({ backup, blocked, isBusy, onCheck }: LatestBa
   return (
     <Panel
       title={t('newest')}
+      isSpaced
       actions={
         <Button
           icon={<ShieldCheck size={14} strokeWidth={1.75} />}
@@ -144,10 +146,8 @@ export function LatestBackupPanel({ backup, blocked, isBusy, onCheck }: LatestBa
         <Fact name={t('lastCheck')}>
           {backup.checkedAtMs === undefined ? '–' : <RelTime atMs={backup.checkedAtMs} />}
         </Fact>
-        <Fact name={t('restore')}>
-          <code className="break-all">swarm restore {backup.name}</code>
-        </Fact>
       </Facts>
+      <CopyField hasVisibleLabel label={t('restore')} text={`swarm restore ${backup.name}`} />
     </Panel>
   );
 }

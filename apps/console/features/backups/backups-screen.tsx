@@ -11,11 +11,11 @@ import { useBackupJob, type BackupJob } from '../../api/use-backup-job.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
-import { SectionPage } from '../../navigation/section-page.tsx';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
+import { Page } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
@@ -77,8 +77,8 @@ export function BackupsScreen() {
     },
   }));
   return (
-    <SectionPage
-      page="backups"
+    <Page
+      title={t('title')}
       actions={
         data === undefined ? null : (
           <PrimaryAction
@@ -102,12 +102,12 @@ export function BackupsScreen() {
           </Empty>
         }
       >
-        <div className="space-y-4 py-4">
+        <div className="space-y-4 pb-4">
           <div className="space-y-4 px-4 empty:hidden sm:px-6">
             <BackupAlert newest={items[0]} job={job} />
             <BackupJobStatus job={job} />
           </div>
-          <div className="grid items-start gap-4 px-4 sm:px-6 lg:grid-cols-2">
+          <div className="grid gap-4 px-4 sm:px-6 lg:grid-cols-2">
             <SchedulePanel
               schedule={schedule}
               blocked={blocked}
@@ -138,7 +138,7 @@ export function BackupsScreen() {
         <RemoveBackup name={deleted} onClose={() => setDeleted(undefined)} onDone={reload} />
       )}
       {unscheduling.dialog}
-    </SectionPage>
+    </Page>
   );
 }
 
@@ -278,7 +278,12 @@ function useColumns(): readonly Column<Backup>[] {
       {
         key: 'name',
         header: t('name'),
-        cell: ({ name }) => <code>{name}</code>,
+        // Truncated at the start, because names differ only in the timestamp at the end.
+        cell: ({ name }) => (
+          <code title={name} dir="rtl" className="block truncate text-left">
+            <bdi>{name}</bdi>
+          </code>
+        ),
         sort: ({ name }) => name,
       },
       ...(['sizeBytes', 'uploadedBytes'] as const).map((kind): Column<Backup> => ({

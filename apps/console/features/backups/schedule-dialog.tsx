@@ -37,9 +37,7 @@ interface SectionProps {
 export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogProps) {
   const t = useTranslations('backups');
   const [form, setForm] = useState(() => formOf(schedule, Intl.DateTimeFormat().resolvedOptions().timeZone));
-  const [isTouched, setTouched] = useState(false);
   const change = (part: Partial<ScheduleForm>) => {
-    setTouched(true);
     setForm((old) => ({ ...old, ...part }));
   };
   const action = useMutation(async () => {
@@ -51,7 +49,6 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
     <ConfirmDialog
       width="wide"
       onClose={onClose}
-      isModal={isTouched}
       title={schedule === undefined ? t('setSchedule') : t('editSchedule')}
       description={t('scheduleText')}
       confirm={action.isBusy ? t('testing') : t('save')}

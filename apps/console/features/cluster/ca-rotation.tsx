@@ -33,6 +33,7 @@ export function CaRotationProgress() {
     await call('cancelCaRotation');
     setCancelling(false);
   });
+  const resume = useMutation(() => call('resumeCaRotation'));
   const rotation = data?.rotation;
   const done = rotation?.nodes.filter(({ state }) => state === 'done').length ?? 0;
   return (
@@ -45,11 +46,16 @@ export function CaRotationProgress() {
           </p>
           <NodeList nodes={rotation.nodes} />
           <CopyField hasVisibleLabel label={t('target')} text={rotation.to.fingerprint} />
-          {rotation.isCancelled || rotation.phase === 'retire' ? null : (
+          {rotation.phase === 'retire' ? null : rotation.isCancelled ? (
+            <Button blocked={blocked} busy={resume.isBusy} onClick={() => void resume.run()}>
+              {t('resume')}
+            </Button>
+          ) : (
             <Button blocked={blocked} onClick={() => setCancelling(true)}>
               {t('cancel')}
             </Button>
           )}
+          <InlineProblem error={resume.error} />
         </>
       )}
       {error === undefined ? null : (

@@ -32,7 +32,7 @@ export function RotateCaDialog({ onClose }: { readonly onClose: () => void }) {
     <ActionDialog
       title={t('rotate')}
       description={t('text')}
-      isModal={!isGenerated}
+      isDirty={!isGenerated}
       confirm={t('rotate')}
       {...(isGenerated ? { command: 'swarm ca --rotate' } : {})}
       action={action}

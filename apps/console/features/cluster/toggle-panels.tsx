@@ -94,7 +94,7 @@ export function VolumeFailover({
   const isEnabled = cluster.volumeFailover ?? true;
   const state: TogglePanelProps['state'] = isEnabled
     ? { family: 'warn', glyph: 'attention', label: 'failover.enabled' }
-    : { family: 'ok', glyph: 'complete', label: 'failover.disabled' };
+    : { family: 'off', glyph: 'stopped', label: 'failover.disabled' };
   return (
     <TogglePanel setting="volumeFailover" t={t} isEnabled={isEnabled} state={state}>
       {isEnabled && cluster.recovery !== undefined ? <p>{t('suspended')}</p> : null}

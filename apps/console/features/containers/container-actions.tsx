@@ -1,6 +1,6 @@
 'use client';
 
-import { Ellipsis, Play, RotateCw, Square, SquareTerminal, Trash2 } from 'lucide-react';
+import { CircleStop, Ellipsis, Play, RotateCw, SquareTerminal, Trash2 } from 'lucide-react';
 import { createContext, useContext, useMemo, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -10,7 +10,7 @@ import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { sendDockRequest } from '../../components/dock/dock-requests.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { IconButton } from '../../ui/controls/button.tsx';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -94,26 +94,40 @@ export function useContainerShell(): {
   };
 }
 
+interface ContainerMenuProps {
+  readonly container: ContainerView;
+  /** Shows bordered buttons with a visible label, for a page header. */
+  readonly isPlain?: boolean;
+}
+
 /** Shows a start or stop button and a menu with the other container actions. */
-export function ContainerMenu({ container }: { readonly container: ContainerView }) {
+export function ContainerMenu({ container, isPlain = false }: ContainerMenuProps) {
   const t = useTranslations('containers');
   const { confirm, start } = useContainerActions();
   const blocked = useContainerBlocked()(container);
   const shell = useContainerShell();
   const { name } = container;
   const isRunning = isUp(container);
+  const icon = isRunning ? <CircleStop size={14} /> : <Play size={14} />;
+  const toggle = () => (isRunning ? confirm('stop', container) : start(container));
   return (
     <>
-      <IconButton
-        label={isRunning ? t('stopOf', { name }) : t('startOf', { name })}
-        blocked={blocked}
-        onClick={() => (isRunning ? confirm('stop', container) : start(container))}
-      >
-        {isRunning ? <Square size={12} fill="currentColor" /> : <Play size={14} />}
-      </IconButton>
+      {isPlain ? (
+        <Button icon={icon} blocked={blocked} onClick={toggle}>
+          {isRunning ? t('verbs.stop') : t('start')}
+        </Button>
+      ) : (
+        <IconButton
+          label={isRunning ? t('stopOf', { name }) : t('startOf', { name })}
+          blocked={blocked}
+          onClick={toggle}
+        >
+          {icon}
+        </IconButton>
+      )}
       <Menu
         trigger={
-          <IconButton label={t('actionsOn', { name })}>
+          <IconButton label={t('actionsOn', { name })} tone={isPlain ? 'plain' : 'ghost'}>
             <Ellipsis size={16} />
           </IconButton>
         }

@@ -4,8 +4,10 @@ import { useTranslations } from 'use-intl';
 
 import type { ContainerView } from '@skep/contract';
 
+import { PortsCell } from '../../components/cluster/service-cells.tsx';
+import { useRow } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { CopyButton } from '../../ui/controls/copy.tsx';
+import { CopyId } from '../../ui/controls/copy.tsx';
 import { Bytes, RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner, Fact, FactsPanel, Panel } from '../../ui/layout/panel.tsx';
@@ -31,8 +33,7 @@ export function ContainerFacts({ container }: { readonly container: ContainerVie
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <FactsPanel title={t('overview')}>
           <Fact name={t('id')}>
-            <code>{id.slice(0, 12)}</code>
-            <CopyButton text={id} className="-my-1.5" />
+            <CopyId id={id} shown={id.slice(0, 12)} />
           </Fact>
           <Fact name={t('owner')}>
             <ContainerOwner container={container} />
@@ -41,7 +42,7 @@ export function ContainerFacts({ container }: { readonly container: ContainerVie
             <code className="break-all">{image}</code>
           </Fact>
           <Fact name={t('command')}>
-            <code className="break-all">{command.join(' ')}</code>
+            <code className="wrap-anywhere">{command.join(' ')}</code>
           </Fact>
           <Fact name={t('created')}>
             <RelTime atMs={container.createdAtMs} />
@@ -69,10 +70,11 @@ export function ContainerFacts({ container }: { readonly container: ContainerVie
           <ConnectionsPanel container={container} />
           {labels.length === 0 ? null : (
             <Panel title={t('labels')}>
-              <ul className="mono space-y-0.5 break-all">
+              <ul className="mono space-y-0.5 wrap-anywhere">
                 {labels.map(([key, value]) => (
                   <li key={key}>
                     {key}
+                    <wbr />
                     <span className="text-muted">={value}</span>
                   </li>
                 ))}
@@ -87,11 +89,19 @@ export function ContainerFacts({ container }: { readonly container: ContainerVie
 
 function ConnectionsPanel({ container }: { readonly container: ContainerView }) {
   const t = useTranslations('containers');
-  const { networks, ports, mounts, nodeId } = container;
+  const { networks, ports, mounts, nodeId, task } = container;
+  const service = useRow('services', task?.serviceId);
+  // Ingress ports belong to the service, so the container does not report them.
+  const hasIngress = service?.endpoint?.ports.some(({ publishMode }) => publishMode !== 'host') === true;
   return (
     <FactsPanel title={t('connections')}>
       <Fact name={t('networks')}>{networks.length === 0 ? t('none') : networks.join(', ')}</Fact>
-      <Fact name={t('ports')}>
+      {hasIngress ? (
+        <Fact name={t('servicePorts')}>
+          <PortsCell service={service} />
+        </Fact>
+      ) : null}
+      <Fact name={t(hasIngress ? 'hostPorts' : 'ports')}>
         {ports.length === 0 ? (
           t('none')
         ) : (

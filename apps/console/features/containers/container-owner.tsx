@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import type { ContainerView } from '@skep/contract';
 
-import { routes } from '../../navigation/routes.ts';
+import { routes, taskHref } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 
 /** Links to the task or Compose project that owns a container. */
@@ -13,7 +13,7 @@ export function ContainerOwner({ container }: { readonly container: ContainerVie
   const { task, compose } = container;
   if (task !== undefined) {
     return (
-      <EntityLink href={routes.task({ id: task.id })} className="font-normal!">
+      <EntityLink href={taskHref(task)} className="font-normal!">
         {task.serviceName}
       </EntityLink>
     );

@@ -23,7 +23,7 @@ import { Allowed } from '../session/allowed.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { ContainerActions, ContainerMenu } from './container-actions.tsx';
 import { ContainerFacts } from './container-facts.tsx';
-import { containerState } from './container-state.ts';
+import { containerState, splitName } from './container-state.ts';
 
 const ContainerLogs = lazyNamed(async () => (await import('./container-logs.tsx')).ContainerLogs);
 
@@ -113,9 +113,17 @@ function ContainerPage({ container, isGone, missing, tab }: ContainerPageProps) 
   const t = useTranslations('containers');
   const forbidden = { logs: useForbidden('container.logs'), shell: useForbidden('container.exec') };
   const { id, name, node, nodeId } = container;
+  const [shortName, suffix] = splitName(container);
   return (
     <Page
       title={name}
+      heading={
+        <>
+          {shortName}
+          <wbr />
+          <span className="font-normal text-muted">{suffix}</span>
+        </>
+      }
       crumbs={[{ label: t('title'), href: routes.containers() }]}
       aside={
         <span className="flex items-center gap-4">
@@ -123,7 +131,7 @@ function ContainerPage({ container, isGone, missing, tab }: ContainerPageProps) 
           <NodeLink name={node} id={nodeId} className="font-normal! text-muted" />
         </span>
       }
-      actions={isGone ? null : <ContainerMenu container={container} />}
+      actions={isGone ? null : <ContainerMenu container={container} isPlain />}
       tabs={
         <Tabs
           label={t('tabsLabel')}

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { containerState, isUp, kindOf } from './container-state.ts';
+import { chooseList, containerState, isUp, kindOf, splitName } from './container-state.ts';
 
 const running = { state: 'running', exitCode: 0, isOomKilled: false } as const;
 const exited = { ...running, state: 'exited' } as const;
@@ -33,4 +33,24 @@ test("a task's container has the kind task even if it has a Compose project", ()
     'compose',
     'standalone',
   ]);
+});
+
+test("only a task's ID is split off a container name", () => {
+  const task = { id: 'x7k', serviceId: 's', serviceName: 'web' };
+  expect(splitName({ name: 'web.1.x7k', task })).toEqual(['web.1', '.x7k']);
+  expect(splitName({ name: 'renamed.1', task })).toEqual(['renamed.1', '']);
+  expect(splitName({ name: 'web.1.x7k' })).toEqual(['web.1.x7k', '']);
+});
+
+test('the list omits exited task containers unless they are requested or nothing else matches', () => {
+  const task = { id: 't', serviceId: 's', serviceName: 'web' };
+  const [running, exited] = [
+    { task, state: 'running' },
+    { task, state: 'exited' },
+  ] as const;
+  const listOf = (...shown: (typeof running | typeof exited)[]) => ({ shown });
+  const [all, current] = [listOf(running, exited), listOf(running)];
+  expect(chooseList(all, current, false)).toEqual({ list: current, count: 1 });
+  expect(chooseList(all, current, true)).toEqual({ list: all, count: 1 });
+  expect(chooseList(listOf(exited), listOf(), false)).toEqual({ list: listOf(exited), count: 0 });
 });

@@ -46,11 +46,37 @@ export function isUp({ state }: Pick<ContainerView, 'state'>): boolean {
   return state === 'running' || state === 'paused' || state === 'restarting';
 }
 
+/** Whether the container is an earlier attempt of a task. A crash loop leaves several of them. */
+export function isExitedTask({ task, state }: Pick<ContainerView, 'task' | 'state'>): boolean {
+  return task !== undefined && (state === 'exited' || state === 'dead');
+}
+
+/**
+ * Chooses between the list with exited task containers (`all`) and the list without them (`current`). `count` is the
+ * number of rows that the user can show or hide. If only exited containers match the filter, they are always shown.
+ */
+export function chooseList<L extends { readonly shown: readonly Pick<ContainerView, 'task' | 'state'>[] }>(
+  all: L,
+  current: L,
+  showsExited: boolean,
+): { readonly list: L; readonly count: number } {
+  const count = all.shown.filter(isExitedTask).length;
+  return count > 0 && current.shown.length === 0
+    ? { list: all, count: 0 }
+    : { list: showsExited ? all : current, count };
+}
+
 export function kindOf({
   task,
   compose,
 }: Pick<ContainerView, 'task' | 'compose'>): 'task' | 'compose' | 'standalone' {
   return task === undefined ? (compose === undefined ? 'standalone' : 'compose') : 'task';
+}
+
+/** Splits the name of a task's container into the task name and the ID suffix. Other names have no suffix. */
+export function splitName({ name, task }: Pick<ContainerView, 'name' | 'task'>): readonly [string, string] {
+  const suffix = task !== undefined && name.endsWith(`.${task.id}`) ? `.${task.id}` : '';
+  return [name.slice(0, name.length - suffix.length), suffix];
 }
 
 /** Returns the title of a terminal in the container: `db@worker-2`. */

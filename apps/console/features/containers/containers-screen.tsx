@@ -12,6 +12,8 @@ import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { ImageName } from '../../components/cluster/service-cells.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { routes } from '../../navigation/routes.ts';
+import { useQueryState } from '../../ui/browser/query-state.ts';
+import { Checkbox } from '../../ui/controls/field.tsx';
 import { Bytes, MutedTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
@@ -30,7 +32,7 @@ import {
   useContainerActions,
 } from './container-actions.tsx';
 import { ContainerOwner } from './container-owner.tsx';
-import { containerState, kindOf } from './container-state.ts';
+import { chooseList, containerState, isExitedTask, kindOf, splitName } from './container-state.ts';
 
 const FACETS = ['state', 'kind', 'node'];
 const NONE: readonly ContainerView[] = [];
@@ -76,7 +78,7 @@ function Containers({ query }: { readonly query: PollingResult<ResponseOf<'listC
     },
     [label],
   );
-  const list = useFiltered(containers, fieldsOf, FACETS);
+  const { list, toggle } = useContainerList(containers, fieldsOf);
   const columns = useColumns();
   return (
     <HostList
@@ -91,6 +93,7 @@ function Containers({ query }: { readonly query: PollingResult<ResponseOf<'listC
         </Empty>
       }
     >
+      {toggle}
       <DataTable
         label={t('title')}
         columns={columns}
@@ -118,7 +121,7 @@ function Containers({ query }: { readonly query: PollingResult<ResponseOf<'listC
           <RowCard actions={<ContainerMenu container={container} />}>
             <div className="flex items-baseline justify-between gap-3">
               <EntityLink href={hrefOf(container)} className="truncate py-1 text-base">
-                {container.name}
+                <ContainerName container={container} />
               </EntityLink>
               <StateBadge state={containerState(container)} />
             </div>
@@ -131,6 +134,43 @@ function Containers({ query }: { readonly query: PollingResult<ResponseOf<'listC
       />
     </HostList>
   );
+}
+
+/** Shows a container's name, and dims the task ID at its end. */
+function ContainerName({ container }: { readonly container: ContainerView }) {
+  const [name, suffix] = splitName(container);
+  return (
+    <>
+      {name}
+      <span className="font-normal text-muted">{suffix}</span>
+    </>
+  );
+}
+
+/** Filters the containers. The rows and the chips omit exited task containers until the user requests them. */
+function useContainerList(
+  containers: readonly ContainerView[],
+  fieldsOf: (container: ContainerView) => FilterFields,
+) {
+  const t = useTranslations('containers');
+  const [exited, setExited] = useQueryState('exited');
+  const others = useMemo(() => containers.filter((container) => !isExitedTask(container)), [containers]);
+  const all = useFiltered(containers, fieldsOf, FACETS);
+  const current = useFiltered(others, fieldsOf, FACETS);
+  const { list, count } = chooseList(all, current, exited !== '');
+  return {
+    list,
+    toggle:
+      count === 0 ? null : (
+        <div className="px-4 pb-3 sm:px-6">
+          <Checkbox
+            label={t('showExited', { count })}
+            checked={exited !== ''}
+            onChange={(isShown) => setExited(isShown ? '1' : '')}
+          />
+        </div>
+      ),
+  };
 }
 
 function useColumns(): readonly Column<ContainerView>[] {
@@ -149,7 +189,7 @@ function useColumns(): readonly Column<ContainerView>[] {
         header: t('name'),
         cell: (container) => (
           <EntityLink href={hrefOf(container)} className="block truncate">
-            {container.name}
+            <ContainerName container={container} />
           </EntityLink>
         ),
         sort: ({ name }) => name,

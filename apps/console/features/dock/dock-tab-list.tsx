@@ -7,6 +7,7 @@ import { useTranslations } from 'use-intl';
 
 import { adjacentTab, type DockState } from '../../components/dock/dock-tabs.ts';
 import { TextInput } from '../../ui/controls/field.tsx';
+import { ScrollStrip } from '../../ui/layout/scroll-strip.tsx';
 
 interface DockTabListProps {
   readonly dock: DockState;
@@ -62,43 +63,45 @@ export function DockTabList({ dock, isRenaming, onSelect, onRename }: DockTabLis
     );
   }
   return (
-    <div
-      ref={list}
-      role="tablist"
-      aria-label={t('dock.tabs')}
-      className="no-scrollbar flex min-w-0 flex-1 overflow-x-auto"
-      onKeyDown={(event) => {
-        if (event.key === 'ArrowLeft' || event.key === 'ArrowRight') {
-          const key = adjacentTab(dock, event.key === 'ArrowRight' ? 1 : -1);
-          onSelect(key);
-          event.currentTarget.querySelector<HTMLElement>(`[data-tab="${String(key)}"]`)?.focus();
-        }
-      }}
-    >
-      {dock.tabs.map(({ key, kind, name }) => {
-        const isCurrent = key === dock.current;
-        const Icon = kind === 'shell' ? SquareTerminal : ScrollText;
-        return (
-          <button
-            key={key}
-            type="button"
-            role="tab"
-            data-tab={key}
-            aria-selected={isCurrent}
-            tabIndex={isCurrent ? 0 : -1}
-            className={clsx(
-              'inline-flex h-9 shrink-0 items-center gap-1.5 border-b-2 px-3 font-medium focus-visible:outline-offset-[-2px]',
-              isCurrent ? 'border-accent text-text' : 'border-transparent text-muted hover:text-text',
-            )}
-            onClick={() => {
-              onSelect(key);
-            }}
-          >
-            <Icon size={14} strokeWidth={1.75} aria-hidden="true" />
-            <span className="max-w-48 truncate">{name}</span>
-          </button>
-        );
-      })}
-    </div>
+    <ScrollStrip className="flex-1">
+      <div
+        ref={list}
+        role="tablist"
+        aria-label={t('dock.tabs')}
+        className="flex"
+        onKeyDown={(event) => {
+          if (event.key === 'ArrowLeft' || event.key === 'ArrowRight') {
+            const key = adjacentTab(dock, event.key === 'ArrowRight' ? 1 : -1);
+            onSelect(key);
+            event.currentTarget.querySelector<HTMLElement>(`[data-tab="${String(key)}"]`)?.focus();
+          }
+        }}
+      >
+        {dock.tabs.map(({ key, kind, name }) => {
+          const isCurrent = key === dock.current;
+          const Icon = kind === 'shell' ? SquareTerminal : ScrollText;
+          return (
+            <button
+              key={key}
+              type="button"
+              role="tab"
+              data-tab={key}
+              aria-selected={isCurrent}
+              tabIndex={isCurrent ? 0 : -1}
+              className={clsx(
+                'inline-flex h-9 shrink-0 items-center gap-1.5 border-b-2 px-3 font-medium focus-visible:outline-offset-[-2px]',
+                isCurrent ? 'border-accent text-text' : 'border-transparent text-muted hover:text-text',
+              )}
+              onClick={() => {
+                onSelect(key);
+              }}
+            >
+              <Icon size={14} strokeWidth={1.75} aria-hidden="true" />
+              <span className="max-w-48 truncate">{name}</span>
+            </button>
+          );
+        })}
+      </div>
+    </ScrollStrip>
   );
 }

@@ -7,7 +7,6 @@ import type { CertificateSettingsView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
 import { Checkbox, TextAreaField, TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
@@ -48,7 +47,6 @@ export function AcmeDialog({ section, settings, onSaved, onClose }: AcmeDialogPr
   const errors = acmeErrors(base, form);
   const count = Object.keys(errors).length;
   const isDirty = Object.keys(patch).length > 0;
-  useLeaveGuard(isDirty);
   const action = useMutation(async () => {
     await call('updateCertificateSettings', { body: patch });
     onSaved();
@@ -86,7 +84,7 @@ export function AcmeDialog({ section, settings, onSaved, onClose }: AcmeDialogPr
       isForm
       title={t(`sections.${section}`)}
       description={t(`texts.${section}`)}
-      isModal={isDirty}
+      isDirty={isDirty}
       confirm={c('save')}
       blocked={count > 0 ? c('invalidFields', { count }) : isDirty ? undefined : c('unchanged')}
       action={action}

@@ -50,7 +50,13 @@ export function AcmePanels() {
           <>
             <Setting name={t('labels.directoryUrl')} value={settings.directoryUrl} />
             <Setting name={t('labels.email')} value={settings.email} />
-            <Fact name={t('labels.caPem')}>{t(settings.caPem === undefined ? 'hostCas' : 'customCas')}</Fact>
+            <Fact name={t('labels.caPem')}>
+              {settings.caPem === undefined ? (
+                <span className="text-muted">{t('hostCas')}</span>
+              ) : (
+                t('customCas')
+              )}
+            </Fact>
             <Setting name={t('labels.eabKeyId')} value={settings.externalAccount?.keyId} />
           </>,
         )}

@@ -186,7 +186,7 @@ function useColumns(): readonly Column<CertificateView>[] {
       {
         key: 'next',
         header: t('nextAttempt'),
-        width: '170px',
+        width: '190px',
         hideBelow: 'lg',
         cell: ({ nextAttemptAtMs }) =>
           nextAttemptAtMs === undefined ? null : <DateTime atMs={nextAttemptAtMs} />,

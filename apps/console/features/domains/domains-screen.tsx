@@ -43,38 +43,34 @@ export function DomainsScreen() {
     label: t(`tabs.${key}`),
     href: routes.domains({ tab: key === 'domains' ? '' : key }),
   }));
+  const actions = (
+    <>
+      {certificates.data?.some(({ source }) => source === 'internal') === true ? (
+        <Button
+          icon={<Download size={14} />}
+          busy={rootDownload.isBusy}
+          onClick={() => void rootDownload.run()}
+        >
+          {t('downloadCa')}
+        </Button>
+      ) : null}
+      <Button tone="primary" icon={<Upload size={14} />} blocked={blocked} onClick={() => setUploading(true)}>
+        {t('upload.title')}
+      </Button>
+    </>
+  );
   return (
     <Page
       title={t('title')}
       tabs={<Tabs label={t('tabsLabel')} current={tab} tabs={tabs} />}
-      actions={
-        tab === 'certificates' ? (
-          <>
-            {certificates.data?.some(({ source }) => source === 'internal') === true ? (
-              <Button
-                icon={<Download size={14} />}
-                busy={rootDownload.isBusy}
-                onClick={() => void rootDownload.run()}
-              >
-                {t('downloadCa')}
-              </Button>
-            ) : null}
-            <Button
-              tone="primary"
-              icon={<Upload size={14} />}
-              blocked={blocked}
-              onClick={() => setUploading(true)}
-            >
-              {t('upload.title')}
-            </Button>
-          </>
-        ) : null
-      }
+      actions={tab === 'certificates' ? <div className="contents max-sm:hidden">{actions}</div> : null}
     >
       <div className="pt-3">
         {tab === 'domains' ? <DomainList /> : null}
         {tab === 'certificates' ? (
           <>
+            {/* In the header of a phone, the actions would move the tabs down. */}
+            <div className="flex flex-wrap gap-2 px-4 pb-3 *:grow sm:hidden">{actions}</div>
             <InlineProblem error={rootDownload.error} padding="px-4 pb-3 sm:px-6" />
             {warnings.length === 0 ? null : (
               <div className="px-4 pb-3 sm:px-6">

@@ -5,15 +5,27 @@ import { useTranslations } from 'use-intl';
 
 import type { DomainView } from '@skep/contract';
 
-import { ExternalLinkButton } from '../../ui/controls/button.tsx';
+import { portUrl } from '../../components/cluster/port-links.ts';
+import type { ServiceRow } from '../../live/rows.ts';
+import { ExternalLinkButton, type ButtonTone } from '../../ui/controls/button.tsx';
 import { mainUrlOf } from './domain-state.ts';
 
-/** Button that opens the application behind these domains. It is absent if none has an address. */
-export function OpenLink({ domains }: { readonly domains: readonly DomainView[] | undefined }) {
+interface OpenLinkProps {
+  readonly domains: readonly DomainView[] | undefined;
+  /** Without a domain, the button opens the first published HTTP port of these services. */
+  readonly services?: readonly ServiceRow[];
+  readonly tone?: ButtonTone;
+}
+
+/** Button that opens an application. It is absent if the application has no address. */
+export function OpenLink({ domains, services = [], tone = 'plain' }: OpenLinkProps) {
   const t = useTranslations('domains');
-  const url = mainUrlOf(domains ?? []);
+  const [firstPort] = services
+    .flatMap(({ endpoint }) => endpoint?.ports ?? [])
+    .flatMap((port) => portUrl(port) ?? []);
+  const url = mainUrlOf(domains ?? []) ?? firstPort;
   return url === undefined ? null : (
-    <ExternalLinkButton href={url} icon={<ExternalLink size={14} strokeWidth={1.75} />}>
+    <ExternalLinkButton href={url} tone={tone} icon={<ExternalLink size={14} strokeWidth={1.75} />}>
       {t('open')}
       <span className="sr-only">
         {' '}

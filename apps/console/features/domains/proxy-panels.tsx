@@ -53,7 +53,7 @@ function NodeLine({ node }: { readonly node: ProxyNodeView }) {
         <StateBadge state={proxyState(node)} className="w-32" />
         <NodeLink name={name} id={id} className="py-0.5 break-all" />
         {state === 'idle' || state === 'excluded' ? (
-          <span className="text-xs text-muted">{t(state)}</span>
+          <span className="text-xs text-muted max-sm:basis-full max-sm:pb-1">{t(state)}</span>
         ) : null}
       </div>
       <Problems messages={message === undefined ? [] : [message]} />

@@ -8,7 +8,6 @@ import type { CertificateView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
 import { pickFiles } from '../../ui/browser/pick-files.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { TextAreaField, TextField } from '../../ui/controls/field.tsx';
@@ -33,7 +32,6 @@ export function UploadDialog({ existing, onSaved, onClose }: UploadDialogProps) 
   const parts = partsOf(texts);
   const isDirty = texts.chainPem !== '' || texts.keyPem !== '';
   const isReplacing = existing.some((each) => each.source === 'uploaded' && each.name === name.trim());
-  useLeaveGuard(isDirty);
   const action = useMutation(async () => {
     const { warnings = [] } = await call('uploadCertificate', { body: { name: name.trim(), ...parts } });
     onSaved(warnings);
@@ -80,7 +78,7 @@ export function UploadDialog({ existing, onSaved, onClose }: UploadDialogProps) 
       isForm
       title={t('title')}
       description={t('text')}
-      isModal={isDirty}
+      isDirty={isDirty}
       confirm={t(isReplacing ? 'replace' : 'confirm')}
       blocked={
         name.trim() === '' ? t('nameMissing') : missing === undefined ? undefined : t(`${missing}.missing`)

@@ -10,7 +10,6 @@ import type { ViewState } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { useConnection } from '../../live/live.tsx';
-import { principalName } from '../../live/principal-name.ts';
 import { routes } from '../../navigation/routes.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
@@ -23,6 +22,7 @@ import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { toProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { actorName } from './audit-actor.ts';
 import { AuditExport } from './audit-export.tsx';
 import { useAuditFormatter, type AuditFormatter } from './audit-formatter.ts';
 import { revertibleOf, type AuditEntry } from './revertible.ts';
@@ -95,7 +95,11 @@ function useColumns(formatter: AuditFormatter): readonly Column<AuditEntry>[] {
         key: 'actor',
         header: t('actor'),
         width: '190px',
-        cell: (entry) => <span className="whitespace-nowrap">{principalName(entry.actor.name)}</span>,
+        cell: (entry) => (
+          <span className="whitespace-nowrap" title={entry.actor.name}>
+            {actorName(entry)}
+          </span>
+        ),
       },
       {
         key: 'action',
@@ -173,10 +177,12 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
               <p className="font-medium">{entry.target.name ?? ''}</p>
               <p className="text-xs break-words text-muted empty:hidden">{formatter.detail(entry)}</p>
               <p className="flex justify-between text-xs text-muted">
-                <span>{principalName(entry.actor.name)}</span>
+                <span>{actorName(entry)}</span>
                 <RelTime atMs={entry.atMs} />
               </p>
-              <RevertButton entry={entry} onRevert={setReverted} />
+              <div className="-ml-2.5 empty:hidden">
+                <RevertButton entry={entry} onRevert={setReverted} />
+              </div>
             </div>
           )}
         />

@@ -12,6 +12,7 @@ import { Banner } from '../../ui/layout/panel.tsx';
 import { Empty, NoMatch, QueryFrame } from '../../ui/layout/states.tsx';
 import { FilterBox } from '../../ui/lists/filter-box.tsx';
 import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
+import { useAppliedFilter } from '../../ui/lists/use-applied-filter.ts';
 import { Toolbar } from '../../ui/table/data-table.tsx';
 import { OlderEvents } from './older-events.tsx';
 
@@ -33,12 +34,13 @@ export function EventsScreen() {
   const t = useTranslations('history');
   const c = useTranslations('common');
   const [filter, setFilter] = useQueryState('q');
+  const applied = useAppliedFilter(filter);
   const [severity, setSeverity] = useQueryState('severity');
   const minSeverity = parseMinSeverity(severity);
   const history = useEventHistory({ limit: PAGE_SIZE, ...SEVERITIES[minSeverity] });
   const { events } = history;
   const shown = useMemo(() => {
-    const terms = parseFilter(filter);
+    const terms = parseFilter(applied);
     return (events ?? []).filter((event) =>
       matchesFilter(terms, {
         message: event.message,
@@ -48,7 +50,7 @@ export function EventsScreen() {
         severity: event.severity,
       }),
     );
-  }, [events, filter]);
+  }, [events, applied]);
   return (
     <Page title={t('events')}>
       <Toolbar>
@@ -88,7 +90,7 @@ export function EventsScreen() {
         empty={<Empty title={t(minSeverity === 'all' ? 'noEvents' : 'noEventsAtSeverity')} />}
       >
         {shown.length === 0 ? (
-          <NoMatch filter={filter} onClear={() => setFilter('')} />
+          <NoMatch filter={applied} onClear={() => setFilter('')} />
         ) : (
           <ul className="border-y border-line bg-surface py-1 sm:px-2">
             <EventLines events={shown} />

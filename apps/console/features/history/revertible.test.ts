@@ -35,3 +35,9 @@ test.each([
 ])('is not revertible: %s', (_, other) => {
   expect(revertibleOf(other)).toBeUndefined();
 });
+
+test('offers no revert for the first revision of a stack', () => {
+  const deploy = { ...entry, action: 'stack.deploy', target: { kind: 'stack', name: 'shop' } };
+  expect(revertibleOf({ ...deploy, detail: 'revision 1: created service web' })).toBeUndefined();
+  expect(revertibleOf({ ...deploy, detail: 'revision 12: created service web' })?.kind).toBe('stack');
+});

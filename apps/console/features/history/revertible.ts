@@ -13,6 +13,11 @@ export type Revertible =
 /** Actions that create a service revision. A restart changes nothing that could be reverted. */
 const SPEC_ACTIONS: ReadonlySet<string> = new Set(['service.update', 'service.scale', 'service.rollback']);
 
+/** The first revision of a stack has no predecessor to revert to. */
+function isFirstRevision(entry: Pick<AuditEntry, 'detail' | 'detailParts'>): boolean {
+  return detailPartsOf(entry).some(({ code, params }) => code === 'revision' && params?.['what'] === '1');
+}
+
 /** Returns undefined if the request did not succeed or the console cannot revert it. */
 export function revertibleOf(
   entry: Pick<AuditEntry, 'action' | 'outcome' | 'target' | 'detail' | 'detailParts' | 'logIndex'>,
@@ -26,7 +31,7 @@ export function revertibleOf(
     return { kind: 'service', id: target.id, logIndex };
   }
   if (action === 'stack.deploy' && target.name !== undefined) {
-    return { kind: 'stack', name: target.name };
+    return isFirstRevision(entry) ? undefined : { kind: 'stack', name: target.name };
   }
   const { availabilityBefore: before, availabilityAfter: after } = last?.params ?? {};
   return action !== 'node.update' || target.id === undefined || before === undefined || after === undefined

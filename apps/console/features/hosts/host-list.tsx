@@ -33,7 +33,7 @@ interface HostListProps extends Omit<ComponentProps<typeof ListScreen>, 'isLoade
 }
 
 /** Shows a list of host resources, and names the nodes that did not respond. */
-export function HostList({ query, errorTitle, ...screen }: HostListProps) {
+export function HostList({ query, errorTitle, empty, ...screen }: HostListProps) {
   const t = useTranslations('hosts');
   const { data, error } = query;
   if (data === undefined) {
@@ -45,6 +45,10 @@ export function HostList({ query, errorTitle, ...screen }: HostListProps) {
       <MissingNodes missing={data.missing} />
       <ListScreen
         {...screen}
+        // A node that did not respond can still have some.
+        empty={
+          data.missing.length === 0 ? empty : <p className="px-4 text-muted sm:px-6">{t('noneOnOthers')}</p>
+        }
         note={
           data.next === undefined ? null : (
             <p className="px-4 pb-3 text-muted sm:px-6">{t('truncated', { count: screen.list.total })}</p>

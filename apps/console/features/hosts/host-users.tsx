@@ -1,5 +1,6 @@
 'use client';
 
+import clsx from 'clsx';
 import { useTranslations } from 'use-intl';
 
 import type { HostUserView } from '@skep/contract';
@@ -8,7 +9,7 @@ import { routes } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { groupUsers } from './group-users.ts';
 
-const SHOWN_MAX = 3;
+const SHOWN_MAX = 2;
 
 interface HostUsersProps {
   /** Containers with their node ids. */
@@ -33,7 +34,7 @@ export function HostUsers({ users, isExpanded = false, unused }: HostUsersProps)
       }
     >
       {shown.map(({ key, name, service, taskId, containerId, nodeId, isRunning, count }) => (
-        <span key={key} className={isRunning ? '' : 'text-muted'}>
+        <span key={key} className={clsx(!isExpanded && 'truncate', !isRunning && 'text-muted')}>
           <EntityLink
             className="font-normal!"
             href={

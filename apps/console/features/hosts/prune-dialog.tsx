@@ -85,6 +85,7 @@ export function PruneDialog({ kind, onClose, onDone }: PruneDialogProps) {
       tone="danger"
       blocked={blocked ?? (items.length === 0 ? t('nothingToPrune') : unconfirmed)}
       busy={action.isBusy}
+      isSubmitted={action.isBusy || results !== undefined}
       onConfirm={() => void action.run()}
       onClose={onClose}
     >

@@ -22,8 +22,9 @@ const SQUARES_MAX = 24;
 export function ImageNodes({ image }: { readonly image: ImageView }) {
   const t = useTranslations('images');
   const router = useRouter();
-  const nodes = useRows('nodes');
   const copies = new Map(image.nodes.map((node) => [node.nodeId, node]));
+  // The images of a node that is down are unknown, so it does not count as lacking this one.
+  const nodes = useRows('nodes').filter(({ id, status }) => status.state !== 'down' || copies.has(id));
   const label = t('onNodes', {
     count: image.nodes.length,
     total: Math.max(nodes.length, image.nodes.length),

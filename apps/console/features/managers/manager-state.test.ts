@@ -66,6 +66,7 @@ test('a learner does not count for quorum, and a lagging member is catching up',
 
 test.each([
   [raft(3), []],
+  [raft(1), ['one']],
   [raft(2), ['two']],
   [raft(4), ['even']],
   [raft(9), ['many']],
@@ -88,4 +89,8 @@ test('collects log statistics by node and skips managers that report none', () =
     ['n1', { entries: 7, slowestWriteMs: 2 }],
     ['n3', { entries: 0 }],
   ]);
+});
+
+test('the leader has no lag', () => {
+  expect(lagOf(member(1, { matchIndex: 989 }), raft(1))).toBe(0);
 });

@@ -33,7 +33,11 @@ export function quorumStatusOf({ members }: Pick<RaftView, 'members'>): QuorumSt
 
 /** Returns a member's lag in entries, or undefined if the view is not from the leader. */
 export function lagOf(member: Member, { commitIndex }: Pick<RaftView, 'commitIndex'>): number | undefined {
-  return member.matchIndex === undefined ? undefined : Math.max(0, commitIndex - member.matchIndex);
+  if (member.matchIndex === undefined) {
+    return undefined;
+  }
+  // The leader has every committed entry.
+  return member.isLeader ? 0 : Math.max(0, commitIndex - member.matchIndex);
 }
 
 export function memberState(member: Member, raft: Pick<RaftView, 'commitIndex'>): ViewState {
@@ -55,7 +59,7 @@ export function logsOf(views: readonly Pick<RaftView, 'nodeId' | 'log'>[]): Read
   return new Map(views.flatMap(({ nodeId, log }) => (log === undefined ? [] : [[nodeId, log] as const])));
 }
 
-export type Advice = 'leftBehind' | 'diskFull' | 'diskSlow' | 'two' | 'even' | 'many' | 'noneSpare';
+export type Advice = 'leftBehind' | 'diskFull' | 'diskSlow' | 'one' | 'two' | 'even' | 'many' | 'noneSpare';
 
 /** Returns recommendations for the managers, most severe first. */
 export function adviceOf(raft: RaftView): readonly Advice[] {
@@ -66,6 +70,7 @@ export function adviceOf(raft: RaftView): readonly Advice[] {
   const checks: readonly (readonly [Advice, boolean])[] = [
     ['diskFull', raft.disk === 'full'],
     ['noneSpare', reachable < managers && mayFail === 0 && missing === 0],
+    ['one', managers === 1],
     ['two', managers === 2],
     ['even', managers > 2 && managers % 2 === 0],
     ['many', managers > MANAGERS_MAX],

@@ -102,7 +102,7 @@ function RecoveryToggle({ raft }: { readonly raft: RaftView }) {
   const [isOpen, setOpen] = useState(false);
   return (
     <div className="space-y-3 px-4 sm:px-6">
-      <Button tone="ghost" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+      <Button aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         {t('showRecovery')}
       </Button>
       {isOpen ? (
@@ -152,14 +152,11 @@ function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChan
       >
         {t('remove')}
       </Button>
-    ) : (
+    ) : member.isLeader ? null : (
       <Button
         tone="ghost"
         aria-label={t('makeLeaderOf', { name: member.name })}
-        blocked={
-          transferBlocked ??
-          (member.isLeader ? t('alreadyLeader') : member.role === 'learner' ? t('stillLearner') : undefined)
-        }
+        blocked={transferBlocked ?? (member.role === 'learner' ? t('stillLearner') : undefined)}
         busy={transferMutation.isBusy}
         icon={<Crown size={14} />}
         onClick={() => void transferMutation.run(member)}

@@ -2,9 +2,11 @@ import { expect, test } from 'vitest';
 
 import type { NodeRow, TaskRow } from '../../live/rows.ts';
 import {
+  countTasks,
   groupNodes,
   groupUnplaced,
   groupingsOf,
+  hasFewTasks,
   isUnplaced,
   reuseIfEqual,
   nextFocusIndex,
@@ -74,4 +76,21 @@ test.each([
 test('keeps the focus on a node that has no tiles', () => {
   expect(nextFocusIndex('ArrowDown', -1, { count: 0, columns: 1 })).toBe(-1);
   expect(nextFocusIndex('End', -1, { count: 0, columns: 1 })).toBe(-1);
+});
+
+test('tiles show names up to 120 desired tasks, counting a global service once per node', () => {
+  const modes = [{ type: 'replicated', replicas: 110 }, { type: 'global' }] as const;
+  expect(hasFewTasks(modes, 10)).toBe(true);
+  expect(hasFewTasks(modes, 11)).toBe(false);
+});
+
+test('counts a replaced task on a down node as unknown, not as stopping', () => {
+  const replaced = { desiredState: 'shutdown', status: { state: 'running' } };
+  const tasks = [
+    task('a'),
+    task('b', { ...replaced, nodeId: 'ready' }),
+    task('c', { ...replaced, nodeId: 'down' }),
+  ];
+  const nodeOf = ({ nodeId }: TaskRow) => ({ status: { state: nodeId } }) as unknown as NodeRow;
+  expect(countTasks(tasks, nodeOf)).toEqual({ tasks: 1, stopping: 1, unknown: 1 });
 });

@@ -1,6 +1,6 @@
-import { isActive, isEnded } from '@skep/reasons';
+import { isActive, isEnded, taskState } from '@skep/reasons';
 
-import { nodeName, type NodeRow, type TaskRow } from '../../live/rows.ts';
+import { nodeName, type NodeRow, type ServiceRow, type TaskRow } from '../../live/rows.ts';
 
 /** Prefix of a grouping by node label, such as `label.zone`. */
 const LABEL_PREFIX = 'label.';
@@ -34,6 +34,20 @@ export function groupNodes(nodes: readonly NodeRow[], by: string): readonly Node
     .toSorted((a, b) =>
       a.key === undefined ? 1 : b.key === undefined ? -1 : COLLATOR.compare(a.key, b.key),
     );
+}
+
+/** About as many named tiles as fit on two screens. */
+const NAMED_TILES_MAX = 120;
+
+/**
+ * Returns whether tiles show task names. It counts desired tasks, so that the layout does not change during an update
+ * or a failure.
+ */
+export function hasFewTasks(modes: readonly ServiceRow['spec']['mode'][], nodeCount: number): boolean {
+  const counts = modes.map((mode) =>
+    mode.type === 'replicated' ? mode.replicas : mode.type === 'global' ? nodeCount : 1,
+  );
+  return counts.reduce((sum, count) => sum + count, 0) <= NAMED_TILES_MAX;
 }
 
 export function isUnplaced(task: TaskRow): boolean {
@@ -80,4 +94,14 @@ export function nextFocusIndex(
   };
   const next = targets[key];
   return next === undefined ? undefined : Math.max(-1, Math.min(last, next));
+}
+
+/** Counts the desired tasks and the replaced ones. A replaced task on a lost node is unknown, not stopping. */
+export function countTasks(
+  tasks: readonly TaskRow[],
+  nodeOf: (task: TaskRow) => NodeRow | undefined,
+): Record<'tasks' | 'stopping' | 'unknown', number> {
+  const replaced = tasks.filter((task) => !isActive(task));
+  const unknown = replaced.filter((task) => taskState(task, nodeOf(task)).label === 'task.unknown').length;
+  return { tasks: tasks.length - replaced.length, stopping: replaced.length - unknown, unknown };
 }

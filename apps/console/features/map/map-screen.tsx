@@ -1,9 +1,9 @@
 'use client';
 
-import { Suspense, useDeferredValue, useMemo } from 'react';
+import { Suspense, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { isActive, occupiesNode, taskStateAt } from '@skep/reasons';
+import { occupiesNode, taskStateAt } from '@skep/reasons';
 
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { useIsLoaded, useLive, useRows, useThrottledTasks } from '../../live/live.tsx';
@@ -16,8 +16,9 @@ import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { Page } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { FilterBox } from '../../ui/lists/filter-box.tsx';
+import { useAppliedFilter } from '../../ui/lists/use-applied-filter.ts';
 import { Toolbar } from '../../ui/table/data-table.tsx';
-import { groupNodes, groupingsOf } from './layout.ts';
+import { countTasks, groupNodes, groupingsOf, hasFewTasks } from './layout.ts';
 import { Legend } from './legend.tsx';
 import { NodeCard } from './node-card.tsx';
 import { TileInteractions } from './tile-interactions.tsx';
@@ -63,13 +64,16 @@ export function MapScreen() {
 function Tiles() {
   const t = useTranslations('map');
   const nodes = useRows('nodes');
+  const isNamed = hasFewTasks(
+    useRows('services').map(({ spec }) => spec.mode),
+    nodes.length,
+  );
   const usage = useNodeUsage();
   const [filter, setFilter] = useQueryState('q');
   const [colour, setColour] = useQueryState('colour', 'state');
   const [group, setGroup] = useQueryState('group', 'role');
   const by = isColourBy(colour) ? colour : 'state';
-  // Deferred, so that rendering the tiles does not block typing.
-  const view = useMapView(by, useDeferredValue(filter));
+  const view = useMapView(by, useAppliedFilter(filter));
   const groupings = useMemo(() => groupingsOf(nodes), [nodes]);
   const grouping = groupings.includes(group) ? group : 'role';
   const groups = useMemo(() => groupNodes(nodes, grouping), [nodes, grouping]);
@@ -111,15 +115,27 @@ function Tiles() {
         </span>
       </Toolbar>
       <Legend by={by} />
-      <UnplacedTray view={view} />
+      <UnplacedTray view={view} isNamed={isNamed} />
       {groups.map(({ key, nodes: members }) => (
         <section key={key ?? ''} aria-label={nameOf(key)} className="px-4 pb-5 sm:px-6">
           <h2 className="pb-2 font-semibold">
             {nameOf(key)} <span className="font-normal text-muted figures">{members.length}</span>
           </h2>
-          <ul className="grid grid-cols-[repeat(auto-fill,minmax(min(100%,252px),1fr))] gap-2">
+          <ul
+            className={
+              isNamed
+                ? 'grid grid-cols-[repeat(auto-fit,minmax(min(100%,360px),1fr))] gap-3'
+                : 'grid grid-cols-[repeat(auto-fill,minmax(min(100%,252px),1fr))] gap-2'
+            }
+          >
             {members.map((node) => (
-              <NodeCard key={node.id} node={node} usage={usage.of(node.id)?.usage} view={view} />
+              <NodeCard
+                key={node.id}
+                node={node}
+                usage={usage.of(node.id)?.usage}
+                view={view}
+                isNamed={isNamed}
+              />
             ))}
           </ul>
         </section>
@@ -149,16 +165,11 @@ function TaskCount({ view, nodes }: { readonly view: MapView; readonly nodes: nu
   const { store } = useLive();
   const tasks = useThrottledTasks().filter((task) => occupiesNode(task));
   const isShown = useMemo(() => memoizedFilter(view), [view]);
+  const nodeOf = ({ nodeId }: TaskRow) =>
+    (nodeId === undefined ? undefined : store.get('nodes', nodeId)) as unknown as NodeRow | undefined;
   if (view.terms.length === 0) {
-    const active = tasks.filter((task) => isActive(task)).length;
-    const stopping = tasks.length - active;
-    return (
-      <span className="text-muted figures">{t('counts', { tasks: active, nodes, former: stopping })}</span>
-    );
+    return <span className="text-muted figures">{t('counts', { ...countTasks(tasks, nodeOf), nodes })}</span>;
   }
-  const shown = tasks.filter((task) => {
-    const node = task.nodeId === undefined ? undefined : store.get('nodes', task.nodeId);
-    return isShown(task, node as unknown as NodeRow | undefined);
-  }).length;
+  const shown = tasks.filter((task) => isShown(task, nodeOf(task))).length;
   return <span className="text-muted figures">{c('shownOf', { shown, total: tasks.length })}</span>;
 }

@@ -5,9 +5,10 @@ import { memo, useMemo } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { NodeUsage } from '@skep/contract';
-import { nodeState, occupiesNode } from '@skep/reasons';
+import { occupiesNode } from '@skep/reasons';
 
 import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
+import { NodeBadge } from '../../components/cluster/node-badge.tsx';
 import { clusterAllocation, type Allocation } from '../../live/allocation.ts';
 import { useIsLargeCluster, useLive, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow, type ServiceRow } from '../../live/rows.ts';
@@ -15,7 +16,6 @@ import { routes } from '../../navigation/routes.ts';
 import { gridHeight, useNearViewport } from '../../ui/browser/near-viewport.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { useBytesText } from '../../ui/format/quantity.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { TileGrid } from './tile-grid.tsx';
 import { tilesOf, type MapView } from './tiles.ts';
 
@@ -29,10 +29,11 @@ interface NodeCardProps {
   readonly node: NodeRow;
   readonly usage: NodeUsage['usage'];
   readonly view: MapView;
+  readonly isNamed: boolean;
 }
 
 /** Card that shows a node and its tasks. It subscribes to this node's tasks only, so a change re-renders one card. */
-export const NodeCard = memo(function NodeCard({ node, usage, view }: NodeCardProps) {
+export const NodeCard = memo(function NodeCard({ node, usage, view, isNamed }: NodeCardProps) {
   const t = useTranslations('map');
   const { store } = useLive();
   const tasks = useTasksOf('node', node.id);
@@ -58,6 +59,7 @@ export const NodeCard = memo(function NodeCard({ node, usage, view }: NodeCardPr
       <TileGrid
         label={t('tasksOn', { node: name })}
         tiles={tiles}
+        isNamed={isNamed}
         head={(isTabStop) => (
           <>
             <div className="flex items-center gap-1.5">
@@ -71,7 +73,7 @@ export const NodeCard = memo(function NodeCard({ node, usage, view }: NodeCardPr
                 {name}
               </Link>
               {node.manager?.isLeader === true ? <LeaderMark label={t('leader')} /> : null}
-              <StateBadge state={nodeState(node)} className="ml-auto text-xs" />
+              <NodeBadge node={node} className="ml-auto text-xs" />
             </div>
             <div className="mt-1.5 grid grid-cols-2 gap-3">
               <NodeBar
@@ -96,6 +98,8 @@ export const NodeCard = memo(function NodeCard({ node, usage, view }: NodeCardPr
             >
               {t('more', { count: hiddenCount })}
             </Link>
+          ) : isNear && all.length === 0 ? (
+            <p className="text-xs leading-6 text-muted">{t('noTasks')}</p>
           ) : null
         }
       />
@@ -117,7 +121,12 @@ const NodeBar = memo(
     const shareOf = (value: number) => (capacity === 0 ? 0 : value / capacity);
     const bytes = useBytesText();
     const amount = (value: number) =>
-      kind === 'cpu' ? format.number(value / 1e9, { maximumFractionDigits: 1 }) : bytes(value);
+      kind === 'cpu'
+        ? format.number(
+            value / 1e9,
+            value < 1e8 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: 1 },
+          )
+        : bytes(value);
     const amounts = { reserved: amount(reserved), capacity: amount(capacity) };
     return (
       <div className="min-w-0">

@@ -15,6 +15,8 @@ function columnsOf(tiles: readonly HTMLElement[]): number {
 interface TileGridProps {
   readonly label: string;
   readonly tiles: readonly Tile[];
+  /** Shows the name and state of each task. */
+  readonly isNamed: boolean;
   /** Content above the tiles. The arrow keys also reach a link with `data-head` in it. */
   readonly head: (isTabStop: boolean) => ReactNode;
   /** Content after the last tile. */
@@ -22,7 +24,7 @@ interface TileGridProps {
 }
 
 /** Grid of tiles with a single tab stop and arrow key navigation. */
-export function TileGrid({ label, tiles, head, foot }: TileGridProps) {
+export function TileGrid({ label, tiles, isNamed, head, foot }: TileGridProps) {
   const gridRef = useRef<HTMLDivElement>(null);
   const [active, setActive] = useState<string>();
   const tabStop = tiles.some(({ id }) => id === active) ? active : tiles[0]?.id;
@@ -52,9 +54,17 @@ export function TileGrid({ label, tiles, head, foot }: TileGridProps) {
       }}
     >
       {head(tabStop === undefined)}
-      <div role="group" aria-label={label} className="-mx-0.5 mt-2 flex min-h-6 flex-wrap">
+      <div
+        role="group"
+        aria-label={label}
+        className={
+          isNamed
+            ? 'mt-3 grid min-h-6 grid-cols-[repeat(auto-fill,minmax(160px,1fr))] gap-1.5'
+            : 'no-pulse -mx-0.5 mt-2 flex min-h-6 flex-wrap'
+        }
+      >
         {tiles.map((tile) => (
-          <TaskTile key={tile.id} tile={tile} isTabStop={tile.id === tabStop} />
+          <TaskTile key={tile.id} tile={tile} isNamed={isNamed} isTabStop={tile.id === tabStop} />
         ))}
         {foot}
       </div>

@@ -74,7 +74,7 @@ test('the glyph shows the state, and the color of a healthy task follows the col
 });
 
 test('marks a crash-looping slot as failing while its next task runs', () => {
-  const loop = { count: 4, sinceMs: 40_000, lastMs: 99_000 };
+  const loop = { count: 4, sinceMs: 40_000, lastMs: 99_000, exitCode: 1 };
   expect(tileOf(row('a', { loop }))).toMatchObject({ family: 'bad', glyph: 'attention' });
   expect(tileOf(row('a', { loop }), { nowMs: 10_000_000 })).toMatchObject({ family: 'ok' });
 });
@@ -85,7 +85,7 @@ test('the legend covers every glyph that a tile can have', () => {
   const tasks = TaskState.options.flatMap((state) => [
     row(state, { state }),
     row(state, { state, desiredState: 'shutdown' }),
-    row(state, { state, loop: { count: 4, sinceMs: 40_000, lastMs: 99_000 } }),
+    row(state, { state, loop: { count: 4, sinceMs: 40_000, lastMs: 99_000, exitCode: 1 } }),
     row(state, { state, nodeId: 'n' }),
   ]);
   const tiles = [...tilesOf(tasks, undefined, VIEW), ...tilesOf(tasks, lost, VIEW)];

@@ -10,6 +10,7 @@ import {
 import type { ContainerUsage } from '../../api/use-usage.ts';
 import { taskFilterFields } from '../../components/tasks/task-filter.ts';
 import { taskName, type NodeRow, type ServiceRow, type TaskRow } from '../../live/rows.ts';
+import { taskHref } from '../../navigation/routes.ts';
 import { matchesFilter, type Counts, type Term } from '../../ui/lists/filter.ts';
 
 /** Color modes for running tasks. */
@@ -75,6 +76,7 @@ export interface MapView {
 export interface Tile {
   readonly id: string;
   readonly name: string;
+  readonly href: string;
   readonly serviceId: string;
   readonly stateLabel: string;
   readonly family: ViewState['family'];
@@ -152,6 +154,7 @@ export function tilesOf(
       return {
         id: task.id,
         name: taskName(task, node),
+        href: taskHref(task),
         serviceId: task.serviceId,
         stateLabel: view.stateLabel(state),
         family: state.family,

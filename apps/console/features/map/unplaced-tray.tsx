@@ -33,7 +33,7 @@ function useUnplaced(): readonly TaskRow[] {
   return useSyncExternalStore(subscribe, read, read);
 }
 
-export function UnplacedTray({ view }: { readonly view: MapView }) {
+export function UnplacedTray({ view, isNamed }: { readonly view: MapView; readonly isNamed: boolean }) {
   const t = useTranslations('map');
   const reasonOf = useTaskHeadline();
   const groups = groupUnplaced(useUnplaced(), reasonOf);
@@ -51,6 +51,7 @@ export function UnplacedTray({ view }: { readonly view: MapView }) {
           <li key={reason}>
             <TileGrid
               label={reason}
+              isNamed={isNamed}
               tiles={tilesOf(tasks, undefined, view).slice(0, TILES_MAX)}
               head={() => <p>{t('unplacedBy', { count: tasks.length, reason })}</p>}
             />

@@ -23,6 +23,7 @@ const PAGES: Readonly<Record<string, readonly string[]>> = {
   'features/stacks/stacks-screen.tsx': ['/stacks'],
   'features/task/task-screen.tsx': ['/task'],
   'features/undo/undo-bar.tsx': ['/'],
+  'ui/table/data-table.tsx': ['/'],
 };
 
 /**

@@ -85,7 +85,7 @@ export const KEY_GROUPS: readonly KeyGroup[] = [
     pages: ['/service', '/node', '/map'],
     keys: [
       ['l', 'logs'],
-      ['x', 'shell'],
+      ['x', 'taskShell'],
     ],
   },
   {
@@ -98,7 +98,7 @@ export const KEY_GROUPS: readonly KeyGroup[] = [
     pages: ['/containers'],
     keys: [
       ['l', 'logs'],
-      ['x', 'shell'],
+      ['x', 'taskShell'],
       ['r', 'restart'],
     ],
   },

@@ -42,7 +42,7 @@ export function MeScreen() {
         <Panel title={t('appearance')}>
           <div className="space-y-4">
             <SelectField
-              className="max-w-64"
+              className="max-w-64 capitalize"
               label={t('theme')}
               value={preferences.theme}
               values={THEMES}

@@ -7,6 +7,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 import { conditionFindings, isEnded, nodeState } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
+import { NodeBadge } from '../../components/cluster/node-badge.tsx';
 import { useExplainFinding } from '../../components/cluster/use-explanations.ts';
 import { useNow } from '../../live/clock.ts';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
@@ -15,12 +16,11 @@ import { routes } from '../../navigation/routes.ts';
 import { lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
-import { CopyButton } from '../../ui/controls/copy.tsx';
+import { CopyId } from '../../ui/controls/copy.tsx';
 import { Bytes, Cpus, RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
 import { Banner, Fact, FactsPanel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { certificateStatus } from './certificate-status.ts';
 import { NodeActions, NodeMenu, NodeActionButton, RoleName } from './node-actions.tsx';
 import { NodeDiskUsage } from './node-disk-usage.tsx';
@@ -91,8 +91,8 @@ function NodePage({ node, isGone, tab }: NodePageProps) {
       crumbs={[{ label: t('title'), href: routes.nodes() }]}
       aside={
         <span className="flex items-center gap-4">
-          <StateBadge state={nodeState(node)} />
-          <span className="text-muted">
+          <NodeBadge node={node} />
+          <span className="flex text-muted">
             <RoleName node={node} />
           </span>
         </span>
@@ -151,28 +151,19 @@ function NodePage({ node, isGone, tab }: NodePageProps) {
 function Overview({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
   const shell = useTranslations('shell');
-  const state = nodeState(node);
+  const isDown = node.status.state === 'down';
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
-      {state.family === 'bad' ? (
-        <Banner tone="bad">
-          <p className="font-semibold">
-            {t('notResponding')}{' '}
-            {node.status.sinceMs === undefined ? null : <RelTime atMs={node.status.sinceMs} />}
-          </p>
-          <p className="text-muted">{node.status.message ?? ''}</p>
-        </Banner>
-      ) : null}
+      {nodeState(node).family === 'bad' ? <NotResponding node={node} /> : null}
       <NodeConditions node={node} />
       <Suspense>
         <NodeVolumes nodeId={node.id} />
       </Suspense>
-      <NodeUsageGauges node={node} />
+      {isDown ? null : <NodeUsageGauges node={node} />}
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <FactsPanel title={t('host')}>
           <Fact name={t('id')}>
-            <code>{node.id}</code>
-            <CopyButton text={node.id} className="-my-1.5" />
+            <CopyId id={node.id} />
           </Fact>
           <Fact name={t('address')}>
             <code>{node.status.addr}</code>
@@ -199,7 +190,11 @@ function Overview({ node }: { readonly node: NodeRow }) {
           <Fact name={t('onHost')}>
             <span className="flex flex-wrap gap-x-3">
               {(['containers', 'volumes', 'images'] as const).map((kind) => (
-                <EntityLink key={kind} href={routes[kind]({ q: `node:${nodeName(node)}` })}>
+                <EntityLink
+                  key={kind}
+                  href={routes[kind]({ q: `node:${nodeName(node)}` })}
+                  className="font-normal! underline"
+                >
                   {shell(`entries.${kind}`)}
                 </EntityLink>
               ))}
@@ -211,7 +206,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
         </FactsPanel>
         <div className="space-y-4">
           <NodeLabels node={node} />
-          <NodeDiskUsage nodeId={node.id} />
+          {isDown ? null : <NodeDiskUsage nodeId={node.id} />}
           {node.certificate === undefined && node.manager === undefined ? null : (
             <FactsPanel title={t('membership')}>
               {node.manager === undefined ? null : (
@@ -258,6 +253,25 @@ function CertificateExpiry({ certificate }: CertificateExpiryProps) {
         {t(status, { time: duration(certificate.expiresAtMs - nowMs) })}
       </span>
     </>
+  );
+}
+
+/** Shows since when a node has not responded, with the cause and the remedy. */
+function NotResponding({ node }: { readonly node: NodeRow }) {
+  const t = useTranslations('nodes');
+  const describe = useExplainFinding();
+  const { sinceMs, message } = node.status;
+  const name = nodeName(node);
+  return (
+    <Banner tone="bad">
+      <p className="font-semibold">
+        {t('notResponding')} {sinceMs === undefined ? null : <RelTime atMs={sinceMs} />}
+        {message === undefined || message === '' ? null : <span className="font-normal"> ({message})</span>}
+      </p>
+      <p className="text-muted">
+        {describe({ code: nodeState(node).label, params: { self: name, node: name } }).next}
+      </p>
+    </Banner>
   );
 }
 

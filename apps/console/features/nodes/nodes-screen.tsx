@@ -10,6 +10,7 @@ import { compareSeverity, nodeProblem, nodeState, occupiesNode } from '@skep/rea
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage, type Usage } from '../../api/use-usage.ts';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
+import { NodeBadge } from '../../components/cluster/node-badge.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { ShareCell } from '../../components/cluster/usage-gauges.tsx';
 import { useExplainFinding } from '../../components/cluster/use-explanations.ts';
@@ -25,7 +26,7 @@ import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
-import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
+import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useCan } from '../session/session.tsx';
@@ -56,7 +57,7 @@ function useColumns(
         key: 'state',
         header: t('state'),
         width: '150px',
-        cell: (node) => <StateBadge state={nodeState(node)} />,
+        cell: (node) => <NodeBadge node={node} />,
         sort: (node) => stateOrder(nodeState(node), nodeName(node)),
       },
       {
@@ -84,7 +85,7 @@ function useColumns(
         width: '160px',
         hideBelow: 'lg',
         cell: (node) => (
-          <span className="inline-flex items-center gap-2">
+          <span className="flex items-center justify-between gap-2">
             <ShareCell
               name={t('cpu')}
               used={usage.of(node.id)?.usage?.cpusUsed}
@@ -156,20 +157,27 @@ function useColumns(
   );
 }
 
-function NodeTasks({ node }: { readonly node: NodeRow }) {
+interface NodeTasksProps {
+  readonly node: NodeRow;
+  /** Shows "3 tasks" instead of "3", where no column header names the number. */
+  readonly hasUnit?: boolean;
+}
+
+function NodeTasks({ node, hasUnit = false }: NodeTasksProps) {
   const t = useTranslations('nodes');
   const stateOf = useTaskState();
   const tasks = useTasksOf('node', node.id).filter((task) => occupiesNode(task));
+  const label = t('tasksHere', { count: tasks.length });
   return (
     <span className="flex items-center gap-2">
+      <span aria-hidden="true" className={hasUnit ? 'whitespace-nowrap' : 'min-w-5 figures'}>
+        {hasUnit ? label : tasks.length}
+      </span>
       <SlotBar
         slots={tasks.map((task) => stateOf(task, node).family)}
-        label={t('tasksHere', { count: tasks.length })}
+        label={label}
         className="w-32 shrink-0"
       />
-      <span aria-hidden="true" className="figures">
-        {tasks.length}
-      </span>
     </span>
   );
 }
@@ -187,7 +195,10 @@ function Nodes() {
   const fieldsOf = useCallback(
     (node: NodeRow): FilterFields => ({
       name: nodeName(node),
-      state: stateFilterValues(nodeState(node), label(nodeState(node))),
+      state: [
+        ...stateFilterValues(nodeState(node), label(nodeState(node))),
+        ...(node.spec.availability === 'drain' ? ['draining', 'drained'] : []),
+      ],
       role: node.spec.role,
       addr: node.status.addr,
       label: Object.entries(node.spec.labels ?? {}).map(([key, value]) => `${key}=${value}`),
@@ -244,11 +255,11 @@ function Nodes() {
               <div className="min-w-0 flex-1 space-y-1">
                 <div className="flex items-baseline justify-between gap-3">
                   <NodeLink name={nodeName(node)} id={node.id} className="truncate py-1 text-base" />
-                  <StateBadge state={nodeState(node)} />
+                  <NodeBadge node={node} />
                 </div>
                 {problemOf(node) === undefined ? null : <p className="text-xs">{problemOf(node)}</p>}
                 <div className="flex items-center justify-between gap-3 text-muted">
-                  <NodeTasks node={node} />
+                  <NodeTasks node={node} hasUnit />
                   <RoleName node={node} />
                 </div>
               </div>

@@ -47,7 +47,6 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
     <ActionDialog
       isForm
       title={channel === undefined ? t('add') : t('editTitle', { name: channel.name })}
-      isModal={form.password !== '' || form.url !== ''}
       confirm={t('save')}
       blocked={blocked}
       action={action}

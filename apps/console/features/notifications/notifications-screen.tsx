@@ -8,11 +8,11 @@ import type { NotificationChannelView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
-import { SectionPage } from '../../navigation/section-page.tsx';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
+import { Page } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -82,8 +82,8 @@ export function NotificationsScreen() {
     </>
   );
   return (
-    <SectionPage
-      page="notifications"
+    <Page
+      title={t('title')}
       actions={
         <Button tone="primary" icon={<Plus size={16} />} blocked={blocked} onClick={() => setAdding(true)}>
           {t('add')}
@@ -148,7 +148,7 @@ export function NotificationsScreen() {
         />
       ) : null}
       {removal.dialog}
-    </SectionPage>
+    </Page>
   );
 }
 

@@ -11,7 +11,7 @@ import { useMe } from '../session/session.tsx';
 
 interface OpenDraft {
   readonly key: string;
-  readonly kind: 'service' | 'stack';
+  readonly kind: 'service' | 'stack' | 'git';
   /** Undefined for a new service or stack. */
   readonly name: string | undefined;
   readonly href: string;
@@ -31,6 +31,12 @@ export function useDrafts(): readonly OpenDraft[] {
         switch (target?.kind) {
           case 'deploy':
             return [{ key, kind: 'service', name: undefined, href: routes.deploy() }];
+          case 'git':
+            return [{ key, kind: 'git', name: undefined, href: routes.newStack({ way: 'git' }) }];
+          case 'template': {
+            const href = routes.newStack({ way: 'template', template: target.name });
+            return [{ key, kind: 'stack', name: target.name, href }];
+          }
           case 'stack':
             return target.name === ''
               ? [{ key, kind: 'stack', name: undefined, href: routes.newStack() }]

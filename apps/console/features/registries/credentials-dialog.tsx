@@ -64,7 +64,6 @@ export function CredentialsDialog({
       isForm
       title={scope === '' ? t('add') : t('setTitle', { scope })}
       description={t('setText')}
-      isModal={password !== ''}
       confirm={t('save')}
       blocked={missing}
       action={action}

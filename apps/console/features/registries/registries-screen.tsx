@@ -11,12 +11,12 @@ import { useQuery } from '../../api/use-request.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { SectionPage } from '../../navigation/section-page.tsx';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { MutedTime } from '../../ui/format/quantity.tsx';
+import { Page } from '../../ui/layout/page.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -87,8 +87,8 @@ export function RegistriesScreen() {
     </>
   );
   return (
-    <SectionPage
-      page="registries"
+    <Page
+      title={t('title')}
       actions={
         <Button tone="primary" icon={<Plus size={16} />} blocked={blocked} onClick={() => setAdding(true)}>
           {t('add')}
@@ -143,7 +143,7 @@ export function RegistriesScreen() {
         />
       ) : null}
       {removal.dialog}
-    </SectionPage>
+    </Page>
   );
 }
 

@@ -35,10 +35,10 @@ export function LoginScreen() {
     return <Unreachable />;
   }
   return (
-    <AuthLayout title={t('signInTitle')}>
-      <p className="-mt-3 mb-4 text-muted">
-        {bootstrap === undefined ? '\u00a0' : t('signInTo', { cluster: bootstrap.clusterName })}
-      </p>
+    <AuthLayout
+      title={t('signInTitle')}
+      description={bootstrap === undefined ? '\u00a0' : t('signInTo', { cluster: bootstrap.clusterName })}
+    >
       <SignInForm />
     </AuthLayout>
   );

@@ -13,22 +13,20 @@ import { CopyField } from '../../ui/controls/copy.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { InlineProblem, errorsByField, toProblem } from '../../ui/status/problem.tsx';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
-import { AuthLayout } from './auth-layout.tsx';
+import { AuthLayout, strong } from './auth-layout.tsx';
 import { useNewPassword } from './new-password.tsx';
-import { takeFragment } from './url-fragment.ts';
+import { useLinkParameters } from './url-fragment.ts';
 
-/** Runs on a manager's host, where the local socket needs no authentication. */
-const NEW_LINK_COMMAND =
-  'curl -sX POST --unix-socket /run/skep/skep.sock http://localhost/api/v1/bootstrap/setup-token';
+const NEW_LINK_COMMAND = 'sudo swarm setup-link';
 
 /** Page that creates the first administrator with a setup token. */
 export function SetupScreen() {
   const t = useTranslations('session');
   const { state } = useSession();
-  const [token] = useState(() => takeFragment().get('token') ?? '');
+  const token = useLinkParameters().get('token') ?? '';
   useEffect(() => {
     document.title = `${t('setupTitle')} · Skep`;
   }, [t]);
@@ -37,13 +35,14 @@ export function SetupScreen() {
   }
   if (state.kind === 'signed-out' || state.kind === 'signed-in') {
     return (
-      <AuthLayout title={t('setupTitle')}>
-        <div className="space-y-4">
-          <p>{t('alreadySetUp')}</p>
-          <LinkButton href={state.kind === 'signed-in' ? routes.overview() : routes.login()} tone="primary">
-            {t('signIn')}
-          </LinkButton>
-        </div>
+      <AuthLayout title={t('setupComplete')} description={t('alreadySetUp')}>
+        <LinkButton
+          href={state.kind === 'signed-in' ? routes.overview() : routes.login()}
+          tone="primary"
+          className="h-9! w-full"
+        >
+          {state.kind === 'signed-in' ? t('openConsole') : t('signIn')}
+        </LinkButton>
       </AuthLayout>
     );
   }
@@ -72,26 +71,30 @@ function CreateAdministrator({ token }: { readonly token: string }) {
   const problem = action.error === undefined ? undefined : toProblem(action.error);
   const isTokenRejected =
     problem !== undefined && ['permission_denied', 'unauthenticated', 'not_found'].includes(problem.code);
-  const hasNoToken = token === '';
+  if (token === '' || isTokenRejected) {
+    return (
+      <AuthLayout title={t('setupTitle')}>
+        <Banner tone="warn" role="alert">
+          {isTokenRejected ? t('setupRejected') : t('invalidSetup')}
+        </Banner>
+        <CopyField label={t('setupCommand')} text={NEW_LINK_COMMAND} />
+      </AuthLayout>
+    );
+  }
+  const isNameInvalid = 'username' in errorsByField(action.error);
   return (
-    <AuthLayout title={t('setupTitle')}>
-      {bootstrap === undefined ? null : (
-        <p className="mb-4 text-muted">
-          {t('setupIntro', { cluster: bootstrap.clusterName, node: bootstrap.nodeName })}
-        </p>
-      )}
-      {hasNoToken || isTokenRejected ? (
-        <div className="mb-4 space-y-3">
-          <Banner tone="warn" role="alert">
-            {hasNoToken ? t('invalidSetup') : t('setupRejected')}
-          </Banner>
-          <CopyField label={t('setupCommand')} text={NEW_LINK_COMMAND} />
-        </div>
-      ) : null}
-      <Form className="space-y-4" canSubmit={missing === 0 && !hasNoToken} onSubmit={() => void action.run()}>
+    <AuthLayout
+      title={t('setupTitle')}
+      description={
+        bootstrap &&
+        t.rich('setupIntro', { cluster: bootstrap.clusterName, node: bootstrap.nodeName, strong })
+      }
+    >
+      <Form className="space-y-4" canSubmit={missing === 0} onSubmit={() => void action.run()}>
         <TextField
           label={t('username')}
-          hint={t('usernameHint')}
+          hint={isNameInvalid ? undefined : t('usernameHint')}
+          error={isNameInvalid ? <span role="alert">{t('invalidUsername')}</span> : undefined}
           name="username"
           autoComplete="username"
           autoCapitalize="none"
@@ -100,18 +103,12 @@ function CreateAdministrator({ token }: { readonly token: string }) {
           onChange={setUsername}
         />
         {newPassword.fields}
-        {isTokenRejected ? null : <InlineProblem error={action.error} />}
+        {isNameInvalid ? null : <InlineProblem error={action.error} />}
         <Button
           type="submit"
           tone="primary"
           busy={action.isBusy}
-          blocked={
-            hasNoToken
-              ? t('invalidSetup')
-              : missing > 0
-                ? t('charactersMissing', { count: missing })
-                : undefined
-          }
+          blocked={missing > 0 ? t('charactersMissing', { count: missing }) : undefined}
           className="h-9! w-full"
         >
           {t('createAndSignIn')}

@@ -11,6 +11,7 @@ import { useMutation } from '../../api/use-request.ts';
 import { useUpgrade } from '../../api/use-upgrade.ts';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { useIsLoaded, useRows } from '../../live/live.tsx';
+import { isReporting } from '../../live/rows.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
@@ -134,7 +135,9 @@ export function UpgradeScreen() {
 function Versions({ upgrade }: { readonly upgrade: UpgradeView | undefined }) {
   const t = useTranslations('upgrade');
   const format = useFormatter();
-  const versions = versionsOf(useRows('nodes'));
+  const nodes = useRows('nodes');
+  const versions = versionsOf(nodes);
+  const unreachable = nodes.filter((node) => !isReporting(node)).length;
   const [first] = versions;
   if (first === undefined) {
     return null;
@@ -144,11 +147,15 @@ function Versions({ upgrade }: { readonly upgrade: UpgradeView | undefined }) {
     <div>
       <h2 className="text-md font-semibold">
         {versions.length === 1
-          ? t('oneVersion', { count: first.count, version: first.version })
+          ? t(first.count === nodes.length ? 'oneVersion' : 'partialVersion', {
+              ...first,
+              total: nodes.length,
+            })
           : t('moreVersions', {
               list: format.list(versions.map(({ version, count }) => t('versionCount', { version, count }))),
             })}
       </h2>
+      {unreachable === 0 ? null : <p>{t('unreachableNodes', { count: unreachable })}</p>}
       {upgrade === undefined || targetVersion === undefined ? (
         <p className="text-muted">{t('text')}</p>
       ) : (

@@ -62,3 +62,8 @@ test('counts versions, most common first', () => {
     { version: '2', count: 1 },
   ]);
 });
+
+test.each(['down', 'disconnected', 'unknown'])('does not count the version of a node that is %s', (state) => {
+  const lost = { ...node('d', '1'), status: { state } } as NodeRow;
+  expect(versionsOf([node('a', '1'), lost])).toEqual([{ version: '1', count: 1 }]);
+});

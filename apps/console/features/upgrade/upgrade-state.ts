@@ -1,7 +1,7 @@
 import type { UpgradeView } from '@skep/contract';
 import { nodeState, type Family, type Glyph, type ViewState } from '@skep/reasons';
 
-import { nodeName, type NodeRow } from '../../live/rows.ts';
+import { isReporting, nodeName, type NodeRow } from '../../live/rows.ts';
 
 type UpgradeNode = UpgradeView['nodes'][number];
 
@@ -90,12 +90,12 @@ export function nodeUpgradeRows(
   return [...busy, ...others.toSorted((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }))];
 }
 
-/** Counts the nodes per version, most common first. */
+/** Counts the reporting nodes per version, most common first. */
 export function versionsOf(nodes: readonly NodeRow[]): readonly {
   readonly version: string;
   readonly count: number;
 }[] {
-  const counts = Map.groupBy(nodes, versionOf);
+  const counts = Map.groupBy(nodes.filter(isReporting), versionOf);
   return [...counts]
     .filter(([version]) => version !== '')
     .map(([version, { length }]) => ({ version, count: length }))

@@ -22,12 +22,12 @@ test('lists each copy once, including those that only the node or only the store
   const host = (name: string) => ({ name, node: 'a', nodeId: 'a', isUnused: false }) as VolumeView;
   const copies = mergeCopies(
     [host('data'), host('anonymous')],
-    [record('a', { state: 'stale' }), record('b', { state: 'lost' })],
+    [record('a', { state: 'stale' }), record('b', { state: 'unavailable' })],
   );
   expect(copies.map((each) => [each.name, each.node, copyStateName(each), each.host !== undefined])).toEqual([
     ['data', 'a', 'stale', true],
     ['anonymous', 'a', 'used', true],
-    ['data', 'b', 'lost', false],
+    ['data', 'b', 'unavailable', false],
   ]);
 });
 

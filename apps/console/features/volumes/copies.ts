@@ -38,7 +38,7 @@ const STATES = {
   used: { family: 'ok', glyph: 'running', label: 'volume.used' },
   unused: { family: 'off', glyph: 'stopped', label: 'volume.unused' },
   stale: { family: 'warn', glyph: 'attention', label: 'volume.stale' },
-  lost: { family: 'bad', glyph: 'failed', label: 'volume.lost' },
+  unavailable: { family: 'bad', glyph: 'failed', label: 'volume.unavailable' },
 } as const satisfies Record<string, ViewState>;
 
 /** The state of the record. A copy that no service is bound to is `used` while a container mounts it. */

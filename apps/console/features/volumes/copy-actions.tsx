@@ -38,7 +38,7 @@ function availableActions(
   const isVolume = placement?.type === 'volume';
   const isStale = placement?.state === 'stale';
   const isAlternative = others.some(
-    ({ state }) => placement?.state !== 'bound' || state === 'bound' || state === 'lost',
+    ({ state }) => placement?.state !== 'bound' || state === 'bound' || state === 'unavailable',
   );
   const offered: Readonly<Record<CopyActionKind, boolean>> = {
     move: isReachable && isVolume && !isStale,

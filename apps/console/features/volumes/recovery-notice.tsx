@@ -17,10 +17,10 @@ interface RecoveryBannerProps {
   readonly nodeId?: string | undefined;
 }
 
-/** Links to the recovery page while volumes are lost or the cluster is in recovery. */
+/** Links to the recovery page while volumes are unavailable or the cluster is in recovery. */
 export function RecoveryBanner({ placements, nodeId }: RecoveryBannerProps) {
   const t = useTranslations('storage');
-  const lost = placements?.items.filter(({ state }) => state === 'lost') ?? [];
+  const lost = placements?.items.filter(({ state }) => state === 'unavailable') ?? [];
   const isRecovering = nodeId === undefined && placements?.recoverySinceMs !== undefined;
   if (lost.length === 0 && !isRecovering) {
     return null;

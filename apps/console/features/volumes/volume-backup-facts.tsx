@@ -33,7 +33,11 @@ export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<type
     );
   }
   const backup = volumeBackup(volume, query.data.schedule, query.data.items);
-  const toBackups = <EntityLink href={routes.backups()}>{t('toBackups')}</EntityLink>;
+  const toBackups = (
+    <EntityLink href={routes.backups()} className="font-normal! underline">
+      {t('toBackups')}
+    </EntityLink>
+  );
   switch (backup.kind) {
     case 'saved':
       return (

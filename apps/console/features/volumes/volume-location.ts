@@ -1,11 +1,11 @@
 import type { VolumeView } from '@skep/contract';
 
 /**
- * Describes where a volume's data is stored. The driver name `local` means little to users, so `thisNode` replaces it.
+ * Describes where a volume's data is stored. The driver name `local` means little to users, so `localDisk` replaces it.
  */
 export function volumeLocation(
   { mountedFrom, driver }: Pick<VolumeView, 'mountedFrom' | 'driver'>,
-  thisNode: string,
+  localDisk: string,
 ): string {
-  return mountedFrom ?? (driver === 'local' ? thisNode : driver);
+  return mountedFrom ?? (driver === 'local' ? localDisk : driver);
 }

@@ -166,7 +166,7 @@ function CopyDetails({ copy, isGone, children }: CopyDetailsProps) {
   return (
     <>
       {isGone ? <RemovedBanner name={name} /> : null}
-      {placement?.state === 'lost' ? (
+      {placement?.state === 'unavailable' ? (
         <Banner
           tone="bad"
           actions={<LinkButton href={routes.recovery({ node: nodeId })}>{s('recover')}</LinkButton>}
@@ -215,7 +215,7 @@ function CopyFacts({ copy }: { readonly copy: VolumeCopy }) {
           <Fact name={t('size')}>
             <VolumeSize volume={host} isExpanded />
           </Fact>
-          <Fact name={t('storedOn')}>{volumeLocation(host, t('thisNode'))}</Fact>
+          <Fact name={t('storedOn')}>{volumeLocation(host, t('localDisk'))}</Fact>
           <Fact name={t('created')}>
             <RelTime atMs={host.createdAtMs} />
           </Fact>

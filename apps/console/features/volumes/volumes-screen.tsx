@@ -151,7 +151,7 @@ export function VolumesScreen() {
               <p className="flex gap-3 text-xs text-muted">
                 <StateBadge state={copyState(copy)} />
                 <span className="flex-1">{copy.node}</span>
-                {copy.host === undefined ? null : <VolumeSize volume={copy.host} />}
+                {copy.host?.sizeBytes === undefined ? null : <VolumeSize volume={copy.host} />}
               </p>
               <p className="text-xs">
                 <CopyUsers copy={copy} />
@@ -173,8 +173,8 @@ function useColumns(): readonly Column<VolumeCopy>[] {
       placement?.type === 'directory'
         ? s('directory')
         : host === undefined
-          ? ''
-          : volumeLocation(host, t('thisNode'));
+          ? '–'
+          : volumeLocation(host, t('localDisk'));
     return [
       {
         key: 'state',
@@ -208,7 +208,8 @@ function useColumns(): readonly Column<VolumeCopy>[] {
         header: t('size'),
         width: '120px',
         align: 'end',
-        cell: ({ host }) => (host === undefined ? null : <VolumeSize volume={host} />),
+        cell: ({ host }) =>
+          host === undefined ? <span className="text-muted">–</span> : <VolumeSize volume={host} />,
         sort: ({ host }) => host?.sizeBytes ?? -1,
       },
       {

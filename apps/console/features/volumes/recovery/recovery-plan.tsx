@@ -111,7 +111,7 @@ function LostVolume({ placement, plan }: LostVolumeProps) {
   const skipped = plan?.skipped.find((each) => each.volume === name && each.nodeId === nodeId);
   const backup = restore?.backup ?? lastBackup?.name;
   return (
-    <li className="grid gap-x-4 gap-y-1 px-4 py-2.5 md:grid-cols-3">
+    <li className="grid gap-x-4 gap-y-1 px-4 py-2.5 md:grid-cols-[2fr_3fr_2fr]">
       <div className="min-w-0">
         <EntityLink href={routes.volume({ name, node: nodeId })} className="inline-block pb-1 break-all">
           {name}

@@ -29,7 +29,7 @@ export function RecoveryScreen() {
   const placements = usePlacements();
   const transfers = useTransfers(placements.reload);
   const { data, error, reload } = placements;
-  const allLost = data?.items.filter(({ state }) => state === 'lost') ?? [];
+  const allLost = data?.items.filter(({ state }) => state === 'unavailable') ?? [];
   const lost = allLost.filter((copy) => node === '' || copy.nodeId === node || copy.node === node);
   return (
     <Page
