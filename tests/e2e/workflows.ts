@@ -74,18 +74,18 @@ export function testWorkflows(pageOf: () => Page): void {
 
   test('deploy a service from an image and watch it start', async () => {
     const user = await openOverview();
-    await user.click(page.getByRole('link', { name: 'Deploy service' }));
+    await user.click(page.getByRole('button', { name: 'Deploy', exact: true }));
+    await user.click(page.getByRole('menuitem', { name: /^Image/ }));
     await user.type(page.getByLabel('Image', { exact: true }), `${WEB}:latest`);
     await user.click(page.getByRole('button', { name: 'Create and start 1 task' }));
-    expect(user.effort).toEqual({ clicks: 2, fields: 1 });
+    expect(user.effort).toEqual({ clicks: 3, fields: 1 });
     await expect(page.getByText('1 of 1 tasks healthy')).toBeVisible(CONVERGE);
   });
 
   test('deploy a stack from a compose file', async () => {
     const user = await openOverview();
-    await user.goTo('Stacks');
-    // An empty list offers the link a second time.
-    await user.click(page.getByRole('link', { name: 'Deploy stack' }).first());
+    await user.click(page.getByRole('button', { name: 'Deploy', exact: true }));
+    await user.click(page.getByRole('menuitem', { name: /^Compose file/ }));
     await user.type(page.getByLabel('Stack name'), 'blog');
     const source = `services: {front: {image: "${IMAGE}", command: [sleep, "1000"], stop_grace_period: 1s}}\n`;
     await user.paste(page.locator('.cm-content'), source);
@@ -130,7 +130,7 @@ export function testWorkflows(pageOf: () => Page): void {
   test('watch a rollout without a click, and roll it back', async () => {
     await page.goto(`${consoleUrl('h1')}/service?name=web`);
     await page.getByRole('button', { name: 'Deploy new image' }).click();
-    await page.getByRole('textbox', { name: 'Image' }).fill(`${WEB}:2`);
+    await page.getByRole('combobox', { name: 'Image' }).fill(`${WEB}:2`);
     await page.getByRole('button', { name: 'Deploy image' }).click();
     const user = new CountingUser(page);
     const rollout = page.getByRole('region', { name: 'Update', exact: true });

@@ -100,6 +100,16 @@ const SINGLE = {
       seconds: integer('duration of the idle phase', 20),
     },
   },
+  console: {
+    entry: 'apps/console/test/bench/console-bench.ts',
+    summary: 'Measure the built console with 1,000 tasks: load time, input latency, layout shift, memory',
+    options: {
+      json,
+      only: only('overview', 'services', 'map', 'service', 'stack'),
+      rounds: integer('rounds of each measurement', 5),
+      peer: directory('compare with the console build in this directory'),
+    },
+  },
   cluster: {
     entry: 'docker-dev/bench/cluster-bench.ts',
     summary: 'Compare a cluster with Docker Swarm: replicas, updates, removals, failover',

@@ -39,6 +39,12 @@ describe('the plan', () => {
     ]);
   });
 
+  test('splits the tests of the console into jobs that run one after the other', () => {
+    const jobs = gate.filter(({ step }) => step === 'console');
+    expect(jobs.length).toBeGreaterThan(1);
+    jobs.forEach(({ after }, index) => expect(after).toEqual(ids(jobs.slice(0, index))));
+  });
+
   test('has fixed simulator seeds in the gate, and fresh ones in a soak run', () => {
     expect(JSON.stringify(gate)).not.toContain('--from=5000000');
     expect(JSON.stringify(planJobs('soak', files, 5_000_000))).toContain('--from=5000000');

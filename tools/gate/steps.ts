@@ -269,25 +269,35 @@ function unitJobs(files: readonly string[]): readonly Job[] {
   ];
 }
 
+/** On two shared cores, a single job with all of the console's tests would reach the time limit of a job. */
+const CONSOLE_JOBS = ['console-browser-1', 'console-browser-2', 'console-browser-3'];
+
+function consoleJobs(specs: readonly string[]): readonly Job[] {
+  return CONSOLE_JOBS.map((id, index) => ({
+    id,
+    step: 'console',
+    runner: {
+      kind: 'playwright',
+      // Playwright empties its output folder when it starts.
+      argv: ['playwright', 'test', '--workers=1', `--output=test-results/${id}`],
+      cwd: 'apps/console',
+      files: specs.filter((_, position) => position % CONSOLE_JOBS.length === index),
+    },
+    load: 'normal',
+    // The test worker and the browser.
+    processes: 2,
+    needs: ['programs'],
+    // Concurrent browsers would take too much CPU time from the clusters.
+    after: CONSOLE_JOBS.slice(0, index),
+    // The fake manager runs the agent's task state machine.
+    inputs: ['agent/src/worker'],
+  }));
+}
+
 function browserJobs(specs: readonly string[]): readonly Job[] {
   const within = (folder: string): readonly string[] => specs.filter((file) => isWithin(file, folder));
   return [
-    {
-      id: 'console-browser',
-      step: 'console',
-      runner: {
-        kind: 'playwright',
-        argv: ['playwright', 'test', '--workers=1'],
-        cwd: 'apps/console',
-        files: within('apps/console'),
-      },
-      load: 'normal',
-      // The test worker and the browser.
-      processes: 2,
-      needs: ['programs'],
-      // The fake manager runs the agent's task state machine.
-      inputs: ['agent/src/worker'],
-    },
+    ...consoleJobs(within('apps/console')),
     {
       ...IN_LAB,
       id: 'e2e-browser',

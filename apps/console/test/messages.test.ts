@@ -123,8 +123,8 @@ const COMPUTED = [
   'storage.nodeStates.',
   'storage.stale.',
   'problems.',
+  'shell.deploy.',
   'shell.freshness.',
-
   'shell.groups.',
   'shell.roles.',
   'shell.themes.',
@@ -181,15 +181,17 @@ const COMPUTED = [
 
 test('every message is used', () => {
   const all = sources.join('\n');
+  const literals = new Set(all.split("'"));
+  const namespaces = [...new Set(all.match(/(?<=useTranslations\(')\w+/g))];
   const unused = [...english.keys()].filter((key) => {
     const [area = '', ...rest] = key.split('.');
     const local = rest.join('.');
     const last = rest.at(-1) ?? '';
-    if (COMPUTED.some((prefix) => key.startsWith(prefix)) || all.includes(`'${key}'`)) {
+    if (COMPUTED.some((prefix) => key.startsWith(prefix)) || literals.has(key)) {
       return false;
     }
-    const isAreaUsed = all.includes(`useTranslations('${area}`);
-    return !(isAreaUsed && (all.includes(`'${local}'`) || all.includes(`'${last}'`)));
+    const isAreaUsed = namespaces.some((name) => name.startsWith(area));
+    return !(isAreaUsed && (literals.has(local) || literals.has(last)));
   });
   expect(unused).toEqual([]);
 });

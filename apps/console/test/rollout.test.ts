@@ -141,6 +141,26 @@ describe('a rollout', () => {
   });
 });
 
+test('a rollback to a revision is reported as a rollback, with the update policy', () => {
+  const world = rollOut('web:2', { parallelism: 3, failureAction: 'rollback' });
+  advanceUntil(world, () => stateOf(world) === 'updating');
+  const stored = world.service('web')!;
+  const service = { ...stored, updateStatus: { ...stored.updateStatus!, isRevisionRollback: true as const } };
+  const report = rolloutReport({
+    service,
+    tasks: [],
+    desired: 6,
+    nodeOf: () => undefined,
+    nowMs: world.nowMs,
+  });
+  expect(report).toMatchObject({
+    isRollback: true,
+    isAutomatic: false,
+    policy: { parallelism: 3 },
+    onFailure: 'rollback',
+  });
+});
+
 test('a rollout names the dependency that it waits for', () => {
   const world = rollOut('web:2');
   const waitingFor = { service: 'api', failure: { service: 'db', cause: 'failed' } } as const;

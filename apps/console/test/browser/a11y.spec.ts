@@ -159,7 +159,7 @@ test('axe reports no violations in dialogs, menus and public pages', async ({
     }
   };
   const fresh = await startFakeManager({ scenario: 'calm', root: OUT, isSetUp: false });
-  await page.goto(`${fresh.url}/setup`);
+  await page.goto(`${fresh.url}/setup#token=SKEPSET-1`);
   await page.getByLabel('Username').waitFor();
   await check('setup');
   await fresh.stop();
@@ -181,18 +181,21 @@ test('axe reports no violations in dialogs, menus and public pages', async ({
     .waitFor();
   await check('scale');
   await page.keyboard.press('Escape');
+  await page.getByRole('button', { name: 'Discard' }).click();
   await expect(page.getByRole('button', { name: 'Scale', exact: true })).toBeFocused();
   await page.getByRole('button', { name: 'Deploy new image' }).click();
-  await page.getByRole('textbox', { name: 'Image' }).fill('registry.example.net/shop/web:9');
+  await page.getByRole('combobox', { name: 'Image' }).fill('registry.example.net/shop/web:9');
   await page
     .getByText(/tasks restart/)
     .first()
     .waitFor();
   await check('new image');
   await page.keyboard.press('Escape');
+  await check('discard prompt');
+  await page.getByRole('button', { name: 'Discard' }).click();
   await page.getByRole('button', { name: 'Actions for shop_web' }).click();
   await check('menu');
-  await page.getByRole('menuitem', { name: 'Restart' }).click();
+  await page.getByRole('menuitem', { name: 'Pull again' }).click();
   await page.getByRole('dialog').waitFor();
   await page.keyboard.press('Escape');
   await expect(page.getByRole('button', { name: 'Actions for shop_web' })).toBeFocused();

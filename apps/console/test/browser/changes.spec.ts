@@ -9,7 +9,7 @@ test.beforeEach(async ({ context, manager }) => {
 test('pauses and resumes a rollout', async ({ page, manager }) => {
   await openLive(page, '/service?name=shop_api');
   await page.getByRole('button', { name: 'Deploy new image' }).click();
-  await page.getByRole('textbox', { name: 'Image' }).fill('registry.example.net/shop/api:2.5.0');
+  await page.getByRole('combobox', { name: 'Image' }).fill('registry.example.net/shop/api:2.5.0');
   await page.getByRole('button', { name: 'Deploy image' }).click();
   const rollout = page.getByRole('region', { name: 'Update', exact: true });
   await rollout.getByRole('button', { name: 'Pause' }).click();

@@ -31,6 +31,21 @@ test('filters, stops, starts and removes standalone containers, but not task con
   expect(faults).toEqual([]);
 });
 
+test.describe('in a cluster with a crash loop', () => {
+  test.use({ scenario: 'trouble' });
+
+  test('the container list hides exited task containers until they are requested', async ({ page }) => {
+    await openLive(page, '/containers');
+    const exited = page.getByRole('row', { name: /^Exited.* \w+\.\d+\./ });
+    const show = page.getByRole('checkbox', { name: /^Show \d+ exited task containers?$/ });
+    await expect(show).not.toBeChecked();
+    await expect(page.getByRole('link', { name: 'import', exact: true })).toBeVisible();
+    await expect(exited).toHaveCount(0);
+    await show.check();
+    await expect(exited.first()).toBeVisible();
+  });
+});
+
 test('a container page shows its ports, volumes and live logs', async ({ page, faults }) => {
   await openLive(page, '/containers?q=pg');
   await page.getByRole('link', { name: 'pg', exact: true }).click();
@@ -180,7 +195,7 @@ test('a volume moves with its service, and the source stays as a stale copy', as
   await expect(page.getByRole('row', { name: /^Stale db_data worker-2/ })).toBeVisible();
   await page.getByRole('listitem').getByRole('link', { name: 'db_data' }).click();
   await expect(page.getByRole('heading', { name: /^Copy on/ })).toHaveCount(2);
-  await expect(page.getByText('unknown')).toHaveCount(2);
+  await expect(page.getByText('not calculated')).toHaveCount(2);
   expect(faults).toEqual([]);
 });
 

@@ -31,6 +31,10 @@ test('the setup link creates the administrator only once @signed-out', async ({ 
     root: join(import.meta.dirname, '../../out'),
     isSetUp: false,
   });
+  await page.goto(`${fresh.url}/setup`);
+  await expect(page.getByText('This setup link has no token.')).toBeVisible();
+  await expect(page.getByLabel('Username')).toHaveCount(0);
+  // Only the fragment changes, as when the user pastes the link into the same tab.
   await page.goto(`${fresh.url}/setup#token=SKEPSET-1`);
   await page.getByLabel('Password', { exact: true }).fill('correct horse battery');
   expect(new URL(page.url()).hash).toBe('');
@@ -44,8 +48,9 @@ test('the setup link creates the administrator only once @signed-out', async ({ 
 test('deploys a service from an image alone and shows its progress', async ({ page, manager }) => {
   await openLive(page, '/');
   let clicks = 0;
-  await page.getByRole('link', { name: 'Deploy service' }).click();
-  clicks += 1;
+  await page.getByRole('button', { name: 'Deploy', exact: true }).click();
+  await page.getByRole('menuitem', { name: /^Image/ }).click();
+  clicks += 2;
   await page.getByLabel('Image', { exact: true }).fill('nginx:alpine');
   await expect(page.getByText('1 task starts')).toBeVisible();
   await page.getByRole('button', { name: 'Create and start 1 task' }).click();
@@ -87,7 +92,7 @@ test('scaling changes the replicas and nothing else', async ({ page, manager }) 
 test('plans, rolls out and rolls back a new image', async ({ page, manager }) => {
   await openLive(page, '/service?name=shop_api');
   await page.getByRole('button', { name: 'Deploy new image' }).click();
-  await page.getByRole('textbox', { name: 'Image' }).fill('registry.example.net/shop/api:2.5.0');
+  await page.getByRole('combobox', { name: 'Image' }).fill('registry.example.net/shop/api:2.5.0');
   await expect(page.getByRole('dialog').getByTitle('task.container.image')).toHaveText('Image');
   await page.getByRole('button', { name: 'Deploy image' }).click();
   await expect(page.getByRole('heading', { name: 'Update', exact: true })).toBeVisible();
@@ -301,12 +306,18 @@ test('labels, filters and follows the logs of all tasks', async ({ page, manager
   await page.getByRole('searchbox').fill('(');
   await expect(page.getByText(/Invalid regular expression/)).toBeVisible();
   await page.getByRole('searchbox').fill('');
-  await log.evaluate((element) => {
+  await expect(log).toContainText('GET /health');
+  // A resize in the frame of the scroll event, as when a notice appears, must not undo the scroll.
+  await log.evaluate(async (element) => {
+    await new Promise(requestAnimationFrame);
     element.scrollTop = 0;
+    element.dispatchEvent(new Event('scroll'));
+    element.parentElement?.before('A notice');
   });
   manager.linesPerSecond = 200;
   await expect(page.getByRole('button', { name: /new lines/ })).toBeVisible();
   await expect(page.getByRole('status').filter({ hasText: 'Paused' })).toBeVisible();
+  await expect(log).toHaveJSProperty('scrollTop', 0);
   await page.getByRole('button', { name: /new lines/ }).click();
   await expect
     .poll(() => log.evaluate((element) => element.scrollHeight - element.scrollTop - element.clientHeight))
@@ -345,7 +356,7 @@ test('merges concurrent edits of a service without losing either', async ({ page
   await expect(page.getByText(/changed.* Image .* → .*mailer:2, Environment/i)).toBeVisible();
   await expect(page.getByLabel('Environment')).toHaveValue('TZ=UTC');
   await page.getByRole('button', { name: 'Merge their changes' }).click();
-  await expect(page.getByRole('textbox', { name: 'Image' })).toHaveValue(
+  await expect(page.getByRole('combobox', { name: 'Image' })).toHaveValue(
     'registry.example.net/tools/mailer:2',
   );
   await expect(page.getByTitle('task.container.env')).toHaveText('Environment');
@@ -434,7 +445,7 @@ test('the editor completes keys and fixes a misspelled key', async ({ page }) =>
 
 test('deploys a template after its required parameters are filled in', async ({ page, manager }) => {
   await openLive(page, '/stacks/new?way=template');
-  await page.getByRole('link', { name: 'Select Gitea' }).click();
+  await page.getByRole('link', { name: 'Gitea' }).click();
   const parameter = page.getByLabel('Public hostname or IP address');
   await expect(page.getByLabel('Domain (optional)')).toBeFocused();
   await expect(page.getByText('Fill in the required parameters.')).toBeVisible();

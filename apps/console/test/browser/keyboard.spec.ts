@@ -9,8 +9,12 @@ test('navigates lists, rows and tabs by keyboard', async ({ page }) => {
   await page.keyboard.press('g');
   await page.keyboard.press('s');
   await expect(page).toHaveURL(/\/services/);
-  await page.locator('tr[data-row]').first().focus();
+  await page.locator('tr[data-row]').first().waitFor();
   await page.keyboard.press('j');
+  await expect(page.locator('tr[data-row]').first()).toBeFocused();
+  await page.keyboard.press('j');
+  // The keys of a row also work on its link.
+  await page.locator('tr[data-row]').nth(1).getByRole('link').first().focus();
   await page.keyboard.press('j');
   await expect(page.locator('tr[data-row]').nth(2)).toBeFocused();
   await page.keyboard.press('Enter');
@@ -23,6 +27,20 @@ test('navigates lists, rows and tabs by keyboard', async ({ page }) => {
   await expect(page.getByRole('region', { name: 'Logs' }).getByRole('searchbox')).toBeVisible();
   await page.keyboard.press('/');
   await expect(page.getByRole('searchbox')).toBeFocused();
+});
+
+test('Back returns to the previous tab, and the arrow keys change the replicas', async ({ page }) => {
+  await openLive(page, '/service?name=shop_web&tab=events');
+  await page.getByRole('link', { name: 'Config', exact: true }).click();
+  await expect(page).toHaveURL(/tab=config/);
+  await page.goBack();
+  await expect(page).toHaveURL(/name=shop_web&tab=events/);
+  await openLive(page, '/deploy');
+  const replicas = page.getByRole('textbox', { name: 'Replicas', exact: true });
+  await replicas.press('ArrowUp');
+  await replicas.press('ArrowUp');
+  await replicas.press('ArrowDown');
+  await expect(replicas).toHaveValue('2');
 });
 
 test('the command palette navigates by fuzzy search', async ({ page }) => {

@@ -126,6 +126,52 @@ test('the service list rerenders only the rows whose tasks changed', async ({ pa
   );
 });
 
+test('the service list renders only the visible rows while the filter has the focus', async ({ page }) => {
+  await openTracked(page, '/services');
+  const rows = page.locator('tr[data-row]');
+  await expect(rows).toHaveCount(100);
+  await page.keyboard.press('/');
+  await expect.poll(() => rows.count()).toBeLessThan(40);
+
+  // A keystroke changes the URL, which must not rerender the rows that still match.
+  await takeRenders(page);
+  await page.keyboard.press('a');
+  await expect(page).toHaveURL(/q=a$/);
+  expect((await takeRenders(page, QUIET_MS)).regions).toEqual(['page']);
+
+  await page.locator('main').evaluate((main) => main.scrollTo(0, main.scrollHeight));
+  await expect(rows).toHaveCount(100);
+  await page.locator('main').evaluate((main) => main.scrollTo(0, 0));
+  await expect.poll(() => rows.count()).toBeLessThan(40);
+  // The browser's search needs all rows.
+  await page.keyboard.press('Tab');
+  await expect(rows).toHaveCount(100);
+
+  // The rows are current when the focus leaves the filter, before any later task can run.
+  const filter = page.getByRole('searchbox');
+  await filter.focus();
+  await filter.evaluate((field) => {
+    const leave = () => {
+      field.blur();
+      queueMicrotask(() => {
+        field.dataset['rows'] = String(document.querySelectorAll('tr[data-row]').length);
+      });
+    };
+    window.addEventListener('input', leave, { once: true });
+  });
+  await filter.fill('no-such-service');
+  await expect(filter).toHaveAttribute('data-rows', '0');
+});
+
+test('long lists do not animate their starting tasks', async ({ page, manager }) => {
+  for (const path of ['/services', '/map']) {
+    const socket = await openTracked(page, path);
+    await sendBurst(manager, socket, ({ status }) => status.container?.health !== 'starting');
+    const pulsing = page.locator(':is([data-row], [data-task]) .animate-pulse-soft');
+    await expect(pulsing.first()).toHaveCSS('animation-name', 'none');
+  }
+});
+
 test('the map rerenders only the nodes whose tasks changed', async ({ page, manager }) => {
   const socket = await openTracked(page, '/map');
   await expect(page.locator('a[data-task]')).toHaveCount(1_000);

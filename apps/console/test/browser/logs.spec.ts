@@ -107,6 +107,36 @@ test('adds services that are created later, and does not request removed ones ag
   await expect(log).toContainText('late.1');
 });
 
+test('marks where a log is cut off, also in the download, and loads older lines', async ({
+  page,
+  manager,
+}) => {
+  manager.world.createService({
+    name: 'busy',
+    labels: { 'fake.log-lines': '600' },
+    task: { container: { image: 'nginx' } },
+    mode: { type: 'replicated', replicas: 1 },
+  });
+  manager.world.advance(10_000);
+  await openLive(page, '/logs?services=busy,clock');
+  const notice = page.getByText('Older lines are not loaded.');
+  await expect(notice).toBeVisible();
+  await expect(page.getByText('Not loaded', { exact: true })).toBeVisible();
+  const downloading = page.waitForEvent('download');
+  await page.getByRole('button', { name: 'Download visible lines' }).click();
+  expect(await readFile(await (await downloading).path(), 'utf8')).toMatch(/^# Older lines are not loaded/);
+
+  await page.getByRole('button', { name: 'Load older' }).click();
+  await expect(page.getByRole('img', { name: /^[7-9]\d\d lines over time/ })).toBeVisible();
+  await expect(notice).toBeHidden();
+  const boundary = page.locator('[data-boundary]');
+  await expect(boundary).toBeInViewport();
+  await page.getByRole('button', { name: /^Wrap/ }).click();
+  await expect(boundary).toBeInViewport();
+  await page.getByRole('log').press('End');
+  await expect(boundary).not.toBeInViewport();
+});
+
 test('pinned logs also add services that are created later', async ({ page, manager }) => {
   await openLive(page, '/logs?services=clock,late&q=GET');
   await page.getByRole('button', { name: 'Pin to dock' }).click();

@@ -21,7 +21,9 @@ test.describe('with failing services', () => {
     await expect(page.getByRole('region', { name: /unscheduled tasks/ })).toContainText(/2 tasks: /);
     await expect(page.locator('[data-node="worker-4"]')).toContainText('Down');
     // The lost node's tasks have been rescheduled.
-    await expect(page.getByText(/ on 7 nodes, \d+ more stopping$/)).toBeVisible();
+    await expect(
+      page.getByText(/ on 7 nodes, (\d+ more stopping, )?\d+ more in an unknown state$/),
+    ).toBeVisible();
     await page.getByRole('searchbox').fill('service:shop_web');
     await expect(page).toHaveURL(/q=service/);
     await expect(page.locator('[data-node] a[data-task]:not([data-dim])').first()).toHaveAccessibleName(
@@ -47,8 +49,10 @@ test.describe('with failing services', () => {
 test('a tile shows details, highlights its siblings, and opens by keyboard', async ({ page }) => {
   await openLive(page, '/map');
   const tile = tileOf(page, 'shop_web.1');
+  await expect(tile).toContainText('shop_web.1');
   await tile.hover();
-  await expect(page.getByText('shop_web.1', { exact: true })).toBeVisible();
+  // The detail line repeats the name.
+  await expect(page.getByText('shop_web.1', { exact: true })).toHaveCount(2);
   const ringOf = (name: string) =>
     tileOf(page, name)
       .locator('> span')

@@ -13,17 +13,20 @@ test('shows service usage as a chart, a table and CSV for each time range', asyn
   const cpu = page.getByRole('figure', { name: /^CPU usage\. CPU usage: average .* peak/ });
   await expect(cpu).toBeVisible();
   await expect(cpu.locator('canvas')).toBeVisible();
+  await expect(cpu).toHaveAccessibleName(/No data from \d\d:\d\d to \d\d:\d\d/);
+  await expect(cpu.locator('figcaption')).toContainText(/Total reserved.*Out of memory/);
   await page.getByRole('button', { name: 'CPU usage: show as table' }).click();
   const table = page.getByRole('region', { name: 'CPU usage' });
   await expect(table.getByRole('columnheader', { name: 'CPU usage, average' })).toBeVisible();
   await expect(table.getByRole('row').nth(100)).toBeAttached();
+  await expect(table.getByRole('cell', { name: 'No data' }).first()).toBeAttached();
   const downloading = page.waitForEvent('download');
   await page.getByRole('button', { name: 'CPU usage: download CSV' }).click();
   const lines = (await readFile(await (await downloading).path(), 'utf8')).trim().split('\n');
   expect(lines.length).toBeGreaterThan(100);
   for (const range of ['6 hours', '24 hours', '7 days', '30 days']) {
     await page.getByRole('button', { name: range, exact: true }).click();
-    await expect(page.getByRole('figure', { name: /^Memory usage\. Memory usage: average/ })).toBeVisible();
+    await expect(page.getByRole('figure', { name: /^Memory usage\. Average/ })).toBeVisible();
   }
   await expect(page).toHaveURL(/range=30d/);
   await expect(page.getByRole('heading', { name: 'Usage by task' })).toBeVisible();

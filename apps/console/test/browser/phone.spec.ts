@@ -76,3 +76,38 @@ test('removes secrets, configs and networks, and shows a config', async ({ page,
   await page.getByRole('dialog').getByRole('button', { name: 'Remove', exact: true }).click();
   await expect(page.getByRole('listitem').filter({ hasText: 'spare_key' })).toHaveCount(0);
 });
+
+test('a tab strip marks the edges that hide tabs, and keeps the current tab in view', async ({ page }) => {
+  await openLive(page, '/service?name=shop_web&tab=events');
+  const strip = page.locator('main .scroll-strip').first();
+  await expect(strip.locator('[aria-current]')).toBeInViewport({ ratio: 1 });
+  await expect(strip).toHaveAttribute('data-more-before');
+  await expect(strip).not.toHaveAttribute('data-more-after');
+  await strip.getByRole('link', { name: 'Overview' }).click();
+  await expect(strip.locator('[aria-current]')).toHaveText('Overview');
+  await expect(strip).toHaveAttribute('data-more-after');
+  await expect(strip).not.toHaveAttribute('data-more-before');
+  await page.goBack();
+  await expect(strip.getByRole('link', { name: 'Events' })).toBeInViewport({ ratio: 1 });
+});
+
+test('the log controls take two rows, and one button shows the rest', async ({ page }) => {
+  await openLive(page, '/logs?services=shop_web,shop_worker,shop_cache');
+  const [options, filter] = [page.getByRole('button', { name: 'Log options' }), page.getByRole('searchbox')];
+  const [top, bottom] = [
+    await page.getByRole('list', { name: 'Log sources' }).boundingBox(),
+    await filter.boundingBox(),
+  ];
+  expect((bottom?.y ?? Infinity) - (top?.y ?? 0)).toBeLessThan(50);
+  const [time, levels] = [
+    page.getByLabel('Time', { exact: true }),
+    page.getByRole('group', { name: 'Levels' }),
+  ];
+  await expect(time.or(levels).filter({ visible: true })).toHaveCount(0);
+  await expect(page.getByRole('button', { name: /^Show earlier lines/ })).toBeAttached();
+  await options.click();
+  await expect(page.getByRole('button', { name: 'Follow (f)' })).toHaveAttribute('aria-pressed', 'true');
+  // Another time range replaces the viewer.
+  await time.selectOption('1h');
+  await expect(levels).toBeVisible();
+});

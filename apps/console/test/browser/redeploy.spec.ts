@@ -88,3 +88,14 @@ test('follows a sync that builds, shows its log, and cancels it', async ({ page,
   await expect(page.getByRole('alert').filter({ hasText: 'ada cancelled the build' })).toBeVisible();
   await expect(page.getByRole('button', { name: 'Cancelled shop-web' })).toBeVisible();
 });
+
+test('does not report that there are no builds while a node is down', async ({ page, manager }) => {
+  const source = 'services:\n  web:\n    image: nginx:1.30\n';
+  await manager.admin.call('deployStack', { params: { stack: 'shop' }, body: { source } });
+  await stubBuildingSync(page);
+  const missing = [{ nodeId: 'n1', node: 'builder', code: 'down', reason: 'node builder is down' }];
+  await page.route('**/api/v1/builds?*', (route) => route.fulfill({ json: { items: [], rev: 1, missing } }));
+  await openLive(page, '/stack?name=shop&tab=git');
+  await expect(page.getByText('Could not query 1 node')).toBeVisible();
+  await expect(page.getByText('No builds yet')).toBeHidden();
+});

@@ -69,11 +69,11 @@ function installRenderHook(): void {
       places.clear();
       return taken;
     },
-    // Disable the clock and polling, so that only stream messages cause renders.
+    // Disable the clock, polling and the delayed reload of history, so that only stream messages cause renders.
     setInterval: (run: Run, ms: number, ...args: unknown[]) =>
       ms === 1_000 ? 0 : realSetInterval(run, ms, ...args),
     setTimeout: (run: Run, ms: number, ...args: unknown[]) =>
-      ms >= 2_000 ? 0 : realSetTimeout(run, ms, ...args),
+      ms >= 1_500 ? 0 : realSetTimeout(run, ms, ...args),
   });
 }
 

@@ -15,7 +15,7 @@ test('creates, edits, runs and suspends a scheduled job', async ({ page, context
   await expect(page.getByLabel('Schedule')).not.toHaveAttribute('aria-invalid', 'true');
   await page.getByRole('button', { name: 'Create job' }).click();
   await expect(page.getByText('The job runs on its schedule.')).toBeVisible();
-  await page.getByRole('link', { name: 'Open service' }).click();
+  await page.getByRole('link', { name: 'View service' }).click();
   await expect(page.getByText('No runs yet.')).toBeVisible();
   await page.getByRole('button', { name: 'Edit schedule' }).click();
   const dialog = page.getByRole('dialog');

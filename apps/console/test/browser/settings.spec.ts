@@ -153,3 +153,20 @@ test('shows measured usage, and only reservations without measurements', async (
   await expect(page.getByText('CPU reserved')).toBeVisible();
   await expect(page.getByText('CPU usage')).toHaveCount(0);
 });
+
+test('resumes a cancelled CA rotation', async ({ page, manager, faults }) => {
+  await manager.admin.call('rotateCa', { body: {} });
+  // The fake nodes renew no certificates, and a rotation that is cancelled in its first phase cannot be resumed.
+  manager.world.changeInBatches((tx) => {
+    for (const { id, caRotation } of tx.list('cluster')) {
+      tx.patch('cluster', id, { caRotation: caRotation && { ...caRotation, phase: 'issue' } });
+    }
+  });
+  await manager.admin.call('cancelCaRotation');
+  await openLive(page, '/settings/cluster');
+  await expect(page.getByText('The CA rotation is being cancelled.')).toBeVisible();
+  await page.getByRole('button', { name: 'Resume rotation' }).click();
+  await expect(page.getByRole('button', { name: 'Cancel rotation' })).toBeVisible();
+  expect((await manager.admin.call('getCaStatus')).rotation?.isCancelled).toBeFalsy();
+  expect(faults).toEqual([]);
+});

@@ -48,7 +48,9 @@ test('opens a task shell with a shortcut, then types, resizes, exits and restart
   await page.getByRole('button', { name: 'New session' }).click();
   await expect(page.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
   await page.keyboard.press('Control+Shift+Escape');
-  await expect(page.getByRole('button', { name: 'Restart' })).toBeFocused();
+  await expect(
+    page.getByRole('region', { name: 'Dock' }).getByRole('button', { name: 'Restart' }),
+  ).toBeFocused();
   expect(await axeViolations(page)).toEqual([]);
   expect(faults).toEqual([]);
 });

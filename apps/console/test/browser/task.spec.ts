@@ -26,6 +26,7 @@ test('a task page shows its start time, configuration and health checks', async 
   const id = running()?.id ?? '';
   await openLive(page, `/task?id=${id}`);
   await expect(page.getByText(/started after/)).toBeVisible();
+  await expect(page).toHaveURL(/&service=ledger&slot=1$/);
   await expect(page.getByText('Europe/Paris')).toBeVisible();
   await expect(page.getByText('hunter2')).toHaveCount(0);
   await page.getByRole('button', { name: 'Show value of API_TOKEN' }).click();
@@ -97,5 +98,11 @@ test.describe('with failing services', () => {
     await expect(page.getByText('tick.1 was removed. This is its last known state.')).toBeVisible();
     const attempts = page.locator('section').filter({ hasText: 'Attempts in this slot' });
     await expect(attempts.getByRole('link')).toHaveCount(tasks.length);
+
+    await page.reload();
+    await expect(page.getByText(`Task ${id.slice(0, 12)} was removed from the task history`)).toBeVisible();
+    await expect(page.getByRole('heading', { level: 1 })).toContainText('tick.1');
+    await openLive(page, `/task?id=${id}&service=tick&slot=9`);
+    await expect(page.getByRole('link', { name: 'Open tick' })).toBeVisible();
   });
 });

@@ -52,7 +52,7 @@ test('every field type of the deploy form keeps its input, and sections stay ope
   await typeInto(page, page.getByLabel('Memory limit'), '1.5G', 6);
   await typeInto(page, page.getByLabel('Environment'), 'A=1\nNGS=2', 7);
   await page.locator('summary', { hasText: 'Labels' }).click();
-  await typeInto(page, page.getByRole('textbox', { name: 'Labels' }), 'gs=n', 8);
+  await typeInto(page, page.getByRole('textbox', { name: 'Labels', exact: true }), 'gs=n', 8);
   await page.getByRole('textbox', { name: 'Replicas' }).fill('');
   await typeInto(page, page.getByRole('textbox', { name: 'Replicas' }), '3', 9);
   await expect(page).toHaveURL(/\/deploy$/);

@@ -7,6 +7,7 @@ import type { HostContainer, HostImage, HostRequest, HostVolume } from '@skep/wi
 
 import { FakeStream } from '../../../manager/test/fake-cluster.ts';
 import { FileTree } from './file-tree.ts';
+import { registryDigest, registryTags } from './registry.ts';
 import type { World } from './world.ts';
 
 /** The requests that fake hosts serve. `Shells` handles exec. */
@@ -158,7 +159,9 @@ export class FakeHosts {
       case 'pullImage':
         return this.#pull(host, request);
       case 'resolveImage':
-        return { digest: `sha256:${'5e'.repeat(32)}` };
+        return { digest: registryDigest(request.image) };
+      case 'imageTags':
+        return { tags: registryTags(request.image), isTruncated: false };
       default:
         throw new SwarmError('unimplemented', `fake hosts do not serve ${request.ask}`);
     }
@@ -225,7 +228,11 @@ export class FakeHosts {
   #containers(nodeId: string): readonly HostContainer[] {
     const tasks = this.#world.view
       .tasksByNode(nodeId)
-      .filter(({ status }) => status.container?.containerId !== undefined && status.state === 'running');
+      .filter(
+        ({ status }) =>
+          status.container?.containerId !== undefined &&
+          (status.state === 'running' || status.state === 'failed'),
+      );
     return [...tasks.map(taskContainer), ...this.#host(nodeId).containers.values()];
   }
 
@@ -313,6 +320,7 @@ function taskContainer({ id, serviceId, serviceName, slot, spec, status, created
     image: spec.container.image,
     createdAtMs,
     taskId: id,
+    ...(status.state === 'failed' ? { state: 'exited', exitCode: status.container?.exitCode ?? 1 } : {}),
     mounts: (spec.container.mounts ?? []).flatMap(({ type, source = '', target, readOnly = false }) =>
       type === 'volume' ? [{ type, source, target, isReadOnly: readOnly }] : [],
     ),

@@ -28,6 +28,8 @@ const EXIT_LINES: readonly string[] = [
 ];
 
 const HISTORY_MAX = 100;
+/** The service label that sets another number of past lines per task. */
+const HISTORY_LABEL = 'fake.log-lines';
 const LINE_MS = 410;
 const TICK_MS = 100;
 
@@ -43,7 +45,9 @@ export class LogStream extends FakeStream {
         ? world.view.list('task').filter(({ id }) => id === request.taskId)
         : world.view.tasksByService(request.serviceId).filter(({ status }) => status.state === 'running');
     const first = tasksNow();
-    const tail = request.tail < 0 ? HISTORY_MAX : Math.min(request.tail, HISTORY_MAX);
+    const labels = world.view.get('service', first[0]?.serviceId ?? '')?.spec.labels;
+    const history = Number(labels?.[HISTORY_LABEL] ?? HISTORY_MAX);
+    const tail = request.tail < 0 ? history : Math.min(request.tail, history);
     const { sinceMs = 0, untilMs = Date.now() } = request;
     const isInRange = ({ tsNs }: Line) => Number(tsNs.slice(0, -6)) >= sinceMs;
     // Spread the lines over a long range. A short range gets fewer lines.
