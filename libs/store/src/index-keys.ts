@@ -1,6 +1,9 @@
 import {
+  STACK_LABEL,
+  claimedDomainsOf,
   compareTaskStates,
   isTerminalState,
+  routesOf,
   slotOrNodeOf,
   type Attachment,
   type Network,
@@ -11,8 +14,13 @@ import {
 
 import { isNamed, nameOf, type Kind, type ObjectOf } from './objects.ts';
 
-/** Non-unique indexes. */
-export type BucketName = 'service' | 'node' | 'slot';
+/** The non-unique indexes of each kind. Other kinds are few enough to scan. */
+export interface BucketsOf {
+  readonly task: 'service' | 'node' | 'slot';
+  readonly service: 'hostPort' | 'domain' | 'stoppedStack';
+}
+
+export type BucketName = BucketsOf[keyof BucketsOf];
 
 export interface BucketKey {
   readonly bucket: BucketName;
@@ -21,8 +29,11 @@ export interface BucketKey {
 
 export const slotKey = (serviceId: string, slot: number): string => `${serviceId}/${String(slot)}`;
 
-/** Returns an object's secondary index keys. Only tasks are indexed; other kinds are few enough to scan. */
+/** Returns an object's secondary index keys. */
 export function bucketKeysOf(kind: Kind, object: ObjectOf[Kind]): readonly BucketKey[] {
+  if (kind === 'service') {
+    return serviceBucketKeys(object as Service);
+  }
   if (kind !== 'task') {
     return [];
   }
@@ -34,10 +45,30 @@ export function bucketKeysOf(kind: Kind, object: ObjectOf[Kind]): readonly Bucke
   ];
 }
 
-/** Whether two versions of an object have the same index keys. This is the fast path for most updates. */
+/** A deploy looks these up for each service of a stack. A service that is pending deletion has none. */
+function serviceBucketKeys({ spec, stopped, pendingDelete }: Service): readonly BucketKey[] {
+  if (pendingDelete === true) {
+    return [];
+  }
+  const keys = routesOf(spec)
+    .flatMap(claimedDomainsOf)
+    .map(({ host }): BucketKey => ({ bucket: 'domain', key: host }));
+  for (const { publishMode, protocol, publishedPort } of spec.endpoint?.ports ?? []) {
+    if (publishMode === 'host' && publishedPort !== undefined) {
+      keys.push({ bucket: 'hostPort', key: portClaim(protocol, publishedPort) });
+    }
+  }
+  const stack = spec.labels?.[STACK_LABEL];
+  if (stopped !== undefined && stack !== undefined) {
+    keys.push({ bucket: 'stoppedStack', key: stack });
+  }
+  return keys;
+}
+
+/** Whether two versions of an object are known to have the same index keys. This is the fast path for most updates. */
 export function hasSameBuckets(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind]): boolean {
   if (kind !== 'task') {
-    return true;
+    return kind !== 'service';
   }
   const [taskA, taskB] = [a as Task, b as Task];
   return taskA.nodeId === taskB.nodeId && taskA.serviceId === taskB.serviceId && taskA.slot === taskB.slot;

@@ -9,7 +9,7 @@ import {
 
 import { claimConflict } from './claim-conflict.ts';
 import { deepFreeze } from './freeze.ts';
-import { bucketKeysOf, claimsOf, hasSameClaims, networkOfClaim, type BucketName } from './index-keys.ts';
+import { bucketKeysOf, claimsOf, hasSameClaims, networkOfClaim, type BucketsOf } from './index-keys.ts';
 import { KIND_TITLES, KINDS, type Kind, type ObjectOf } from './objects.ts';
 import { ReadQueries } from './read-view.ts';
 import { newBucketTable, type AnyObject, type StoreState } from './state.ts';
@@ -195,22 +195,23 @@ export class Overlay extends ReadQueries implements WriteTx {
     return change;
   }
 
-  protected tasksIn(bucket: BucketName, key: string): Task[] {
-    const changed = this.#changesByKind.get('task');
-    const tasks: Task[] = [];
+  protected objectsIn<K extends keyof BucketsOf>(kind: K, bucket: BucketsOf[K], key: string): ObjectOf[K][] {
+    const table = this.#state.tables[kind];
+    const changed = this.#changesByKind.get(kind);
+    const objects: ObjectOf[K][] = [];
     for (const id of this.#state.buckets[bucket].get(key)) {
-      const task = changed?.has(id) === true ? undefined : this.#state.tables.task.get(id);
-      if (task !== undefined) {
-        tasks.push(task);
+      const object = changed?.has(id) === true ? undefined : table.get(id);
+      if (object !== undefined) {
+        objects.push(object);
       }
     }
     for (const id of this.#buckets[bucket].get(key)) {
-      const task = changed?.get(id)?.next;
-      if (task !== undefined) {
-        tasks.push(task as Task);
+      const object = changed?.get(id)?.next;
+      if (object !== undefined) {
+        objects.push(object as ObjectOf[K]);
       }
     }
-    return tasks;
+    return objects;
   }
 
   protected ownerOf(claim: string): Owner | undefined {

@@ -1,4 +1,4 @@
-import type { Cluster, Task } from '@skep/model';
+import type { Cluster, Service, Task } from '@skep/model';
 
 import {
   INGRESS_CLAIM,
@@ -8,7 +8,7 @@ import {
   sha256Claim,
   slotKey,
   vniClaim,
-  type BucketName,
+  type BucketsOf,
 } from './index-keys.ts';
 import type { Kind, NamedKind, ObjectOf } from './objects.ts';
 import type { StoreState } from './state.ts';
@@ -21,7 +21,11 @@ export abstract class ReadQueries implements ReadTx {
   abstract list<K extends Kind>(kind: K): ObjectOf[K][];
   abstract count(kind: Kind): number;
   abstract countAddresses(networkId: string): number;
-  protected abstract tasksIn(bucket: BucketName, key: string): Task[];
+  protected abstract objectsIn<K extends keyof BucketsOf>(
+    kind: K,
+    bucket: BucketsOf[K],
+    key: string,
+  ): ObjectOf[K][];
   protected abstract ownerOf(claim: string): Owner | undefined;
 
   byName<K extends NamedKind>(kind: K, name: string): ObjectOf[K] | undefined {
@@ -52,15 +56,27 @@ export abstract class ReadQueries implements ReadTx {
   }
 
   tasksByService(serviceId: string): Task[] {
-    return this.tasksIn('service', serviceId);
+    return this.objectsIn('task', 'service', serviceId);
   }
 
   tasksByNode(nodeId: string): Task[] {
-    return this.tasksIn('node', nodeId);
+    return this.objectsIn('task', 'node', nodeId);
   }
 
   tasksBySlot(serviceId: string, slot: number): Task[] {
-    return this.tasksIn('slot', slotKey(serviceId, slot));
+    return this.objectsIn('task', 'slot', slotKey(serviceId, slot));
+  }
+
+  servicesByHostPort(protocol: string, port: number): Service[] {
+    return this.objectsIn('service', 'hostPort', portClaim(protocol, port));
+  }
+
+  servicesByDomain(host: string): Service[] {
+    return this.objectsIn('service', 'domain', host);
+  }
+
+  stoppedServices(stack: string): Service[] {
+    return this.objectsIn('service', 'stoppedStack', stack);
   }
 
   ingressNetwork(): ObjectOf['network'] | undefined {
@@ -120,15 +136,16 @@ export class StateView extends ReadQueries {
     return this.#state.addressCounts.get(networkId) ?? 0;
   }
 
-  protected tasksIn(bucket: BucketName, key: string): Task[] {
-    const tasks: Task[] = [];
+  protected objectsIn<K extends keyof BucketsOf>(kind: K, bucket: BucketsOf[K], key: string): ObjectOf[K][] {
+    const table = this.#state.tables[kind];
+    const objects: ObjectOf[K][] = [];
     for (const id of this.#state.buckets[bucket].get(key)) {
-      const task = this.#state.tables.task.get(id);
-      if (task !== undefined) {
-        tasks.push(task);
+      const object = table.get(id);
+      if (object !== undefined) {
+        objects.push(object);
       }
     }
-    return tasks;
+    return objects;
   }
 
   protected ownerOf(claim: string): Owner | undefined {

@@ -57,7 +57,14 @@ export class Buckets {
 export type BucketTable = Readonly<Record<BucketName, Buckets>>;
 
 export function newBucketTable(): BucketTable {
-  return { service: new Buckets(), node: new Buckets(), slot: new Buckets() };
+  return {
+    service: new Buckets(),
+    node: new Buckets(),
+    slot: new Buckets(),
+    hostPort: new Buckets(),
+    domain: new Buckets(),
+    stoppedStack: new Buckets(),
+  };
 }
 
 export type ObjectTables = { readonly [K in Kind]: Map<string, ObjectOf[K]> };

@@ -1,17 +1,17 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import type { Task } from '@skep/model';
+import { STACK_LABEL, type Service, type Task } from '@skep/model';
 
 import { encodeEntry } from './entry.ts';
 import { toEntry } from './plan.ts';
 import { Store } from './store.ts';
 import { aService, aTask } from './testing/objects.ts';
-import type { WriteTx } from './tx.ts';
+import type { ReadTx, WriteTx } from './tx.ts';
 
 /** A random change. It draws from few IDs, so that conflicts are common. */
 const Step = fc.record({
-  what: fc.constantFrom('service', 'task', 'status', 'assign', 'network', 'remove', 'label'),
+  what: fc.constantFrom('service', 'task', 'status', 'assign', 'network', 'remove', 'label', 'publish'),
   a: fc.integer({ min: 0, max: 5 }),
   b: fc.integer({ min: 0, max: 5 }),
   isLate: fc.boolean(),
@@ -45,10 +45,43 @@ function change(tx: WriteTx, { what, a, b }: Step): void {
     case 'remove':
       tx.remove(b < 3 ? 'task' : 'service', `${b < 3 ? 't' : 's'}${String(a)}`);
       break;
+    case 'publish':
+      publish(tx, service, b);
+      break;
     case 'label':
       if (service !== undefined) {
         tx.update('service', { ...service, jobIteration: b });
       }
+  }
+}
+
+/** Sets all fields by which services are indexed. */
+function publish(tx: WriteTx, service: Service | undefined, key: number): void {
+  const { id, spec } = service ?? tx.create('service', aService(`s${String(key)}`));
+  const labels = { [STACK_LABEL]: String(key), 'skep.domain': `d${String(key)}.test` };
+  const port = { protocol: 'tcp', targetPort: 80, publishedPort: 8000 + key, publishMode: 'host' } as const;
+  tx.patch('service', id, {
+    spec: { ...spec, labels, endpoint: { ports: [port] } },
+    stopped: key % 2 === 0 ? { by: 'ann', sinceMs: 0 } : undefined,
+    pendingDelete: key === 4 ? true : undefined,
+  });
+  assertServiceIndexesMatch(tx);
+}
+
+function assertServiceIndexesMatch(tx: ReadTx): void {
+  const ids = (found: readonly Service[]): string[] => found.map(({ id }) => id).sort();
+  for (let key = 0; key <= 5; key += 1) {
+    const services = tx
+      .list('service')
+      .filter(
+        ({ spec, pendingDelete }) => pendingDelete !== true && spec.labels?.[STACK_LABEL] === String(key),
+      );
+    const found = [
+      tx.servicesByHostPort('tcp', 8000 + key),
+      tx.servicesByDomain(`d${String(key)}.test`),
+      tx.stoppedServices(String(key)),
+    ];
+    expect(found.map(ids)).toEqual([services, services, key % 2 === 0 ? services : []].map(ids));
   }
 }
 
@@ -81,6 +114,7 @@ function run(steps: readonly Step[], stores: readonly Store[], hook: (index: num
 /** Recomputes the indexes and claims from the objects and compares them. */
 function assertIndexesMatch(store: Store): void {
   const view = store.view();
+  assertServiceIndexesMatch(view);
   const tasks = view.list('task');
   const idsWhere = (test: (task: Task) => boolean): string[] =>
     tasks
@@ -95,7 +129,9 @@ function assertIndexesMatch(store: Store): void {
     expect(ids(view.tasksBySlot(serviceId, i))).toEqual(
       idsWhere((task) => task.serviceId === serviceId && task.slot === i),
     );
-    const named = view.list('service').filter((service) => service.spec.name === `name-${serviceId}`);
+    const named = view
+      .list('service')
+      .filter(({ spec, pendingDelete }) => pendingDelete !== true && spec.name === `name-${serviceId}`);
     expect(named.length).toBeLessThanOrEqual(1);
     expect(view.byName('service', `name-${serviceId}`)?.id).toBe(named[0]?.id);
     const holders = tasks.filter(

@@ -1,4 +1,4 @@
-import type { Cluster, HistoryRecord, Task, TaskStatus } from '@skep/model';
+import type { Cluster, HistoryRecord, Service, Task, TaskStatus } from '@skep/model';
 
 import type { Kind, NamedKind, ObjectOf } from './objects.ts';
 
@@ -30,6 +30,12 @@ export interface ReadTx {
   /** Returns the tasks assigned to a node. An empty ID returns the unassigned tasks, including terminated ones. */
   tasksByNode(nodeId: string): Task[];
   tasksBySlot(serviceId: string, slot: number): Task[];
+  /** Returns the services that publish a port in host mode, except those that are pending deletion. */
+  servicesByHostPort(protocol: string, port: number): Service[];
+  /** Returns the services with a route or redirect for exactly this host, except those that are pending deletion. */
+  servicesByDomain(host: string): Service[];
+  /** Returns the stopped services of a stack, except those that are pending deletion. */
+  stoppedServices(stack: string): Service[];
   apiTokenBySha256(sha256: string): ObjectOf['apiToken'] | undefined;
   sessionBySha256(sha256: string): ObjectOf['session'] | undefined;
   /** Returns the live task, service or attachment that holds an address, given without prefix length. */

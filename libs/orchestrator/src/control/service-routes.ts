@@ -13,6 +13,7 @@ import {
   type DomainClaim,
   type ProxySettings,
   type Route,
+  type Service,
   type ServiceSpec,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
@@ -94,17 +95,24 @@ function assertProxyPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | und
   if (ownPort !== undefined && (hasRoutes || routeOwnersOf(tx).some(({ id }) => id !== ownId))) {
     throw proxyPortConflict('endpoint.ports', spec.name, ownPort);
   }
-  for (const other of hasRoutes ? tx.list('service') : []) {
+  for (const other of hasRoutes ? servicesOnProxyPorts(tx, settings) : []) {
     const port = proxyPortPublishedBy(other.spec, settings);
-    if (port !== undefined && other.id !== ownId && other.pendingDelete !== true) {
+    if (port !== undefined && other.id !== ownId) {
       throw proxyPortConflict('labels', other.spec.name, port);
     }
   }
 }
 
+function servicesOnProxyPorts(tx: ReadTx, { httpPort, httpsPort }: ProxySettings): Service[] {
+  return [httpPort, httpsPort].flatMap((port) => {
+    const holder = tx.get('service', tx.ownerOfIngressPort('tcp', port)?.id ?? '');
+    return [...(holder === undefined ? [] : [holder]), ...tx.servicesByHostPort('tcp', port)];
+  });
+}
+
 export interface DomainCheck {
   readonly ownId?: string | undefined;
-  /** Skips the services of the same stack, between which a deploy may move a domain. It checks them at its end. */
+  /** Skips the limit and the services of the same stack, between which a deploy may move a domain. It checks both at its end. */
   readonly isStackDeploy?: boolean | undefined;
 }
 
@@ -120,11 +128,8 @@ export function assertDomainsFree(
   }
   const isSibling = ({ service }: StoredRouteOwner): boolean =>
     isStackDeploy === true && service !== undefined && stackOf(service.spec) === stackOf(spec);
-  const others = routeOwnersOf(tx).filter((owner) => owner.id !== ownId && !isSibling(owner));
-  const hosts = new Set(routes.flatMap(claimedDomainsOf).map(({ host }) => host));
-  const rivals = others.filter((owner) =>
-    owner.routes.some((route) => claimedDomainsOf(route).some(({ host }) => hosts.has(host))),
-  );
+  const sharing = new Set(routes.flatMap(claimedDomainsOf).flatMap(({ host }) => tx.servicesByDomain(host)));
+  const rivals = routeOwnersOf(tx, [...sharing]).filter((owner) => owner.id !== ownId && !isSibling(owner));
   // Only new domains are checked, so that a conflict from a race does not block other updates.
   const current = tx.get('service', ownId ?? '');
   const held = domainsOf(current === undefined ? [] : routesOf(current.spec));
@@ -135,7 +140,9 @@ export function assertDomainsFree(
   if (conflict !== undefined) {
     throw domainConflict(conflict);
   }
-  assertDomainCount([...others, own]);
+  if (isStackDeploy !== true) {
+    assertDomainCount([...routeOwnersOf(tx).filter(({ id }) => id !== ownId), own]);
+  }
 }
 
 /** Rejects a stack in which two services have the same domain. */

@@ -186,12 +186,7 @@ function assertMeshLabels(spec: ServiceSpec): void {
 
 /** An ingress port conflicts with any use of that port by another service. Services may share a host-mode port. */
 function assertPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
-  const ports = spec.endpoint?.ports ?? [];
-  if (!ports.some(hasStaticPort)) {
-    return;
-  }
-  const others = tx.list('service').filter(({ id, pendingDelete }) => id !== ownId && pendingDelete !== true);
-  ports.forEach((port, index) => {
+  spec.endpoint?.ports?.forEach((port, index) => {
     if (!hasStaticPort(port)) {
       return;
     }
@@ -201,18 +196,13 @@ function assertPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | undefine
       throw portConflictError(port, index, { service: holder, use: 'an ingress' });
     }
     const hostUser =
-      port.publishMode === 'host' ? undefined : others.find((other) => usesHostPort(other, port));
+      port.publishMode === 'host'
+        ? undefined
+        : tx.servicesByHostPort(port.protocol, port.publishedPort ?? 0).find(({ id }) => id !== ownId);
     if (hostUser !== undefined) {
       throw portConflictError(port, index, { service: hostUser, use: 'a host-published' });
     }
   });
-}
-
-function usesHostPort(service: Service, port: PortConfig): boolean {
-  return (service.spec.endpoint?.ports ?? []).some(
-    ({ publishMode, protocol, publishedPort }) =>
-      publishMode === 'host' && protocol === port.protocol && publishedPort === port.publishedPort,
-  );
 }
 
 function portConflictError(

@@ -25,8 +25,6 @@ export function assertStaysInStack(service: Service, spec: ServiceSpec): void {
 /** Returns the field `stopped` of a new service, which is stopped if its stack is. */
 export function stoppedField(tx: ReadTx, spec: ServiceSpec): Pick<Service, 'stopped'> {
   const stack = stackOf(spec);
-  const sibling = (stack === undefined ? [] : tx.list('service')).find(
-    (other) => other.stopped !== undefined && other.pendingDelete !== true && stackOf(other.spec) === stack,
-  );
+  const [sibling] = stack === undefined ? [] : tx.stoppedServices(stack);
   return sibling === undefined ? {} : { stopped: sibling.stopped };
 }

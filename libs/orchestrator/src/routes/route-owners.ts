@@ -13,13 +13,15 @@ export interface StoredRouteOwner extends RouteOwner {
   readonly service?: Service;
 }
 
-/** Returns the services that have routes, and the console if it has a domain. */
-export function routeOwnersOf(tx: Pick<ReadTx, 'cluster' | 'list'>): StoredRouteOwner[] {
+/** Returns those of `services` that have routes, and the console if it has a domain. */
+export function routeOwnersOf(
+  tx: Pick<ReadTx, 'cluster' | 'list'>,
+  services: readonly Service[] = tx.list('service'),
+): StoredRouteOwner[] {
   const consoleRoute = consoleRouteOf(proxySettingsOf(tx.cluster()));
   return [
     ...(consoleRoute === undefined ? [] : [{ id: CONSOLE_ROUTE_ID, createdAtMs: 0, routes: [consoleRoute] }]),
-    ...tx
-      .list('service')
+    ...services
       .filter(({ spec, pendingDelete }) => pendingDelete !== true && routesOf(spec).length > 0)
       .map((service) => ({
         id: service.id,

@@ -133,8 +133,15 @@ export function stampFileDigests(tx: WriteTx, specs: readonly ServiceSpec[], lim
 
 const digestIn = ({ labels }: ServiceSpec): string | undefined => labels?.[FILE_DIGEST_LABEL];
 
+/** A deploy needs the digest of each spec up to three times. */
+const fileDigests = new WeakMap<ServiceSpec, string>();
+
 /** The spec still references secrets and configs by name, so new data does not change the digest. */
-const fileDigest = (spec: ServiceSpec): string => digestOf(canonicalSpec(spec));
+function fileDigest(spec: ServiceSpec): string {
+  const digest = fileDigests.get(spec) ?? digestOf(canonicalSpec(spec));
+  fileDigests.set(spec, digest);
+  return digest;
+}
 
 const digestOf = (spec: ServiceSpec): string =>
   sha256Hex(encodeCbor(withoutDigest(spec))).slice(0, DIGEST_LENGTH);
