@@ -1,18 +1,19 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 
 import { STACK_SOURCE_BYTES_MAX } from '@skep/contract';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
 
+const manager = new FakeCluster().first;
 let server: TestApiServer;
 let deployer: Record<string, string>;
 let viewer: Record<string, string>;
 
 beforeAll(async () => {
-  server = await TestApiServer.start(new FakeCluster().first);
+  server = await TestApiServer.start(manager);
   deployer = await server.bearer('deployer');
   viewer = await server.bearer('viewer');
 });
@@ -69,3 +70,33 @@ test('ten concurrent expensive plans do not block other requests', async () => {
   expect(served).toBeGreaterThan(100);
   expect(delay.max / 1e6).toBeLessThan(2000);
 }, 60_000);
+
+test.each(['planStack', 'deployStack'] as const)(
+  '%s requests that become ready together run in separate iterations of the event loop',
+  async (operation) => {
+    const stacks = ['one', 'two', 'three'];
+    const images = Promise.withResolvers<undefined>();
+    const settle = vi.spyOn(manager.images, 'settle').mockReturnValue(images.promise);
+    const iterations: number[] = [];
+    let iteration = 0;
+    let counter = setImmediate(function count() {
+      iteration += 1;
+      counter = setImmediate(count);
+    });
+    // Each transaction resolves its one image.
+    vi.spyOn(manager.images, 'pinned').mockImplementation((_tx, image) => {
+      iterations.push(iteration);
+      return image;
+    });
+    onTestFinished(() => {
+      clearImmediate(counter);
+      vi.restoreAllMocks();
+    });
+    const body = { source: 'services: {web: {image: a}}' };
+    const responses = stacks.map((stack) => server.local().call(operation, { params: { stack }, body }));
+    await expect.poll(() => settle.mock.calls.length).toBe(stacks.length);
+    images.resolve(undefined);
+    await Promise.all(responses);
+    expect(new Set(iterations).size).toBe(stacks.length);
+  },
+);

@@ -1,3 +1,5 @@
+import { setImmediate } from 'node:timers/promises';
+
 import { Inject, Module } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
 import {
@@ -8,6 +10,7 @@ import {
   type StackAuthorizer,
   type StackPorts,
 } from '@skep/controlplane/stacks';
+import { Mutex } from '@skep/io/concurrency';
 
 import { authorize } from '../access/authorization.ts';
 import { hostFindings, enforceHostPermissions } from '../access/host-permissions.ts';
@@ -39,7 +42,9 @@ const authorizer: StackAuthorizer<Caller> = {
 
 function stackPorts(...[controlPlane, { ports }, compose, history, images, writer]: Dependencies): Ports {
   const appliedRev = (): number => controlPlane.appliedRev();
-  return { ...ports, appliedRev, compose, history, images, writer, authorizer };
+  const waiting = new Mutex();
+  const yieldToEventLoop = (): Promise<void> => waiting.run(() => setImmediate());
+  return { ...ports, appliedRev, yieldToEventLoop, compose, history, images, writer, authorizer };
 }
 
 /** Connects the planners of the control plane to authorization, the audit log and the history. */

@@ -95,6 +95,7 @@ export class StackDeployer<C extends Requester> {
     try {
       const built = [...stack.builtNames.values()];
       const imageProblems = await this.#ports.images.review(stack.services, caller, built);
+      await this.#ports.yieldToEventLoop();
       const { value, ...review } = await dryRunWithReview(
         this.#ports,
         caller,
@@ -148,6 +149,7 @@ export class StackDeployer<C extends Requester> {
     const baseRev = this.#ports.appliedRev();
     const packed = await this.sources.pack(stack);
     await this.#ports.images.settle(stack.services, caller);
+    await this.#ports.yieldToEventLoop();
     const allWarnings =
       follow === undefined
         ? [...warnings, ...this.#stopWarnings(name), ...this.#gitWarnings(name)]

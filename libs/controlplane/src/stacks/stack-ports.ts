@@ -51,6 +51,11 @@ interface ImageResolver<C> {
 export interface StackPorts<C> extends ChangesState {
   readonly newId: () => string;
   appliedRev(): number;
+  /**
+   * Resumes one caller per iteration of the event loop. The transaction of a large stack is long, and several in a row
+   * would block other requests and heartbeats.
+   */
+  yieldToEventLoop(): Promise<void>;
   readonly compose: Pick<ComposeReader, 'read' | 'clean' | 'export'>;
   readonly history: { stackSource(stackId: string, revision: number): Promise<StackSourceView> };
   readonly authorizer: StackAuthorizer<C>;

@@ -12,6 +12,7 @@ export function stackPorts(
   return {
     ...state,
     appliedRev: () => state.view((tx) => tx.logIndex),
+    yieldToEventLoop: () => Promise.resolve(),
     compose: {
       read: (text, kept) => wait().then(() => parseCompose(text, kept)),
       clean: unused,
