@@ -90,6 +90,33 @@ test('a full disk frees the spooled output that exceeds the size limit, and coun
   expect(dropped).toBeGreaterThan(1000);
 });
 
+test.each([false, true])('the stored log marks dropped lines once (engine restart: %s)', async (restarts) => {
+  const count = 1500;
+  const lines = Array.from({ length: count }, (_, index) => record(String(index).padEnd(8000)));
+  appendFileSync(at('spool'), lines.join(''));
+  // Its limit drops the backlog, but does not rotate the file.
+  const store = new LogStore({ path: at('log'), format: 'json', limits: undefined }, origin, undefined);
+  open('store', Object.assign(store, { capacityBytes: MIB }));
+  symlinkSync('/dev/full', at('log'));
+  await checkUntil(() => log.spool.size - log.spool.position('store').offset <= 8 * MIB);
+  const notice = `skep: at least ${String(dropped)} log lines were dropped here, because the node could not store the output in time\n`;
+  if (restarts) {
+    await log.close();
+    openStore();
+  }
+  rmSync(at('log'));
+  await checkUntil(() => log.spool.isConsumedBy('store'));
+  const entries = readFileSync(at('log'), 'utf8')
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line) as { log: string; stream: string });
+  expect(entries.filter(({ stream }) => stream === 'stderr')).toMatchObject([{ log: notice }]);
+  const gap = entries.findIndex(({ stream }) => stream === 'stderr');
+  expect(Number(entries[gap + 1]?.log)).toBe(gap + dropped);
+  expect(entries).toHaveLength(count - dropped + 1);
+  expect(log.spool.position('store').dropped).toBeUndefined();
+});
+
 test('a full disk drops no spooled output of an unlimited log', async () => {
   output(1500);
   openStore();

@@ -38,6 +38,8 @@ const Position = z.object({
   open: z.array(OpenLine),
   /** The number of messages after that offset that the consumer has already written. */
   written: z.int().min(0).optional(),
+  /** The number of lines that were dropped before that offset, and that the log does not mark yet. */
+  dropped: z.int().min(1).optional(),
   /** The log file and its size after those messages. What follows in the file will be written again. */
   file: z.object({ inode: z.number(), bytes: z.int() }).optional(),
 });
@@ -86,10 +88,10 @@ export class LogSpool {
         this.#save();
       }
     }
-    const { offset, open } = this.position('store');
+    const { offset, open, dropped } = this.position('store');
     // If a full disk has prevented a save, the stored log has the only copy of the output after the cursor.
     if (offset < this.size ? this.#isFreed(offset) : open.length === 0) {
-      this.#cursor.store &&= { offset, open };
+      this.#cursor.store &&= { offset, open, dropped };
     }
   }
 

@@ -18,6 +18,7 @@ export class LogStore implements LogSink {
   readonly batchBytes: number;
   readonly capacityBytes: number | undefined;
   readonly backoff = { baseMs: 250, maxMs: 2000 };
+  readonly marksDroppedLines = true;
   file: Position['file'];
   readonly #log: StoredLog;
   /** The JSON between the stream and the time of an entry. */

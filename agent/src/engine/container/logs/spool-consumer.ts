@@ -18,6 +18,8 @@ export interface LogSink {
   readonly backoff: BackoffPolicy;
   /** How much the sink keeps before it deletes the oldest messages, if it has a limit. */
   readonly capacityBytes?: number | undefined;
+  /** Whether the sink gets a notice in place of dropped lines. */
+  readonly marksDroppedLines?: boolean;
   /** The log file and its size after the last complete batch or checkpoint. */
   readonly file?: Position['file'];
   enqueue(messages: readonly LogMessage[]): void;
@@ -61,11 +63,14 @@ export class SpoolConsumer {
   #repeatableMessages = 0;
   /** The persisted position is beyond the batch that the sink holds, so a successor will not repeat it. */
   #isBatchSkipped = false;
+  /** The dropped lines for which the sink has not got a notice. */
+  #unmarkedLines: number;
 
   constructor(options: ConsumerOptions) {
     this.#options = options;
     this.#committed = options.position;
     this.#offset = options.position.offset;
+    this.#unmarkedLines = options.position.dropped ?? 0;
     this.#splitter = new MessageSplitter(options.position.open, options.closesLinesAtExit);
   }
 
@@ -106,7 +111,7 @@ export class SpoolConsumer {
   /** Drops the oldest unread output, until at most `keptBytes` remain. */
   skip(keptBytes: number): Promise<void> {
     return this.#reading.run(async () => {
-      const { spool, onDropped } = this.#options;
+      const { spool, sink, onDropped } = this.#options;
       const target = spool.size - keptBytes;
       while (this.#offset < target) {
         const text = await spool.read(this.#offset, SKIP_CHUNK_BYTES);
@@ -116,7 +121,9 @@ export class SpoolConsumer {
         }
         this.#offset += skipped.bytes;
         this.#isBatchSkipped = this.hasBatch;
-        onDropped(skipped.lines + this.#splitter.reset());
+        const lines = skipped.lines + this.#splitter.reset();
+        this.#unmarkedLines += sink.marksDroppedLines === true ? lines : 0;
+        onDropped(lines);
         this.#commit();
       }
     });
@@ -183,6 +190,7 @@ export class SpoolConsumer {
     const length = isDamaged ? text.length : complete;
     const hadOpenLines = this.#splitter.openLines().length > 0;
     const messages = this.#splitter.add(length > complete ? `${text}\n` : text);
+    this.#markDroppedLines(messages);
     messages.splice(0, this.#committed.written ?? 0);
     this.#repeatableMessages = messages.length;
     this.#offset += length;
@@ -198,9 +206,22 @@ export class SpoolConsumer {
     }
   }
 
+  /** Prepends the notice. Its count is a minimum, because a restart also loses the batch that the sink held. */
+  #markDroppedLines(messages: LogMessage[]): void {
+    const [next] = messages;
+    if (this.#unmarkedLines > 0 && next !== undefined) {
+      const lines =
+        this.#unmarkedLines === 1 ? '1 log line was' : `${String(this.#unmarkedLines)} log lines were`;
+      const bytes = `skep: at least ${lines} dropped here, because the node could not store the output in time`;
+      messages.unshift({ stream: 'stderr', time: next.time, bytes });
+      this.#unmarkedLines = 0;
+    }
+  }
+
   #commit(): void {
     const { file } = this.#options.sink;
-    this.#committed = { offset: this.#offset, open: this.#splitter.openLines(), file };
+    const dropped = this.#unmarkedLines > 0 ? this.#unmarkedLines : undefined;
+    this.#committed = { offset: this.#offset, open: this.#splitter.openLines(), dropped, file };
     this.#options.commit(this.#committed);
   }
 
