@@ -36,11 +36,13 @@ export async function waitForWithdrawal(
   }
   const { assignments, timers } = ports;
   const proxyPorts = assignments.routes.get(task.serviceId)?.routes.map(({ port }) => port) ?? [];
-  const read = await activityReader(ports, containerId, proxyPorts.length > 0);
-  let before = hasReplacement(task, assignments) ? await read() : undefined;
+  const read = hasReplacement(task, assignments)
+    ? await activityReader(ports, containerId, proxyPorts.length > 0)
+    : undefined;
+  let before = await read?.();
   for (let period = 0; period < PERIODS_MAX; period += 1) {
     await Promise.all([sleep(QUIET_MS, { timers }), ports.proxyReady]);
-    const now = before && (await read());
+    const now = before && (await read?.());
     if (before === undefined || now === undefined || !hasTraffic(before, now, proxyPorts, assignments)) {
       return;
     }
