@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 import { pino, type Logger } from 'pino';
 
+import { startMemoryTrimming } from '@skep/io/memory-trimming';
 import { trustSystemCas } from '@skep/io/system-cas';
 import { DELAY_MAX_MS, processTimers } from '@skep/io/timers';
 import { INVARIANT_EXIT_CODE, SwarmError, errorMessage, isJournal, journalLine, logFile } from '@skep/kernel';
@@ -21,7 +22,7 @@ import { formatUsage } from './config/help.ts';
 import { hidePasswordsInCommandLine } from './config/hide-passwords.ts';
 import { findMissingOnHost, withInstalledPaths } from './config/installed.ts';
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
-import { releaseMemoryWhenIdle, processMemory } from './supervise/heap/idle-memory.ts';
+import { limitFreeMemory } from './process/native-memory.ts';
 import { readPidFile, recordProcess, writePidFile } from './supervise/host/process-record.ts';
 import { takeHostService } from './supervise/systemd/host-service.ts';
 import { isHostShuttingDown } from './supervise/systemd/host-shutdown.ts';
@@ -100,7 +101,8 @@ async function run(config: AgentConfig): Promise<void> {
     process.exit(INVARIANT_EXIT_CODE);
   });
   trustSystemCas();
-  releaseMemoryWhenIdle(processMemory(processTimers));
+  limitFreeMemory();
+  void startMemoryTrimming(processTimers, log);
   const host = takeHostService(process.env, process.pid);
   // processTimers do not keep the process alive, and no socket is open early in startup or late in shutdown.
   setInterval(() => undefined, DELAY_MAX_MS);

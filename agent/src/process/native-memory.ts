@@ -1,11 +1,8 @@
-import { readFileSync } from 'node:fs';
-
-import { mallocTrim, mallopt } from '@skep/io/libc/memory';
+import { mallopt } from '@skep/io/libc/memory';
 
 const M_TRIM_THRESHOLD = -1;
 const M_MMAP_THRESHOLD = -3;
 const FREE_BYTES_MAX = 1024 * 1024;
-const PAGE_BYTES = 4096;
 
 /**
  * Fixes malloc's thresholds. Otherwise glibc raises them to the largest block ever freed, here a script's source, and
@@ -14,15 +11,4 @@ const PAGE_BYTES = 4096;
 export function limitFreeMemory(): void {
   mallopt(M_MMAP_THRESHOLD, FREE_BYTES_MAX);
   mallopt(M_TRIM_THRESHOLD, FREE_BYTES_MAX);
-}
-
-/** Returns free heap pages to the system. */
-export function trimFreeMemory(): void {
-  mallocTrim(0);
-}
-
-/** Returns this process's resident memory that is not file-backed. */
-export function anonymousMemoryBytes(): number {
-  const [, resident, shared] = readFileSync('/proc/self/statm', 'latin1').split(' ');
-  return (Number(resident) - Number(shared)) * PAGE_BYTES;
 }

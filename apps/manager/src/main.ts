@@ -7,6 +7,7 @@ import { join } from 'node:path';
 
 import { createControlPlane, type ControlPlane, type ControlPlaneOptions } from '@skep/controlplane';
 import { unpackTexts } from '@skep/controlplane/stacks';
+import { startMemoryTrimming } from '@skep/io/memory-trimming';
 import { trustSystemCas } from '@skep/io/system-cas';
 import { processTimers, systemClock } from '@skep/io/timers';
 import { INVARIANT_EXIT_CODE, defined, errorMessage } from '@skep/kernel';
@@ -19,7 +20,6 @@ import { Database } from './history/database.ts';
 import { historyEncryptionOf } from './history/encryption-policy.ts';
 import { Projector } from './history/projector.ts';
 import { RestoredHistory } from './history/restored-history.ts';
-import { startMemoryTrimming } from './memory-trimming.ts';
 import { StartupServer } from './startup-server.ts';
 
 /** The process exits after this time even if the shutdown is incomplete. */

@@ -3,7 +3,7 @@
  * 2 MB it collects four times as often and spends twice as long in GC.
  */
 export const SEMI_SPACE_FLAG = '--max-semi-space-size=8';
-/** Required by {@link releaseMemoryWhenIdle}. */
+/** Lets `@skep/io/buffer-gc` free streamed buffers without creating a second V8 context. */
 export const EXPOSE_GC_FLAG = '--expose-gc';
 
 /**

@@ -483,6 +483,7 @@ export class Dispatcher {
     const isRestarting = (nodeId: string): boolean => this.#ports.view((tx) => isInstalling(tx, nodeId));
     const graceMs = this.#ports.view(gracePeriodMs);
     for (const silent of this.#liveness.takeSilent(clock.monotonicMs(), { own, isRestarting, graceMs })) {
+      this.#ports.log.warn({ nodeId: silent.nodeId }, 'node heartbeat timed out');
       this.#end(this.#sessions.get(silent.nodeId), 'heartbeat timed out');
       void markDown(this.#ports, silent, 'heartbeat failure');
     }

@@ -1,7 +1,5 @@
 import { setFlagsFromString } from 'node:v8';
 
-import type { Logger } from 'pino';
-
 import { errorMessage, every, type Timers } from '@skep/kernel';
 
 /** V8 checks every 8 s whether it may collect, and the collection takes 1 s more. */
@@ -10,6 +8,10 @@ const CHECK_INTERVAL_MS = 10_000;
 const BUSY_SHARE_MIN = 0.05;
 /** Ten minutes: garbage accumulates slowly in an idle process. */
 const IDLE_CHECKS_MAX = 60;
+
+interface DebugLog {
+  debug(fields: object, message: string): void;
+}
 
 export interface MemoryPorts {
   readonly timers: Timers;
@@ -49,7 +51,7 @@ export function releaseMemoryWhenIdle(ports: MemoryPorts): () => void {
 }
 
 /** Runs {@link releaseMemoryWhenIdle} for this process, including its threads. */
-export async function startMemoryTrimming(timers: Timers, logger: Pick<Logger, 'debug'>): Promise<void> {
+export async function startMemoryTrimming(timers: Timers, logger: DebugLog): Promise<void> {
   let last = performance.eventLoopUtilization();
   const trim = await loadTrim(logger);
   releaseMemoryWhenIdle({
@@ -61,8 +63,8 @@ export async function startMemoryTrimming(timers: Timers, logger: Pick<Logger, '
       return utilization;
     },
     collect: (isEnabled) => {
-      // Unlike `gc()`, this collects in steps of a few milliseconds for any heap size. V8 rereads the flag each time.
-      // Leaving it on would double the CPU time of a busy manager.
+      // This collects incrementally. On a saturated host, `gc()` pauses for seconds, and the node would miss its heartbeats.
+      // V8 rereads the flag each time. Leaving it on would double the CPU time of a busy manager.
       setFlagsFromString(isEnabled ? '--memory-saver-mode' : '--no-memory-saver-mode');
     },
     trim,
@@ -70,9 +72,9 @@ export async function startMemoryTrimming(timers: Timers, logger: Pick<Logger, '
 }
 
 /** Loads malloc_trim. Otherwise glibc releases only the top of its heap, which a small allocation usually pins. */
-async function loadTrim(logger: Pick<Logger, 'debug'>): Promise<() => void> {
+async function loadTrim(logger: DebugLog): Promise<() => void> {
   try {
-    const { mallocTrim } = await import('@skep/io/libc/memory');
+    const { mallocTrim } = await import('./libc/memory.ts');
     return () => {
       // Takes a few milliseconds, off the event loop.
       mallocTrim.async(0, () => undefined);
