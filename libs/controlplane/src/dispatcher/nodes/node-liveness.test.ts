@@ -69,6 +69,19 @@ describe('NodeLiveness', () => {
     expect(sweep(liveness, 22_200, 90_000, { own: 'own' })).toEqual({ own: 80_200, n2: 80_200 });
   });
 
+  test('gives the other nodes a grace period when the first one returns from a general silence', () => {
+    const liveness = new NodeLiveness();
+    const options = { own: 'own', graceMs: 3_000 };
+    ['own', 'slow', 'dead'].forEach((nodeId) => liveness.track(nodeId, 0, 3_000));
+    expect(sweep(liveness, 0, 10_000, options)).toEqual({});
+    liveness.heartbeat('own', 10_000);
+    expect(sweep(liveness, 10_200, 11_000, options)).toEqual({});
+    liveness.heartbeat('slow', 11_000);
+    expect(sweep(liveness, 11_200, 12_000, options)).toEqual({});
+    liveness.heartbeat('own', 12_000);
+    expect(sweep(liveness, 12_200, 13_400, options)).toEqual({ dead: 13_200 });
+  });
+
   test('applies a longer heartbeat period to existing sessions', () => {
     const liveness = new NodeLiveness();
     liveness.track('n1', 0, 3_000);

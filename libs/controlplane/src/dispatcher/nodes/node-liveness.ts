@@ -46,12 +46,13 @@ interface SweepOptions {
  * - This process was stalled, so heartbeats are still waiting to be read.
  * - A new leader is busy registering many nodes.
  * - All nodes are silent, including the local agent. Then this host is overloaded, and no node could take over tasks
- * anyway.
+ * anyway. They return one by one, so this lasts for one more grace period.
  */
 export class NodeLiveness {
   readonly #nodes = new Map<string, TrackedNode>();
   #lastSweepMs: number | undefined;
   #awaitEndMs = 0;
+  #allSilentAtMs = -Infinity;
 
   /** Starts or renews tracking of a node, for the session with this epoch. */
   track(nodeId: string, nowMs: number, graceMs: number, epoch?: number): void {
@@ -112,6 +113,7 @@ export class NodeLiveness {
   clear(): void {
     this.#nodes.clear();
     this.#lastSweepMs = undefined;
+    this.#allSilentAtMs = -Infinity;
   }
 
   /** Returns the nodes whose grace period has expired, and stops tracking them. Call it several times per second. */
@@ -130,7 +132,10 @@ export class NodeLiveness {
     if (late.length === 0) {
       return [];
     }
-    const isOverloaded = own !== undefined && this.#nodes.has(own) && this.#areAllSilent(nowMs);
+    if (own !== undefined && this.#nodes.has(own) && this.#areAllSilent(nowMs)) {
+      this.#allSilentAtMs = nowMs;
+    }
+    const isOverloaded = nowMs - this.#allSilentAtMs <= graceMs;
     const silent = late
       .filter(
         ([nodeId, { lastSeenMs }]) =>
