@@ -185,7 +185,8 @@ test('Prometheus discovers tasks with a read-only certificate', async () => {
 test("an administrator's requests are audited, and a role change or a revocation closes open connections", async () => {
   expect(await ok(`echo hello | docker -c production exec -i ${TASK} cat`)).toBe('hello');
   const shell = start(`docker -c production exec ${TASK} sh -c 'echo ready; sleep 1000'`);
-  const events = start(`${curl('/events')} -i -N`);
+  // With --include, curl would buffer the headers until the first event.
+  const events = start(`${curl('/events')} --dump-header - -N`);
   await vi.waitFor(() => expect([shell.output(), events.output()].join()).toMatch(/ready.*200 OK/s), WAIT);
   await api('PATCH', '/users/remy', { role: 'deployer' });
   await vi.waitFor(() => expect(shell.child.exitCode).not.toBeNull(), WAIT);
