@@ -41,6 +41,11 @@ function escapeRegex(text: string): string {
   return text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 }
 
+/** Whether the pattern uses regular expression syntax. Only such a pattern can block the worker. */
+export function usesRegex({ isRegex, pattern }: LogFilter): boolean {
+  return isRegex && escapeRegex(pattern) !== pattern;
+}
+
 function marksOf(globalRegex: RegExp, text: string): readonly number[] {
   const marks: number[] = [];
   for (const match of text.matchAll(globalRegex)) {

@@ -5,12 +5,12 @@ import { startTransition, useCallback, useEffect, useRef, useState } from 'react
 import type { LogsSelect, LogsTask } from '@skep/contract';
 
 import type { Histogram } from './histogram.ts';
-import { NO_FILTER, type LogFilter } from './matcher.ts';
+import { NO_FILTER, usesRegex, type LogFilter } from './matcher.ts';
 import type { FromWorker, LogRange, StreamError, SourceStatus, ToWorker } from './messages.ts';
 import type { LogLine } from './ring.ts';
 import type { Counts, Cutoff } from './view.ts';
 
-/** If one filter pass takes longer, the worker restarts and matches the pattern literally. */
+/** If a pass with a regular expression takes longer, the worker restarts and matches the pattern literally. */
 const SLOW_PATTERN_MS = 1_500;
 
 export interface LogsState {
@@ -88,12 +88,37 @@ function socketUrl(path: string): string {
   return url.href;
 }
 
+type Update = (change: (old: LogsState) => LogsState, isUrgent: boolean) => void;
+
+/**
+ * Most updates are transitions: urgent ones would keep interrupting a navigation, and a slow device could never leave the
+ * page. Changes in the cluster can postpone a transition for 5 seconds, so the first lines are always urgent.
+ */
+function useLogsState(): readonly [LogsState, Update] {
+  const [state, setState] = useState(INITIAL_STATE);
+  /** Includes pending transitions, so that an urgent update does not show lines without their tasks. */
+  const latest = useRef(INITIAL_STATE);
+  const update = useCallback<Update>((change, isUrgent) => {
+    const old = latest.current;
+    const next = change(old);
+    latest.current = next;
+    if (isUrgent || (old.lines.length === 0 && next.lines.length > 0)) {
+      setState(next);
+    } else {
+      startTransition(() => {
+        setState(next);
+      });
+    }
+  }, []);
+  return [state, update];
+}
+
 /**
  * Streams the logs of `select`. A web worker holds the lines, and this hook returns counters and the visible rows. The
  * selection may change over time. To show unrelated logs, remount the component with a new key.
  */
 export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/stream'): LogsHandle {
-  const [state, setState] = useState(INITIAL_STATE);
+  const [state, update] = useLogsState();
   const worker = useRef<Worker>(undefined);
   const watchdog = useRef<ReturnType<typeof setTimeout>>(undefined);
   const pending = useRef<(text: string) => void>(undefined);
@@ -103,15 +128,19 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
   const restart = useRef<() => void>(() => undefined);
   /** Whether the worker has sent a message. Its start-up time must not count against the pattern. */
   const isUp = useRef(false);
+  /** Whether the worker has received a regular expression, which can also block the filters after it. */
+  const mayBlock = useRef(false);
   const key = JSON.stringify(range);
   const names = JSON.stringify(select);
   /** The current selection, for a worker restart. */
   const selection = useRef(names);
   const resetWatchdog = useCallback(() => {
     clearTimeout(watchdog.current);
-    watchdog.current = setTimeout(() => {
-      restart.current();
-    }, SLOW_PATTERN_MS);
+    if (mayBlock.current) {
+      watchdog.current = setTimeout(() => {
+        restart.current();
+      }, SLOW_PATTERN_MS);
+    }
   }, []);
 
   useEffect(() => {
@@ -129,6 +158,8 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
       const created = new Worker(new URL('./logs.worker.ts', import.meta.url), { type: 'module' });
       worker.current = created;
       isUp.current = false;
+      mayBlock.current = usesRegex(filter.current);
+      let hasNewFilter = false;
       created.onmessage = (event: MessageEvent<FromWorker>) => {
         const message = event.data;
         if (!isUp.current) {
@@ -140,11 +171,11 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
         }
         if (message.t === 'filtered' && message.id === filterId.current) {
           clearTimeout(watchdog.current);
+          hasNewFilter = true;
         }
-        // Urgent updates would keep interrupting a navigation, and a slow device could never leave the page.
-        startTransition(() => {
-          setState((old) => reduce(old, message));
-        });
+        // The user is waiting for the result of a filter.
+        update((old) => reduce(old, message), hasNewFilter && message.t === 'view');
+        hasNewFilter &&= message.t !== 'view';
       };
       const open: ToWorker = {
         t: 'open',
@@ -163,7 +194,7 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
     restart.current = () => {
       worker.current?.terminate();
       filter.current = { ...filter.current, isRegex: false };
-      setState((old) => ({ ...INITIAL_STATE, tasks: old.tasks, isPatternSlow: true }));
+      update((old) => ({ ...INITIAL_STATE, tasks: old.tasks, isPatternSlow: true }), true);
       start();
     };
     start();
@@ -172,23 +203,22 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
       worker.current?.postMessage({ t: 'close' } satisfies ToWorker);
       worker.current?.terminate();
       worker.current = undefined;
-      startTransition(() => {
-        setState(INITIAL_STATE);
-      });
+      update(() => INITIAL_STATE, false);
     };
-  }, [key, path, resetWatchdog]);
+  }, [key, path, resetWatchdog, update]);
 
   const setFilter = useCallback(
     (next: LogFilter) => {
       filter.current = next;
+      mayBlock.current ||= usesRegex(next);
       filterId.current += 1;
-      setState((old) => ({ ...old, isPatternSlow: false }));
+      update((old) => ({ ...old, isPatternSlow: false }), true);
       worker.current?.postMessage({ t: 'filter', id: filterId.current, filter: next } satisfies ToWorker);
       if (isUp.current) {
         resetWatchdog();
       }
     },
-    [resetWatchdog],
+    [resetWatchdog, update],
   );
   const setWindow = useCallback((from: number, to: number) => {
     visible.current = { t: 'window', from, to };

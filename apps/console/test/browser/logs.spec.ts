@@ -172,6 +172,23 @@ test.describe('in a time zone other than UTC', () => {
   });
 });
 
+test('a slow search restarts the view only for a regular expression', async ({ page }) => {
+  await page.addInitScript(`{
+    const { postMessage } = Worker.prototype;
+    Worker.prototype.postMessage = function (message) {
+      setTimeout(() => postMessage.call(this, message), message.t === 'filter' ? 2500 : 0);
+    };
+  }`);
+  await openLive(page, '/logs?services=mailer');
+  const log = page.getByRole('log');
+  await expect(log).toContainText('mailer.2');
+  await page.getByRole('searchbox').fill('refused');
+  await expect(log.locator('mark').first()).toHaveText('refused');
+  await expect(page.getByText('The regular expression timed out')).toBeHidden();
+  await page.getByRole('searchbox').fill('ref.*d');
+  await expect(page.getByText('The regular expression timed out')).toBeVisible();
+});
+
 test('a slow device can leave the page while lines arrive', async ({ context, page }) => {
   await openLive(page, '/logs?services=shop_web');
   const devtools = await context.newCDPSession(page);
