@@ -24,7 +24,8 @@ async function reload(page: Page): Promise<boolean> {
     isGuarded = true;
     void dialog.accept();
   });
-  await page.reload();
+  // `page.reload()` starts in the browser process, which can miss a listener that the page has only just added.
+  await Promise.all([page.waitForEvent('load'), page.evaluate(() => location.reload())]);
   return isGuarded;
 }
 
