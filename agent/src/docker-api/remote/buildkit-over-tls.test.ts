@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { request } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { createServer } from 'node:tls';
 
+import { createHalfOpenTlsServer } from '@skep/io/tls-server';
 import { expect, onTestFinished, test } from 'vitest';
 
 import { DockerApiServer } from '../server.ts';
@@ -18,7 +18,7 @@ test('an upgrade to HTTP/2 over TLS does not crash the process', async () => {
   const pem = execFileSync('openssl', SELF_SIGNED.split(' '), { stdio: 'pipe' });
   const harness = await Harness.start();
   const api = new DockerApiServer(harness.context);
-  const server = createServer({ key: pem, cert: pem, allowHalfOpen: true }, (socket) => {
+  const server = createHalfOpenTlsServer({ key: pem, cert: pem }, (socket) => {
     api.serveRemote(socket, (context, routesOf) => routesOf(context));
   });
   onTestFinished(async () => {

@@ -69,6 +69,8 @@ test('limits the connections of one address, and still accepts other addresses',
   expect(await handshake('127.0.0.2')).toBeDefined();
   idle.pop()?.destroy();
   await vi.waitFor(() => handshake(), WAIT);
+  // The handshake timeout would have closed the others as well.
+  expect(idle.filter((socket) => socket.destroyed)).toHaveLength(0);
 });
 
 test('renews the server certificate every day, and retries a failed renewal', async () => {

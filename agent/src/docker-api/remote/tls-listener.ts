@@ -1,9 +1,10 @@
 import { generateKeyPairSync, hash } from 'node:crypto';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls';
+import type { SecureContextOptions, Server, TLSSocket } from 'node:tls';
 
 import type { DockerServerSettings } from '@skep/contract';
+import { createHalfOpenTlsServer } from '@skep/io/tls-server';
 import { networkOf, plainAddress, type Timers } from '@skep/kernel';
 import type { Logger } from 'pino';
 
@@ -38,13 +39,11 @@ export class TlsListener {
 
   constructor(options: TlsListenerOptions) {
     this.#options = options;
-    this.#server = createServer(
+    this.#server = createHalfOpenTlsServer(
       {
         requestCert: true,
         rejectUnauthorized: true,
         handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
-        // `docker exec -i` closes its side at the end of its input, and still reads the output.
-        allowHalfOpen: true,
         noDelay: true,
         keepAlive: true,
         keepAliveInitialDelay: KEEP_ALIVE_MS,
@@ -53,9 +52,8 @@ export class TlsListener {
     );
     this.#server.maxConnections = CONNECTIONS_MAX;
     this.#server.on('connection', (socket: Socket) => this.#admit(socket));
-    this.#server.on('tlsClientError', (error, socket) => {
+    this.#server.on('tlsClientError', (error) => {
       options.log.debug({ err: error.message }, 'TLS handshake with a Docker client failed');
-      socket.destroy();
     });
     this.#server.on('error', (error: Error) => {
       options.log.debug({ err: error.message }, 'the Docker API listener failed');

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { connect as connectTcp } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
@@ -65,6 +66,11 @@ test.each([
   client.end('GET /_ping HTTP/1.0\r\n\r\n');
   await new Promise((resolve) => client.on('error', resolve).on('close', resolve).resume());
   expect(connections).toBe(before);
+});
+
+test('a connection that ends before its handshake is closed', async () => {
+  const client = connectTcp(Number(new URL(dockerEndpointOf('work').host).port), '127.0.0.1');
+  expect(await client.end().toArray()).toEqual([]);
 });
 
 test('the endpoint and its keys survive a restart', async () => {

@@ -2,7 +2,9 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { createServer, type Server } from 'node:tls';
+import type { Server } from 'node:tls';
+
+import { createHalfOpenTlsServer } from '@skep/io/tls-server';
 
 import { dockerHostOf, type DockerEndpoint } from './docker-context.ts';
 import { freePort } from './port-forwarder.ts';
@@ -38,14 +40,13 @@ export async function listenForDocker(name: string, serve: (client: Duplex) => v
     writeKeys(directory);
   }
   const read = (file: string): Buffer => readFileSync(join(directory, file));
-  const server = createServer(
+  const server = createHalfOpenTlsServer(
     {
       cert: read('ca.pem'),
       key: read('server-key.pem'),
       ca: read('cert.pem'),
       requestCert: true,
       rejectUnauthorized: true,
-      allowHalfOpen: true,
       noDelay: true,
     },
     serve,

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type AddressInfo, type Server } from 'node:net';
+import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 
 import { afterEach, describe, expect, test } from 'vitest';
@@ -28,7 +28,6 @@ describe('the tunnel', () => {
       void text(client).then((received) => client.end(`heard ${received}`));
     });
     const echoPort = await listen(echo);
-    const { connect } = await import('node:net');
     const port = await listen(
       createTunnelServer(secret, (line) => {
         lines.push(line);
@@ -53,6 +52,11 @@ describe('the tunnel', () => {
       'the machine is not responding',
     );
     expect(destinations).toEqual([]);
+  });
+
+  test('closes a connection that ends before its handshake', async () => {
+    const port = await listen(createTunnelServer(secret, () => undefined));
+    expect(await text(connect(port, '127.0.0.1').end())).toBe('');
   });
 
   test('reports unavailable while the guest is not listening', async () => {

@@ -1,7 +1,8 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { connect as connectTls, createServer, type Server, type TlsOptions } from 'node:tls';
+import { connect as connectTls, type Server, type TlsOptions } from 'node:tls';
 
+import { createHalfOpenTlsServer } from '@skep/io/tls-server';
 import { SwarmError } from '@skep/kernel';
 
 /**
@@ -52,10 +53,9 @@ export function createTunnelServer(
   secret: Buffer,
   open: (destination: string, client: Duplex) => Duplex | undefined,
 ): Server {
-  const server = createServer(
+  return createHalfOpenTlsServer(
     {
       ...TLS_OPTIONS,
-      allowHalfOpen: true,
       pskCallback: (_socket, identity) => (identity === IDENTITY ? secret : null),
     },
     (client) => {
@@ -70,9 +70,6 @@ export function createTunnelServer(
       });
     },
   );
-  // Silently drop clients without the key.
-  server.on('tlsClientError', () => undefined);
-  return server;
 }
 
 /** Reads up to the first newline and leaves the rest in the stream. */
