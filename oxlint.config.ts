@@ -345,6 +345,25 @@ const config: OxlintConfig = {
       },
     },
     {
+      files: ['apps/console/**/*.{ts,tsx}'],
+      // A prerendered route needs a plain boundary for `useSearchParams`.
+      excludeFiles: ['apps/console/app/**', 'apps/console/ui/browser/lazy.tsx'],
+      rules: {
+        'no-restricted-imports': [
+          'error',
+          {
+            paths: [
+              {
+                name: 'react',
+                importNames: ['lazy', 'Suspense'],
+                message: 'Use lazyNamed and LazyBoundary, which also render on a busy page.',
+              },
+            ],
+          },
+        ],
+      },
+    },
+    {
       // The tools that load these files require a default export.
       files: ['**/*.config.ts', 'tools/lint-syntax.ts', 'tools/gate/vitest-reporter.ts'],
       rules: { 'skep/no-syntax': ['error', ...bannedSyntax] },

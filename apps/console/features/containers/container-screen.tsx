@@ -1,7 +1,6 @@
 'use client';
 
 import { useRouter, useSearchParams } from 'next/navigation';
-import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ContainerView, MissingNode, ResponseOf } from '@skep/contract';
@@ -12,7 +11,7 @@ import type { QueryResult } from '../../api/use-request.ts';
 import { RemovedBanner } from '../../components/cluster/absent.tsx';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
@@ -153,7 +152,7 @@ function ContainerPage({ container, isGone, missing, tab }: ContainerPageProps) 
         ) : null}
       </div>
       {tab === 'overview' ? <ContainerFacts container={container} /> : null}
-      <Suspense fallback={<Loading />}>
+      <LazyBoundary fallback={<Loading />}>
         {tab === 'logs' ? (
           <Allowed title={t('noLogs')} forbidden={forbidden.logs}>
             <ContainerLogs key={id} container={container} />
@@ -164,7 +163,7 @@ function ContainerPage({ container, isGone, missing, tab }: ContainerPageProps) 
             <ContainerShell key={id} container={container} />
           </Allowed>
         ) : null}
-      </Suspense>
+      </LazyBoundary>
     </Page>
   );
 }

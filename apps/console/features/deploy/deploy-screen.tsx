@@ -1,7 +1,7 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { Suspense, useEffect, useMemo, useRef, useState } from 'react';
+import { useEffect, useMemo, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Plan } from '@skep/contract';
@@ -14,7 +14,7 @@ import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { toSpec } from '../../edit/service/form-to-spec.ts';
 import { EMPTY_FORM, completeForm, type ServiceForm } from '../../edit/service/service-form.ts';
 import { routes } from '../../navigation/routes.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Page } from '../../ui/layout/page.tsx';
@@ -47,9 +47,9 @@ export function DeployScreen() {
   return service === null ? (
     <NewServiceScreen />
   ) : (
-    <Suspense fallback={<Loading />}>
+    <LazyBoundary fallback={<Loading />}>
       <EditScreen key={service} />
-    </Suspense>
+    </LazyBoundary>
   );
 }
 
@@ -190,9 +190,9 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
             <CliEquivalent command={serviceCreateCommand(spec)} />
           </Panel>
         ) : (
-          <Suspense fallback={<Loading rows={3} />}>
+          <LazyBoundary fallback={<Loading rows={3} />}>
             <Rollout name={deployed} onAnother={onAnother} />
-          </Suspense>
+          </LazyBoundary>
         )}
       </div>
     </form>

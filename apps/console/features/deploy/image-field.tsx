@@ -1,16 +1,17 @@
 'use client';
 
-import { Suspense, lazy, useState, type ComponentProps } from 'react';
+import { useState, type ComponentProps } from 'react';
 
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Field, TextInput } from '../../ui/controls/field.tsx';
 import { useCan } from '../session/session.tsx';
 import type { TagSuggestions as Suggestions } from './tag-suggestions.tsx';
 
 /** If the chunk fails to load, such as after an upgrade, the field works without suggestions. */
-const TagSuggestions = lazy<typeof Suggestions>(() =>
+const TagSuggestions = lazyNamed((): Promise<typeof Suggestions> =>
   import('./tag-suggestions.tsx').then(
-    (module) => ({ default: module.TagSuggestions }),
-    () => ({ default: () => null }),
+    (module) => module.TagSuggestions,
+    () => () => null,
   ),
 );
 
@@ -62,7 +63,7 @@ export function ImageField({ value, onChange, service, autoFocus = false, ...fie
             onBlur={() => setAnchor(undefined)}
           />
           {anchor === undefined || !canList ? null : (
-            <Suspense>
+            <LazyBoundary>
               <TagSuggestions
                 field={anchor}
                 text={value}
@@ -74,7 +75,7 @@ export function ImageField({ value, onChange, service, autoFocus = false, ...fie
                 }}
                 onClose={() => setShown('none')}
               />
-            </Suspense>
+            </LazyBoundary>
           )}
         </div>
       )}

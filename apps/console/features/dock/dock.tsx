@@ -2,7 +2,7 @@
 
 import clsx from 'clsx';
 import { ChevronDown, Pencil, X } from 'lucide-react';
-import { Suspense, useLayoutEffect, useRef, useState } from 'react';
+import { useLayoutEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { DOCK_KEY, onDockRequest, takeDockRequests } from '../../components/dock/dock-requests.ts';
@@ -18,7 +18,7 @@ import {
   type DockState,
 } from '../../components/dock/dock-tabs.ts';
 import type { ShellState } from '../../terminal/exec-session.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { ConfirmDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Dialog } from '../../ui/dialogs/dialog.tsx';
@@ -144,7 +144,7 @@ export function Dock() {
           hidden={tab.key !== dock.current}
           className={clsx('min-h-0 flex-1 flex-col', tab.key === dock.current && 'flex')}
         >
-          <Suspense
+          <LazyBoundary
             fallback={
               <>
                 <Loading rows={3} />
@@ -170,7 +170,7 @@ export function Dock() {
                 }}
               />
             )}
-          </Suspense>
+          </LazyBoundary>
         </div>
       ))}
       {dock.refused === undefined ? null : (

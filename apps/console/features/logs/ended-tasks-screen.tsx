@@ -1,7 +1,6 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { LogsSelect } from '@skep/contract';
@@ -12,7 +11,7 @@ import { usePolling } from '../../api/use-polling.ts';
 import { MissingBanner } from '../../components/cluster/missing-nodes.tsx';
 import { useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { useBytesText, useDuration } from '../../ui/format/quantity.tsx';
 import { Page, PageFill } from '../../ui/layout/page.tsx';
@@ -44,14 +43,14 @@ export function EndedTasksScreen() {
     return (
       <Page title={shown} crumbs={[...crumbs, { label: title, href: routes.endedTasks(scope) }]}>
         <PageFill>
-          <Suspense fallback={<Loading />}>
+          <LazyBoundary fallback={<Loading />}>
             <LogViewer
               select={select}
               name={shown}
               emptyHint={t('noOutput')}
               {...(task ? { range: TASK_RANGE } : {})}
             />
-          </Suspense>
+          </LazyBoundary>
         </PageFill>
       </Page>
     );

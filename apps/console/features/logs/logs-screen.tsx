@@ -2,7 +2,7 @@
 
 import clsx from 'clsx';
 import { useSearchParams } from 'next/navigation';
-import { Suspense, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { OptionsButton } from '../../components/logs/options-button.tsx';
@@ -10,7 +10,7 @@ import { useIsLoaded } from '../../live/live.tsx';
 import type { TimeRange } from '../../logs/histogram.ts';
 import { parseLogSettings, parseList, toLogQuery, type LogSettings } from '../../logs/settings.ts';
 import { routes } from '../../navigation/routes.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
@@ -110,7 +110,7 @@ function Explorer() {
       {select === undefined ? (
         <NoSelection serviceCount={available.services.length} onSelectAll={() => setServices(ALL)} />
       ) : (
-        <Suspense fallback={<Loading />}>
+        <LazyBoundary fallback={<Loading />}>
           {isTruncated(sources, available) ? (
             <p className="flex items-center gap-2 bg-raised px-4 py-1.5 text-xs sm:px-6" role="status">
               <StateGlyph glyph="attention" family="warn" size={10} />
@@ -133,7 +133,7 @@ function Explorer() {
               }}
             />
           </PageFill>
-        </Suspense>
+        </LazyBoundary>
       )}
     </>
   );

@@ -1,7 +1,7 @@
 'use client';
 
 import { Crown, Trash2 } from 'lucide-react';
-import { Suspense, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { RaftView } from '@skep/contract';
@@ -11,7 +11,7 @@ import { usePolling } from '../../api/use-polling.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { SectionPage } from '../../navigation/section-page.tsx';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
@@ -74,9 +74,9 @@ export function ManagersScreen() {
             </Banner>
           ))}
           {isQuorumLost ? (
-            <Suspense>
+            <LazyBoundary>
               <Recovery raft={raft} />
-            </Suspense>
+            </LazyBoundary>
           ) : null}
         </div>
         <Members raft={raft} onChanged={reload} />
@@ -106,9 +106,9 @@ function RecoveryToggle({ raft }: { readonly raft: RaftView }) {
         {t('showRecovery')}
       </Button>
       {isOpen ? (
-        <Suspense>
+        <LazyBoundary>
           <Recovery raft={raft} />
-        </Suspense>
+        </LazyBoundary>
       ) : null}
     </div>
   );

@@ -1,6 +1,6 @@
 'use client';
 
-import { Suspense, useMemo } from 'react';
+import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { occupiesNode, taskStateAt } from '@skep/reasons';
@@ -8,7 +8,7 @@ import { occupiesNode, taskStateAt } from '@skep/reasons';
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { useIsLoaded, useLive, useRows, useThrottledTasks } from '../../live/live.tsx';
 import type { NodeRow, TaskRow } from '../../live/rows.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Select } from '../../ui/controls/field.tsx';
 import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
@@ -51,9 +51,9 @@ export function MapScreen() {
       {!isLoaded ? (
         <Loading />
       ) : view === 'table' ? (
-        <Suspense fallback={<Loading />}>
+        <LazyBoundary fallback={<Loading />}>
           <MapTable />
-        </Suspense>
+        </LazyBoundary>
       ) : (
         <Tiles />
       )}

@@ -1,7 +1,7 @@
 'use client';
 
 import { useSearchParams } from 'next/navigation';
-import { Suspense, useMemo } from 'react';
+import { useMemo } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { conditionFindings, isEnded, nodeState } from '@skep/reasons';
@@ -13,7 +13,7 @@ import { useNow } from '../../live/clock.ts';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
 import { findNode, nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyId } from '../../ui/controls/copy.tsx';
@@ -127,21 +127,21 @@ function NodePage({ node, isGone, tab }: NodePageProps) {
         </div>
       ) : null}
       {tab === 'tasks' ? (
-        <Suspense fallback={<Loading />}>
+        <LazyBoundary fallback={<Loading />}>
           <TasksTab by="node" id={node.id} label={t('tabs.tasks')} />
-        </Suspense>
+        </LazyBoundary>
       ) : null}
       {tab === 'metrics' ? (
         <div className="px-4 py-4 sm:px-6">
-          <Suspense fallback={<Loading />}>
+          <LazyBoundary fallback={<Loading />}>
             <UsageCharts of={{ node: node.id }} />
-          </Suspense>
+          </LazyBoundary>
         </div>
       ) : null}
       {tab === 'events' ? (
-        <Suspense fallback={<Loading />}>
+        <LazyBoundary fallback={<Loading />}>
           <EventsTab of={{ node: node.id }} empty={t('noEvents')} />
-        </Suspense>
+        </LazyBoundary>
       ) : null}
       {tab === 'overview' ? <Overview node={node} /> : null}
     </Page>
@@ -156,9 +156,9 @@ function Overview({ node }: { readonly node: NodeRow }) {
     <div className="space-y-4 px-4 py-4 sm:px-6">
       {nodeState(node).family === 'bad' ? <NotResponding node={node} /> : null}
       <NodeConditions node={node} />
-      <Suspense>
+      <LazyBoundary>
         <NodeVolumes nodeId={node.id} />
-      </Suspense>
+      </LazyBoundary>
       {isDown ? null : <NodeUsageGauges node={node} />}
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <FactsPanel title={t('host')}>

@@ -2,7 +2,7 @@
 
 import { ServerCog } from 'lucide-react';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { Suspense, useEffect } from 'react';
+import { useEffect } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { faultTolerance, verdictOf, type Cluster, type Family, type Glyph } from '@skep/reasons';
@@ -12,7 +12,7 @@ import { EventLines } from '../../components/events/event-line.tsx';
 import { useEvents } from '../../components/events/use-events.ts';
 import { useCluster, useIsLoaded, useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { lazyNamed, lazyPanel, usePreload } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed, lazyPanel, usePreload } from '../../ui/browser/lazy.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
@@ -183,9 +183,9 @@ export function OverviewScreen() {
         // The negative margin halves the page's bottom padding.
         <div className="-mb-4 flex flex-1 flex-col gap-4 px-4 sm:px-6">
           {canSeeVolumes ? (
-            <Suspense>
+            <LazyBoundary>
               <RecoveryNotice />
-            </Suspense>
+            </LazyBoundary>
           ) : null}
           {cluster.services.length === 0 ? <FirstDeployment /> : null}
           <ClusterGauges cluster={cluster} tolerance={tolerance} managers={managers} />
@@ -193,9 +193,9 @@ export function OverviewScreen() {
           <div className="grid grid-cols-1 gap-4 lg:min-h-68 lg:grid-cols-3">
             {canSeeUsage ? (
               <div className="lg:col-span-2">
-                <Suspense fallback={<Loading rows={6} />}>
+                <LazyBoundary fallback={<Loading rows={6} />}>
                   <UsageCharts of={{}} isCompact />
-                </Suspense>
+                </LazyBoundary>
               </div>
             ) : null}
             <ScrollPanel

@@ -1,16 +1,16 @@
 'use client';
 
 import { Search } from 'lucide-react';
-import { Suspense, lazy, useCallback, useEffect, useState } from 'react';
+import { useCallback, useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { lazyDialog } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyDialog, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import { isShortcut } from '../../ui/keyboard/keyboard.ts';
 import type { PaletteCommand } from './command-dialog.tsx';
 
-const loadPalette = () => import('./palette.tsx').then((module) => ({ default: module.Palette }));
-const Palette = lazy(loadPalette);
+const loadPalette = async () => (await import('./palette.tsx')).Palette;
+const Palette = lazyNamed(loadPalette);
 const CommandDialog = lazyDialog(async () => (await import('./command-dialog.tsx')).CommandDialog);
 
 /** Button that opens the command palette, also by Ctrl+K or Cmd+K. It preloads the palette on hover or focus. */
@@ -54,9 +54,9 @@ export function PaletteButton() {
         </span>
       </button>
       {isOpen ? (
-        <Suspense fallback={<TypeAheadBuffer onType={setTyped} onClose={close} />}>
+        <LazyBoundary fallback={<TypeAheadBuffer onType={setTyped} onClose={close} />}>
           <Palette initialQuery={typed} onClose={close} onCommand={setCommand} />
-        </Suspense>
+        </LazyBoundary>
       ) : null}
       {command === undefined ? null : (
         <CommandDialog

@@ -2,7 +2,6 @@
 
 import clsx from 'clsx';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ServiceSummary } from '@skep/reasons';
@@ -12,7 +11,7 @@ import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { useConnection, useIsLoaded, useRows, useSummary } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { lazyNamed, usePreload } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed, usePreload } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
@@ -130,7 +129,7 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
       <div
         className={clsx('flex min-h-0 flex-1 flex-col', (isGone || freshness === 'offline') && 'opacity-70')}
       >
-        <Suspense fallback={<Loading />}>
+        <LazyBoundary fallback={<Loading />}>
           {tab === 'overview' ? (
             <ServiceOverview
               key={service.id}
@@ -157,7 +156,7 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
           {tab === 'events' ? (
             <EventsTab of={{ target: name, kind: EVENT_KINDS }} empty={t('noEvents')} />
           ) : null}
-        </Suspense>
+        </LazyBoundary>
       </div>
     </Page>
   );

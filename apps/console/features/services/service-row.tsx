@@ -1,7 +1,7 @@
 'use client';
 
 import { Ellipsis, SquareTerminal, Terminal } from 'lucide-react';
-import { memo, Suspense } from 'react';
+import { memo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
@@ -10,7 +10,7 @@ import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useNavigate } from '../../ui/browser/navigate.tsx';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -83,9 +83,9 @@ export const RowActions = memo(function RowActions({ row }: { readonly row: Summ
 /** Lazily loads the scale confirmation or error below a row. */
 export function StepsNote({ service }: { readonly service: ServiceRow }) {
   return (
-    <Suspense>
+    <LazyBoundary>
       <ScaleNote service={service} />
-    </Suspense>
+    </LazyBoundary>
   );
 }
 

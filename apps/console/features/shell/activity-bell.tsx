@@ -2,19 +2,19 @@
 
 import clsx from 'clsx';
 import { Bell } from 'lucide-react';
-import { Suspense, lazy, useEffect, useState } from 'react';
+import { useEffect, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useEventRows } from '../../api/use-event-rows.ts';
 import { ACTIVITY_ACTIONS, unseenCount } from '../../live/activity.ts';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { useRolloutNotifications } from './use-rollout-notifications.ts';
 
-const loadDrawer = () =>
-  import('./activity-drawer.tsx').then((module) => ({ default: module.ActivityDrawer }));
-const ActivityDrawer = lazy(loadDrawer);
+const loadDrawer = async () => (await import('./activity-drawer.tsx')).ActivityDrawer;
+const ActivityDrawer = lazyNamed(loadDrawer);
 const EVENTS_LIMIT = 50;
 const REFRESH_MS = 20_000;
 
@@ -77,9 +77,9 @@ export function ActivityBell({ barEntry }: ActivityBellProps) {
         </button>
       )}
       {isOpen ? (
-        <Suspense>
+        <LazyBoundary>
           <ActivityDrawer seenIndex={openedAt} onClose={() => setOpenedAt(undefined)} />
-        </Suspense>
+        </LazyBoundary>
       ) : null}
     </>
   );

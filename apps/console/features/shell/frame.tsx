@@ -1,14 +1,14 @@
 'use client';
 
 import { usePathname, useRouter } from 'next/navigation';
-import { Suspense, useEffect, useState, type ReactNode } from 'react';
+import { useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { DOCK_KEY, sendDockRequest, onDockRequest } from '../../components/dock/dock-requests.ts';
 import { useConnection } from '../../live/live.tsx';
 import { PAGE_LIST } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
-import { lazyDialog, lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyDialog, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { TypeAheadBuffer } from '../dock/type-ahead-buffer.tsx';
@@ -47,9 +47,9 @@ function LazyDock() {
     };
   }, []);
   return isRequested ? (
-    <Suspense fallback={isForShell ? <TypeAheadBuffer /> : null}>
+    <LazyBoundary fallback={isForShell ? <TypeAheadBuffer /> : null}>
       <Dock />
-    </Suspense>
+    </LazyBoundary>
   ) : null;
 }
 

@@ -3,7 +3,6 @@
 import { principalName } from '@skep/reasons';
 import { FilePen, Trash2 } from 'lucide-react';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useSyncedCall } from '../../api/call.ts';
@@ -11,7 +10,7 @@ import { useDomainsOf } from '../../api/use-domains.ts';
 import { AbsentPage } from '../../components/cluster/absent.tsx';
 import { useIsLoaded } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { lazyNamed, lazyPanel, usePreload } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed, lazyPanel, usePreload } from '../../ui/browser/lazy.tsx';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -127,7 +126,7 @@ function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly 
         />
       }
     >
-      <Suspense fallback={<Loading />}>
+      <LazyBoundary fallback={<Loading />}>
         {tab === 'overview' ? (
           <StackOverview key={name} summary={summary} domains={domains} drift={drift} />
         ) : null}
@@ -142,7 +141,7 @@ function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly 
         ) : null}
         {tab === 'revisions' ? <StackRevisions key={name} name={name} current={stack?.revision} /> : null}
         {tab === 'git' ? <StackGit key={name} name={name} stack={stack} /> : null}
-      </Suspense>
+      </LazyBoundary>
       {removal.dialog}
     </Page>
   );

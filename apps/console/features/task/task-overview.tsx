@@ -1,6 +1,5 @@
 'use client';
 
-import { Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isEnded, slotKeyOf, slotsOf, taskState, type Slot } from '@skep/reasons';
@@ -13,7 +12,7 @@ import { useNodeOf, useRow, useRows, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { taskHref } from '../../navigation/routes.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
@@ -50,17 +49,17 @@ export function TaskOverview({ task }: { readonly task: TaskRow }) {
           <Panel title={t('details')}>
             <TaskFacts task={task} isExitShown={isExplained} />
           </Panel>
-          <Suspense>
+          <LazyBoundary>
             <TaskProbes task={task} />
-          </Suspense>
+          </LazyBoundary>
         </div>
         <div className="min-w-0 space-y-4">
           <Panel title={t('attempts')} isFlush>
             <Attempts task={task} slot={slot} />
           </Panel>
-          <Suspense>
+          <LazyBoundary>
             <TaskSpec task={task} />
-          </Suspense>
+          </LazyBoundary>
         </div>
       </div>
     </div>

@@ -2,7 +2,7 @@
 
 import { LayoutGrid } from 'lucide-react';
 import { useSearchParams } from 'next/navigation';
-import { Suspense, useEffect, useState, type ReactNode } from 'react';
+import { useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isEnded } from '@skep/reasons';
@@ -13,7 +13,7 @@ import { useIsLoaded, useRemovedRow, useRow, useRows, useTasksOf } from '../../l
 import { shellName, taskName, type TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { routes, slotQuery, taskHref } from '../../navigation/routes.ts';
-import { lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { replaceQuery } from '../../ui/browser/query-state.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
@@ -166,9 +166,9 @@ function TaskPage({ task, isGone, tab, children }: TaskPageProps) {
       {tab === 'metrics' ? <MetricsTab task={task} isGone={isGone} /> : null}
       {tab === 'shell' ? <ShellTab task={task} name={shellName(task, node)} /> : null}
       {tab === 'access' ? (
-        <Suspense fallback={<Loading />}>
+        <LazyBoundary fallback={<Loading />}>
           <TaskAccess task={task} />
-        </Suspense>
+        </LazyBoundary>
       ) : null}
       {tab === 'overview' ? <TaskOverview task={task} /> : null}
     </Page>
@@ -189,9 +189,9 @@ function LogsTab({ task, name }: { readonly task: TaskRow; readonly name: string
     <NotStarted task={task} />
   ) : (
     <PageFill>
-      <Suspense fallback={<Loading />}>
+      <LazyBoundary fallback={<Loading />}>
         <LogViewer select={{ tasks: [task.id], previous: true }} name={name} />
-      </Suspense>
+      </LazyBoundary>
     </PageFill>
   );
 }
@@ -205,9 +205,9 @@ function MetricsTab({ task, isGone }: Pick<TaskPageProps, 'task' | 'isGone'>) {
     <Empty title={t('metricsRemoved')}>{t('metricsRemovedText')}</Empty>
   ) : (
     <div className="px-4 py-4 sm:px-6">
-      <Suspense fallback={<Loading />}>
+      <LazyBoundary fallback={<Loading />}>
         <UsageCharts of={{ task: task.id }} />
-      </Suspense>
+      </LazyBoundary>
     </div>
   );
 }
@@ -240,9 +240,9 @@ function ShellTab({ task, name }: { readonly task: TaskRow; readonly name: strin
   }
   return (
     <PageFill>
-      <Suspense fallback={<Loading />}>
+      <LazyBoundary fallback={<Loading />}>
         <TaskShell target={{ taskId: task.id }} name={name} blocked={blocked} />
-      </Suspense>
+      </LazyBoundary>
     </PageFill>
   );
 }

@@ -18,7 +18,7 @@ const CHANGES_EACH = 20;
 const BYTES_PER_CHANGE = 1_024;
 /** One commit for the message, and up to two for cascading state updates. */
 const COMMITS_PER_MESSAGE = 3;
-/** Longer than the 300 ms by which React delays the content of a Suspense boundary. */
+/** A page has settled if it renders nothing for this long. */
 const QUIET_MS = 500;
 
 interface Burst {

@@ -1,20 +1,57 @@
 'use client';
 
-import { lazy, Suspense, useEffect, useState, type ComponentType } from 'react';
+import {
+  lazy,
+  Suspense,
+  useEffect,
+  useState,
+  useSyncExternalStore,
+  type ComponentType,
+  type SuspenseProps,
+} from 'react';
 
-/** Like React's `lazy`, for a component that is a named export. */
+let finishedLoads = 0;
+const boundaries = new Set<() => void>();
+const getFinishedLoads = () => finishedLoads;
+
+function subscribe(rerender: () => void): () => void {
+  boundaries.add(rerender);
+  return () => {
+    boundaries.delete(rerender);
+  };
+}
+
+function onLoadFinished(): void {
+  finishedLoads += 1;
+  boundaries.forEach((rerender) => {
+    rerender();
+  });
+}
+
+/** Like React's `lazy`, for a component that is a named export. Render it inside a `LazyBoundary`. */
 export function lazyNamed<P>(load: () => Promise<ComponentType<P>>) {
-  return lazy(async () => ({ default: await load() }));
+  return lazy(() => {
+    const loading = load().then((Loaded) => ({ default: Loaded }));
+    // The boundaries render in a later microtask, when React has the result too.
+    loading.then(onLoadFinished, onLoadFinished);
+    return loading;
+  });
+}
+
+/**
+ * A Suspense boundary that renders its content as soon as it has loaded. React alone retries only when it has no other
+ * work, so a stream of log lines or cluster changes could keep a dialog closed indefinitely.
+ */
+export function LazyBoundary({ fallback, children }: Pick<SuspenseProps, 'fallback' | 'children'>) {
+  useSyncExternalStore(subscribe, getFinishedLoads, getFinishedLoads);
+  return <Suspense fallback={fallback}>{children}</Suspense>;
 }
 
 interface Preloadable {
   readonly preload: () => void;
 }
 
-/**
- * Like `lazyNamed`, for a panel of a page's first view. After `usePreload`, it renders without suspending, which would
- * delay it by at least 300 ms.
- */
+/** Like `lazyNamed`, for a panel of a page's first view. After `usePreload`, it renders in one pass with the page. */
 export function lazyPanel<P extends object>(
   load: () => Promise<ComponentType<P>>,
 ): ComponentType<P> & Preloadable {
@@ -45,12 +82,12 @@ export function usePreload(panels: readonly Preloadable[]): void {
   }, [panels]);
 }
 
-/** Loads a dialog when it first opens. It has its own Suspense boundary, so the page stays visible meanwhile. */
+/** Loads a dialog when it first opens. It has its own boundary, so the page stays visible meanwhile. */
 export function lazyDialog<P extends object>(load: () => Promise<ComponentType<P>>): ComponentType<P> {
   const Loaded = lazyNamed(load);
   return (props) => (
-    <Suspense>
+    <LazyBoundary>
       <Loaded {...props} />
-    </Suspense>
+    </LazyBoundary>
   );
 }

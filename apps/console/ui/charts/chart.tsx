@@ -2,11 +2,11 @@
 
 import clsx from 'clsx';
 import Link from 'next/link';
-import { Suspense, useState } from 'react';
+import { useState } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { download } from '../browser/download.ts';
-import { lazyNamed } from '../browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../browser/lazy.tsx';
 import { Button } from '../controls/button.tsx';
 import { scaleBytes, useCpusParts, useDuration } from '../format/quantity.tsx';
 import { Panel } from '../layout/panel.tsx';
@@ -135,9 +135,9 @@ function Plot({ title, data, marks }: Omit<ChartProps, 'file'>) {
       <Marks data={data} placed={placed} />
       <div className="relative">
         <GapBands gaps={gaps} lastStep={lastStep} />
-        <Suspense fallback={<div style={{ height: CHART_PX }} />}>
+        <LazyBoundary fallback={<div style={{ height: CHART_PX }} />}>
           <ChartCanvas data={data} formatValue={valueText} formatTime={timeText} onStep={setStep} />
-        </Suspense>
+        </LazyBoundary>
       </div>
       <figcaption className="mt-2 flex flex-wrap gap-x-4 gap-y-1 text-xs text-muted figures">
         {data.lines.map((line, index) => {

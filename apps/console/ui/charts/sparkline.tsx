@@ -1,7 +1,6 @@
 import clsx from 'clsx';
-import { Suspense } from 'react';
 
-import { lazyNamed } from '../browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../browser/lazy.tsx';
 import type { SparklineProps } from './spark-drawing.tsx';
 
 /** Loaded lazily, because the values also arrive after the page. */
@@ -11,7 +10,7 @@ const SparkDrawing = lazyNamed(async () => (await import('./spark-drawing.tsx'))
 export function Sparkline({ className, ...props }: SparklineProps & { readonly className?: string }) {
   return (
     <span className={clsx('block', className ?? 'h-4 w-12 shrink-0')}>
-      <Suspense>{props.values === undefined ? null : <SparkDrawing {...props} />}</Suspense>
+      <LazyBoundary>{props.values === undefined ? null : <SparkDrawing {...props} />}</LazyBoundary>
     </span>
   );
 }

@@ -1,9 +1,10 @@
 'use client';
 
 import { Search, X } from 'lucide-react';
-import { Suspense, lazy, useLayoutEffect, useRef, useState } from 'react';
+import { useLayoutEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { LazyBoundary, lazyNamed } from '../browser/lazy.tsx';
 import { IconButton } from '../controls/button.tsx';
 import { Kbd } from '../keyboard/kbd.tsx';
 import { isTyping } from '../keyboard/keyboard.ts';
@@ -11,10 +12,10 @@ import type { FilterSuggestions as Suggestions } from './filter-suggestions.tsx'
 import type { FilterFields } from './filter.ts';
 
 /** Suggestions are optional. If their chunk fails to load, such as after an upgrade, the filter still works. */
-const FilterSuggestions = lazy<typeof Suggestions>(() =>
+const FilterSuggestions = lazyNamed((): Promise<typeof Suggestions> =>
   import('./filter-suggestions.tsx').then(
-    (module) => ({ default: module.FilterSuggestions }),
-    () => ({ default: () => null }),
+    (module) => module.FilterSuggestions,
+    () => () => null,
   ),
 );
 
@@ -93,7 +94,7 @@ export function FilterBox(props: FilterBoxProps) {
         className="h-7 w-full rounded-sm border border-control/70 bg-bg pr-8 pl-7 text-sm hover:border-control focus-visible:border-accent focus-visible:outline-offset-0 comfortable:h-8"
       />
       {anchor === undefined || fields === undefined ? null : (
-        <Suspense>
+        <LazyBoundary>
           <FilterSuggestions
             field={anchor}
             text={value}
@@ -107,7 +108,7 @@ export function FilterBox(props: FilterBoxProps) {
               setAnchor(undefined);
             }}
           />
-        </Suspense>
+        </LazyBoundary>
       )}
       <span className="absolute top-1/2 right-1 -translate-y-1/2">
         {value === '' ? (

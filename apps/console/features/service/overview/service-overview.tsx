@@ -1,12 +1,10 @@
 'use client';
 
-import { Suspense } from 'react';
-
 import type { ServiceSummary } from '@skep/reasons';
 
 import { routeLabelsOf, type Domains } from '../../../api/use-domains.ts';
 import type { ServiceRow } from '../../../live/rows.ts';
-import { lazyNamed, lazyPanel } from '../../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed, lazyPanel } from '../../../ui/browser/lazy.tsx';
 import { RolloutStrip } from '../rollout/rollout-strip.tsx';
 import { useSchedule } from '../schedule/use-schedule.ts';
 import { useRevisions } from '../use-revisions.ts';
@@ -62,7 +60,7 @@ export function ServiceOverview({ service, summary, domains, isRemoved }: Servic
       ) : (
         <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-[minmax(0,3fr)_minmax(0,2fr)]">
           <div className="flex min-w-0 flex-col gap-4 max-lg:contents">
-            <Suspense>
+            <LazyBoundary>
               {summary.isJob ? <ServiceSchedule {...shared} query={schedule} /> : null}
               {/* The height of the loaded charts, so that the logs do not move. */}
               <div className="grid min-h-70 grid-cols-1">
@@ -72,27 +70,27 @@ export function ServiceOverview({ service, summary, domains, isRemoved }: Servic
               <div className="empty:hidden max-lg:order-last">
                 <ServiceAutoscale service={service} />
               </div>
-            </Suspense>
+            </LazyBoundary>
           </div>
           <div className="flex min-w-0 flex-col gap-4 max-lg:contents">
             <SlotsPanel {...shared} />
-            <Suspense>
+            <LazyBoundary>
               {mounts.some(({ type }) => type === 'volume' || type === 'bind') ? (
                 <VolumesPanel service={service} />
               ) : null}
               {summary.stack === undefined ? null : <ServiceDrift service={service} stack={summary.stack} />}
-            </Suspense>
+            </LazyBoundary>
             <DetailsPanel {...shared} />
-            <Suspense>
+            <LazyBoundary>
               <ServiceRedeploy service={service} />
-            </Suspense>
+            </LazyBoundary>
           </div>
         </div>
       )}
       {isRemoved || routeLabelsOf(service).length === 0 ? null : (
-        <Suspense>
+        <LazyBoundary>
           <ServiceDomains serviceId={service.id} query={domains} />
-        </Suspense>
+        </LazyBoundary>
       )}
     </div>
   );

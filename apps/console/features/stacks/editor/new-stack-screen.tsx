@@ -2,7 +2,7 @@
 
 import { principalName } from '@skep/reasons';
 import { useRouter, useSearchParams } from 'next/navigation';
-import { Suspense, useMemo, useState } from 'react';
+import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { StackSourceView } from '@skep/contract';
@@ -12,7 +12,7 @@ import { useQuery } from '../../../api/use-request.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import { useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
-import { lazyNamed } from '../../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../../ui/browser/lazy.tsx';
 import { Page, Tabs } from '../../../ui/layout/page.tsx';
 import { Banner } from '../../../ui/layout/panel.tsx';
 import { ErrorState, Loading } from '../../../ui/layout/states.tsx';
@@ -66,9 +66,9 @@ export function NewStackScreen() {
       {method === 'yaml' ? (
         <YamlStack key={from} from={from} isRunning={search.get('text') === 'running'} />
       ) : (
-        <Suspense fallback={<Loading />}>
+        <LazyBoundary fallback={<Loading />}>
           {method === 'git' ? <NewGitStack /> : <NewTemplateStack />}
-        </Suspense>
+        </LazyBoundary>
       )}
     </Page>
   );

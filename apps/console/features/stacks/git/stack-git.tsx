@@ -2,7 +2,7 @@
 
 import { principalName } from '@skep/reasons';
 import { FolderGit2, RefreshCw } from 'lucide-react';
-import { Suspense, useEffect, useRef, useState, type ReactNode } from 'react';
+import { useEffect, useRef, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { StackGitDeployed, StackGitView } from '@skep/contract';
@@ -12,7 +12,7 @@ import { useMutation, type Mutation } from '../../../api/use-request.ts';
 import { useRow } from '../../../live/live.tsx';
 import { nodeName, type StackRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
-import { lazyNamed } from '../../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed } from '../../../ui/browser/lazy.tsx';
 import { useQueryState } from '../../../ui/browser/query-state.ts';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CopyButton } from '../../../ui/controls/copy.tsx';
@@ -50,9 +50,9 @@ export function StackGit({ name, stack }: StackGitProps) {
       query.reload();
     };
     return (
-      <Suspense fallback={<Loading />}>
+      <LazyBoundary fallback={<Loading />}>
         <GitSetup name={name} onCancel={close} onDone={close} {...(view === undefined ? {} : { view })} />
-      </Suspense>
+      </LazyBoundary>
     );
   }
   if (stack !== undefined && response === undefined) {
