@@ -107,7 +107,6 @@ describe.concurrent('waiting for convergence', () => {
   });
 
   test('stops after --timeout and reports what is missing', async () => {
-    const startedMs = performance.now();
     const created = await create(
       'nowhere',
       ['--timeout', '2s', '--constraint', 'node.labels.a==b'],
@@ -117,7 +116,13 @@ describe.concurrent('waiting for convergence', () => {
     expect(lastLine(created)).toMatch(
       /^error: service nowhere: timed out after 2s: 0\/1 running .*No node satisfies the constraint node\.labels\.a==b/,
     );
-    expect(performance.now() - startedMs).toBeLessThan(20_000);
+    // The wait begins when the service exists. Before that, the CLIs of all concurrent tests compete to start.
+    const endedAtMs = Date.now();
+    const createdAtMs = Number(
+      await swarmOk('service', 'inspect', '--format', '{{.CreatedAtMs}}', 'nowhere'),
+    );
+    expect(endedAtMs - createdAtMs).toBeGreaterThanOrEqual(2_000);
+    expect(endedAtMs - createdAtMs).toBeLessThan(20_000);
     await swarmOk('service', 'rm', 'nowhere');
   });
 
