@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 
 import { runSync } from '@skep/io/process';
 import { SwarmError, errorMessage } from '@skep/kernel';
@@ -18,7 +18,12 @@ export function ensureServiceUser(name: string, purpose: string): ServiceUser {
   if (existing !== undefined) {
     return existing;
   }
-  const { error } = runSync('useradd', [
+  // useradd looks for the name before it locks the account files, so a concurrent call would assign new IDs.
+  const lockFile = `/run/skep-useradd-${encodeURIComponent(name)}.lock`;
+  const { error } = runSync('flock', [
+    '--timeout=60',
+    lockFile,
+    'useradd',
     '--system',
     '--user-group',
     '--no-create-home',
@@ -28,6 +33,7 @@ export function ensureServiceUser(name: string, purpose: string): ServiceUser {
     '/usr/sbin/nologin',
     name,
   ]);
+  rmSync(lockFile, { force: true });
   // Several swarmds may start at once, so the user can exist even if useradd failed.
   const created = findUser(name);
   if (created !== undefined) {
