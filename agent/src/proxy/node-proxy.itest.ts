@@ -172,6 +172,15 @@ test('keeps serving across a restart of the agent, which restarts it without any
   await expect.poll(() => taskOf().catch(String), { timeout: 30_000 }).toBe('127.0.1.2');
 });
 
+test('restarts after its user was created again with other IDs', async () => {
+  await apply();
+  const master = fixture.masterPid ?? Number.NaN;
+  fixture.user = { ...fixture.user, uid: 64_001, gid: 64_002 };
+  process.kill(-master, 'SIGKILL');
+  await expect.poll(() => fixture.masterPid).not.toBe(master);
+  await expect.poll(() => taskOf().catch(String)).toBe('127.0.1.1');
+});
+
 test('loads an upgraded HAProxy without a failed request, but not one that cannot run', async () => {
   const [installed, program] = [findHaproxy() ?? '', join(fixture.root, 'haproxy')];
   const install = (): void => {

@@ -228,7 +228,9 @@ export class NodeProxy {
     if (program === undefined) {
       return { kind: 'proxyMissing', params: {} };
     }
-    await this.#process.start(program, this.#options.user(), this.#options.adopt);
+    const user = this.#options.user();
+    this.#files.prepareStart(user);
+    await this.#process.start(program, user, this.#options.adopt);
     this.#options.log.info({ pid: this.#process.pid }, 'proxy started');
     return undefined;
   }

@@ -86,6 +86,12 @@ export class ProxyFiles {
     this.#written.clear();
   }
 
+  /** Grants access before a start. The user has new IDs if it was recreated, and could not replace the old sockets. */
+  prepareStart(user: ServiceUser): void {
+    rmSync(join(this.directory, SOCKET_DIRECTORY), { recursive: true, force: true });
+    this.#createDirectories(user);
+  }
+
   #createDirectories({ uid, gid }: ServiceUser): void {
     for (const [name, owner, mode] of [
       ['', 0, 0o750],

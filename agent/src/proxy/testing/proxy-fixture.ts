@@ -38,6 +38,7 @@ export class ProxyFixture {
   readonly api = new RuntimeApi(join(this.runDir, RUNTIME_SOCKET));
   readonly conditions = new NodeConditions();
   readonly warnings: string[] = [];
+  user = ensureServiceUser('skep-proxy', 'for the proxy');
   proxy = this.#open();
 
   get masterPid(): number | undefined {
@@ -72,7 +73,7 @@ export class ProxyFixture {
     return new NodeProxy({
       runDir: this.runDir,
       logDir: this.root,
-      user: () => ensureServiceUser('skep-proxy', 'for the proxy'),
+      user: () => this.user,
       adopt: () => undefined,
       conditions: this.conditions,
       timers: processTimers,
