@@ -14,7 +14,7 @@ import { LabFixture } from './lab-fixture.ts';
  * PostgreSQL under load must keep every acknowledged row through each operation on its service. The tests run in order
  * and share state.
  */
-const fixture = new LabFixture({ hosts: 3, managers: 3, isReusable: true });
+const fixture = new LabFixture({ hosts: 3, managers: 3, isReusable: true, needsStableLeader: true });
 vi.setConfig({ testTimeout: testSize({ gate: 200_000, soak: 900_000 }) });
 
 const WAIT = { timeoutMs: 90_000, everyMs: 100 };

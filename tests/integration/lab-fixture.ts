@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
 import { commandWords, testSize } from '@skep/kernel/testing';
-import { afterAll, afterEach, beforeAll, expect } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 
 import { callSocket, run, waitUntil, type CommandResult, type Lab, type LabReport } from '@skep/lab';
 
@@ -21,6 +21,8 @@ const FAST_START = '--min-semi-space-size=32';
 const { FORCE_COLOR: _colours, ...environment } = process.env;
 const NO_COLOR_ENV = { ...environment, NO_COLOR: '1' };
 
+const STABLE_LEADER_NICE = -15;
+
 export interface LabFixtureOptions {
   readonly hosts: number;
   readonly managers: number;
@@ -31,6 +33,8 @@ export interface LabFixtureOptions {
   readonly readsHistory?: boolean;
   /** The tests leave every host running and in its role, so the next file of the job can use the lab. */
   readonly isReusable?: boolean;
+  /** An unplanned failover would break a test. The Raft threads then have priority over the other jobs. */
+  readonly needsStableLeader?: boolean;
 }
 
 /**
@@ -48,6 +52,7 @@ export class LabFixture {
     hasClocks = false,
     readsHistory = true,
     isReusable = false,
+    needsStableLeader = false,
   }: LabFixtureOptions) {
     const options = {
       hosts,
@@ -63,6 +68,14 @@ export class LabFixture {
       this.#lab = await acquireLab(options, LAB_NAME);
       this.#report = await this.#lab.status();
     }, 180_000);
+    const setRaftNice = (nice: number): void => {
+      if (needsStableLeader) {
+        this.lab.hosts.forEach((host) => host.setRaftNice(nice));
+      }
+    };
+    beforeAll(() => setRaftNice(STABLE_LEADER_NICE));
+    // The previous test may have restarted a manager.
+    beforeEach(() => setRaftNice(STABLE_LEADER_NICE));
     afterEach(async ({ task }) => {
       const hasFailed = task.result?.state === 'fail';
       hasPassed = hasPassed !== false && !hasFailed;
@@ -73,6 +86,7 @@ export class LabFixture {
     }, 60_000);
     afterAll(async () => {
       if (isReusable && hasPassed === true && hasNextFile(file)) {
+        setRaftNice(0);
         await releaseLab(this.lab, options);
         return;
       }

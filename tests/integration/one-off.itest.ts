@@ -11,14 +11,12 @@ import { mustCall, run } from '@skep/lab';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** Tests `swarm run` through the follower h2. The service's volume is on the worker h4. */
-const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
+const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true, needsStableLeader: true });
 const WAIT_MS = 30_000;
 const apiSocket = (): string => fixture.lab.host('h2').paths.apiSocket;
 const swarmRun = (words: string, ...args: string[]) => fixture.swarm('h2', `run ${words}`, ...args);
 
 beforeAll(async () => {
-  // A failover would stop the one-off tasks.
-  fixture.lab.hosts.forEach((host) => host.setRaftNice(-15));
   const docker = ['docker', '--host', `unix://${fixture.lab.host('h1').paths.dockerSocket}`];
   await run([...docker, 'secret', 'create', 'oneoff-key', '-'], { input: 'hunter2' });
   await fixture.dockerOk('h1', 'network create --driver overlay oneoff');
@@ -35,7 +33,6 @@ beforeAll(async () => {
 }, 120_000);
 
 afterAll(async () => {
-  fixture.lab.hosts.forEach((host) => host.setRaftNice(0));
   await fixture.dockerOk('h1', 'secret rm oneoff-key');
   await fixture.dockerOk('h1', 'network rm oneoff');
   await fixture.swarmOk('h1', 'volume rm --force --node h4 oneoff-data');

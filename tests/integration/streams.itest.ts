@@ -15,7 +15,7 @@ import { STREAM_CASES, type StreamCommand } from './stream-cases.ts';
  * Tests every stream that accepts input, through the real clients. The task runs on the worker h4, and h1 is the
  * leader.
  */
-const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
+const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true, needsStableLeader: true });
 const folder = mkdtempSync(join(tmpdir(), 'skep-streams-'));
 const caFile = join(folder, 'ca.pem');
 const LINE = '€'.repeat(100_000);
@@ -23,8 +23,6 @@ let container = '';
 let token = '';
 
 beforeAll(async () => {
-  // Streams pass through the leader, so a failover would end them.
-  fixture.lab.hosts.forEach((host) => host.setRaftNice(-15));
   const script = `yes € | head -n ${String(LINE.length)} | tr -d '\\n'; echo; exec sleep 3000`;
   await fixture.dockerOk(
     'h1',
@@ -38,7 +36,6 @@ beforeAll(async () => {
 }, 120_000);
 
 afterAll(async () => {
-  fixture.lab.hosts.forEach((host) => host.setRaftNice(0));
   rmSync(folder, { recursive: true });
   const tokens = await fixture.swarmOk('h1', 'token', 'ls', '--format', '{{.ID}} {{.Name}}');
   await fixture.swarmOk('h1', 'token', 'rm', /^(\S+) streams$/m.exec(tokens)?.[1] ?? '');

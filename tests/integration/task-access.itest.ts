@@ -25,7 +25,7 @@ import { mustCall, run } from '@skep/lab';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** Tests `swarm port-forward` and `swarm cp` through the follower h2. The task is on the worker h4. */
-const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
+const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true, needsStableLeader: true });
 const folder = mkdtempSync(join(tmpdir(), 'skep-task-access-'));
 const WAIT_MS = 30_000;
 const at = (path: string): string => join(folder, path);
@@ -37,8 +37,6 @@ const inTask = (script: string) => fixture.swarmOk('h2', 'exec files sh -c', scr
 const SERVERS = 'httpd -p 127.0.0.1:80; httpd -p $(hostname -i | cut -d" " -f1):81; exec nc -ll -p 7 -e cat';
 
 beforeAll(async () => {
-  // A failover would end the streams.
-  fixture.lab.hosts.forEach((host) => host.setRaftNice(-15));
   await fixture.dockerOk(
     'h1',
     'service create --detach --name files --stop-signal KILL --mount target=/data --constraint node.hostname==h4',
@@ -48,7 +46,6 @@ beforeAll(async () => {
 }, 120_000);
 
 afterAll(() => {
-  fixture.lab.hosts.forEach((host) => host.setRaftNice(0));
   rmSync(folder, { recursive: true });
 });
 
