@@ -4,6 +4,7 @@ import {
   lazy,
   Suspense,
   useEffect,
+  useLayoutEffect,
   useState,
   useSyncExternalStore,
   type ComponentType,
@@ -43,8 +44,24 @@ export function lazyNamed<P>(load: () => Promise<ComponentType<P>>) {
  * work, so a stream of log lines or cluster changes could keep a dialog closed indefinitely.
  */
 export function LazyBoundary({ fallback, children }: Pick<SuspenseProps, 'fallback' | 'children'>) {
-  useSyncExternalStore(subscribe, getFinishedLoads, getFinishedLoads);
-  return <Suspense fallback={fallback}>{children}</Suspense>;
+  const [, retry] = useState(getFinishedLoads);
+  const waiting = (
+    <>
+      {fallback}
+      <LoadListener onLoad={retry} />
+    </>
+  );
+  return <Suspense fallback={waiting}>{children}</Suspense>;
+}
+
+/** Part of the fallback, so that a load renders only the boundaries that are waiting. */
+function LoadListener({ onLoad }: { readonly onLoad: (count: number) => void }) {
+  const count = useSyncExternalStore(subscribe, getFinishedLoads, getFinishedLoads);
+  // An update from a layout effect is urgent.
+  useLayoutEffect(() => {
+    onLoad(count);
+  }, [count, onLoad]);
+  return null;
 }
 
 interface Preloadable {
