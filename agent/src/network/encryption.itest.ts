@@ -222,6 +222,7 @@ describe('while the daemon is stopped', () => {
   const BLACKHOLES = 'ip route flush type blackhole; ip -6 route flush type blackhole';
   const NFT = 'nft flush ruleset';
   let meshTaskId: string;
+  let meshServer: ChildProcess;
   let ipv6: string;
 
   /** Sends on every path, and returns the replies. The fixed source port keeps its flow on the eBPF fast path. */
@@ -252,7 +253,7 @@ describe('while the daemon is stopped', () => {
     await distribute({ hasMesh: true });
     const attachments = [{ network: 'ingress', ipv4Address: MESH_TASK.address }];
     meshTaskId = (await h2.run({ name: 'mesh', taskId: 'mesh', attachments })).id;
-    h2.serve(meshTaskId, process.execPath, [SERVER, '7000', 'confidential-reply']);
+    meshServer = h2.serve(meshTaskId, process.execPath, [SERVER, '7000', 'confidential-reply']);
     ipv6 = await ipv6Of(h2);
     await untilAllPathsWork();
   });
@@ -280,6 +281,22 @@ describe('while the daemon is stopped', () => {
     await expectNoPlainText(`control-${String(checkedBytes)}`);
   });
 
+  test('a UDP reply that is sent after the ruleset is back does not leave in plain text', async () => {
+    // The task gets the requests while nothing tracks them, and replies later.
+    meshServer.kill('SIGSTOP');
+    try {
+      await h2.whileStopped(async () => {
+        await h2.shell(NFT);
+        await sendOnAllPaths();
+      });
+      await vi.waitFor(async () => expect(await h2.shell('nft list ruleset')).toContain('pkttype'), WAIT);
+    } finally {
+      meshServer.kill('SIGCONT');
+    }
+    await untilAllPathsWork();
+    await expectNoPlainText('control-late');
+  });
+
   test('a mesh task accepts TCP from every host, and opens outbound connections', async () => {
     for (const host of hosts.all) {
       const command = `echo confidential | socat -t 10 - TCP:${MESH_TASK.address}:7000,bind=${host.address}`;
@@ -287,6 +304,11 @@ describe('while the daemon is stopped', () => {
     }
     await h2.inside(meshTaskId, 'echo outbound | socat -u - UDP:10.88.0.200:7000');
     await vi.waitFor(() => expect(onSwitch().includes('outbound')).toBe(true), WAIT);
+    await h2.inside(meshTaskId, `echo to-a-node | socat -u - UDP:${h1.address}:7000`);
+    await h2.inside(meshTaskId, 'echo from-its-port | socat -u - UDP:10.88.0.200:7000,sp=7000,reuseaddr');
+    await expect
+      .poll(() => ['to-a-node', 'from-its-port'].filter((text) => !onSwitch().includes(text)))
+      .toEqual([]);
   });
 });
 

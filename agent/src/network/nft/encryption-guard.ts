@@ -1,8 +1,13 @@
 import type { IpFamily } from '@skep/kernel';
 import { isEncryptedNetwork } from '@skep/model';
 
-import type { ActiveOverlay } from '../state/active-overlays.ts';
+import { usablePeers, type ActiveOverlay } from '../state/active-overlays.ts';
+import type { ClusterNetworkState } from '../state/state.ts';
 import type { NftChain } from './render-nft.ts';
+
+function chain(hook: string, rules: readonly string[]): NftChain {
+  return { hook: `type filter hook ${hook}; policy accept;`, rules };
+}
 
 /**
  * Returns the chains that keep the addresses of encrypted networks on the devices of their network, whatever the host's
@@ -34,10 +39,6 @@ export function encryptionGuard(
       );
     }
   }
-  const chain = (hook: string, rules: readonly string[]): NftChain => ({
-    hook: `type filter hook ${hook}; policy accept;`,
-    rules,
-  });
   return inbound.length === 0
     ? []
     : [
@@ -45,4 +46,35 @@ export function encryptionGuard(
         // After source NAT, so that masqueraded connections pass.
         ['postrouting_encrypted', chain('postrouting priority srcnat + 10', outbound)],
       ];
+}
+
+/**
+ * Returns the chain that drops a mesh task's UDP reply to another node if conntrack has lost the flow. The reply would
+ * leave as a new outbound flow, in plain text. UDP has no flags, so the source port identifies it.
+ */
+export function udpReplyGuard(
+  cluster: ClusterNetworkState | undefined,
+  ingress: ActiveOverlay | undefined,
+): [name: string, chain: NftChain][] {
+  if (cluster === undefined || ingress === undefined || !isEncryptedNetwork(ingress.network.driverOpts)) {
+    return [];
+  }
+  const portsOf = new Map(cluster.services.map(({ id, ingressPorts }) => [id, ingressPorts]));
+  const sources = ingress.endpoints
+    .filter(({ nodeId }) => nodeId === cluster.self.nodeId)
+    .flatMap(({ address, serviceId }) =>
+      (portsOf.get(serviceId) ?? [])
+        .filter(({ protocol }) => protocol === 'udp')
+        .map(({ targetPort }) => `${address} . ${String(targetPort)}`),
+    );
+  const nodes = usablePeers(cluster).map(({ addr }) => addr);
+  if (sources.length === 0 || nodes.length === 0) {
+    return [];
+  }
+  const setOf = (items: readonly string[]): string => `{ ${[...new Set(items)].sort().join(', ')} }`;
+  const group = String(ingress.group);
+  const rule =
+    `meta iifgroup ${group} meta oifgroup != ${group} ct state new ` +
+    `ip daddr ${setOf(nodes)} ip saddr . udp sport ${setOf(sources)} drop`;
+  return [['forward_encrypted', chain('forward priority filter - 10', [rule])]];
 }

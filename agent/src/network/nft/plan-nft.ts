@@ -16,7 +16,7 @@ import {
 import type { PlanInput } from '../state/plan-input.ts';
 import { startingEndpoints } from '../state/starting-endpoints.ts';
 import { poolsOf } from '../state/state.ts';
-import { encryptionGuard } from './encryption-guard.ts';
+import { encryptionGuard, udpReplyGuard } from './encryption-guard.ts';
 import { ENTRY_ZONES_CHAIN, NO_TASKS_CHAIN, baseChains, baseSets, type BaseParameters } from './nft-base.ts';
 import type { NftChain, NftModel } from './render-nft.ts';
 import { ServingEndpoints } from './serving-endpoints.ts';
@@ -72,6 +72,7 @@ export function planNft(input: PlanInput, overlays: readonly ActiveOverlay[], pr
     planMesh(input, overlays, sink);
     planUdpNotServing(input, ingress, into);
     encryptionGuard(4, overlays).forEach(([name, chain]) => chains.set(name, chain));
+    udpReplyGuard(input.cluster, ingress).forEach(([name, chain]) => chains.set(name, chain));
   });
 }
 
