@@ -14,6 +14,7 @@ const PACKAGES: readonly string[] = ['agent', 'apps/manager', 'node_modules/vite
 const SINGLE_FILES: readonly string[] = [
   'package.json',
   'packaging',
+  'postgres',
   'prisma',
   'tsconfig.base.json',
   'vitest.itest.config.ts',

@@ -3,11 +3,12 @@ export interface Architecture {
   /** The name in Node and npm. */
   readonly npm: 'x64' | 'arm64';
   readonly debian: 'amd64' | 'arm64';
+  readonly conda: 'linux-64' | 'linux-aarch64';
 }
 
 export const ARCHITECTURES: readonly Architecture[] = [
-  { npm: 'x64', debian: 'amd64' },
-  { npm: 'arm64', debian: 'arm64' },
+  { npm: 'x64', debian: 'amd64', conda: 'linux-64' },
+  { npm: 'arm64', debian: 'arm64', conda: 'linux-aarch64' },
 ];
 
 /** @throws Error that lists the supported architectures. */
