@@ -20,12 +20,22 @@ import { build } from 'esbuild';
 
 import { must, run } from '@skep/lab';
 
+import { RELEASED_POSTGRES, installReleasedPostgres } from './released-postgres.ts';
 import type { Release } from './releases.ts';
 
 const ROOT = resolve(fileURLToPath(new URL('../..', import.meta.url)));
 const CACHE = join(ROOT, '.cache');
 const GIT = ['git', '-C', ROOT, '-c', 'safe.directory=*'];
-const SOURCES = ['agent', 'apps/cli', 'apps/manager', 'libs', 'prisma', 'tools', 'tsconfig.base.json'];
+const SOURCES = [
+  'agent',
+  'apps/cli',
+  'apps/manager',
+  'libs',
+  'package-lock.json',
+  'prisma',
+  'tools',
+  'tsconfig.base.json',
+];
 const PRISMA_CLIENT = 'apps/manager/src/history/generated';
 
 /** Paths of the programs and libraries of a release. */
@@ -34,6 +44,8 @@ export interface ReleaseBuild {
   readonly swarmd: string;
   readonly manager: string;
   readonly cli: string;
+  /** The PostgreSQL installation that the release shipped. */
+  readonly postgres: string;
   /** Module with the exports of the release's `@skep/contract`. */
   readonly contract: string;
   /** Module with the release's `createProgram`, which lists the commands of its CLI. */
@@ -77,7 +89,8 @@ export async function installRelease(release: Release, root: string): Promise<Re
   if (!existsSync(join(root, directory))) {
     const packages = [...withDependencies(release.unbundledPackages)].map((name) => `node_modules/${name}`);
     const missing = [directory, ...packages].filter((path) => !existsSync(join(root, path)));
-    execFileSync('cp', ['-RL', '--parents', '--no-preserve=mode', ...missing, root], { cwd: ROOT });
+    execFileSync('cp', ['-RL', '--parents', ...missing, root], { cwd: ROOT });
+    execFileSync('chmod', ['-R', 'a+rX', '.cache', 'node_modules'], { cwd: root });
   }
   return pathsIn(join(root, directory));
 }
@@ -99,15 +112,17 @@ function pathsIn(directory: string): ReleaseBuild {
     swarmd: join(directory, 'agent/swarmd.mjs'),
     manager: join(directory, 'manager/manager.mjs'),
     cli: join(directory, 'cli/swarm.mjs'),
+    postgres: join(directory, RELEASED_POSTGRES),
     contract: join(directory, 'lib/contract.mjs'),
     cliProgram: join(directory, 'lib/cli-program.mjs'),
   };
 }
 
-/** A build depends on the commit, the installed npm packages and this file. */
+/** A build depends on the commit, the installed npm packages and the code that builds it. */
 function cacheKey({ commit }: Release): string {
   const inputs = createHash('sha256')
     .update(readFileSync(join(ROOT, 'package-lock.json')))
+    .update(readFileSync(new URL('released-postgres.ts', import.meta.url)))
     .update(readFileSync(fileURLToPath(import.meta.url)));
   return `${commit.slice(0, 12)}-${inputs.digest('hex').slice(0, 12)}`;
 }
@@ -179,5 +194,6 @@ async function buildInto(directory: string, commit: string): Promise<void> {
     ],
   });
   renameSync(join(source, 'prisma'), join(directory, 'prisma'));
+  await installReleasedPostgres(join(source, 'package-lock.json'), directory);
   rmSync(source, { recursive: true });
 }

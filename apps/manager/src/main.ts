@@ -84,8 +84,8 @@ async function main(): Promise<void> {
   await apiServer.stop();
   await projector.stop();
   await controlPlane.stop();
-  await databaseStarted;
   await database.stop();
+  await databaseStarted;
   logger.info('manager stopped');
   process.exit(0);
 }

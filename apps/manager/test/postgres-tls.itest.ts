@@ -12,7 +12,6 @@ import { until } from '@skep/kernel/testing';
 
 import { Database } from '../src/history/database.ts';
 import { canConnect, connect } from '../src/history/postgres-address.ts';
-import { postgresInstallation } from '../src/history/postgres-process.ts';
 import { DatabaseFixture, silent, unprivileged } from './test-database.ts';
 
 const fixture = new DatabaseFixture();
@@ -85,8 +84,8 @@ beforeAll(async () => {
     'hostssl all by_cert all cert',
   ];
   writeFileSync(join(fixture.dataDir, 'pg_hba.conf'), rules.join('\n'));
-  const { runAs, installation = postgresInstallation() } = unprivileged(fixture.dir);
-  const server = execFile(join(installation, 'bin/postgres'), ['-D', fixture.dataDir], {
+  const { runAs, installations } = unprivileged(fixture.dir);
+  const server = execFile(join(installations[0]?.directory ?? '', 'bin/postgres'), ['-D', fixture.dataDir], {
     ...runAs,
     cwd: '/',
   });

@@ -1,4 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,8 +7,8 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 
 import { Database } from '../src/history/database.ts';
+import { findInstallations, programOf, type Installation } from '../src/history/embedded/installations.ts';
 import { HistoryCipher } from '../src/history/history-cipher.ts';
-import { postgresInstallation } from '../src/history/postgres-process.ts';
 
 export const silent = pino({ level: 'silent' });
 
@@ -20,20 +21,25 @@ const NOBODY = { uid: 65_534, gid: 65_534 };
  * Returns the options that run PostgreSQL as `nobody` when the tests run as root. If that user cannot reach the checkout,
  * the programs are copied into `dir`.
  */
-export function unprivileged(dir: string): { runAs?: typeof NOBODY; installation?: string } {
-  if (process.getuid?.() !== 0) {
-    return {};
+export function unprivileged(
+  dir: string,
+  installations: readonly Installation[] = findInstallations(),
+): { runAs?: typeof NOBODY; installations: readonly Installation[] } {
+  return process.getuid?.() === 0
+    ? { runAs: NOBODY, installations: installations.map((each) => reachable(each, dir)) }
+    : { installations };
+}
+
+function reachable(original: Installation, dir: string): Installation {
+  if (spawnSync(programOf(original, 'postgres'), ['--version'], { ...NOBODY, cwd: '/' }).status === 0) {
+    return original;
   }
-  const original = postgresInstallation();
-  if (spawnSync(join(original, 'bin/postgres'), ['--version'], { ...NOBODY, cwd: '/' }).status === 0) {
-    return { runAs: NOBODY };
+  const directory = join(dir, `installation-${hash('sha256', original.directory).slice(0, 8)}`);
+  if (!existsSync(directory)) {
+    execFileSync('cp', ['-R', original.directory, directory]);
+    execFileSync('chmod', ['-R', 'a+rX', directory]);
   }
-  const installation = join(dir, 'installation');
-  if (!existsSync(installation)) {
-    execFileSync('cp', ['-R', original, installation]);
-    execFileSync('chmod', ['-R', 'a+rX', installation]);
-  }
-  return { runAs: NOBODY, installation };
+  return { ...original, directory };
 }
 
 /** Temporary database directory that an unprivileged user can access. */
@@ -50,14 +56,14 @@ export class DatabaseFixture {
   }
 
   /** Returns the embedded server for this directory. It runs as `nobody` if the tests run as root. */
-  embedded(): Database {
+  embedded(installations?: readonly Installation[]): Database {
     return this.#track(
       new Database({
         mode: 'embedded',
         url: undefined,
         dataDir: this.dataDir,
         runDir: join(this.dir, 'run'),
-        ...unprivileged(this.dir),
+        ...unprivileged(this.dir, installations),
         logger: silent,
       }),
     );

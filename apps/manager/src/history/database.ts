@@ -8,15 +8,15 @@ import type { DependencyState } from '@skep/contract';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, backoffMs, errorMessage, every } from '@skep/kernel';
 
+import { EmbeddedServer, type EmbeddedOptions } from './embedded/embedded-server.ts';
 import { findMigrationsDir, migrate, readMigrations } from './migrate.ts';
 import { isOutage } from './outage.ts';
 import { connectWithConfig, open, type PostgresAddress } from './postgres-address.ts';
 import { poolConfig } from './postgres-client.ts';
-import { PostgresProcess, type PostgresOptions } from './postgres-process.ts';
 import type { PrismaClient, prismaFor } from './prisma-client.ts';
 import { sql, type Statement } from './sql.ts';
 
-export interface DatabaseOptions extends Omit<PostgresOptions, 'onExit'> {
+export interface DatabaseOptions extends Omit<EmbeddedOptions, 'onExit'> {
   readonly mode: 'embedded' | 'external' | 'off';
   readonly url: string | undefined;
 }
@@ -50,10 +50,10 @@ interface Connections {
  */
 export class Database implements Executor {
   readonly #options: DatabaseOptions;
-  readonly #process: PostgresProcess | undefined;
+  readonly #server: EmbeddedServer | undefined;
   #connections: Connections | undefined;
   #reason = 'the history database is still starting';
-  #isClosed = false;
+  readonly #closed = new AbortController();
   #retries = 0;
   #timer: NodeJS.Timeout | undefined;
   #stopPings: (() => void) | undefined;
@@ -64,7 +64,7 @@ export class Database implements Executor {
   constructor(options: DatabaseOptions) {
     this.#options = options;
     if (options.mode === 'embedded') {
-      this.#process = new PostgresProcess({
+      this.#server = new EmbeddedServer({
         ...options,
         onExit: () => this.reconnect('the history database exited and is restarting'),
       });
@@ -84,14 +84,14 @@ export class Database implements Executor {
   }
 
   async stop(): Promise<void> {
-    this.#isClosed = true;
+    this.#closed.abort();
     clearTimeout(this.#timer);
     this.#stopPings?.();
     await this.#opening;
     const connections = this.#connections;
     this.#connections = undefined;
     await (connections && close(connections));
-    await this.#process?.stop();
+    await this.#server?.stop();
   }
 
   get state(): DependencyState {
@@ -222,7 +222,7 @@ export class Database implements Executor {
   }
 
   #retry(): void {
-    if (this.#isClosed || this.#opening !== undefined) {
+    if (this.#closed.signal.aborted || this.#opening !== undefined) {
       return;
     }
     clearTimeout(this.#timer);
@@ -246,10 +246,10 @@ export class Database implements Executor {
   async #openOnce(): Promise<void> {
     const { logger, url } = this.#options;
     try {
-      await this.#process?.start();
-      const address: PostgresAddress = this.#process?.address ?? { url: url ?? '' };
+      await this.#server?.start(this.#closed.signal);
+      const address: PostgresAddress = this.#server?.address ?? { url: url ?? '' };
       const config = await migrateAt(address, logger);
-      if (this.#isClosed) {
+      if (this.#closed.signal.aborted) {
         return;
       }
       this.#connections = { config, pool: poolOf(config) };

@@ -16,10 +16,15 @@ const LIMITS = {
 /** SQLSTATEs with which connection poolers reject a startup parameter: protocol violation, feature not supported. */
 const PARAMETER_REJECTED = ['08P01', '0A000'];
 
-/** The address of a PostgreSQL server: a URL, or the directory of its Unix socket. */
-export type PostgresAddress =
-  | { readonly url: string }
-  | { readonly host: string; readonly user: string; readonly database: string };
+export interface SocketAddress {
+  /** The directory of the Unix socket. */
+  readonly host: string;
+  readonly user: string;
+  readonly database: string;
+}
+
+/** The address of a PostgreSQL server. */
+export type PostgresAddress = { readonly url: string } | SocketAddress;
 
 interface Connected {
   readonly client: Client;

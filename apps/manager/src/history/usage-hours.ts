@@ -12,25 +12,9 @@ import {
 import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import type { Database } from './database.ts';
 import { json, sql, type Statement } from './sql.ts';
+import { CREATE_USAGE_TABLE } from './usage-table.ts';
 
 const HOUR_MS = 3_600_000;
-
-/**
- * Created on first use instead of by a migration: an older manager accepts an extra table, but rejects a database with
- * an unknown migration. The lock serializes concurrent creation.
- */
-const TABLE = `DO $$ BEGIN
-  PERFORM pg_advisory_xact_lock(72707370);
-  CREATE TABLE IF NOT EXISTS usage_hour (
-    cluster_id TEXT NOT NULL,
-    kind TEXT NOT NULL,
-    target_id TEXT NOT NULL,
-    at TIMESTAMPTZ(3) NOT NULL,
-    figures JSONB NOT NULL,
-    PRIMARY KEY (cluster_id, kind, target_id, at)
-  );
-  CREATE INDEX IF NOT EXISTS usage_hour_at ON usage_hour (cluster_id, at);
-END $$`;
 
 /** PostgreSQL's `undefined_table` error code. */
 const NO_TABLE = '42P01';
@@ -96,7 +80,7 @@ export class UsageHours implements UsageArchive {
         throw error;
       }
     }
-    await this.database.rows({ text: TABLE, values: [] });
+    await this.database.rows({ text: CREATE_USAGE_TABLE, values: [] });
     return this.database.rows<T>(statement);
   }
 }
