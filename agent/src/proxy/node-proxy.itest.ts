@@ -97,6 +97,13 @@ test('reuses its connections to a task that was added while it ran', async () =>
   agent.destroy();
 });
 
+test('serves a client that reconnects with a resumed TLS session', async () => {
+  await apply();
+  const agent = new Agent({ keepAlive: false });
+  expect(await get('app.test', agent)).toMatchObject({ status: 200, subject: 'first' });
+  expect(await get('app.test', agent)).toMatchObject({ status: 200, subject: undefined });
+});
+
 test('closes its idle connections to a stopping task, whose node waits for that', async () => {
   const proxied = async () =>
     (await readTcpActivity(process.pid, true)).connections.filter(({ localPort }) => localPort === appPort)

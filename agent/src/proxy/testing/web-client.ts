@@ -22,7 +22,7 @@ export interface WebResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
-  /** The common name of the server's certificate. */
+  /** The common name of the server's certificate. A resumed TLS session has none. */
   readonly subject: unknown;
 }
 
@@ -47,7 +47,8 @@ export async function fetchVia(port: number, url: string, options: WebRequest = 
       .on('error', reject)
       .end(options.body);
   });
-  const subject =
-    scheme === 'https' ? (response.socket as TLSSocket).getPeerCertificate().subject.CN : undefined;
+  const socket = response.socket as TLSSocket;
+  const hasCertificate = scheme === 'https' && !socket.isSessionReused();
+  const subject = hasCertificate ? socket.getPeerCertificate().subject.CN : undefined;
   return { status: response.statusCode ?? 0, headers: response.headers, body: await text(response), subject };
 }
