@@ -365,7 +365,12 @@ const config: OxlintConfig = {
     },
     {
       // The tools that load these files require a default export.
-      files: ['**/*.config.ts', 'tools/lint-syntax.ts', 'tools/gate/vitest-reporter.ts'],
+      files: [
+        '**/*.config.ts',
+        'tools/lint-syntax.ts',
+        'tools/gate/vitest-reporter.ts',
+        'libs/kernel/src/testing/isolate-environment.ts',
+      ],
       rules: { 'skep/no-syntax': ['error', ...bannedSyntax] },
     },
     {

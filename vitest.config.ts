@@ -29,6 +29,7 @@ export default defineConfig({
     fsModuleCache: true,
     // The console's build inlines this value.
     env: { CONSOLE_ENDPOINTS: endpointTable() },
+    globalSetup: 'libs/kernel/src/testing/isolate-environment.ts',
     setupFiles: ['tools/seed-properties.ts'],
     // At least 3, because some tests mostly wait. On a 2-core machine the default would be a single worker.
     maxWorkers: Math.max(3, availableParallelism() - 1),

@@ -23,6 +23,7 @@ export default defineConfig({
       'tools/**/*.itest.ts',
     ],
     exclude: ['**/node_modules/**', '**/dist/**'],
+    globalSetup: 'libs/kernel/src/testing/isolate-environment.ts',
     // Each job is a separate process, and most of them import the same modules.
     fsModuleCache: true,
     fileParallelism: false,

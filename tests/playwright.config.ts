@@ -7,6 +7,7 @@ import { defineConfig } from '@playwright/test';
 export default defineConfig({
   testDir: './e2e',
   testMatch: '**/*.spec.ts',
+  globalSetup: '../libs/kernel/src/testing/isolate-environment.ts',
   fullyParallel: false,
   workers: 1,
   retries: 0,
@@ -15,7 +16,7 @@ export default defineConfig({
   // Exceeds the sum of the waits in any test, because the suite shares its machine with other jobs.
   timeout: 240_000,
   expect: { timeout: 15_000 },
-  outputDir: `../test-results/browser-${process.env['SKEP_LAB'] ?? 'e2e'}`,
+  outputDir: '../test-results/e2e',
   use: {
     ignoreHTTPSErrors: true,
     // Tracing costs more than the tests do. Pass `--trace=on` to record one.

@@ -68,8 +68,15 @@ describe('texts', () => {
     ).toEqual([]);
   });
 
+  const configs = sources.filter((path) => /(vitest|playwright)[\w.]*\.config\.ts$/.test(path));
+
+  test("every test configuration hides the caller's environment", () => {
+    expect(configs.filter((path) => !/globalSetup: .*\/isolate-environment\.ts'/.test(read(path)))).toEqual(
+      [],
+    );
+  });
+
   test('no test is retried', () => {
-    const configs = sources.filter((path) => /(vitest|playwright)[\w.]*\.config\.ts$/.test(path));
     expect(configs.length).toBeGreaterThan(3);
     expect(linesMatching(configs, /\bretr(y|ies): *(?!0\b)\S/)).toEqual([]);
     const tests = sources.filter((path) => path !== self && isTest(path));

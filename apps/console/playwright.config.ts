@@ -6,6 +6,7 @@ import { testSize } from '@skep/kernel/testing';
 export default defineConfig({
   testDir: 'test/browser',
   testMatch: '*.spec.ts',
+  globalSetup: '../../libs/kernel/src/testing/isolate-environment.ts',
   fullyParallel: true,
   workers: 2,
   retries: 0,

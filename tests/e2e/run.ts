@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
+import { isolateEnvironment } from '@skep/kernel/testing';
 import { Lab, REGISTRY, pushSample } from '@skep/lab';
 
 /**
@@ -9,6 +10,9 @@ import { Lab, REGISTRY, pushSample } from '@skep/lab';
  */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const LAB = process.env['SKEP_LAB'] ?? 'e2e';
+
+// The daemons start before Playwright's global setup.
+process.once('exit', isolateEnvironment());
 
 const lab = await Lab.up(
   {
@@ -36,6 +40,6 @@ try {
 } finally {
   if (process.env['SKEP_E2E_KEEP'] !== '1') {
     // Reopen the lab, because the tests restart hosts, which changes their processes.
-    await Lab.open(LAB).down();
+    await Lab.open(LAB).down({ keepLogs: process.exitCode !== 0 });
   }
 }

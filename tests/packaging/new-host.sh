@@ -30,8 +30,10 @@ umount --lazy /mnt
 # Each run of apt or dpkg would index the machine's package lists and manual pages, which costs more than the test itself.
 mount -t tmpfs tmpfs /var/lib/apt/lists
 rm -f /var/lib/man-db/auto-update
-# Every login by SSH would run the shell setup of the machine's owner.
-rm -f /root/.bashrc /root/.ssh/rc
+# Hide the shell setup, contexts and credentials of the machine's owner, and the settings of an installed Skep.
+rm -rf /root/.bashrc /root/.ssh /root/.docker /root/.dockercfg /root/.config/skep /etc/skep
+export HOME=/root
+unset TMPDIR
 
 ip link set lo up
 ip link add eth0 type veth peer name eth1

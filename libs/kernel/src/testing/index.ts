@@ -2,6 +2,7 @@ export { figureTable, median, timesBetter, type BenchFigure } from './bench-figu
 export { benchOptions } from './bench-options.ts';
 export { commandWords } from './command-words.ts';
 export { globalTimers } from './global-timers.ts';
+export { default as isolateEnvironment } from './isolate-environment.ts';
 export { reservePort } from './reserve-port.ts';
 export { testSize } from './test-size.ts';
 export { until } from './until.ts';

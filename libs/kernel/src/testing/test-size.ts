@@ -1,6 +1,6 @@
 /** The two sizes of a test parameter, such as a duration, a byte count or a number of rounds. */
 export interface TestSizes<T> {
-  /** Used by `npm test`: the smallest size that still detects the fault. */
+  /** Used by `npm test` and `npm run test:full`: the smallest size that still detects the fault. */
   readonly gate: T;
   /** Used by `npm run soak`. */
   readonly soak: T;
