@@ -1,9 +1,13 @@
-import { existsSync, readFileSync, readdirSync, rmdirSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+
+import { errnoOf, readTextIfPresent } from '@skep/io/fs';
+
+import { waitUntil } from './processes.ts';
 
 /** Returns the cgroup mount points: one for v2, one per controller for v1. */
 function hierarchies(): string[] {
-  return readFileSync('/proc/self/mounts', 'utf8')
+  return (readTextIfPresent('/proc/self/mounts') ?? '')
     .split('\n')
     .map((line) => line.split(' '))
     .filter(([, , type]) => type === 'cgroup' || type === 'cgroup2')
@@ -19,6 +23,40 @@ export function removeCgroup(group: string): void {
       removeTree(path);
     }
   }
+}
+
+/**
+ * Kills the processes of cgroups and their descendants in all hierarchies, and removes the cgroups. They are handled
+ * together, because the init of a host cannot exit before its paused containers.
+ */
+export async function destroyCgroups(groups: readonly string[]): Promise<void> {
+  const isRemoved = (): boolean => {
+    try {
+      groups.flatMap(remainingCgroups).forEach(killTree);
+      groups.forEach(removeCgroup);
+    } catch (error) {
+      // A process or a cgroup disappeared after it was listed.
+      if (!['ESRCH', 'ENOENT', 'ENODEV'].includes(errnoOf(error))) {
+        throw error;
+      }
+    }
+    return groups.flatMap(remainingCgroups).length === 0;
+  };
+  await waitUntil(`removal of the cgroups ${groups.join(', ')}`, isRemoved, {
+    timeoutMs: 60_000,
+    everyMs: 100,
+  });
+}
+
+function killTree(path: string): void {
+  // With cgroup v1, a frozen process cannot exit.
+  globSync(`${path}/**/freezer.state`).forEach((file) => writeFileSync(file, 'THAWED'));
+  const pids = globSync(`${path}/**/cgroup.procs`).flatMap((file) => readFileSync(file, 'utf8').split('\n'));
+  // A process of another PID namespace is listed as 0.
+  pids
+    .map(Number)
+    .filter((pid) => pid > 0)
+    .forEach((pid) => process.kill(pid, 'SIGKILL'));
 }
 
 /** Returns the paths at which a cgroup still exists. */

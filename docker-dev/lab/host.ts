@@ -166,12 +166,8 @@ export class Host {
       // All hosts start concurrently, possibly alongside another lab.
       { timeoutMs: 60_000 },
     ).catch((error: unknown) => {
-      // A test removes the lab, and the log with it.
       const tail = readFileSync(this.paths.agentLog, 'utf8').split('\n').slice(-LOG_TAIL_LINES).join('\n');
-      throw new SwarmError(
-        'unavailable',
-        `${errorMessage(error)}; ${this.paths.agentLog} ends with:\n${tail}`,
-      );
+      throw new SwarmError('unavailable', `${errorMessage(error)}; its log ends with:\n${tail}`);
     });
   }
 

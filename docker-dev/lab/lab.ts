@@ -22,6 +22,7 @@ import {
 import { isAlive, signalProcess, waitUntil, type ProcessRecord } from './processes.ts';
 import { SKEP_ENGINE, SKEP_WITHOUT_DATABASE, assertPrerequisites, type HostEngine } from './program.ts';
 import { inClient, pushSample, startRegistry } from './registry.ts';
+import { jobLogFolder, saveLogs } from './saved-logs.ts';
 import { Switch } from './switch.ts';
 
 const API_PORT = 8377;
@@ -324,7 +325,7 @@ export class Lab {
     };
   }
 
-  /** Kills every process of the lab and removes all its resources. */
+  /** Kills every process of the lab and removes all its resources. `keepLogs` saves the daemons' logs first. */
   async down({ keepLogs = false } = {}): Promise<void> {
     await forAll(this.#hosts, async (host) => {
       if (host.isUp) {
@@ -337,16 +338,15 @@ export class Lab {
       signalProcess(registry, 'SIGKILL');
       await waitUntil('the registry has exited', () => !isAlive(registry), { timeoutMs: 5000 });
     }
-    await this.#cleanUp({ keepLogs });
+    if (keepLogs || jobLogFolder() !== undefined) {
+      saveLogs(this.paths);
+    }
+    await this.#cleanUp();
   }
 
-  async #cleanUp({ keepLogs = false } = {}): Promise<void> {
+  async #cleanUp(): Promise<void> {
     await this.switch.remove();
     removeCgroup(this.paths.cgroup);
-    rmSync(this.paths.stateFile, { force: true });
-    if (keepLogs) {
-      return;
-    }
     rmSync(this.paths.root, { recursive: true, force: true });
   }
 

@@ -22,6 +22,9 @@ export interface LabPaths {
 
 export const LABS_ROOT = '/var/lib/skep-lab';
 
+/** The lab of a test. The test runner gives each job its own. */
+export const LAB_NAME = process.env['SKEP_LAB'] ?? 'test';
+
 export function labPaths(name: string): LabPaths {
   const root = join(LABS_ROOT, name);
   return {

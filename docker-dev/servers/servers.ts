@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { runLong } from '@skep/machine-image';
 
 import { must, run, type CommandResult } from '../lab/command.ts';
+import { LAB_NAME, namespaceName } from '../lab/paths.ts';
 import { signalProcess, waitUntil, type ProcessRecord } from '../lab/processes.ts';
 import { pushImage, serveRegistry } from '../lab/registry.ts';
 import { CACHE, imageFolder, createRunFolder, removeStale } from '../vm/cache.ts';
@@ -22,7 +23,7 @@ import {
   type ServerRelease,
 } from './recipe.ts';
 
-const NETWORK = 'skep-servers';
+const NETWORK = namespaceName(LAB_NAME, 'servers');
 const MAX_LIFETIME_MS = 120 * 60_000;
 const BOOT_TIMEOUT_MS = 300_000;
 const KEY = join(CACHE, 'server-key');

@@ -4,11 +4,10 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 
 import { commandWords } from '@skep/kernel/testing';
-import { SAMPLE_IMAGE, run, startDockerLab, type Lab } from '@skep/lab';
+import { LAB_NAME, SAMPLE_IMAGE, run, startDockerLab, type Lab } from '@skep/lab';
 import { findDebianClient } from '@skep/lab/clients';
 import { afterAll, beforeAll, expect } from 'vitest';
 
-import { LAB_NAME } from './lab-fixture.ts';
 import { copyPrograms, writePostgresContext } from './tutorial-images.ts';
 
 export const HELPER_IMAGE = 'gnu-tools:1';

@@ -5,10 +5,7 @@ import { run, type Lab } from '@skep/lab';
 
 const LINES_MAX = 25;
 
-/**
- * Returns each host's node list and recent warnings. The lab is removed after a failed test, so this is the only
- * evidence.
- */
+/** Returns each host's node list and recent warnings, for a CI system that keeps only the output of a run. */
 export async function collectDiagnostics(lab: Lab): Promise<string> {
   const parts = await Promise.all(
     lab.hosts.map(async ({ paths }) => {

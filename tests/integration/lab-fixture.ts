@@ -3,13 +3,18 @@ import { fileURLToPath } from 'node:url';
 import { commandWords, testSize } from '@skep/kernel/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 
-import { callSocket, run, waitUntil, type CommandResult, type Lab, type LabReport } from '@skep/lab';
+import {
+  LAB_NAME,
+  callSocket,
+  run,
+  waitUntil,
+  type CommandResult,
+  type Lab,
+  type LabReport,
+} from '@skep/lab';
 
 import { collectDiagnostics } from './lab-diagnostics.ts';
 import { acquireLab, hasNextFile, releaseLab } from './shared-lab.ts';
-
-/** Set SKEP_LAB to run two labs on one machine. */
-export const LAB_NAME = process.env['SKEP_LAB'] ?? 'test';
 
 /** The built `swarm` command. */
 export const SWARM_CLI = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
@@ -90,7 +95,7 @@ export class LabFixture {
         await releaseLab(this.lab, options);
         return;
       }
-      await this.#lab?.down();
+      await this.#lab?.down({ keepLogs: hasPassed !== true });
       expect((await this.#lab?.leftovers()) ?? []).toEqual([]);
     }, 180_000);
   }

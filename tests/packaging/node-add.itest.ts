@@ -6,14 +6,14 @@ import { join } from 'node:path';
 
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 
-import { must, run } from '@skep/lab';
+import { LAB_NAME, must, namespaceName, run } from '@skep/lab';
 
 import { LOCK_DEFAULT_CGROUP, SCENARIO_TIMEOUT_MS, onNewHost, removeCgroups } from './test-host.ts';
 import { PACKAGES_TIMEOUT_MS, VERSION, copyPackages } from './test-packages.ts';
 
 // servers.itest.ts runs the same commands against hosts with systemd.
 
-const [ONE, TWO] = [`skep-add-${String(process.pid)}-one`, `skep-add-${String(process.pid)}-two`];
+const [ONE, TWO] = [namespaceName(LAB_NAME, 'one'), namespaceName(LAB_NAME, 'two')];
 const folder = mkdtempSync(join(tmpdir(), 'skep-node-add-'));
 let target: ChildProcess | undefined;
 
@@ -99,7 +99,7 @@ const EXPECTED = {
 };
 
 // Temporary files of other tests would count as leftovers of the removal, and indexing makes the scenario much slower.
-test('a test host inherits no temporary files, apt and man indexing or shell setup from the machine', async () => {
+test('a test host inherits no temporary files, apt and man indexing, shell setup or credentials from the machine', async () => {
   for (const parent of ['/tmp', '/var/tmp']) {
     const other = mkdtempSync(join(parent, 'skep-other-test-'));
     onTestFinished(() => rmSync(other, { recursive: true }));

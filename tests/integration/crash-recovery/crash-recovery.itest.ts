@@ -6,9 +6,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { Prng, defined } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
-import { Lab, REGISTRY, SAMPLE_IMAGE, waitUntil, type Host } from '@skep/lab';
+import { LAB_NAME, Lab, REGISTRY, SAMPLE_IMAGE, waitUntil, type Host } from '@skep/lab';
 
-import { LAB_NAME } from '../lab-fixture.ts';
 import { Actor } from './actor.ts';
 import { listContainerResources, type ContainerResources } from './container-resources.ts';
 import { EngineClient } from './engine-client.ts';

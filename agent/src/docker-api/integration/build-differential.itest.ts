@@ -9,7 +9,7 @@ import { isExclusive, readCaseGroups } from '../testing/build-suite/cases.ts';
 import { comparable } from '../testing/build-suite/comparison.ts';
 import { SwarmdFixture } from '../testing/swarmd-fixture.ts';
 
-/** The gate sets SKEP_SOAK=0 and builds every second case, to limit its CPU time. Soak runs and direct runs of this file build all. */
+/** The full tier sets SKEP_SOAK=0 and builds every second case, to limit its CPU time. Soak runs and direct runs of this file build all. */
 const STRIDE = process.env['SKEP_SOAK'] === '0' ? 2 : 1;
 
 let host: SwarmdFixture;

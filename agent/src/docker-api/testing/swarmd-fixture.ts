@@ -2,6 +2,7 @@ import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_pr
 import { existsSync, readFileSync, readdirSync, rmdirSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
+import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -16,6 +17,8 @@ import { findDocker } from '@skep/lab/clients';
 /** The bundle from `npm run build`. It starts more than twice as fast as the sources. */
 const MAIN = fileURLToPath(new URL('../../../dist/swarmd.mjs', import.meta.url));
 const START_DEADLINE_MS = 60_000;
+/** Under the test runner, the output goes to the log of the job. */
+const IS_LOGGING = 'SKEP_TEST_LOG' in process.env || 'SKEP_TEST_LOGS' in process.env;
 
 /** Shell commands that set up a new network namespace like a host: loopback, one uplink and a default route. */
 const NETWORK_SETUP = [
@@ -97,7 +100,7 @@ export class SwarmdFixture {
     flags: (root: string) => readonly string[] = () => [],
     options: SwarmdFixtureOptions = {},
   ): Promise<SwarmdFixture> {
-    const root = await mkdtemp('/tmp/skep-dockerd-');
+    const root = await mkdtemp(join(tmpdir(), 'skep-dockerd-'));
     // The remapped root user must be able to traverse the directory.
     await chmod(root, 0o711);
     const fixture = new SwarmdFixture(root, flags(root), options);
@@ -119,7 +122,7 @@ export class SwarmdFixture {
 
   /** Returns the stderr of a swarmd that exits immediately because of its flags. */
   static async failure(flags: readonly string[]): Promise<string> {
-    const root = await mkdtemp('/tmp/skep-dockerd-');
+    const root = await mkdtemp(join(tmpdir(), 'skep-dockerd-'));
     const roots = ['--config=/dev/null', `--data-root=${root}/data`, `--run-root=${root}/run`];
     const swarmd = [process.execPath, MAIN, ...roots, ...flags];
     const { stderr } = spawnSync('unshare', ['--mount', '--net', '--', ...swarmd], {
@@ -148,7 +151,7 @@ export class SwarmdFixture {
         '--log-level=warn',
         ...this.#flags,
       ],
-      { stdio: ['ignore', 'ignore', process.env['SKEP_TEST_LOG'] === undefined ? 'ignore' : 'inherit'] },
+      { stdio: ['ignore', 'ignore', IS_LOGGING ? 'inherit' : 'ignore'] },
     );
     await this.#untilReady();
   }

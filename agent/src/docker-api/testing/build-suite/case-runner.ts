@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { request, type IncomingMessage } from 'node:http';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 
@@ -46,7 +47,7 @@ export class CaseRunner {
   }
 
   static async start(engine: Engine): Promise<CaseRunner> {
-    const root = await mkdtemp('/tmp/skep-build-suite-');
+    const root = await mkdtemp(join(tmpdir(), 'skep-build-suite-'));
     writeArchives(join(root, 'archives'));
     const main = join(import.meta.dirname, 'servers-main.ts');
     const servers = spawn('nsenter', [`--target=${engine.pid}`, '--net', process.execPath, main, root], {
