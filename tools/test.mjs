@@ -1,5 +1,6 @@
-// npm test, npm run check and npm run soak: installs what is missing, then starts the test runner (gate/main.ts) on the
-// project's own Node. Plain JavaScript without dependencies: it runs on whatever Node started npm.
+// npm test and the scripts check, test:full and soak: installs what is missing, then starts the test runner
+// (gate/main.ts) on the project's own Node.
+// Plain JavaScript without dependencies: it runs on whatever Node started npm.
 import { spawn } from 'node:child_process';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +8,7 @@ import { join } from 'node:path';
 import { CHILD_ENV, NODE, ROOT, installPackages, prepareHost, reportSetupErrors } from './prepare.mjs';
 
 /** The prerequisites of each mode. `check` needs neither root nor Debian packages. */
-const PROFILES = { check: undefined, test: 'tests', soak: 'soak' };
+const PROFILES = { check: undefined, test: 'tests', full: 'tests', soak: 'soak' };
 
 const [mode, ...args] = process.argv.slice(2);
 const log = (line) => process.stdout.write(`${line}\n`);

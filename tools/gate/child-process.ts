@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { appendFileSync, closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { CpuMeter } from './cpu-usage.ts';
 
@@ -14,6 +13,8 @@ export interface ChildOptions {
   readonly isVerbose: boolean;
   /** The nice value of the child's session. */
   readonly nice: number;
+  /** The name of the cgroup that measures the child and its daemons. The caller removes it. */
+  readonly cgroup: string;
   /** Stops the child and its process group. */
   readonly signal: AbortSignal;
 }
@@ -30,21 +31,14 @@ export interface ChildResult {
 const OUTPUT_TAIL_CHARS = 20_000;
 const STOP_GRACE_MS = 10_000;
 
-let started = 0;
-
-/** Runs a command in a new process group, and kills the processes that it leaves behind. */
+/** Runs a command in a new process group. */
 export async function runChild(argv: readonly string[], options: ChildOptions): Promise<ChildResult> {
-  started += 1;
-  const meter = CpuMeter.create(`skep-test-${process.pid}-${started}`);
+  const meter = CpuMeter.create(options.cgroup);
   const error = await spawnAndWait(meter?.wrap(argv) ?? argv, options);
-  for (let attempt = 0; meter?.isPopulated() === true && attempt < 50; attempt += 1) {
-    meter.processes().forEach((pid) => signalIfAlive(pid, 'SIGKILL'));
-    await delay(100);
-  }
   return {
     error,
     output: readFileSync(options.logFile, 'utf8').slice(-OUTPUT_TAIL_CHARS),
-    cpuSeconds: meter?.close(),
+    cpuSeconds: meter?.seconds(),
   };
 }
 

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, rmdirSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import type { CpuInfo } from 'node:os';
 import { join } from 'node:path';
 
@@ -38,26 +38,11 @@ export class CpuMeter {
     return ['sh', '-c', 'echo $$ > "$0"; exec "$@"', join(this.#folder, 'cgroup.procs'), ...argv];
   }
 
-  /** Also true while a process is exiting and is no longer listed. */
-  isPopulated(): boolean {
-    return /^populated 1$/m.test(readFileSync(join(this.#folder, 'cgroup.events'), 'utf8'));
-  }
-
-  /** Returns the processes that are still in the cgroup. */
-  processes(): readonly number[] {
-    return readFileSync(join(this.#folder, 'cgroup.procs'), 'utf8').split('\n').filter(Boolean).map(Number);
-  }
-
-  /** Removes the cgroup, which must be empty, and returns its CPU time. */
-  close(): number {
+  /** Returns the CPU time so far. */
+  seconds(): number {
     const microseconds = /^usage_usec (\d+)$/m.exec(
       readFileSync(join(this.#folder, 'cpu.stat'), 'utf8'),
     )?.[1];
-    try {
-      rmdirSync(this.#folder);
-    } catch {
-      // A process is stuck in the kernel. An empty cgroup that stays behind does no harm.
-    }
     return Number(microseconds) / 1e6;
   }
 }

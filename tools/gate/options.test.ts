@@ -20,6 +20,7 @@ test.each([
 test.each([
   ['--jobs 0', '--jobs: "0" is not an integer from 1 to 32'],
   ['--jobs many', '--jobs: "many" is not an integer'],
+  ['--failed --changed', '--changed starts a new run'],
   ['--retry', "Unknown option '--retry'"],
 ])('%s is an error', (line, message) => {
   expect(() => parse(line)).toThrow(message);

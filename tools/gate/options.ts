@@ -2,6 +2,7 @@ import { parseArgs } from 'node:util';
 
 import { errorMessage, fail, ok, type Result } from '@skep/kernel';
 
+import type { JobState } from './run-record.ts';
 import { COMMANDS, STEPS, stepsOf, type Mode } from './steps.ts';
 
 export interface Options {
@@ -10,6 +11,8 @@ export interface Options {
   /** Names of steps or jobs, and paths. Empty selects everything. */
   readonly targets: readonly string[];
   readonly changedSince: string | undefined;
+  /** Which jobs of an earlier run to start. Empty starts a new run. */
+  readonly states: readonly JobState[];
   readonly jobs: number | undefined;
   readonly isVerbose: boolean;
 }
@@ -24,6 +27,8 @@ Run all steps, or only the named steps, jobs, test files and folders.
 
 Options:
   --changed [commit]  run what the changes since the commit can affect (default: HEAD)
+  --failed            repeat the failed jobs of the last run that has any
+  --resume            continue the last interrupted run
   --list              list the selected jobs instead of running them
   --jobs N            run N foreground jobs at once (default: CPUs + 2)
   --verbose           print the output of jobs as they run
@@ -42,6 +47,8 @@ export function parseOptions(mode: Mode, args: readonly string[]): Result<Option
       allowPositionals: true,
       options: {
         changed: { type: 'string' },
+        failed: { type: 'boolean', default: false },
+        resume: { type: 'boolean', default: false },
         list: { type: 'boolean', default: false },
         jobs: { type: 'string' },
         verbose: { type: 'boolean', default: false },
@@ -55,11 +62,18 @@ export function parseOptions(mode: Mode, args: readonly string[]): Result<Option
         `--jobs: "${values.jobs ?? ''}" is not an integer from 1 to ${JOBS_MAX}`,
       );
     }
+    const states = (['failed', 'pending'] as const).filter((state) =>
+      state === 'failed' ? values.failed : values.resume,
+    );
+    if (states.length > 0 && values.changed !== undefined) {
+      return fail('invalid_argument', '--changed starts a new run: omit it with --failed and --resume');
+    }
     return ok({
       mode,
       action: values.help ? 'help' : values.list ? 'list' : 'run',
       targets: positionals,
       changedSince: values.changed,
+      states,
       jobs,
       isVerbose: values.verbose,
     });

@@ -51,6 +51,12 @@ export function changedSince(commit: string, root = ROOT): readonly string[] {
   return [...git(root, ['diff', '-z', '--name-only', '--no-renames', commit, '--']), ...git(root, UNTRACKED)];
 }
 
+/** Describes what the work tree contains: its commit, and whether it differs from it. */
+export function describeCommit(root = ROOT): string {
+  const commit = git(root, ['rev-parse', '--short=8', 'HEAD']).join('').trim();
+  return changedSince('HEAD', root).length === 0 ? commit : `${commit} with uncommitted changes`;
+}
+
 /** Reads the dependencies between workspaces from their manifests. */
 export function readDependencies(files: readonly string[], root = ROOT): Dependencies {
   const read = (path: string): string => readFileSync(join(root, path), 'utf8');

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, describe, expect, test } from 'vitest';
@@ -109,6 +109,18 @@ describe('a command', () => {
     const none = shell('none', 'echo "0 passed, 0 failed, 0 skipped"', 'counting');
     expect((await run(none)).failures['none']).toContain('no test was reported');
   });
+
+  test.each([0, 1])(
+    'with exit code %i leaves no daemon or file, and keeps daemon logs only if it failed',
+    async (code) => {
+      const id = `leaves-${code}`;
+      const script = `mkdir "$SKEP_TEST_LOGS"; mktemp > file; setsid sleep 1000 & echo $! > daemon; exit ${code}`;
+      await run(shell(id, script));
+      const read = (name: string) => readFileSync(join(folder, id, name), 'utf8').trim();
+      expect([existsSync(read('file')), isRunning(`/proc/${read('daemon')}/stat`)]).toEqual([false, false]);
+      expect(existsSync(join(folder, id, `${id}.daemons`))).toBe(code === 1);
+    },
+  );
 
   test('that hangs is stopped with its children, and fails', async () => {
     const job = shell('hangs', `sh -c 'echo $$ > child; exec sleep 1000'; exit 0`);

@@ -1,6 +1,9 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { errorMessage } from '@skep/kernel';
+import { TestScope } from '@skep/lab/test-scope';
+
 import { runChild, type ChildResult } from './child-process.ts';
 import { mayStartLab, type Job, type Runner } from './job.ts';
 import { EMPTY_OUTCOME, countedOutcome, failedOutcome, mergeOutcomes, type Outcome } from './outcome.ts';
@@ -32,11 +35,24 @@ const REPORTER = join(import.meta.dirname, 'vitest-reporter.ts');
 export async function runJob(job: Job, context: JobContext): Promise<JobResult> {
   const startedMs = performance.now();
   const run = new JobRun(job, context);
-  const outcome = await run.outcome();
+  // A repeated job replaces its logs.
+  [run.logFile, run.daemonLogs].forEach((path) => rmSync(path, { recursive: true, force: true }));
+  const outcome = mergeOutcomes([await run.outcome(), ...run.cleanupFailures]);
+  if (outcome.failures.length === 0) {
+    rmSync(run.daemonLogs, { recursive: true, force: true });
+  }
   return { job, outcome, seconds: (performance.now() - startedMs) / 1000, cpuSeconds: run.cpuSeconds };
 }
 
+/** Returns the folder that keeps the daemon logs of a job that has failed. */
+export function daemonLogsOf(job: Job, outputFolder: string): string {
+  return join(outputFolder, `${job.id}.daemons`);
+}
+
 class JobRun {
+  readonly logFile: string;
+  readonly daemonLogs: string;
+  readonly cleanupFailures: Outcome[] = [];
   cpuSeconds: number | undefined;
   readonly #job: Job;
   readonly #context: JobContext;
@@ -45,6 +61,8 @@ class JobRun {
   #last: ChildResult | undefined;
 
   constructor(job: Job, context: JobContext) {
+    this.logFile = join(context.outputFolder, `${job.id}.log`);
+    this.daemonLogs = daemonLogsOf(job, context.outputFolder);
     this.#job = job;
     this.#context = context;
     this.#timeout = AbortSignal.timeout(context.timeoutMs);
@@ -118,16 +136,21 @@ class JobRun {
   }
 
   async #run(argv: readonly string[], cwd = '.', moreEnv: NodeJS.ProcessEnv = {}): Promise<ChildResult> {
-    const { root, outputFolder, env, isVerbose } = this.#context;
+    const { root, env, isVerbose } = this.#context;
     rmSync(this.#reportFile, { force: true });
     const reportEnv = { SKEP_TEST_REPORT: this.#reportFile, PLAYWRIGHT_JSON_OUTPUT_FILE: this.#reportFile };
+    const scope = TestScope.create(this.daemonLogs);
     const result = await runChild(argv, {
       cwd: join(root, cwd),
-      env: { ...env, ...this.#job.env, ...moreEnv, ...reportEnv },
-      logFile: join(outputFolder, `${this.#job.id}.log`),
+      env: { ...env, ...scope.environment, ...this.#job.env, ...moreEnv, ...reportEnv },
+      logFile: this.logFile,
+      cgroup: scope.cgroup,
       isVerbose,
       nice: niceOf(this.#job),
       signal: this.#signal(),
+    });
+    await scope.remove().catch((error: unknown) => {
+      this.cleanupFailures.push(failedOutcome(`${this.#job.id} > cleanup`, errorMessage(error)));
     });
     this.#last = result;
     if (result.cpuSeconds !== undefined) {

@@ -16,7 +16,7 @@ async function simulate(
   jobs: readonly Job[],
   { failing = '', abortAfter = '', capacity = capacityOf(2, 4) } = {},
 ) {
-  const running = new Map<number, Job>();
+  const running = new Set<Job>();
   const snapshots: Job[][] = [];
   const interruption = new AbortController();
   const results = await runQueue(jobs, {
@@ -27,12 +27,11 @@ async function simulate(
         interruption.abort();
       }
     },
-    run: async (job, slot) => {
-      expect(running.has(slot)).toBe(false);
-      running.set(slot, job);
+    run: async (job) => {
+      running.add(job);
       snapshots.push([...running.values()]);
       await tick();
-      running.delete(slot);
+      running.delete(job);
       const outcome = job.id === failing ? failedOutcome(job.id, 'broken') : EMPTY_OUTCOME;
       return { job, outcome, seconds: 1, cpuSeconds: 1 };
     },

@@ -5,8 +5,7 @@ import { nextJob, type Capacity } from './scheduler.ts';
 
 export interface QueueOptions {
   readonly capacity: Capacity;
-  /** Runs one job. No two running jobs have the same `slot`, a small number from 1. */
-  readonly run: (job: Job, slot: number) => Promise<JobResult>;
+  readonly run: (job: Job) => Promise<JobResult>;
   readonly onResult: (result: JobResult) => void;
   /** Once aborted, no more jobs start. */
   readonly signal: AbortSignal;
@@ -16,20 +15,20 @@ export interface QueueOptions {
 export async function runQueue(jobs: readonly Job[], options: QueueOptions): Promise<readonly JobResult[]> {
   const { capacity, run, onResult, signal } = options;
   const results = new Map<string, JobResult>();
-  const running = new Map<number, { readonly job: Job; readonly done: Promise<void> }>();
+  const running = new Map<Job, Promise<void>>();
   let waiting = jobs;
   const record = (result: JobResult): void => {
     results.set(result.job.id, result);
     onResult(result);
   };
   while (running.size > 0 || (waiting.length > 0 && !signal.aborted)) {
-    const state = { waiting, running: [...running.values()].map(({ job }) => job) };
+    const state = { waiting, running: [...running.keys()] };
     const job = signal.aborted ? undefined : nextJob(state, capacity);
     if (job === undefined) {
       if (running.size === 0) {
         throw new Error(`these jobs wait for each other: ${waiting.map(({ id }) => id).join(', ')}`);
       }
-      await Promise.race([...running.values()].map(({ done }) => done));
+      await Promise.race(running.values());
       continue;
     }
     waiting = waiting.filter((other) => other !== job);
@@ -39,20 +38,11 @@ export async function runQueue(jobs: readonly Job[], options: QueueOptions): Pro
       record({ job, outcome, seconds: 0, cpuSeconds: undefined });
       continue;
     }
-    const slot = firstFreeSlot(running);
-    const done = run(job, slot).then((result) => {
-      running.delete(slot);
+    const done = run(job).then((result) => {
+      running.delete(job);
       record(result);
     });
-    running.set(slot, { job, done });
+    running.set(job, done);
   }
   return [...results.values()];
-}
-
-function firstFreeSlot(taken: ReadonlyMap<number, unknown>): number {
-  let slot = 1;
-  while (taken.has(slot)) {
-    slot += 1;
-  }
-  return slot;
 }

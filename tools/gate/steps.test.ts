@@ -9,16 +9,16 @@ import { selectJobs, withDependencies } from './selection.ts';
 import { planJobs, stepsOf } from './steps.ts';
 
 const files = listFiles();
-const gate = planJobs('test', files, 5_000_000);
+const gate = planJobs('full', files, 5_000_000);
 const ids = (jobs: readonly Job[]) => jobs.map(({ id }) => id);
 const steps = (jobs: readonly Job[]) => [...new Set(jobs.map(({ step }) => step))].toSorted();
 
 describe('the plan', () => {
-  test('of the gate has every test file of the repository exactly once', () => {
+  test('of the full tier has every test file of the repository exactly once', () => {
     expect(gate.flatMap(filesOf).toSorted()).toEqual(files.filter(isTestFile));
   });
 
-  test.each(['test', 'soak'] as const)(
+  test.each(['test', 'full', 'soak'] as const)(
     'of %s has jobs for every step, with unique ids and known needs',
     (mode) => {
       const jobs = planJobs(mode, files, 1);
@@ -34,7 +34,7 @@ describe('the plan', () => {
   });
 
   test('includes an integration test in a new folder', () => {
-    expect(planJobs('test', ['libs/new/src/a.itest.ts'], 1).flatMap(filesOf)).toEqual([
+    expect(planJobs('full', ['libs/new/src/a.itest.ts'], 1).flatMap(filesOf)).toEqual([
       'libs/new/src/a.itest.ts',
     ]);
   });

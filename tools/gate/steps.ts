@@ -1,14 +1,16 @@
 import { basename } from 'node:path';
 
 import { isUnitTest, isWithin } from './changed.ts';
+import { isLeftToFullTier } from './first-tier.ts';
 import type { Job } from './job.ts';
 
-/** Which command runs: `npm run check`, `npm test` or `npm run soak`. */
-export type Mode = 'check' | 'test' | 'soak';
+/** Which of the {@link COMMANDS} runs. */
+export type Mode = 'check' | 'test' | 'full' | 'soak';
 
 export const COMMANDS: Readonly<Record<Mode, string>> = {
   check: 'npm run check',
   test: 'npm test',
+  full: 'npm run test:full',
   soak: 'npm run soak',
 };
 
@@ -37,7 +39,8 @@ export function stepsOf(mode: Mode): readonly Step[] {
   const all = Object.keys(STEPS) as Step[];
   const excluded = {
     check: all.filter((step) => !['static', 'unit'].includes(step)),
-    test: ['vm'],
+    test: ['host', 'packaging', 'e2e', 'vm'],
+    full: ['vm'],
     soak: ['static'],
   };
   return all.filter((step) => !excluded[mode].includes(step));
@@ -78,20 +81,20 @@ const STATIC = Object.entries({
 
 /** The simulator's own tests run the seeds before `from`. Soak runs start at a random seed. */
 const SEEDS = {
-  raft: { from: 41, test: 110, soak: 5000 },
-  swarm: { from: 5, test: 16, soak: 500 },
-  storage: { from: 5, test: 12, soak: 1000 },
-  controllers: { from: 9, test: 8, soak: 1000 },
-  schedules: { from: 5, test: 4, soak: 500 },
-  stacks: { from: 5, test: 4, soak: 500 },
-  oneoff: { from: 3, test: 2, soak: 500 },
-  rebalance: { from: 3, test: 2, soak: 500 },
-  ca: { from: 3, test: 2, soak: 500 },
+  raft: { from: 41, test: 20, full: 110, soak: 5000 },
+  swarm: { from: 5, test: 3, full: 16, soak: 500 },
+  storage: { from: 5, test: 2, full: 12, soak: 1000 },
+  controllers: { from: 9, test: 1, full: 8, soak: 1000 },
+  schedules: { from: 5, test: 1, full: 4, soak: 500 },
+  stacks: { from: 5, test: 1, full: 4, soak: 500 },
+  oneoff: { from: 3, test: 1, full: 2, soak: 500 },
+  rebalance: { from: 3, test: 1, full: 2, soak: 500 },
+  ca: { from: 3, test: 1, full: 2, soak: 500 },
 };
 
 function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
-  return Object.entries(SEEDS).map(([world, { from, test, soak }]) => {
-    const [first, count] = mode === 'soak' ? [randomSeed, soak] : [from, test];
+  return Object.entries(SEEDS).map(([world, { from, test, full, soak }]) => {
+    const [first, count] = mode === 'soak' ? [randomSeed, soak] : [from, mode === 'full' ? full : test];
     const argv = [...NODE, 'libs/sim/src/main.ts', `--world=${world}`, `--from=${first}`, `--seeds=${count}`];
     return command('simulation', `seeds-${world}`, argv, { load: 'background', inputs: ['libs/sim'] });
   });
@@ -273,7 +276,7 @@ function unitJobs(files: readonly string[]): readonly Job[] {
 const CONSOLE_JOBS = ['console-browser-1', 'console-browser-2', 'console-browser-3'];
 
 function consoleJobs(specs: readonly string[]): readonly Job[] {
-  return CONSOLE_JOBS.map((id, index) => ({
+  return CONSOLE_JOBS.slice(0, specs.length).map((id, index) => ({
     id,
     step: 'console',
     runner: {
@@ -353,7 +356,8 @@ function virtualMachineJobs(): readonly Job[] {
  * @param randomSeed the first simulator seed of a soak run
  */
 export function planJobs(mode: Mode, files: readonly string[], randomSeed: number): readonly Job[] {
-  const matching = (pattern: RegExp): readonly string[] => files.filter((file) => pattern.test(file));
+  const matching = (pattern: RegExp): readonly string[] =>
+    files.filter((file) => pattern.test(file) && !(mode === 'test' && isLeftToFullTier(file)));
   const steps: readonly string[] = stepsOf(mode);
   return [
     ...BUILD,

@@ -1,0 +1,49 @@
+import { isTestFile, isUnitTest } from './changed.ts';
+
+/** What `npm test` may use in a fresh clone, including the installation and the build. */
+export const CPU_SECONDS_BUDGET = 1500;
+
+/**
+ * The integration and browser tests of `npm test`, by the feature that they exercise on real parts. All others run only
+ * in `npm run test:full`. Add a file only for a main feature that has none, and stay within the budget.
+ */
+const FEATURES: Readonly<Record<string, readonly string[]>> = {
+  containers: ['agent/src/engine/engine.itest.ts'],
+  'images and registries': ['libs/oci/src/io/transfer/registry.itest.ts'],
+  'the docker CLI': ['agent/src/docker-api/integration/docker-cli.itest.ts'],
+  'Docker Compose': ['agent/src/docker-api/integration/docker-compose-2.itest.ts'],
+  buildx: ['agent/src/docker-api/integration/docker-buildx.itest.ts'],
+  'overlay networks and the routing mesh': ['agent/src/network/overlay.itest.ts'],
+  'encrypted networks': ['tests/integration/encrypted-networks.itest.ts'],
+  'services, stacks, secrets and updates': ['tests/integration/docker-cli.itest.ts'],
+  'the swarm CLI and scheduled jobs': ['tests/integration/swarm-cli.itest.ts'],
+  'the REST API': ['tests/integration/api.itest.ts'],
+  autoscaling: ['tests/integration/autoscale.itest.ts'],
+  'one-off tasks': ['tests/integration/one-off.itest.ts'],
+  failover: ['tests/integration/failure.itest.ts'],
+  'Git sync, builds, domains and certificates': ['tests/integration/push-to-https.itest.ts'],
+  'volume moves, backups and restores': ['tests/integration/database.itest.ts'],
+  'the history database': ['apps/manager/test/history.itest.ts'],
+  'data and schemas of each release': [
+    'tests/compatibility/stored-data.itest.ts',
+    'tests/compatibility/schemas.itest.ts',
+  ],
+  'the console': ['apps/console/test/browser/journeys.spec.ts'],
+};
+
+export const LISTED_FILES: readonly string[] = Object.values(FEATURES).flat();
+
+export function isLeftToFullTier(file: string): boolean {
+  return isTestFile(file) && !isUnitTest(file) && !LISTED_FILES.includes(file);
+}
+
+/**
+ * Describes the test files that `npm test` leaves out, given their text. A table or a loop counts as one test, because
+ * the exact number is known only after a file has been loaded.
+ */
+export function formatLeftOut(sources: readonly string[]): string {
+  const tests = sources.flatMap(
+    (text) => text.match(/^\s*(test|it)(\.(each|for|skipIf|runIf|concurrent))*[(<]/gm) ?? [],
+  );
+  return `Left to the full tier: at least ${tests.length} tests in ${sources.length} files. Run them with "npm run test:full".`;
+}
