@@ -1,5 +1,5 @@
-// npm run package: builds the installable packages into packages/. It needs neither root nor a network if the npm
-// packages and Debian's tini are installed. Those of another architecture are downloaded.
+// npm run package: builds the installable packages into packages/. It needs no root. It downloads PostgreSQL with
+// micromamba once, and the npm packages and Debian's tini if they are for another architecture.
 import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
@@ -16,20 +16,25 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 
 import { fetchTini } from '../docker-dev/clients/debian-clients.ts';
 import { bundle } from './bundle.mjs';
-import { ARCHITECTURES, architectureOf } from './package/architecture.ts';
+import { architectureOf } from './package/architecture.ts';
+import { hasProgram } from './package/command.ts';
 import { conffiles, controlFile, md5Line } from './package/debian-control.ts';
-import { icuAssembly, trimIcuData } from './package/icu-data.ts';
 import { dependenciesOf, licenseText, packageFolders } from './package/licenses.ts';
+import { findNode, findPackage, lockedPackages } from './package/locked-packages.ts';
 import { manualPage } from './package/manual-page.ts';
-import { sonameOf, nativePackages } from './package/native-files.ts';
+import { nativePackages } from './package/native-files.ts';
 import { npmManifest } from './package/npm-manifest.ts';
+import { condaComponent, debianComponent, nodeComponent, npmComponent, sbom } from './package/sbom.ts';
 import { fillScript, unitNames } from './package/scripts.ts';
+import { shrinkPrograms } from './package/shrink-programs.ts';
 import { filesBelow, megabytes, sizeLines } from './package/staged-files.ts';
 import { checkVersion, debianVersion, packageVersion } from './package/version.ts';
+import { readLock } from './postgres/lock.ts';
+import { stagePinnedBuild } from './postgres/pinned-build.ts';
 import { CHILD_ENV, ROOT, build, installPackages, reportSetupErrors } from './prepare.mjs';
 import { SetupError, installMissing } from './prerequisites.mjs';
 
@@ -75,7 +80,6 @@ const MANUALS = [
       'Runs as the systemd service skep. Settings are read from /etc/skep/swarmd.yaml and have the same names as these flags.',
   },
 ];
-const MACHINES = { x64: 'x86_64', arm64: 'aarch64' };
 
 const log = (line) => process.stdout.write(`${line}\n`);
 
@@ -92,8 +96,6 @@ function run(argv, { cwd = ROOT, env = {} } = {}) {
   }
   return stdout.trim();
 }
-
-const hasProgram = (name) => spawnSync(name, ['--version'], { stdio: 'ignore' }).error === undefined;
 
 function readOptions() {
   try {
@@ -146,7 +148,7 @@ function copy(from, to) {
   cpSync(from, to, { recursive: true, verbatimSymlinks: true });
 }
 
-/** Stages the bundled programs and their data files in the repository's layout. */
+/** Stages the bundled programs and their data files in the repository's layout. Returns the SBOM components. */
 async function stageProgram(root, { version, architecture }) {
   const used = [];
   for (const name of PROGRAMS) {
@@ -156,14 +158,16 @@ async function stageProgram(root, { version, architecture }) {
     copy(join(ROOT, path), join(root, path));
   }
   // The console's bundler does not report its inputs, so list all of the console's dependencies.
-  const consolePackages = dependenciesOf(lockedPackages(), 'apps/console').map((name) =>
+  const consolePackages = dependenciesOf(lockedPackages(ROOT), 'apps/console').map((name) =>
     join(ROOT, 'node_modules', name),
   );
   const folders = [...packageFolders(used), ...consolePackages].filter((folder) =>
     existsSync(join(folder, 'package.json')),
   );
   const init = stageInit(root, architecture);
-  writeFileSync(join(root, 'THIRD-PARTY-LICENSES'), licenseText([...folders.map(describePackage), init]));
+  const libraries = folders.map(describePackage);
+  writeFileSync(join(root, 'THIRD-PARTY-LICENSES'), licenseText([...libraries, init]));
+  return [...libraries.map(npmComponent), debianComponent(init, architecture)];
 }
 
 /** Adds the program for `--init`, and returns its license. */
@@ -178,89 +182,68 @@ function stageInit(root, { npm, debian }) {
   }
   copy(join(from, program), join(root, `agent/dist/tini-${npm}`));
   const text = readFileSync(join(from, copyright), 'utf8');
-  return { name: 'tini', version: 'from Debian', license: 'MIT; linked with glibc, LGPL-2.1-or-later', text };
+  return {
+    name: 'tini',
+    version: tiniVersion(from),
+    license: 'MIT; linked with glibc, LGPL-2.1-or-later',
+    text,
+  };
 }
 
-const lockedPackages = () => JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')).packages;
+/** Returns the Debian version of the installed tini, or of the one that is unpacked in `folder`. */
+function tiniVersion(folder) {
+  if (folder === '/') {
+    return run(['dpkg-query', '--show', '--showformat=${Version}', 'tini']);
+  }
+  const changelog = gunzipSync(readFileSync(join(folder, 'usr/share/doc/tini/changelog.Debian.gz')));
+  return /\((.+?)\)/.exec(changelog.toString())[1];
+}
 
 /** Returns the license information of an npm package, in the format of licenses.ts. */
 function describePackage(folder) {
-  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  const { name, version, license, licenses } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const file = readdirSync(folder, { withFileTypes: true }).find(
     (one) => one.isFile() && /^(licen[cs]e|copying)/i.test(one.name),
   );
   const text = file === undefined ? '' : readFileSync(join(folder, file.name), 'utf8');
-  return { name, version, license: String(license?.type ?? license ?? 'see the license text'), text };
+  return {
+    name,
+    version,
+    license: String(license?.type ?? license ?? licenses?.[0]?.type ?? 'see the license text'),
+    text,
+  };
 }
 
-/** Returns the directory of a locked npm package. Downloads it if it is for another architecture. */
-function findPackage(name, version, cache) {
-  const candidates = [join(ROOT, 'node_modules', name), join(ROOT, 'node_modules/node/node_modules', name)];
-  const found = candidates.find((folder) => existsSync(join(folder, 'package.json')));
-  if (found !== undefined) {
-    return found;
-  }
-  const folder = join(cache, name);
-  mkdirSync(folder, { recursive: true });
-  const archive = run(['npm', 'pack', '--silent', `${name}@${version}`, '--pack-destination', cache])
-    .split('\n')
-    .at(-1);
-  run(['tar', '-xzf', join(cache, archive), '-C', folder, '--strip-components=1']);
-  return folder;
-}
-
-function stageNative(root, architecture, cache) {
-  const packages = lockedPackages();
-  for (const { name, needs } of nativePackages(architecture)) {
-    const from = findPackage(name, packages[`node_modules/${name}`].version, cache);
-    const to = join(root, 'node_modules', name);
-    const list = join(from, 'native/pg-symlinks.json');
-    const links = existsSync(list) ? JSON.parse(readFileSync(list, 'utf8')) : [];
-    for (const { path } of filesBelow(from).filter((file) => !file.isLink && needs.test(file.path))) {
-      mkdirSync(dirname(join(to, path)), { recursive: true });
-      copyFileSync(join(from, path), join(to, sonameOf(path, links)));
+/** Stages PostgreSQL and Node in `root`, and the native npm packages in `modules`. Returns the SBOM components. */
+function stageBinaries(root, modules, architecture, cache) {
+  try {
+    stagePinnedBuild(join(root, 'postgres'), architecture);
+    const node = findNode(ROOT, architecture, cache);
+    copy(join(node.folder, 'bin/node'), join(root, 'bin/node'));
+    copy(join(node.folder, 'LICENSE'), join(root, 'bin/LICENSE'));
+    shrinkPrograms(root, architecture, cache, log);
+    const native = nativePackages(architecture);
+    for (const { name, needs } of native) {
+      const from = findPackage(ROOT, name, cache);
+      for (const { path } of filesBelow(from).filter((file) => needs.test(file.path))) {
+        copy(join(from, path), join(modules, name, path));
+      }
     }
-  }
-  const version = packages['node_modules/node'].version;
-  const node = findPackage(`node-linux-${architecture.npm}`, version, cache);
-  mkdirSync(join(root, 'bin'), { recursive: true });
-  copyFileSync(join(node, 'bin/node'), join(root, 'bin/node'));
-  copyFileSync(join(node, 'LICENSE'), join(root, 'bin/LICENSE'));
-  shrinkPrograms(root, architecture, cache);
-}
-
-/** Strips debug symbols (19 MB) and PostgreSQL's ICU locale data (26 MB). Another architecture needs cross binutils. */
-function shrinkPrograms(root, architecture, scratch) {
-  const triplet = `${MACHINES[architecture.npm]}-linux-gnu`;
-  const [prefix, from] =
-    architecture.npm === process.arch
-      ? ['', 'binutils']
-      : [`${triplet}-`, `binutils-${triplet.replace('_', '-')}`];
-  if (!hasProgram(`${prefix}strip`)) {
-    log(
-      `  Node and PostgreSQL are 45 MB larger because ${prefix}strip is not installed (Debian package ${from})`,
-    );
-    return;
-  }
-  const files = filesBelow(root).map(({ path }) => path);
-  const programs = files.filter((path) => /^bin\/node$|\/native\/(bin|lib)\//.test(path));
-  run([`${prefix}strip`, ...programs.map((path) => join(root, path))]);
-  for (const path of files.filter((file) => /\/libicudata\.so\.\d+$/.test(file))) {
-    const library = join(root, path);
-    const name = basename(path);
-    mkdirSync(scratch, { recursive: true });
-    writeFileSync(join(scratch, 'icu.dat'), trimIcuData(readFileSync(library)));
-    writeFileSync(join(scratch, 'icu.s'), icuAssembly(name, 'icu.dat'));
-    run([`${prefix}as`, '-o', 'icu.o', 'icu.s'], { cwd: scratch });
-    run([`${prefix}ld`, '-shared', '-s', '-soname', name, '-o', library, 'icu.o'], { cwd: scratch });
+    return [
+      ...readLock(architecture).map((one) => condaComponent(one, architecture)),
+      nodeComponent(describePackage(node.folder).version, node.checksum),
+      ...native.map(({ name }) => npmComponent(describePackage(join(modules, name)))),
+    ];
+  } catch (error) {
+    throw new SetupError(error.message, { cause: error });
   }
 }
 
 /** Stages the complete installation in `tree`. */
-function stageHost(tree, program, { architecture, version }, cache) {
+function stageHost(tree, program, modules, { version }) {
   const library = join(tree, LIBRARY);
   copy(program, library);
-  stageNative(library, architecture, cache);
+  copy(modules, join(library, 'node_modules'));
   for (const [from, to] of Object.entries(DESTINATIONS)) {
     if (existsSync(join(ROOT, 'packaging', from))) {
       copy(join(ROOT, 'packaging', from), join(tree, to));
@@ -352,41 +335,61 @@ function buildDeb(tree, { architecture, version, epoch, maintainer, out, quick }
   return target;
 }
 
+const releaseName = ({ version, architecture }) => `skep-${version}-linux-${architecture.npm}`;
+
+/** Writes a reproducible tar archive of `folder`. */
+function archive(folder, target, compressor, epoch) {
+  run([
+    ...['tar', '--create', '--dereference', '--sort=name', '--owner=0', '--group=0', '--numeric-owner'],
+    ...['--format=gnu', `--mtime=@${epoch}`, '--use-compress-program', compressor],
+    ...['--file', target, '--directory', dirname(folder), basename(folder)],
+  ]);
+  return target;
+}
+
 function buildTarball(tree, work, { architecture, version, epoch, out, quick }) {
-  const name = `skep-${version}-linux-${architecture.npm}`;
+  const name = releaseName({ version, architecture });
   const folder = join(work, name);
   mkdirSync(folder);
   symlinkSync(tree, join(folder, 'files'));
   writeFileSync(
     join(folder, 'install.sh'),
-    script('install.sh', { VERSION: version, MACHINE: MACHINES[architecture.npm] }),
+    script('install.sh', { VERSION: version, MACHINE: architecture.machine }),
   );
   chmodSync(join(folder, 'install.sh'), 0o755);
   const target = join(out, `${name}.tar.${quick ? 'gz' : 'xz'}`);
-  run([
-    ...['tar', '--create', '--dereference', '--sort=name', '--owner=0', '--group=0', '--numeric-owner'],
-    ...['--format=gnu', `--mtime=@${epoch}`, '--use-compress-program', quick ? 'gzip -1n' : 'xz -6 -T1'],
-    ...['--file', target, '--directory', work, name],
-  ]);
-  return target;
+  return archive(folder, target, quick ? 'gzip -1n' : 'xz -6 -T1', epoch);
 }
 
-function buildNpm(work, program, { version, out }) {
-  const folder = join(work, 'npm');
+function buildNpm(work, program, { architecture, version, epoch, out, quick }) {
+  const folder = join(work, 'package');
   copy(program, folder);
   copy(join(ROOT, 'packaging/npm'), join(folder, 'packaging/npm'));
   copyFileSync(join(ROOT, 'README.md'), join(folder, 'README.md'));
   const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-  const cpus = ARCHITECTURES.map(({ npm }) => npm);
   writeFileSync(
     join(folder, 'package.json'),
-    `${JSON.stringify(npmManifest(manifest, version, cpus), undefined, 2)}\n`,
+    `${JSON.stringify(npmManifest(manifest, version, architecture.npm), undefined, 2)}\n`,
   );
   normalizeModes(folder);
-  const name = run(['npm', 'pack', '--silent', '--pack-destination', out], { cwd: folder })
-    .split('\n')
-    .at(-1);
-  return join(out, name);
+  const target = join(out, `${releaseName({ version, architecture })}.tgz`);
+  return archive(folder, target, quick ? 'gzip -1n' : 'gzip -6n', epoch);
+}
+
+function writeSbom(release, components) {
+  const target = join(release.out, `${releaseName(release)}.cdx.json`);
+  writeFileSync(target, sbom(release, components));
+  return target;
+}
+
+/** Also lists the files of earlier runs, because a release takes one run for each architecture. */
+function writeChecksums(out) {
+  const names = readdirSync(out).filter((name) =>
+    /^skep[-_].+\.(deb|tar|tar\.[gx]z|tgz|cdx\.json)$/.test(name),
+  );
+  const target = join(out, 'SHA256SUMS');
+  writeFileSync(target, `${run(['sha256sum', ...names.toSorted()], { cwd: out })}\n`);
+  return target;
 }
 
 /** Builds the image for swarm machine, with `deb` installed. */
@@ -456,10 +459,14 @@ async function main() {
   try {
     const artifacts = [];
     const program = join(work, 'program');
-    await stageProgram(program, release);
+    const modules = join(work, 'modules');
+    const components = [
+      ...stageBinaries(program, modules, release.architecture, join(work, 'fetched')),
+      ...(await stageProgram(program, release)),
+    ];
     if (release.kinds.some((kind) => kind !== 'npm')) {
       const tree = join(work, 'host');
-      stageHost(tree, program, release, join(work, 'fetched'));
+      stageHost(tree, program, modules, release);
       log(`\nSkep ${release.version} for ${release.architecture.debian}, unpacked:`);
       sizeLines(filesBelow(tree)).forEach(log);
       // Build the tarball first, because the .deb adds files to the tree.
@@ -479,6 +486,7 @@ async function main() {
     if (release.kinds.includes('npm')) {
       artifacts.push(buildNpm(work, program, release));
     }
+    artifacts.push(writeSbom(release, components), writeChecksums(release.out));
     log('\nMade:');
     for (const file of artifacts) {
       log(`${megabytes(lstatSync(file).size).padStart(9)}  ${join(basename(release.out), basename(file))}`);

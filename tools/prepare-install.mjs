@@ -1,5 +1,6 @@
 // npm's `prepare` script. It runs in a temporary clone when Skep is installed from git, and also after every `npm ci`
-// in a checkout. Only the first case needs a build. Plain JavaScript: it runs on whatever Node started npm.
+// in a checkout. Both get PostgreSQL, but only the first needs a build.
+// Plain JavaScript: it runs on whatever Node started npm.
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -27,6 +28,12 @@ if (isClone) {
     }
     await build(discardLog);
   });
+}
+
+if (process.platform === 'linux') {
+  const { unpackPostgres } = await import('./prepare.mjs');
+  // A failure is not fatal: workers and the CLI need no database, and a manager can run the host's PostgreSQL.
+  await unpackPostgres(console.error).catch((error) => console.error(error.message));
 }
 
 /**

@@ -54,27 +54,24 @@ beforeAll(() => {
     import { mkdirSync, writeFileSync } from 'node:fs';
     export const reportSetupErrors = (main) => main();
     export const installPackages = () => execFileSync('npm', ['ci', '--no-audit', '--no-fund']);
+    export const unpackPostgres = async () => { mkdirSync('postgres', { recursive: true }); writeFileSync('postgres/server', ''); };
     export const build = () => { mkdirSync('dist'); writeFileSync('dist/built', ''); };`,
   );
-  // Without this, npm unpacks dependencies next to its link to the clone and deletes them with it.
-  const { bundleDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
-    readonly bundleDependencies?: boolean;
-  };
   const manifest = {
     name: 'skep',
     version: '1.0.0',
     type: 'module',
     workspaces: ['libs/*'],
-    files: ['dist', 'start.sh'],
+    files: ['dist', 'postgres', 'start.sh'],
     bin: { swarm: 'start.sh', swarmd: 'start.sh' },
     scripts: { prepare: 'node tools/prepare-install.mjs', build: 'exit 1' },
     dependencies: { needed: `file:${packDependency()}` },
-    bundleDependencies,
+    bundleDependencies: ['needed'],
   };
   writeFileSync(join(checkout, 'package.json'), JSON.stringify(manifest));
   writeFileSync(join(checkout, 'libs/one/package.json'), JSON.stringify({ name: 'one', version: '1.0.0' }));
   writeFileSync(join(checkout, 'start.sh'), '#!/bin/sh\nbasename "$0"\n', { mode: 0o755 });
-  writeFileSync(join(checkout, '.gitignore'), 'dist\nnode_modules\n');
+  writeFileSync(join(checkout, '.gitignore'), 'dist\nnode_modules\n/postgres/\n');
   const git = ['-c', 'user.name=test', '-c', 'user.email=test@localhost', '-c', 'commit.gpgsign=false'];
   run(checkout, 'npm', 'install', '--package-lock-only', '--no-audit', '--no-fund');
   run(checkout, 'git', 'init', '--quiet');
@@ -84,6 +81,14 @@ beforeAll(() => {
 
 afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
+});
+
+// Otherwise npm unpacks them next to its link to the clone and deletes them with it.
+test('every runtime dependency is bundled', () => {
+  const { dependencies, optionalDependencies, bundleDependencies } = JSON.parse(
+    readFileSync(join(ROOT, 'package.json'), 'utf8'),
+  ) as Readonly<Record<string, object>>;
+  expect(bundleDependencies).toEqual(Object.keys({ ...dependencies, ...optionalDependencies }));
 });
 
 test('an install in a checkout builds nothing', () => {
@@ -100,6 +105,7 @@ test('an install from git builds and leaves a real package, not a link to the de
     const installed = join(prefix, 'lib/node_modules/skep');
     expect(lstatSync(installed).isSymbolicLink()).toBe(false);
     expect(existsSync(join(installed, 'dist/built'))).toBe(true);
+    expect(existsSync(join(installed, 'postgres/server'))).toBe(true);
     expect(existsSync(join(installed, 'node_modules/needed/package.json'))).toBe(true);
     expect(run(elsewhere, join(prefix, 'bin/swarmd'))).toBe('swarmd\n');
   }

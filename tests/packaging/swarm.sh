@@ -44,5 +44,7 @@ run_swarm() {
   echo "init: $(grep -o '[^ ]* /sbin/docker-init' "/proc/$(pgrep -x docker-init | head -1)/mountinfo")"
   wait_for has_database
   echo "health: $(health)"
+  echo "database: $(for pid in $(pgrep -x postgres); do readlink "/proc/$pid/exe"; done | grep /skep/ | sort -u)"
+  echo "port5432: $(ss -Hltn 'sport = 5432' | awk '{ print $4 }' | xargs)"
   echo "console: $(curl --silent --insecure https://10.9.9.1:8377/ | grep -o '<title>[^<]*' | head -1)"
 }

@@ -22,6 +22,20 @@ echo real >/tmp/cli/usr/bin/docker
 printf 'Package: test-cli\nVersion: 1\nArchitecture: all\nMaintainer: a <a@b.test>\nDescription: CLI\nReplaces: docker.io, docker-cli, docker-ce-cli\n' >/tmp/cli/DEBIAN/control
 dpkg-deb --build /tmp/cli /tmp/cli.deb >/dev/null
 
+# Minimal hosts have no time zone data.
+rm -rf /usr/share/zoneinfo/*
+
+# The host's own PostgreSQL. It leaves 127.0.0.1:5432 free, so a second server could listen there.
+host_bin=$(ls -d /usr/lib/postgresql/*/bin | tail -1)
+install -d -o postgres /run/postgresql
+runuser -u postgres -- "$host_bin/initdb" --no-sync --auth=trust --locale=C /tmp/host-data >/dev/null
+runuser -u postgres -- "$host_bin/pg_ctl" start -s -D /tmp/host-data -l /tmp/host-log -o '-h 127.0.0.2'
+host_database() {
+  "$host_bin/psql" -h 127.0.0.2 -U postgres -Atc 'select pg_postmaster_start_time(), pg_conf_load_time(),
+    (select count(*) from pg_class), (select count(*) from pg_database), (select count(*) from pg_roles)'
+}
+host_before=$(host_database)
+
 install_package "$1"
 run_swarm
 
@@ -41,7 +55,7 @@ ip route add blackhole 10.0.9.0/24 metric 5300
 ip route add blackhole 192.0.2.0/24
 dpkg --remove skep >/run/dpkg 2>&1 || cat /run/dpkg
 echo "docker: $kinds $(docker_kind)"
-echo "running: $(pgrep -x 'conmon|postgres|node|MainThread|sleep' | wc -l)"
+echo "running: $(pgrep -x 'conmon|postgres|node|MainThread|sleep' | grep -cvxF "$(pgrep -u postgres)")"
 echo "links: $(ip -o link show | grep -c ': sk')"
 echo "tables: $(nft list tables | grep -c skep)"
 echo "rules: $(ip rule show | grep -vcE 'lookup (local|main|default)')"
@@ -52,3 +66,4 @@ echo "data: $([ -d /var/lib/skep/node ] && echo kept || echo gone)"
 
 dpkg --purge skep >/run/dpkg 2>&1 || cat /run/dpkg
 echo "left: $(ls -A /var/lib/skep /etc/skep 2>/dev/null | grep -v : | wc -w), user $(getent passwd skep || echo none)"
+echo "hostDatabase: $([ "$host_before" = "$(host_database)" ] && echo unchanged || echo changed)"

@@ -4,11 +4,13 @@ export interface Architecture {
   readonly npm: 'x64' | 'arm64';
   readonly debian: 'amd64' | 'arm64';
   readonly conda: 'linux-64' | 'linux-aarch64';
+  /** As `uname -m` prints it. */
+  readonly machine: 'x86_64' | 'aarch64';
 }
 
 export const ARCHITECTURES: readonly Architecture[] = [
-  { npm: 'x64', debian: 'amd64', conda: 'linux-64' },
-  { npm: 'arm64', debian: 'arm64', conda: 'linux-aarch64' },
+  { npm: 'x64', debian: 'amd64', conda: 'linux-64', machine: 'x86_64' },
+  { npm: 'arm64', debian: 'arm64', conda: 'linux-aarch64', machine: 'aarch64' },
 ];
 
 /** @throws Error that lists the supported architectures. */

@@ -9,6 +9,8 @@ export interface UsedPackage {
 
 /** The relevant fields of a package-lock.json entry. */
 export interface LockedPackage {
+  readonly version?: string;
+  readonly integrity?: string;
   /** For a link, the workspace directory that it points to. */
   readonly resolved?: string;
   readonly link?: boolean;

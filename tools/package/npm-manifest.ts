@@ -8,16 +8,12 @@ export interface RootManifest {
   readonly dependencies: Readonly<Record<string, string>>;
 }
 
-/**
- * Returns the manifest of the released npm package. It depends on the binary-only Node packages because, unlike `node`,
- * they also work with --ignore-scripts.
- */
+/** Returns the manifest of the released npm package, which contains Node and PostgreSQL for one `cpu`. */
 export function npmManifest(
   { name, description, license, bin, dependencies }: RootManifest,
   version: string,
-  architectures: readonly string[],
+  cpu: string,
 ): Record<string, unknown> {
-  const { node = '', ...others } = dependencies;
   return {
     name,
     version,
@@ -25,9 +21,8 @@ export function npmManifest(
     license,
     type: 'module',
     os: ['linux'],
-    cpu: architectures,
+    cpu: [cpu],
     bin,
-    dependencies: others,
-    optionalDependencies: Object.fromEntries(architectures.map((cpu) => [`node-linux-${cpu}`, node])),
+    dependencies,
   };
 }

@@ -2,7 +2,7 @@ import { copyFileSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { output } from './command.ts';
+import { output } from '../package/command.ts';
 import { MODULES, PROGRAMS, isGlibc } from './needed-files.ts';
 
 /** The C library comes from the host. Only JIT compilation and Debian's cluster scripts use the others. */
@@ -56,9 +56,9 @@ function download(folder: string, options: readonly string[]): string {
   if (major === undefined) {
     throw new Error('apt does not have the package postgresql');
   }
-  const names = [`postgresql-${major}`, `postgresql-client-${major}`];
-  const simulation = apt('apt-get', '--simulate', '--no-install-recommends', 'install', ...names);
-  apt('apt-get', 'download', ...names, ...missingLibraries(simulation));
+  const server = `postgresql-${major}`;
+  const simulation = apt('apt-get', '--simulate', '--no-install-recommends', 'install', server);
+  apt('apt-get', 'download', server, ...missingLibraries(simulation));
   return major;
 }
 

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 import { architectureOf } from '../package/architecture.ts';
 import { sha256 } from '../package/checksums.ts';
-import { hasProgram } from './command.ts';
+import { hasProgram } from '../package/command.ts';
 import { stageDistributionBuild } from './distribution-build.ts';
 import { lockPath } from './lock.ts';
 import { stagePinnedBuild } from './pinned-build.ts';

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 
 import type { Architecture } from '../package/architecture.ts';
 import { assertPinned, sha256 } from '../package/checksums.ts';
-import { hasProgram, output } from './command.ts';
+import { hasProgram, output } from '../package/command.ts';
 import { lockPath, type CondaPackage } from './lock.ts';
 
 /** The oldest glibc that Skep supports. micromamba rejects builds that need a newer one. */

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { neededFiles } from './needed-files.ts';
 
 const NEEDED = [
-  ...['bin/initdb', 'bin/pg_dump', 'bin/pg_restore', 'bin/postgres'],
+  ...['bin/initdb', 'bin/postgres'],
   ...['lib/dict_snowball.so', 'lib/libcrypto.so.3', 'lib/libpq.so.5', 'lib/plpgsql.so'],
   ...['share/extension/plpgsql.control', 'share/postgres.bki', 'share/timezonesets/Default'],
 ];

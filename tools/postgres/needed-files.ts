@@ -1,5 +1,5 @@
 /** The programs that the manager runs. */
-export const PROGRAMS: readonly string[] = ['postgres', 'initdb', 'pg_dump', 'pg_restore'];
+export const PROGRAMS: readonly string[] = ['postgres', 'initdb'];
 
 /** The modules that initdb loads. The history database uses no other extension, and no encoding but UTF-8. */
 export const MODULES: readonly string[] = ['plpgsql.so', 'dict_snowball.so'];
