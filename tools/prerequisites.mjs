@@ -1,8 +1,8 @@
 // Checks that this machine can run Skep, and installs missing Debian packages. Plain JavaScript without dependencies:
 // it runs on whatever Node started npm, before anything is installed.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { basename } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 
 /** Programs that swarmd runs, and the Debian package that provides each. */
 const RUNTIME = {
@@ -166,6 +166,26 @@ export function installMissing(profile, log) {
     );
   }
   log(`installing ${missing.join(', ')}`);
+  if (missing.includes('postgresql')) {
+    withoutDefaultCluster(() => aptInstall(missing));
+  } else {
+    aptInstall(missing);
+  }
+}
+
+/** The tests need only PostgreSQL's programs. By default, its package also creates a server on port 5432. */
+function withoutDefaultCluster(install) {
+  const settings = '/etc/postgresql-common/createcluster.d/skep-tests.conf';
+  mkdirSync(dirname(settings), { recursive: true });
+  writeFileSync(settings, 'create_main_cluster = false\n');
+  try {
+    install();
+  } finally {
+    rmSync(settings, { force: true });
+  }
+}
+
+function aptInstall(missing) {
   const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
   const install = () =>
     spawnSync('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...missing], {
