@@ -45,6 +45,7 @@ const TESTS = {
   'systemd-socket-activate': 'systemd',
   pgbouncer: 'pgbouncer',
   rclone: 'rclone',
+  xfs_io: 'xfsprogs',
   fusermount3: 'fuse3',
   pebble: 'pebble',
   knotd: 'knot',
@@ -75,7 +76,7 @@ const PROFILES = {
   lab: { ...RUNTIME, ...LAB },
   tests: { ...RUNTIME, ...TESTS },
   vm: VM,
-  soak: { ...RUNTIME, ...TESTS, ...VM, 'mkfs.xfs': 'xfsprogs' },
+  soak: { ...RUNTIME, ...TESTS, ...VM },
 };
 
 /** A fatal setup problem. It is shown to the user without a stack trace. */
