@@ -55,8 +55,8 @@ export async function prepare(profile, log) {
 /** Installs the Debian packages of a profile and, at the same time, the npm packages. */
 export async function prepareHost(profile, log) {
   checkMachine();
-  // installPackages spawns npm before it returns, so npm runs while apt blocks this process.
-  const npm = installPackages(log);
+  // installNpmPackages spawns npm before it returns, so npm runs while apt blocks this process.
+  const npm = installNpmPackages(log);
   try {
     installMissing(profile, log);
     checkNetworking();
@@ -76,8 +76,14 @@ export async function unpackPostgres(log) {
   }
 }
 
-/** Runs `npm ci` unless node_modules matches the lock file. */
+/** Installs what needs no root. It only reports a missing PostgreSQL, because most commands work without it. */
 export async function installPackages(log) {
+  await installNpmPackages(log);
+  await unpackPostgres(log).catch((error) => log(error.message));
+}
+
+/** Runs `npm ci` unless node_modules matches the lock file. */
+async function installNpmPackages(log) {
   const stamp = join(ROOT, 'node_modules/.skep-lock');
   const lockHash = createHash('sha256')
     .update(readFileSync(join(ROOT, 'package-lock.json')))

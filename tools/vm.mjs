@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 
-import { CHILD_ENV, NODE, ROOT, installPackages, reportSetupErrors, unpackPostgres } from './prepare.mjs';
+import { CHILD_ENV, NODE, ROOT, installPackages, reportSetupErrors } from './prepare.mjs';
 import { checkMachine, installMissing } from './prerequisites.mjs';
 
 const args = process.argv.slice(2);
@@ -10,7 +10,6 @@ const log = (line) => process.stderr.write(`${line}\n`);
 
 await reportSetupErrors(async () => {
   await installPackages(log);
-  await unpackPostgres(log);
   if (!args.includes('--help') && !args.includes('--clean')) {
     checkMachine();
     installMissing('vm', log);
