@@ -24,6 +24,9 @@ export interface PowerLossOptions extends Omit<EmbeddedOptions, 'logger' | 'onEx
 
 const options = JSON.parse(process.argv[2] ?? '') as PowerLossOptions;
 
+/** The files whose changes are steps. The other entries of a data directory have no history data. */
+const FILES = /^(base|global|pg_wal|pg_xact|PG_VERSION|commit|export|skep-staging)/;
+
 function losePower(step: string): never {
   execFileSync('xfs_io', ['-x', '-c', options.flushesJournal ? 'shutdown -f' : 'shutdown', options.disk]);
   writeSync(1, step);
@@ -51,7 +54,7 @@ function watch(
 }
 
 for (const name of ['rename', 'rm', 'writeFile']) {
-  watch(promises, name, (path) => basename(String(path)).replace(/-[\da-f]{8}$/, ''));
+  watch(promises, name, (path) => FILES.exec(basename(String(path)))?.[0]);
 }
 syncBuiltinESMExports();
 for (const name of ['create', 'start', 'stop']) {

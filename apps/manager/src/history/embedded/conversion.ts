@@ -61,7 +61,11 @@ export async function convert(
         port: 5432,
         options: '-c TimeZone=GMT -c DateStyle=ISO',
       });
-      await work(client).finally(() => client.end());
+      try {
+        await work(client);
+      } finally {
+        await client.end();
+      }
     } finally {
       signal.removeEventListener('abort', cancel);
       await server.stop();
