@@ -1,32 +1,12 @@
-import type { UserRole } from '@skep/model';
-
+import { FEATURE_STEPS, IMAGE_BACKUP_STEPS } from './cli-feature-steps.ts';
+import type { CliStep } from './cli-step.ts';
 import { GIT_URL, PASSWORD } from './client-lab.ts';
-
-export interface StepOptions {
-  /** Standard input. Even if it is empty, the command runs in its own process. */
-  readonly input?: string;
-  readonly output?: RegExp;
-  /** Repeat the command until it succeeds and its output matches. */
-  readonly polls?: boolean;
-  /** Releases without this command do not have the feature. */
-  readonly requires?: string;
-}
-
-/**
- * One command line. The caller is the lowest role that may run it, or a host whose socket it needs. In `args` and
- * `input`, `$NAME` is a variable of the test, and `@name` is a file of the client lab.
- */
-export type CliStep = readonly [
-  caller: UserRole | 'h1' | 'h2',
-  command: string,
-  args?: string,
-  options?: StepOptions,
-];
 
 /** Commands that no step runs, with the reason. */
 export const COMMANDS_WITHOUT_STEP: readonly (readonly [RegExp, string])[] = [
-  [/^(init|login)$/, 'run by the setup of clients.itest.ts'],
+  [/^(init|login|setup-link)$/, 'run by the setup of clients.itest.ts'],
   [/^restore$/, 'run by stored-data.itest.ts'],
+  [/^(port-forward$|migrate )/, 'run by cli-scenarios.ts'],
   [/^machine /, 'manages a local virtual machine and sends no request to a manager'],
   [/^node (add|join-by-request)$/, 'installs a package on another host over SSH'],
 ];
@@ -70,6 +50,7 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['operator', 'service resume', '--detach cli'],
   ['operator', 'service scale', 'cli=0'],
   ['viewer', 'service versions', 'cli'],
+  ['viewer', 'service history', 'cli'],
   ['operator', 'service rollback', '--detach cli'],
   ['operator', 'service restart', '--detach cli'],
   ['deployer', 'service pull', '--detach cli'],
@@ -93,6 +74,8 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['viewer', 'stack history', 'cli'],
   ['deployer', 'stack config', 'cli', { output: /idle:/ }],
   ['deployer', 'stack export', 'cli', { output: /idle:/ }],
+  ['deployer', 'stack stop', 'cli'],
+  ['deployer', 'stack start', 'cli'],
   ['deployer', 'stack rollback', '--revision 1 cli'],
   ['deployer', 'stack deploy', `--git ${GIT_URL} cli`, { requires: 'stack git' }],
   ['viewer', 'stack git', 'cli', { output: /shop/ }],
@@ -100,6 +83,7 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['viewer', 'template ls', '', { output: /wordpress/ }],
   ['viewer', 'template show', 'wordpress'],
 
+  ...FEATURE_STEPS,
   ...payloadSteps('secret'),
   ...payloadSteps('config'),
   ['deployer', 'network create', 'cli'],
@@ -144,6 +128,10 @@ export const CLI_STEPS: readonly CliStep[] = [
   ['viewer', 'backup ls', '', { output: /\.backup/ }],
   ['admin', 'backup check'],
   ['admin', 'backup restore-volume', '--as cli-restored cli'],
+  ['admin', 'volume restore', '--as cli-copy --wait cli'],
+  ['admin', 'recover', '--dry-run'],
+  ...IMAGE_BACKUP_STEPS,
+  ['admin', 'backup rm', '--force $BACKUP'],
   ['admin', 'backup unschedule'],
   ['admin', 'upgrade', '--skip-missing --detach @skep.tar.gz'],
   ['viewer', 'upgrade status', '', { output: /stopped/, polls: true }],

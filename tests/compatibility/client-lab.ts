@@ -6,8 +6,12 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 
+import { vi } from 'vitest';
+
 import type { HttpRequest, HttpResponse, ResponseOf } from '@skep/contract';
+import { present } from '@skep/kernel';
 import { must, mustCall, waitUntil, type Host } from '@skep/lab';
+import type { ServiceSpec } from '@skep/model';
 
 import type { LabFixture } from '../integration/lab-fixture.ts';
 import { EVENTUALLY, get } from './sample-cluster.ts';
@@ -50,6 +54,52 @@ export class ClientLab {
     return `services:\n  idle:\n    image: ${this.fixture.image}\n    deploy: {replicas: 0}\n`;
   }
 
+  /** One replica that no node accepts. */
+  get pendingSpec(): Pick<ServiceSpec, 'task' | 'mode'> {
+    const task = {
+      container: { image: this.fixture.image },
+      placement: { constraints: ['node.hostname==none'] },
+    };
+    return { task, mode: { type: 'replicated', replicas: 1 } };
+  }
+
+  /** Starts a service on h1, without a constraint that would keep it there. */
+  async startOnManager(name: string, flags: string): Promise<void> {
+    const { fixture } = this;
+    await fixture.dockerOk('h1', 'node update --availability pause h2');
+    const create = `service create --quiet --name ${name} --update-monitor 1ms --stop-signal KILL ${flags}`;
+    await fixture.dockerOk('h1', create, fixture.image, 'sleep', '9999');
+    await fixture.dockerOk('h1', 'node update --availability active h2');
+  }
+
+  /** Runs `work` while swarmd on h2 does not respond, so that an operation that involves it cannot finish. */
+  async withFrozenWorker<T>(work: () => Promise<T>): Promise<T> {
+    const { pid } = present(this.fixture.lab.host('h2').agent, 'swarmd on h2');
+    process.kill(pid, 'SIGSTOP');
+    try {
+      return await work();
+    } finally {
+      process.kill(pid, 'SIGCONT');
+    }
+  }
+
+  /** The body of a build with one instruction and an empty context. */
+  buildRequest(instruction: string, tags: readonly string[] = []): Buffer {
+    const options = { tags, dockerfileText: `FROM ${this.fixture.image}\n${instruction}\n` };
+    return Buffer.concat([Buffer.from(`${JSON.stringify(options)}\n`), Buffer.alloc(1024)]);
+  }
+
+  /** Waits for a build in a state, and returns its ID. */
+  buildId(state: 'running' | 'complete'): Promise<string> {
+    return vi.waitFor(async () => {
+      const { items } = (await get(this.manager, '/api/v1/builds')) as ResponseOf<'listBuilds'>;
+      return present(
+        items.find((item) => item.state === state),
+        `${state} build`,
+      ).id;
+    }, EVENTUALLY);
+  }
+
   /** Path of a file in a directory that is removed with the lab. */
   file(name: string): string {
     return join(this.fixture.lab.paths.root, 'clients', name);
@@ -90,7 +140,12 @@ export class ClientLab {
     return connectTls({ socket, ca: this.#ca, host: this.manager.paths.address });
   }
 
-  send({ method, path, headers, body }: HttpRequest): Promise<LabResponse> {
+  send({
+    method,
+    path,
+    headers,
+    body,
+  }: Omit<HttpRequest, 'body'> & { readonly body?: string | Buffer }): Promise<LabResponse> {
     return new Promise((resolve, reject) => {
       const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) };
       const options = { method, headers: { ...headers, ...length }, agent: this.#agent };
@@ -105,7 +160,7 @@ export class ClientLab {
   }
 
   async #writeFiles(): Promise<void> {
-    for (const folder of ['cgi-bin', 'shop', 'image', 'backups']) {
+    for (const folder of ['cgi-bin', 'shop/templates', 'image', 'backups']) {
       mkdirSync(this.file(folder), { recursive: true });
     }
     await must(['chown', 'skep', this.file('backups')]);
@@ -113,6 +168,9 @@ export class ClientLab {
       'cgi-bin/git': `#!/bin/sh\nGIT_PROJECT_ROOT=${this.file('')} GIT_HTTP_EXPORT_ALL=1 exec git http-backend\n`,
       'cgi-bin/webhook': `#!/bin/sh\nhead -c "$CONTENT_LENGTH" >/dev/null\nprintf 'Status: 200 OK\\r\\n\\r\\nok'\n`,
       'shop/compose.yaml': this.composeText,
+      'shop/built.yaml': 'services:\n  idle:\n    build: .\n    deploy: {replicas: 0}\n',
+      'shop/Dockerfile': `FROM ${this.fixture.image}\nLABEL from=git\n`,
+      'shop/templates/idle.yaml': this.composeText,
       'image/Dockerfile': `FROM ${this.fixture.image}\nLABEL built=yes\n`,
       'webhook-url': WEBHOOK_URL,
       passphrase: PASSWORD,
@@ -123,6 +181,17 @@ export class ClientLab {
       writeFileSync(this.file(name), content, { mode: 0o755 });
     }
     writeUpgradePackage(this.file(''));
+    const certificate = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=own.internal';
+    await must([
+      'openssl',
+      ...certificate.split(' '),
+      '-addext',
+      'subjectAltName=DNS:own.internal',
+      '-keyout',
+      this.file('key.pem'),
+      '-out',
+      this.file('cert.pem'),
+    ]);
     const git = ['git', '-C', this.file('shop'), '-c', 'user.name=Ann', '-c', 'user.email=ann@example.com'];
     await must([...git, 'init', '--initial-branch=main']);
     await must([...git, 'add', '.']);

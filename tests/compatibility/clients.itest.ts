@@ -6,6 +6,9 @@ import { callSocket } from '@skep/lab';
 import type { UserRole } from '@skep/model';
 
 import { LabFixture } from '../integration/lab-fixture.ts';
+import { AUTOMATION_SCENARIOS } from './automation-scenarios.ts';
+import { BUILD_SCENARIOS } from './build-scenarios.ts';
+import { cliScenarios } from './cli-scenarios.ts';
 import { runCliStep, runningTaskId } from './cli-step-runner.ts';
 import { CLI_STEPS, COMMANDS_WITHOUT_STEP } from './cli-steps.ts';
 import { ClientLab, PASSWORD, ROLES } from './client-lab.ts';
@@ -18,6 +21,8 @@ import { loadContract } from './released-contract.ts';
 import { RELEASES } from './releases.ts';
 import { EVENTUALLY, post } from './sample-cluster.ts';
 import { SOCKET_CHECKS, checkRejected, socketsOf } from './socket-checks.ts';
+import { STORAGE_SCENARIOS } from './storage-scenarios.ts';
+import { TLS_SCENARIOS } from './tls-scenarios.ts';
 import { WORKLOAD_SCENARIOS } from './workload-scenarios.ts';
 
 /** Pairs of operation and role that the contract allows but that cannot succeed. */
@@ -26,6 +31,8 @@ const CANNOT_SUCCEED = [
   /^setUp as (?!admin)/,
   // Possible only while no user exists. The first test calls it on the manager's socket.
   /^createSetupToken as admin$/,
+  // Possible only in a restored cluster. The last test calls it through the CLI.
+  /^endRecovery as admin$/,
   // Needs the permission to remove each item; a scenario checks the rejection.
   /^pruneHosts as (?!admin)/,
 ];
@@ -40,6 +47,7 @@ describe.each(BUILT)('the $version clients with the current manager', ({ build, 
   const lab = new ClientLab(fixture);
   const cli = new ReleasedCli(lab, build);
   const contract = loadContract(build);
+  const commands = listCommands(build);
   const operations = Object.keys(contract.ENDPOINTS) as Operation[];
   const options: SessionOptions = { lab, release, contract, succeeded: new Set() };
   const sessions = Object.fromEntries(
@@ -47,23 +55,17 @@ describe.each(BUILT)('the $version clients with the current manager', ({ build, 
   ) as Record<UserRole, ContractSession>;
   const { admin } = sessions;
 
-  async function cliOk(commandLine: string, input?: string): Promise<string> {
-    const { exitCode, output } = await cli.run(commandLine.split(' '), input);
-    expect(exitCode, `swarm ${commandLine}\n${output}`).toBe(0);
-    return output.trim();
-  }
-
   beforeAll(async () => {
     const { address, apiSocket } = lab.manager.paths;
     const worker = fixture.lab.host('h2');
     await new HostPrograms(worker, ['--upgrade-command=/bin/false']).switchToToday();
-    await cliOk(`--host unix://${apiSocket} init --advertise-addr ${address}`);
+    await cli.ok(`--host unix://${apiSocket} init --advertise-addr ${address}`);
     // Keeps a busy machine from marking a node as down.
     await fixture.dockerOk('h1', 'swarm update --dispatcher-heartbeat 1m');
     const token = await fixture.dockerOk('h1', 'swarm join-token --quiet worker');
     await post(worker, '/local/v1/join', { token, remoteAddrs: [`${address}:2377`] });
     await lab.start();
-    const sleeper = [fixture.image, 'sh', '-c', 'echo hello; exec sleep 9999'];
+    const sleeper = [fixture.image, 'sh', '-c', 'httpd -h /etc; echo hello; exec sleep 9999'];
     await fixture.dockerOk(
       'h1',
       'service create --detach --name web --constraint node.hostname==h1',
@@ -86,6 +88,9 @@ describe.each(BUILT)('the $version clients with the current manager', ({ build, 
         const { status, body } = await callSocket(lab.manager.paths.apiSocket, { method, path });
         return { status, body: JSON.stringify(body) };
       });
+      if (commands.includes('setup-link')) {
+        expect(await cli.ok(`--host unix://${lab.manager.paths.apiSocket} setup-link`)).toContain('https://');
+      }
       const { token } = await local.call('createSetupToken');
       await admin.call('setUp', { body: { token, username: 'admin', password: PASSWORD } });
       for (const role of ROLES.filter((each) => each !== 'admin')) {
@@ -120,7 +125,11 @@ describe.each(BUILT)('the $version clients with the current manager', ({ build, 
       (name, { path: template, access }) => {
         test.each(ROLES)('as %s', async (role) => {
           const task = await runningTaskId(lab);
-          const path = template.replace(':task', task).replace(':node', 'h1').replace(':container', 'alone');
+          const path = template
+            .replace(':task', task)
+            .replace(':service', 'web')
+            .replace(':node', 'h1')
+            .replace(':container', 'alone');
           const mayOpen = ['signed-in', ...contract.ROLE_PERMISSIONS[role]].includes(access);
           const check = mayOpen ? SOCKET_CHECKS[name] : checkRejected;
           expect(check, `a check for the ${name} socket`).toBeDefined();
@@ -129,7 +138,14 @@ describe.each(BUILT)('the $version clients with the current manager', ({ build, 
       },
     );
 
-    const scenarios = [...WORKLOAD_SCENARIOS, ...CLUSTER_SCENARIOS];
+    const scenarios = [
+      ...WORKLOAD_SCENARIOS,
+      ...AUTOMATION_SCENARIOS,
+      ...BUILD_SCENARIOS,
+      ...STORAGE_SCENARIOS,
+      ...TLS_SCENARIOS,
+      ...CLUSTER_SCENARIOS,
+    ];
     for (const [index, { title, lowestRole = 'viewer', requires, run }] of scenarios.entries()) {
       const roles =
         requires === undefined || admin.has(requires) ? ROLES.slice(ROLES.indexOf(lowestRole)) : [];
@@ -142,6 +158,7 @@ describe.each(BUILT)('the $version clients with the current manager', ({ build, 
             call,
             has: (operation) => session.has(operation),
             role,
+            roles: Object.keys(contract.ROLE_PERMISSIONS),
             name: `${role}${String(index)}`,
             lab,
           });
@@ -172,17 +189,16 @@ describe.each(BUILT)('the $version clients with the current manager', ({ build, 
   });
 
   describe('swarm', () => {
-    const commands = listCommands(build);
     const steps = CLI_STEPS.filter(
       ([, command, , { requires = command } = {}]) =>
         commands.includes(command) && commands.includes(requires),
     );
 
     beforeAll(async () => {
-      const fingerprint = await cliOk(`--host unix://${lab.manager.paths.apiSocket} ca --fingerprint`);
+      const fingerprint = await cli.ok(`--host unix://${lab.manager.paths.apiSocket} ca --fingerprint`);
       for (const role of ROLES) {
         const flags = `--user ${role} --name ${role} --password-stdin --ca-fingerprint ${fingerprint}`;
-        await cliOk(`login ${flags} ${lab.url}`, PASSWORD);
+        await cli.ok(`login ${flags} ${lab.url}`, PASSWORD);
       }
     });
 
@@ -196,6 +212,10 @@ describe.each(BUILT)('the $version clients with the current manager', ({ build, 
 
     for (const step of steps) {
       test(`${step[1]} as ${step[0]}`, () => runCliStep(lab, cli, step));
+    }
+
+    if (commands.includes('recover')) {
+      cliScenarios(lab, cli);
     }
   });
 });

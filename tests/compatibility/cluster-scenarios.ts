@@ -11,7 +11,7 @@ import { EVENTUALLY, post } from './sample-cluster.ts';
 export const CLUSTER_SCENARIOS: readonly Scenario[] = [
   {
     title: 'the own session',
-    async run({ call, has, role }) {
+    async run({ call, has, role, roles }) {
       expect((await call('getBootstrap')).state).toBe('ready');
       expect(await call('getMe')).toMatchObject({ name: role, role });
       await call('extendSession');
@@ -22,7 +22,7 @@ export const CLUSTER_SCENARIOS: readonly Scenario[] = [
         await call('signIn', { body: { username: role, password: PASSWORD } });
         const { token } = await call('createPasswordLink', { params: { user: role } });
         await call('choosePassword', { body: { token, password: PASSWORD } });
-        expect((await call('listRoles')).items).toHaveLength(4);
+        expect((await call('listRoles')).items.map((item) => item.role)).toEqual(roles);
       }
       await call('signIn', { body: { username: role, password: PASSWORD } });
     },

@@ -9,6 +9,8 @@ export interface ScenarioContext {
   /** Reports whether the release has an operation. */
   readonly has: (operation: Operation) => boolean;
   readonly role: UserRole;
+  /** The roles that the release knows. */
+  readonly roles: readonly string[];
   /** Name for the objects that the scenario creates, unique per run. */
   readonly name: string;
   readonly lab: ClientLab;

@@ -24,16 +24,25 @@ export function isAllowed({ release, contract }: SessionOptions, role: UserRole,
 export class ContractSession {
   readonly role: UserRole;
   readonly #options: SessionOptions;
-  readonly #client: Client;
   #cookie: string | undefined;
 
   constructor(options: SessionOptions, role: UserRole) {
     this.role = role;
     this.#options = options;
-    this.#client = options.contract.createClient(async (request) => {
-      const response = await options.lab.send({
+  }
+
+  /** The client encodes every body as JSON, so the transport sends a binary `body` itself. */
+  #clientFor(body: unknown): Client {
+    const isBinary = Buffer.isBuffer(body);
+    return this.#options.contract.createClient(async (request) => {
+      const response = await this.#options.lab.send({
         ...request,
-        headers: { ...request.headers, ...this.headers },
+        ...(isBinary ? { body } : {}),
+        headers: {
+          ...request.headers,
+          ...this.headers,
+          ...(isBinary ? { 'content-type': 'application/octet-stream' } : {}),
+        },
       });
       this.#cookie = response.cookie ?? this.#cookie;
       return response;
@@ -45,7 +54,8 @@ export class ContractSession {
   }
 
   readonly call: Client['call'] = async (operation, ...input) => {
-    const response = await this.#client.call(operation, ...input).catch((error: unknown) => {
+    const client = this.#clientFor((input[0] as { readonly body?: unknown } | undefined)?.body);
+    const response = await client.call(operation, ...input).catch((error: unknown) => {
       if (error instanceof Error) {
         error.message = `${operation} as ${this.role}: ${error.message}`;
       }

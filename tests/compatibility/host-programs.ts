@@ -1,8 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 
 import { VERSION } from '@skep/kernel';
-import { callSocket, must, waitUntil, type Host } from '@skep/lab';
+import { callSocket, copyProgram, must, waitUntil, type Host } from '@skep/lab';
+import { findInstallations } from '@skep/manager/testing';
 
 import { installRelease } from './release-build.ts';
 import type { Release } from './releases.ts';
@@ -13,21 +14,32 @@ const START = { timeoutMs: 120_000, everyMs: 200 };
 export class HostPrograms {
   readonly #host: Host;
   readonly #currentArgv: readonly string[];
+  /** If the checkout lacks the PostgreSQL version of a release, this runs a copy with the release's binaries. */
+  #todayArgv: readonly string[];
 
   /** @param extraFlags are added to the flags with which the lab started swarmd. */
   constructor(host: Host, extraFlags: readonly string[] = []) {
     this.#host = host;
     const argv = readFileSync(`/proc/${String(host.agent?.pid)}/cmdline`, 'utf8').split('\0');
     this.#currentArgv = [...argv.filter(Boolean), ...extraFlags];
+    this.#todayArgv = this.#currentArgv;
   }
 
   async switchToRelease(release: Release): Promise<void> {
     const [node = ''] = this.#currentArgv;
     const program = this.#currentArgv.findIndex((word) => word.endsWith('/agent/dist/swarmd.mjs'));
-    const { swarmd, manager } = await installRelease(
-      release,
-      resolve(this.#currentArgv[program] ?? '', '../../..'),
-    );
+    const root = resolve(this.#currentArgv[program] ?? '', '../../..');
+    const { swarmd, manager, postgres } = await installRelease(release, root);
+    if (!hasPostgresOf(release) && this.#todayArgv === this.#currentArgv) {
+      const copy = copyProgram({ root, node }, `${this.#host.paths.dataRoot}-program`);
+      const installation = join(copy.root, 'postgres', String(release.postgresMajor));
+      await must(['install', '-d', '-m', '755', installation]);
+      await must(['cp', '-aT', postgres, installation]);
+      this.#todayArgv = [
+        copy.node,
+        ...this.#currentArgv.slice(1).map((word) => word.replace(`${root}/apps/`, `${copy.root}/apps/`)),
+      ];
+    }
     const flags = this.#currentArgv
       .slice(program + 1)
       .filter((flag) => !release.unknownAgentFlags.some((name) => flag.startsWith(`${name}=`)))
@@ -36,7 +48,7 @@ export class HostPrograms {
   }
 
   switchToToday(): Promise<void> {
-    return this.#restart(this.#currentArgv, VERSION);
+    return this.#restart(this.#todayArgv, VERSION);
   }
 
   async #restart(argv: readonly string[], version: string): Promise<void> {
@@ -64,6 +76,11 @@ export class HostPrograms {
       await waitForManager(host, version);
     }
   }
+}
+
+/** Whether the checkout runs the PostgreSQL version of a release or a later one, as the packages do. */
+export function hasPostgresOf({ postgresMajor }: Release): boolean {
+  return (findInstallations()[0]?.major ?? 0) >= postgresMajor;
 }
 
 /** Waits until a manager of `version` serves requests, including those for its history database. */

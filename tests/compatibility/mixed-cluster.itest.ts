@@ -214,7 +214,8 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
     await expectIntact();
   });
 
-  if (release === RELEASES.at(-1)) {
+  // The newest release whose workers lack the features of these steps.
+  if (release.version === '0.2.0') {
     describe('with current managers and a released worker', () => {
       beforeAll(async () => {
         await programs.h1.switchToToday();

@@ -1,6 +1,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
+import { expect } from 'vitest';
+
 import { ERROR_CODES, ERROR_MAPPINGS } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
 import { run } from '@skep/lab';
@@ -58,6 +60,19 @@ export class ReleasedCli {
     const options = { env: this.#environment(), input: input ?? '', timeoutMs: 120_000 };
     const { exitCode, stdout, stderr } = await run(this.#node(this.#build.cli, ...argv), options);
     return { exitCode, output: stdout + stderr };
+  }
+
+  /** Runs a command line that must succeed, and returns its output. */
+  async ok(commandLine: string, input?: string): Promise<string> {
+    const { exitCode, output } = await this.run(commandLine.split(' '), input);
+    expect(exitCode, `swarm ${commandLine}\n${output}`).toBe(0);
+    return output.trim();
+  }
+
+  /** Starts a command that runs until the caller kills it. */
+  start(argv: readonly string[]): ChildProcess {
+    const [program = '', ...args] = this.#node(this.#build.cli, ...argv);
+    return spawn(program, args, { env: this.#environment(), stdio: ['ignore', 'ignore', 'inherit'] });
   }
 
   stop(): void {

@@ -21,6 +21,9 @@ export interface ReleasedContract {
   readonly StreamClientFrame: z.ZodType;
   readonly LogsClientFrame: z.ZodType;
   readonly ExecClientFrame: z.ZodType;
+  /** Since 0.3.0. */
+  readonly RunStartFrame?: z.ZodType;
+  readonly PortForwardStartFrame?: z.ZodType;
   readonly Problem: z.ZodType;
   readonly createClient: (transport: Transport, headers?: Readonly<Record<string, string>>) => Client;
 }

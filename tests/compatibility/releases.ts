@@ -13,6 +13,8 @@ export interface Release {
   readonly commit: string;
   /** The level its managers report (docs/internals/store.md); 0 if they report none. */
   readonly storeLevel: number;
+  /** The major version of PostgreSQL that wrote its history. */
+  readonly postgresMajor: number;
   readonly hasHistoryInBackups: boolean;
   readonly hasVolumeBackups: boolean;
   /** Flags of the current swarmd that the released swarmd rejects. */
@@ -36,6 +38,7 @@ export const RELEASES: readonly Release[] = [
     version: '0.1.0',
     commit: 'a1a109fbbc5428247834487df8af2cab51b21eec',
     storeLevel: 0,
+    postgresMajor: 18,
     hasHistoryInBackups: false,
     hasVolumeBackups: false,
     unknownAgentFlags: ['--config', '--no-proxy', '--plugin-dir', '--upgrade-command'],
@@ -69,6 +72,7 @@ export const RELEASES: readonly Release[] = [
     version: '0.2.0',
     commit: '07e233caa4ba2184eada01d972d72368acc2e985',
     storeLevel: 6,
+    postgresMajor: 18,
     hasHistoryInBackups: true,
     hasVolumeBackups: true,
     unknownAgentFlags: ['--plugin-dir'],
@@ -81,5 +85,17 @@ export const RELEASES: readonly Release[] = [
         reason: 'a response has the newer kinds only if the request names them',
       },
     ],
+  },
+  {
+    version: '0.3.0',
+    commit: '75cbe27ae924afd03dbb64154a5809cbccf48b3a',
+    storeLevel: 7,
+    postgresMajor: 18,
+    hasHistoryInBackups: true,
+    hasVolumeBackups: true,
+    unknownAgentFlags: [],
+    unbundledPackages: [],
+    raisedRoles: {},
+    knownDifferences: [],
   },
 ];

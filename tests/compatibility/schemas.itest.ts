@@ -8,6 +8,13 @@ import { RELEASES } from './releases.ts';
 import { findRejected } from './schema-diff.ts';
 
 const ENDPOINTS: Readonly<Record<string, today.Endpoint>> = today.ENDPOINTS;
+const FRAMES = [
+  'StreamClientFrame',
+  'LogsClientFrame',
+  'ExecClientFrame',
+  'RunStartFrame',
+  'PortForwardStartFrame',
+] as const;
 
 /** Returns the values that the current manager can send and the release rejects, and the reverse. */
 function findIncompatibilities(released: ReleasedContract): string[] {
@@ -27,9 +34,10 @@ function findIncompatibilities(released: ReleasedContract): string[] {
       ...label(`${name} response`, findRejected(current.response, old.response, { io: 'output' })),
     ];
   });
-  const frames = (['StreamClientFrame', 'LogsClientFrame', 'ExecClientFrame'] as const).flatMap((name) =>
-    label(name, findRejected(released[name], today[name], { io: 'input' })),
-  );
+  const frames = FRAMES.flatMap((name) => {
+    const old = released[name];
+    return old === undefined ? [] : label(name, findRejected(old, today[name], { io: 'input' }));
+  });
   // Released clients do not ignore unknown keys in the field errors of a problem document.
   const problem = label('Problem', findRejected(today.Problem, released.Problem, { io: 'input' }));
   return [...operations, ...frames, ...problem];

@@ -1,5 +1,7 @@
 import { expect } from 'vitest';
 
+import { present } from '@skep/kernel';
+
 import type { ClientLab } from './client-lab.ts';
 import type { ContractSession } from './contract-session.ts';
 import type { ReleasedContract } from './released-contract.ts';
@@ -76,6 +78,22 @@ async function checkExec({ lab, contract, session: { headers }, path }: SocketCo
   ]);
 }
 
+async function checkRun({ lab, contract, session: { headers }, path }: SocketContext): Promise<void> {
+  const frames = present(contract.RunStartFrame, 'RunStartFrame');
+  using socket = new ReleasedSocket(
+    lab,
+    { path, headers, frames },
+    { t: 'start', cmd: ['sh', '-c', 'exit 3'] },
+  );
+  await socket.waitFor('exit', { code: 3 });
+}
+
+async function checkPortForward({ lab, contract, session: { headers }, path }: SocketContext): Promise<void> {
+  const frames = present(contract.PortForwardStartFrame, 'PortForwardStartFrame');
+  using socket = new ReleasedSocket(lab, { path, headers, frames }, { t: 'start', port: 80 });
+  await socket.waitFor('started', { node: 'h1' });
+}
+
 /** A check for each WebSocket, by its name in the contract. */
 export const SOCKET_CHECKS: Readonly<Record<string, SocketCheck>> = {
   stream: checkStream,
@@ -83,6 +101,8 @@ export const SOCKET_CHECKS: Readonly<Record<string, SocketCheck>> = {
   containerLogs: checkLogs({}),
   exec: checkExec,
   containerExec: checkExec,
+  run: checkRun,
+  portForward: checkPortForward,
 };
 
 /** Checks that the manager closes the socket of a role without the permission. */

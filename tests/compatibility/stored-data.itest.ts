@@ -1,14 +1,16 @@
-import { chmodSync, globSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { beforeAll, describe, expect, test, vi } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { ResponseOf } from '@skep/contract';
 import { VERSION } from '@skep/kernel';
 import { must, type Host } from '@skep/lab';
+import { DatabaseFixture, type Installation } from '@skep/manager/testing';
 
 import { LabFixture } from '../integration/lab-fixture.ts';
-import { HostPrograms, waitForManager } from './host-programs.ts';
+import { installationsFor, readTables, withHistory } from './history-database.ts';
+import { HostPrograms, hasPostgresOf, waitForManager } from './host-programs.ts';
 import { buildRelease } from './release-build.ts';
 import { RELEASES } from './releases.ts';
 import {
@@ -102,7 +104,8 @@ describe.each(RELEASES)('data stored by $version', (release) => {
 
   beforeAll(async () => {
     writeFileSync(file('passphrase'), 'correct horse battery');
-    await new HostPrograms(host()).switchToRelease(release);
+    const programs = new HostPrograms(host());
+    await programs.switchToRelease(release);
     await post(host(), '/local/v1/init', { advertiseAddr: host().paths.address });
     await createResources(host());
     // A release writes a snapshot after 10,000 entries or when it restores a backup. After this restore the resources
@@ -128,7 +131,11 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     }
 
     await fixture.lab.crash('h1');
+    await must(['cp', '-a', ...find('postgres'), file('crashed-postgres')]);
     await fixture.lab.start('h1');
+    if (!hasPostgresOf(release)) {
+      await programs.switchToToday();
+    }
     await waitForManager(host(), VERSION);
   });
 
@@ -141,6 +148,25 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     expect(databaseCreatedAt()).toEqual(original.databaseCreatedAt);
   });
 
+  test('has the same rows and correct indexes in the current PostgreSQL, and in another major version', async () => {
+    const { released, current, other } = await installationsFor(release);
+    const read = async (...installations: Installation[]): Promise<object> => {
+      const copy = new DatabaseFixture();
+      onTestFinished(() => copy.remove());
+      await must(['install', '-d', '-m', '755', copy.dataDir]);
+      await must(['cp', '-aT', file('crashed-postgres'), copy.dataDir]);
+      await must(['chown', '-R', 'nobody:', copy.dataDir]);
+      return withHistory(copy, installations, readTables);
+    };
+    const tables = await read(released);
+    expect(tables).toHaveProperty(
+      'audit_entry',
+      expect.arrayContaining([expect.stringContaining('stack.deploy')]),
+    );
+    expect(await read(current)).toEqual(tables);
+    expect(await read(other, current)).toEqual(tables);
+  });
+
   test('preserves images, containers and volumes, and restarts the workloads', async () => {
     expect(await readEngine()).toEqual(original.engine);
     await expectServing();
@@ -149,13 +175,15 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     }, EVENTUALLY);
   });
 
-  test('binds services to their volumes and leaves volume failover on until it is disabled', async () => {
+  test("binds services to their volumes and keeps the release's default for volume failover", async () => {
     const doctor = async (): Promise<string> => (await fixture.swarm('h1', 'doctor')).stdout;
     await vi.waitFor(async () => {
       expect(await fixture.swarmOk('h1', 'volume', 'ls')).toMatch(/^rows +h1 .* bound +db /m);
     }, EVENTUALLY);
-    expect(await doctor()).toMatch(/\bdb\b.*--volume-failover=false/);
-    await fixture.swarmOk('h1', 'update', '--volume-failover=false');
+    if (release.storeLevel < 7) {
+      expect(await doctor()).toMatch(/\bdb\b.*--volume-failover=false/);
+      await fixture.swarmOk('h1', 'update', '--volume-failover=false');
+    }
     expect(await doctor()).not.toContain('--volume-failover');
   });
 
@@ -179,4 +207,22 @@ describe.each(RELEASES)('data stored by $version', (release) => {
       await expectHistory();
     }
   });
+
+  if (release === RELEASES.at(-1)) {
+    test('does not stop the cluster if no installed PostgreSQL can read it', async () => {
+      const [versionFile = ''] = find('postgres/PG_VERSION');
+      const version = readFileSync(versionFile);
+      writeFileSync(versionFile, '99\n');
+      await host().killManager();
+      await vi.waitFor(async () => {
+        expect(await get(host(), '/api/v1/health')).toMatchObject({ quorum: true, deps: { db: 'down' } });
+        expect((await fixture.swarm('h1', 'doctor')).stdout).toMatch(
+          /requires PostgreSQL 99.*postgresql-99/s,
+        );
+      }, EVENTUALLY);
+      await post(host(), '/api/v1/configs', { name: 'later', data: btoa('text') });
+      writeFileSync(versionFile, version);
+      await expectHistory();
+    });
+  }
 });

@@ -126,6 +126,10 @@ export const WORKLOAD_SCENARIOS: readonly Scenario[] = [
         await call('exportStack', { params });
         expect(await call('getStackGit', { params })).toEqual({ git: null });
       }
+      if (has('stopStack')) {
+        await call('stopStack', { params });
+        await call('startStack', { params });
+      }
       await call('removeStack', { params });
     },
   },
@@ -133,13 +137,16 @@ export const WORKLOAD_SCENARIOS: readonly Scenario[] = [
     title: 'stacks from git',
     lowestRole: 'deployer',
     requires: 'deployStackGit',
-    async run({ call, name }) {
+    async run({ call, has, name }) {
       const params = { stack: name };
       const body = { address: GIT_URL };
       await call('planStackGit', { params, body });
       await call('deployStackGit', { params, body });
       await call('updateStackGit', { params, body: { webhook: true } });
       await call('lookAtStackGit', { params });
+      if (has('syncStackGit')) {
+        await call('syncStackGit', { params, body: {} });
+      }
       expect((await call('getStackGit', { params })).git).toMatchObject(body);
       await call('removeStackGit', { params });
       await call('removeStack', { params });
