@@ -25,7 +25,6 @@ const distribution: Source = { name: 'apt', stage: stageDistributionBuild };
 // PostgreSQL runs as an unprivileged user.
 process.umask(0o022);
 try {
-  // The key does not depend on the source, so the version stays the same when sudo changes the PATH.
   const key = existsSync(lock) ? sha256(readFileSync(lock)) : 'not pinned';
   providePostgres(ROOT, key, hasProgram('micromamba') ? [pinned, distribution] : [distribution], console.log);
 } catch (error: unknown) {

@@ -39,12 +39,16 @@ test('reports a failed source, discards its files and uses the next one', () => 
   expect(majors()).toEqual(['15']);
 });
 
-test('replaces PostgreSQL only when the key changes', () => {
+test('unpacks again for a new key, but not when a source disappears', () => {
+  provide('a', source('18'), source('15'));
+  expect(provide('a', source('15'))).toEqual([]);
+  expect(provide('b', source('18'))).toEqual(['unpacked PostgreSQL from source 18']);
+});
+
+test('uses a source that has become available, and keeps the version that wrote the data', () => {
   provide('a', source('15'));
-  provide('a', source('18'));
-  expect(majors()).toEqual(['15']);
-  provide('b', source('18'));
-  expect(majors()).toEqual(['18']);
+  provide('a', source('18'), source('15'));
+  expect(majors()).toEqual(['15', '18']);
 });
 
 test('keeps the previous PostgreSQL if every source fails', () => {

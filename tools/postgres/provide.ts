@@ -1,4 +1,13 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 
 /** A way to get PostgreSQL. */
@@ -9,8 +18,8 @@ export interface Source {
 }
 
 /**
- * Creates `<root>/postgres` from the first source that works, unless it was created with the same `key`. A failure
- * leaves an existing directory unchanged.
+ * Fills `<root>/postgres` from the first source that works, unless all sources were already offered for the same `key`.
+ * Other major versions stay, because a manager needs them to read its data. A failure changes nothing.
  */
 export function providePostgres(
   root: string,
@@ -20,7 +29,9 @@ export function providePostgres(
 ): void {
   const target = join(root, 'postgres');
   const stamp = join(root, '.cache/postgres-key');
-  if (existsSync(target) && existsSync(stamp) && readFileSync(stamp, 'utf8') === key) {
+  const offered = sources.map(({ name }) => `${key} ${name}`);
+  const earlier = existsSync(target) && existsSync(stamp) ? readFileSync(stamp, 'utf8').split('\n') : [];
+  if (offered.every((line) => earlier.includes(line))) {
     return;
   }
   mkdirSync(join(root, '.cache'), { recursive: true });
@@ -28,11 +39,14 @@ export function providePostgres(
     const scratch = mkdtempSync(join(root, '.cache/postgres-'));
     try {
       stage(join(scratch, 'new'));
-      if (existsSync(target)) {
-        renameSync(target, join(scratch, 'old'));
+      mkdirSync(target, { recursive: true });
+      for (const major of readdirSync(join(scratch, 'new'))) {
+        if (existsSync(join(target, major))) {
+          renameSync(join(target, major), join(scratch, major));
+        }
+        renameSync(join(scratch, 'new', major), join(target, major));
       }
-      renameSync(join(scratch, 'new'), target);
-      writeFileSync(stamp, key);
+      writeFileSync(stamp, offered.join('\n'));
       log(`unpacked PostgreSQL from ${name}`);
       return;
     } catch (error: unknown) {
