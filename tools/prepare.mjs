@@ -93,7 +93,8 @@ async function installNpmPackages(log) {
     return;
   }
   log('installing npm packages (about a minute the first time)');
-  const install = () => runNpm(['ci'], ROOT);
+  // The lock file has the checksums, so cached packages need no revalidation. Cached metadata can lack a new version.
+  const install = () => runNpm(['ci', '--prefer-offline'], ROOT).catch(() => runNpm(['ci'], ROOT));
   await (isNodeOld(process.versions.node) ? withPinnedNode(install) : install());
   writeFileSync(stamp, lockHash);
 }
