@@ -81,7 +81,7 @@ export { isActive } from './tasks/slot.ts';
 export { isTaskCurrent } from './tasks/spec-change.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
 export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';
-export { adoptTasks } from './volumes/adopt.ts';
+export { adoptTasks, restoreBindings } from './volumes/adopt.ts';
 export { evictionOf, heldNodeOf } from './volumes/holds.ts';
 export {
   RESERVATION_MS,

@@ -1,5 +1,5 @@
 import { errorMessage } from '@skep/kernel';
-import type { Node, ObservedVolume } from '@skep/model';
+import type { Node, ObservedVolume, Task } from '@skep/model';
 import {
   RESERVATION_MS,
   adoptTasks,
@@ -8,6 +8,7 @@ import {
   dropSearchResults,
   isRecovered,
   recordDirectory,
+  restoreBindings,
   rewriteVolumeRecords,
   unsearchedDirectories,
   type Inventory,
@@ -97,6 +98,8 @@ export class InventoryController implements Controller {
         return true;
       case 'service':
         return (event.new ?? event.old)?.spec.task.container.mounts !== undefined;
+      case 'task':
+        return this.#onTaskEvent(event.old, event.new);
       case 'cluster':
         this.#work.isAdoptionDue ||= event.new?.recovery !== undefined && event.old?.recovery === undefined;
         return true;
@@ -107,6 +110,15 @@ export class InventoryController implements Controller {
       default:
         return false;
     }
+  }
+
+  #onTaskEvent(before: Task | undefined, after: Task | undefined): boolean {
+    const isNewlyAssigned = after?.status.state === 'assigned' && before?.status.state !== 'assigned';
+    if (!isNewlyAssigned || after.nodeId === undefined || after.spec.container.mounts === undefined) {
+      return false;
+    }
+    this.#work.nodeIds.add(after.nodeId);
+    return true;
   }
 
   #onNodeEvent(before: Node | undefined, after: Node | undefined): boolean {
@@ -127,6 +139,7 @@ export class InventoryController implements Controller {
     if (work.isAdoptionDue) {
       adoptTasks(tx, { withEnded: true });
     }
+    restoreBindings(tx, [...work.nodeIds]);
     const inventories = [...work.nodeIds].flatMap((nodeId): Inventory[] => {
       const volumes = tx.get('node', nodeId) && this.#ports.reports.get(nodeId)?.volumes;
       return volumes === undefined

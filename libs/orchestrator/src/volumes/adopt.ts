@@ -1,10 +1,11 @@
-import { compareTaskStates, type Task } from '@skep/model';
+import { compareTaskStates, isNodeLocal, volumeIdOf, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { byNewest, isAlive, isActive } from '../tasks/slot.ts';
+import { claimsOf, identityOf } from './claims.ts';
 import { volumesInUse } from './holds.ts';
 import { bindTask } from './place.ts';
-import { VolumeIndex } from './volume-index.ts';
+import { VolumeIndex, hasUser } from './volume-index.ts';
 
 const isAssigned = (task: Task): boolean =>
   isActive(task) && isAlive(task) && compareTaskStates(task.status.state, 'assigned') >= 0;
@@ -26,6 +27,34 @@ export function adoptTasks(tx: WriteTx, { withEnded = false }: { readonly withEn
     const service = tx.get('service', task.serviceId);
     if (service !== undefined && task.nodeId !== undefined) {
       bindTask(index, service, { ...task, nodeId: task.nodeId });
+    }
+  }
+  index.write(tx);
+}
+
+/**
+ * Binds the tasks of these nodes whose volume has no record there. The removal of an unused record has no precondition,
+ * so it can race with the assignment of a task that relies on that record.
+ */
+export function restoreBindings(tx: WriteTx, nodeIds: readonly string[]): void {
+  const index = new VolumeIndex(tx);
+  // On any other node, an operator may have removed the record on purpose.
+  const nodes = nodeIds
+    .flatMap((id) => tx.get('node', id) ?? [])
+    .filter(({ status }) => status.state === 'ready');
+  for (const node of nodes) {
+    for (const task of tx.tasksByNode(node.id).filter(isAssigned)) {
+      const service = tx.get('service', task.serviceId);
+      if (service === undefined) {
+        continue;
+      }
+      const user = { service: service.spec.name, slot: task.slot };
+      const isUnbound = (name: string): boolean =>
+        tx.get('volume', volumeIdOf(node.id, name)) === undefined &&
+        (task.slot === 0 || !index.copies(name).some((copy) => hasUser(copy, user)));
+      claimsOf(service, task, identityOf(node))
+        .filter((claim) => isNodeLocal(claim) && isUnbound(claim.name))
+        .forEach(({ name }) => index.bind(service, task.slot, { name, nodeId: node.id }));
     }
   }
   index.write(tx);
