@@ -95,7 +95,14 @@ const SEEDS = {
 function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
   return Object.entries(SEEDS).map(([world, { from, test, full, soak }]) => {
     const [first, count] = mode === 'soak' ? [randomSeed, soak] : [from, mode === 'full' ? full : test];
-    const argv = [...NODE, 'libs/sim/src/main.ts', `--world=${world}`, `--from=${first}`, `--seeds=${count}`];
+    const argv = [
+      ...NODE,
+      'libs/sim/src/main.ts',
+      `--world=${world}`,
+      `--from=${first}`,
+      `--seeds=${count}`,
+      '--keep-going',
+    ];
     return command('simulation', `seeds-${world}`, argv, { load: 'background', inputs: ['libs/sim'] });
   });
 }

@@ -41,7 +41,8 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
   --seeds N     run N seeds of each world, and print a summary (default 100)
   --from N      first seed of --seeds (default 1)
   --seconds N   start no more seeds after this time
-  --keep        continue after a failure, and add its seed to libs/sim/regressions.txt
+  --keep-going  continue after a failure
+  --keep        also add each failed seed to libs/sim/regressions.txt
   --plant NAME  inject a known bug, which a checker must detect:
                 ${RAFT_PLANTS.join(', ')},
                 ${SWARM_PLANTS.join(', ')},
@@ -61,6 +62,7 @@ const OPTIONS = {
   from: { type: 'string', default: '1' },
   seconds: { type: 'string', default: '0' },
   plant: { type: 'string' },
+  'keep-going': { type: 'boolean', default: false },
   keep: { type: 'boolean', default: false },
   verbose: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
@@ -72,6 +74,7 @@ interface Plan {
   readonly count: number;
   readonly plant: string | undefined;
   readonly keepsGoing: boolean;
+  readonly keepsSeeds: boolean;
   readonly isVerbose: boolean;
   readonly endsAtMs: number;
 }
@@ -92,7 +95,8 @@ function planOf(
     first,
     count,
     plant,
-    keepsGoing: keep,
+    keepsGoing: keep || values['keep-going'],
+    keepsSeeds: keep,
     isVerbose: verbose || seed !== undefined,
     endsAtMs: Number(seconds) > 0 ? performance.now() + Number(seconds) * 1000 : Number.POSITIVE_INFINITY,
   };
@@ -144,7 +148,9 @@ async function runAll(plan: Plan, world: World): Promise<number> {
       if (!plan.keepsGoing) {
         break;
       }
-      appendFileSync(REGRESSIONS, `${world} ${String(seed)} ${run.failure.property}\n`);
+      if (plan.keepsSeeds) {
+        appendFileSync(REGRESSIONS, `${world} ${String(seed)} ${run.failure.property}\n`);
+      }
     } else if (plan.isVerbose) {
       console.log(`${world} seed ${String(seed)}: ${JSON.stringify(run.figures)} trace ${run.traceHash}`);
     }

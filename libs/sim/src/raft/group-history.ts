@@ -16,6 +16,8 @@ interface MemberEpoch {
   readonly epochMs: number | undefined;
 }
 
+const FIRST_EPOCH: MemberEpoch = { group: 0, epochMs: 0 };
+
 /**
  * Tracks the cluster epochs of one run. Each forced recovery starts a new group with separate safety checkers. Also
  * simulates connection admission between members.
@@ -52,7 +54,7 @@ export class GroupHistory {
 
   /** Registers a founding member. */
   addFounder(raftId: number): void {
-    this.#epochs.set(raftId, { group: 0, epochMs: 0 });
+    this.#epochs.set(raftId, FIRST_EPOCH);
   }
 
   /** Registers a member that `addedBy` has added. */
@@ -71,7 +73,12 @@ export class GroupHistory {
    */
   admits({ from, to }: Route): boolean {
     const receiver = this.#members.get(to);
-    if (this.#safeties.length === 1 || receiver?.isUp !== true) {
+    if (receiver?.isUp !== true) {
+      return true;
+    }
+    if (this.#safeties.length === 1) {
+      // A new member learns the epoch from the first peer that connects.
+      this.#epochs.set(to, FIRST_EPOCH);
       return true;
     }
     const { members, removed } = receiver.running.membership;
