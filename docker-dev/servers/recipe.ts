@@ -87,7 +87,7 @@ export const tapOf = (number: number): string => `server${String(number)}`;
 export function serverQemu(server: ServerMachine, base: readonly string[]): readonly string[] {
   const { number } = server;
   const kernelLine = [
-    'root=/dev/vda rw console=ttyS0 quiet panic=-1 mitigations=off net.ifnames=0',
+    'root=/dev/vda rw console=ttyS0 quiet panic=-1 no_timer_check mitigations=off net.ifnames=0',
     `systemd.hostname=${server.name}`,
     `ip=${addressOf(number)}::${GATEWAY_ADDRESS}:255.255.255.0:${server.name}:eth0:off`,
   ].join(' ');

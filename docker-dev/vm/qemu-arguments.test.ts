@@ -41,6 +41,8 @@ test('the kernel command line selects cgroup v2 and the test target', () => {
       'systemd.unit=skep-guest.target',
       'console=ttyS0',
       'panic=-1',
+      'no_timer_check',
+      'systemd.default_device_timeout_sec=infinity',
     ]),
   );
 });

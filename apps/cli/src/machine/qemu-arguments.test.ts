@@ -90,6 +90,10 @@ describe('the QEMU arguments', () => {
     expect(argumentsFor({ architecture }, accelerator)).toContain(expected);
   });
 
+  test('disable the timer check, which fails on a busy host', () => {
+    expect(argumentsFor({ architecture: 'amd64' }, 'tcg')).toContain(' no_timer_check');
+  });
+
   test('use the serial console of the architecture', () => {
     expect(argumentsFor({ architecture: 'arm64' })).toContain('console=ttyAMA0');
     expect(qemuProgram('arm64')).toBe('qemu-system-aarch64');

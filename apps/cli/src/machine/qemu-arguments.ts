@@ -105,6 +105,8 @@ export function machineArguments(machine: {
 }): readonly string[] {
   const { record, accelerator, qemuVersion = '', files, ports } = machine;
   const serial = record.architecture === 'amd64' ? 'ttyS0' : 'ttyAMA0';
+  // On a busy host, emulated timer interrupts come late, and the kernel's check of them can end in a panic.
+  const timer = record.architecture === 'amd64' ? ' no_timer_check' : '';
   return [
     ...['-name', `skep-${record.name}`, '-nodefaults', '-no-user-config', '-display', 'none'],
     ...cpuArguments(record.architecture, accelerator, qemuVersion),
@@ -112,7 +114,7 @@ export function machineArguments(machine: {
     ...['-chardev', 'stdio,id=control,signal=off', '-mon', 'chardev=control,mode=control'],
     ...['-chardev', `file,id=boot,path=${escapeCommas(files.bootLog)}`, '-serial', 'chardev:boot'],
     ...['-kernel', files.kernel, '-initrd', files.initrd],
-    ...['-append', `root=/dev/vda rw console=${serial} quiet systemd.show_status=no panic=10`],
+    ...['-append', `root=/dev/vda rw console=${serial} quiet systemd.show_status=no panic=10${timer}`],
     ...['-drive', `file=${escapeCommas(files.disk)},if=virtio,format=raw,discard=unmap`],
     ...['-netdev', netdevOption(ports), '-device', `virtio-net-pci,netdev=${NETWORK_ID},romfile=`],
     // Free page reporting returns unused guest memory to the host.
