@@ -97,7 +97,7 @@ export async function until(what: string, condition: () => Promise<boolean> | bo
 export async function install(settings: string): Promise<void> {
   mkdirSync(join(LIBRARY, 'bin'), { recursive: true });
   symlinkSync(process.execPath, join(LIBRARY, 'bin/node'));
-  for (const part of ['agent/dist', 'apps/manager/dist', 'prisma', 'packaging']) {
+  for (const part of ['agent/dist', 'apps/manager/dist', 'postgres', 'prisma', 'packaging']) {
     cpSync(join(ROOT, part), join(LIBRARY, part), { recursive: true });
   }
   symlinkSync(join(ROOT, 'node_modules'), join(LIBRARY, 'node_modules'));
