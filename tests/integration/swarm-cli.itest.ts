@@ -8,7 +8,6 @@ import { run, waitUntil, type CommandResult } from '@skep/lab';
 
 import { describeDeployOutcomes } from './deploy-outcomes.ts';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
-import { describeSchedules } from './schedules.ts';
 
 /** Tests the swarm CLI against a real manager: waiting for convergence, subcommands and exit codes. */
 const fixture = new LabFixture({ hosts: 2, managers: 1 });
@@ -52,7 +51,6 @@ const stackFile = (name: string, command: string): string =>
   );
 
 describeDeployOutcomes(fixture, file);
-describeSchedules(fixture, file);
 
 describe.concurrent('waiting for convergence', () => {
   test('reports a rolled-back update with its reason and exit code 6', async () => {

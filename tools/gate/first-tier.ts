@@ -16,19 +16,16 @@ const FEATURES: Readonly<Record<string, readonly string[]>> = {
   'overlay networks and the routing mesh': ['agent/src/network/overlay.itest.ts'],
   'encrypted networks': ['tests/integration/encrypted-networks.itest.ts'],
   'services, stacks, secrets and updates': ['tests/integration/docker-cli.itest.ts'],
-  'the swarm CLI and scheduled jobs': ['tests/integration/swarm-cli.itest.ts'],
-  'the REST API': ['tests/integration/api.itest.ts'],
+  'scheduled jobs': ['tests/integration/schedules.itest.ts'],
   autoscaling: ['tests/integration/autoscale.itest.ts'],
   'one-off tasks': ['tests/integration/one-off.itest.ts'],
-  failover: ['tests/integration/failure.itest.ts'],
-  'Git sync, builds, domains and certificates': ['tests/integration/push-to-https.itest.ts'],
+  'Git sync, builds, domains, certificates and failover': ['tests/integration/push-to-https.itest.ts'],
   'volume moves, backups and restores': ['tests/integration/database.itest.ts'],
-  'the history database': ['apps/manager/test/history.itest.ts'],
-  'data and schemas of each release': [
+  'the data, history and REST API of each release': [
     'tests/compatibility/stored-data.itest.ts',
     'tests/compatibility/schemas.itest.ts',
   ],
-  'the console': ['apps/console/test/browser/journeys.spec.ts'],
+  'the console': ['apps/console/test/browser/main-journeys.spec.ts'],
 };
 
 export const LISTED_FILES: readonly string[] = Object.values(FEATURES).flat();

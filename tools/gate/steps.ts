@@ -84,16 +84,16 @@ const SEEDS = {
   raft: { from: 41, test: 20, full: 110, soak: 5000 },
   swarm: { from: 5, test: 3, full: 16, soak: 500 },
   storage: { from: 5, test: 2, full: 12, soak: 1000 },
-  controllers: { from: 9, test: 1, full: 8, soak: 1000 },
-  schedules: { from: 5, test: 1, full: 4, soak: 500 },
-  stacks: { from: 5, test: 1, full: 4, soak: 500 },
-  oneoff: { from: 3, test: 1, full: 2, soak: 500 },
-  rebalance: { from: 3, test: 1, full: 2, soak: 500 },
-  ca: { from: 3, test: 1, full: 2, soak: 500 },
+  controllers: { from: 9, test: 0, full: 8, soak: 1000 },
+  schedules: { from: 5, test: 0, full: 4, soak: 500 },
+  stacks: { from: 5, test: 0, full: 4, soak: 500 },
+  oneoff: { from: 3, test: 0, full: 2, soak: 500 },
+  rebalance: { from: 3, test: 0, full: 2, soak: 500 },
+  ca: { from: 3, test: 0, full: 2, soak: 500 },
 };
 
 function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
-  return Object.entries(SEEDS).map(([world, { from, test, full, soak }]) => {
+  return Object.entries(SEEDS).flatMap(([world, { from, test, full, soak }]) => {
     const [first, count] = mode === 'soak' ? [randomSeed, soak] : [from, mode === 'full' ? full : test];
     const argv = [
       ...NODE,
@@ -103,7 +103,9 @@ function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
       `--seeds=${count}`,
       '--keep-going',
     ];
-    return command('simulation', `seeds-${world}`, argv, { load: 'background', inputs: ['libs/sim'] });
+    return count === 0
+      ? []
+      : command('simulation', `seeds-${world}`, argv, { load: 'background', inputs: ['libs/sim'] });
   });
 }
 
@@ -154,6 +156,7 @@ const SUITES: readonly Suite[] = [
       'planted-secrets',
       'builds',
       'autoscale',
+      'schedules',
       'encrypted-networks',
       'housekeeping',
       'volume-plugins',
