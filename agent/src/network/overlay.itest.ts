@@ -121,7 +121,7 @@ function openFlow(
   localPort = 0,
 ) {
   const control = mkdtempSync(join(tmpdir(), 'skep-flow-'));
-  const ended = run(`${flowCommand(protocol, address, 60_000, localPort)} ${control}`);
+  const ended = run(`${flowCommand(protocol, address, 120_000, localPort)} ${control}`);
   const stop = (): Promise<string> => {
     writeFileSync(join(control, 'stop'), '');
     return ended;

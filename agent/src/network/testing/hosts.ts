@@ -287,8 +287,13 @@ export class TestHost {
   }
 }
 
+/** As long as a test may take, because a client can run in the background for the entire test. */
+const SHELL_TIMEOUT_MS = 120_000;
+
 async function shell(netns: NetnsDirectory, name: string, command: string): Promise<string> {
-  const result = await netns.enter(name, () => runChild({ command: 'sh', args: ['-c', command] }));
+  const result = await netns.enter(name, () =>
+    runChild({ command: 'sh', args: ['-c', command], timeoutMs: SHELL_TIMEOUT_MS }),
+  );
   // `ip link` reads all of /run/netns, and warns about a namespace that another test is creating or deleting.
   const stderr = result.stderr.replaceAll('Error: Peer netns reference is invalid.\n', '');
   return `${result.stdout}${stderr}`.trim();
