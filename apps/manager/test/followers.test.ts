@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { BASE_PERMISSIONS, CLIENT_VERSION_HEADER, PERMISSIONS, ROLE_LIST_PERMISSIONS } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
@@ -211,6 +211,39 @@ test('retries a request that did not reach the leader, but not an in-doubt reque
     'the answer of the leader is unknown',
   ]);
   expect(failures).toEqual([]);
+});
+
+describe.each(['leader', 'follower'])('a write to the %s during a failover', (role) => {
+  const notLeader = new SwarmError('not_leader', 'another leader was elected');
+  const secrets = () => cluster.first.view((tx) => tx.list('secret'));
+  let write: () => ReturnType<TestApiServer['request']>;
+
+  beforeEach(async () => {
+    const headers = await leader.bearer('admin');
+    write = () =>
+      (role === 'leader' ? leader : follower).request('POST', '/api/v1/secrets', { headers, body: SECRET });
+  });
+
+  test.each([0, 1])('is repeated if it had no effect, and manager %d is elected', async (winner) => {
+    vi.spyOn(cluster.first, 'update').mockImplementationOnce(() => {
+      cluster.elect(cluster.managers[winner]);
+      return Promise.reject(notLeader);
+    });
+    expect((await write()).status).toBe(201);
+    expect(secrets()).toHaveLength(1);
+  });
+
+  test('is not repeated if a part of it was applied', async () => {
+    const update = cluster.first.update.bind(cluster.first);
+    vi.spyOn(cluster.first, 'update').mockImplementationOnce(async (context, fn) => {
+      await update(context, fn);
+      cluster.elect(cluster.managers[1]);
+      throw notLeader;
+    });
+    const { code, detail } = leader.problem(await write());
+    expect(code).toBe('unavailable');
+    expect(detail).toContain('applied at least in part');
+  });
 });
 
 test('a manager reports its own full disk with advice', async () => {

@@ -8,7 +8,7 @@ export { effectiveRole } from './dispatcher/nodes/registration.ts';
 export { membershipAtEnd, soleSurvivorEntries } from './driver/group/sole-survivor.ts';
 export type { CommittedBatch, MembershipRequest, RaftStatus } from './driver/raft-handle.ts';
 export { GroupAdmin } from './driver/thread/group-admin.ts';
-export { PendingProposals } from './driver/thread/pending-proposals.ts';
+export { PendingProposals, lostProposalError } from './driver/thread/pending-proposals.ts';
 export { PendingRequests } from './driver/thread/pending-requests.ts';
 export { toRaftStatus } from './driver/thread/raft-status.ts';
 export { staleTermError } from './leadership/leader-errors.ts';

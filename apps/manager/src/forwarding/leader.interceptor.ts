@@ -6,7 +6,7 @@ import {
   type NestInterceptor,
 } from '@nestjs/common';
 import type { Request, Response } from 'express';
-import { catchError, from, of, switchMap, tap, throwError, type Observable } from 'rxjs';
+import { catchError, defer, from, of, retry, switchMap, tap, throwError, timer, type Observable } from 'rxjs';
 
 import {
   CLIENT_VERSION_HEADER,
@@ -16,7 +16,7 @@ import {
   type Operation,
 } from '@skep/contract';
 import type { ControlPlane, ForwardedResponse } from '@skep/controlplane';
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { LeaderClient } from '../core/leader-client.ts';
@@ -32,6 +32,10 @@ export const REV_HEADER = 'x-skep-rev';
 
 /** Response header of possibly stale reads: the time at which this manager lost the leader. */
 export const KNOWN_UNTIL_HEADER = 'x-skep-known-until';
+
+/** A request that this manager rejects because it has just lost leadership goes to the new leader. */
+const FAILOVER_RETRIES = 3;
+const FAILOVER_DELAY_MS = 100;
 
 /** Forwards requests that need the leader, and adds the log index of a write to the response headers. */
 @Injectable()
@@ -61,12 +65,20 @@ export class LeaderInterceptor implements NestInterceptor {
         ? from(this.controlPlane.catchUp()).pipe(switchMap(() => next.handle()))
         : next.handle();
     }
-    return from(this.#forwardUnlessLeader(request)).pipe(
+    return defer(() => this.#forwardUnlessLeader(request)).pipe(
       switchMap((reply) =>
         reply === undefined
           ? this.#handle(next, operation, { request, response })
           : relay(response, this.#assertSupported(endpoint, reply)),
       ),
+      retry({
+        count: FAILOVER_RETRIES,
+        // A forwarded request is repeated by its sender.
+        delay: (error: unknown) =>
+          isSwarmError(error, 'not_leader') && !contextOf(request).isForwarded
+            ? timer(FAILOVER_DELAY_MS)
+            : throwError(() => error),
+      }),
     );
   }
 
@@ -75,6 +87,7 @@ export class LeaderInterceptor implements NestInterceptor {
     operation: Operation,
     { request, response }: { readonly request: Request; readonly response: Response },
   ): Observable<unknown> {
+    const startRev = this.controlPlane.appliedRev();
     return next.handle().pipe(
       tap((body: unknown) => {
         setRev(response, body);
@@ -83,9 +96,18 @@ export class LeaderInterceptor implements NestInterceptor {
         if (ENDPOINTS[operation].isWrite) {
           this.failures.record(operation, request, error);
         }
-        return throwError(() => error);
+        // `not_leader` promises that nothing was written.
+        const isPartial = isSwarmError(error, 'not_leader') && this.#hasWritten(request, startRev);
+        return throwError(() => (isPartial ? partialWriteError(error) : error));
       }),
     );
+  }
+
+  #hasWritten(request: Request, sinceRev: number): boolean {
+    const { requestId } = contextOf(request);
+    return this.controlPlane
+      .historyAfter(sinceRev, Infinity)
+      .some(({ record }) => record.type === 'audit' && record.requestId === requestId);
   }
 
   /** Reports an unknown route as `unimplemented`: during an upgrade, the leader may run an older version. */
@@ -133,6 +155,14 @@ export class LeaderInterceptor implements NestInterceptor {
       }),
     );
   }
+}
+
+function partialWriteError(cause: unknown): SwarmError {
+  return new SwarmError(
+    'unavailable',
+    'the leader changed during the request; the change was applied at least in part, so check the current state before retrying',
+    { cause },
+  );
 }
 
 /** Returns the named header as a record, which is empty if the request lacks it. */

@@ -1,5 +1,6 @@
 import {
   PendingProposals,
+  lostProposalError,
   staleTermError,
   type CommittedBatch,
   type RaftStatus,
@@ -81,10 +82,9 @@ export class RaftPort implements ReplicationPort {
     for (let i = 0; i < resolved.length; i += 2) {
       this.#take(resolved[i])?.resolve({ logIndex: resolved[i + 1] ?? 0 });
     }
-    this.#reject(
-      lost,
-      new SwarmError('unavailable', 'another entry was committed at the index of this change'),
-    );
+    if (lost.length > 0) {
+      this.#reject(lost, lostProposalError());
+    }
   }
 
   restore({ meta, data }: Snapshot): void {

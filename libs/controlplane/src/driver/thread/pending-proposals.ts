@@ -1,3 +1,4 @@
+import { SwarmError } from '@skep/kernel';
 import type { Entry } from '@skep/raft';
 
 interface Pending {
@@ -5,9 +6,15 @@ interface Pending {
   readonly term: number;
 }
 
+/** Returns the error for a proposal that can no longer be committed. It is safe to repeat at the new leader. */
+export function lostProposalError(): SwarmError {
+  return new SwarmError('not_leader', 'the change was not applied, because a leader election took place');
+}
+
 /** Proposals of this member that are in the log and not yet committed, by log index. */
 export class PendingProposals {
   readonly #pending = new Map<number, Pending>();
+  #committedTerm = 0;
 
   get size(): number {
     return this.#pending.size;
@@ -22,7 +29,7 @@ export class PendingProposals {
 
   /**
    * Removes the proposals that committed entries decide. An entry of the same term is the proposal. An entry of another
-   * term has replaced it, so it will never be committed.
+   * term has replaced it, so it will never be committed. Neither will a proposal that follows an entry of a later term.
    */
   settle(entries: readonly Entry[]): {
     readonly resolved: readonly number[];
@@ -31,6 +38,10 @@ export class PendingProposals {
     const resolved: number[] = [];
     const lost: number[] = [];
     for (const entry of entries) {
+      if (entry.term > this.#committedTerm) {
+        this.#committedTerm = entry.term;
+        this.#takeSuperseded(entry).forEach((id) => lost.push(id));
+      }
       const pending = this.#pending.get(entry.logIndex);
       if (pending === undefined) {
         continue;
@@ -43,6 +54,14 @@ export class PendingProposals {
       }
     }
     return { resolved, lost };
+  }
+
+  #takeSuperseded(entry: Entry): readonly number[] {
+    const superseded = [...this.#pending].filter(
+      ([logIndex, { term }]) => logIndex >= entry.logIndex && term < entry.term,
+    );
+    superseded.forEach(([logIndex]) => this.#pending.delete(logIndex));
+    return superseded.map(([, { id }]) => id);
   }
 
   /** Removes and returns all proposals, when this member can no longer learn their outcome. */

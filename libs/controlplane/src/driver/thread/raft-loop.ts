@@ -15,7 +15,7 @@ import { Snapshotter } from '../storage/snapshotter.ts';
 import { packEntries, unpackItems, type ThreadCommand, type ThreadEvent } from '../thread-protocol.ts';
 import { ApplyWindow } from './apply-window.ts';
 import { CommitBatcher } from './commit-batcher.ts';
-import { PendingProposals } from './pending-proposals.ts';
+import { PendingProposals, lostProposalError } from './pending-proposals.ts';
 import { PendingRequests } from './pending-requests.ts';
 import { COMMIT_BROADCAST_MS } from './raft-timing.ts';
 import { ReadRequests } from './read-requests.ts';
@@ -288,8 +288,7 @@ export class RaftLoop {
     this.#node.setApplyPaused(this.#applyWindow.isFull);
     this.#options.post({ op: 'committed', packed, snapshot: undefined, resolved });
     if (lost.length > 0) {
-      const replaced = 'the change was not applied: another change was committed at its log index';
-      this.#reject(lost, new SwarmError('unavailable', replaced));
+      this.#reject(lost, this.withLeader(lostProposalError()));
     }
   }
 
