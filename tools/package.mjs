@@ -1,6 +1,5 @@
 // npm run package: builds the installable packages into packages/. It needs no root. It downloads PostgreSQL with
 // micromamba once, and the npm packages and Debian's tini if they are for another architecture.
-import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
   copyFileSync,
@@ -21,7 +20,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { fetchTini } from '../docker-dev/clients/debian-clients.ts';
 import { bundle } from './bundle.mjs';
 import { architectureOf } from './package/architecture.ts';
-import { hasProgram } from './package/command.ts';
+import { hasProgram, output } from './package/command.ts';
 import { conffiles, controlFile, md5Line } from './package/debian-control.ts';
 import { dependenciesOf, licenseText, packageFolders } from './package/licenses.ts';
 import { findNode, findPackage, lockedPackages } from './package/locked-packages.ts';
@@ -85,16 +84,11 @@ const log = (line) => process.stdout.write(`${line}\n`);
 
 /** @returns the command's stdout */
 function run(argv, { cwd = ROOT, env = {} } = {}) {
-  const { status, stdout, stderr, error } = spawnSync(argv[0], argv.slice(1), {
-    cwd,
-    env: { ...CHILD_ENV, ...env },
-    encoding: 'utf8',
-    maxBuffer: 64 * 1024 * 1024,
-  });
-  if (status !== 0) {
-    throw new SetupError(`${argv.slice(0, 2).join(' ')} failed: ${error?.message ?? stderr.trim()}`);
+  try {
+    return output(argv, { cwd, env: { ...CHILD_ENV, ...env } }).trim();
+  } catch (error) {
+    throw new SetupError(error.message);
   }
-  return stdout.trim();
 }
 
 function readOptions() {

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 
-const TIMEOUT_MS = 600_000;
+/** Compressing a package takes several minutes on a busy machine. */
+const TIMEOUT_MS = 3_600_000;
 
 /**
  * Runs a command and returns its stdout.
