@@ -62,7 +62,7 @@ export async function buildRelease(release: Release): Promise<ReleaseBuild> {
   const directory = join(CACHE, `${prefix}${cacheKey(release)}`);
   if (!existsSync(directory)) {
     await assertCommit(release);
-    await withLock(join(CACHE, `release-${release.version}.lock`), async () => {
+    await withLock(join(CACHE, 'releases.lock'), async () => {
       if (existsSync(directory)) {
         return;
       }
@@ -194,6 +194,6 @@ async function buildInto(directory: string, commit: string): Promise<void> {
     ],
   });
   renameSync(join(source, 'prisma'), join(directory, 'prisma'));
-  await installReleasedPostgres(join(source, 'package-lock.json'), directory);
+  await installReleasedPostgres(join(source, 'package-lock.json'), directory, CACHE);
   rmSync(source, { recursive: true });
 }
