@@ -68,11 +68,12 @@ export function findDebianClient(name: ClientName): string | undefined {
   return hasVersion(program, client.version) ? program : undefined;
 }
 
-/** Fetches every client that the tests use, and returns the names of those that are not available. */
-export function provideClients(): readonly string[] {
+/** Fetches the clients that the tests use, and returns the names of those that are not available. */
+export function provideClients(versions: 'current' | 'all'): readonly string[] {
   const hasSystemDocker = hasVersion('docker', CLIENTS.docker.version);
   const names = (Object.keys(CLIENTS) as ClientName[]).filter(
-    (name) => name !== 'docker' || !hasSystemDocker,
+    (name) =>
+      (name !== 'docker' || !hasSystemDocker) && (versions === 'all' || CLIENTS[name].suite === 'sid'),
   );
   fetchMissing(names.map((name) => [name, CLIENTS[name]]));
   return names.filter((name) => findDebianClient(name) === undefined);

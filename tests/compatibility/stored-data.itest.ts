@@ -5,6 +5,7 @@ import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { ResponseOf } from '@skep/contract';
 import { VERSION } from '@skep/kernel';
+import { isFirstTier } from '@skep/kernel/testing';
 import { must, type Host } from '@skep/lab';
 import { DatabaseFixture, type Installation } from '@skep/manager/testing';
 
@@ -148,24 +149,26 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     expect(databaseCreatedAt()).toEqual(original.databaseCreatedAt);
   });
 
-  test('has the same rows and correct indexes in the current PostgreSQL, and in another major version', async () => {
-    const { released, current, other } = await installationsFor(release);
-    const read = async (...installations: Installation[]): Promise<object> => {
-      const copy = new DatabaseFixture();
-      onTestFinished(() => copy.remove());
-      await must(['install', '-d', '-m', '755', copy.dataDir]);
-      await must(['cp', '-aT', file('crashed-postgres'), copy.dataDir]);
-      await must(['chown', '-R', 'nobody:', copy.dataDir]);
-      return withHistory(copy, installations, readTables);
-    };
-    const tables = await read(released);
-    expect(tables).toHaveProperty(
-      'audit_entry',
-      expect.arrayContaining([expect.stringContaining('stack.deploy')]),
-    );
-    expect(await read(current)).toEqual(tables);
-    expect(await read(other, current)).toEqual(tables);
-  });
+  if (!isFirstTier() || release === RELEASES.at(-1)) {
+    test('has the same rows and correct indexes in the current PostgreSQL, and in another major version', async () => {
+      const { released, current, other } = await installationsFor(release);
+      const read = async (...installations: Installation[]): Promise<object> => {
+        const copy = new DatabaseFixture();
+        onTestFinished(() => copy.remove());
+        await must(['install', '-d', '-m', '755', copy.dataDir]);
+        await must(['cp', '-aT', file('crashed-postgres'), copy.dataDir]);
+        await must(['chown', '-R', 'nobody:', copy.dataDir]);
+        return withHistory(copy, installations, readTables);
+      };
+      const tables = await read(released);
+      expect(tables).toHaveProperty(
+        'audit_entry',
+        expect.arrayContaining([expect.stringContaining('stack.deploy')]),
+      );
+      expect(await read(current)).toEqual(tables);
+      expect(await read(other, current)).toEqual(tables);
+    });
+  }
 
   test('preserves images, containers and volumes, and restarts the workloads', async () => {
     expect(await readEngine()).toEqual(original.engine);

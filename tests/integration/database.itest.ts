@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import type { VolumePlacementView, VolumeTransferView } from '@skep/contract';
-import { testSize } from '@skep/kernel/testing';
+import { isFirstTier, testSize } from '@skep/kernel/testing';
 import { mustCall, waitUntil } from '@skep/lab';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
@@ -14,9 +14,17 @@ import { LabFixture } from './lab-fixture.ts';
  * PostgreSQL under load must keep every acknowledged row through each operation on its service. The tests run in order
  * and share state.
  */
-const fixture = new LabFixture({ hosts: 3, managers: 3, isReusable: true, needsStableLeader: true });
+const fixture = new LabFixture({
+  hosts: 3,
+  managers: isFirstTier() ? 1 : 3,
+  readsHistory: !isFirstTier(),
+  isReusable: true,
+  needsStableLeader: true,
+});
 vi.setConfig({ testTimeout: testSize({ gate: 200_000, soak: 900_000 }) });
 
+/** The managers that receive some of the commands. The first tier has only one. */
+const [SECOND, THIRD] = isFirstTier() ? ['h1', 'h1'] : ['h2', 'h3'];
 const WAIT = { timeoutMs: 90_000, everyMs: 100 };
 const VOLUME = 'shop_data';
 let folder = '';
@@ -95,11 +103,11 @@ test('an update keeps the database on its volume, with one writer at a time', as
 
 test('a volume move relocates the service and keeps the source copy', async () => {
   const [from, to] = [await boundNode(), await otherHost()];
-  await fixture.swarmOk('h2', 'volume', 'move', VOLUME, '--to', to);
+  await fixture.swarmOk(SECOND, 'volume', 'move', VOLUME, '--to', to);
   await expectEveryRow();
   const states = Object.fromEntries((await placements()).map(({ node, state }) => [node, state]));
   expect(states).toEqual({ [from]: 'stale', [to]: 'bound' });
-  await fixture.swarmOk('h3', 'volume', 'rm', VOLUME, '--node', from);
+  await fixture.swarmOk(THIRD, 'volume', 'rm', VOLUME, '--node', from);
 });
 
 test('a drain makes the database wait for its volume', async () => {
@@ -158,8 +166,8 @@ test('backups taken under load restore to a consistent database', async () => {
     volumes: [VOLUME],
   });
   for (let round = 0; round < testSize({ gate: 1, soak: 20 }); round += 1) {
-    await fixture.swarmOk('h2', 'backup', 'run');
-    await fixture.swarmOk('h2', 'volume', 'restore', VOLUME, '--to', 'h1', '--as', 'copy');
+    await fixture.swarmOk(SECOND, 'backup', 'run');
+    await fixture.swarmOk(SECOND, 'volume', 'restore', VOLUME, '--to', 'h1', '--as', 'copy');
     expect(await fixture.dockerOk('h1', ...queryVolume(fixture.image, 'copy', DISTINCT_SUMS))).toContain(
       'sums = "1"',
     );

@@ -94,7 +94,7 @@ async function execute(
   const context = {
     root: ROOT,
     outputFolder,
-    env,
+    env: { ...env, SKEP_TEST_TIER: mode },
     isVerbose,
     timeoutMs: JOB_TIMEOUT_MINUTES[mode] * 60_000,
     signal,

@@ -67,13 +67,25 @@ const BUILD = [
 
 const CODE = ['libs', 'apps', 'agent', 'docker-dev', 'packaging/machine', 'tests', 'tools'];
 
+const GO_TUNING = ['GOMAXPROCS=1', 'GOGC=400'];
+
 /**
  * Longest first, and after the build, which writes files that they read. The type checkers get one thread each, because
  * every further thread repeats most of the work.
  */
 const STATIC = Object.entries({
-  lint: ['env', 'GOMAXPROCS=1', 'GOGC=400', 'oxlint', '--type-aware', '--max-warnings', '0', ...CODE],
-  types: ['node', 'node_modules/typescript-native/bin/tsc', '-b', '--checkers', '1', '--builders', '1'],
+  lint: ['env', ...GO_TUNING, 'oxlint', '--type-aware', '--max-warnings', '0', ...CODE],
+  types: [
+    'env',
+    ...GO_TUNING,
+    'node',
+    'node_modules/typescript-native/bin/tsc',
+    '-b',
+    '--checkers',
+    '1',
+    '--builders',
+    '1',
+  ],
   'import-rules': ['depcruise', '--config', '.dependency-cruiser.cjs', ...CODE],
   'unused-code': ['knip', '--no-progress'],
   format: ['oxfmt', '--check', '.'],

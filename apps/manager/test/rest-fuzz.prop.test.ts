@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 
 import { defined } from '@skep/kernel';
-import { testSize } from '@skep/kernel/testing';
+import { isFirstTier, testSize } from '@skep/kernel/testing';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -14,7 +14,7 @@ import { bodyOf } from './schema-arbitrary.ts';
 import { TestApiServer } from './test-api-server.ts';
 
 /** Requests per operation. Set `SKEP_FUZZ_RUNS=500` for a longer run. */
-const RUNS = Number(process.env['SKEP_FUZZ_RUNS'] ?? testSize({ gate: 8, soak: 100 }));
+const RUNS = Number(process.env['SKEP_FUZZ_RUNS'] ?? testSize({ gate: isFirstTier() ? 2 : 8, soak: 100 }));
 /** The generators must yield this many accepted requests within this many samples. */
 const ACCEPTED_MIN = 2;
 const SEEDS_MAX = 1000;

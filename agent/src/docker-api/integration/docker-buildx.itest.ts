@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
+import { isFirstTier } from '@skep/kernel/testing';
 import { findDebianClient } from '@skep/lab/clients';
 import { processesWith } from '../../engine/testing/leftovers.ts';
 import { SwarmdFixture, hasDockerCli, type CliResult } from '../testing/swarmd-fixture.ts';
@@ -11,14 +12,13 @@ import { SwarmdFixture, hasDockerCli, type CliResult } from '../testing/swarmd-f
 const BUILD_TIMEOUT_MS = 120_000;
 
 /** The oldest and newest plugin versions in common use: those of Debian 13 and the current ones. */
-const VERSIONS = hasDockerCli()
-  ? ([
-      ['Debian 13’s', findDebianClient('buildx'), findDebianClient('compose')],
-      ['today’s', findDebianClient('buildx-of-today'), findDebianClient('compose-of-today')],
-    ] as const)
-  : [];
+const VERSIONS = [
+  ...(isFirstTier() ? [] : [['Debian 13’s', 'buildx', 'compose'] as const]),
+  ['today’s', 'buildx-of-today', 'compose-of-today'] as const,
+];
 
-describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
+describe.each(hasDockerCli() ? VERSIONS : [])('%s plugins', (version, ...plugins) => {
+  const [buildx, compose] = plugins.map(findDebianClient);
   let host: SwarmdFixture;
   let context: string;
 

@@ -4,5 +4,5 @@ export { commandWords } from './command-words.ts';
 export { globalTimers } from './global-timers.ts';
 export { default as isolateEnvironment } from './isolate-environment.ts';
 export { reservePort } from './reserve-port.ts';
-export { testSize } from './test-size.ts';
+export { isFirstTier, testSize } from './test-size.ts';
 export { until } from './until.ts';

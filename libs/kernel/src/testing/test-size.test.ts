@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 
-import { testSize } from './test-size.ts';
+import { isFirstTier, testSize } from './test-size.ts';
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -13,4 +13,9 @@ test.each([
 ])('SKEP_SOAK=%s selects size %d', (value, expected) => {
   vi.stubEnv('SKEP_SOAK', value);
   expect(testSize({ gate: 10, soak: 60 })).toBe(expected);
+});
+
+test.each([undefined, 'check', 'test', 'full', 'soak'])('only npm test is the first tier: %s', (tier) => {
+  vi.stubEnv('SKEP_TEST_TIER', tier);
+  expect(isFirstTier()).toBe(tier === 'test');
 });
