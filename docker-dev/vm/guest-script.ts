@@ -33,6 +33,7 @@ export function guestScript({ tests, testName }: GuestOptions): string {
   ];
   return `cd ${PROJECT_ROOT}
 export PATH=${PROJECT_ROOT}/node_modules/node/bin:$PATH HOME=/root CI=1 NO_COLOR=1 SKEP_ROUNDS=${ROUNDS}
+export NODE_COMPILE_CACHE=${STATE}/compile-cache
 end() {
   { echo $1; cat ${STATE}/report-*; } 2>/dev/null | dd of=/dev/vdc bs=64k conv=fsync status=none
   exit $1

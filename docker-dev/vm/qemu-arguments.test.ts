@@ -47,7 +47,7 @@ test('the kernel command line selects cgroup v2 and the test target', () => {
   );
 });
 
-test('disables protection keys, whose emulation crashes Node', () => {
+test('disables protection keys, whose emulation is slow', () => {
   for (const accelerator of ['tcg', 'kvm'] as const) {
     expect(after(probeArguments(accelerator), '-cpu')).toEqual(['max,pku=off']);
   }

@@ -59,10 +59,7 @@ export function probeArguments(accelerator: Accelerator): readonly string[] {
   return [...baseArguments(accelerator), '-m', '64', '-display', 'none', '-S', '-monitor', 'stdio'];
 }
 
-/**
- * Disables protection keys. V8 uses them to guard its code, and under emulation its check ("it->second.Size() >
- * offset") fails intermittently and aborts the process.
- */
+/** V8 switches protection keys whenever it writes code, and the emulator flushes its TLB for each switch. */
 const CPU_MODEL = 'max,pku=off';
 
 export function baseArguments(accelerator: Accelerator): string[] {

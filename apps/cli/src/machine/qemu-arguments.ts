@@ -62,8 +62,7 @@ function cpuArguments(
   qemuVersion: string,
 ): string[] {
   const isArm = architecture === 'arm64';
-  // V8 protects its code with protection keys if the CPU has them, and its check sometimes fails when they are
-  // emulated.
+  // V8 switches protection keys whenever it writes code, and the emulator flushes its TLB for each switch.
   const emulated = isArm ? 'max,pauth-impdef=on' : 'max,pku=off';
   const [accel, cpu] = {
     kvm: ['kvm', 'host'],

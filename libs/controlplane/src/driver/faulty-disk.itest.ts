@@ -1,6 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { prepareWorkerModule } from '@skep/io/worker-module';
 import { until } from '@skep/kernel/testing';
 import { afterEach, describe, expect, test } from 'vitest';
 
@@ -13,7 +14,7 @@ afterEach(async () => {
 });
 
 const TIMEOUT = { timeoutMs: 20_000 };
-const threadUrl = new URL('./testing/faulty-disk-thread.ts', import.meta.url);
+const threadUrl = prepareWorkerModule('./testing/faulty-disk-thread', import.meta.url);
 
 /** Injects a disk fault into a member. See testing/faulty-disk-thread.ts. */
 function setDisk(member: TestMember, fault: 'full' | 'ok' | number): void {

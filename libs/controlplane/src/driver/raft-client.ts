@@ -3,6 +3,7 @@ import { MessageChannel, Worker } from 'node:worker_threads';
 
 import type { Logger } from 'pino';
 
+import { prepareWorkerModule } from '@skep/io/worker-module';
 import { SwarmError, defined, errorMessage, fromErrorRecord, present, type ErrorRecord } from '@skep/kernel';
 
 import { BridgedChannels } from '../transport/bridge/bridged-channel.ts';
@@ -85,7 +86,7 @@ class RaftClient implements RaftHandle {
     this.channels.attach(port1);
     const { threadUrl, ...rest } = options;
     const data: ThreadData = { options: rest, channelPort: port2, logLevel: this.#logger.level };
-    const worker = new Worker(threadUrl ?? defaultThreadUrl(), {
+    const worker = new Worker(threadUrl ?? prepareWorkerModule('./thread/raft-thread', import.meta.url), {
       workerData: data,
       transferList: [port2],
       name: 'raft',
@@ -380,9 +381,4 @@ class RaftClient implements RaftHandle {
       void this.#worker?.terminate();
     }
   }
-}
-
-/** The thread's script has the same extension as this file (source or compiled). */
-function defaultThreadUrl(): URL {
-  return new URL(`./thread/raft-thread.${/\.(\w+)$/.exec(import.meta.url)?.[1] ?? 'mjs'}`, import.meta.url);
 }

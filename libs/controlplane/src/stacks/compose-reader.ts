@@ -1,6 +1,7 @@
 import { Worker } from 'node:worker_threads';
 
 import { isErrno } from '@skep/io/fs';
+import { prepareWorkerModule } from '@skep/io/worker-module';
 import type { Logger } from 'pino';
 
 import type { ExportInput, StoredText, TemplateResult } from '@skep/compose';
@@ -133,8 +134,7 @@ export class ComposeReader {
   }
 
   #start(): Worker {
-    const url = import.meta.url.endsWith('.ts') ? './compose-worker.ts' : './compose-worker.mjs';
-    const worker = new Worker(new URL(url, import.meta.url), {
+    const worker = new Worker(prepareWorkerModule('./compose-worker', import.meta.url), {
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MIB },
     });
     worker.unref();

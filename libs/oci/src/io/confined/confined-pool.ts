@@ -1,6 +1,7 @@
 import type { Readable, Writable } from 'node:stream';
 import { Worker } from 'node:worker_threads';
 import { trackStreamedBytes } from '@skep/io/buffer-gc';
+import { prepareWorkerModule } from '@skep/io/worker-module';
 import { SwarmError, errorMessage, isSwarmError, fromErrorRecord } from '@skep/kernel';
 import { CHUNK_WINDOW, type FromWorker, type ToWorker } from './confined-messages.ts';
 
@@ -262,9 +263,7 @@ function send(worker: Worker, message: ToWorker, transfer: ArrayBuffer[] = []): 
 }
 
 function startWorker({ name, module, baseUrl, heapMb }: PoolOptions): Promise<Worker> {
-  // Sources run as .ts, the shipped bundle as .mjs.
-  const extension = /\.(\w+)$/.exec(baseUrl)?.[1] ?? 'mjs';
-  const worker = new Worker(new URL(`./${module}.${extension}`, baseUrl), {
+  const worker = new Worker(prepareWorkerModule(`./${module}`, baseUrl), {
     name,
     resourceLimits: { maxOldGenerationSizeMb: heapMb, maxYoungGenerationSizeMb: WORKER_NEW_SPACE_MB },
   });
