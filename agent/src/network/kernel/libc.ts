@@ -155,9 +155,9 @@ export function sendNow(fd: number, message: Buffer): void {
 
 /** Sends a message from a worker thread, so that the kernel's processing does not block the event loop. */
 export async function sendBlocking(fd: number, message: Buffer): Promise<void> {
-  const { result } = await callInBackground(send, fd, message, message.length, 0);
+  const { result, errno } = await callInBackground(send, fd, message, message.length, 0);
   if (result !== message.length) {
-    throw new SwarmError('unavailable', 'failed to send a netlink request');
+    throw new SwarmError('unavailable', `failed to send a netlink request (${errnoName(errno)})`);
   }
 }
 

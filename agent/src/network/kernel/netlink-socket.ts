@@ -29,6 +29,10 @@ export class NetlinkSocket {
    * attempted.
    */
   async request(requests: readonly NetlinkRequest[]): Promise<void> {
+    // The kernel rejects an empty message.
+    if (requests.length === 0) {
+      return;
+    }
     const first = this.#sequence;
     this.#sequence += requests.length;
     await this.#send(encodeBatch(requests, first));
