@@ -122,7 +122,7 @@ function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
 }
 
 /** A rule that turns integration test files into jobs. */
-interface Suite extends Partial<Pick<Job, 'load' | 'needs' | 'inputs'>> {
+interface Suite extends Partial<Pick<Job, 'load' | 'needs' | 'inputs' | 'processes'>> {
   readonly step: Step;
   /** Files and folders. A file belongs to the first suite that has it. */
   readonly paths: readonly string[];
@@ -159,6 +159,8 @@ const SUITES: readonly Suite[] = [
     ...IN_LAB,
     step: 'cluster',
     id: 'cluster-two-hosts',
+    // The concurrent tests of swarm-cli.itest.ts each run a CLI.
+    processes: 3,
     inputs: [...LAB_INPUTS, 'docs/clients.md', 'docs/ci.md', 'docs/remote-docker.md', 'packaging/libexec'],
     paths: itests(
       'tests/integration',
@@ -238,13 +240,14 @@ const SUITES: readonly Suite[] = [
 ];
 
 function vitestJob(suite: Suite, id: string, files: readonly string[]): Job {
-  const { step, load = 'normal', needs = [], inputs = [], prefix = [] } = suite;
+  const { step, load = 'normal', needs = [], inputs = [], prefix = [], processes = 1 } = suite;
   return {
     id,
     step,
     load,
     needs,
     inputs,
+    processes,
     runner: { kind: 'vitest', config: 'vitest.itest.config.ts', files, prefix },
   };
 }
