@@ -8,13 +8,17 @@ import type { ExportInput, StoredText, TemplateResult } from '@skep/compose';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { ComposeResponse, ComposeJob } from './compose-job.ts';
+import {
+  CHECK_INTERVAL_MS,
+  CPU_LIMIT_MS,
+  JOB_TIMEOUT_MS,
+  QUEUE_TIMEOUT_MS,
+  decideOverdueJob,
+} from './compose-timeout.ts';
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
 
-const JOB_TIMEOUT_MS = 10_000;
 /** The worker takes a second to start, and much longer on a host that is booting or has a slow CPU. */
 const START_TIMEOUT_MS = 60_000;
-/** A follower waits 30 seconds for the leader's response. The queue timeout plus the job timeout must be shorter. */
-const QUEUE_TIMEOUT_MS = 15_000;
 const QUEUE_LENGTH_MAX = 32;
 /**
  * Files up to this length are parsed in order of arrival. If the shortest always went first, later requests could
@@ -22,12 +26,14 @@ const QUEUE_LENGTH_MAX = 32;
  */
 const ORDINARY_LENGTH = 64 * 1024;
 const HEAP_MIB = 384;
+const TOO_BUSY = 'the manager is too busy to parse Compose files; try again shortly';
 
 type ResponseTo<J extends ComposeJob> = Extract<ComposeResponse, { kind: J['kind'] }>;
 
 interface QueuedJob {
   readonly job: ComposeJob;
   readonly size: number;
+  readonly submittedMs: number;
   readonly timer: NodeJS.Timeout;
   readonly settle: (outcome: ComposeResponse | SwarmError) => void;
 }
@@ -45,7 +51,7 @@ export class ComposeReader {
     this.#logger = logger;
   }
 
-  /** @throws SwarmError `too_large` if parsing times out, `resource_exhausted` if the queue is full. */
+  /** @throws SwarmError `too_large` if parsing needs too much CPU time, `resource_exhausted` if the manager is busy. */
   async read(text: ComposeText, kept: ExistingPayloads): Promise<ParsedCompose> {
     const response = await this.#submit({ kind: 'read', text, kept }, text.source.length);
     return response.reading;
@@ -89,7 +95,7 @@ export class ComposeReader {
         this.#queue = this.#queue.filter((other) => other !== queued);
         settle(busy());
       }, QUEUE_TIMEOUT_MS);
-      const queued: QueuedJob = { job, size, timer, settle };
+      const queued: QueuedJob = { job, size, submittedMs: performance.now(), timer, settle };
       this.#queue.push(queued);
       this.#next();
     });
@@ -111,26 +117,44 @@ export class ComposeReader {
     clearTimeout(next.timer);
     this.#current = next;
     this.#worker ??= this.#start();
-    this.#armTimeout();
+    this.#armTimeout(this.#worker);
     this.#worker.postMessage(next.job);
   }
 
   /** Arms the timeout. That of a job starts only when the worker is ready. */
-  #armTimeout(): void {
+  #armTimeout(worker: Worker): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(
-      () => {
-        this.#abortJob(
-          this.#isReady
-            ? tooLarge(`took longer than ${String(JOB_TIMEOUT_MS / 1000)} s`)
-            : new SwarmError(
-                'unavailable',
-                'the manager is too busy to parse Compose files; try again shortly',
-              ),
-        );
-      },
-      this.#isReady ? JOB_TIMEOUT_MS : START_TIMEOUT_MS,
-    );
+    if (this.#isReady) {
+      this.#checkAfter(JOB_TIMEOUT_MS, worker, cpuMsOf(worker));
+    } else {
+      this.#timer = setTimeout(
+        () => this.#abortJob(new SwarmError('unavailable', TOO_BUSY)),
+        START_TIMEOUT_MS,
+      );
+    }
+  }
+
+  #checkAfter(delayMs: number, worker: Worker, startCpuMs: Promise<number>): void {
+    this.#timer = setTimeout(() => void this.#checkJob(worker, startCpuMs), delayMs);
+  }
+
+  async #checkJob(worker: Worker, startCpuMs: Promise<number>): Promise<void> {
+    const job = this.#current;
+    const cpuMs = (await cpuMsOf(worker)) - (await startCpuMs);
+    if (job === undefined || job !== this.#current) {
+      return;
+    }
+    const isBlocking = this.#queue.some((other) => rankOf(other) < rankOf(job));
+    switch (decideOverdueJob({ cpuMs, ageMs: performance.now() - job.submittedMs, isBlocking })) {
+      case 'continue':
+        this.#checkAfter(CHECK_INTERVAL_MS, worker, startCpuMs);
+        return;
+      case 'tooLarge':
+        this.#abortJob(tooLarge(`took more than ${String(CPU_LIMIT_MS / 1000)} s of CPU time`));
+        return;
+      case 'busy':
+        this.#abortJob(busy(TOO_BUSY));
+    }
   }
 
   #start(): Worker {
@@ -144,7 +168,7 @@ export class ComposeReader {
       }
       if (response.kind === 'ready') {
         this.#isReady = true;
-        this.#armTimeout();
+        this.#armTimeout(worker);
       } else {
         this.#settle(response);
       }
@@ -188,6 +212,14 @@ export class ComposeReader {
 
 const rankOf = ({ size }: QueuedJob): number => Math.max(size, ORDINARY_LENGTH);
 
+/** Returns 0 if the worker has exited. */
+function cpuMsOf(worker: Worker): Promise<number> {
+  return worker.cpuUsage().then(
+    ({ user, system }) => (user + system) / 1000,
+    () => 0,
+  );
+}
+
 /** Returns the error of the job that was running when the worker exited. */
 export function workerFailure(error: unknown): SwarmError {
   return isErrno(error, 'ERR_WORKER_OUT_OF_MEMORY')
@@ -204,14 +236,10 @@ function tooLarge(reason: string): SwarmError {
   );
 }
 
-function busy(): SwarmError {
-  return new SwarmError(
-    'resource_exhausted',
-    'the manager is busy parsing other Compose files; try again shortly',
-    {
-      details: { retryAfterSeconds: 5 },
-    },
-  );
+function busy(message = 'the manager is busy parsing other Compose files; try again shortly'): SwarmError {
+  return new SwarmError('resource_exhausted', message, {
+    details: { retryAfterSeconds: 5 },
+  });
 }
 
 function unexpected(response: ComposeResponse): Error {
