@@ -44,6 +44,8 @@ export const FILES: Readonly<Record<string, string>> = {
   'etc/hostname': 'skep-vm\n',
   'etc/hosts': '127.0.0.1 localhost skep-vm\n',
   [`${PROJECT_ROOT.slice(1)}/.keep`]: '',
+  // On a busy host, the console device appears after the default of 90 s. Debian 12 has no kernel option for this.
+  'etc/systemd/system.conf.d/timeouts.conf': '[Manager]\nDefaultDeviceTimeoutSec=1h\n',
   'etc/systemd/system/skep-guest.service': SERVICE,
   [`etc/systemd/system/${TARGET}`]: `[Unit]
 Description=The tests of Skep

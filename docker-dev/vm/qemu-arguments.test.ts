@@ -42,7 +42,6 @@ test('the kernel command line selects cgroup v2 and the test target', () => {
       'console=ttyS0',
       'panic=-1',
       'no_timer_check',
-      'systemd.default_device_timeout_sec=infinity',
     ]),
   );
 });

@@ -27,9 +27,8 @@ const KERNEL_CMDLINE = [
   'console=ttyS0',
   'quiet',
   'panic=-1',
-  // On a busy host, the kernel's timer check fails, and the console device appears after systemd's timeout.
+  // On a busy host, the kernel's timer check fails.
   'no_timer_check',
-  'systemd.default_device_timeout_sec=infinity',
   'mitigations=off',
   'systemd.unified_cgroup_hierarchy=1',
   'systemd.show_status=error',
