@@ -365,6 +365,7 @@ describe('a swarm over IPv6', () => {
     await fixture.waitReplicas('h1', 'late_few', '2/2');
     await fixture.waitReplicas('h1', 'late_many', '10/10');
     await on('h1', 'stack', 'rm', '--detach=false', 'late');
+    expect(await on('h1', 'ps', '--quiet', '--filter', 'name=late_')).toBe('');
     const remaining = async (): Promise<string> => on('h1', 'ps', '--all', '--quiet');
     await waitUntil('its containers are gone', async () => (await remaining()) === '', WAIT);
   });

@@ -466,6 +466,21 @@ describe('tasks, nodes, secrets and configs', () => {
     expect([state.status, state.json.message]).toEqual([400, "Invalid desired-state filter: 'asleep'"]);
   });
 
+  test('lists the stopped tasks of a stack only until their service is removed', async () => {
+    await createService();
+    const { tasks, services } = harness.swarm;
+    [...tasks.values()].forEach((task, index) => {
+      const status = { ...task.status, state: index === 0 ? 'failed' : 'running' } as const;
+      tasks.set(task.id, { ...task, status, labels: { 'com.docker.stack.namespace': 'shop' } });
+    });
+    const list = async (): Promise<unknown> =>
+      (await harness.call('GET', '/tasks?filters={"label":["com.docker.stack.namespace=shop"]}')).json;
+    expect(await list()).toHaveLength(2);
+    services.clear();
+    expect(await list()).toMatchObject([{ Status: { State: 'running' } }]);
+    expect((await harness.call('GET', '/tasks')).json).toHaveLength(2);
+  });
+
   test('drains a node, given its current version', async () => {
     const [node] = (await harness.call('GET', '/nodes')).json;
     const path = `/nodes/${String(node.ID)}/update?version=${String(node.Version.Index)}`;

@@ -1,7 +1,7 @@
 import { allPages, type QueryOf } from '@skep/contract';
 import { matchesLabels, matchesPrefix, taskToDocker, type Filters } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
-import { TaskState, taskNameOf, type Network, type Task } from '@skep/model';
+import { STACK_LABEL, TaskState, isTerminalState, taskNameOf, type Network, type Task } from '@skep/model';
 
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
@@ -56,10 +56,31 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
   const { tasks, networkOf } = await onManager(context, { kind: 'task' }, async (swarm) => {
     const selection = await selectionOf(swarm, filters, states);
     const all = await allPages((paging) => swarm.call('listTasks', { query: { ...selection, ...paging } }));
-    const listed = all.filter((task) => isListed(task, filters));
+    const matching = all.filter((task) => isListed(task, filters));
+    const listed = await withoutRemovedStackTasks(swarm, matching, filters);
     return { tasks: listed, networkOf: await networkLookup(swarm, listed) };
   });
   await exchange.sendList(tasks, (task) => taskToDocker(task, networkOf));
+}
+
+/**
+ * Omits the stopped tasks of removed services from the tasks of a stack. `docker stack rm --detach=false` counts the
+ * lists that contain a stopped task, and waits until that count equals the length of a list. It is certain to return,
+ * and not too early, only if the count stays 0.
+ */
+async function withoutRemovedStackTasks(
+  swarm: SwarmApi,
+  tasks: readonly Task[],
+  filters: Filters,
+): Promise<readonly Task[]> {
+  const label = filters.get('label')?.find((value) => value.startsWith(`${STACK_LABEL}=`));
+  const isStopped = ({ status }: Task): boolean => isTerminalState(status.state);
+  if (label === undefined || !tasks.some(isStopped)) {
+    return tasks;
+  }
+  const services = await allPages((paging) => swarm.call('listServices', { query: { label, ...paging } }));
+  const serviceIds = new Set(services.map(({ id }) => id));
+  return tasks.filter((task) => !isStopped(task) || serviceIds.has(task.serviceId));
 }
 
 function desiredStates(filters: Filters): Task['desiredState'][] {
