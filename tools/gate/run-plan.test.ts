@@ -35,20 +35,20 @@ function finish(run: RunRecord, passes: Record<string, boolean>, commit = 'aaaa'
     .reduce((record, result) => withResult(record, { ...result, seconds: 1, cpuSeconds: 1, commit }), run);
 }
 
-const long = finish(start('images cluster seeds-raft seeds-ca'), {
+const long = finish(start('images cluster seeds-raft-1 seeds-ca-1'), {
   generate: true,
   programs: true,
-  'seeds-ca': true,
-  'seeds-raft': false,
+  'seeds-ca-1': true,
+  'seeds-raft-1': false,
   images: false,
 });
 
 describe('a continued run', () => {
   test.each([
-    ['--failed', ['seeds-raft', 'images']],
+    ['--failed', ['seeds-raft-1', 'images']],
     ['--resume', ['generate', 'programs', 'cluster-c']],
-    ['--failed --resume', ['generate', 'programs', 'seeds-raft', 'cluster-c', 'images']],
-    ['--failed simulation', ['seeds-raft']],
+    ['--failed --resume', ['generate', 'programs', 'seeds-raft-1', 'cluster-c', 'images']],
+    ['--failed simulation', ['seeds-raft-1']],
   ])('starts these jobs with %s', (line, expected) => {
     expect(ids(proceed(line, [long]))).toEqual(expected);
   });
@@ -77,9 +77,9 @@ describe('a continued run', () => {
 
   test('names the commit of each result, and the remaining work', () => {
     expect(formatRunState(finish(long, { images: true }, 'bbbb'), 'npm run soak')).toEqual([
-      'Results from aaaa: generate, programs, seeds-raft, seeds-ca',
+      'Results from aaaa: generate, programs, seeds-raft-1, seeds-ca-1',
       'Results from bbbb: images',
-      'Failed: seeds-raft. Repeat with "npm run soak -- --failed".',
+      'Failed: seeds-raft-1. Repeat with "npm run soak -- --failed".',
       'Not run: cluster-c. Continue with "npm run soak -- --resume".',
     ]);
   });

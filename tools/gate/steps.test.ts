@@ -49,6 +49,13 @@ describe('the plan', () => {
     expect(JSON.stringify(gate)).not.toContain('--from=5000000');
     expect(JSON.stringify(planJobs('soak', files, 5_000_000))).toContain('--from=5000000');
   });
+
+  test('divides the seeds of a soak run without a gap or an overlap', () => {
+    const ranges = JSON.stringify(planJobs('soak', files, 7)).matchAll(
+      /--world=raft","--from=(\d+)","--seeds=1000"/g,
+    );
+    expect([...ranges].map(([, from]) => Number(from))).toEqual([7, 1007, 2007, 3007, 4007]);
+  });
 });
 
 describe('a target', () => {

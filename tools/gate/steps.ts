@@ -104,20 +104,29 @@ const SEEDS = {
   ca: { from: 3, test: 0, full: 2, soak: 500 },
 };
 
+/** A soak run divides the seeds of a world, so that an interruption loses only minutes. */
+const SOAK_JOBS_PER_WORLD = 5;
+
 function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
-  return Object.entries(SEEDS).flatMap(([world, { from, test, full, soak }]) => {
-    const [first, count] = mode === 'soak' ? [randomSeed, soak] : [from, mode === 'full' ? full : test];
-    const argv = [
-      ...NODE,
-      'libs/sim/src/main.ts',
-      `--world=${world}`,
-      `--from=${first}`,
-      `--seeds=${count}`,
-      '--keep-going',
-    ];
-    return count === 0
-      ? []
-      : command('simulation', `seeds-${world}`, argv, { load: 'background', inputs: ['libs/sim'] });
+  const job = (id: string, world: string, from: number, count: number): Job => {
+    const flags = [`--world=${world}`, `--from=${from}`, `--seeds=${count}`, '--keep-going'];
+    return command('simulation', id, [...NODE, 'libs/sim/src/main.ts', ...flags], {
+      load: 'background',
+      inputs: ['libs/sim'],
+    });
+  };
+  const worlds = Object.entries(SEEDS);
+  if (mode === 'soak') {
+    return Array.from({ length: SOAK_JOBS_PER_WORLD }).flatMap((_, part) =>
+      worlds.map(([world, { soak }]) => {
+        const count = Math.ceil(soak / SOAK_JOBS_PER_WORLD);
+        return job(`seeds-${world}-${part + 1}`, world, randomSeed + part * count, count);
+      }),
+    );
+  }
+  return worlds.flatMap(([world, { from, test, full }]) => {
+    const count = mode === 'full' ? full : test;
+    return count === 0 ? [] : job(`seeds-${world}`, world, from, count);
   });
 }
 
