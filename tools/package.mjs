@@ -82,10 +82,13 @@ const MANUALS = [
 
 const log = (line) => process.stdout.write(`${line}\n`);
 
+/** Compressing a package takes several minutes on a busy machine. */
+const COMMAND_LIMITS = { timeout: 3_600_000, maxBuffer: 64 * 1024 * 1024 };
+
 /** @returns the command's stdout */
 function run(argv, { cwd = ROOT, env = {} } = {}) {
   try {
-    return output(argv, { cwd, env: { ...CHILD_ENV, ...env } }).trim();
+    return output(argv, { ...COMMAND_LIMITS, cwd, env: { ...CHILD_ENV, ...env } }).trim();
   } catch (error) {
     throw new SetupError(error.message);
   }

@@ -1,7 +1,6 @@
-import { spawnSync } from 'node:child_process';
+import { spawnSync, type SpawnSyncOptions } from 'node:child_process';
 
-/** Compressing a package takes several minutes on a busy machine. */
-const TIMEOUT_MS = 3_600_000;
+const TIMEOUT_MS = 600_000;
 
 /**
  * Runs a command and returns its stdout.
@@ -9,13 +8,13 @@ const TIMEOUT_MS = 3_600_000;
  */
 export function output(
   [program = '', ...args]: readonly string[],
-  { cwd, env }: { readonly cwd?: string; readonly env?: NodeJS.ProcessEnv } = {},
+  { env, ...options }: Pick<SpawnSyncOptions, 'cwd' | 'env' | 'timeout' | 'maxBuffer'> = {},
 ): string {
   const { status, stdout, stderr, error } = spawnSync(program, args, {
-    cwd,
     env: { ...process.env, LC_ALL: 'C', ...env },
     encoding: 'utf8',
     timeout: TIMEOUT_MS,
+    ...options,
   });
   if (status !== 0) {
     throw new Error(`${program} failed: ${error?.message ?? (stderr.trim() || stdout.trim())}`);
