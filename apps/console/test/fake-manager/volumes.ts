@@ -11,7 +11,7 @@ const NEXT_PHASE = { copy: 'stopping', sync: 'switching', commit: 'completed' } 
 
 function report(tx: WriteTx, nodeId: string, names: readonly string[]): void {
   const volumes = names.map((name) => ({ name, storage: 'local' as const, copyId: newId(), hasData: true }));
-  applyInventories(tx, [{ nodeId, volumes, isComplete: false }]);
+  applyInventories(tx, [{ nodeId, volumes, transferIds: [], isComplete: false }]);
 }
 
 /** Simulates volumes without files. The real orchestrator drives each transfer, and copying is instant. */

@@ -141,10 +141,10 @@ export class InventoryController implements Controller {
     }
     restoreBindings(tx, [...work.nodeIds]);
     const inventories = [...work.nodeIds].flatMap((nodeId): Inventory[] => {
-      const volumes = tx.get('node', nodeId) && this.#ports.reports.get(nodeId)?.volumes;
-      return volumes === undefined
+      const report = tx.get('node', nodeId) && this.#ports.reports.get(nodeId);
+      return report === undefined
         ? []
-        : [{ nodeId, volumes, isComplete: volumes.length < VOLUME_REPORT_MAX }];
+        : [{ ...report, nodeId, isComplete: report.volumes.length < VOLUME_REPORT_MAX }];
     });
     const waiting = applyInventories(tx, inventories);
     dropSearchResults(tx);

@@ -69,7 +69,11 @@ export class VolumeCluster extends FakeCluster {
   }
 
   /** Simulates a node's inventory report. By default each volume is local, has data and has a unique copy ID. */
-  report(nodeId: string, byName: Readonly<Record<string, Partial<ObservedVolume>>>): void {
+  report(
+    nodeId: string,
+    byName: Readonly<Record<string, Partial<ObservedVolume>>>,
+    transferIds: readonly string[] = [],
+  ): void {
     const volumes = Object.entries(byName).map(([name, observed]) => ({
       name,
       storage: 'local' as const,
@@ -77,7 +81,7 @@ export class VolumeCluster extends FakeCluster {
       hasData: true,
       ...observed,
     }));
-    this.run((tx) => applyInventories(tx, [{ nodeId, volumes, isComplete: true }]));
+    this.run((tx) => applyInventories(tx, [{ nodeId, volumes, transferIds, isComplete: true }]));
   }
 
   /** The nodes on which the slots of a service run, in the order of the slots. */

@@ -1,5 +1,12 @@
 import { isDeepEqual } from '@skep/kernel';
-import { isDataDirectory, isNodeLocal, volumeIdOf, type ObservedVolume, type Volume } from '@skep/model';
+import {
+  isDataDirectory,
+  isNodeLocal,
+  isTransferActive,
+  volumeIdOf,
+  type ObservedVolume,
+  type Volume,
+} from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
@@ -15,6 +22,8 @@ export const RESERVATION_MS = 5_000;
 export interface Inventory {
   readonly nodeId: string;
   readonly volumes: readonly (ObservedVolume & { readonly name: string })[];
+  /** The transfers whose temporary files the node still has. */
+  readonly transferIds: readonly string[];
   /** False when the node has more volumes than fit into a report. */
   readonly isComplete: boolean;
 }
@@ -24,16 +33,18 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
   const index = new VolumeIndex(tx);
   const byNode = Map.groupBy(tx.list('volume'), ({ nodeId }) => nodeId);
   const waiting = new Set<string>();
-  for (const { nodeId, volumes, isComplete } of inventories) {
+  for (const inventory of inventories) {
+    const { nodeId, volumes, isComplete } = inventory;
+    const incoming = incomingVolumes(tx, inventory);
     for (const { name, ...observed } of volumes) {
-      observe(tx, index, { name, nodeId, observed });
+      observe(tx, index, { name, nodeId, observed, isIncoming: incoming.has(name) });
     }
     const reported = new Set(volumes.map(({ name }) => name));
     const absent = (byNode.get(nodeId) ?? []).filter(
       ({ name }) => !reported.has(name) && !isDataDirectory(name),
     );
     for (const copy of isComplete ? absent : []) {
-      if (!dropAbsent(tx, index, copy)) {
+      if (incoming.has(copy.name) || !dropAbsent(tx, index, copy)) {
         waiting.add(nodeId);
       }
     }
@@ -41,11 +52,29 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
   return [...waiting];
 }
 
-function observe(
-  tx: WriteTx,
-  index: VolumeIndex,
-  { name, nodeId, observed }: Pick<Volume, 'name' | 'nodeId'> & { readonly observed: ObservedVolume },
-): void {
+/** Returns the volumes that a transfer to the node may create or replace at about the time of this report. */
+function incomingVolumes(tx: WriteTx, { nodeId, transferIds }: Inventory): ReadonlySet<string> {
+  const transfers = tx
+    .list('volumeTransfer')
+    .filter(({ toNodeId }) => toNodeId === nodeId)
+    .filter(
+      (transfer) =>
+        isTransferActive(transfer) ||
+        transferIds.includes(transfer.id) ||
+        isRecent(tx, transfer.endedAtMs ?? 0),
+    );
+  return new Set(transfers.flatMap(({ volumes }) => volumes.map(({ name }) => name)));
+}
+
+const isRecent = (tx: WriteTx, atMs: number): boolean => Math.abs(tx.nowMs - atMs) < RESERVATION_MS;
+
+interface Observation extends Pick<Volume, 'name' | 'nodeId'> {
+  readonly observed: ObservedVolume;
+  /** A transfer decides whether this copy is current. */
+  readonly isIncoming: boolean;
+}
+
+function observe(tx: WriteTx, index: VolumeIndex, { name, nodeId, observed, isIncoming }: Observation): void {
   const id = volumeIdOf(nodeId, name);
   const nodeName = nodeTitle(tx, nodeId);
   const existing = tx.get('volume', id) ?? tx.create('volume', { id, name, nodeId, nodeName });
@@ -54,7 +83,7 @@ function observe(
     tx.patch('volume', id, {
       nodeName,
       observed,
-      ...(isRecreated ? { stale: undefined } : {}),
+      ...(isRecreated && !isIncoming ? { stale: undefined } : {}),
       ...(isNodeLocal(observed) ? {} : { users: undefined }),
     });
   }
@@ -73,11 +102,7 @@ function observe(
 function dropAbsent(tx: WriteTx, index: VolumeIndex, copy: Volume): boolean {
   const { name, nodeId, nodeName, observed } = copy;
   const isExpected =
-    liveTasksOn(tx, nodeId, [name]).length > 0 ||
-    index
-      .activeTransfers()
-      .some(({ toNodeId, volumes }) => toNodeId === nodeId && volumes.some((each) => each.name === name)) ||
-    (observed === undefined && Math.abs(tx.nowMs - copy.updatedAtMs) < RESERVATION_MS);
+    liveTasksOn(tx, nodeId, [name]).length > 0 || (observed === undefined && isRecent(tx, copy.updatedAtMs));
   if (isExpected) {
     return false;
   }

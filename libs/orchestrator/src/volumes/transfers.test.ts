@@ -1,6 +1,7 @@
 import type { VolumeTransfer } from '@skep/model';
 import { describe, expect, test } from 'vitest';
 
+import { scaleService } from '../control/service.ts';
 import { recoverVolumes, restoreVolume } from '../control/volumes/volume-restore.ts';
 import { cancelTransfer, moveNodeVolumes, moveVolume } from '../control/volumes/volume-transfer.ts';
 import { VolumeCluster, mount, withMounts } from '../testing/volume-cluster.ts';
@@ -116,6 +117,46 @@ describe('a move', () => {
     expect(availability()).toBe('drain');
     expect(['db', 'archiver', 'redis'].flatMap((name) => cluster.nodesOf(name))).toHaveLength(3);
   });
+});
+
+describe('a move to a node whose old copy is deleted during the move', () => {
+  function setUp() {
+    const cluster = withDatabase();
+    cluster.report('b', { data: {}, wal: {} });
+    // A running task would keep the record by itself.
+    ['db', 'archiver'].forEach((service) =>
+      cluster.change((tx) => scaleService(tx, { service, replicas: 0 })),
+    );
+    return {
+      cluster,
+      transfer: move(cluster, 'b', true),
+      target: () => cluster.view.get('volume', 'b/data'),
+    };
+  }
+
+  test('keeps the bindings until the node has reported its state after the move', () => {
+    const { cluster, transfer, target } = setUp();
+    drive(cluster, transfer, 'switching');
+    cluster.run((tx) => enterPhase(tx, transfer, 'completed'));
+    cluster.report('b', {});
+    expect(target()?.users).toEqual([{ service: 'db', slot: 1 }]);
+    cluster.nowMs += 60_000;
+    cluster.report('b', {}, [transfer.id]);
+    expect(target()?.users).toEqual([{ service: 'db', slot: 1 }]);
+    cluster.report('b', {});
+    expect(target()).toBeUndefined();
+  });
+
+  test.each(['switching', 'failed'] as const)(
+    'does not make the new copy current in the phase %s',
+    (phase) => {
+      const { cluster, transfer, target } = setUp();
+      drive(cluster, transfer, 'switching');
+      cluster.change((tx) => enterPhase(tx, transfer, phase));
+      cluster.report('b', { data: { copyId: 'created-by-the-move' } }, [transfer.id]);
+      expect(target()?.stale?.reason).toBe('incomplete');
+    },
+  );
 });
 
 describe('a restore', () => {
