@@ -14,6 +14,20 @@ const ISOLATED = [
   'apps/console/ui/format/wall-time.test.ts',
 ];
 
+/** Test files that Node cannot load by itself: they need decorators, JSX, a bundler's module resolution or module mocks. */
+const TRANSFORMED = [
+  'apps/{manager,console}/**/*.test.{ts,tsx}',
+  'apps/cli/src/{commands/volume/volume,migrate/apply/lock}.test.ts',
+];
+
+/**
+ * Each worker compiles the same code again, so a test tier, whose other jobs use the idle CPUs, starts few. Otherwise
+ * there are at least 3, because some tests mostly wait.
+ */
+const WORKERS = ['test', 'full', 'soak'].includes(process.env['SKEP_TEST_TIER'] ?? '')
+  ? Math.ceil(availableParallelism() / 2)
+  : Math.max(3, availableParallelism() - 1);
+
 const IGNORED = ['**/node_modules/**', '**/dist/**', '**/out/**', '**/.next/**'];
 
 /**
@@ -31,28 +45,25 @@ export default defineConfig({
     env: { CONSOLE_ENDPOINTS: endpointTable() },
     globalSetup: 'libs/kernel/src/testing/isolate-environment.ts',
     setupFiles: ['tools/seed-properties.ts'],
-    // At least 3, because some tests mostly wait. On a 2-core machine the default would be a single worker.
-    maxWorkers: Math.max(3, availableParallelism() - 1),
+    maxWorkers: WORKERS,
+    // Files share a worker's module cache, because most run faster than their imports load.
+    isolate: false,
     projects: [
       {
         extends: true,
         test: {
-          // These files share a worker's module cache, because most run faster than their imports load.
-          name: 'sharing',
-          isolate: false,
-          include: [
-            'libs/**/*.test.ts',
-            'agent/**/*.test.ts',
-            'apps/**/*.test.{ts,tsx}',
-            'docker-dev/**/*.test.ts',
-            'packaging/**/*.test.ts',
-            'tools/**/*.test.ts',
-            'tests/**/*.test.ts',
-          ],
-          exclude: [...IGNORED, ...ISOLATED],
+          name: 'native',
+          // Node's own module loader uses a fifth less CPU time.
+          experimental: { viteModuleRunner: false, nodeLoader: false },
+          include: ['{libs,agent,apps,docker-dev,packaging,tools,tests}/**/*.test.ts'],
+          exclude: [...IGNORED, ...TRANSFORMED, ...ISOLATED],
         },
       },
-      { extends: true, test: { name: 'alone', include: ISOLATED, exclude: IGNORED } },
+      {
+        extends: true,
+        test: { name: 'transformed', include: TRANSFORMED, exclude: [...IGNORED, ...ISOLATED] },
+      },
+      { extends: true, test: { name: 'alone', isolate: true, include: ISOLATED, exclude: IGNORED } },
     ],
   },
 });

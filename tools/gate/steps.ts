@@ -291,8 +291,8 @@ function unitJobs(files: readonly string[]): readonly Job[] {
     step,
     runner: { kind: 'vitest', config: 'vitest.config.ts', files: suiteFiles },
     load: 'normal',
-    // Three workers, and the main process, which transforms their modules.
-    processes: 4,
+    // The longest jobs must not end last.
+    processes: 3,
     needs: ['generate'],
     inputs: [],
   });
