@@ -32,7 +32,7 @@ vi.setConfig({ testTimeout: 300_000, hookTimeout: 400_000 });
 
 /** One manager only: in a larger cluster the leader would repair what a follower failed to read from its disk. */
 describe.each(RELEASES)('data stored by $version', (release) => {
-  const fixture = new LabFixture({ hosts: 1, managers: 1, isBare: true });
+  const fixture = new LabFixture({ hosts: 1, managers: 1, isBare: true, readsHistory: true });
   const host = (): Host => fixture.lab.host('h1');
   const file = (name: string): string => join(fixture.lab.paths.root, name);
   const find = (pattern: string): string[] => globSync(join(host().paths.dataRoot, pattern));
@@ -149,7 +149,7 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     expect(databaseCreatedAt()).toEqual(original.databaseCreatedAt);
   });
 
-  if (!isFirstTier() || release === RELEASES.at(-1)) {
+  if (!isFirstTier()) {
     test('has the same rows and correct indexes in the current PostgreSQL, and in another major version', async () => {
       const { released, current, other } = await installationsFor(release);
       const read = async (...installations: Installation[]): Promise<object> => {
@@ -200,18 +200,20 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     },
   );
 
-  test('is restored from its backup by the current manager', async () => {
-    await fixture.dockerOk('h1', 'service rm web db');
-    await restore('complete.backup', VERSION);
-    expect(await readState(host())).toMatchObject(original.state);
-    await removeFormerNode();
-    await expectServing();
-    if (release.hasHistoryInBackups) {
-      await expectHistory();
-    }
-  });
+  if (!isFirstTier() || release === RELEASES.at(-1)) {
+    test('is restored from its backup by the current manager', async () => {
+      await fixture.dockerOk('h1', 'service rm web db');
+      await restore('complete.backup', VERSION);
+      expect(await readState(host())).toMatchObject(original.state);
+      await removeFormerNode();
+      await expectServing();
+      if (release.hasHistoryInBackups) {
+        await expectHistory();
+      }
+    });
+  }
 
-  if (release === RELEASES.at(-1)) {
+  if (!isFirstTier() && release === RELEASES.at(-1)) {
     test('does not stop the cluster if no installed PostgreSQL can read it', async () => {
       const [versionFile = ''] = find('postgres/PG_VERSION');
       const version = readFileSync(versionFile);

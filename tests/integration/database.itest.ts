@@ -17,7 +17,6 @@ import { LabFixture } from './lab-fixture.ts';
 const fixture = new LabFixture({
   hosts: 3,
   managers: isFirstTier() ? 1 : 3,
-  readsHistory: !isFirstTier(),
   isReusable: true,
   needsStableLeader: true,
 });

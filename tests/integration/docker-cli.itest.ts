@@ -87,6 +87,13 @@ describe('docker CLI: services', () => {
     }
   });
 
+  test('a host without a task balances the published port over all tasks', async () => {
+    const url = `http://${fixture.lab.host('h4').paths.address}:8080/?[1-30]`;
+    const hostnames = async (): Promise<Set<string>> =>
+      new Set((await fixture.client('curl', '-s', '--noproxy', '*', url)).stdout.match(/\S+/g));
+    await expect.poll(hostnames).toHaveProperty('size', 6);
+  });
+
   test('inspect returns the requested spec', async () => {
     const [service] = JSON.parse(await docker('service', 'inspect', 'web')) as [InspectedService];
     const container = service.Spec.TaskTemplate.ContainerSpec;

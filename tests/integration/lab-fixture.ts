@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 
-import { commandWords, testSize } from '@skep/kernel/testing';
+import { commandWords, isFirstTier, testSize } from '@skep/kernel/testing';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 
 import {
@@ -34,7 +34,10 @@ export interface LabFixtureOptions {
   /** Leaves the hosts outside any swarm. */
   readonly isBare?: boolean;
   readonly hasClocks?: boolean;
-  /** False if no test reads the history. The gate then saves the CPU time of PostgreSQL; a soak run still starts it. */
+  /**
+   * Whether the tests need the history database. False saves the CPU time of PostgreSQL, and is the default in the first
+   * tier. A soak run always starts it.
+   */
   readonly readsHistory?: boolean;
   /** The tests leave every host running and in its role, so the next file of the job can use the lab. */
   readonly isReusable?: boolean;
@@ -55,7 +58,7 @@ export class LabFixture {
     managers,
     isBare = false,
     hasClocks = false,
-    readsHistory = true,
+    readsHistory = !isFirstTier(),
     isReusable = false,
     needsStableLeader = false,
   }: LabFixtureOptions) {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { waitUntil } from '@skep/lab';
+import { mustCall, waitUntil } from '@skep/lab';
 import type { JobRun } from '@skep/model';
 
 import { LabFixture } from './lab-fixture.ts';
@@ -28,8 +28,13 @@ const deploy = (exitCode: number): Promise<string> => {
   writeFileSync(file, JSON.stringify({ services: { count }, volumes: { data: {} } }));
   return swarmOk('stack', 'deploy', '-c', file, 'cron');
 };
+/** Polling with the CLI would occupy a CPU. */
+const pollRuns = async (): Promise<JobRun[]> => {
+  const request = { method: 'GET', path: '/api/v1/services/cron_count/schedule' };
+  return ((await mustCall(fixture.lab.host('h1').paths.apiSocket, request)) as { runs: JobRun[] }).runs;
+};
 const until = (what: string, isDone: (all: JobRun[]) => boolean): Promise<void> =>
-  waitUntil(what, async () => isDone(await runs()), { timeoutMs: 30_000, everyMs: 250 });
+  waitUntil(what, async () => isDone(await pollRuns()), { timeoutMs: 30_000, everyMs: 250 });
 
 test('a scheduled job runs with its volume, stays suspended after a deploy and reports a failure', async ({
   onTestFinished,
