@@ -7,7 +7,7 @@ import { present } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
 import { wireGuardIdentityOf, type NodeDescription } from '@skep/model';
 import type { WireGuardPeer, WireService } from '@skep/wire';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { nodeMac } from './state/naming.ts';
 import { TestHosts, type TestHost } from './testing/hosts.ts';
@@ -109,10 +109,10 @@ const wgShow = (host: TestHost, field: string): Promise<string> =>
   inTunnel(host, `wg show ${DEVICE} ${field}`);
 
 /** Sends a datagram from h1's container to h2's, and returns the reply. */
-const send = (address: string, text: string): Promise<string> =>
-  inside(h1, `echo ${text} | socat -t 0.2 - UDP:${address}:7000`);
+const send = (address: string, text: string, waitSeconds = 0.2): Promise<string> =>
+  inside(h1, `echo ${text} | socat -t ${waitSeconds} - UDP:${address}:7000,readbytes=2`);
 const untilConnected = (): Promise<void> =>
-  vi.waitFor(async () => expect(await send('10.0.1.12', 'confidential')).toBe('h2'), WAIT);
+  vi.waitFor(async () => expect(await send('10.0.1.12', 'confidential', 2)).toBe('h2'), WAIT);
 
 /** The plain network is the control: once its datagram is in the capture, all earlier packets are too. */
 async function expectNoPlainText(marker: string): Promise<void> {
@@ -316,7 +316,7 @@ test('rotates both keys without a leader, at a steady UDP rate without an outage
   // Low by default, so that no socket buffer overflows on a busy machine.
   const rate = Number(process.env['SKEP_UDP_RATE'] ?? 100);
   const client = spawn('nsenter', [netnsOf(h1), process.execPath, CLIENT, '10.0.1.12', '7000', String(rate)]);
-  children.push(client);
+  onTestFinished(() => void client.kill());
   const report = readText(client.stdout);
   await vi.waitFor(
     async () => expect(await inside(h1, 'ss -Huanp')).toContain(`pid=${String(client.pid)},`),

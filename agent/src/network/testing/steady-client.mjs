@@ -7,15 +7,20 @@ const socket = createSocket({ type: 'udp4', recvBufferSize: 1 << 20 });
 const startMs = performance.now();
 let [sent, received] = [0, 0];
 socket.on('message', () => (received += 1));
-const timer = setInterval(() => {
-  for (; sent < ((performance.now() - startMs) * Number(rate)) / 1000; sent += 1) {
-    socket.send('confidential', Number(port), address);
-  }
-}, 1);
+const timer = setInterval(
+  () => {
+    for (; sent < ((performance.now() - startMs) * Number(rate)) / 1000; sent += 1) {
+      socket.send('confidential', Number(port), address);
+    }
+  },
+  Math.max(1, 1000 / Number(rate)),
+);
 process.on('SIGTERM', () => {
   clearInterval(timer);
-  setTimeout(() => {
+  // Replies that are still queued are not lost.
+  const silence = setTimeout(() => {
     console.log(JSON.stringify({ sent, lost: sent - received }));
     socket.close();
   }, 300);
+  socket.on('message', () => silence.refresh());
 });
