@@ -11,7 +11,7 @@ describe('readOptions', () => {
         tests: DEFAULT_TESTS,
         testName: null,
         accelerator: null,
-        cpus: 2,
+        cpus: null,
         memoryMib: 2048,
         minutesMax: 30,
       },

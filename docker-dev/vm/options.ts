@@ -25,7 +25,7 @@ The first run builds a disk image from Debian packages, which takes a few minute
                  ${DEFAULT_TESTS.join('\n                 ')}
   --test-name P  run only the tests whose names match this pattern
   --accel NAME   kvm or tcg (software emulation); the default is kvm if it is available
-  --cpus N       number of CPUs (default 2)
+  --cpus N       number of CPUs (default 2 with kvm, 1 with tcg)
   --memory MIB   memory size (default 2048)
   --minutes N    timeout (default 30)
   --clean        remove the cached disk image and exit
@@ -43,7 +43,8 @@ export interface VmOptions {
   readonly testName: string | null;
   /** Null selects one automatically. */
   readonly accelerator: Accelerator | null;
-  readonly cpus: number;
+  /** Null selects the default of the accelerator. */
+  readonly cpus: number | null;
   readonly memoryMib: number;
   readonly minutesMax: number;
 }
@@ -58,7 +59,7 @@ export function readOptions(argv: readonly string[]): Result<VmOptions> {
       options: {
         accel: { type: 'string' },
         'test-name': { type: 'string' },
-        cpus: { type: 'string', default: '2' },
+        cpus: { type: 'string' },
         memory: { type: 'string', default: '2048' },
         minutes: { type: 'string', default: '30' },
         clean: { type: 'boolean', default: false },
@@ -75,7 +76,7 @@ export function readOptions(argv: readonly string[]): Result<VmOptions> {
   }
   const numbers = { cpus: [1, 64], memory: [512, 65_536], minutes: [1, 600] } as const;
   for (const [name, [min, max]] of Object.entries(numbers)) {
-    const value = Number(values[name]);
+    const value = Number(values[name] ?? min);
     if (!Number.isInteger(value) || value < min || value > max) {
       return fail(
         'invalid_argument',
@@ -95,7 +96,7 @@ export function readOptions(argv: readonly string[]): Result<VmOptions> {
     tests: positionals.length > 0 ? positionals : DEFAULT_TESTS,
     testName: textOf(values['test-name']),
     accelerator,
-    cpus: Number(values['cpus']),
+    cpus: values['cpus'] === undefined ? null : Number(values['cpus']),
     memoryMib: Number(values['memory']),
     minutesMax: Number(values['minutes']),
   });

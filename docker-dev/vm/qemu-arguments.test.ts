@@ -52,6 +52,13 @@ test('disables protection keys, whose emulation is slow', () => {
   }
 });
 
+test.each([
+  ['kvm', '2'],
+  ['tcg', '1'],
+] as const)('the default number of CPUs with %s is %s', (accelerator, cpus) => {
+  expect(after(machineArguments(disks, { accelerator, cpus: null, memoryMib: 512 }), '-smp')).toEqual([cpus]);
+});
+
 test('starts the probe VM with its CPUs stopped', () => {
   expect(probeArguments('kvm')).toContain('-S');
 });

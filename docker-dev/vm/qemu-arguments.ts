@@ -16,7 +16,7 @@ export interface MachineDisks {
 
 export interface MachineSpec {
   readonly accelerator: Accelerator;
-  readonly cpus: number;
+  readonly cpus: number | null;
   readonly memoryMib: number;
 }
 
@@ -35,6 +35,9 @@ const KERNEL_CMDLINE = [
   `systemd.unit=${TARGET}`,
 ].join(' ');
 
+/** An emulated CPU can keep running code that another has replaced, which crashes Node: see docs/internals/testing.md. */
+const DEFAULT_CPUS: Readonly<Record<Accelerator, number>> = { kvm: 2, tcg: 1 };
+
 /**
  * Returns the arguments of qemu-system-x86_64: no network, no display, test output on stdout. Writes to the root disk
  * survive a guest reboot.
@@ -42,7 +45,7 @@ const KERNEL_CMDLINE = [
 export function machineArguments(disks: MachineDisks, spec: MachineSpec): readonly string[] {
   return [
     ...baseArguments(spec.accelerator),
-    ...['-smp', String(spec.cpus), '-m', String(spec.memoryMib)],
+    ...['-smp', String(spec.cpus ?? DEFAULT_CPUS[spec.accelerator]), '-m', String(spec.memoryMib)],
     ...['-display', 'none', '-serial', `file:${disks.bootLog}`],
     ...['-chardev', 'stdio,id=console,signal=off', '-device', 'virtio-serial'],
     ...['-device', 'virtconsole,chardev=console'],
