@@ -79,7 +79,7 @@ describe('the QEMU arguments', () => {
 
   test.each([
     ['amd64', 'kvm', '-machine q35 -accel kvm -cpu host'],
-    ['amd64', 'tcg', '-machine q35 -accel tcg,thread=multi -cpu max,pku=off'],
+    ['amd64', 'tcg', '-machine q35 -accel tcg,thread=single -cpu max,pku=off'],
     [
       'amd64',
       'whpx',

@@ -68,7 +68,8 @@ function cpuArguments(
     kvm: ['kvm', 'host'],
     hvf: ['hvf', 'host'],
     whpx: isArm ? ['whpx', 'max'] : ['whpx,kernel-irqchip=off', whpxModel(qemuVersion)],
-    tcg: ['tcg,thread=multi', emulated],
+    // In parallel, an emulated CPU can keep running code that another has replaced, which crashes JIT compilers.
+    tcg: ['tcg,thread=single', emulated],
   }[accelerator] as [string, string];
   return ['-machine', isArm ? 'virt' : 'q35', '-accel', accel, '-cpu', cpu];
 }
