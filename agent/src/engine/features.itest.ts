@@ -502,7 +502,9 @@ test('a freeze stops the writers of a volume, delays starts and commands, and fa
   const { containers, freezer } = fixture.engine;
   // The probe ends when the file exists, which the test creates during the freeze.
   const probe = 'touch /data/probing; until [ -e /data/go ]; do sleep 0.02; done';
-  const healthcheck = { test: ['CMD-SHELL', probe], intervalMs: 10, timeoutMs: 1_500, retries: 1 };
+  // Only the freeze may make a probe time out. In the virtual machine, its start alone can take seconds.
+  const timeoutMs = process.env['SKEP_BOOT'] === undefined ? 1_500 : 15_000;
+  const healthcheck = { test: ['CMD-SHELL', probe], intervalMs: 10, timeoutMs, retries: 1 };
   const directory = (await fixture.engine.volumes.create({ name: 'frozen' })).mountpoint;
   const mounts = [{ type: 'volume', source: 'frozen', target: '/data' }] as const;
   const paused = await fixture.start({ ...sleeper, mounts });
@@ -512,15 +514,15 @@ test('a freeze stops the writers of a volume, delays starts and commands, and fa
   const { actions } = recordEvents(fixture.engine);
   const { id, size } = await startWriter('frozen', { healthcheck });
   await until(() => readdirSync(directory).includes('probing'));
-  const { value, frozenMs } = await freezer.whileFrozen(['frozen'], 20_000, async () => {
+  const { value, frozenMs } = await freezer.whileFrozen(['frozen'], timeoutMs + 20_000, async () => {
     const before = size();
     const delayed = Promise.all([containers.start(ready), fixture.inside(id, 'echo ran')]);
     writeFileSync(join(directory, 'go'), '');
-    await pause(1_600);
+    await pause(timeoutMs + 100);
     expect([size(), await statusOf(ready)]).toEqual([before, 'created']);
     return { before, delayed };
   });
-  expect(frozenMs).toBeGreaterThan(1_500);
+  expect(frozenMs).toBeGreaterThan(timeoutMs);
   expect(await value.delayed).toEqual([true, 'ran\n']);
   await until(() => size() > value.before && actions().includes('health_status: healthy'));
   expect(actions()).not.toContain('health_status: unhealthy');
