@@ -13,7 +13,7 @@ describe('readOptions', () => {
         accelerator: null,
         cpus: null,
         memoryMib: 2048,
-        minutesMax: 30,
+        minutesMax: 90,
       },
     });
   });

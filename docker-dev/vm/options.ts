@@ -2,19 +2,9 @@ import { parseArgs } from 'node:util';
 
 import { fail, ok, type Result } from '@skep/kernel';
 
-/** The default selection: all tests that depend on cgroup v2, with both runtimes. */
-export const DEFAULT_TESTS: readonly string[] = [
-  'agent/src/engine/apparmor.itest.ts',
-  'agent/src/engine/build/builder-features.itest.ts',
-  'agent/src/engine/build/mount-isolation.itest.ts',
-  'agent/src/engine/cgroups.itest.ts',
-  'agent/src/engine/isolation.itest.ts',
-  'agent/src/engine/features.itest.ts',
-  'agent/src/engine/processes.itest.ts',
-  'agent/src/engine/recovery.itest.ts',
-  'agent/src/network/encryption.itest.ts',
-  'agent/src/volume/nfs.itest.ts',
-];
+import { KERNEL_SUITES } from './suites.ts';
+
+export const DEFAULT_TESTS: readonly string[] = Object.values(KERNEL_SUITES).flat();
 
 export const USAGE = `usage: npm run vm -- [options] [test file...]
 
@@ -27,7 +17,7 @@ The first run builds a disk image from Debian packages, which takes a few minute
   --accel NAME   kvm or tcg (software emulation); the default is kvm if it is available
   --cpus N       number of CPUs (default 2 with kvm, 1 with tcg)
   --memory MIB   memory size (default 2048)
-  --minutes N    timeout (default 30)
+  --minutes N    timeout (default 90)
   --clean        remove the cached disk image and exit
   --help         show this help
 
@@ -61,7 +51,7 @@ export function readOptions(argv: readonly string[]): Result<VmOptions> {
         'test-name': { type: 'string' },
         cpus: { type: 'string' },
         memory: { type: 'string', default: '2048' },
-        minutes: { type: 'string', default: '30' },
+        minutes: { type: 'string', default: '90' },
         clean: { type: 'boolean', default: false },
         help: { type: 'boolean', default: false },
       },

@@ -1,5 +1,7 @@
 import { basename } from 'node:path';
 
+import { KERNEL_SUITES } from '@skep/lab/vm-suites';
+
 import { isUnitTest, isWithin } from './changed.ts';
 import { isLeftToFullTier } from './first-tier.ts';
 import type { Job } from './job.ts';
@@ -359,7 +361,7 @@ function virtualMachineJobs(): readonly Job[] {
   const inGuest = (id: string, files: readonly string[]): Job => ({
     ...common,
     id,
-    runner: { kind: 'counting', argv: ['node', 'tools/vm.mjs', '--minutes=90', ...files] },
+    runner: { kind: 'counting', argv: ['node', 'tools/vm.mjs', ...files] },
   });
   const onHost = (id: string, env: Readonly<Record<string, string>>): Job => ({
     ...vitestJob({ ...common, paths: [] }, `vm-${id}`, itests('tests/packaging', id)),
@@ -375,7 +377,7 @@ function virtualMachineJobs(): readonly Job[] {
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
   const image = `${MACHINE_FOLDER}/skep-machine_${MACHINE_VERSION}_${architecture}.tar`;
   return [
-    inGuest('vm-engine', []),
+    ...Object.entries(KERNEL_SUITES).map(([name, files]) => inGuest(`vm-${name}`, files)),
     inGuest('vm-systemd', itests('agent/src/supervise/systemd', 'systemd', 'reboot')),
     inGuest('vm-docker', itests('agent/src/supervise/systemd', 'docker-handover')),
     command('vm', 'vm-machine-image', [...NODE, 'tools/package.mjs', ...packageArgs], common),
