@@ -99,7 +99,7 @@ export interface ContainerRecord {
 export interface ContainerEntry {
   record: ContainerRecord;
   health: HealthState | undefined;
-  /** How often it was frozen. A health probe that overlaps a freeze does not count as a failure. */
+  /** Increases before and after each freeze. A health probe that overlaps a freeze does not count as a failure. */
   freezeCount?: number;
 }
 

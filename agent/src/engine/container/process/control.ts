@@ -28,6 +28,8 @@ export function signalContainer(entry: ContainerEntry, signal: number): void {
 export async function freeze(context: EngineContext, entry: ContainerEntry): Promise<void> {
   entry.freezeCount = (entry.freezeCount ?? 0) + 1;
   await setFrozen(context.cgroups, cgroupsPathOf(context, entry.record), true);
+  // The status is still `running`, so a probe may have started meanwhile.
+  entry.freezeCount += 1;
   await context.containers.updateState(entry, { status: 'paused' });
 }
 
