@@ -7,7 +7,8 @@ import { BootstrapIdentity, RAFT_FILE } from '@skep/wire';
 
 import type { ManagerProcess } from '../manager/manager-process.ts';
 
-const INIT_TIMEOUT_MS = 60_000;
+/** A timeout undoes the init, so it must suffice for a very slow host. A manager that crashes is detected earlier. */
+export const INIT_TIMEOUT_MS = 5 * 60_000;
 
 /** Returns the identity that the first manager issued to this node, or undefined until the cluster exists. */
 export function readIssuedIdentity(raftDir: string): BootstrapIdentity | undefined {

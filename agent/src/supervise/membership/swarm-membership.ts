@@ -16,7 +16,7 @@ import { postToManager } from '../manager/manager-socket.ts';
 import { AddressChange, withAnnounced, withOwnManager } from './address-change.ts';
 import { bootstrapSettings } from './bootstrap-settings.ts';
 import { CertificateRenewer } from './certificate-renewer.ts';
-import { readIssuedIdentity, waitForIssuedIdentity } from './issued-identity.ts';
+import { INIT_TIMEOUT_MS, readIssuedIdentity, waitForIssuedIdentity } from './issued-identity.ts';
 import { formerManagerState, originOf, ownManagerAddress, soleManagerState } from './manager-state.ts';
 import { addressesForInit, addressesForJoin, addressesForRecovery, portInfoOf } from './member-addresses.ts';
 import { MEMBERSHIP_ERRORS } from './membership-errors.ts';
@@ -178,7 +178,7 @@ export class SwarmMembership implements NodeControl {
   async #sendBackup(state: MembershipState, { file, passphrase }: BackupSource): Promise<void> {
     const manager = this.#requireManager();
     this.#startManager(state);
-    await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
+    await manager.waitReady(INIT_TIMEOUT_MS);
     await postToManager(manager.socketPath, '/restore', {
       body: file,
       headers: { 'x-skep-passphrase': Buffer.from(passphrase).toString('base64') },
@@ -332,7 +332,7 @@ export class SwarmMembership implements NodeControl {
     await identity.writeState(this.#state);
     manager.markInitialized();
     await this.#startWorker();
-    await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
+    await manager.waitReady(INIT_TIMEOUT_MS);
     await this.#waitConnected();
     return issued.nodeId;
   }

@@ -73,7 +73,7 @@ export function property(unit: string, name: string): Promise<string> {
 /** Runs the Docker CLI against this host's engine and returns its output. */
 export async function docker(...args: string[]): Promise<string> {
   const socket = 'unix:///run/skep/docker.sock';
-  return (await run('docker', ['-H', socket, ...args], { timeout: 120_000 })).stdout.trim();
+  return (await run('docker', ['-H', socket, ...args], { timeout: TIMEOUT_MS })).stdout.trim();
 }
 
 /** Returns the journal of a unit for the current boot, or an earlier one (-1). */

@@ -98,12 +98,17 @@ function selectedContext(options: GlobalOptions): Context | undefined {
   return context;
 }
 
+/** Longer than swarmd waits for a manager during an init or a restore, so that its error reaches the user. */
+const MEMBERSHIP_TIMEOUT_MS = 16 * 60_000;
+
 export function connect(target: Target): Connection {
   const headers: Record<string, string> = {
     'x-requested-with': 'swarm-cli',
     ...(target.token === undefined ? {} : { authorization: `Bearer ${target.token}` }),
   };
   const send = senderFor(target);
+  const sendLocal: typeof send = (path, options) =>
+    send(path, options.method === 'POST' ? { ...options, headersTimeout: MEMBERSHIP_TIMEOUT_MS } : options);
   const staleWarning = new StaleReadWarning(note);
   const transport: Transport = async ({ method, path, headers: requestHeaders, body, signal }) => {
     const response = await send(path, defined({ method, headers: requestHeaders, body, signal }));
@@ -111,7 +116,7 @@ export function connect(target: Target): Connection {
     return { status: response.statusCode, body: await response.body.text() };
   };
   const sendFile: Connection['localFile'] = async (path, file, requestHeaders) => {
-    const response = await send(path, { method: 'POST', body: file, headers: requestHeaders });
+    const response = await sendLocal(path, { method: 'POST', body: file, headers: requestHeaders });
     return parseHostResponse(response.statusCode, await response.body.text());
   };
   const bytes: Connection['bytes'] = async (operation, { body, ...input }) => {
@@ -130,7 +135,7 @@ export function connect(target: Target): Connection {
     // A command that only opens a WebSocket does not build the schemas of the endpoints.
     client: { call: (operation, ...input) => createClient(transport, headers).call(operation, ...input) },
     openSocket: (path) => openSocket(target, `${API_PREFIX}${path}`, headers),
-    local: target.kind === 'socket' ? jsonClient(send) : requireLocalSocket,
+    local: target.kind === 'socket' ? jsonClient(sendLocal) : requireLocalSocket,
     localFile: target.kind === 'socket' ? sendFile : requireLocalSocket,
     ...engineClients(target),
   });

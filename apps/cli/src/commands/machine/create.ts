@@ -168,7 +168,7 @@ export async function startAndUse(
   printNextSteps(name, { ...options, isDocker, consoleUrl: `${consoleOf(status)}${consolePath}` });
 }
 
-/** Retries `init`: the agent waits one minute for a new manager, and the first start under emulation takes longer. */
+/** Retries `init`: under emulation, the agent's first connection to its manager can time out. */
 async function initCluster(connection: Connection): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     try {
