@@ -6,6 +6,7 @@ import {
   volumeIdOf,
   type ObservedVolume,
   type Volume,
+  type VolumeTransfer,
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -54,16 +55,19 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
 
 /** Returns the volumes that a transfer to the node may create or replace at about the time of this report. */
 function incomingVolumes(tx: WriteTx, { nodeId, transferIds }: Inventory): ReadonlySet<string> {
-  const transfers = tx
+  const isIncoming = (transfer: VolumeTransfer, name: string): boolean => {
+    const { id, stoppedAtMs = 0, endedAtMs = 0 } = transfer;
+    // Reports arrive in order, so only one about an earlier copy can be mistaken for the removal of the new one.
+    const hadCopy = (tx.get('volume', volumeIdOf(nodeId, name))?.createdAtMs ?? Infinity) < stoppedAtMs;
+    return isTransferActive(transfer) || transferIds.includes(id) || (hadCopy && isRecent(tx, endedAtMs));
+  };
+  const names = tx
     .list('volumeTransfer')
     .filter(({ toNodeId }) => toNodeId === nodeId)
-    .filter(
-      (transfer) =>
-        isTransferActive(transfer) ||
-        transferIds.includes(transfer.id) ||
-        isRecent(tx, transfer.endedAtMs ?? 0),
+    .flatMap((transfer) =>
+      transfer.volumes.map(({ name }) => name).filter((name) => isIncoming(transfer, name)),
     );
-  return new Set(transfers.flatMap(({ volumes }) => volumes.map(({ name }) => name)));
+  return new Set(names);
 }
 
 const isRecent = (tx: WriteTx, atMs: number): boolean => Math.abs(tx.nowMs - atMs) < RESERVATION_MS;

@@ -82,6 +82,16 @@ describe('a move', () => {
     },
   );
 
+  test('does not delay the removal of a copy that it has created', () => {
+    const cluster = new VolumeCluster();
+    cluster.report('a', { data: {} });
+    const transfer = drive(cluster, move(cluster), 'switching');
+    cluster.run((tx) => enterPhase(tx, transfer, 'completed'));
+    cluster.report('b', { data: {} });
+    cluster.report('b', {});
+    expect(cluster.view.get('volume', 'b/data')).toBeUndefined();
+  });
+
   test('that is cancelled changes nothing', () => {
     const cluster = withDatabase();
     const transfer = drive(cluster, move(cluster), 'syncing');
