@@ -60,13 +60,13 @@ export function readOptions(argv: readonly string[]): Result<VmOptions> {
     return fail('invalid_argument', error instanceof Error ? error.message : String(error));
   }
   const { values, positionals } = parsed;
-  const accelerator = values['accel'] ?? null;
+  const accelerator = textOf(values['accel']);
   if (accelerator !== null && accelerator !== 'kvm' && accelerator !== 'tcg') {
-    return fail('invalid_argument', `--accel: ${String(accelerator)} is neither kvm nor tcg`);
+    return fail('invalid_argument', `--accel: ${accelerator} is neither kvm nor tcg`);
   }
   const numbers = { cpus: [1, 64], memory: [512, 65_536], minutes: [1, 600] } as const;
   for (const [name, [min, max]] of Object.entries(numbers)) {
-    const value = Number(values[name] ?? min);
+    const value = numberOf(values[name]) ?? min;
     if (!Number.isInteger(value) || value < min || value > max) {
       return fail(
         'invalid_argument',
@@ -86,10 +86,14 @@ export function readOptions(argv: readonly string[]): Result<VmOptions> {
     tests: positionals.length > 0 ? positionals : DEFAULT_TESTS,
     testName: textOf(values['test-name']),
     accelerator,
-    cpus: values['cpus'] === undefined ? null : Number(values['cpus']),
+    cpus: numberOf(values['cpus']),
     memoryMib: Number(values['memory']),
     minutesMax: Number(values['minutes']),
   });
+}
+
+function numberOf(value: string | boolean | undefined): number | null {
+  return value === undefined ? null : Number(value);
 }
 
 function textOf(value: string | boolean | undefined): string | null {

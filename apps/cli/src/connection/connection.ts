@@ -108,7 +108,7 @@ export function connect(target: Target): Connection {
   };
   const send = senderFor(target);
   const sendLocal: typeof send = (path, options) =>
-    send(path, options.method === 'POST' ? { ...options, headersTimeout: MEMBERSHIP_TIMEOUT_MS } : options);
+    send(path, options?.method === 'POST' ? { ...options, headersTimeout: MEMBERSHIP_TIMEOUT_MS } : options);
   const staleWarning = new StaleReadWarning(note);
   const transport: Transport = async ({ method, path, headers: requestHeaders, body, signal }) => {
     const response = await send(path, defined({ method, headers: requestHeaders, body, signal }));
