@@ -1,9 +1,13 @@
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
+import { flushCompileCache } from 'node:module';
 
 import type { IdMap } from '@skep/oci';
 
 import { Engine } from '../engine.ts';
+
+// Node writes this cache when it exits, but the tests kill this process.
+flushCompileCache();
 
 /*
  * Runs an engine in a child process that tests can kill. Arguments: data root, run root, cgroup parent, ID mapping

@@ -1,3 +1,5 @@
+import { flushCompileCache } from 'node:module';
+
 import { defined, errorMessage } from '@skep/kernel';
 import { pino } from 'pino';
 
@@ -6,6 +8,9 @@ import type { LocalNetworkSpec } from '../api/network-api.ts';
 import { NetworkManager } from '../network-manager.ts';
 import type { NetworkManagerOptions } from '../network-manager.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
+
+// Node writes this cache when it exits, but the tests kill this process.
+flushCompileCache();
 
 /** The commands that integration tests send to a network manager in a test host's namespace. */
 export interface HostCommands {
