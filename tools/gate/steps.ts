@@ -378,7 +378,8 @@ function virtualMachineJobs(): readonly Job[] {
   const image = `${MACHINE_FOLDER}/skep-machine_${MACHINE_VERSION}_${architecture}.tar`;
   return [
     ...Object.entries(KERNEL_SUITES).map(([name, files]) => inGuest(`vm-${name}`, files)),
-    inGuest('vm-systemd', itests('agent/src/supervise/systemd', 'systemd', 'reboot')),
+    inGuest('vm-systemd', itests('agent/src/supervise/systemd', 'systemd')),
+    inGuest('vm-reboot', itests('agent/src/supervise/systemd', 'reboot')),
     inGuest('vm-docker', itests('agent/src/supervise/systemd', 'docker-handover')),
     command('vm', 'vm-machine-image', [...NODE, 'tools/package.mjs', ...packageArgs], common),
     { ...onHost('machine', { SKEP_MACHINE_IMAGE: image }), needs: ['vm-machine-image'] },

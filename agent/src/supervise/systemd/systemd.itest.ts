@@ -136,6 +136,9 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
     writeFileSync(`${UNIT_DIRECTORY}/skep.service.d/test.conf`, '[Service]\nWatchdogSec=15\n');
     await systemctl('daemon-reload');
     await systemctl('restart', 'skep.service');
+    // Only this process has the short timeout, which a healthy swarmd can miss in the emulator.
+    rmSync(`${UNIT_DIRECTORY}/skep.service.d/test.conf`);
+    await systemctl('daemon-reload');
     const hung = await property('skep', 'MainPID');
     await systemctl('kill', '--kill-whom=main', '--signal=STOP', 'skep.service');
     await until('another swarmd', async () => !['0', hung].includes(await property('skep', 'MainPID')));

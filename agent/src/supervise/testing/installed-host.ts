@@ -14,6 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { pollUntil } from '@skep/io/timers';
+import { errorMessage } from '@skep/kernel';
 import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
@@ -73,7 +74,13 @@ export function property(unit: string, name: string): Promise<string> {
 /** Runs the Docker CLI against this host's engine and returns its output. */
 export async function docker(...args: string[]): Promise<string> {
   const socket = 'unix:///run/skep/docker.sock';
-  return (await run('docker', ['-H', socket, ...args], { timeout: TIMEOUT_MS })).stdout.trim();
+  try {
+    return (await run('docker', ['-H', socket, ...args], { timeout: TIMEOUT_MS })).stdout.trim();
+  } catch (cause) {
+    throw new Error(`${errorMessage(cause)}\nswarmd log:\n${(await journalOf('skep')).slice(-2000)}`, {
+      cause,
+    });
+  }
 }
 
 /** Returns the journal of a unit for the current boot, or an earlier one (-1). */
