@@ -15,7 +15,7 @@ import { listenInLab } from './lab-servers.ts';
 
 /* From a commit to HTTPS on every host, with a real Git server, ACME CA and DNS server, and without a registry. */
 
-const fixture = new LabFixture({ hosts: 3, managers: 3 });
+const fixture = new LabFixture({ hosts: 3, managers: 3, readsHistory: true });
 vi.setConfig({ testTimeout: 240_000 });
 
 const HOSTS = ['h1', 'h2', 'h3'];

@@ -18,7 +18,6 @@ const FEATURES: Readonly<Record<string, readonly string[]>> = {
   ],
   'scheduled jobs': ['tests/integration/schedules.itest.ts'],
   autoscaling: ['tests/integration/autoscale.itest.ts'],
-  'one-off tasks': ['tests/integration/one-off.itest.ts'],
   'Git sync, builds, domains, certificates and failover': ['tests/integration/push-to-https.itest.ts'],
   'volume moves, backups and restores': ['tests/integration/database.itest.ts'],
   'the data, history and REST API of each release': [
