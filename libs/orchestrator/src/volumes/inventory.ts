@@ -33,10 +33,11 @@ export interface Inventory {
 export function applyInventories(tx: WriteTx, inventories: readonly Inventory[]): string[] {
   const index = new VolumeIndex(tx);
   const byNode = Map.groupBy(tx.list('volume'), ({ nodeId }) => nodeId);
+  const transfersTo = Map.groupBy(tx.list('volumeTransfer'), ({ toNodeId }) => toNodeId);
   const waiting = new Set<string>();
   for (const inventory of inventories) {
     const { nodeId, volumes, isComplete } = inventory;
-    const incoming = incomingVolumes(tx, inventory);
+    const incoming = incomingVolumes(tx, inventory, transfersTo.get(nodeId) ?? []);
     for (const { name, ...observed } of volumes) {
       observe(tx, index, { name, nodeId, observed, isIncoming: incoming.has(name) });
     }
@@ -54,19 +55,20 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
 }
 
 /** Returns the volumes that a transfer to the node may create or replace at about the time of this report. */
-function incomingVolumes(tx: WriteTx, { nodeId, transferIds }: Inventory): ReadonlySet<string> {
+function incomingVolumes(
+  tx: WriteTx,
+  { nodeId, transferIds }: Inventory,
+  transfers: readonly VolumeTransfer[],
+): ReadonlySet<string> {
   const isIncoming = (transfer: VolumeTransfer, name: string): boolean => {
     const { id, stoppedAtMs = 0, endedAtMs = 0 } = transfer;
     // Reports arrive in order, so only one about an earlier copy can be mistaken for the removal of the new one.
     const hadCopy = (tx.get('volume', volumeIdOf(nodeId, name))?.createdAtMs ?? Infinity) < stoppedAtMs;
     return isTransferActive(transfer) || transferIds.includes(id) || (hadCopy && isRecent(tx, endedAtMs));
   };
-  const names = tx
-    .list('volumeTransfer')
-    .filter(({ toNodeId }) => toNodeId === nodeId)
-    .flatMap((transfer) =>
-      transfer.volumes.map(({ name }) => name).filter((name) => isIncoming(transfer, name)),
-    );
+  const names = transfers.flatMap((transfer) =>
+    transfer.volumes.map(({ name }) => name).filter((name) => isIncoming(transfer, name)),
+  );
   return new Set(names);
 }
 
