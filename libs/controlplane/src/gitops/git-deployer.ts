@@ -13,8 +13,11 @@ import type { GitOpsPorts } from './gitops-ports.ts';
 import { StackFetcher, type GitLocation, type FetchedStack } from './stack-fetcher.ts';
 
 const ERROR_LENGTH_MAX = 2000;
-/** Errors of the cluster, not of the repository. They are retried but not recorded on the stack. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'cancelled', 'internal']);
+
+/** Errors of the cluster, not of the repository. They are retried but not recorded on the stack. */
+const isTransient = ({ code, details }: SwarmError): boolean =>
+  TRANSIENT_CODES.has(code) || details['retryAfterSeconds'] !== undefined;
 
 /** The Git sync settings of a stack, without the state of its last deploy. */
 export type GitSettings = GitLocation &
@@ -185,7 +188,7 @@ export class GitDeployer<C extends Requester> {
   /** Records an error of the stored settings on the stack and emits an event, unless it is already recorded. */
   async recordError({ name, caller }: GitDeployRequest<C>, error: unknown): Promise<void> {
     const message = errorMessage(error).slice(0, ERROR_LENGTH_MAX);
-    if (!isSwarmError(error) || TRANSIENT_CODES.has(error.code) || this.#errorOf(name) === message) {
+    if (!isSwarmError(error) || isTransient(error) || this.#errorOf(name) === message) {
       return;
     }
     const { actor, requestId } = caller;

@@ -237,6 +237,19 @@ test('rejects a webhook unless this manager is confirmed as the leader', async (
   await expect(sync.controller.requestPoll('shop')).rejects.toMatchObject({ code: 'not_leader' });
 });
 
+test.each([
+  ['a busy manager', { retryAfterSeconds: 5 }, undefined],
+  ['an exhausted address pool', {}, 'exhausted'],
+])('%s is recorded on the stack only if waiting does not help', async (_name, details, recorded) => {
+  const sync = new Fixture();
+  sync.head = 'b';
+  sync.parse.mockRejectedValueOnce(new SwarmError('resource_exhausted', 'exhausted', { details }));
+  await pass(0);
+  expect(sync.stacks.get('shop')?.git?.error?.message).toBe(recorded);
+  await pass(600_000);
+  expect(sync.deployed).toEqual(['b']);
+});
+
 test('a request times out while another sync holds the lock of the stack', async () => {
   const sync = new Fixture();
   sync.head = 'b';
