@@ -1,3 +1,5 @@
+import { request as httpRequest } from 'node:http';
+
 import type { HostRequest } from '@skep/wire';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
@@ -530,6 +532,20 @@ test("returns the node's error while a large upload is in progress", async () =>
     body: Buffer.alloc(8 * 1024 * 1024),
   });
   expect(await rejected.json()).toMatchObject({ code: 'too_large', detail: 'the disk is full' });
+});
+
+test('an aborted upload is not logged as a server error', async () => {
+  const stream = new FakeStream();
+  cluster.managers[1]!.streams = () => stream;
+  const upload = httpRequest(`${follower.origin}/api/v1/volumes/data/file?node=one&path=/x`, {
+    method: 'PUT',
+    headers: await leader.bearer('admin'),
+  });
+  upload.on('error', () => undefined).write('half');
+  await expect.poll(() => stream.sent).toHaveLength(1);
+  upload.destroy();
+  await expect.poll(() => stream.isClosed).toBe(true);
+  expect(follower.logLines.filter((line) => line.includes('request failed'))).toEqual([]);
 });
 
 test('a rollback pins the previous image if its tag has moved', async () => {

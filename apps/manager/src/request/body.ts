@@ -110,6 +110,10 @@ function accessOf(request: Request): Access | undefined {
   return endpoint?.access ?? (contextOf(request).listener === 'local' ? 'signed-in' : undefined);
 }
 
+export function abortedBody(): SwarmError {
+  return new SwarmError('cancelled', 'the client disconnected before it sent the complete request body');
+}
+
 function toSwarmError(error: unknown, limit: number): SwarmError {
   switch (isRecord(error) ? error['type'] : undefined) {
     case 'entity.too.large':
@@ -124,7 +128,7 @@ function toSwarmError(error: unknown, limit: number): SwarmError {
     case 'charset.unsupported':
       return new SwarmError('invalid_argument', errorMessage(error));
     case 'request.aborted':
-      return new SwarmError('cancelled', 'the client disconnected before it sent the complete request body');
+      return abortedBody();
     default:
       return new SwarmError('invalid_argument', `failed to read the request body: ${errorMessage(error)}`);
   }

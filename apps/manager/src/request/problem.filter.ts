@@ -3,9 +3,11 @@ import type { Request, Response } from 'express';
 import type { Logger } from 'pino';
 
 import { PROBLEM_MEDIA_TYPE, toProblem } from '@skep/contract';
+import { isErrno } from '@skep/io/fs';
 import { InvariantError, SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { LOGGER } from '../core/tokens.ts';
+import { abortedBody } from './body.ts';
 import { RelayedError } from './relayed-error.ts';
 import { contextOf } from './request-context.ts';
 import { unknownRoute } from './unknown-route.ts';
@@ -45,7 +47,8 @@ export function sendProblem(
 ): void {
   const context = contextOf(request);
   const { requestId } = context;
-  const error = toSwarmError(failure.thrown);
+  const isAborted = failure.thrown === request.errored && isErrno(failure.thrown, 'ECONNRESET');
+  const error = isAborted ? abortedBody() : toSwarmError(failure.thrown);
   context.problem = error.code;
   if (error.code === 'internal' || error.code === 'data_loss') {
     failure.logger.error({ requestId, path: request.path, err: failure.thrown }, 'request failed');
