@@ -12,6 +12,7 @@ const ISOLATED = [
   'apps/cli/src/migrate/apply/apply.test.ts',
   'apps/console/logs/logs.worker.test.ts',
   'apps/console/ui/format/wall-time.test.ts',
+  'apps/manager/src/startup-server.test.ts',
 ];
 
 /** Test files that Node cannot load by itself: they need decorators, JSX, a bundler's module resolution or module mocks. */
@@ -61,7 +62,13 @@ export default defineConfig({
       },
       {
         extends: true,
-        test: { name: 'transformed', include: TRANSFORMED, exclude: [...IGNORED, ...ISOLATED] },
+        test: {
+          name: 'transformed',
+          // Node loads the libraries, from the compile cache that all jobs share.
+          server: { deps: { external: [new RegExp(`^${RegExp.escape(import.meta.dirname)}/libs/`)] } },
+          include: TRANSFORMED,
+          exclude: [...IGNORED, ...ISOLATED],
+        },
       },
       { extends: true, test: { name: 'alone', isolate: true, include: ISOLATED, exclude: IGNORED } },
     ],

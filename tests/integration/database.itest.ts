@@ -109,16 +109,18 @@ test('a volume move relocates the service and keeps the source copy', async () =
   await fixture.swarmOk(THIRD, 'volume', 'rm', VOLUME, '--node', from);
 });
 
-test('a drain makes the database wait for its volume', async () => {
-  const node = await boundNode();
-  const drained = await fixture.swarm('h1', 'node', 'drain', node);
-  expect(drained.stdout + drained.stderr).toContain(VOLUME);
-  await fixture.waitReplicas('h1', 'shop_db', '0/1');
-  const why = (await fixture.swarm('h1', 'why', 'shop_db')).stdout;
-  expect(why).toMatch(new RegExp(`${VOLUME}.*${node}|${node}.*${VOLUME}`));
-  await api('PATCH', `/nodes/${node}`, { availability: 'active' });
-  await expectEveryRow();
-});
+if (!isFirstTier()) {
+  test('a drain makes the database wait for its volume', async () => {
+    const node = await boundNode();
+    const drained = await fixture.swarm('h1', 'node', 'drain', node);
+    expect(drained.stdout + drained.stderr).toContain(VOLUME);
+    await fixture.waitReplicas('h1', 'shop_db', '0/1');
+    const why = (await fixture.swarm('h1', 'why', 'shop_db')).stdout;
+    expect(why).toMatch(new RegExp(`${VOLUME}.*${node}|${node}.*${VOLUME}`));
+    await api('PATCH', `/nodes/${node}`, { availability: 'active' });
+    await expectEveryRow();
+  });
+}
 
 test.each(
   testSize<(readonly [string, string])[]>({
@@ -174,24 +176,26 @@ test('backups taken under load restore to a consistent database', async () => {
   }
 });
 
-test('the database of a lost node waits, and one command recovers it from its last backup', async () => {
-  const backedUp = acknowledged();
-  await fixture.swarmOk('h1', 'backup', 'run');
-  const lost = await boundNode();
-  await fixture.lab.crash(lost);
-  await waitUntil(
-    'the volume is unavailable',
-    async () => (await placements().catch(() => [])).some(({ state }) => state === 'unavailable'),
-    WAIT,
-  );
-  await fixture.waitReplicas('h1', 'shop_db', '0/1');
-  // This backup lacks the volume, and the retention rule would keep no other.
-  await fixture.swarm('h1', 'backup', 'run');
+if (!isFirstTier()) {
+  test('the database of a lost node waits, and one command recovers it from its last backup', async () => {
+    const backedUp = acknowledged();
+    await fixture.swarmOk('h1', 'backup', 'run');
+    const lost = await boundNode();
+    await fixture.lab.crash(lost);
+    await waitUntil(
+      'the volume is unavailable',
+      async () => (await placements().catch(() => [])).some(({ state }) => state === 'unavailable'),
+      WAIT,
+    );
+    await fixture.waitReplicas('h1', 'shop_db', '0/1');
+    // This backup lacks the volume, and the retention rule would keep no other.
+    await fixture.swarm('h1', 'backup', 'run');
 
-  await fixture.swarmOk('h1', 'recover', lost, '--to', 'h1', '--yes');
-  await expectEveryRow(backedUp);
-  await fixture.lab.start(lost);
-  await fixture.lab.waitReady(3);
-  expect(await boundNode()).toBe('h1');
-  expect((await placements()).find(({ node }) => node === lost)?.state).toBe('stale');
-});
+    await fixture.swarmOk('h1', 'recover', lost, '--to', 'h1', '--yes');
+    await expectEveryRow(backedUp);
+    await fixture.lab.start(lost);
+    await fixture.lab.waitReady(3);
+    expect(await boundNode()).toBe('h1');
+    expect((await placements()).find(({ node }) => node === lost)?.state).toBe('stale');
+  });
+}

@@ -8,12 +8,9 @@ export const CPU_SECONDS_BUDGET = 1500;
  * in `npm run test:full`. Add a file only for a main feature that has none, and stay within the budget.
  */
 const FEATURES: Readonly<Record<string, readonly string[]>> = {
-  'images and registries': ['libs/oci/src/io/transfer/registry.itest.ts'],
-  'containers and the docker CLI': ['agent/src/docker-api/integration/docker-cli.itest.ts'],
-  'Docker Compose': ['agent/src/docker-api/integration/docker-compose-2.itest.ts'],
-  buildx: ['agent/src/docker-api/integration/docker-buildx.itest.ts'],
+  'containers, buildx and Docker Compose': ['agent/src/docker-api/integration/docker-compose-2.itest.ts'],
   'encrypted networks': ['tests/integration/encrypted-networks.itest.ts'],
-  'services, stacks, secrets, updates, overlay networks and the routing mesh': [
+  'registry images, services, stacks, secrets, updates, overlay networks and the routing mesh': [
     'tests/integration/docker-cli.itest.ts',
   ],
   'scheduled jobs': ['tests/integration/schedules.itest.ts'],

@@ -41,7 +41,7 @@ export function stepsOf(mode: Mode): readonly Step[] {
   const all = Object.keys(STEPS) as Step[];
   const excluded = {
     check: all.filter((step) => !['static', 'unit'].includes(step)),
-    test: ['engine', 'network', 'host', 'packaging', 'e2e', 'vm'],
+    test: ['images', 'engine', 'network', 'host', 'packaging', 'e2e', 'vm'],
     full: ['vm'],
     soak: ['static'],
   };

@@ -4,7 +4,6 @@ import { basename, join } from 'node:path';
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
-import { isFirstTier } from '@skep/kernel/testing';
 import { findDebianClient } from '@skep/lab/clients';
 import { processesWith } from '../../engine/testing/leftovers.ts';
 import { SwarmdFixture, hasDockerCli, type CliResult } from '../testing/swarmd-fixture.ts';
@@ -13,7 +12,7 @@ const BUILD_TIMEOUT_MS = 120_000;
 
 /** The oldest and newest plugin versions in common use: those of Debian 13 and the current ones. */
 const VERSIONS = [
-  ...(isFirstTier() ? [] : [['Debian 13’s', 'buildx', 'compose'] as const]),
+  ['Debian 13’s', 'buildx', 'compose'],
   ['today’s', 'buildx-of-today', 'compose-of-today'] as const,
 ];
 

@@ -11,7 +11,7 @@ export function testSize<T>({ gate, soak }: TestSizes<T>): T {
   return process.env['SKEP_SOAK'] === '1' ? soak : gate;
 }
 
-/** Whether `npm test` runs the test. A file of that tier can leave repetitions, such as older clients, to the full tier. */
+/** Whether `npm test` runs the test. A file of that tier can leave repetitions, such as older releases, to the full tier. */
 export function isFirstTier(): boolean {
   return process.env['SKEP_TEST_TIER'] === 'test';
 }
