@@ -45,8 +45,6 @@ const CLIENT = fileURLToPath(new URL('./testing/steady-client.mjs', import.meta.
 const DEVICE = '$(ip -o link | grep -o "skw[0-9a-f]*")';
 const WAIT = { timeout: 60_000, interval: 100 };
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
-
 let hosts: TestHosts;
 let h1: TestHost;
 let h2: TestHost;
