@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
 
+import { EMULATION_PARAMETERS } from '../vm/qemu-arguments.ts';
+
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import { bootstrapArguments } from '@skep/machine-image';
 
@@ -87,7 +89,8 @@ export const tapOf = (number: number): string => `server${String(number)}`;
 export function serverQemu(server: ServerMachine, base: readonly string[]): readonly string[] {
   const { number } = server;
   const kernelLine = [
-    'root=/dev/vda rw console=ttyS0 quiet panic=-1 no_timer_check mitigations=off net.ifnames=0',
+    'root=/dev/vda rw console=ttyS0 quiet panic=-1 net.ifnames=0',
+    ...EMULATION_PARAMETERS,
     `systemd.hostname=${server.name}`,
     `ip=${addressOf(number)}::${GATEWAY_ADDRESS}:255.255.255.0:${server.name}:eth0:off`,
   ].join(' ');

@@ -46,9 +46,9 @@ test('the kernel command line selects cgroup v2 and the test target', () => {
   );
 });
 
-test('disables protection keys, whose emulation is slow', () => {
+test('disables CPU features whose emulation is slow', () => {
   for (const accelerator of ['tcg', 'kvm'] as const) {
-    expect(after(probeArguments(accelerator), '-cpu')).toEqual(['max,pku=off']);
+    expect(after(probeArguments(accelerator), '-cpu')).toEqual(['max,pku=off,erms=off,la57=off']);
   }
 });
 

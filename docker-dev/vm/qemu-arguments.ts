@@ -20,6 +20,15 @@ export interface MachineSpec {
   readonly memoryMib: number;
 }
 
+/** Kernel parameters of every test machine. */
+export const EMULATION_PARAMETERS: readonly string[] = [
+  // On a busy host, the kernel's timer check fails.
+  'no_timer_check',
+  'mitigations=off',
+  // The emulator translates a library again for each address at which it is loaded.
+  'norandmaps',
+];
+
 /** Selects cgroup v2 and logs to the serial port. After a panic the guest reboots and detects the interruption. */
 const KERNEL_CMDLINE = [
   'root=/dev/vda',
@@ -27,9 +36,7 @@ const KERNEL_CMDLINE = [
   'console=ttyS0',
   'quiet',
   'panic=-1',
-  // On a busy host, the kernel's timer check fails.
-  'no_timer_check',
-  'mitigations=off',
+  ...EMULATION_PARAMETERS,
   'systemd.unified_cgroup_hierarchy=1',
   'systemd.show_status=error',
   `systemd.unit=${TARGET}`,
@@ -61,8 +68,11 @@ export function probeArguments(accelerator: Accelerator): readonly string[] {
   return [...baseArguments(accelerator), '-m', '64', '-display', 'none', '-S', '-monitor', 'stdio'];
 }
 
-/** V8 switches protection keys whenever it writes code, and the emulator flushes its TLB for each switch. */
-const CPU_MODEL = 'max,pku=off';
+/**
+ * Leaves out what is slow to emulate: protection keys, which flush the TLB whenever V8 writes code, bytewise string
+ * instructions, and the fifth level of page tables.
+ */
+const CPU_MODEL = 'max,pku=off,erms=off,la57=off';
 
 export function baseArguments(accelerator: Accelerator): string[] {
   const accel = accelerator === 'tcg' ? 'tcg,thread=multi' : accelerator;
