@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 
-import { EMULATION_PARAMETERS } from '../vm/qemu-arguments.ts';
-
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import { bootstrapArguments } from '@skep/machine-image';
+
+import { EMULATION_PARAMETERS } from '../vm/qemu-arguments.ts';
 
 /** Debian 12 and 13. */
 export type ServerRelease = 'bookworm' | 'trixie';
