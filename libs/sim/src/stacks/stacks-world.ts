@@ -60,6 +60,8 @@ class StacksExtension implements WorldExtension {
   readonly figures = { interruptedTasks: 0 };
   readonly #random: Prng;
   readonly #plant: StacksPlant | undefined;
+  /** The times of the stops that the loops could have read. A pass that is in flight during a stop counts as earlier. */
+  readonly #visibleStopsMs = new Set<number>();
   #logIndex = 0;
 
   constructor(root: Prng, plant: StacksPlant | undefined) {
@@ -93,6 +95,9 @@ class StacksExtension implements WorldExtension {
 
   /** Planted bugs: the loops do not see that a service is stopped, or that its dependents are. */
   loopTx(tx: WriteTx): WriteTx {
+    for (const { sinceMs } of tx.list('service').flatMap(({ stopped }) => stopped ?? [])) {
+      this.#visibleStopsMs.add(sinceMs);
+    }
     const running = ({ stopped: _hidden, ...service }: Service): Service => service;
     const get = (kind: Kind, id: string): unknown => {
       const service = kind === 'service' ? tx.get(kind, id) : undefined;
@@ -117,7 +122,8 @@ class StacksExtension implements WorldExtension {
   }
 
   #onTask(tx: ReadTx, before: Task | undefined, task: Task): void {
-    const isStopped = tx.get('service', task.serviceId)?.stopped !== undefined;
+    const stopped = tx.get('service', task.serviceId)?.stopped;
+    const isStopped = stopped !== undefined && this.#visibleStopsMs.has(stopped.sinceMs);
     if (isStopped && task.desiredState === 'running' && before?.desiredState !== 'running') {
       throw new Violation(
         'anytime_stoppedStackStartsNothing',
