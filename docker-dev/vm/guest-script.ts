@@ -4,6 +4,8 @@ import { PROJECT_ROOT, REBOOT_MARKER, TARGET } from './image-recipe.ts';
 
 /** Rounds of the tests that kill the engine at random times. Kept low because emulation is about 10 times slower. */
 const ROUNDS = '4';
+/** Datagrams per second. At 100, the sockets of one emulated CPU overflow even without a fault. */
+const UDP_RATE = '20';
 
 /** Guest directory for state that must survive a reboot. */
 const STATE = '/var/lib/skep-guest';
@@ -33,7 +35,7 @@ export function guestScript({ tests, testName }: GuestOptions): string {
   ];
   return `cd ${PROJECT_ROOT}
 export PATH=${PROJECT_ROOT}/node_modules/node/bin:$PATH HOME=/root CI=1 NO_COLOR=1 SKEP_ROUNDS=${ROUNDS}
-export NODE_COMPILE_CACHE=${STATE}/compile-cache
+export NODE_COMPILE_CACHE=${STATE}/compile-cache SKEP_UDP_RATE=${UDP_RATE}
 end() {
   { echo $1; cat ${STATE}/report-*; } 2>/dev/null | dd of=/dev/vdc bs=64k conv=fsync status=none
   exit $1

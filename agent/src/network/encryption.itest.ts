@@ -328,10 +328,16 @@ test('rotates both keys without a leader, at a steady UDP rate without an outage
   }, WAIT);
   await untilConnected();
   client.kill();
-  const { sent, lost } = JSON.parse(await report) as { sent: number; lost: number };
+  const { sent, lost, longestSilenceMs } = JSON.parse(await report) as {
+    sent: number;
+    lost: number;
+    longestSilenceMs: number;
+  };
   process.stdout.write(`key rotation: lost ${String(lost)} of ${String(sent)} datagrams\n`);
   // An idle machine loses none. A failed handshake loses those of 5 seconds.
   expect(lost).toBeLessThan(rate);
+  // At a low rate, WireGuard's queue holds them instead.
+  expect(longestSilenceMs).toBeLessThan(4500);
 });
 
 test('keeps the tunnel while the daemon is down, and adopts it afterwards', async () => {
