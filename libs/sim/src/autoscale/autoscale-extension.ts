@@ -150,6 +150,10 @@ export class AutoscaleExtension implements ControllersExtension {
 
   problem(): Problem | undefined {
     this.#load.cpus = FINAL_CPUS;
+    if (isPaused(this.#service)) {
+      const { world } = this.#context;
+      world.guard(world.requests.command(redeployIfPaused));
+    }
     const count = this.#service && countOf(this.#service);
     return count === FINAL_CPUS
       ? undefined
@@ -189,6 +193,18 @@ function checkDecision(before: Service, after: Service, text: string): void {
   }
   if (countOf(after) < MIN || countOf(after) > MAX) {
     throw new Violation('anytime_countIsInRange', text);
+  }
+}
+
+const isPaused = (service: Service | undefined): boolean =>
+  ['paused', 'rollback_paused'].includes(service?.updateStatus?.state ?? '');
+
+/** A paused update holds the count until a user ends it. */
+function redeployIfPaused(tx: WriteTx): void {
+  const service = tx.get('service', SERVICE_ID);
+  if (isPaused(service)) {
+    const task = { ...SPEC.task, forceUpdate: service?.specVersion ?? 0 };
+    updateService(tx, { service: SERVICE_ID, spec: { ...SPEC, task } });
   }
 }
 
