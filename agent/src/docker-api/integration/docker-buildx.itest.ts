@@ -13,8 +13,8 @@ const BUILD_TIMEOUT_MS = 120_000;
 /** The oldest and newest plugin versions in common use: those of Debian 13 and the current ones. */
 const VERSIONS = [
   ['Debian 13’s', 'buildx', 'compose'],
-  ['today’s', 'buildx-of-today', 'compose-of-today'] as const,
-];
+  ['today’s', 'buildx-of-today', 'compose-of-today'],
+] as const;
 
 describe.each(hasDockerCli() ? VERSIONS : [])('%s plugins', (version, ...plugins) => {
   const [buildx, compose] = plugins.map(findDebianClient);
