@@ -55,13 +55,26 @@ export async function runStacksWorld(seed: number, plant?: StacksPlant): Promise
   return { ...extension.figures, ...run };
 }
 
+/** What a pass of the loops could read. A change that commits while the pass is in flight counts as later. */
+interface PassView {
+  readonly stoppedServiceIds: readonly string[];
+  readonly readyNodeIds: readonly string[];
+}
+
+function viewOf(tx: ReadTx): PassView {
+  return {
+    stoppedServiceIds: tx.list('service').flatMap(({ id, stopped }) => (stopped === undefined ? [] : id)),
+    readyNodeIds: tx.list('node').flatMap(({ id, status }) => (status.state === 'ready' ? id : [])),
+  };
+}
+
 class StacksExtension implements WorldExtension {
   readonly scenario: SwarmScenario;
   readonly figures = { interruptedTasks: 0 };
   readonly #random: Prng;
   readonly #plant: StacksPlant | undefined;
-  /** The times of the stops that the loops could have read. A pass that is in flight during a stop counts as earlier. */
-  readonly #visibleStopsMs = new Set<number>();
+  /** By the time of the pass, which its entry stores. */
+  readonly #passes = new Map<number, PassView>();
   #logIndex = 0;
 
   constructor(root: Prng, plant: StacksPlant | undefined) {
@@ -95,9 +108,7 @@ class StacksExtension implements WorldExtension {
 
   /** Planted bugs: the loops do not see that a service is stopped, or that its dependents are. */
   loopTx(tx: WriteTx): WriteTx {
-    for (const { sinceMs } of tx.list('service').flatMap(({ stopped }) => stopped ?? [])) {
-      this.#visibleStopsMs.add(sinceMs);
-    }
+    this.#passes.set(tx.nowMs, viewOf(tx));
     const running = ({ stopped: _hidden, ...service }: Service): Service => service;
     const get = (kind: Kind, id: string): unknown => {
       const service = kind === 'service' ? tx.get(kind, id) : undefined;
@@ -122,8 +133,8 @@ class StacksExtension implements WorldExtension {
   }
 
   #onTask(tx: ReadTx, before: Task | undefined, task: Task): void {
-    const stopped = tx.get('service', task.serviceId)?.stopped;
-    const isStopped = stopped !== undefined && this.#visibleStopsMs.has(stopped.sinceMs);
+    const { stoppedServiceIds, readyNodeIds } = this.#passes.get(task.updatedAtMs) ?? viewOf(tx);
+    const isStopped = stoppedServiceIds.includes(task.serviceId);
     if (isStopped && task.desiredState === 'running' && before?.desiredState !== 'running') {
       throw new Violation(
         'anytime_stoppedStackStartsNothing',
@@ -137,7 +148,7 @@ class StacksExtension implements WorldExtension {
     // A task that is stuck in its shutdown delays its dependencies for more than a minute.
     const isServing = ({ status, nodeId = '', updatedAtMs }: Task): boolean =>
       !isTerminalState(status.state) &&
-      tx.get('node', nodeId)?.status.state === 'ready' &&
+      readyNodeIds.includes(nodeId) &&
       task.updatedAtMs - updatedAtMs < 60_000;
     if (isStopped && task.serviceName === 'db' && tx.tasksByService('web').some(isServing)) {
       throw new Violation(
