@@ -18,5 +18,5 @@ test('a join request to a follower is redirected to the leader', async () => {
     'three voters',
     () => first.handle.status().members.filter(({ role }) => role === 'voter').length === 3,
   );
-  expect(third.handle.status().leader?.nodeId).toBe('n1');
+  await expect.poll(() => third.handle.status().leader?.nodeId).toBe('n1');
 });
