@@ -1,8 +1,7 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 
 import { callSocket, mustCall, run, waitUntil, type LocalResponse } from '@skep/lab';
 
@@ -12,7 +11,7 @@ import { ShellClient } from './shell-client.ts';
 
 /** Tests the REST API over the network, its history and its handling of invalid input. */
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
-let folder = '';
+const { folder } = fixture;
 
 interface CurlResponse {
   readonly status: number;
@@ -69,7 +68,6 @@ const service = (overrides: Record<string, unknown> = {}, container: Record<stri
 });
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'skep-api-'));
   const cluster = (await mustCall(fixture.lab.host('h1').paths.apiSocket, {
     method: 'GET',
     path: '/api/v1/cluster',
@@ -80,10 +78,6 @@ beforeAll(async () => {
     timeoutMs: 60_000,
     everyMs: 200,
   });
-});
-
-afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
 });
 
 describe('docs/clients.md', () => {

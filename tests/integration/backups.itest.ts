@@ -1,5 +1,4 @@
-import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -21,14 +20,14 @@ const WORKLOAD = [
   'chmod 700 /data',
   'while :; do :; done',
 ].join(' && ');
-let folder = '';
-let passphrase = '';
+const folder = join(fixture.folder, 'backups');
+const passphrase = join(fixture.folder, 'passphrase');
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'skep-scheduled-'));
-  passphrase = `${folder}.passphrase`;
+  mkdirSync(folder);
   writeFileSync(passphrase, 'only for this test, of course\n');
   // Managers run as a dedicated user.
+  chmodSync(fixture.folder, 0o755);
   chmodSync(folder, 0o777);
   await fixture.dockerOk(
     'h1',
@@ -39,13 +38,8 @@ beforeAll(async () => {
   );
 });
 afterAll(async () => {
-  try {
-    await fixture.lab.waitReady(3);
-    await fixture.swarmOk('h1', 'backup', 'unschedule');
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-    rmSync(passphrase, { force: true });
-  }
+  await fixture.lab.waitReady(3);
+  await fixture.swarmOk('h1', 'backup', 'unschedule');
 });
 
 /** Returns a task's metric from `/metrics` of a host's manager. */

@@ -1,9 +1,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { commandWords } from '@skep/kernel/testing';
@@ -23,7 +22,7 @@ import { readCodeBlocks } from './manual-examples.ts';
  */
 
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
-const folder = mkdtempSync(join(tmpdir(), 'skep-cluster-builds-'));
+const { folder } = fixture;
 const WAIT = { timeout: 30_000, interval: 100 };
 /** An address that h1 gets while a build runs. */
 const LATE_ADDRESS = '10.88.0.199';
@@ -139,7 +138,6 @@ beforeAll(async () => {
 afterAll(() => {
   registry?.kill('SIGKILL');
   web.close();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 test('builds from a private base image with a secret and a named context, and audits it', async () => {

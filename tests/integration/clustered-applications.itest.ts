@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
 import { fetchEtcd } from '@skep/lab/clients';
@@ -17,7 +16,7 @@ const HOSTS = ['h1', 'h2', 'h3'];
 const IMAGE = 'etcd:debian';
 const WAIT = { timeout: 60_000, interval: 250 };
 const [EXAMPLE] = readCodeBlocks('docs/services/clustered-applications.md');
-const folder = mkdtempSync(join(tmpdir(), 'skep-etcd-'));
+const { folder } = fixture;
 
 beforeAll(async () => {
   const context = join(folder, 'image');
@@ -36,7 +35,6 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  rmSync(folder, { recursive: true, force: true });
   // They use the stack's network, which prevents the removal of the stack.
   await fixture.swarm('h1', 'service rm writer sick');
 });

@@ -1,5 +1,4 @@
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { VolumePlacementView, VolumeTransferView } from '@skep/contract';
@@ -26,7 +25,7 @@ vi.setConfig({ testTimeout: testSize({ gate: 200_000, soak: 900_000 }) });
 const [SECOND, THIRD] = isFirstTier() ? ['h1', 'h1'] : ['h2', 'h3'];
 const WAIT = { timeoutMs: 90_000, everyMs: 100 };
 const VOLUME = 'shop_data';
-let folder = '';
+const { folder } = fixture;
 
 const api = async <T>(method: string, path: string, body?: unknown): Promise<T> =>
   (await mustCall(fixture.lab.host('h1').paths.apiSocket, { method, path: `/api/v1${path}`, body })) as T;
@@ -79,7 +78,6 @@ async function deploy(version: number): Promise<string> {
 }
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'skep-database-'));
   mkdirSync(join(folder, 'backups'));
   // Managers run as a dedicated user.
   chmodSync(folder, 0o755);
@@ -88,7 +86,6 @@ beforeAll(() => {
 
 afterAll(async () => {
   await api('DELETE', '/cluster/backup-schedule').catch(() => undefined);
-  rmSync(folder, { recursive: true, force: true });
 });
 
 test('an update keeps the database on its volume, with one writer at a time', async () => {

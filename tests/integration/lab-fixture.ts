@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { commandWords, isFirstTier, testSize } from '@skep/kernel/testing';
@@ -52,6 +55,7 @@ export interface LabFixtureOptions {
 export class LabFixture {
   #lab: Lab | undefined;
   #report: LabReport | undefined;
+  #folder: string | undefined;
 
   constructor({
     hosts,
@@ -92,6 +96,12 @@ export class LabFixture {
         process.stderr.write(`after "${task.name}":\n${await collectDiagnostics(this.#lab)}\n`);
       }
     }, 60_000);
+    // These hooks run in reverse order, so no daemon or container can still write to the folder.
+    afterAll(() => {
+      if (this.#folder !== undefined) {
+        rmSync(this.#folder, { recursive: true, force: true });
+      }
+    });
     afterAll(async () => {
       if (isReusable && hasPassed === true && hasNextFile(file)) {
         setRaftNice(0);
@@ -101,6 +111,12 @@ export class LabFixture {
       await this.#lab?.down({ keepLogs: hasPassed !== true });
       expect((await this.#lab?.leftovers()) ?? []).toEqual([]);
     }, 180_000);
+  }
+
+  /** Temporary directory for the file's tests. It is removed after the lab has been emptied or torn down. */
+  get folder(): string {
+    this.#folder ??= mkdtempSync(join(tmpdir(), 'skep-files-'));
+    return this.#folder;
   }
 
   get lab(): Lab {

@@ -1,9 +1,8 @@
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { mustCall } from '@skep/lab';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, expect, test, vi } from 'vitest';
 
 import { LabFixture } from './lab-fixture.ts';
 
@@ -12,12 +11,11 @@ import { LabFixture } from './lab-fixture.ts';
  */
 const fixture = new LabFixture({ hosts: 2, managers: 1 });
 vi.setConfig({ testTimeout: 200_000 });
-let folder = '';
+const { folder } = fixture;
 
 const passphrase = (): string[] => ['--passphrase-file', join(folder, 'passphrase')];
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'skep-lost-cluster-'));
   mkdirSync(join(folder, 'backups'));
   // Managers run as a dedicated user.
   chmodSync(folder, 0o755);
@@ -39,10 +37,6 @@ beforeAll(async () => {
   await fixture.swarmOk('h1', 'backup', 'schedule', ...schedule, ...passphrase());
   await fixture.swarmOk('h1', 'backup', 'run');
 }, 200_000);
-
-afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
-});
 
 async function reinstall(name: string): Promise<void> {
   await fixture.lab.crash(name);

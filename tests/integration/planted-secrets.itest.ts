@@ -1,6 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -24,7 +23,7 @@ const CONTROL_VALUE = 'MARKED-for-all';
 /** A manager and a worker. */
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
 const HOSTS = ['h1', 'h2'] as const;
-const folder = mkdtempSync(join(tmpdir(), 'skep-planted-'));
+const { folder } = fixture;
 const socketOf = (host: string): string => fixture.lab.host(host).paths.dockerSocket;
 let tokens: string[] = [];
 let unlockKey = '';
@@ -151,7 +150,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   bucket?.kill('SIGKILL');
-  rmSync(folder, { recursive: true, force: true });
   await on('h1', 'swarm', 'update', '--autolock=false', '--dispatcher-heartbeat=1s');
   await mustCall(fixture.lab.host('h1').paths.apiSocket, {
     method: 'DELETE',

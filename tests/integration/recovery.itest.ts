@@ -1,8 +1,7 @@
-import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
 
 import { mustCall, run, waitUntil, type CommandResult } from '@skep/lab';
 
@@ -12,14 +11,10 @@ import { LabFixture } from './lab-fixture.ts';
 const fixture = new LabFixture({ hosts: 4, managers: 3 });
 // The tests take seconds on an idle machine. Each wait has its own timeout and message.
 vi.setConfig({ testTimeout: 400_000 });
-let folder = '';
+const { folder } = fixture;
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'skep-recovery-'));
   writeFileSync(join(folder, 'passphrase'), 'only for this test, of course\n');
-});
-afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
 });
 
 const WAIT = { timeoutMs: 100_000, everyMs: 200 };

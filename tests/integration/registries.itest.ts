@@ -1,6 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -11,13 +10,13 @@ import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 import { REGISTRY_PASSWORD as PASSWORD, startPrivateRegistry } from './lab-servers.ts';
 import { describeRedeploys } from './redeploys.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'skep-registries-'));
+/** Tests services from a registry that requires authentication, on a manager and a worker. */
+const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
+
+const { folder } = fixture;
 // The hosts find credential helpers here, so this file must be the one that starts the lab. The manager's user reads it.
 chmodSync(folder, 0o755);
 process.env['PATH'] = `${process.env['PATH'] ?? ''}:${folder}`;
-
-/** Tests services from a registry that requires authentication, on a manager and a worker. */
-const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
 
 let registry: ChildProcess | undefined;
 let host = '';
@@ -66,7 +65,6 @@ beforeAll(async () => {
 
 afterAll(() => {
   registry?.kill('SIGKILL');
-  rmSync(folder, { recursive: true, force: true });
 });
 
 test("a service's credentials reach every node and are never shown", async () => {

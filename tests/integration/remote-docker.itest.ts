@@ -1,6 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -13,7 +12,7 @@ import { readCodeBlocks } from './manual-examples.ts';
 
 /** Tests Docker clients on another machine: over SSH, and over TLS with client certificates. */
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
-const home = mkdtempSync(join(tmpdir(), 'skep-remote-'));
+const home = fixture.folder;
 const children: ChildProcess[] = [];
 const WAIT = { timeout: 60_000, interval: 100 };
 const MANAGER = '10.88.0.1';
@@ -93,7 +92,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   children.forEach((child) => child.kill('SIGKILL'));
-  rmSync(home, { recursive: true, force: true, maxRetries: 3 });
   await api('PATCH', '/docker/listener', { isEnabled: false });
   await api('DELETE', '/users/remy');
   await api('DELETE', '/tokens/docker-ci');

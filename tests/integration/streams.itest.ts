@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@skep/kernel/testing';
@@ -16,7 +15,7 @@ import { STREAM_CASES, type StreamCommand } from './stream-cases.ts';
  * leader.
  */
 const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true, needsStableLeader: true });
-const folder = mkdtempSync(join(tmpdir(), 'skep-streams-'));
+const { folder } = fixture;
 const caFile = join(folder, 'ca.pem');
 const LINE = '€'.repeat(100_000);
 let container = '';
@@ -36,7 +35,6 @@ beforeAll(async () => {
 }, 120_000);
 
 afterAll(async () => {
-  rmSync(folder, { recursive: true });
   const tokens = await fixture.swarmOk('h1', 'token', 'ls', '--format', '{{.ID}} {{.Name}}');
   await fixture.swarmOk('h1', 'token', 'rm', /^(\S+) streams$/m.exec(tokens)?.[1] ?? '');
 });

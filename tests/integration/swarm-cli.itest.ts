@@ -1,8 +1,7 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 
 import { run, waitUntil, type CommandResult } from '@skep/lab';
 
@@ -11,14 +10,7 @@ import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** Tests the swarm CLI against a real manager: waiting for convergence, subcommands and exit codes. */
 const fixture = new LabFixture({ hosts: 2, managers: 1 });
-let folder = '';
-
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'skep-cli-'));
-});
-afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
-});
+const { folder } = fixture;
 
 const swarm = (...args: string[]): Promise<CommandResult> => fixture.swarm('h1', ...args);
 const swarmOk = (...args: string[]): Promise<string> => fixture.swarmOk('h1', ...args);

@@ -1,7 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, describe, expect, test } from 'vitest';
@@ -14,13 +13,12 @@ import { LabFixture } from './lab-fixture.ts';
 const fixture = new LabFixture({ hosts: 3, managers: 1, isBare: true });
 const HOSTS = ['h1', 'h2', 'h3'];
 const WAIT = { timeoutMs: 60_000, everyMs: 200 };
-const folder = mkdtempSync(join(tmpdir(), 'skep-membership-'));
+const { folder } = fixture;
 let events: ChildProcess | undefined;
 let eventOutput = '';
 
 afterAll(() => {
   events?.kill();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 const on = (host: string, ...args: string[]): Promise<string> => fixture.dockerOk(host, ...args);

@@ -3,22 +3,19 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import {
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   readdirSync,
   readlinkSync,
-  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 
 import { until } from '@skep/kernel/testing';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 
 import { mustCall, run } from '@skep/lab';
 
@@ -26,7 +23,7 @@ import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** Tests `swarm port-forward` and `swarm cp` through the follower h2. The task is on the worker h4. */
 const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true, needsStableLeader: true });
-const folder = mkdtempSync(join(tmpdir(), 'skep-task-access-'));
+const { folder } = fixture;
 const WAIT_MS = 30_000;
 const at = (path: string): string => join(folder, path);
 const apiSocket = (): string => fixture.lab.host('h2').paths.apiSocket;
@@ -44,10 +41,6 @@ beforeAll(async () => {
   );
   await fixture.waitReplicas('h1', 'files', '1/1');
 }, 120_000);
-
-afterAll(() => {
-  rmSync(folder, { recursive: true });
-});
 
 function start(...args: string[]): ChildProcessWithoutNullStreams {
   const child = spawn(process.execPath, [SWARM_CLI, '--host', `unix://${apiSocket()}`, ...args]);

@@ -1,9 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { run } from '@skep/lab';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, expect, test, vi } from 'vitest';
 
 import { HostPrograms } from '../compatibility/host-programs.ts';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
@@ -16,7 +15,7 @@ vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 const SECTIONS = Map.groupBy(readCodeBlocks('docs/getting-started.md'), ({ section }) => section);
 
-let directory = '';
+const directory = fixture.folder;
 let joinToken = '';
 
 function withLabValues(text: string): string {
@@ -78,7 +77,6 @@ const runningTasks = async (service: string, field: string): Promise<string[]> =
   ).split('\n');
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'skep-tutorial-'));
   mkdirSync(join(directory, 'bin'));
   writeFileSync(join(directory, 'bin/swarm'), `#!/bin/sh\nexec ${process.execPath} ${SWARM_CLI} "$@"\n`, {
     mode: 0o755,
@@ -98,10 +96,6 @@ beforeAll(async () => {
     await fixture.swarmOk('h1', `build --build-arg VERSION=${version} --tag ${tag}`, join(directory, name));
     await fixture.dockerOk('h1', 'push', tag);
   }
-});
-
-afterAll(() => {
-  rmSync(directory, { recursive: true, force: true });
 });
 
 let databaseTasks: string[];

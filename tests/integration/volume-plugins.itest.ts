@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { callSocket, must, run } from '@skep/lab';
@@ -9,7 +8,7 @@ import { LabFixture } from './lab-fixture.ts';
 
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
 const WAIT = { timeout: 60_000, interval: 200 };
-const root = mkdtempSync(join(tmpdir(), 'skep-rclone-'));
+const root = fixture.folder;
 /** The storage that the plugins of both hosts serve. */
 const remote = join(root, 'remote');
 const pids = new Map<string, string>();
@@ -76,7 +75,6 @@ afterAll(async () => {
   for (const host of ['h1', 'h2']) {
     await resetPlugin(host);
   }
-  rmSync(root, { recursive: true, force: true });
 });
 
 test('a task waits for the plugin, and moves to another node with its data', async () => {

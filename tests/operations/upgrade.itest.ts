@@ -1,9 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, expect, test, vi } from 'vitest';
 
 import { errorMessage } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
@@ -26,7 +25,7 @@ const NEW = '0.1.1-next';
 /** How long each upgraded host is watched before the next one starts. */
 const MONITOR = testSize({ gate: '200ms', soak: '2s' });
 
-const folder = mkdtempSync(join(tmpdir(), 'skep-upgrade-'));
+const { folder } = fixture;
 const packageOf = (version: string): string => join(folder, `${version}.tar.gz`);
 
 function createPackage(version: string): void {
@@ -156,10 +155,6 @@ beforeAll(async () => {
   });
   await untilServed(fixture.lab, HOSTS);
 }, 300_000);
-
-afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
-});
 
 /** Runs an upgrade under traffic and asserts that no request fails and no container is replaced. */
 async function expectNoDowntime(work: () => Promise<CommandResult>): Promise<CommandResult> {

@@ -1,10 +1,9 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { debianLayer, mustCall } from '@skep/lab';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, expect, test, vi } from 'vitest';
 
 import { LabFixture } from '../lab-fixture.ts';
 import { DEBIAN_PROGRAMS } from './debian-programs.ts';
@@ -29,7 +28,7 @@ const STACKS = {
   caddy: ['DOMAIN=localhost', 'UPSTREAM=website_web:80'],
   grafana: [],
 };
-const folder = mkdtempSync(join(tmpdir(), 'skep-templates-'));
+const { folder } = fixture;
 
 const swarm = (...args: string[]): Promise<string> => fixture.swarmOk('h1', ...args);
 const docker = (...args: string[]): Promise<string> => fixture.dockerOk('h1', ...args);
@@ -105,10 +104,6 @@ beforeAll(async () => {
   for (const [name, variables] of Object.entries(STACKS)) {
     await deploy(name, variables);
   }
-});
-
-afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
 });
 
 test('nginx serves its page from two replicas', async () => {
