@@ -1,9 +1,12 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
 import { until } from '@skep/kernel/testing';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
+import { REORDER_MS } from '../src/ws/log-merger.ts';
 import { FakeCluster, FakeStream } from './fake-cluster.ts';
 import { TestApiServer, type Frame, type TestSocket } from './test-api-server.ts';
 
@@ -271,6 +274,28 @@ describe('logs', () => {
       [[1, 't2', 'web', 2, 'manager-1', 1]],
     ]);
     expect(await socket.frame('src')).toMatchObject({ taskIndex: 1, state: 'unreachable' });
+  });
+
+  test('without follow, keeps the order if a node responds slowly', async () => {
+    putTask('t1');
+    putTask('t2', 'running', 2);
+    const sources = [new FakeStream(), new FakeStream()];
+    const unopened = [...sources];
+    cluster.first.streams = () => unopened.shift()!;
+    const respond = (index: number, ...times: number[]): void => {
+      const lines = times.map((time) => ({ tsNs: String(time), stream: 'stdout' as const, text: 'line' }));
+      sources[index]!.emit({ type: 'lines', taskId: `t${index + 1}`, nodeId: cluster.first.nodeId, lines });
+      sources[index]!.end();
+    };
+    const socket = await server.socket('/logs/stream', await server.bearer('viewer')).open();
+    socket.send({ t: 'start', select: { tasks: ['t1', 't2'] }, follow: false });
+    respond(0, 1, 3);
+    await socket.frame('tasks');
+    await delay(2 * REORDER_MS);
+    respond(1, 2);
+    await socket.frame('end');
+    const lines = socket.frames.filter(({ t }) => t === 'l').flatMap((frame) => frame['b'] as string[][]);
+    expect(lines.map(([tsNs]) => tsNs)).toEqual(['1', '2', '3']);
   });
 
   test('does not warn of a task of a node that has not started', async () => {

@@ -2,7 +2,7 @@ import { LOG_FLAG_LATE, type LogsLine } from '@skep/contract';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import { LogMerger, REORDER_MS } from './log-merger.ts';
+import { LogMerger, REORDER_MS, REORDER_STORED_MS } from './log-merger.ts';
 
 const line = (tsNs: number): LogsLine => [String(tsNs), 0, 1, null, `line ${String(tsNs)}`, 0];
 
@@ -41,4 +41,23 @@ test('emits every line once and in order, and marks none as late within the reor
       }
     }),
   );
+});
+
+test('a host that does not respond delays stored lines only for a limited time', () => {
+  const merger = new LogMerger();
+  merger.preferOrder();
+  merger.add(line(1), 0);
+  expect(merger.take(REORDER_STORED_MS - 1, false)).toEqual([]);
+  expect(merger.take(REORDER_STORED_MS, false)).toEqual([line(1)]);
+});
+
+test('stored lines that fill the buffer wait no longer than followed lines', () => {
+  const merger = new LogMerger();
+  merger.preferOrder();
+  let count = 0;
+  for (; !merger.isFull; count += 1) {
+    merger.add(line(count), 0);
+  }
+  expect(merger.take(REORDER_MS, false)).toHaveLength(count);
+  expect(merger.isFull).toBe(false);
 });

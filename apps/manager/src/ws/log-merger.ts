@@ -2,6 +2,11 @@ import { LOG_FLAG_LATE, type LogsLine } from '@skep/contract';
 
 /** Lines wait this long for earlier ones from other hosts. */
 export const REORDER_MS = 250;
+/** The same for a stream that is not followed. Its end releases all lines, so only a slow host causes a delay. */
+export const REORDER_STORED_MS = 5000;
+/** Limits on the waiting lines and their text, above which the sources must be paused. */
+const LINES_MAX = 20_000;
+const CHARS_MAX = 3 * 1024 * 1024;
 
 interface Waiting {
   readonly tsNs: bigint;
@@ -10,7 +15,7 @@ interface Waiting {
 }
 
 /**
- * Merges the lines of many tasks in timestamp order. Each line is buffered for 250 ms, so that earlier lines from other
+ * Merges the lines of many tasks in timestamp order. Each line is buffered for a while, so that earlier lines from other
  * hosts can overtake it. A line that arrives after that window is marked as late.
  */
 export class LogMerger {
@@ -18,20 +23,24 @@ export class LogMerger {
   #isSorted = true;
   #lastTsNs = 0n;
   #chars = 0;
+  #windowMs = REORDER_MS;
+
+  /** Waits longer for slow hosts, until the buffer fills up. After that, waiting would only limit the throughput. */
+  preferOrder(): void {
+    this.#windowMs = REORDER_STORED_MS;
+  }
 
   add(line: LogsLine, nowMs: number): void {
     this.#waiting.push({ tsNs: BigInt(line[0]), arrivedMs: nowMs, line });
     this.#isSorted = false;
     this.#chars += line[4].length;
+    if (this.isFull) {
+      this.#windowMs = REORDER_MS;
+    }
   }
 
-  /** Total text length of the waiting lines. */
-  get chars(): number {
-    return this.#chars;
-  }
-
-  get size(): number {
-    return this.#waiting.length;
+  get isFull(): boolean {
+    return this.#waiting.length > LINES_MAX || this.#chars > CHARS_MAX;
   }
 
   /** Removes and returns the lines that are due, in order. With `isEnd` it returns all. */
@@ -42,7 +51,7 @@ export class LogMerger {
     }
     // Emit everything up to the last line that has waited long enough: the lines before it are older.
     const count =
-      this.#waiting.findLastIndex(({ arrivedMs }) => isEnd || nowMs - arrivedMs >= REORDER_MS) + 1;
+      this.#waiting.findLastIndex(({ arrivedMs }) => isEnd || nowMs - arrivedMs >= this.#windowMs) + 1;
     return this.#waiting.splice(0, count).map(({ tsNs, line }) => {
       this.#chars -= line[4].length;
       const isLate = tsNs < this.#lastTsNs;

@@ -24,9 +24,6 @@ const UNACKED_MAX = 1024 * 1024;
 /** Socket buffer sizes at which the sources are paused and the client is disconnected. */
 const BUFFERED_PAUSE = 1024 * 1024;
 const BUFFERED_MAX = 32 * 1024 * 1024;
-/** Limits on the lines and text in the merger, above which the sources are paused. */
-const MERGING_LINES_MAX = 20_000;
-const MERGING_CHARS_MAX = 3 * 1024 * 1024;
 const POSITION_MS = 2000;
 /** How often a followed selection is resolved again to find new tasks and services. */
 const REFRESH_MS = 2000;
@@ -81,6 +78,9 @@ export class LogReader {
   read({ sources, retained, notices = [] }: LogSelection, start: Start): void {
     if (this.#isClosed) {
       return;
+    }
+    if (!start.follow) {
+      this.#merger.preferOrder();
     }
     this.#retained = retained;
     this.#isFinal = start.select.nodes === undefined && sources.every((source) => 'retained' in source);
@@ -310,8 +310,7 @@ export class LogReader {
     const isBehind =
       (this.#hasAcked && this.#unacked > UNACKED_MAX) ||
       this.#parts.socket.bufferedAmount > BUFFERED_PAUSE ||
-      this.#merger.size > MERGING_LINES_MAX ||
-      this.#merger.chars > MERGING_CHARS_MAX;
+      this.#merger.isFull;
     if (isBehind === this.#isPaused) {
       return;
     }

@@ -44,7 +44,7 @@ export const LogsClientFrame = z.discriminatedUnion('t', [
 ]);
 export type LogsClientFrame = z.infer<typeof LogsClientFrame>;
 
-/** Line flag: the line arrived after the 250 ms reordering window. */
+/** Line flag: the line arrived after the reordering window, which is 250 ms with `follow`. */
 export const LOG_FLAG_LATE = 1;
 
 /** `stream` is 1 for stdout and 2 for stderr. `level` is `E`, `W`, `I`, `D`, or null if unknown. */
