@@ -1,3 +1,5 @@
+import { resolve } from 'node:path';
+
 import { beforeAll, expect, test } from 'vitest';
 
 import { createClient, type Client } from '@skep/contract';
@@ -21,6 +23,7 @@ const fixture = new LabFixture({ hosts: 3, managers: 1, readsHistory: false });
 const selected = process.env['SKEP_COMPOSE_FILES']?.split(',').map((name) => `${name}.yaml`);
 const FILES = selected ?? testSize({ gate: coveringFiles(readKeysByFile()), soak: NAMES });
 const STACKS_MAX = testSize({ gate: 8, soak: 20 });
+const ROOT = resolve(import.meta.dirname, '../../..');
 const runs = new Map<string, Promise<void>>();
 
 /** Returns an API client for a host's socket, which authenticates as an administrator. */
@@ -58,9 +61,15 @@ beforeAll(async () => {
   const cluster = await clusterOf(clientOf(fixture.lab.host('h1').paths.apiSocket));
   const deployments = FILES.map((file) => ({ file, deployment: new Deployment(file, cluster) }));
   const folders = deployments.flatMap(({ deployment }) => deployment.hostFolders);
-  const script = `for top in ${HOST_FOLDERS.join(' ')}; do mount -t tmpfs tmpfs $top; done; mkdir -p "$@"`;
+  const script = [
+    'cd "$1"',
+    `for top in ${HOST_FOLDERS.join(' ')}; do mount -t tmpfs tmpfs $top; done`,
+    'mkdir -p "$@"',
+    // The hosts run their programs from the checkout, which may be in a folder that is now hidden.
+    '[ . -ef "$1" ] || mount --no-canonicalize --rbind . "$1"',
+  ].join('\n');
   for (const { name } of fixture.report.hosts) {
-    await must(fixture.lab.host(name).enter(['sh', '-ec', script, 'make', HOST_FOLDERS[0]!, ...folders]));
+    await must(fixture.lab.host(name).enter(['sh', '-ec', script, 'make', ROOT, ...folders]));
     for (const volume of new Set(deployments.flatMap(({ deployment }) => deployment.externalVolumes))) {
       await fixture.dockerOk(name, 'volume', 'create', volume);
     }
