@@ -55,7 +55,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
     gitFailovers: 0,
     gitBuilds: 0,
     gitBuildFailures: 0,
-    watchUpdates: 1,
+    watchUpdates: 3,
     watchRollbacks: 0,
     watchFailures: 0,
     scaleUps: 0,

@@ -89,7 +89,7 @@ export class ImageWatchExtension implements ControllersExtension {
   #state({ ports }: ManagerParts): Pick<ControlPlane, 'view' | 'update'> {
     const { plant } = this.#context;
     if (plant !== 'forgetWatchedDigests' && plant !== 'watchIgnoresUpdates') {
-      return ports;
+      return { view: ports.view, update: ports.update };
     }
     const inherited = this.#service?.redeploy;
     const distort = ({ redeploy, updateStatus, ...service }: Service): Service =>
