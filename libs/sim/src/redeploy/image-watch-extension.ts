@@ -89,7 +89,7 @@ export class ImageWatchExtension implements ControllersExtension {
   #state({ ports }: ManagerParts): Pick<ControlPlane, 'view' | 'update'> {
     const { plant } = this.#context;
     if (plant !== 'forgetWatchedDigests' && plant !== 'watchIgnoresUpdates') {
-      return { view: ports.view, update: ports.update };
+      return { view: (fn) => ports.view(fn), update: (context, fn) => ports.update(context, fn) };
     }
     const inherited = this.#service?.redeploy;
     const distort = ({ redeploy, updateStatus, ...service }: Service): Service =>
