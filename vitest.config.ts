@@ -37,8 +37,7 @@ const IGNORED = ['**/node_modules/**', '**/dist/**', '**/out/**', '**/.next/**']
  */
 export default defineConfig({
   test: {
-    // In a soak run, some tests process 20 times as much data.
-    testTimeout: process.env['SKEP_SOAK'] === '1' ? 600_000 : 30_000,
+    testTimeout: 30_000,
     hookTimeout: 30_000,
     // A busy machine can pause a worker for longer than the default of 1 s.
     expect: { poll: { timeout: 10_000 } },

@@ -12,6 +12,7 @@ import { digestOf, entryOf, treeOf, type FakeTree } from './testing/fake-node.ts
 
 const DIRECTORY = { mode: 0o040755 };
 const TARGET = { nodeId: 'n1', transferId: 't1', volume: 'restored' };
+const LARGE = { timeout: testSize({ gate: 30_000, soak: 600_000 }) };
 const confirm = (): Promise<void> => Promise.resolve();
 
 function withVolume(tree: FakeTree): ArchiveFixture {
@@ -65,21 +66,25 @@ describe('saving and restoring', () => {
     expect(digestOf(fixture.node.staged.get('restored'))).toEqual(digestOf(everyKindOfEntry()));
   });
 
-  test('large files: a change of 1 % uploads under 5 %, and a restore reads each pack once', async () => {
-    const data = randomBytes(testSize({ gate: 18, soak: 300 }) * 1024 * 1024);
-    const fixture = withVolume(treeOf({ table: data }));
-    const first = await uploadedBy(fixture, 1);
-    for (let changed = 0; changed < data.length / 100; changed += 8192) {
-      randomBytes(8192).copy(data, randomInt(data.length / 8192) * 8192);
-    }
-    expect(await uploadedBy(fixture, 2)).toBeLessThan(first * 0.05);
-    fixture.storage.reads.length = 0;
-    expect(await fixture.restore(2)).toEqual(digestOf(treeOf({ table: data })));
-    expect(fixture.storage.reads).toEqual([...new Set(fixture.storage.reads)]);
-    expect(fixture.storage.reads.length).toBeGreaterThanOrEqual(5);
-  });
+  test(
+    'large files: a change of 1 % uploads under 5 %, and a restore reads each pack once',
+    LARGE,
+    async () => {
+      const data = randomBytes(testSize({ gate: 18, soak: 300 }) * 1024 * 1024);
+      const fixture = withVolume(treeOf({ table: data }));
+      const first = await uploadedBy(fixture, 1);
+      for (let changed = 0; changed < data.length / 100; changed += 8192) {
+        randomBytes(8192).copy(data, randomInt(data.length / 8192) * 8192);
+      }
+      expect(await uploadedBy(fixture, 2)).toBeLessThan(first * 0.05);
+      fixture.storage.reads.length = 0;
+      expect(await fixture.restore(2)).toEqual(digestOf(treeOf({ table: data })));
+      expect(fixture.storage.reads).toEqual([...new Set(fixture.storage.reads)]);
+      expect(fixture.storage.reads.length).toBeGreaterThanOrEqual(5);
+    },
+  );
 
-  test('small files: a change of 1 % uploads under 5 %', async () => {
+  test('small files: a change of 1 % uploads under 5 %', LARGE, async () => {
     const count = testSize({ gate: 5_500, soak: 100_000 });
     const tree = treeOf({});
     const write = (number: number): void => {
