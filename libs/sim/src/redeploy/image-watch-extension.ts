@@ -68,8 +68,9 @@ export class ImageWatchExtension implements ControllersExtension {
   }
 
   duties(manager: ManagerParts): Duties {
-    const ports: ImageWatchPorts = {
+    const ports = (): ImageWatchPorts => ({
       ...manager.ports,
+      ...this.#state(manager),
       ...this.#time.ports(manager.ports),
       random: () => this.#context.random.nextInt(1000) / 1000,
       images: {
@@ -77,19 +78,15 @@ export class ImageWatchExtension implements ControllersExtension {
         registryDigest: () => this.#respond(manager),
         compareTasks: () => Promise.resolve({ isCurrent: false }),
       },
-    };
-    const loop = new ControllerLoop(
-      ports,
-      (term) => new ImageWatchController({ ...ports, ...this.#state(manager) }, term),
-    );
-    return { leader: [loop] };
+    });
+    return { leader: [new ControllerLoop(ports(), (term) => new ImageWatchController(ports(), term))] };
   }
 
   /** Planted faults: a new leader does not see the digests that its predecessors recorded, or that an update is running. */
   #state({ ports }: ManagerParts): Pick<ControlPlane, 'view' | 'update'> {
     const { plant } = this.#context;
     if (plant !== 'forgetWatchedDigests' && plant !== 'watchIgnoresUpdates') {
-      return { view: (fn) => ports.view(fn), update: (context, fn) => ports.update(context, fn) };
+      return ports;
     }
     const inherited = this.#service?.redeploy;
     const distort = ({ redeploy, updateStatus, ...service }: Service): Service =>
