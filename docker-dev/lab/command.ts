@@ -50,6 +50,9 @@ export function run(argv: readonly string[], options: CommandOptions = {}): Prom
       );
     });
     child.on('close', (code, signal) => {
+      if (child.killed && signal !== null) {
+        chunks.stderr.push(Buffer.from(`${program} timed out after ${String(options.timeoutMs)} ms\n`));
+      }
       resolve({
         exitCode: code ?? (signal === null ? 1 : 128),
         stdout: Buffer.concat(chunks.stdout).toString(),
