@@ -11,9 +11,14 @@ export function jobLogFolder(): string | undefined {
   return process.env['SKEP_TEST_LOGS'];
 }
 
+/** Returns the path of a new directory in `folder` for the logs of a lab. */
+export function newLogFolder(labName: string, folder = jobLogFolder() ?? DEFAULT_FOLDER): string {
+  return join(folder, `${new Date().toISOString().replaceAll(':', '')}-${labName}`);
+}
+
 /** Copies the logs of a lab's daemons to a new directory in `folder`, and prints its path. */
-export function saveLogs(lab: LabPaths, folder = jobLogFolder() ?? DEFAULT_FOLDER): void {
-  const destination = join(folder, `${new Date().toISOString().replaceAll(':', '')}-${lab.name}`);
+export function saveLogs(lab: LabPaths, folder?: string): void {
+  const destination = newLogFolder(lab.name, folder);
   const files = globSync(LOG_FILES, { cwd: lab.root });
   for (const file of files) {
     cpSync(join(lab.root, file), join(destination, file.replace('/data/log/', '/')));

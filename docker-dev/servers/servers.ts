@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { runLong } from '@skep/machine-image';
@@ -7,6 +7,7 @@ import { must, run, type CommandResult } from '../lab/command.ts';
 import { LAB_NAME, namespaceName } from '../lab/paths.ts';
 import { signalProcess, waitUntil, type ProcessRecord } from '../lab/processes.ts';
 import { pushImage, serveRegistry } from '../lab/registry.ts';
+import { newLogFolder } from '../lab/saved-logs.ts';
 import { CACHE, imageFolder, createRunFolder, removeStale } from '../vm/cache.ts';
 import { provideDisk, type MachineImage } from '../vm/image.ts';
 import { chooseAccelerator } from '../vm/machine.ts';
@@ -48,6 +49,7 @@ export class Servers {
   readonly #shutdown = new AbortController();
   readonly #machines: Promise<void>[] = [];
   readonly #disks = new Map<ServerRelease, Promise<MachineImage>>();
+  readonly #servers: Server[] = [];
   #count = 0;
   #registry: ProcessRecord | undefined;
   readonly #options: ServersOptions;
@@ -95,8 +97,7 @@ export class Servers {
     const tap = tapOf(number);
     await must(outside(['ip', 'tuntap', 'add', tap, 'mode', 'tap']));
     await must(outside(['ip', 'link', 'set', tap, 'master', 'lan', 'up']));
-    const bootLog = join(this.#scratch, `${name}.log`);
-    const machine = { ...image, name, number, bootLog, memoryMib: 2048 };
+    const machine = { ...image, name, number, bootLog: this.#bootLog(name), memoryMib: 2048 };
     const qemu = [
       // Kill QEMU if the test process dies.
       ...['setpriv', '--pdeathsig', 'KILL'],
@@ -112,8 +113,23 @@ export class Servers {
       }),
     );
     const server = new Server(this, name, addressOf(number));
+    this.#servers.push(server);
     await server.waitForSsh();
     return server;
+  }
+
+  /** Saves the console output and the journal of each server, and prints their directory. */
+  async saveLogs(): Promise<void> {
+    const folder = newLogFolder(LAB_NAME);
+    mkdirSync(folder, { recursive: true });
+    await Promise.all(
+      this.#servers.map(async (server) => {
+        copyFileSync(this.#bootLog(server.name), join(folder, `${server.name}-console.log`));
+        const { stdout, stderr } = await server.run('journalctl --no-pager --lines=20000');
+        writeFileSync(join(folder, `${server.name}-journal.log`), stdout + stderr);
+      }),
+    );
+    this.#options.log(`Daemon logs: ${folder}`);
   }
 
   /** Powers off all servers and removes everything except the cached disks. */
@@ -125,6 +141,10 @@ export class Servers {
     }
     await run(['ip', 'netns', 'delete', NETWORK]);
     await run(['rm', '-r', this.#scratch]);
+  }
+
+  #bootLog(name: string): string {
+    return join(this.#scratch, `${name}.log`);
   }
 
   async #provideDisk(release: ServerRelease): Promise<MachineImage> {

@@ -5,18 +5,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 
 import { must, waitUntil } from '@skep/lab';
 import { GATEWAY_ADDRESS, Servers, outside, type Server } from '@skep/lab/servers';
 
 /**
- * Tests the operator lifecycle on three fresh Debian 12 and 13 virtual machines. It takes half an hour in emulation, so
- * it runs only with SKEP_SERVERS=1. The tests run in order and share state.
+ * Tests the operator lifecycle on three fresh Debian 12 and 13 virtual machines. It takes most of an hour in emulation,
+ * so it runs only with SKEP_SERVERS=1. The tests run in order and share state.
  */
 const isEnabled = process.env['SKEP_SERVERS'] === '1';
 const MINUTE_MS = 60_000;
-vi.setConfig({ testTimeout: 30 * MINUTE_MS, hookTimeout: 30 * MINUTE_MS });
+/** Each of the three nodes may use this timeout, one after the other. */
+const UPGRADE_STEP_MINUTES = 15;
+const UPGRADE_TIMEOUT_MS = 3 * UPGRADE_STEP_MINUTES * MINUTE_MS;
+vi.setConfig({ testTimeout: UPGRADE_TIMEOUT_MS + 5 * MINUTE_MS, hookTimeout: 30 * MINUTE_MS });
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const NODE = [process.execPath, '--disable-warning=ExperimentalWarning'];
@@ -65,6 +68,12 @@ beforeAll(async () => {
   ]);
   [one, two, three] = all as [Server, Server, Server];
   registry = await servers.startRegistry();
+});
+
+afterEach(async ({ task }) => {
+  if (task.result?.state === 'fail') {
+    await servers.saveLogs();
+  }
 });
 
 afterAll(async () => {
@@ -202,7 +211,10 @@ test.runIf(isEnabled)('upgrades the cluster with apt without losing a request', 
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
   const closed = once(child, 'close');
   try {
-    await one!.must(`swarm upgrade --timeout 15m skep_${NEW}_amd64.deb`, 25 * MINUTE_MS);
+    await one!.must(
+      `swarm upgrade --timeout ${String(UPGRADE_STEP_MINUTES)}m skep_${NEW}_amd64.deb`,
+      UPGRADE_TIMEOUT_MS,
+    );
   } finally {
     child.stdin.end();
     await closed;
