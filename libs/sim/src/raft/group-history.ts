@@ -1,6 +1,6 @@
 import { CLOSE_REMOVED, RAFT_WIRE_VERSION, admit } from '@skep/controlplane/parts';
 import { present } from '@skep/kernel';
-import type { Message } from '@skep/raft';
+import type { Member, Message } from '@skep/raft';
 
 import { RaftSafety } from '../checkers/raft-safety.ts';
 import type { RaftPlant } from '../core/plants.ts';
@@ -113,14 +113,16 @@ export class GroupHistory {
   }
 
   /**
-   * Returns the members that still run in an old epoch although they know a member of the newest one. A member whose
-   * peers have all stopped cannot lead, and one that had removed the survivor was instructed to.
+   * Returns the members that still run in an old epoch although they know a member of the newest one that can notify
+   * them. A survivor that either group has removed cannot.
    */
   staleMembers(): readonly number[] {
+    const canNotify = ({ raftId }: Member): boolean =>
+      this.isInNewestEpoch(raftId) && !this.isEvicted(raftId);
     return [...this.#members.values()]
       .filter(({ raftId, node }) => {
         const peers = node?.membership.members ?? [];
-        return !this.isInNewestEpoch(raftId) && peers.some((member) => this.isInNewestEpoch(member.raftId));
+        return !this.isInNewestEpoch(raftId) && peers.some(canNotify);
       })
       .map(({ raftId }) => raftId);
   }
