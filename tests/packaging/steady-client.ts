@@ -19,7 +19,8 @@ let isInputClosed = false;
 async function send(host: string, agent: Agent | false): Promise<void> {
   const startedMs = performance.now();
   try {
-    await requestWeb(host, agent, TIMEOUT_MS);
+    // The server does not log requests for /healthz. Storing a line for each request would saturate an emulated CPU.
+    await requestWeb(host, agent, TIMEOUT_MS, agent === false ? '/' : '/healthz');
     succeeded += 1;
   } catch (error) {
     const cause = `${causeOf(error)} by ${host}`;

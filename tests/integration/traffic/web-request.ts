@@ -14,15 +14,20 @@ export const causeOf = (error: unknown): string =>
   (error as RequestError).code ?? (error instanceof Error ? error.message : String(error));
 
 /** Requests port 8080 of a host. Rejects on a status other than 200 or on any failure that a client would see. */
-export async function requestWeb(host: string, agent: Agent | false, timeoutMs: number): Promise<void> {
+export async function requestWeb(
+  host: string,
+  agent: Agent | false,
+  timeoutMs: number,
+  path = '/',
+): Promise<void> {
   try {
-    await complete(request({ host, port: 8080, agent, timeout: timeoutMs }));
+    await complete(request({ host, port: 8080, path, agent, timeout: timeoutMs }));
   } catch (error) {
     // The server may close a keep-alive connection just as it is reused. HTTP clients retry once in that case.
     if ((error as RequestError).isUsedAgain !== true || causeOf(error) !== 'ECONNRESET') {
       throw error;
     }
-    await complete(request({ host, port: 8080, agent: false, timeout: timeoutMs }));
+    await complete(request({ host, port: 8080, path, agent: false, timeout: timeoutMs }));
   }
 }
 
