@@ -71,7 +71,7 @@ export function run(argv: readonly string[], options: CommandOptions = {}): Prom
 export async function must(argv: readonly string[], options: CommandOptions = {}): Promise<string> {
   const result = await run(argv, options);
   if (result.exitCode !== 0) {
-    const output = (result.stderr || result.stdout).trim();
+    const output = `${result.stderr.trim()}\n${result.stdout.trim()}`.trim();
     throw new SwarmError('internal', `${argv.join(' ')} failed (${String(result.exitCode)}): ${output}`);
   }
   return result.stdout;
