@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { spawn } from '@skep/io/process';
@@ -16,6 +16,8 @@ const OUTPUT_LENGTH_MAX = 1_500;
 const SPACE_FACTOR = 5;
 const CHECK_TIMEOUT_MS = 120_000;
 
+/** Identifies the wrapper's process. It must not change, because the previous version starts the wrapper. */
+const WRAPPER_NAME = 'skep-upgrade';
 /** Wrapper script that stores the output and exit code for the next swarmd. */
 const RECORD_RESULT =
   'folder=$1; shift; "$@" >"$folder/log" 2>&1 </dev/null; echo $? >"$folder/result.new"; mv "$folder/result.new" "$folder/result"';
@@ -78,18 +80,18 @@ export class Installer {
     await runOrThrow(['sh', join(unpacked, 'install.sh'), '--check'], 'the package cannot be installed');
   }
 
-  /** Starts an installation. Idempotent for the same run and attempt. */
-  start(file: string, order: Order): void {
+  /** Starts an installation, unless this order has run or another installer is running. Returns whether it started. */
+  start(file: string, order: Order): boolean {
     const last = this.last();
-    if (last?.run === order.run && last.attempt === order.attempt) {
-      return;
+    if (last?.isRunning === true || (last?.run === order.run && last.attempt === order.attempt)) {
+      return false;
     }
     const directory = this.#resultDirectory;
     rmSync(directory, { recursive: true, force: true });
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     // Record the order first, so that it runs at most once even after a crash.
     writeFileSync(join(directory, 'order.json'), JSON.stringify({ run: order.run, attempt: order.attempt }));
-    const command = ['/bin/sh', '-c', RECORD_RESULT, 'skep-upgrade', directory, ...this.#command(file)];
+    const command = ['/bin/sh', '-c', RECORD_RESULT, WRAPPER_NAME, directory, ...this.#command(file)];
     const [program = '', ...args] = this.#options.isService
       ? ['systemd-run', '--quiet', '--collect', '--description=Skep upgrade', '--', ...command]
       : command;
@@ -99,6 +101,7 @@ export class Installer {
       writeFileSync(join(directory, 'result'), '127\n');
     });
     child.unref();
+    return true;
   }
 
   /** Returns the most recent installation, which an earlier swarmd may have started. */
@@ -109,9 +112,12 @@ export class Installer {
       return undefined;
     }
     const result = read('result').trim();
+    // An installer that was killed, for example by a reboot, leaves no result either.
+    const isRunning = result === '' && hasProcessWith([WRAPPER_NAME, this.#resultDirectory]);
     return {
       ...Order.parse(JSON.parse(order)),
       ...(result === '' ? {} : { exitCode: Number(result) }),
+      ...(isRunning ? { isRunning } : {}),
       words: lastLines(read('log')),
     };
   }
@@ -129,6 +135,19 @@ export class Installer {
 }
 
 const unpackedDirectory = (file: string): string => `${file}.unpacked`;
+
+/** Whether a process has these consecutive arguments. */
+function hasProcessWith(args: readonly string[]): boolean {
+  const expected = `\0${args.join('\0')}\0`;
+  return readdirSync('/proc').some((name) => {
+    try {
+      return /^\d+$/.test(name) && readFileSync(`/proc/${name}/cmdline`, 'utf8').includes(expected);
+    } catch {
+      // The process has exited.
+      return false;
+    }
+  });
+}
 
 /** Returns the tail of a log. Of a progress line with carriage returns, only the final state is kept. */
 function lastLines(log: string): string {

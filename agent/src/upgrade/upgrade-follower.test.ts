@@ -18,6 +18,7 @@ import type { RpcConnection } from '@skep/wire';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
+import { readFileOrEmpty } from '../process/optional-files.ts';
 import { detectInstallMethod } from './install-method.ts';
 import { Installer } from './installer.ts';
 import { UpgradeFollower } from './upgrade-follower.ts';
@@ -123,7 +124,7 @@ describe('UpgradeFollower', () => {
         problem === undefined
           ? Promise.resolve()
           : Promise.reject(new SwarmError('failed_precondition', problem)),
-      start: () => undefined,
+      start: () => false,
       last: () => undefined,
     });
     follower.trigger();
@@ -160,6 +161,41 @@ describe('UpgradeFollower', () => {
       exitCode: 127,
       words: expect.stringContaining('/no/such'),
     });
+  });
+});
+
+describe('an installer that has not ended', () => {
+  const starts = () => readFileOrEmpty(join(directory, 'starts')).split('\n').filter(Boolean);
+  let installer: Installer;
+
+  beforeEach(async () => {
+    writeFileSync(join(directory, 'hang'), '');
+    installer = anInstaller(`cd ${directory}; echo $PPID >>starts; while [ -e hang ]; do sleep 0.02; done`);
+    installer.start('/nowhere', { run: 'r1', attempt: 1 });
+    await until(() => starts().length === 1);
+  });
+
+  test.each([
+    { run: 'r1', attempt: 2 },
+    { run: 'r2', attempt: 1 },
+  ])('delays the order %o', async (next) => {
+    installer.start('/nowhere', next);
+    expect(installer.last()).toEqual({ run: 'r1', attempt: 1, isRunning: true, words: '' });
+    rmSync(join(directory, 'hang'));
+    await until(() => installer.last()?.exitCode === 0);
+    installer.start('/nowhere', next);
+    await until(() => installer.last()?.exitCode === 0);
+    expect([installer.last(), starts().length]).toEqual([{ ...next, exitCode: 0, words: '' }, 2]);
+  });
+
+  test('does not block a retry after it was killed, as by a reboot', async () => {
+    expect(installer.last()?.isRunning).toBe(true);
+    process.kill(-Number(starts()[0]), 'SIGKILL');
+    await until(() => installer.last()?.isRunning === undefined);
+    rmSync(join(directory, 'hang'));
+    installer.start('/nowhere', { run: 'r1', attempt: 2 });
+    await until(() => installer.last()?.exitCode === 0);
+    expect(starts()).toHaveLength(2);
   });
 });
 

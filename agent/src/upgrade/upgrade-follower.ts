@@ -84,8 +84,7 @@ export class UpgradeFollower {
   /** Keeps the packages while an installation is still running, for example after a cancellation. */
   #cleanUp(): void {
     this.#problem = undefined;
-    const last = this.#ports.installer.last();
-    if (last === undefined || last.exitCode !== undefined) {
+    if (this.#ports.installer.last()?.isRunning !== true) {
       rmSync(this.#packages, { recursive: true, force: true });
     }
   }
@@ -113,12 +112,8 @@ export class UpgradeFollower {
     }
     // The leader has seen the error. Clear it so that the next fetch retries.
     this.#problem = undefined;
-    if (order.do === 'install') {
-      const last = installer.last();
-      if (last?.run !== order.run || last.attempt !== order.attempt) {
-        log.info({ version: order.package.version }, 'installing a package for the cluster upgrade');
-      }
-      installer.start(this.#pathOf(order.package), order);
+    if (order.do === 'install' && installer.start(this.#pathOf(order.package), order)) {
+      log.info({ version: order.package.version }, 'installing a package for the cluster upgrade');
     }
   }
 

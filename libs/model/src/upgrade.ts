@@ -81,8 +81,10 @@ export const UpgradeReport = z.object({
     .object({
       run: z.string(),
       attempt: z.int(),
-      /** Absent while the installer runs. */
+      /** Absent while the installer runs, and if it was interrupted. */
       exitCode: z.int().optional(),
+      /** True if the installer's process exists. Agents before 0.4.0 do not report it. */
+      isRunning: z.boolean().optional(),
       /** The end of the installer's output. */
       words: z.string().max(4_000),
     })

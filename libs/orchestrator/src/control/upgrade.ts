@@ -3,7 +3,13 @@ import { isSameVersion, type Upgrade, type UpgradeNode, type UpgradePackage } fr
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { packageOf } from '../upgrade/advance.ts';
-import { initialNodes, planUpgrade, versionOfNode, type UpgradePlan } from '../upgrade/plan.ts';
+import {
+  carriedOverNodes,
+  initialNodes,
+  planUpgrade,
+  versionOfNode,
+  type UpgradePlan,
+} from '../upgrade/plan.ts';
 import type { ControlEnv } from './env.ts';
 
 export interface UpgradeInput extends Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'> {
@@ -67,7 +73,10 @@ export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv):
     throw new SwarmError('failed_precondition', blocker);
   }
   const { packages, parallel, monitorMs, timeoutMs } = input;
-  const nodes = initialNodes(plan, tx.nowMs);
+  const nodes = [
+    ...carriedOverNodes(previous, tx.list('node'), packages, tx.nowMs),
+    ...initialNodes(plan, tx.nowMs),
+  ];
   const run = env.newId();
   return replaceUpgrade(
     tx,
@@ -131,7 +140,9 @@ function resetForRetry(
   const targetVersion = packageOf(upgrade, node)?.version ?? '';
   const isUpgraded = stored !== undefined && isSameVersion(versionOfNode(stored), targetVersion);
   const { taskIds: _taskIds, ...rest } = node;
-  if (node.step === 'waiting' || node.step === 'fetching') {
+  // A node that was carried over from the previous upgrade has not downloaded its package.
+  const isCarriedOver = node.step === 'watching' && node.attempt === 0;
+  if (node.step === 'waiting' || node.step === 'fetching' || (isCarriedOver && !isUpgraded)) {
     return { ...rest, step: 'waiting', sinceMs: tx.nowMs };
   }
   // An operator may have fixed the node manually.

@@ -9,6 +9,7 @@ import {
 
 /** Maximum number of nodes that download their package from the leader concurrently. */
 const CONCURRENT_FETCHES_MAX = 4;
+const INSTALLER_RUNNING = 'an earlier installer is still running; wait for it to end, or stop it on the node';
 
 export interface ObservedNode {
   readonly name: string;
@@ -89,6 +90,20 @@ const hasFailure = (nodes: readonly UpgradeNode[]): boolean =>
 const isInProgress = ({ step, failure }: UpgradeNode): boolean =>
   failure === undefined && (step === 'installing' || step === 'watching');
 
+/** Returns why an installer may still restart a node that already runs the target version, if one may. */
+function installerProblem(
+  { sinceMs }: UpgradeNode,
+  { report, reportsInstallations }: ObservedNode,
+): string | undefined {
+  if (!reportsInstallations) {
+    return undefined;
+  }
+  if (report === undefined || report.atMs < sinceMs) {
+    return 'the node has not reported whether its installer has ended';
+  }
+  return report.installation?.isRunning === true ? INSTALLER_RUNNING : undefined;
+}
+
 /** One reconcile pass over an upgrade. */
 class UpgradePass {
   readonly #upgrade: Upgrade;
@@ -157,7 +172,10 @@ class UpgradePass {
   #nextInstallations(nodes: readonly UpgradeNode[]): readonly UpgradeNode[] {
     const managerOf = ({ nodeId }: UpgradeNode): ObservedNode['manager'] =>
       this.#cluster.node(nodeId)?.manager;
-    const ready = nodes.filter(({ step }) => step === 'ready');
+    const pending = nodes.filter(({ step }) => step === 'ready');
+    // Retries go first: an installer that timed out may still run, and two restarting managers can cost the quorum.
+    const retries = pending.filter(({ attempt }) => attempt > 0);
+    const ready = retries.length > 0 ? retries : pending;
     const inProgress = nodes.filter(isInProgress);
     const workers = ready.filter((node) => managerOf(node) === undefined);
     if (inProgress.some((node) => managerOf(node) !== undefined)) {
@@ -166,11 +184,7 @@ class UpgradePass {
     if (workers.length > 0) {
       return workers.slice(0, Math.max(0, this.#upgrade.parallel - inProgress.length));
     }
-    // A retry goes first: an installer that timed out may still run, and two restarting managers can cost the quorum.
-    const manager =
-      ready.find(({ attempt }) => attempt > 0) ??
-      ready.find((node) => managerOf(node)?.isLeader === false) ??
-      ready[0];
+    const manager = ready.find((node) => managerOf(node)?.isLeader === false) ?? ready[0];
     return inProgress.length > 0 || manager === undefined ? [] : [manager];
   }
 
@@ -187,7 +201,10 @@ class UpgradePass {
   }
 
   #checkFetch(node: UpgradeNode, { isReady, report }: ObservedNode): UpgradeNode {
-    if (report?.holds.includes(node.package) === true) {
+    if (report?.installation?.isRunning === true) {
+      return this.#failAfterTimeout(node, INSTALLER_RUNNING);
+    }
+    if (report?.holds.includes(node.package) === true && report.atMs >= node.sinceMs) {
       return this.#enter(node, 'ready');
     }
     if (report?.problem?.digest === node.package && report.atMs >= node.sinceMs) {
@@ -204,6 +221,9 @@ class UpgradePass {
 
   #checkInstallation(node: UpgradeNode, observed: ObservedNode): UpgradeNode {
     const installation = this.#installationOf(node, observed);
+    if (installation === undefined && observed.report?.installation?.isRunning === true) {
+      return this.#failAfterTimeout(node, INSTALLER_RUNNING);
+    }
     const exitCode = installation?.exitCode;
     if (installation !== undefined && exitCode !== undefined && exitCode !== 0) {
       return {
@@ -216,9 +236,7 @@ class UpgradePass {
       return this.#enter(node, 'watching');
     }
     const output = installation?.words ?? '';
-    return this.#isWithinTimeout(node)
-      ? node
-      : { ...node, failure: output === '' ? problem : `${problem}; installer output: ${output}` };
+    return this.#failAfterTimeout(node, output === '' ? problem : `${problem}; installer output: ${output}`);
   }
 
   #installationOf(node: UpgradeNode, { report }: ObservedNode): UpgradeReport['installation'] {
@@ -249,10 +267,14 @@ class UpgradePass {
     }
     const problem = this.#healthProblem(node, observed);
     if (problem !== undefined) {
-      return this.#isWithinTimeout(node) ? node : { ...node, failure: problem };
+      return this.#failAfterTimeout(node, problem);
     }
     if (this.#nowMs - node.sinceMs < this.#upgrade.monitorMs) {
       return node;
+    }
+    const unfinished = installerProblem(node, observed);
+    if (unfinished !== undefined) {
+      return this.#failAfterTimeout(node, unfinished, this.#upgrade.monitorMs);
     }
     const { taskIds: _done, ...rest } = node;
     return this.#enter(rest, 'done');
@@ -263,8 +285,12 @@ class UpgradePass {
     return this.#upgrade.nodes.some((node) => this.#isWithinTimeout(node));
   }
 
-  #isWithinTimeout({ sinceMs }: UpgradeNode): boolean {
-    return this.#nowMs - sinceMs < this.#upgrade.timeoutMs;
+  #isWithinTimeout({ sinceMs }: UpgradeNode, extraMs = 0): boolean {
+    return this.#nowMs - sinceMs < this.#upgrade.timeoutMs + extraMs;
+  }
+
+  #failAfterTimeout(node: UpgradeNode, failure: string, extraMs = 0): UpgradeNode {
+    return this.#isWithinTimeout(node, extraMs) ? node : { ...node, failure };
   }
 
   #enter(node: UpgradeNode, step: UpgradeNode['step']): UpgradeNode {

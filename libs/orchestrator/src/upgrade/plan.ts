@@ -4,6 +4,7 @@ import {
   isSameVersion,
   type Node,
   type Upgrade,
+  type UpgradeNode,
   type UpgradePackage,
 } from '@skep/model';
 
@@ -120,3 +121,28 @@ export function initialNodes({ nodes }: UpgradePlan, nowMs: number): Upgrade['no
         ],
   );
 }
+
+/**
+ * Returns the nodes that have the target version, but on which the previous upgrade may have left an installer running.
+ * It could restart them or change their version, so the new upgrade monitors them first.
+ */
+export function carriedOverNodes(
+  previous: Upgrade | undefined,
+  nodes: readonly Node[],
+  packages: readonly UpgradePackage[],
+  nowMs: number,
+): Upgrade['nodes'] {
+  const unfinished = new Set(previous?.nodes.filter(mayRunInstaller).map(({ nodeId }) => nodeId));
+  return nodes
+    .filter(({ id }) => unfinished.has(id))
+    .flatMap((node): UpgradeNode[] => {
+      const found = packageFor(node, packages);
+      return typeof found !== 'string' && isSameVersion(found.version, versionOfNode(node))
+        ? [{ nodeId: node.id, package: found.digest, step: 'watching', sinceMs: nowMs, attempt: 0 }]
+        : [];
+    });
+}
+
+/** In `fetching` and `watching`, a node may be waiting for the installer of an even earlier upgrade. */
+const mayRunInstaller = ({ step, attempt }: UpgradeNode): boolean =>
+  step !== 'done' && (attempt > 0 || step === 'fetching' || step === 'watching');

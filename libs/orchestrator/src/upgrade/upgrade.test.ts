@@ -46,6 +46,8 @@ class FakeHosts extends TestStore {
   readonly faults = new Map<string, 'fetch' | 'silent' | 'install' | 'old' | 'hangs'>();
   /** Installations in start order, as `id#attempt`. */
   readonly installed: string[] = [];
+  /** The last installation of each host, which survives a failover. */
+  readonly installations = new Map<string, UpgradeReport['installation']>();
   packagesAt = '';
 
   add(id: string, manager?: 'leader' | 'follower', changes: Partial<Node> = {}): void {
@@ -120,8 +122,13 @@ class FakeHosts extends TestStore {
     const order = orderFor(this.upgrade, id);
     const fault = this.faults.get(id);
     const sendReport = (report: Partial<UpgradeReport>): void => {
-      this.reports.set(id, { holds: [DEB.digest], ...report, atMs: this.nowMs });
+      const last = this.installations.get(id);
+      const installation = last !== undefined && fault === 'hangs' ? { ...last, isRunning: true } : last;
+      this.reports.set(id, { holds: [DEB.digest], installation, ...report, atMs: this.nowMs });
     };
+    if (order.do === 'wait' && fault !== 'silent') {
+      sendReport({});
+    }
     if (order.do === 'fetch' && fault !== 'silent') {
       sendReport(fault === 'fetch' ? { holds: [], problem: { digest: DEB.digest, message: 'no room' } } : {});
     }
@@ -139,7 +146,8 @@ class FakeHosts extends TestStore {
         }
       }
       const exitCode = fault === 'install' ? 100 : fault === 'hangs' ? undefined : 0;
-      sendReport({ installation: { run, attempt, exitCode, words: fault === undefined ? '' : 'dpkg: no' } });
+      this.installations.set(id, { run, attempt, exitCode, words: fault === undefined ? '' : 'dpkg: no' });
+      sendReport({});
     }
   }
 
@@ -376,6 +384,69 @@ describe('an upgrade pauses at a node', () => {
     hosts.run((tx) => resumeUpgrade(tx, hosts));
     expect(hosts.finish().state).toBe('done');
   });
+});
+
+describe.each(['w2', 'm2'])('an installer on %s that outlives its timeout', (id) => {
+  const resume = () => hosts.run((tx) => resumeUpgrade(tx, hosts));
+  const rollBack = () => hosts.begin({ packages: [{ ...DEB, version: OLD }] });
+  const startOver = () => {
+    hosts.run((tx) => cancelUpgrade(tx, hosts));
+    hosts.begin();
+  };
+  let started: string[];
+
+  beforeEach(() => {
+    hosts.faults.set(id, 'hangs');
+    hosts.begin();
+    hosts.finish();
+    started = hosts.installed.splice(0);
+  });
+
+  test.each([
+    ['a resumed upgrade', NEW, resume],
+    ['a new upgrade', OLD, startOver],
+    ['a new upgrade that the node no longer needs', NEW, startOver],
+  ])('blocks %s until it has ended', (_what, version, act) => {
+    expect(started.at(-1)).toBe(`${id}#1`);
+    hosts.version(id, version);
+    act();
+    expect(hosts.finish().state).toBe('paused');
+    expect(hosts.failure).toMatch(`${id}: an earlier installer is still running`);
+    expect(hosts.installed).toEqual([]);
+    // The operator kills it, so it never reports an exit code.
+    hosts.faults.clear();
+    resume();
+    expect(hosts.finish().state).toBe('done');
+  });
+
+  test('blocks a rollback, which then includes the node', () => {
+    rollBack();
+    expect(hosts.finish().state).toBe('paused');
+    expect(hosts.installed).toEqual([]);
+    hosts.faults.clear();
+    hosts.version(id, NEW);
+    expect(resume().nodes.find(({ nodeId }) => nodeId === id)).toMatchObject({ step: 'waiting' });
+  });
+
+  test('blocks a new leader that has no report of it', () => {
+    hosts.version(id, NEW);
+    hosts.faults.set(id, 'silent');
+    hosts.elect('m3');
+    resume();
+    expect(hosts.finish().state).toBe('paused');
+    expect(hosts.failure).toBe(`${id}: the node has not reported whether its installer has ended`);
+    expect(hosts.installed).toEqual([]);
+  });
+});
+
+test('a worker that was promoted during a pause is retried before the other workers', () => {
+  hosts.faults.set('w1', 'hangs');
+  hosts.begin();
+  hosts.finish();
+  hosts.run((tx) => tx.patch('node', 'w1', { manager: tx.get('node', 'm2')!.manager }));
+  hosts.run((tx) => resumeUpgrade(tx, hosts));
+  hosts.tick();
+  expect(hosts.installed).toEqual(['w1#1', 'w1#2']);
 });
 
 describe('upgrade preconditions', () => {

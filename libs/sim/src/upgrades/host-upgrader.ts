@@ -76,13 +76,10 @@ export class HostUpgrader {
   #install({ run, attempt, package: { version } }: Extract<UpgradeOrder, { do: 'install' }>): void {
     const { world, host, random, checker } = this.#ports;
     const last = this.#installation;
-    if (
-      last !== undefined &&
-      (last.exitCode === undefined || (last.run === run && last.attempt === attempt))
-    ) {
+    if (last?.isRunning === true || (last?.run === run && last.attempt === attempt)) {
       return;
     }
-    this.#installation = { run, attempt, words: '' };
+    this.#installation = { run, attempt, isRunning: true, words: '' };
     world.trace.record(world.queue.nowMs, 'install', host.number);
     world.check(() => checker.onStarted(host.nodeId, host.role));
     this.#ports.onInstall();

@@ -6,6 +6,7 @@ import { UPGRADE_LABEL, type NodeDescription, type Upgrade, type UpgradePackage 
 import {
   beginUpgrade,
   latestUpgrade,
+  planClusterUpgrade,
   replaceUpgrade,
   resumeUpgrade,
 } from '@skep/orchestrator/control/upgrade';
@@ -27,6 +28,8 @@ const PACKAGE: UpgradePackage = {
   version: '2',
 };
 const OPERATOR_MS = 3_000;
+/** At every third pause, the operator starts a new upgrade instead of resuming. */
+const START_OVER_EVERY = 3;
 const REQUEST_TIMEOUT_MS = 20_000;
 const LEGACY_ELECTION_MS = 20_000;
 /** The share of installations during which the leadership moves. */
@@ -254,10 +257,14 @@ export class UpgradeExtension implements ControllersExtension {
   }
 
   #startOrResume(tx: WriteTx): void {
-    if (latestUpgrade(tx) !== undefined) {
-      resumeUpgrade(tx, this.#ids);
-    } else if (tx.list('node').every(({ status }) => status.state === 'ready')) {
+    const upgrade = latestUpgrade(tx);
+    const canBegin =
+      tx.list('node').every(({ status }) => status.state === 'ready') &&
+      planClusterUpgrade(tx, [PACKAGE]).blockers.length === 0;
+    if (canBegin && (upgrade?.decisions ?? 0) % START_OVER_EVERY === 0) {
       beginUpgrade(tx, { ...this.#settings, packages: [PACKAGE], skipMissing: true }, this.#ids);
+    } else if (upgrade !== undefined) {
+      resumeUpgrade(tx, this.#ids);
     }
   }
 
