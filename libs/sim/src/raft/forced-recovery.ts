@@ -1,6 +1,6 @@
 import { membershipAtEnd, soleSurvivorEntries } from '@skep/controlplane/parts';
 import { isSwarmError, type Prng } from '@skep/kernel';
-import type { Entry, HardState, Member, StoredState } from '@skep/raft';
+import type { Entry, HardState, Member, Membership, StoredState } from '@skep/raft';
 
 import type { SimApplication } from '../core/sim-application.ts';
 import type { SimMember } from './sim-member.ts';
@@ -10,19 +10,23 @@ type AnyMember = SimMember<SimApplication>;
 /**
  * Simulates disaster recovery. Crashes all members, then forces a new single-member group on one of them. The survivor
  * is a member according to the newest log, but its own log may be far behind.
+ *
+ * Returns undefined if a leader has removed itself before any other member learned that it was added. The Raft library
+ * allows that, but managers do not (`planMembershipRequest`).
  */
 export function recoverByForce(
   members: readonly AnyMember[],
   random: Prng,
   selfOf: (raftId: number) => Member,
-): { readonly survivor: AnyMember; readonly lost: readonly AnyMember[] } {
+): { readonly survivor: AnyMember; readonly lost: readonly AnyMember[] } | undefined {
   for (const member of members) {
     if (member.isUp) {
       member.crash();
     }
     member.disk.unflip();
   }
-  const managers = newestMembership(members);
+  const newest = newestLog(members);
+  const managers = new Set(newest?.membership.members.map(({ raftId }) => raftId));
   const candidates = random.shuffle(members.filter(({ raftId }) => managers.has(raftId)));
   // Often choose the member with the shortest log, which may not know the other members.
   const order = random.chance(0.5) ? candidates.sort((a, b) => lastIndexOf(a) - lastIndexOf(b)) : candidates;
@@ -37,6 +41,9 @@ export function recoverByForce(
       return { survivor, lost: members.filter((member) => member !== survivor) };
     }
   }
+  if (newest !== undefined && !newest.membership.voters.includes(newest.raftId)) {
+    return undefined;
+  }
   throw new Error('no member is part of its own group');
 }
 
@@ -45,14 +52,21 @@ function lastIndexOf({ disk }: AnyMember): number {
   return entries.at(-1)?.logIndex ?? snapshot?.logIndex ?? 0;
 }
 
-/** Returns the membership in the most up-to-date log, which contains every committed entry. */
-function newestMembership(members: readonly AnyMember[]): ReadonlySet<number> {
+/** Returns the owner and the membership of the most up-to-date log, which contains every committed entry. */
+function newestLog(
+  members: readonly AnyMember[],
+): { readonly raftId: number; readonly membership: Membership } | undefined {
   const newest = members
-    .map((member) => member.disk.load())
-    .map((stored) => ({ stored, last: stored.entries.at(-1) ?? stored.snapshot ?? { term: 0, logIndex: 0 } }))
+    .map(({ raftId, disk }) => ({ raftId, stored: disk.load() }))
+    .map(({ raftId, stored }) => ({
+      raftId,
+      stored,
+      last: stored.entries.at(-1) ?? stored.snapshot ?? { term: 0, logIndex: 0 },
+    }))
     .sort((a, b) => b.last.term - a.last.term || b.last.logIndex - a.last.logIndex)[0];
-  const latest = newest === undefined ? [] : membershipAtEnd(newest.stored).members;
-  return new Set(latest.map(({ raftId }) => raftId));
+  return newest === undefined
+    ? undefined
+    : { raftId: newest.raftId, membership: membershipAtEnd(newest.stored) };
 }
 
 /** Returns the entries that make `self` the only member, or undefined if it was removed from the group. */

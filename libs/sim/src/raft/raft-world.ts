@@ -174,7 +174,11 @@ export class RaftWorld {
     if (this.#random.chance(0.5)) {
       this.#isolateOneMember();
     }
-    const { survivor, lost } = recoverByForce([...this.#members.values()], this.#random, memberOf);
+    const recovery = recoverByForce([...this.#members.values()], this.#random, memberOf);
+    if (recovery === undefined) {
+      return;
+    }
+    const { survivor, lost } = recovery;
     this.#groups.startEpoch(survivor.raftId, this.#queue.nowMs);
     survivor.start();
     this.#network.partition(
