@@ -11,7 +11,7 @@ import { machineCpuSeconds } from './cpu-usage.ts';
 import { failUnexpectedSkips, formatSkips, skipReason, type Machine } from './expected-skips.ts';
 import { CPU_SECONDS_BUDGET, formatLeftOut, isLeftToFullTier } from './first-tier.ts';
 import { filesOf, type Job } from './job.ts';
-import { parseOptions, usage, type Options } from './options.ts';
+import { parseOptions, parseSeed, usage, type Options } from './options.ts';
 import { mergeOutcomes, type SkippedTest } from './outcome.ts';
 import { ROOT, changedSince, describeCommit, listFiles, readDependencies } from './repository.ts';
 import { daemonLogsOf, runJob, type JobResult } from './run-job.ts';
@@ -66,7 +66,8 @@ function planRun(options: Options, store: RunStore): RunPlan {
     return planContinuation(options, checkout);
   }
   const changed = commit === undefined ? undefined : changedSince(commit);
-  return planNewRun(mode, defined({ targets, changed, seed: randomInt(1_000_000, 2 ** 31) }), checkout);
+  const seed = unwrap(parseSeed(process.env['SKEP_SEED'])) ?? randomInt(1_000_000, 2 ** 31);
+  return planNewRun(mode, defined({ targets, changed, seed }), checkout);
 }
 
 async function removeLeftovers(): Promise<void> {
@@ -89,7 +90,7 @@ async function execute(
   const outputFolder = store.folderOf(run);
   const env =
     mode === 'soak'
-      ? { SKEP_SEED: String(run.seed), ...process.env, SKEP_SOAK: '1' }
+      ? { ...process.env, SKEP_SEED: String(run.seed), SKEP_SOAK: '1' }
       : { ...process.env, SKEP_SOAK: '0' };
   const context = {
     root: ROOT,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { unwrap } from '@skep/kernel';
 
-import { parseOptions } from './options.ts';
+import { parseOptions, parseSeed } from './options.ts';
 
 const parse = (line: string) => unwrap(parseOptions('test', line.split(' ')));
 
@@ -24,4 +24,16 @@ test.each([
   ['--retry', "Unknown option '--retry'"],
 ])('%s is an error', (line, message) => {
   expect(() => parse(line)).toThrow(message);
+});
+
+test('SKEP_SEED is an optional integer', () => {
+  expect([undefined, '0', '4711', '-7'].map((text) => unwrap(parseSeed(text)))).toEqual([
+    undefined,
+    0,
+    4711,
+    -7,
+  ]);
+  for (const text of ['', 'abc', '1.5']) {
+    expect(() => unwrap(parseSeed(text))).toThrow(`SKEP_SEED: "${text}" is not an integer`);
+  }
 });

@@ -82,6 +82,19 @@ export function parseOptions(mode: Mode, args: readonly string[]): Result<Option
   }
 }
 
+/** Parses `SKEP_SEED`. Property tests can print a negative seed. */
+export function parseSeed(text: string | undefined): Result<number | undefined> {
+  if (text === undefined) {
+    return ok(undefined);
+  }
+  return /^-?\d{1,15}$/.test(text)
+    ? ok(Number(text))
+    : fail(
+        'invalid_argument',
+        `SKEP_SEED: "${text}" is not an integer; use the seed that a run printed, or unset it`,
+      );
+}
+
 /** `parseArgs` has no optional values. The argument after `--changed` is its commit, unless it is an option or a step. */
 function withDefaultCommit(args: readonly string[]): string[] {
   return args.map((arg, index) => {
