@@ -19,7 +19,7 @@ export { MembershipController } from './membership/membership-controller.ts';
 export { NodeAdmin } from './membership/node-admin.ts';
 export { Replica, type ReplicationPort } from './state/replica.ts';
 export type { Channel } from './transport/channel.ts';
-export { CLOSE_REMOVED, admit } from './transport/raft/admission.ts';
+export { CLOSE_REMOVED, admit, epochToAdopt } from './transport/raft/admission.ts';
 export { RAFT_WIRE_VERSION } from './transport/raft/raft-wire.ts';
 export { InventoryController } from './volumes/inventory-controller.ts';
 export { TransferController } from './volumes/transfer-controller.ts';

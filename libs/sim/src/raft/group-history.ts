@@ -1,4 +1,4 @@
-import { CLOSE_REMOVED, RAFT_WIRE_VERSION, admit } from '@skep/controlplane/parts';
+import { CLOSE_REMOVED, RAFT_WIRE_VERSION, admit, epochToAdopt } from '@skep/controlplane/parts';
 import { present } from '@skep/kernel';
 import type { Member, Message } from '@skep/raft';
 
@@ -67,31 +67,32 @@ export class GroupHistory {
     this.#epochs.set(raftId, { group: this.#safeties.push(new RaftSafety()) - 1, epochMs: nowMs });
   }
 
+  /** Reports whether the receiver accepts a message. If so, it adopts a newer epoch of the sender. */
+  accepts({ from, to }: Route): boolean {
+    const isAdmitted = this.#admits({ from, to });
+    const epochMs = epochToAdopt(this.#announcedEpochMs(from), this.#epochOf(to).epochMs);
+    if (isAdmitted && epochMs !== undefined) {
+      this.#epochs.set(to, { ...this.#epochOf(to), epochMs });
+    }
+    return isAdmitted;
+  }
+
   /**
    * Reports whether the receiver admits the sender. A removed sender is notified and stops. Before the first recovery
    * all senders are admitted, so removed members can disrupt the group, which real connections would prevent.
    */
-  admits({ from, to }: Route): boolean {
+  #admits({ from, to }: Route): boolean {
     const receiver = this.#members.get(to);
-    if (receiver?.isUp !== true) {
-      return true;
-    }
-    if (this.#safeties.length === 1) {
-      // A new member learns the epoch from the first peer that connects.
-      this.#epochs.set(to, FIRST_EPOCH);
+    if (receiver?.isUp !== true || this.#safeties.length === 1) {
       return true;
     }
     const { members, removed } = receiver.running.membership;
-    const receiverEpoch = this.#epochOf(to);
     const nodeId = members.find(({ raftId }) => raftId === from)?.nodeId ?? '';
-    const epochMs = this.#plant === 'forgetNewEpoch' ? undefined : this.#epochOf(from).epochMs;
     const admission = admit(
-      { version: String(RAFT_WIRE_VERSION), nodeId, from, to, epochMs },
-      { raftId: to, isClosed: false, members, removed, epochMs: receiverEpoch.epochMs },
+      { version: String(RAFT_WIRE_VERSION), nodeId, from, to, epochMs: this.#announcedEpochMs(from) },
+      { raftId: to, isClosed: false, members, removed, epochMs: this.#epochOf(to).epochMs },
     );
-    if (admission.isAccepted) {
-      this.#epochs.set(to, { ...receiverEpoch, epochMs: admission.epochMs ?? receiverEpoch.epochMs });
-    } else if (admission.code === CLOSE_REMOVED && this.#plant !== 'ignoreRemoval') {
+    if (!admission.isAccepted && admission.code === CLOSE_REMOVED && this.#plant !== 'ignoreRemoval') {
       this.#evicted.add(from);
       const sender = this.#members.get(from);
       if (sender?.isUp === true) {
@@ -106,7 +107,7 @@ export class GroupHistory {
     for (const { raftId: from, node } of this.#members.values()) {
       for (const { raftId: to } of node?.membership.members ?? []) {
         if (!isCut(from, to)) {
-          this.admits({ from, to });
+          this.#admits({ from, to });
         }
       }
     }
@@ -125,6 +126,10 @@ export class GroupHistory {
         return !this.isInNewestEpoch(raftId) && peers.some(canNotify);
       })
       .map(({ raftId }) => raftId);
+  }
+
+  #announcedEpochMs(raftId: number): number | undefined {
+    return this.#plant === 'forgetNewEpoch' ? undefined : this.#epochOf(raftId).epochMs;
   }
 
   #epochOf(raftId: number): MemberEpoch {

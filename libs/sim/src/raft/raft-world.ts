@@ -78,7 +78,7 @@ export class RaftWorld {
       random: root.fork('network'),
       faults: this.scenario,
       memberOf: (raftId) => this.#members.get(raftId),
-      admits: (message) => this.#groups.admits(message),
+      admits: (message) => this.#groups.accepts(message),
     });
     const founders = Array.from({ length: this.scenario.voters }, (_, i) => memberOf(i + 1));
     this.#lastRaftId = founders.length;

@@ -59,7 +59,7 @@ class RaftThread {
   #isRemoved = false;
   /** Whether this manager started with an expired certificate. */
   readonly #wasExpired: boolean;
-  /** The cluster epoch. Undefined for a new member until a peer reports it. */
+  /** The cluster epoch. Undefined for a new member until its first Raft message arrives. */
   #epochMs: number | undefined;
   /** The last term in which this member was the leader. */
   #ledTerm = 0;

@@ -33,11 +33,7 @@ export interface LocalMember {
 
 export type Admission =
   | { readonly isAccepted: false; readonly code: number; readonly reason: string }
-  | {
-      readonly isAccepted: true;
-      /** Set if the peer has a newer cluster epoch, which this member must adopt. */
-      readonly epochMs?: number;
-    };
+  | { readonly isAccepted: true };
 
 const reject = (code: number, reason: string): Admission => ({ isAccepted: false, code, reason });
 
@@ -67,6 +63,13 @@ export function admit(peer: PeerHello, local: LocalMember): Admission {
   if (member !== undefined && member.nodeId !== peer.nodeId) {
     return reject(CLOSE_POLICY, 'the certificate does not belong to this member');
   }
-  const isNewerEpoch = epochMs !== undefined && (local.epochMs === undefined || epochMs > local.epochMs);
-  return isNewerEpoch ? { isAccepted: true, epochMs } : { isAccepted: true };
+  return { isAccepted: true };
+}
+
+/**
+ * Returns the epoch to adopt from the sender of a Raft message, if it is newer. A connection alone does not prove that
+ * two members share a group: a new member replays old memberships, and so connects to abandoned members.
+ */
+export function epochToAdopt(senderMs: number | undefined, localMs: number | undefined): number | undefined {
+  return localMs === undefined || (senderMs ?? 0) > localMs ? senderMs : undefined;
 }

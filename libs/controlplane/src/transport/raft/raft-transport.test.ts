@@ -24,6 +24,7 @@ interface TestPeer {
   readonly received: Message[];
   readonly unreachable: number[];
   readonly snapshotsSent: boolean[];
+  readonly state: { epochMs: number | undefined; isRemoved: boolean };
 }
 
 let peers: TestPeer[] = [];
@@ -41,12 +42,13 @@ interface PeerOptions {
   readonly port?: number;
   /** Treats each announced address as the source of its connection, because all test members share one host. */
   readonly hasOwnHosts?: boolean;
+  readonly epochMs?: number;
 }
 
 async function startPeer(
   authority: TestAuthority,
   raftId: number,
-  { reads = true, port: requestedPort = 0, hasOwnHosts = false }: PeerOptions = {},
+  { reads = true, port: requestedPort = 0, hasOwnHosts = false, epochMs }: PeerOptions = {},
 ): Promise<TestPeer> {
   const nodeId = `n${String(raftId)}`;
   const tls = await authority.issue(nodeId, 'manager');
@@ -54,6 +56,7 @@ async function startPeer(
   const received: Message[] = [];
   const unreachable: number[] = [];
   const snapshotsSent: boolean[] = [];
+  const state = { epochMs, isRemoved: false };
   const late: { transport?: RaftTransport } = {};
   const server = new ManagerServer({
     clusterId,
@@ -94,12 +97,16 @@ async function startPeer(
     onSnapshotSent: (_id, hasArrived) => {
       snapshotsSent.push(hasArrived);
     },
-    onRemoved: () => undefined,
-    epochMs: () => undefined,
-    onNewEpoch: () => undefined,
+    onRemoved: () => {
+      state.isRemoved = true;
+    },
+    epochMs: () => state.epochMs,
+    onNewEpoch: (newer) => {
+      state.epochMs = newer;
+    },
     loadSnapshot: () => new Uint8Array(SNAPSHOT_BYTES),
   });
-  const peer = { member, server, transport: late.transport, received, unreachable, snapshotsSent };
+  const peer = { member, server, transport: late.transport, received, unreachable, snapshotsSent, state };
   peers.push(peer);
   return peer;
 }
@@ -268,4 +275,65 @@ test.each([
   ['forward', 'bulk'],
 ] as const)('sends %s over the %s link', (type, linkClass) => {
   expect(linkClassOf({ type } as Message)).toBe(linkClass);
+});
+
+describe('cluster epochs', () => {
+  const RECOVERED_MS = 5_000;
+
+  /** A peer connects back to an unknown member that it has admitted. */
+  async function connectTo(from: TestPeer, ...others: TestPeer[]): Promise<void> {
+    from.transport.setMembers(
+      others.map(({ member }) => member),
+      [],
+    );
+    await until('the peers have admitted each other', () =>
+      others.every(
+        ({ member, transport }) =>
+          transport.isConnected(from.member.raftId) && from.transport.isConnected(member.raftId),
+      ),
+    );
+  }
+
+  async function sendHeartbeat(from: TestPeer, to: TestPeer): Promise<void> {
+    const route = { from: from.member.raftId, to: to.member.raftId };
+    await until('a heartbeat arrives', () => {
+      from.transport.send([{ ...heartbeat, ...route }]);
+      return to.received.some((message) => message.from === route.from);
+    });
+  }
+
+  test('an abandoned member stays in its epoch when a new member replays the old membership', async () => {
+    const authority = await TestAuthority.create();
+    const survivor = await startPeer(authority, 1, { epochMs: RECOVERED_MS });
+    const abandoned = await startPeer(authority, 2, { epochMs: 0 });
+    const newcomer = await startPeer(authority, 3, { epochMs: RECOVERED_MS });
+    await connectTo(newcomer, abandoned);
+    expect(abandoned.state).toEqual({ epochMs: 0, isRemoved: false });
+
+    abandoned.transport.setMembers([survivor.member], []);
+    await until('the survivor rejects the abandoned member', () => abandoned.state.isRemoved);
+  });
+
+  test('a new member of the abandoned group is rejected, although it reached the survivor first', async () => {
+    const authority = await TestAuthority.create();
+    const survivor = await startPeer(authority, 1, { epochMs: RECOVERED_MS });
+    const oldLeader = await startPeer(authority, 2, { epochMs: 0 });
+    const newcomer = await startPeer(authority, 3);
+    await connectTo(newcomer, survivor, oldLeader);
+    await sendHeartbeat(oldLeader, newcomer);
+    expect(newcomer.state.epochMs).toBe(0);
+    await until('the survivor rejects the new member', () => newcomer.state.isRemoved);
+  });
+
+  test('a new member passes its epoch on to a peer that it connected to earlier', async () => {
+    const authority = await TestAuthority.create();
+    const survivor = await startPeer(authority, 1, { epochMs: RECOVERED_MS });
+    const [first, second] = [await startPeer(authority, 2), await startPeer(authority, 3)];
+    await connectTo(first, survivor, second);
+    await sendHeartbeat(survivor, first);
+    await sendHeartbeat(first, second);
+    for (const { state } of [survivor, first, second]) {
+      expect(state).toEqual({ epochMs: RECOVERED_MS, isRemoved: false });
+    }
+  });
 });

@@ -7,7 +7,14 @@ import { CLOSE_POLICY } from '../channel.ts';
 import { startKeepalive } from '../keepalive.ts';
 import type { AcceptedSocket } from '../manager-server.ts';
 import type { TlsMaterial } from '../tls-options.ts';
-import { CLOSE_CLONED, CLOSE_REMOVED, REMOVED_REASON, admit, type Admission } from './admission.ts';
+import {
+  CLOSE_CLONED,
+  CLOSE_REMOVED,
+  REMOVED_REASON,
+  admit,
+  epochToAdopt,
+  type Admission,
+} from './admission.ts';
 import { firstAlive, conflictingSockets } from './clone-probe.ts';
 import { PeerLink } from './peer-link.ts';
 import {
@@ -32,13 +39,16 @@ export interface RaftTransportOptions {
   readonly onRemoved: () => void;
   /** Returns this member's cluster epoch. See `PeerHello`. */
   readonly epochMs: () => number | undefined;
-  /** Called when a peer reports a newer cluster epoch. */
+  /** Called before the delivery of a message from a peer with a newer cluster epoch. */
   readonly onNewEpoch: (epochMs: number) => void;
   readonly loadSnapshot: (meta: SnapshotMeta) => Uint8Array;
 }
 
 /** The maximum number of addresses learned from incoming connections. */
 const LEARNED_MAX = 64;
+
+const epochOf = (query: AcceptedSocket['query']): number | undefined =>
+  query['begun'] === undefined ? undefined : Number(query['begun']);
 
 interface Peer {
   readonly member: Member;
@@ -135,11 +145,13 @@ export class RaftTransport {
     this.reconnect();
   }
 
-  /** Reconnects to all peers, so that they learn this member's current certificate and address. */
-  reconnect(): void {
-    for (const peer of this.#peers.values()) {
-      peer.links.control.reconnect();
-      peer.links.bulk.reconnect();
+  /** Reconnects to the peers, so that they learn this member's current certificate, address and epoch. */
+  reconnect({ except }: { readonly except?: number } = {}): void {
+    for (const [raftId, peer] of this.#peers) {
+      if (raftId !== except) {
+        peer.links.control.reconnect();
+        peer.links.bulk.reconnect();
+      }
     }
   }
 
@@ -240,15 +252,14 @@ export class RaftTransport {
       socket.close(admission.code, admission.reason);
       return;
     }
-    if (admission.epochMs !== undefined) {
-      this.#options.onNewEpoch(admission.epochMs);
-    }
     this.#learn(query, peer?.nodeId ?? '');
     startKeepalive(socket);
     this.#track(Number(query['from']), accepted);
     const snapshots = new SnapshotReceiver();
     const from = Number(query['from']);
+    const epochMs = epochOf(query);
     socket.on('message', (data: Buffer) => {
+      this.#adoptEpoch(from, epochMs);
       try {
         const frame = decodeRaftFrame(data);
         const messages =
@@ -262,6 +273,15 @@ export class RaftTransport {
         socket.close(CLOSE_POLICY, errorMessage(error).slice(0, 100));
       }
     });
+  }
+
+  #adoptEpoch(from: number, senderMs: number | undefined): void {
+    const epochMs = epochToAdopt(senderMs, this.#options.epochMs());
+    if (epochMs !== undefined) {
+      this.#options.onNewEpoch(epochMs);
+      // The other peers admitted this member without that epoch. The sender is waiting for a response.
+      this.reconnect({ except: from });
+    }
   }
 
   #track(from: number, accepted: AcceptedSocket): void {
@@ -288,7 +308,7 @@ export class RaftTransport {
         nodeId,
         from: Number(query['from']),
         to: Number(query['to']),
-        epochMs: query['begun'] === undefined ? undefined : Number(query['begun']),
+        epochMs: epochOf(query),
       },
       {
         raftId: self().raftId,
