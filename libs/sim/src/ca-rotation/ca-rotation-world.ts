@@ -15,6 +15,7 @@ import type { CaPlant } from '../core/plants.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
+import type { SimHost } from '../swarm/sim-host.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
 import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
@@ -65,6 +66,8 @@ class CaExtension implements WorldExtension {
   readonly #random: Prng;
   readonly #plant: CaPlant | undefined;
   readonly #identities = new Map<string, Identity>();
+  /** The manager of each node's latest session. A deposed leader may still list a node that has left it. */
+  readonly #sessionManagers = new Map<string, string>();
   /** The cluster after the latest committed entry. */
   #cluster: Cluster | undefined;
   #logIndex = 0;
@@ -110,6 +113,10 @@ class CaExtension implements WorldExtension {
     );
   }
 
+  onSession(agent: SimHost, manager: SimHost): void {
+    this.#sessionManagers.set(agent.nodeId, manager.nodeId);
+  }
+
   duties(manager: ManagerParts): Duties {
     const ports: CaRotationPorts = {
       ...manager.ports,
@@ -122,12 +129,14 @@ class CaExtension implements WorldExtension {
   }
 
   /** One request over a node's session. A node handles requests in order, but the response may be late or lost. */
-  async #applyTrust({ process, dispatcher }: ManagerParts, nodeId: string, roots: string[]): Promise<void> {
+  async #applyTrust(manager: ManagerParts, nodeId: string, roots: string[]): Promise<void> {
     const { world } = this;
     const random = this.#random;
     const hasFault = (share: number): boolean => world.isSafetyPhase && random.chance(share);
     const isConnected =
-      dispatcher.connectedNodeIds().includes(nodeId) && world.hostOf(nodeId).agent.isConnected;
+      this.#sessionManagers.get(nodeId) === manager.nodeId &&
+      manager.dispatcher.connectedNodeIds().includes(nodeId) &&
+      world.hostOf(nodeId).agent.isConnected;
     const [issuer = ''] = roots;
     // A renewal returns a certificate from the root that signs now.
     const canRenew =
@@ -139,7 +148,7 @@ class CaExtension implements WorldExtension {
       world.check(() => this.#checkHandshakes());
     }
     await new Promise<void>((resolve) => {
-      process.post(1 + random.nextInt(hasFault(0.1) ? 3000 : 100), resolve);
+      manager.process.post(1 + random.nextInt(hasFault(0.1) ? 3000 : 100), resolve);
     });
     if (!isApplied || hasFault(0.1)) {
       this.figures.trustFailures += 1;

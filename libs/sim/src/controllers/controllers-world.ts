@@ -69,7 +69,7 @@ function combine(scenario: SwarmScenario, extensions: readonly ControllersExtens
         follower: all.flatMap(({ follower }) => follower ?? []),
       };
     },
-    onDial: (...args) => extensions.forEach((each) => each.onDial?.(...args)),
+    onSession: (...args) => extensions.forEach((each) => each.onSession?.(...args)),
     onContainer: (...args) => extensions.forEach((each) => each.onContainer?.(...args)),
     onApplied: (...args) => extensions.forEach((each) => each.onApplied?.(...args)),
     problem: () => first((each) => each.problem()),

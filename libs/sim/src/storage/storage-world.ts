@@ -164,8 +164,8 @@ export class StorageWorld implements WorldExtension {
     return this.#workload.next(this.#backups.copies);
   }
 
-  onDial(agent: SimHost, manager: SimHost, socket: RpcSocket): void {
-    this.#sessions.onDial(agent, manager, socket);
+  onSession(agent: SimHost, manager: SimHost, socket: RpcSocket): void {
+    this.#sessions.onSession(agent, manager, socket);
   }
 
   onContainer(host: number, container: SimContainer): void {

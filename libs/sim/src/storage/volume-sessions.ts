@@ -1,5 +1,5 @@
 import { SwarmError, type Prng } from '@skep/kernel';
-import { ManagerMessage, decodeFrame, encodeFrame, type VolumeReport, type RpcSocket } from '@skep/wire';
+import { encodeFrame, type VolumeReport, type RpcSocket } from '@skep/wire';
 
 import type { ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
@@ -42,16 +42,10 @@ export class VolumeSessions {
     this.#ports = ports;
   }
 
-  onDial({ nodeId, agent }: SimHost, manager: SimHost, socket: RpcSocket): void {
+  onSession({ nodeId, agent }: SimHost, manager: SimHost, socket: RpcSocket): void {
     const session = { socket, manager, life: agent.process.life, isReportDue: false };
-    let isWelcomed = false;
-    socket.on('message', (frame: Uint8Array) => {
-      if (!isWelcomed && decodeFrame(ManagerMessage, frame).t === 'welcome') {
-        isWelcomed = true;
-        this.#sessions.set(nodeId, session);
-        this.report(nodeId);
-      }
-    });
+    this.#sessions.set(nodeId, session);
+    this.report(nodeId);
     socket.on('close', () => {
       if (this.#sessions.get(nodeId) === session) {
         this.#sessions.delete(nodeId);

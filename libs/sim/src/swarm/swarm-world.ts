@@ -2,6 +2,7 @@ import type { DialManager } from '@skep/agent/worker';
 import { Prng, assert, newObjectId } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 import type { Message } from '@skep/raft';
+import { ManagerMessage, decodeFrame } from '@skep/wire';
 
 import { RaftSafety } from '../checkers/raft-safety.ts';
 import { EventQueue } from '../core/event-queue.ts';
@@ -279,7 +280,13 @@ export class SwarmWorld implements WorldContext {
         toAgent: (frame) => plantedForAgent(this.#swarmPlant, frame, chance),
         toManager: (frame, reply) => plantedForManager(this.#swarmPlant, frame, { chance, reply }),
       });
-      this.#extension?.onDial?.(host, target, socket);
+      let isWelcomed = false;
+      socket.on('message', (frame: Uint8Array) => {
+        if (!isWelcomed && decodeFrame(ManagerMessage, frame).t === 'welcome') {
+          isWelcomed = true;
+          this.#extension?.onSession?.(host, target, socket);
+        }
+      });
       return socket;
     };
   }

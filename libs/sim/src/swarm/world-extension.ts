@@ -20,7 +20,8 @@ export interface WorldExtension extends ManagerExtension {
   start?(): void;
   /** Replaces the workload of the swarm world. */
   nextCommand?(): Command;
-  onDial?(agent: SimHost, manager: SimHost, socket: RpcSocket): void;
+  /** Called when an agent receives the welcome. It has closed its previous session by then. */
+  onSession?(agent: SimHost, manager: SimHost, socket: RpcSocket): void;
   /** Called when a container is created, starts or exits. */
   onContainer?(host: number, container: SimContainer): void;
   /** Called by every manager for every entry, so also for entries that are replayed after a crash. */
