@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { AlertThresholds } from './alert-thresholds.ts';
 import { CaRotation, SigningCa } from './cluster-ca.ts';
 import { DockerListener } from './docker-listener.ts';
+import { FailoverOverrides } from './failover.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
@@ -56,6 +57,8 @@ export const Cluster = z.strictObject({
    * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means true.
    */
   volumeFailover: z.boolean().optional(),
+  /** See `failoverSettingsOf`. */
+  failover: FailoverOverrides.optional(),
   /**
    * Whether a git server or image registry on a host's loopback needs `host.network`. True in new clusters. Absent in
    * clusters created by 0.1.0 and 0.2.0, where it means false.

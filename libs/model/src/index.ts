@@ -272,6 +272,9 @@ export {
   compareTaskStates,
   hasExited,
   isServingTask,
+  isLostTask,
+  isStatusStale,
+  NODE_DOWN_REASON,
   isTerminalState,
 } from './task-state.ts';
 export {
@@ -357,6 +360,8 @@ export { AlertThresholds } from './alert-thresholds.ts';
 export { STACK_LABEL } from './stack-label.ts';
 export { MASKED_PATHS, READONLY_PATHS } from './protected-paths.ts';
 export { BUILD_TIMEOUT_MS, BuildOptions, BuildRecord, BuildTimeoutMs, type BuiltImage } from './build.ts';
+export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel } from './at-most-once.ts';
+export { FailoverOverrides, FailoverSettings, failoverSettingsOf } from './failover.ts';
 export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './peer-discovery.ts';
 export {
   VARIABLE_TARGET_PREFIX,

@@ -12,6 +12,7 @@ export type NodeRole = z.infer<typeof NodeRole>;
 export const NodeAvailability = z.enum(['active', 'pause', 'drain']);
 export type NodeAvailability = z.infer<typeof NodeAvailability>;
 
+/** A `disconnected` node has no session with the leader, but other nodes reach it. It keeps its tasks and their traffic. */
 export const NodeState = z.enum(['unknown', 'down', 'ready', 'disconnected']);
 export type NodeState = z.infer<typeof NodeState>;
 
@@ -63,6 +64,10 @@ export const NodeStatus = z.strictObject({
   conditions: z.array(NodeCondition).optional(),
   /** The node probes the data path, and its conditions include the result. */
   isDataPathProbed: z.boolean().optional(),
+  /** The node is down together with most others, so its tasks are not replaced yet. */
+  isHeld: z.boolean().optional(),
+  /** The node is down, and a user has confirmed that nothing runs on it. */
+  isPoweredOff: z.boolean().optional(),
 });
 export type NodeStatus = z.infer<typeof NodeStatus>;
 

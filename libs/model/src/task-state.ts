@@ -49,3 +49,19 @@ export function isServingTask(task: {
 }): boolean {
   return task.status.state === 'running' && compareTaskStates(task.desiredState, 'running') <= 0;
 }
+
+/** Whether a task was given up with its node, but keeps running there and can be adopted; see `Task.lostAtMs`. */
+export function isLostTask(task: {
+  readonly lostAtMs?: number | undefined;
+  readonly desiredState: TaskState;
+}): boolean {
+  return task.lostAtMs !== undefined && task.desiredState === 'shutdown';
+}
+
+/** The leader adds this reason to the status of a task whose node is down. The node's next report replaces the status. */
+export const NODE_DOWN_REASON = 'node.down';
+
+/** Whether a task's status predates the loss of its node. */
+export function isStatusStale(status: { readonly reason?: { readonly code: string } | undefined }): boolean {
+  return status.reason?.code === NODE_DOWN_REASON;
+}

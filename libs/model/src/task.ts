@@ -91,6 +91,11 @@ export const Task = z.strictObject({
   generation: z.int().positive().optional(),
   /** The task was shut down because its stack was stopped, so its slot is refilled whatever the restart policy is. */
   isInterrupted: z.boolean().optional(),
+  /**
+   * When the task was given up because its node was down. While this is set, the desired state `shutdown` is provisional:
+   * the node keeps the container, and the task can be adopted again.
+   */
+  lostAtMs: z.int().optional(),
   /** The ID of the task that a rebalance replaces with this one. */
   replaces: z.string().optional(),
   /** Set for a task of `swarm run`. */

@@ -57,6 +57,10 @@ export const VERSION_GATES = {
   anonymousVolumeStatus: { session: 9 },
   /** The host request `imageTags`. */
   imageTags: { session: 9 },
+  /** `WireEndpoint.isLost`, and a report of each task whose status the leader has wrong. */
+  lostTasks: { session: 10 },
+  /** The messages `pingPeers` and `peersAlive`. */
+  peerPings: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -101,6 +105,8 @@ export const VERSION_GATES = {
   /** `StackGit.build`. */
   gitBuilds: { manager: 7 },
   templateRepositories: { manager: 7 },
+  /** `Cluster.failover`, `Task.lostAtMs`, held and powered-off nodes, and tasks that run at most once. */
+  failover: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

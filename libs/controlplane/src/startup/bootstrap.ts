@@ -161,6 +161,7 @@ function createFirstObjects(
       dataPathPort: settings.dataPathPort ?? DEFAULT_DATA_PATH_PORT,
       deployerRights: [],
       volumeFailover: false,
+      failover: { networkVolumes: false },
       restrictLoopback: true,
       publishIpv6: true,
       maskSensitiveValues: true,
