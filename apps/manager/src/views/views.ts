@@ -17,17 +17,18 @@ import {
 } from '@skep/contract';
 import { certificateExpiryMs } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
-import type {
-  ApiToken,
-  Cluster,
-  ClusterCa,
-  Config,
-  HistoryEntry,
-  HostPermission,
-  Secret,
-  Service,
-  Stack,
-  User,
+import {
+  failoverSettingsOf,
+  type ApiToken,
+  type Cluster,
+  type ClusterCa,
+  type Config,
+  type HistoryEntry,
+  type HostPermission,
+  type Secret,
+  type Service,
+  type Stack,
+  type User,
 } from '@skep/model';
 import { ownerNameOf } from '@skep/orchestrator/control/access';
 import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
@@ -54,6 +55,7 @@ export function toClusterView(cluster: Cluster): ClusterView {
     templateRepositories: _templateRepositories,
     changedFrom: _changedFrom,
     deployerRights: deployerPermissions,
+    failover: failoverOverrides,
     ...rest
   } = cluster;
   const caRotation = toCaRotationView(cluster);
@@ -61,6 +63,8 @@ export function toClusterView(cluster: Cluster): ClusterView {
     ...rest,
     ...(deployerPermissions === undefined ? {} : { deployerPermissions }),
     ...(caRotation === undefined ? {} : { caRotation }),
+    ...defined({ failoverOverrides }),
+    failover: failoverSettingsOf(cluster),
     ca: toRootCaView(ca),
   };
 }

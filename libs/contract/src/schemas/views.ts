@@ -9,6 +9,7 @@ import {
   ClusterSpec,
   Config,
   EventRecord,
+  FailoverSettings,
   Network,
   Node,
   NodeRole,
@@ -63,6 +64,10 @@ export const ClusterView = z.strictObject({
   dataPathPort: clusterShape.dataPathPort,
   deployerPermissions: renamedFrom('deployerRights', clusterShape.deployerRights),
   volumeFailover: clusterShape.volumeFailover,
+  /** The effective values. Absent before 0.4.0. */
+  failover: FailoverSettings.optional(),
+  /** The values of `failover` that were set explicitly. */
+  failoverOverrides: clusterShape.failover,
   restrictLoopback: clusterShape.restrictLoopback,
   publishIpv6: clusterShape.publishIpv6,
   maskSensitiveValues: clusterShape.maskSensitiveValues,

@@ -18,3 +18,17 @@ test('rejects a change of deployer permissions while a manager is too old', () =
   store.run((tx) => tx.patch('node', 'm1', { manager: { ...manager, level: 4 } }));
   expect(errorOf(['host.paths'])).toBe('not refused');
 });
+
+test('merges failover settings, which need current managers', () => {
+  const store = new TestStore();
+  const { spec } = requireCluster(store.view);
+  const update = (failover?: object): unknown =>
+    store.run((tx) => updateCluster(tx, { spec, failover })).failover;
+  update({ holdTimeoutMs: 0 });
+  update({ networkVolumes: false, holdTimeoutMs: undefined });
+  store.addNode('m1', { role: 'manager' });
+  const manager = { raftId: 1, addr: '10.1.0.1:2377', reachability: 'reachable', isLeader: false } as const;
+  store.run((tx) => tx.patch('node', 'm1', { manager: { ...manager, level: 7 } }));
+  expect(() => update({ holdTimeoutMs: 1 })).toThrow('upgrade host-m1');
+  expect(update()).toEqual({ holdTimeoutMs: 0, networkVolumes: false });
+});

@@ -65,6 +65,7 @@ export interface UpdateClusterInput extends LogFields {
   readonly spec: ClusterSpec;
   readonly deployerRights?: readonly HostPermission[] | undefined;
   readonly volumeFailover?: boolean | undefined;
+  readonly failover?: Cluster['failover'];
   readonly maskSensitiveValues?: boolean | undefined;
   readonly restrictLoopback?: boolean | undefined;
   readonly publishIpv6?: boolean | undefined;
@@ -106,6 +107,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     ...encryptionSettings(tx, input),
     ...logSettings(tx, input),
     ...alertSettings(tx, input),
+    ...failoverSettings(tx, input),
     ...(input.caForceRotate === undefined ? {} : { caForceRotate: input.caForceRotate }),
     ...(volumeFailover === undefined ? {} : { volumeFailover }),
     ...(maskSensitiveValues === undefined ? {} : { maskSensitiveValues }),
@@ -159,6 +161,15 @@ function alertSettings(
     assertManagersSupport(tx, 'alertThresholds', 'alert thresholds');
   }
   return defined({ alertThresholds });
+}
+
+function failoverSettings(tx: ReadTx, { failover = {} }: UpdateClusterInput): Pick<Cluster, 'failover'> {
+  const changes = defined(failover);
+  if (Object.keys(changes).length === 0) {
+    return {};
+  }
+  assertManagersSupport(tx, 'failover', 'failover settings');
+  return { failover: { ...requireCluster(tx).failover, ...changes } };
 }
 
 function logSettings(tx: ReadTx, { logDriver, logRetention }: LogFields): LogFields {

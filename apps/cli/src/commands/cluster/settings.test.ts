@@ -17,6 +17,22 @@ test('patches only the given settings, in the units of the API', () => {
   });
 });
 
+test('patches the failover settings, including 0 and false', () => {
+  const flags = {
+    disconnectTimeout: '1m',
+    adoptionWindow: '2s',
+    failoverHold: '0',
+    networkVolumeFailover: 'false',
+  };
+  const failover = {
+    disconnectTimeoutMs: 60_000,
+    adoptionWindowMs: 2000,
+    holdTimeoutMs: 0,
+    networkVolumes: false,
+  };
+  expect(settingsPatch(flags)).toEqual({ ok: true, value: { failover } });
+});
+
 test('rejects an update without settings', () => {
   expect(settingsPatch({})).toMatchObject({ ok: false, error: { code: 'invalid_argument' } });
 });

@@ -29,19 +29,24 @@ interface SettingsOptions {
   readonly restrictLoopback?: string;
   readonly taskHistoryLimit?: string;
   readonly volumeFailover?: string;
+  readonly disconnectTimeout?: string;
+  readonly adoptionWindow?: string;
+  readonly failoverHold?: string;
+  readonly networkVolumeFailover?: string;
 }
 
 const NS_PER_MS = 1_000_000;
 
 /** Registers `swarm update`. */
 export function registerSettings(program: Command): void {
-  addEncryptionOptions(addAlertOptions(program.command('update')))
+  addEncryptionOptions(addAlertOptions(addFailoverOptions(program.command('update'))))
     .description('update the cluster settings')
     .examples(
       'swarm update --dispatcher-heartbeat 5s',
       'swarm update --autolock true',
       'swarm update --alert-memory 85 --alert-duration 5m',
       'swarm update --volume-failover false',
+      'swarm update --disconnect-timeout 30m --failover-hold 10m',
       'swarm update --encrypt-networks true',
       'swarm update --log-opt max-size=50m --log-opt max-file=3',
       'swarm update --log-retention 30d --log-retention-size 5g',
@@ -55,7 +60,7 @@ export function registerSettings(program: Command): void {
     )
     .option(
       '--dispatcher-heartbeat <duration>',
-      'node heartbeat interval; tasks are rescheduled after 3 missed heartbeats (initially 1s)',
+      'node heartbeat interval; failover starts after 3 missed heartbeats (initially 1s)',
     )
     .option(
       '--log-driver <name>',
@@ -87,10 +92,6 @@ export function registerSettings(program: Command): void {
       'require the host.network permission for Git servers and registries on a loopback address',
     )
     .option('--task-history-limit <number>', 'number of tasks to retain per slot (initially 5)')
-    .option(
-      '--volume-failover <true|false>',
-      "when a volume's node is unavailable, start its tasks on another node without the data (true), or wait (false)",
-    )
     .handle<SettingsOptions>(async ({ connection, options }) => {
       const { client } = connection;
       const current = options.logDriver === undefined ? undefined : await client.call('getCluster', {});
@@ -109,6 +110,30 @@ export function registerSettings(program: Command): void {
         await printUnlockKey(connection);
       }
     });
+}
+
+function addFailoverOptions(command: Command): Command {
+  return command
+    .option(
+      '--adoption-window <duration>',
+      'how long a node can be down and still get its replaced tasks back (initially 10m)',
+    )
+    .option(
+      '--disconnect-timeout <duration>',
+      'how long a node keeps its tasks while only other nodes can reach it; 0 fails over at once (initially 10m)',
+    )
+    .option(
+      '--failover-hold <duration>',
+      'how long failover waits when most nodes are down together; 0 turns it off (initially 5m)',
+    )
+    .option(
+      '--network-volume-failover <true|false>',
+      'replace the single writer of a network or plugin volume while it may still run (true), or wait (false)',
+    )
+    .option(
+      '--volume-failover <true|false>',
+      "when a volume's node is unavailable, start its tasks on another node without the data (true), or wait (false)",
+    );
 }
 
 function addEncryptionOptions(command: Command): Command {
@@ -170,6 +195,12 @@ export function settingsPatch(
     dispatcher:
       dispatcherHeartbeat === undefined ? undefined : { heartbeatPeriodNs: nanoseconds(dispatcherHeartbeat) },
     encryptNetworks: parseBoolean(options.encryptNetworks),
+    failover: compact({
+      disconnectTimeoutMs: parseMilliseconds('--disconnect-timeout', options.disconnectTimeout),
+      adoptionWindowMs: parseMilliseconds('--adoption-window', options.adoptionWindow),
+      holdTimeoutMs: parseMilliseconds('--failover-hold', options.failoverHold),
+      networkVolumes: parseBoolean(options.networkVolumeFailover),
+    }),
     networkKeyIntervalMs: parseMilliseconds('--network-key-interval', options.networkKeyInterval),
     logDriver: logDriverPatch(options, currentDriver),
     logRetention: compact({

@@ -10,6 +10,7 @@ import {
   DEFAULT_ALERT_THRESHOLDS,
   DEFAULT_LOG_DRIVER,
   DEFAULT_NETWORK_KEY_INTERVAL_MS,
+  failoverSettingsOf,
   logSettingsOf,
 } from '@skep/model';
 import { requireCluster, rotateNetworkKeys, updateCluster } from '@skep/orchestrator/control/cluster';
@@ -41,6 +42,8 @@ const LogFields = Cluster.pick({ logDriver: true, logRetention: true });
 
 const AlertFields = Cluster.pick({ alertThresholds: true });
 
+const FailoverFields = Cluster.pick({ failover: true });
+
 function settingsOf(cluster: ClusterView): unknown {
   const { spec, deployerPermissions, volumeFailover, restrictLoopback, maskSensitiveValues } = cluster;
   // An empty object makes the audit entry name each field that is set for the first time.
@@ -50,6 +53,7 @@ function settingsOf(cluster: ClusterView): unknown {
     ...spec,
     deployerPermissions,
     volumeFailover,
+    failover: cluster.failover,
     restrictLoopback,
     publishIpv6: cluster.publishIpv6,
     maskSensitiveValues,
@@ -87,6 +91,15 @@ function patchedAlertFields(
   return patch === undefined ? {} : validateValue(AlertFields, { alertThresholds });
 }
 
+/** Returns the failover settings that a patch names. `null` restores the default of a new cluster, for one or for all. */
+function patchedFailoverFields({ failover: patch }: Record<string, unknown>): Pick<Cluster, 'failover'> {
+  const initial: Record<string, unknown> = failoverSettingsOf({ failover: { networkVolumes: false } });
+  const failover = isRecord(patch)
+    ? Object.fromEntries(Object.entries(patch).map(([key, value]) => [key, value ?? initial[key]]))
+    : patch;
+  return validateValue(FailoverFields, { failover: failover === null ? initial : failover });
+}
+
 @Controller()
 export class ClusterController {
   constructor(
@@ -110,7 +123,10 @@ export class ClusterController {
     const { deployerPermissions: deployerRights, ...extra } = validateValue(ExtraSettings, body);
     const patch = Object.fromEntries(
       Object.entries(body).filter(
-        ([key]) => ![ExtraSettings, LogFields, AlertFields].some(({ shape }) => Object.hasOwn(shape, key)),
+        ([key]) =>
+          ![ExtraSettings, LogFields, AlertFields, FailoverFields].some(({ shape }) =>
+            Object.hasOwn(shape, key),
+          ),
       ),
     );
     const before = settingsOf(this.get());
@@ -129,6 +145,7 @@ export class ClusterController {
           deployerRights,
           ...extra,
           ...logs,
+          ...patchedFailoverFields(body),
           ...patchedAlertFields(requireCluster(tx), body),
           version: query.version,
         });
