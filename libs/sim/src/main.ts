@@ -2,30 +2,13 @@ import { appendFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
-import {
-  CONTROLLERS_PLANTS,
-  isControllersPlant,
-  isOneOffPlant,
-  ONE_OFF_PLANTS,
-  isRaftPlant,
-  isRebalancePlant,
-  isCaPlant,
-  CA_PLANTS,
-  REBALANCE_PLANTS,
-  isStoragePlant,
-  isSwarmPlant,
-  RAFT_PLANTS,
-  isSchedulesPlant,
-  isStacksPlant,
-  SCHEDULES_PLANTS,
-  STACKS_PLANTS,
-  STORAGE_PLANTS,
-  SWARM_PLANTS,
-} from './core/plants.ts';
+import { ALL_PLANTS, PLANTS, isRaftPlant, type Plant } from './core/plants.ts';
 import { EXIT_CODES, WORLDS, runWorld, scenarioOf, type World, type WorldRun } from './run-world.ts';
 import { Totals } from './totals.ts';
 
 const REGRESSIONS = fileURLToPath(new URL('../regressions.txt', import.meta.url));
+
+const PLANT_LINES = WORLDS.map((world) => `                ${PLANTS[world].join(', ')}`);
 
 const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [--from N]] [--keep] [--verbose]
 
@@ -44,15 +27,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
   --keep-going  continue after a failure
   --keep        also add each failed seed to libs/sim/regressions.txt
   --plant NAME  inject a known bug, which a checker must detect:
-                ${RAFT_PLANTS.join(', ')},
-                ${SWARM_PLANTS.join(', ')},
-                ${STORAGE_PLANTS.join(', ')},
-                ${CONTROLLERS_PLANTS.join(', ')},
-                ${SCHEDULES_PLANTS.join(', ')},
-                ${STACKS_PLANTS.join(', ')},
-                ${REBALANCE_PLANTS.join(', ')},
-                ${CA_PLANTS.join(', ')},
-                ${ONE_OFF_PLANTS.join(', ')}
+${PLANT_LINES.join(',\n')}
   --verbose     print a line for each run`;
 
 const OPTIONS = {
@@ -72,7 +47,7 @@ interface Plan {
   readonly worlds: readonly World[];
   readonly first: number;
   readonly count: number;
-  readonly plant: string | undefined;
+  readonly plant: Plant | undefined;
   readonly keepsGoing: boolean;
   readonly keepsSeeds: boolean;
   readonly isVerbose: boolean;
@@ -94,7 +69,7 @@ function planOf(
     worlds,
     first,
     count,
-    plant,
+    plant: ALL_PLANTS.find((each) => each === plant),
     keepsGoing: keep || values['keep-going'],
     keepsSeeds: keep,
     isVerbose: verbose || seed !== undefined,
@@ -109,18 +84,9 @@ function worldsOf(world: string | undefined, plant: string | undefined): readonl
     return named.length === 0 ? undefined : named;
   }
   // Raft bugs can also be planted in the swarm world.
-  const hasPlant = {
-    raft: isRaftPlant(plant),
-    swarm: isRaftPlant(plant) || isSwarmPlant(plant),
-    storage: isStoragePlant(plant),
-    controllers: isControllersPlant(plant),
-    schedules: isSchedulesPlant(plant),
-    stacks: isStacksPlant(plant),
-    oneoff: isOneOffPlant(plant),
-    rebalance: isRebalancePlant(plant),
-    ca: isCaPlant(plant),
-  };
-  const found = named.find((each) => hasPlant[each]);
+  const found = named.find(
+    (each) => PLANTS[each].some((known) => known === plant) || (each === 'swarm' && isRaftPlant(plant)),
+  );
   return found === undefined ? undefined : [found];
 }
 

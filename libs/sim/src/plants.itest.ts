@@ -1,37 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
-import {
-  CA_PLANTS,
-  CONTROLLERS_PLANTS,
-  ONE_OFF_PLANTS,
-  RAFT_PLANTS,
-  REBALANCE_PLANTS,
-  SCHEDULES_PLANTS,
-  STACKS_PLANTS,
-  STORAGE_PLANTS,
-  SWARM_PLANTS,
-  type CaPlant,
-  type ControllersPlant,
-  type OneOffPlant,
-  type RaftPlant,
-  type RebalancePlant,
-  type SchedulesPlant,
-  type StacksPlant,
-  type StoragePlant,
-  type SwarmPlant,
-} from './core/plants.ts';
+import { ALL_PLANTS, type Plant } from './core/plants.ts';
 import { runWorld, type World } from './run-world.ts';
-
-type Plant =
-  | RaftPlant
-  | SwarmPlant
-  | StoragePlant
-  | ControllersPlant
-  | SchedulesPlant
-  | RebalancePlant
-  | CaPlant
-  | StacksPlant
-  | OneOffPlant;
 
 /** Number of seeds to try if the recorded one no longer detects the bug. Any code change alters what a seed does. */
 const SEEDS_MAX: Readonly<Record<World, number>> = {
@@ -127,17 +97,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
 };
 
 describe('detects the planted bug', () => {
-  test.each([
-    ...RAFT_PLANTS,
-    ...SWARM_PLANTS,
-    ...STORAGE_PLANTS,
-    ...CONTROLLERS_PLANTS,
-    ...SCHEDULES_PLANTS,
-    ...STACKS_PLANTS,
-    ...ONE_OFF_PLANTS,
-    ...REBALANCE_PLANTS,
-    ...CA_PLANTS,
-  ])(
+  test.each(ALL_PLANTS)(
     '%s',
     async (plant) => {
       const [world, seed, property] = DETECTIONS[plant];

@@ -1,42 +1,63 @@
 import { Prng, errorMessage } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 
-import { drawCaScenario, runCaWorld } from './ca-rotation/ca-rotation-world.ts';
-import { drawControllersScenario, runControllersWorld } from './controllers/controllers-world.ts';
-import {
-  isCaPlant,
-  isControllersPlant,
-  isOneOffPlant,
-  isRaftPlant,
-  isRebalancePlant,
-  isSchedulesPlant,
-  isStacksPlant,
-  isStoragePlant,
-  isSwarmPlant,
-} from './core/plants.ts';
-import { drawOneOffScenario, runOneOffWorld } from './one-off/one-off-world.ts';
+import { CA_EXTENSIONS, drawCaScenario } from './ca-rotation/ca-rotation-world.ts';
+import { CONTROLLER_EXTENSIONS, drawControllersScenario } from './controllers/controllers-world.ts';
+import { isRaftPlant, type PLANTS, type Plant } from './core/plants.ts';
+import { ONE_OFF_EXTENSIONS, drawOneOffScenario } from './one-off/one-off-world.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
-import { drawRebalanceScenario, runRebalanceWorld } from './rebalance/rebalance-world.ts';
-import { drawSchedulesScenario, runSchedulesWorld } from './schedules/schedules-world.ts';
-import { drawStacksScenario, runStacksWorld } from './stacks/stacks-world.ts';
+import { REBALANCE_EXTENSIONS, drawRebalanceScenario } from './rebalance/rebalance-world.ts';
+import { SCHEDULE_EXTENSIONS, drawSchedulesScenario } from './schedules/schedules-world.ts';
+import { STACK_EXTENSIONS, drawStacksScenario } from './stacks/stacks-world.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
-import { StorageWorld } from './storage/storage-world.ts';
-import { drawSwarmScenario } from './swarm/swarm-scenario.ts';
+import { storageExtensions } from './storage/storage-world.ts';
+import { drawSwarmScenario, type SwarmScenario } from './swarm/swarm-scenario.ts';
 import { SwarmWorld, type SwarmRun } from './swarm/swarm-world.ts';
+import { SERVICE_EXTENSIONS } from './swarm/workload.ts';
+import type { Extensions } from './swarm/world-extension.ts';
 
-export const WORLDS = [
-  'raft',
-  'swarm',
-  'storage',
-  'controllers',
-  'schedules',
-  'stacks',
-  'oneoff',
-  'rebalance',
-  'ca',
-] as const;
-export type World = (typeof WORLDS)[number];
+export type World = keyof typeof PLANTS;
+
+interface WorldDefinition {
+  scenario(seed: number): object;
+  run(seed: number, plant: Plant | undefined): Promise<RaftRun | SwarmRun>;
+}
+
+/** Defines a world with a complete cluster. `stream` names the random stream of its scenario. */
+function cluster<S extends SwarmScenario>(
+  stream: string,
+  draw: (random: Prng) => S,
+  extensionsOf: (scenario: S) => Extensions,
+): WorldDefinition {
+  const scenario = (seed: number): S => draw(new Prng(seed).fork(`${stream} scenario`));
+  return {
+    scenario,
+    run: (seed, plant) => {
+      const drawn = scenario(seed);
+      return new SwarmWorld(seed, drawn, extensionsOf(drawn), plant).run();
+    },
+  };
+}
+
+const withServices = (extensions: Extensions) => (): Extensions => ({ ...SERVICE_EXTENSIONS, ...extensions });
+
+const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
+  raft: {
+    scenario: (seed) => drawScenario(new Prng(seed).fork('scenario')),
+    run: (seed, plant) => Promise.resolve(new RaftWorld(seed, isRaftPlant(plant) ? plant : undefined).run()),
+  },
+  swarm: cluster('swarm', drawSwarmScenario, () => SERVICE_EXTENSIONS),
+  storage: cluster('storage', drawStorageScenario, storageExtensions),
+  controllers: cluster('controllers', drawControllersScenario, withServices(CONTROLLER_EXTENSIONS)),
+  schedules: cluster('schedules', drawSchedulesScenario, () => SCHEDULE_EXTENSIONS),
+  stacks: cluster('stacks', drawStacksScenario, () => STACK_EXTENSIONS),
+  oneoff: cluster('one-off', drawOneOffScenario, withServices(ONE_OFF_EXTENSIONS)),
+  rebalance: cluster('rebalance', drawRebalanceScenario, withServices(REBALANCE_EXTENSIONS)),
+  ca: cluster('ca', drawCaScenario, withServices(CA_EXTENSIONS)),
+};
+
+export const WORLDS = Object.keys(DEFINITIONS) as readonly World[];
 
 /** A crash of the code under test, a violated safety invariant, or a failure to converge. */
 export type FailureKind = 'crash' | 'violation' | 'noConvergence';
@@ -61,33 +82,18 @@ export interface WorldRun {
 }
 
 /** Runs a world with one seed and an optional planted bug. */
-export async function runWorld(world: World, seed: number, plant?: string): Promise<WorldRun> {
+export async function runWorld(world: World, seed: number, plant?: Plant): Promise<WorldRun> {
   try {
     const {
       traceHash,
       scenario: _scenario,
       seed: _seed,
       ...figures
-    } = await simulate(world, seed, plant ?? '');
+    } = await DEFINITIONS[world].run(seed, plant);
     return { world, seed, figures, traceHash, failure: undefined };
   } catch (error) {
     return { world, seed, figures: {}, traceHash: '', failure: failureOf(error) };
   }
-}
-
-function simulate(world: World, seed: number, plant: string): Promise<RaftRun | SwarmRun> {
-  const runners: Readonly<Record<World, () => Promise<RaftRun | SwarmRun>>> = {
-    raft: () => Promise.resolve(new RaftWorld(seed, isRaftPlant(plant) ? plant : undefined).run()),
-    swarm: () => new SwarmWorld(seed, isRaftPlant(plant) || isSwarmPlant(plant) ? plant : undefined).run(),
-    storage: () => new StorageWorld(seed, isStoragePlant(plant) ? plant : undefined).run(),
-    controllers: () => runControllersWorld(seed, isControllersPlant(plant) ? plant : undefined),
-    schedules: () => runSchedulesWorld(seed, isSchedulesPlant(plant) ? plant : undefined),
-    stacks: () => runStacksWorld(seed, isStacksPlant(plant) ? plant : undefined),
-    oneoff: () => runOneOffWorld(seed, isOneOffPlant(plant) ? plant : undefined),
-    rebalance: () => runRebalanceWorld(seed, isRebalancePlant(plant) ? plant : undefined),
-    ca: () => runCaWorld(seed, isCaPlant(plant) ? plant : undefined),
-  };
-  return runners[world]();
 }
 
 function failureOf(error: unknown): Failure {
@@ -103,29 +109,5 @@ function failureOf(error: unknown): Failure {
 
 /** Returns the scenario that a seed generates. */
 export function scenarioOf(world: World, seed: number): object {
-  const root = new Prng(seed);
-  if (world === 'storage') {
-    return drawStorageScenario(root.fork('storage scenario'));
-  }
-  if (world === 'controllers') {
-    return drawControllersScenario(root.fork('controllers scenario'));
-  }
-  if (world === 'schedules') {
-    return drawSchedulesScenario(root.fork('schedules scenario'));
-  }
-  if (world === 'stacks') {
-    return drawStacksScenario(root.fork('stacks scenario'));
-  }
-  if (world === 'oneoff') {
-    return drawOneOffScenario(root.fork('one-off scenario'));
-  }
-  if (world === 'rebalance') {
-    return drawRebalanceScenario(root.fork('rebalance scenario'));
-  }
-  if (world === 'ca') {
-    return drawCaScenario(root.fork('ca scenario'));
-  }
-  return world === 'raft'
-    ? drawScenario(root.fork('scenario'))
-    : drawSwarmScenario(root.fork('swarm scenario'));
+  return DEFINITIONS[world].scenario(seed);
 }

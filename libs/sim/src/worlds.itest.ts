@@ -102,13 +102,12 @@ function regressions(): (readonly [World, number])[] {
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
-      const match = /^(raft|swarm|storage|controllers|schedules|stacks|oneoff|rebalance|ca) (\d+) \S/.exec(
-        line,
-      );
-      if (match === null) {
+      const [, name, seed] = /^(\w+) (\d+) \S/.exec(line) ?? [];
+      const world = WORLDS.find((each) => each === name);
+      if (world === undefined) {
         throw new Error(`regressions.txt: "${line}" does not begin with world, seed and property`);
       }
-      return [match[1] as World, Number(match[2])] as const;
+      return [world, Number(seed)] as const;
     });
 }
 

@@ -12,10 +12,10 @@ import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';
 import { schedulePoisson } from '../core/poisson.ts';
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
+import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
 import { AlertReceiver } from './alert-receiver.ts';
 
 /** A threshold alert fires after 10 simulated seconds and resolves after 2. */
@@ -47,7 +47,7 @@ interface LeaderTerm {
  * Runs the notification controller against an unreliable receiver. No message may be sent twice. A message may be lost
  * only if the write of its record is in doubt, or if the leader's term ends before the delivery.
  */
-export class AlertsExtension implements ControllersExtension {
+export class AlertsExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
   readonly #receiver = new AlertReceiver();

@@ -4,13 +4,13 @@ import { isDeepEqual } from '@skep/kernel';
 import type { Service, ServiceSpec } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import { createService, rollbackService, updateService } from '@skep/orchestrator/control/service';
-import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';
 import { schedulePoisson } from '../core/poisson.ts';
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
+import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
 import { plantedPorts } from './autoscale-plants.ts';
 import { REPORT_MS, SimReports, type Load } from './sim-load.ts';
 
@@ -46,14 +46,13 @@ const countOf = ({ spec: { mode } }: Service): number => (mode.type === 'replica
  * Runs the autoscaler for one service whose load changes, while nodes stop reporting and users redeploy and roll back.
  * Only the autoscaler may change the count, and it must follow the load in the end.
  */
-export class AutoscaleExtension implements ControllersExtension {
+export class AutoscaleExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
   readonly #load: Load = { serviceId: SERVICE_ID, cpus: MAX, silentNodeIds: new Set() };
   readonly #figures = { scaleUps: 0, scaleDowns: 0, autoscaledRedeploys: 0 };
   /** The service after the latest committed entry. */
   #service: Service | undefined;
-  #logIndex = 0;
   #decidedMs = 0;
 
   constructor(context: ExtensionContext) {
@@ -124,11 +123,7 @@ export class AutoscaleExtension implements ControllersExtension {
       : (this.#context.world.queue.nowMs - this.#decidedMs) * SPEED;
   }
 
-  onApplied(tx: ReadTx, { logIndex }: AppliedEntry): void {
-    if (logIndex <= this.#logIndex) {
-      return;
-    }
-    this.#logIndex = logIndex;
+  onApplied(tx: ReadTx): void {
     const before = this.#service;
     const after = tx.get('service', SERVICE_ID);
     this.#service = after;

@@ -4,13 +4,13 @@ import { defined } from '@skep/kernel';
 import { autoscaleLabelOf, type Service } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import type { ControllersPlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import { withDistortedServices } from '../swarm/distorted-services.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import { REPORT_MS } from './sim-load.ts';
 
 /** Returns the ports of the autoscaler, altered by a planted bug. */
-export function plantedPorts(plant: ControllersPlant | undefined, ports: AutoscalePorts): AutoscalePorts {
+export function plantedPorts(plant: Plant | undefined, ports: AutoscalePorts): AutoscalePorts {
   if (plant === 'missingUsageIsIdle') {
     return { ...ports, usage: () => withIdleDefaults(ports) };
   }

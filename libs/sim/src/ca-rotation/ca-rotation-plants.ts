@@ -2,11 +2,11 @@ import type { CaRotationPorts } from '@skep/controlplane/ca-rotation';
 import type { Node } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import type { CaPlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 
 /** Returns the ports of the CA rotation, altered by a planted bug. */
-export function plantedPorts(plant: CaPlant | undefined, ports: CaRotationPorts): CaRotationPorts {
+export function plantedPorts(plant: Plant | undefined, ports: CaRotationPorts): CaRotationPorts {
   if (plant === 'skipOfflineNodes') {
     return withNodes(ports, (nodes) => nodes.filter(({ status }) => status.state === 'ready'));
   }

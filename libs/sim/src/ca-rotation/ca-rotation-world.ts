@@ -1,6 +1,6 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { CaRotationController, type CaRotationPorts } from '@skep/controlplane/ca-rotation';
-import { Prng, SwarmError } from '@skep/kernel';
+import { SwarmError, type Prng } from '@skep/kernel';
 import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Cluster, type NodeDescription } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import {
@@ -9,16 +9,15 @@ import {
   rotateCa,
   type CaRotationEnv,
 } from '@skep/orchestrator/control/ca-rotation';
-import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 
-import type { CaPlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
-import type { SimHost } from '../swarm/sim-host.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
-import type { WorldExtension } from '../swarm/world-extension.ts';
+import type { SwarmWorld } from '../swarm/swarm-world.ts';
+import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
 import { plantedPorts } from './ca-rotation-plants.ts';
 
 /** A root is a line of text, so the trusted roots are a list of lines. */
@@ -48,29 +47,20 @@ export function drawCaScenario(random: Prng): SwarmScenario {
   };
 }
 
-/**
- * Runs the swarm world while users start, cancel and resume CA rotations. The simulated network has no TLS, so each node's
- * certificate and roots are modelled, and a checker verifies that every handshake would succeed.
- * @throws Violation when a property does not hold.
- */
-export async function runCaWorld(seed: number, plant?: CaPlant): Promise<SwarmRun> {
-  const extension = new CaExtension(seed, plant);
-  const run = await extension.world.run();
-  return { ...extension.figures, ...run };
-}
+export const CA_EXTENSIONS: Extensions = { 'ca users': (context) => new CaExtension(context) };
 
+/**
+ * Users start, cancel and resume CA rotations. The simulated network has no TLS, so each node's certificate and roots are
+ * modelled, and a checker verifies that every handshake would succeed.
+ */
 class CaExtension implements WorldExtension {
-  readonly scenario: SwarmScenario;
-  readonly world: SwarmWorld;
-  readonly figures = { rotations: 0, cancelledRotations: 0, trustFailures: 0 };
+  readonly #world: SwarmWorld;
+  readonly #figures = { rotations: 0, cancelledRotations: 0, trustFailures: 0 };
   readonly #random: Prng;
-  readonly #plant: CaPlant | undefined;
+  readonly #plant: Plant | undefined;
   readonly #identities = new Map<string, Identity>();
-  /** The manager of each node's latest session. A deposed leader may still list a node that has left it. */
-  readonly #sessionManagers = new Map<string, string>();
   /** The cluster after the latest committed entry. */
   #cluster: Cluster | undefined;
-  #logIndex = 0;
   #lastId = 0;
   readonly #env: CaRotationEnv = {
     newId: () => `step${String((this.#lastId += 1))}`,
@@ -78,28 +68,30 @@ class CaExtension implements WorldExtension {
     detachedKeys: () => ({}),
   };
 
-  constructor(seed: number, plant: CaPlant | undefined) {
-    const root = new Prng(seed);
-    this.scenario = drawCaScenario(root.fork('ca scenario'));
-    this.#random = root.fork('ca users');
+  constructor({ world, random, plant }: ExtensionContext) {
+    this.#world = world;
+    this.#random = random;
     this.#plant = plant;
-    this.world = new SwarmWorld(seed, undefined, this);
   }
 
-  engineOf(): NodeDescription['engine'] {
-    return { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
+  figures(): Record<string, number> {
+    return this.#figures;
+  }
+
+  engineOf(): Partial<NodeDescription['engine']> {
+    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
   }
 
   setUp(tx: WriteTx): void {
     const ca = rootOf(0);
     tx.list('cluster').forEach(({ id }) => tx.patch('cluster', id, { ca }));
-    for (const { nodeId } of this.world.hosts) {
+    for (const { nodeId } of this.#world.hosts) {
       this.#identities.set(nodeId, { issuer: ca.certificatePem, roots: [ca.certificatePem] });
     }
   }
 
   start(): void {
-    const { world } = this;
+    const world = this.#world;
     const schedule = { queue: world.queue, random: this.#random, isOn: () => world.isSafetyPhase };
     schedulePoisson(schedule, 20, () => {
       const root = rootOf((this.#lastId += 1));
@@ -111,10 +103,6 @@ class CaExtension implements WorldExtension {
     schedulePoisson(schedule, 10, () =>
       world.guard(world.requests.command((tx) => resumeCaRotation(tx, this.#env))),
     );
-  }
-
-  onSession(agent: SimHost, manager: SimHost): void {
-    this.#sessionManagers.set(agent.nodeId, manager.nodeId);
   }
 
   duties(manager: ManagerParts): Duties {
@@ -130,13 +118,10 @@ class CaExtension implements WorldExtension {
 
   /** One request over a node's session. A node handles requests in order, but the response may be late or lost. */
   async #applyTrust(manager: ManagerParts, nodeId: string, roots: string[]): Promise<void> {
-    const { world } = this;
+    const world = this.#world;
     const random = this.#random;
     const hasFault = (share: number): boolean => world.isSafetyPhase && random.chance(share);
-    const isConnected =
-      this.#sessionManagers.get(nodeId) === manager.nodeId &&
-      manager.dispatcher.connectedNodeIds().includes(nodeId) &&
-      world.hostOf(nodeId).agent.isConnected;
+    const isConnected = world.sessions.between(manager, nodeId) !== undefined;
     const [issuer = ''] = roots;
     // A renewal returns a certificate from the root that signs now.
     const canRenew =
@@ -151,7 +136,7 @@ class CaExtension implements WorldExtension {
       manager.process.post(1 + random.nextInt(hasFault(0.1) ? 3000 : 100), resolve);
     });
     if (!isApplied || hasFault(0.1)) {
-      this.figures.trustFailures += 1;
+      this.#figures.trustFailures += 1;
       throw new SwarmError('unavailable', 'the request failed');
     }
   }
@@ -169,18 +154,14 @@ class CaExtension implements WorldExtension {
     }
   }
 
-  onApplied(tx: ReadTx, { logIndex }: AppliedEntry): void {
-    if (logIndex <= this.#logIndex) {
-      return;
-    }
-    this.#logIndex = logIndex;
+  onApplied(tx: ReadTx): void {
     const ended = this.#cluster?.caRotation;
     const cluster = tx.cluster();
     this.#cluster = cluster;
     if (ended === undefined || cluster === undefined || cluster.caRotation !== undefined) {
       return;
     }
-    this.figures[ended.isCancelled === true ? 'cancelledRotations' : 'rotations'] += 1;
+    this.#figures[ended.isCancelled === true ? 'cancelledRotations' : 'rotations'] += 1;
     for (const [nodeId, { roots }] of this.#identities) {
       if (roots.join('') !== cluster.ca.certificatePem) {
         throw new Violation(

@@ -13,10 +13,10 @@ import { Violation } from '@skep/orchestrator/checkers';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
+import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
 import { CertificateChecker } from './certificate-checker.ts';
 import { FakeCa, LIFETIME_MS } from './fake-ca.ts';
 
@@ -35,7 +35,7 @@ interface LeaderTerm {
  * Runs the certificate controller against a CA that loses requests and responses, fails validations and limits rates.
  * Each host must have one order at a time, across failovers, and get its certificate in the end.
  */
-export class CertificatesExtension implements ControllersExtension {
+export class CertificatesExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
   readonly #ca = new FakeCa(() => this.#nowMs);
@@ -48,7 +48,6 @@ export class CertificatesExtension implements ControllersExtension {
   #newestTerm: LeaderTerm | undefined;
   /** The wall-clock time at the start of the run. */
   #epochMs = 0;
-  #logIndex = 0;
   /** Whether a leader has renewed a certificate that it obtained after the faults. */
   #hasRenewed = false;
   readonly #issuedWithoutFaults = new Map<string, LeaderTerm | undefined>();
@@ -221,11 +220,7 @@ export class CertificatesExtension implements ControllersExtension {
     }
   }
 
-  onApplied(_tx: ReadTx, { logIndex, events }: AppliedEntry): void {
-    if (logIndex <= this.#logIndex) {
-      return;
-    }
-    this.#logIndex = logIndex;
+  onApplied(_tx: ReadTx, { events }: AppliedEntry): void {
     for (const after of events.flatMap((event) => (event.kind === 'certificate' ? (event.new ?? []) : []))) {
       const before = this.#certificates.get(after.name);
       this.#certificates.set(after.name, after);

@@ -11,14 +11,14 @@ import { StackDeployer, type Requester } from '@skep/controlplane/stacks';
 import { SwarmError } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 import { deployStack } from '@skep/orchestrator/control/stacks/stack';
-import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';
 import { schedulePoisson } from '../core/poisson.ts';
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
+import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
 import { assertImagesMatchCommit, fakeBuildEvents } from './fake-builds.ts';
 import { FakeRepository, commitOf } from './fake-repository.ts';
 import { stackPorts } from './stack-ports.ts';
@@ -53,7 +53,7 @@ interface Manager extends ManagerParts {
  * deployed at most once and in order, and each head must be deployed in the end. In half of the runs, they build their
  * images.
  */
-export class GitOpsExtension implements ControllersExtension {
+export class GitOpsExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
   readonly #polled: SyncedStack;
@@ -71,7 +71,6 @@ export class GitOpsExtension implements ControllersExtension {
   };
   /** Set in half of the runs only, because some checkers of other features need a leader that stays in office. */
   readonly #hasFailovers: boolean;
-  #logIndex = 0;
   /** The highest Raft term in which Git sync has started. */
   #newestTerm = 0;
 
@@ -317,11 +316,7 @@ export class GitOpsExtension implements ControllersExtension {
     source?.process.whenAwake(() => source.member?.transferLeadership(target?.member?.raftId ?? 0));
   }
 
-  onApplied(tx: ReadTx, { logIndex }: AppliedEntry): void {
-    if (logIndex <= this.#logIndex) {
-      return;
-    }
-    this.#logIndex = logIndex;
+  onApplied(tx: ReadTx): void {
     for (const stack of this.#stacks) {
       const { revision = 0, git } = tx.byName('stack', stack.name) ?? {};
       const isDeploy = revision > stack.deployed.revision;

@@ -1,19 +1,19 @@
 import { ControllerLoop, type StreamChannel } from '@skep/controlplane';
 import { OneOffController, type OneOffPorts } from '@skep/controlplane/one-off';
-import { Prng } from '@skep/kernel';
+import type { Prng } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, levelOf, type NodeDescription } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
-import type { OneOffPlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
-import type { WorldExtension } from '../swarm/world-extension.ts';
+import type { SwarmWorld } from '../swarm/swarm-world.ts';
+import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
 
 const RUNS_PER_MINUTE = 40;
 const ACTOR = { name: 'user:sim', from: 'sim', via: 'cli' } as const;
@@ -30,42 +30,37 @@ export function drawOneOffScenario(random: Prng): SwarmScenario {
   };
 }
 
-/**
- * Runs the swarm world with clients that start one-off tasks of its services, and then wait, cancel or disappear.
- * @throws Violation when a property does not hold.
- */
-export async function runOneOffWorld(seed: number, plant?: OneOffPlant): Promise<SwarmRun> {
-  const extension = new OneOffExtension(seed, plant);
-  const run = await extension.world.run();
-  return { ...extension.figures, ...run };
-}
+export const ONE_OFF_EXTENSIONS: Extensions = {
+  'one-off clients': (context) => new OneOffExtension(context),
+};
 
+/** Clients start one-off tasks of the cluster's services, and then wait, cancel or disappear. */
 class OneOffExtension implements WorldExtension {
-  readonly scenario: SwarmScenario;
-  readonly world: SwarmWorld;
-  readonly figures = { oneOffTasks: 0, oneOffStarts: 0, oneOffFailovers: 0 };
+  readonly #world: SwarmWorld;
+  readonly #figures = { oneOffTasks: 0, oneOffStarts: 0, oneOffFailovers: 0 };
   readonly #random: Prng;
-  readonly #plant: OneOffPlant | undefined;
+  readonly #plant: Plant | undefined;
   readonly #managers = new Map<string, { parts: ManagerParts; loop: ControllerLoop<OneOffController> }>();
   /** The one-off tasks after the latest committed entry, and those whose container has started. */
   readonly #stored = new Set<string>();
   readonly #started = new Set<string>();
-  #logIndex = 0;
 
-  constructor(seed: number, plant: OneOffPlant | undefined) {
-    const root = new Prng(seed);
-    this.scenario = drawOneOffScenario(root.fork('one-off scenario'));
-    this.#random = root.fork('one-off clients');
+  constructor({ world, random, plant }: ExtensionContext) {
+    this.#world = world;
+    this.#random = random;
     this.#plant = plant;
-    this.world = new SwarmWorld(seed, undefined, this);
   }
 
-  engineOf(): NodeDescription['engine'] {
-    return { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(levelOf('oneOffStreams')) } };
+  figures(): Record<string, number> {
+    return this.#figures;
+  }
+
+  engineOf(): Partial<NodeDescription['engine']> {
+    return { labels: { [SESSION_LEVEL_LABEL]: String(levelOf('oneOffStreams')) } };
   }
 
   start(): void {
-    const { world } = this;
+    const world = this.#world;
     const schedule = { queue: world.queue, random: this.#random, isOn: () => world.isSafetyPhase };
     schedulePoisson(schedule, RUNS_PER_MINUTE, () => {
       this.#run();
@@ -145,15 +140,11 @@ class OneOffExtension implements WorldExtension {
   onContainer(_host: number, { state, taskId, labels }: SimContainer): void {
     if (state === 'running' && labels['skep.one-off'] !== undefined && !this.#started.has(taskId)) {
       this.#started.add(taskId);
-      this.figures.oneOffStarts += 1;
+      this.#figures.oneOffStarts += 1;
     }
   }
 
-  onApplied(tx: ReadTx, { logIndex, events }: AppliedEntry): void {
-    if (logIndex <= this.#logIndex) {
-      return;
-    }
-    this.#logIndex = logIndex;
+  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
     for (const event of events) {
       const task = event.kind === 'task' ? (event.new ?? event.old) : undefined;
       if (task?.oneOff === undefined) {
@@ -161,10 +152,10 @@ class OneOffExtension implements WorldExtension {
       }
       if (event.new === undefined) {
         this.#stored.delete(task.id);
-        this.figures.oneOffFailovers += Number(task.oneOff.stopReason === 'unknown');
+        this.#figures.oneOffFailovers += Number(task.oneOff.stopReason === 'unknown');
       } else if (!this.#stored.has(task.id)) {
         this.#stored.add(task.id);
-        this.figures.oneOffTasks += 1;
+        this.#figures.oneOffTasks += 1;
       }
       if (task.desiredState === 'remove' || tx.tasksByService(task.oneOff.serviceId).includes(task)) {
         throw new Violation('anytime_oneOffIsNoReplica', `the control loops manage one-off task ${task.id}`);

@@ -2,13 +2,13 @@ import type { RebalancePorts } from '@skep/controlplane/rebalance';
 import type { Cluster, Service, Task } from '@skep/model';
 import type { Kind, ReadTx } from '@skep/store';
 
-import type { RebalancePlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 
 type Distortion = readonly [Kind, (object: never) => unknown];
 
 /** Each planted bug makes the controller misread one kind of object. */
-const DISTORTIONS: Readonly<Record<RebalancePlant, Distortion>> = {
+const DISTORTIONS: Readonly<Partial<Record<Plant, Distortion>>> = {
   moveIgnoresMounts: [
     'service',
     ({ spec, ...service }: Service) => ({
@@ -30,11 +30,12 @@ const DISTORTIONS: Readonly<Record<RebalancePlant, Distortion>> = {
   ],
 };
 
-export function plantedPorts(plant: RebalancePlant | undefined, ports: RebalancePorts): RebalancePorts {
-  if (plant === undefined) {
+export function plantedPorts(plant: Plant | undefined, ports: RebalancePorts): RebalancePorts {
+  const distortion = plant && DISTORTIONS[plant];
+  if (distortion === undefined) {
     return ports;
   }
-  const [target, distort] = DISTORTIONS[plant];
+  const [target, distort] = distortion;
   const read = (kind: Kind, object: unknown): unknown =>
     kind === target && object !== undefined ? distort(object as never) : object;
   const distorted = <T extends ReadTx>(tx: T): T => {

@@ -1,6 +1,6 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { RebalanceController } from '@skep/controlplane/rebalance';
-import { Prng } from '@skep/kernel';
+import type { Prng } from '@skep/kernel';
 import {
   SESSION_LEVEL,
   SESSION_LEVEL_LABEL,
@@ -18,14 +18,14 @@ import { createService } from '@skep/orchestrator/control/service';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';
-import type { RebalancePlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
+import type { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { Command } from '../swarm/workload.ts';
-import type { WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
 import { plantedPorts } from './rebalance-plants.ts';
 
 /** A run is shorter than an hour, so the hourly budget applies to all of it. */
@@ -44,36 +44,31 @@ export function drawRebalanceScenario(random: Prng): SwarmScenario {
   };
 }
 
-/**
- * Runs the swarm world with the automatic mode, while users drain nodes briefly, and start and cancel rebalances.
- * @throws Violation when a property does not hold.
- */
-export async function runRebalanceWorld(seed: number, plant?: RebalancePlant): Promise<SwarmRun> {
-  const extension = new RebalanceExtension(seed, plant);
-  const run = await extension.world.run();
-  return { ...extension.figures, ...run };
-}
+export const REBALANCE_EXTENSIONS: Extensions = {
+  'rebalance users': (context) => new RebalanceExtension(context),
+};
 
+/** Runs the automatic mode, while users drain nodes briefly, and start and cancel rebalances. */
 class RebalanceExtension implements WorldExtension {
-  readonly scenario: SwarmScenario;
-  readonly world: SwarmWorld;
-  readonly figures = { movesStarted: 0, automaticMoves: 0, movesCompleted: 0 };
+  readonly #world: SwarmWorld;
+  readonly #figures = { movesStarted: 0, automaticMoves: 0, movesCompleted: 0 };
   readonly #random: Prng;
-  readonly #plant: RebalancePlant | undefined;
+  readonly #plant: Plant | undefined;
   /** The run after the latest committed entry. */
   #run: RebalanceRun | undefined;
-  #logIndex = 0;
 
-  constructor(seed: number, plant: RebalancePlant | undefined) {
-    const root = new Prng(seed);
-    this.scenario = drawRebalanceScenario(root.fork('rebalance scenario'));
-    this.#random = root.fork('rebalance users');
+  constructor({ world, random, plant }: ExtensionContext) {
+    this.#world = world;
+    this.#random = random;
     this.#plant = plant;
-    this.world = new SwarmWorld(seed, undefined, this);
   }
 
-  engineOf(): NodeDescription['engine'] {
-    return { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
+  figures(): Record<string, number> {
+    return this.#figures;
+  }
+
+  engineOf(): Partial<NodeDescription['engine']> {
+    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
   }
 
   /** Writes the settings without validation, because the managers have not reported their levels yet. */
@@ -92,7 +87,7 @@ class RebalanceExtension implements WorldExtension {
   }
 
   start(): void {
-    const { world } = this;
+    const world = this.#world;
     const random = this.#random;
     const schedule = { queue: world.queue, random, isOn: () => world.isSafetyPhase };
     const send = (command: Command): void => {
@@ -114,7 +109,7 @@ class RebalanceExtension implements WorldExtension {
   /** Only the intervals are shortened. The controller compares wall-clock times with those in the store. */
   duties(parts: ManagerParts): Duties {
     const { clock } = parts.ports;
-    const fast = new FastTime(this.world.queue, 10).ports(parts.ports).clock;
+    const fast = new FastTime(this.#world.queue, 10).ports(parts.ports).clock;
     const ports = plantedPorts(this.#plant, {
       ...parts.ports,
       clock: { nowMs: () => clock.nowMs(), monotonicMs: () => fast.monotonicMs() },
@@ -122,11 +117,7 @@ class RebalanceExtension implements WorldExtension {
     return { leader: [new ControllerLoop(parts.ports, (term) => new RebalanceController(ports, term))] };
   }
 
-  onApplied(tx: ReadTx, { logIndex, events }: AppliedEntry): void {
-    if (logIndex <= this.#logIndex) {
-      return;
-    }
-    this.#logIndex = logIndex;
+  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
     const { run } = rebalanceStateOf(tx);
     for (const event of events) {
       if (event.kind === 'task' && event.new !== undefined) {
@@ -144,15 +135,15 @@ class RebalanceExtension implements WorldExtension {
     if (replaces === undefined) {
       return;
     }
-    this.figures.movesStarted += 1;
-    this.figures.automaticMoves += Number(run?.isAutomatic === true);
+    this.#figures.movesStarted += 1;
+    this.#figures.automaticMoves += Number(run?.isAutomatic === true);
     if ((tx.get('task', replaces)?.spec.container.mounts ?? []).length > 0) {
       throw new Violation('anytime_dataBoundTaskStays', `task ${id} replaces ${replaces}, which has data`);
     }
     const inFlight =
       run?.moves.filter(({ state }) => state === 'starting' || state === 'stopping').length ?? 0;
-    if (inFlight > SETTINGS.maxConcurrent || this.figures.automaticMoves > SETTINGS.maxPerHour) {
-      const text = `${String(inFlight)} moves in flight, ${String(this.figures.automaticMoves)} automatic moves`;
+    if (inFlight > SETTINGS.maxConcurrent || this.#figures.automaticMoves > SETTINGS.maxPerHour) {
+      const text = `${String(inFlight)} moves in flight, ${String(this.#figures.automaticMoves)} automatic moves`;
       throw new Violation('anytime_moveBudgetHolds', text);
     }
   }
@@ -164,7 +155,7 @@ class RebalanceExtension implements WorldExtension {
     if (!isMoving || serviceId !== 'web' || status.state !== 'running' || status.reason !== undefined) {
       return;
     }
-    this.figures.movesCompleted += 1;
+    this.#figures.movesCompleted += 1;
     const tasks = tx.tasksBySlot(serviceId, slot);
     if (!tasks.some((task) => task.desiredState === 'running' && task.status.state === 'running')) {
       throw new Violation('anytime_movingSlotHasRunningTask', `task ${id} stops before its replacement runs`);

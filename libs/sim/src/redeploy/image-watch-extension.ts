@@ -4,14 +4,14 @@ import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
 import { IMAGE_WATCH_LABEL, pinnedDigestOf, type Service, type ServiceSpec } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import { createService, rollbackService } from '@skep/orchestrator/control/service';
-import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 
 import { FastTime } from '../core/fast-time.ts';
 import { schedulePoisson } from '../core/poisson.ts';
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import { withDistortedServices } from '../swarm/distorted-services.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
+import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
 
 /** The interval of one minute elapses in 3 simulated seconds. */
 const SPEED = 20;
@@ -35,7 +35,7 @@ const imageOf = ({ task }: ServiceSpec): string => task.container.image;
  * Runs the image watch for one service whose tag moves to new digests. Some of them do not start, and users roll others
  * back. Each digest must be deployed at most once, never during an update, and the last one must be deployed in the end.
  */
-export class ImageWatchExtension implements ControllersExtension {
+export class ImageWatchExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
   readonly #figures = { watchUpdates: 0, watchRollbacks: 0, watchFailures: 0 };
@@ -44,7 +44,6 @@ export class ImageWatchExtension implements ControllersExtension {
   #head = 'sha256:0';
   /** The service after the latest committed entry. */
   #service: Service | undefined;
-  #logIndex = 0;
 
   constructor(context: ExtensionContext) {
     this.#context = context;
@@ -115,11 +114,7 @@ export class ImageWatchExtension implements ControllersExtension {
     return digest;
   }
 
-  onApplied(tx: ReadTx, { logIndex }: AppliedEntry): void {
-    if (logIndex <= this.#logIndex) {
-      return;
-    }
-    this.#logIndex = logIndex;
+  onApplied(tx: ReadTx): void {
     const before = this.#service;
     const after = tx.get('service', SERVICE_ID);
     this.#service = after;

@@ -1,18 +1,17 @@
-import { Prng, defined } from '@skep/kernel';
+import { defined, type Prng } from '@skep/kernel';
 import { SCHEDULE_LABELS, runsInProgress, type Service, type ServiceSpec } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import { resumeSchedule, runNow, suspendSchedule } from '@skep/orchestrator/control/schedule';
 import { createService, restartService, updateService } from '@skep/orchestrator/control/service';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
-import type { SchedulesPlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import type { Problem } from '../swarm/convergence.ts';
-import type { Duties } from '../swarm/manager-extension.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
+import type { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { Command } from '../swarm/workload.ts';
-import type { WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
 
 const CRONS = ['*/5 * * * * *', '*/10 * * * * *'] as const;
 const ONCE = { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 } as const;
@@ -47,40 +46,31 @@ export function drawSchedulesScenario(random: Prng): SwarmScenario {
   };
 }
 
-/**
- * Runs the swarm world with scheduled jobs.
- * @throws Violation when a property does not hold.
- */
-export async function runSchedulesWorld(seed: number, plant?: SchedulesPlant): Promise<SwarmRun> {
-  const extension = new SchedulesExtension(new Prng(seed), plant, () => world.isSafetyPhase);
-  const world: SwarmWorld = new SwarmWorld(seed, undefined, extension);
-  const run = await world.run();
-  return { ...extension.figures, ...run };
-}
+export const SCHEDULE_EXTENSIONS: Extensions = {
+  'schedules workload': (context) => new SchedulesExtension(context),
+};
 
+/** Users run, suspend, resume and update scheduled jobs. */
 class SchedulesExtension implements WorldExtension {
-  readonly scenario: SwarmScenario;
-  readonly figures = { scheduledRuns: 0, missedRuns: 0, skippedRuns: 0 };
+  readonly #world: SwarmWorld;
+  readonly #figures = { scheduledRuns: 0, missedRuns: 0, skippedRuns: 0 };
   readonly #random: Prng;
-  readonly #plant: SchedulesPlant | undefined;
-  readonly #isSafetyPhase: () => boolean;
+  readonly #plant: Plant | undefined;
   /** The latest tick that each job has handled. */
   readonly #lastTicks = new Map<string, number>();
   /** The runs whose start is committed, as `job/number`. */
   readonly #started = new Set<string>();
   /** The jobs that are suspended, or have started a scheduled run since the faults stopped. */
   readonly #settled = new Set<string>();
-  #logIndex = 0;
 
-  constructor(root: Prng, plant: SchedulesPlant | undefined, isSafetyPhase: () => boolean) {
-    this.scenario = drawSchedulesScenario(root.fork('schedules scenario'));
-    this.#random = root.fork('schedules workload');
+  constructor({ world, random, plant }: ExtensionContext) {
+    this.#world = world;
+    this.#random = random;
     this.#plant = plant;
-    this.#isSafetyPhase = isSafetyPhase;
   }
 
-  duties(): Duties {
-    return {};
+  figures(): Record<string, number> {
+    return this.#figures;
   }
 
   nextCommand(): Command {
@@ -106,13 +96,13 @@ class SchedulesExtension implements WorldExtension {
 
   /** Planted bugs: the leader records a wrong next tick, or acts on a run that it has not recorded. */
   loopTx(tx: WriteTx): WriteTx {
-    if (this.#plant === undefined) {
-      return tx;
-    }
     if (this.#plant === 'startUnrecordedRun') {
       const get = (kind: Kind, id: string): unknown =>
         withUnrecordedRun(kind === 'service' ? tx.get(kind, id) : undefined) ?? tx.get(kind, id);
       return withOverrides(tx, { get } as Partial<WriteTx>);
+    }
+    if (this.#plant !== 'forgetTick' && this.#plant !== 'dropNextTick') {
+      return tx;
     }
     const update = (kind: Kind, service: Service): unknown => {
       const nextTickMs =
@@ -127,11 +117,7 @@ class SchedulesExtension implements WorldExtension {
     return withOverrides(tx, { update } as Partial<WriteTx>);
   }
 
-  onApplied(_tx: ReadTx, { logIndex, events }: AppliedEntry): void {
-    if (logIndex <= this.#logIndex) {
-      return;
-    }
-    this.#logIndex = logIndex;
+  onApplied(_tx: ReadTx, { events }: AppliedEntry): void {
     for (const event of events) {
       if (event.kind === 'service' && event.new !== undefined) {
         this.#onService(event.new, event.old?.schedule?.runCount ?? 0);
@@ -162,16 +148,16 @@ class SchedulesExtension implements WorldExtension {
         );
       }
       this.#lastTicks.set(id, lastTickMs ?? tickMs);
-      this.figures[
+      this.#figures[
         state === 'running' ? 'scheduledRuns' : state === 'missed' ? 'missedRuns' : 'skippedRuns'
       ] += 1;
-      if (state === 'running' && !this.#isSafetyPhase()) {
+      if (state === 'running' && !this.#world.isSafetyPhase) {
         this.#settled.add(id);
       }
     }
     if (schedule?.suspended !== undefined) {
       this.#settled.add(id);
-    } else if (this.#isSafetyPhase()) {
+    } else if (this.#world.isSafetyPhase) {
       this.#settled.delete(id);
     }
   }

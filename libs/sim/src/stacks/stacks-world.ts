@@ -1,4 +1,4 @@
-import { Prng } from '@skep/kernel';
+import type { Prng } from '@skep/kernel';
 import {
   STACK_LABEL,
   START_AFTER_LABEL,
@@ -12,13 +12,11 @@ import { createService, restartService, scaleService } from '@skep/orchestrator/
 import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
-import type { StacksPlant } from '../core/plants.ts';
-import type { Duties } from '../swarm/manager-extension.ts';
+import type { Plant } from '../core/plants.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
 import type { Command } from '../swarm/workload.ts';
-import type { WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
 
 const STACK = 'shop';
 
@@ -45,15 +43,7 @@ export function drawStacksScenario(random: Prng): SwarmScenario {
   };
 }
 
-/**
- * Runs the swarm world with a stack that users stop, change and start.
- * @throws Violation when a property does not hold.
- */
-export async function runStacksWorld(seed: number, plant?: StacksPlant): Promise<SwarmRun> {
-  const extension = new StacksExtension(new Prng(seed), plant);
-  const run = await new SwarmWorld(seed, undefined, extension).run();
-  return { ...extension.figures, ...run };
-}
+export const STACK_EXTENSIONS: Extensions = { 'stacks workload': (context) => new StacksExtension(context) };
 
 /** What a pass of the loops could read. A change that commits while the pass is in flight counts as later. */
 interface PassView {
@@ -68,23 +58,21 @@ function viewOf(tx: ReadTx): PassView {
   };
 }
 
+/** Users stop, change and start a stack. */
 class StacksExtension implements WorldExtension {
-  readonly scenario: SwarmScenario;
-  readonly figures = { interruptedTasks: 0 };
+  readonly #figures = { interruptedTasks: 0 };
   readonly #random: Prng;
-  readonly #plant: StacksPlant | undefined;
+  readonly #plant: Plant | undefined;
   /** By the time of the pass, which its entry stores. */
   readonly #passes = new Map<number, PassView>();
-  #logIndex = 0;
 
-  constructor(root: Prng, plant: StacksPlant | undefined) {
-    this.scenario = drawStacksScenario(root.fork('stacks scenario'));
-    this.#random = root.fork('stacks workload');
+  constructor({ random, plant }: ExtensionContext) {
+    this.#random = random;
     this.#plant = plant;
   }
 
-  duties(): Duties {
-    return {};
+  figures(): Record<string, number> {
+    return this.#figures;
   }
 
   nextCommand(): Command {
@@ -115,16 +103,12 @@ class StacksExtension implements WorldExtension {
       return service === undefined ? tx.get(kind, id) : running(service);
     };
     const list = (kind: Kind): unknown => (kind === 'service' ? tx.list(kind).map(running) : tx.list(kind));
-    return this.#plant === undefined
+    return this.#plant !== 'ignoreStop' && this.#plant !== 'ignoreDependents'
       ? tx
       : withOverrides(tx, (this.#plant === 'ignoreStop' ? { get } : { list }) as Partial<WriteTx>);
   }
 
-  onApplied(tx: ReadTx, { logIndex, events }: AppliedEntry): void {
-    if (logIndex <= this.#logIndex) {
-      return;
-    }
-    this.#logIndex = logIndex;
+  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
     for (const event of events) {
       if (event.kind === 'task' && event.new !== undefined) {
         this.#onTask(tx, event.old, event.new);
@@ -144,7 +128,7 @@ class StacksExtension implements WorldExtension {
     if (task.isInterrupted !== true || before?.isInterrupted === true) {
       return;
     }
-    this.figures.interruptedTasks += 1;
+    this.#figures.interruptedTasks += 1;
     // A task that is stuck in its shutdown delays its dependencies for more than a minute.
     const isServing = ({ status, nodeId = '', updatedAtMs }: Task): boolean =>
       !isTerminalState(status.state) &&
@@ -156,10 +140,5 @@ class StacksExtension implements WorldExtension {
         `task ${task.id} of db stopped while web was running`,
       );
     }
-  }
-
-  /** `eventually_servicesConverge` covers stopped and restarted services. */
-  problem(): undefined {
-    return undefined;
   }
 }

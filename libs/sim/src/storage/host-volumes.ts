@@ -2,7 +2,7 @@ import { SwarmError, type Prng } from '@skep/kernel';
 import type { HostResponse, VolumeReport, VolumeRequest } from '@skep/wire';
 
 import type { Copy } from '../checkers/anytime-data-is-kept.ts';
-import type { StoragePlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 
 type RequestOf<K extends VolumeRequest['ask']> = Extract<VolumeRequest, { ask: K }>;
@@ -20,7 +20,7 @@ export interface HostVolumesPorts {
   readonly host: SimHost;
   readonly random: Prng;
   readonly passMsMax: number;
-  readonly plant: StoragePlant | undefined;
+  readonly plant: Plant | undefined;
   /** The volumes of another node; undefined while it cannot be reached from this one. */
   readonly reach: (nodeId: string) => HostVolumes | undefined;
   readonly onChanged: () => void;

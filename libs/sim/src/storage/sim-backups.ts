@@ -4,7 +4,7 @@ import { volumeIdOf, type SavedVolume } from '@skep/model';
 import type { StoreEvent } from '@skep/store';
 
 import { AnytimeBackupsRestore, type BackupCopy } from '../checkers/anytime-backups-restore.ts';
-import type { StoragePlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import type { ManagerParts } from '../swarm/manager-extension.ts';
 import type { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { HostVolumes } from './host-volumes.ts';
@@ -19,7 +19,7 @@ export interface BackupPorts {
   readonly world: SwarmWorld;
   readonly random: Prng;
   readonly scenario: StorageScenario;
-  readonly plant: StoragePlant | undefined;
+  readonly plant: Plant | undefined;
   readonly sessions: VolumeSessions;
   readonly diskOf: (nodeId: string) => HostVolumes;
 }

@@ -24,7 +24,7 @@ import {
 import type { WriteTx } from '@skep/store';
 
 import type { BackupCopy } from '../checkers/anytime-backups-restore.ts';
-import type { StoragePlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import type { Command } from '../swarm/workload.ts';
 
 /** Its replicas mount one name, and each keeps its own copy. Its size is fixed, so that a slot always means one copy. */
@@ -47,9 +47,9 @@ export class StorageWorkload {
   readonly env: { readonly newId: () => string };
   readonly #random: Prng;
   readonly #nodeIds: readonly string[];
-  readonly #plant: StoragePlant | undefined;
+  readonly #plant: Plant | undefined;
 
-  constructor(random: Prng, nodeIds: readonly string[], plant: StoragePlant | undefined) {
+  constructor(random: Prng, nodeIds: readonly string[], plant: Plant | undefined) {
     const ids = random.fork('ids');
     this.env = {
       newId: () => newObjectId((count) => Uint8Array.from({ length: count }, () => ids.nextInt(256))),

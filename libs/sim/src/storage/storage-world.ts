@@ -12,22 +12,22 @@ import {
 } from '@skep/model';
 import { overlappingTransfer } from '@skep/orchestrator';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
-import { type HostResponse, type VolumeRequest, type RpcSocket } from '@skep/wire';
+import type { HostResponse, VolumeRequest } from '@skep/wire';
 
 import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept.ts';
-import type { StoragePlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
-import { SwarmWorld, type SwarmRun } from '../swarm/swarm-world.ts';
+import type { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { Command } from '../swarm/workload.ts';
-import type { WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
 import { HostVolumes } from './host-volumes.ts';
 import { SimBackups } from './sim-backups.ts';
-import { drawStorageScenario, type StorageScenario } from './storage-scenario.ts';
+import type { StorageScenario } from './storage-scenario.ts';
 import { POOL, StorageWorkload, pickAt } from './storage-workload.ts';
 import { VolumeSessions } from './volume-sessions.ts';
 
@@ -38,22 +38,16 @@ const PULL_WAIT_MS = 200;
 const CLEANUPS_PER_MINUTE = 6;
 const BACKUPS_PER_MINUTE = 8;
 
-export interface StorageRun extends SwarmRun {
-  readonly writes: number;
-  /** Completed transfers. */
-  readonly moves: number;
-  readonly restores: number;
-  readonly backups: number;
-  /** Copies of volumes that retention deleted. */
-  readonly expired: number;
+export function storageExtensions(scenario: StorageScenario): Extensions {
+  return { 'storage world': (context) => new StorageExtension(context, scenario) };
 }
 
-/** The swarm world with volumes. It runs the real scheduler rules and leader controllers on simulated disks. */
-export class StorageWorld implements WorldExtension {
-  readonly scenario: StorageScenario;
+/** Services with volumes. It runs the real scheduler rules and leader controllers on simulated disks. */
+class StorageExtension implements WorldExtension {
+  readonly #scenario: StorageScenario;
   readonly #world: SwarmWorld;
   readonly #random: Prng;
-  readonly #plant: StoragePlant | undefined;
+  readonly #plant: Plant | undefined;
   readonly #workload: StorageWorkload;
   readonly #sessions: VolumeSessions;
   readonly #backups: SimBackups;
@@ -63,14 +57,12 @@ export class StorageWorld implements WorldExtension {
   readonly #tasks = new Map<string, Task>();
   readonly #transfers = new Map<string, VolumeTransfer>();
   #copies: readonly Volume[] = [];
-  #appliedIndex = 0;
 
-  constructor(seed: number, plant?: StoragePlant) {
-    const root = new Prng(seed);
-    this.scenario = drawStorageScenario(root.fork('storage scenario'));
-    this.#random = root.fork('storage world');
+  constructor({ world, random, plant }: ExtensionContext, scenario: StorageScenario) {
+    const root = new Prng(world.seed);
+    this.#scenario = scenario;
+    this.#random = random;
     this.#plant = plant;
-    const world = new SwarmWorld(seed, undefined, this);
     this.#world = world;
     this.#workload = new StorageWorkload(
       root.fork('storage users'),
@@ -80,13 +72,13 @@ export class StorageWorld implements WorldExtension {
     this.#sessions = new VolumeSessions({
       world,
       random: root.fork('volume sessions'),
-      scenario: this.scenario,
+      scenario,
       reportOf: (nodeId) => this.#disk(nodeId).report,
     });
     this.#backups = new SimBackups({
       world,
       random: root.fork('backups'),
-      scenario: this.scenario,
+      scenario,
       plant,
       sessions: this.#sessions,
       diskOf: (nodeId) => this.#disk(nodeId),
@@ -96,8 +88,7 @@ export class StorageWorld implements WorldExtension {
     );
   }
 
-  /** @throws Violation if an invariant is violated. */
-  async run(): Promise<StorageRun> {
+  start(): void {
     const world = this.#world;
     const schedule = { queue: world.queue, random: this.#random, isOn: () => world.isSafetyPhase };
     world.queue.every(WRITE_MS, () => {
@@ -110,18 +101,19 @@ export class StorageWorld implements WorldExtension {
         world.guard(world.requests.command(this.#workload.remedy));
       }
     });
-    schedulePoisson(schedule, this.scenario.fullDiskPerMinute, () => {
+    schedulePoisson(schedule, this.#scenario.fullDiskPerMinute, () => {
       const disk = this.#disk(this.#random.pick(world.hosts).nodeId);
       disk.isDiskFull = true;
       world.queue.after(this.#random.nextInt(15_000), () => (disk.isDiskFull = false));
     });
     schedulePoisson(schedule, CLEANUPS_PER_MINUTE, () => this.#removeStaleCopy());
     schedulePoisson(schedule, BACKUPS_PER_MINUTE, () => this.#backups.runNow());
-    const run = await world.run();
+  }
+
+  figures(): Record<string, number> {
     const completed = [...this.#transfers.values()].filter(({ phase }) => phase === 'completed');
     const moves = completed.filter(({ backup }) => backup === undefined).length;
     return {
-      ...run,
       ...this.#backups.figures,
       writes: this.#checker.writeCount,
       moves,
@@ -129,8 +121,8 @@ export class StorageWorld implements WorldExtension {
     };
   }
 
-  engineOf(): NodeDescription['engine'] {
-    return { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(levelOf('volumeInventory')) } };
+  engineOf(): Partial<NodeDescription['engine']> {
+    return { labels: { [SESSION_LEVEL_LABEL]: String(levelOf('volumeInventory')) } };
   }
 
   setUp(tx: WriteTx): void {
@@ -164,8 +156,8 @@ export class StorageWorld implements WorldExtension {
     return this.#workload.next(this.#backups.copies);
   }
 
-  onSession(agent: SimHost, manager: SimHost, socket: RpcSocket): void {
-    this.#sessions.onSession(agent, manager, socket);
+  onSession(nodeId: string): void {
+    this.#sessions.report(nodeId);
   }
 
   onContainer(host: number, container: SimContainer): void {
@@ -187,11 +179,7 @@ export class StorageWorld implements WorldExtension {
     }
   }
 
-  onApplied(tx: ReadTx, { logIndex, events }: AppliedEntry): void {
-    if (logIndex <= this.#appliedIndex) {
-      return;
-    }
-    this.#appliedIndex = logIndex;
+  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
     for (const event of events) {
       this.#backups.onEvent(event);
       if (event.kind === 'task' && event.new !== undefined) {
@@ -226,7 +214,7 @@ export class StorageWorld implements WorldExtension {
     return new HostVolumes({
       host,
       random,
-      passMsMax: this.scenario.passMsMax,
+      passMsMax: this.#scenario.passMsMax,
       plant: this.#plant,
       reach: (nodeId) => {
         const other = hosts.find((each) => each.nodeId === nodeId);

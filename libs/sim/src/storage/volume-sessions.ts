@@ -1,19 +1,12 @@
 import { SwarmError, type Prng } from '@skep/kernel';
-import { encodeFrame, type VolumeReport, type RpcSocket } from '@skep/wire';
+import { encodeFrame, type VolumeReport } from '@skep/wire';
 
 import type { ManagerParts } from '../swarm/manager-extension.ts';
-import type { SimHost } from '../swarm/sim-host.ts';
+import type { SimSession } from '../swarm/sim-sessions.ts';
 import type { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { StorageScenario } from './storage-scenario.ts';
 
 const TIMEOUT_MS = 10_000;
-
-interface Session {
-  readonly socket: RpcSocket;
-  readonly manager: SimHost;
-  readonly life: number;
-  isReportDue: boolean;
-}
 
 export interface SessionPorts {
   readonly world: SwarmWorld;
@@ -36,32 +29,21 @@ export interface NodeCall<T> {
  */
 export class VolumeSessions {
   readonly #ports: SessionPorts;
-  readonly #sessions = new Map<string, Session>();
+  /** The sessions on which a report is due. */
+  readonly #reporting = new Set<SimSession>();
 
   constructor(ports: SessionPorts) {
     this.#ports = ports;
   }
 
-  onSession({ nodeId, agent }: SimHost, manager: SimHost, socket: RpcSocket): void {
-    const session = { socket, manager, life: agent.process.life, isReportDue: false };
-    this.#sessions.set(nodeId, session);
-    this.report(nodeId);
-    socket.on('close', () => {
-      if (this.#sessions.get(nodeId) === session) {
-        this.#sessions.delete(nodeId);
-      }
-    });
-  }
-
   /** Sends the node's report after a delay. */
   report(nodeId: string): void {
-    const { random, scenario, reportOf } = this.#ports;
-    const host = this.#ports.world.hostOf(nodeId);
-    const session = this.#sessions.get(nodeId);
-    if (session?.life === host.agent.process.life && !session.isReportDue) {
-      session.isReportDue = true;
-      host.agent.process.post(1 + random.nextInt(scenario.reportMsMax), () => {
-        session.isReportDue = false;
+    const { world, random, scenario, reportOf } = this.#ports;
+    const session = world.sessions.of(nodeId);
+    if (session !== undefined && !this.#reporting.has(session)) {
+      this.#reporting.add(session);
+      world.hostOf(nodeId).agent.process.post(1 + random.nextInt(scenario.reportMsMax), () => {
+        this.#reporting.delete(session);
         session.socket.send(encodeFrame(reportOf(nodeId)));
       });
     }
@@ -71,11 +53,11 @@ export class VolumeSessions {
   call<T>(from: ManagerParts, { nodeId, workMs, effect }: NodeCall<T>): Promise<T> {
     const { world, random, scenario } = this.#ports;
     const { number, agent } = this.#ports.world.hostOf(nodeId);
-    const session = this.#sessions.get(nodeId);
+    const session = world.sessions.between(from, nodeId);
     const { life } = from.process;
     const latencyMs = (): number => scenario.latencyMs[0] + random.nextInt(scenario.latencyMs[1]);
     return new Promise((resolve, reject) => {
-      if (session?.manager.nodeId !== from.nodeId || !from.dispatcher.connectedNodeIds().includes(nodeId)) {
+      if (session === undefined) {
         from.process.after(1, () => reject(new SwarmError('unavailable', `${nodeId} is not connected`)));
         return;
       }
@@ -83,11 +65,7 @@ export class VolumeSessions {
         reject(new SwarmError('deadline_exceeded', `${nodeId} did not respond`)),
       );
       const serve = (): void => {
-        if (
-          this.#sessions.get(nodeId) !== session ||
-          session.life !== agent.process.life ||
-          world.network.isCut(session.manager.number, number)
-        ) {
+        if (world.sessions.of(nodeId) !== session || world.network.isCut(session.manager.number, number)) {
           return;
         }
         const respond = settle(effect, resolve, reject);

@@ -2,6 +2,7 @@ import { Prng } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, conditionOf, SESSION_LEVEL, type Node } from '@skep/model';
 import { createService } from '@skep/orchestrator/control/service';
 import { expect, test } from 'vitest';
+import type { WorldExtension } from './world-extension.ts';
 
 import { SimProcess } from '../core/sim-process.ts';
 import { SimAgent } from './sim-agent.ts';
@@ -36,33 +37,26 @@ class CloneFixture {
   readonly events: string[] = [];
   readonly #labels: Record<string, string>;
   #node: Node | undefined;
-  #logIndex = 0;
   /** Connections that the second host has opened. */
   dials = 0;
 
   constructor(level: number) {
     this.#labels = { [SESSION_LEVEL_LABEL]: String(level) };
-    this.world = new SwarmWorld(1, undefined, {
-      scenario: quietScenario(),
+    const extension: WorldExtension = {
       engineOf: () => ({ version: '1', labels: this.#labels }),
       setUp: (tx) => {
         const task = { container: { image: 'good:1' }, placement: { constraints: [`node.id==${NODE}`] } };
         const spec = { name: 'db', task, mode: { type: 'replicated', replicas: 1 } } as const;
         createService(tx, spec, { newId: () => 'service1' });
       },
-      duties: () => ({}),
-      nextCommand: () => () => undefined,
-      onApplied: (tx, { logIndex, history }) => {
-        if (logIndex > this.#logIndex) {
-          this.#logIndex = logIndex;
-          this.#node = tx.get('node', NODE);
-          this.events.push(
-            ...history.flatMap(({ record }) => (record.type === 'event' ? [record.action] : [])),
-          );
-        }
+      onApplied: (tx, { history }) => {
+        this.#node = tx.get('node', NODE);
+        this.events.push(
+          ...history.flatMap(({ record }) => (record.type === 'event' ? [record.action] : [])),
+        );
       },
-      problem: () => undefined,
-    });
+    };
+    this.world = new SwarmWorld(1, quietScenario(), { clone: () => extension });
   }
 
   get node(): Node | undefined {
@@ -123,6 +117,7 @@ class CloneFixture {
           toManager: (frame) => frame,
         });
       },
+      onSession: noop,
       onNetworks: noop,
     });
     agent.copyDiskOf(this.original);

@@ -4,7 +4,7 @@ import type { NodeDescription, NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
 import type { AssignedNetworks } from '../checkers/anytime-network-outlives-task.ts';
-import type { SwarmPlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import type { SimProcess } from '../core/sim-process.ts';
 import { silentLog } from './silent-log.ts';
 import type { SimEngine } from './sim-engine.ts';
@@ -14,17 +14,18 @@ export interface SimAgentOptions {
   readonly host: number;
   readonly nodeId: string;
   readonly address: string;
-  readonly describeEngine: () => NodeDescription['engine'] | undefined;
+  readonly describeEngine: () => Partial<NodeDescription['engine']>;
   readonly role: () => NodeRole;
   /** Called when the managers report the node's desired role. */
   readonly onDesiredRole: (role: NodeRole) => void;
   readonly process: SimProcess;
   readonly engine: SimEngine;
   readonly random: Prng;
-  readonly plant: SwarmPlant | undefined;
+  readonly plant: Plant | undefined;
   readonly nowMs: () => number;
   readonly managers: readonly ManagerAddress[];
   readonly dial: DialManager;
+  readonly onSession: () => void;
   /** Called when the host applies its network assignments. */
   readonly onNetworks: (assigned: AssignedNetworks) => void;
 }
@@ -78,7 +79,7 @@ export class SimAgent {
       describe: () => Promise.resolve(this.#description()),
       state: () => this.#state(),
       identity: () => Promise.resolve(PLAIN_TLS),
-      welcomed: () => undefined,
+      welcomed: this.#options.onSession,
       managersChanged: (managers) => {
         this.#managers = managers;
       },
@@ -121,7 +122,7 @@ export class SimAgent {
       hostname: this.nodeId,
       platform: { os: 'linux', architecture: 'x86_64' },
       resources: { nanoCpus: 8e9, memoryBytes: 16 * 1024 ** 3 },
-      engine: this.#options.describeEngine() ?? { version: '1' },
+      engine: { version: '1', ...this.#options.describeEngine() },
     };
   }
 

@@ -4,7 +4,7 @@ import { TASK_ID_LABEL, type WorkerOptions } from '@skep/agent/worker';
 import { SwarmError, type Prng } from '@skep/kernel';
 
 import type { EventQueue } from '../core/event-queue.ts';
-import type { SwarmPlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import type { SimProcess } from '../core/sim-process.ts';
 
 type EngineApi = WorkerOptions['engine'];
@@ -45,7 +45,7 @@ export interface SimEngineOptions {
   readonly engineMs: readonly [number, number];
   readonly pullFailureShare: number;
   readonly startFailureShare: number;
-  readonly plant: SwarmPlant | undefined;
+  readonly plant: Plant | undefined;
   readonly onCreated: (host: number, container: SimContainer) => void;
   readonly onStarted: (host: number, container: SimContainer) => void;
   readonly onEnded: (host: number, container: SimContainer) => void;

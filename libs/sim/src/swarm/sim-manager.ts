@@ -16,7 +16,7 @@ import { MANAGER_LEVEL } from '@skep/model';
 import type { Entry, Member, Membership, RaftNode, Snapshot } from '@skep/raft';
 import { decodeEntry, encodeEntry, type AppliedEntry, type ReadTx, type WriteTx } from '@skep/store';
 
-import type { SwarmPlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 import type { SimProcess } from '../core/sim-process.ts';
 import type { MemberApplication } from '../raft/sim-member.ts';
 import type { ManagerExtension, ManagerParts } from './manager-extension.ts';
@@ -31,8 +31,8 @@ export interface SimManagerOptions {
   readonly process: SimProcess;
   readonly clock: Clock;
   readonly random: Prng;
-  readonly plant: SwarmPlant | undefined;
-  readonly extension: ManagerExtension | undefined;
+  readonly plant: Plant | undefined;
+  readonly extension: Required<ManagerExtension>;
   readonly newRaftId: () => number;
   readonly pump: () => void;
   readonly onApplied: (store: Replica['store'], applied: AppliedEntry) => void;
@@ -119,7 +119,7 @@ export class SimManager implements MemberApplication {
 
   #addExtensionDuties(ports: ManagerParts['ports']): void {
     const { nodeId, process, extension } = this.#options;
-    const duties = extension?.duties({
+    const duties = extension.duties({
       nodeId,
       process,
       ports,
@@ -128,8 +128,8 @@ export class SimManager implements MemberApplication {
       isLeader: () => this.isLeading,
       raftStatus: () => this.#group.status(),
     });
-    duties?.leader?.forEach((duty) => this.#leadership.add(duty));
-    duties?.follower?.forEach((duty) => this.#leadership.add(duty, 'follower'));
+    duties.leader?.forEach((duty) => this.#leadership.add(duty));
+    duties.follower?.forEach((duty) => this.#leadership.add(duty, 'follower'));
   }
 
   #leaderDuties(ports: ManagerParts['ports']): LeaderDuty[] {
@@ -139,9 +139,7 @@ export class SimManager implements MemberApplication {
       {
         ...ports,
         updateInBatches: (context, fn) =>
-          ports.updateInBatches(context, (tx: WriteTx) =>
-            fn(plantedTx(plant, extension?.loopTx?.(tx) ?? tx)),
-          ),
+          ports.updateInBatches(context, (tx: WriteTx) => fn(plantedTx(plant, extension.loopTx(tx)))),
       },
       process,
     );
@@ -180,7 +178,7 @@ export class SimManager implements MemberApplication {
   }
 
   #announce(nodeId: string): void {
-    const isLegacy = this.#options.extension?.isLegacyManager?.(nodeId) === true;
+    const isLegacy = this.#options.extension.isLegacyManager(nodeId);
     if (isLegacy) {
       this.#legacyIds.add(nodeId);
     } else {
@@ -266,7 +264,7 @@ export class SimManager implements MemberApplication {
     this.#port.onTick(node);
     this.#group.onTick(node);
     for (const nodeId of this.#legacyIds) {
-      if (this.#options.extension?.isLegacyManager?.(nodeId) !== true) {
+      if (!this.#options.extension.isLegacyManager(nodeId)) {
         this.#announce(nodeId);
       }
     }

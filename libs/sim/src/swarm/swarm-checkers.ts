@@ -16,24 +16,19 @@ const isVolumeEviction = (event: StoreEvent): boolean =>
   event.old?.desiredState !== event.new?.desiredState &&
   event.new?.status.reason?.code.startsWith('volume.') === true;
 
-/** All cluster-level safety checkers. Each log entry is checked once, when the first manager applies it. */
+/** All cluster-level safety checkers. */
 export class SwarmCheckers {
   readonly #slots = new SlotExclusivityChecker();
   readonly #policy = new UpdateParallelismChecker();
   readonly #tasks = new AnytimeTaskRunsOnce();
   readonly #tasksById = new Map<string, Task>();
-  #checkedIndex = 0;
 
   /** Tasks that have run so far. */
   get taskCount(): number {
     return this.#tasks.count;
   }
 
-  onApplied(tx: ReadTx, { logIndex, events }: AppliedEntry): void {
-    if (logIndex <= this.#checkedIndex) {
-      return;
-    }
-    this.#checkedIndex = logIndex;
+  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
     for (const event of events) {
       if (event.kind === 'task' && event.new === undefined) {
         this.#tasksById.delete(event.id);

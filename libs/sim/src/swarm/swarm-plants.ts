@@ -2,10 +2,10 @@ import { isTerminalState, type Service, type Task } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 import { AgentMessage, ManagerMessage, decodeFrame, encodeFrame } from '@skep/wire';
 
-import type { SwarmPlant } from '../core/plants.ts';
+import type { Plant } from '../core/plants.ts';
 
 /** Wraps the control loops' transaction so that they exhibit the planted bug. */
-export function plantedTx(plant: SwarmPlant | undefined, tx: WriteTx): WriteTx {
+export function plantedTx(plant: Plant | undefined, tx: WriteTx): WriteTx {
   const changes = plant === undefined ? undefined : changesOf(plant, tx);
   return changes === undefined ? tx : withOverrides(tx, changes);
 }
@@ -24,7 +24,7 @@ export function withOverrides<T extends ReadTx>(tx: T, changes: Partial<T>): T {
   });
 }
 
-function changesOf(plant: SwarmPlant, tx: WriteTx): Partial<WriteTx> | undefined {
+function changesOf(plant: Plant, tx: WriteTx): Partial<WriteTx> | undefined {
   switch (plant) {
     case 'startBeforeOldEnds': {
       const create: WriteTx['create'] = (kind, object) =>
@@ -92,7 +92,7 @@ function withoutParallelism(service: Service): Service {
 
 /** Alters a frame that an agent receives, according to the planted bug. */
 export function plantedForAgent(
-  plant: SwarmPlant | undefined,
+  plant: Plant | undefined,
   frame: Uint8Array,
   chance: () => number,
 ): Uint8Array {
@@ -127,7 +127,7 @@ function withoutLastNetworks(frame: Uint8Array): Uint8Array {
 
 /** Alters a frame that a manager receives. Returns undefined to drop it. */
 export function plantedForManager(
-  plant: SwarmPlant | undefined,
+  plant: Plant | undefined,
   frame: Uint8Array,
   context: { readonly chance: () => number; readonly reply: (frame: Uint8Array) => void },
 ): Uint8Array | undefined {

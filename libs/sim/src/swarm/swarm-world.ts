@@ -1,12 +1,10 @@
-import type { DialManager } from '@skep/agent/worker';
-import { Prng, assert, newObjectId } from '@skep/kernel';
+import { Prng, assert } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 import type { Message } from '@skep/raft';
-import { ManagerMessage, decodeFrame } from '@skep/wire';
 
 import { RaftSafety } from '../checkers/raft-safety.ts';
 import { EventQueue } from '../core/event-queue.ts';
-import { isRaftPlant, isSwarmPlant, type RaftPlant, type SwarmPlant } from '../core/plants.ts';
+import { isRaftPlant, type Plant } from '../core/plants.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import { SimProcess } from '../core/sim-process.ts';
 import { TraceHash } from '../core/trace-hash.ts';
@@ -25,12 +23,12 @@ import { SimConnections } from './sim-connections.ts';
 import { SimEngine } from './sim-engine.ts';
 import { HostClock, type SimHost } from './sim-host.ts';
 import { SimManager, addressOf } from './sim-manager.ts';
+import { SimSessions } from './sim-sessions.ts';
 import { SwarmCheckers } from './swarm-checkers.ts';
-import { plantedForAgent, plantedForManager } from './swarm-plants.ts';
-import { drawSwarmScenario, type SwarmScenario } from './swarm-scenario.ts';
-import { Workload, repairAll } from './workload.ts';
+import type { SwarmScenario } from './swarm-scenario.ts';
+import { repairAll } from './workload.ts';
 import type { WorldContext } from './world-context.ts';
-import type { WorldExtension } from './world-extension.ts';
+import { combine, type CombinedExtension, type Extensions, type WorldExtension } from './world-extension.ts';
 
 const SETUP_MS = 60_000;
 const DRAIN_TIMEOUT_MS = 20_000;
@@ -65,30 +63,29 @@ export class SwarmWorld implements WorldContext {
   readonly network: SimNetwork;
   readonly hosts: readonly SimHost[];
   readonly connections: SimConnections;
+  readonly sessions: SimSessions;
   readonly trace = new TraceHash();
   readonly requests: Requests = new Requests(this);
   readonly #root: Prng;
   readonly #safety = new RaftSafety();
   readonly #checkers = new SwarmCheckers();
-  readonly #raftPlant: RaftPlant | undefined;
-  readonly #swarmPlant: SwarmPlant | undefined;
-  readonly #workload: Workload;
-  readonly #extension: WorldExtension | undefined;
+  readonly #plant: Plant | undefined;
+  readonly #extensions: readonly WorldExtension[];
+  readonly #extension: CombinedExtension;
   isSafetyPhase = true;
   crashCount = 0;
   corruptLogCount = 0;
   /** The host of each member. Joining members get IDs far above the founder's. */
   readonly #hostOfMember = new Map<number, SimHost>();
   #lastRaftId = JOINED_RAFT_IDS;
+  #appliedIndex = 0;
   #failure: unknown;
 
-  constructor(seed: number, plant?: RaftPlant | SwarmPlant, extension?: WorldExtension) {
+  constructor(seed: number, scenario: SwarmScenario, extensions: Extensions, plant?: Plant) {
     this.seed = seed;
-    this.#extension = extension;
-    this.#raftPlant = plant !== undefined && isRaftPlant(plant) ? plant : undefined;
-    this.#swarmPlant = plant !== undefined && isSwarmPlant(plant) ? plant : undefined;
+    this.scenario = scenario;
+    this.#plant = plant;
     this.#root = new Prng(seed);
-    this.scenario = extension?.scenario ?? drawSwarmScenario(this.#root.fork('swarm scenario'));
     this.random = this.#root.fork('swarm world');
     this.network = new SimNetwork({
       queue: this.queue,
@@ -104,12 +101,12 @@ export class SwarmWorld implements WorldContext {
       isCut: (from, to) => this.network.isCut(from, to),
       trace: (from, to, bytes) => this.trace.record(this.queue.nowMs, from, to, bytes),
     });
+    this.sessions = new SimSessions(this, plant);
     this.hosts = Array.from({ length: this.scenario.hosts }, (_, i) => this.#newHost(i + 1));
-    const ids = this.#root.fork('ids');
-    const newId = (): string =>
-      newObjectId((count) => Uint8Array.from({ length: count }, () => ids.nextInt(256)));
-    const nodeIds = this.hosts.map(({ nodeId }) => nodeId);
-    this.#workload = new Workload(this.#root.fork('users'), { newId }, nodeIds);
+    this.#extensions = Object.entries(extensions).map(([name, create]) =>
+      create({ world: this, random: this.#root.fork(name), plant }),
+    );
+    this.#extension = combine(this.#extensions);
   }
 
   #newHost(number: number): SimHost {
@@ -126,7 +123,7 @@ export class SwarmWorld implements WorldContext {
       host: number,
       nodeId,
       address,
-      describeEngine: () => this.#extension?.engineOf?.(nodeId),
+      describeEngine: () => this.#extension.engineOf(nodeId),
       role: () => host.role,
       onDesiredRole: (role) => {
         followRole(this, host, role);
@@ -134,10 +131,11 @@ export class SwarmWorld implements WorldContext {
       process,
       engine: this.#newEngine(number, random.fork('engine')),
       random: random.fork('agent'),
-      plant: this.#swarmPlant,
+      plant: this.#plant,
       nowMs: () => clock.nowMs(),
       managers: this.#managerAddresses(),
-      dial: this.#dialFrom(number, process),
+      dial: this.sessions.dialerOf(nodeId, this.#root.fork(`plants ${String(number)}`)),
+      onSession: () => this.#extension.onSession(nodeId),
       onNetworks: (assigned) => {
         const running = agent.engine.running.map(({ taskId }) => taskId);
         this.check(() => this.#checkers.onNetworks(assigned, running));
@@ -170,17 +168,17 @@ export class SwarmWorld implements WorldContext {
       engineMs,
       pullFailureShare,
       startFailureShare,
-      plant: this.#swarmPlant,
-      onCreated: (_host, container) => this.#extension?.onContainer?.(host, container),
+      plant: this.#plant,
+      onCreated: (_host, container) => this.#extension.onContainer(host, container),
       onStarted: (_host, container) => {
         const { taskId } = container;
-        this.check(() => this.#extension?.onContainer?.(host, container));
+        this.check(() => this.#extension.onContainer(host, container));
         this.trace.record(this.queue.nowMs, 'start', taskId);
         this.check(() => this.#checkers.onStarted(host, taskId));
       },
       onEnded: (_host, container) => {
         const { taskId, exitCode } = container;
-        this.#extension?.onContainer?.(host, container);
+        this.#extension.onContainer(host, container);
         this.trace.record(this.queue.nowMs, 'end', taskId, exitCode);
         this.#checkers.onEnded(taskId);
       },
@@ -204,7 +202,7 @@ export class SwarmWorld implements WorldContext {
       random,
       scenario: this.scenario,
       clockDriftShare: this.scenario.clockDriftShare,
-      plant: this.#raftPlant,
+      plant: isRaftPlant(this.#plant) ? this.#plant : undefined,
       process,
       newApplication: () =>
         new SimManager({
@@ -213,7 +211,7 @@ export class SwarmWorld implements WorldContext {
           process,
           clock: host.clock,
           random: random.fork(`control plane ${String(process.life)}`),
-          plant: this.#swarmPlant,
+          plant: this.#plant,
           extension: this.#extension,
           newRaftId: () => {
             this.#lastRaftId += 1;
@@ -223,8 +221,11 @@ export class SwarmWorld implements WorldContext {
             member.pump();
           },
           onApplied: (store, applied) => {
-            this.check(() => this.#checkers.onApplied(store.view(), applied));
-            this.check(() => this.#extension?.onApplied?.(store.view(), applied));
+            if (applied.logIndex > this.#appliedIndex) {
+              this.#appliedIndex = applied.logIndex;
+              this.check(() => this.#checkers.onApplied(store.view(), applied));
+              this.check(() => this.#extension.onApplied(store.view(), applied));
+            }
           },
           onFatal: (error) => this.#fail(error),
         }),
@@ -252,43 +253,6 @@ export class SwarmWorld implements WorldContext {
       this.trace.record(raftId, logIndex, digest);
       this.#safety.onApplied(raftId, logIndex, digest);
     }
-  }
-
-  #dialFrom(number: number, process: SimProcess): DialManager {
-    const random = this.#root.fork(`plants ${String(number)}`);
-    const chance = (): number => random.nextFloat();
-    return (addr) => {
-      const target = this.hosts.find((host) => addressOf(host.number) === addr);
-      const host = this.hosts[number - 1];
-      if (target === undefined || host === undefined) {
-        throw new Error(`${addr} is not a host`);
-      }
-      const { nodeId, address, role } = host;
-      const socket = this.connections.dial({
-        agent: { host: number, process, life: process.life, nodeId, address, role },
-        manager: {
-          host: target.number,
-          process: target.manager.process,
-          accept: (channel) => {
-            if (target.manager.plane === undefined) {
-              channel.close();
-            } else {
-              target.manager.plane.accept(channel);
-            }
-          },
-        },
-        toAgent: (frame) => plantedForAgent(this.#swarmPlant, frame, chance),
-        toManager: (frame, reply) => plantedForManager(this.#swarmPlant, frame, { chance, reply }),
-      });
-      let isWelcomed = false;
-      socket.on('message', (frame: Uint8Array) => {
-        if (!isWelcomed && decodeFrame(ManagerMessage, frame).t === 'welcome') {
-          isWelcomed = true;
-          this.#extension?.onSession?.(host, target, socket);
-        }
-      });
-      return socket;
-    };
   }
 
   hostOf(nodeId: string): SimHost {
@@ -336,12 +300,13 @@ export class SwarmWorld implements WorldContext {
   async run(): Promise<SwarmRun> {
     await this.#setUp();
     this.#startWorkload();
-    this.#extension?.start?.();
+    this.#extension.start();
     startNemesis(this);
     const endMs = this.queue.nowMs + this.scenario.safetyMs;
     await this.#runUntil(endMs);
     const convergedAfterMs = await this.#converge();
     return {
+      ...this.#extension.figures(),
       seed: this.seed,
       scenario: this.scenario,
       simulatedMs: this.queue.nowMs,
@@ -386,7 +351,7 @@ export class SwarmWorld implements WorldContext {
     this.requests.retryUntilAcknowledged(
       (tx) => {
         createSimCluster(tx, this.hosts);
-        this.#extension?.setUp?.(tx);
+        this.#extension.setUp(tx);
       },
       () => {
         isCreated = true;
@@ -415,9 +380,14 @@ export class SwarmWorld implements WorldContext {
 
   #startWorkload(): void {
     const schedule = { queue: this.queue, random: this.random, isOn: () => this.isSafetyPhase };
-    schedulePoisson(schedule, this.scenario.commandsPerMinute, () => {
-      this.guard(this.requests.command(this.#extension?.nextCommand?.() ?? this.#workload.next()));
-    });
+    for (const extension of this.#extensions) {
+      const next = extension.nextCommand?.bind(extension);
+      if (next !== undefined) {
+        schedulePoisson(schedule, this.scenario.commandsPerMinute, () =>
+          this.guard(this.requests.command(next())),
+        );
+      }
+    }
   }
 
   /** Picks a manager that considers itself the leader. There may be several, or none. */
@@ -459,11 +429,11 @@ export class SwarmWorld implements WorldContext {
     const deadlineMs = startedMs + this.scenario.livenessMs;
     while (this.queue.nowMs < deadlineMs) {
       await this.#runUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
-      if (repair.isDone && (this.#extension?.problem() ?? findProblem(this.hosts)) === undefined) {
+      if (repair.isDone && (this.#extension.problem() ?? findProblem(this.hosts)) === undefined) {
         return this.queue.nowMs - startedMs;
       }
     }
-    throw convergenceFailure(this.hosts, this.scenario.livenessMs, this.#extension?.problem());
+    throw convergenceFailure(this.hosts, this.scenario.livenessMs, this.#extension.problem());
   }
 }
 

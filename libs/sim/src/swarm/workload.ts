@@ -1,4 +1,4 @@
-import type { Prng } from '@skep/kernel';
+import { Prng, newObjectId } from '@skep/kernel';
 import type { ServiceSpec, UpdateConfig } from '@skep/model';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
 import { updateNode } from '@skep/orchestrator/control/node';
@@ -11,6 +11,7 @@ import {
   updateService,
 } from '@skep/orchestrator/control/service';
 import type { WriteTx } from '@skep/store';
+import type { ExtensionContext, Extensions, WorldExtension } from './world-extension.ts';
 
 const NAMES = ['a', 'b', 'c', 'd'];
 const NETWORKS = ['x', 'y', 'z'];
@@ -39,21 +40,26 @@ function addressOn(network: string, last: string | undefined): { readonly ipv4Ad
 /** A user's change to the store. */
 export type Command = (tx: WriteTx) => unknown;
 
-/** Generates random user commands. */
-export class Workload {
+export const SERVICE_EXTENSIONS: Extensions = { users: (context) => new Workload(context) };
+
+/** Generates random user commands for services, networks and nodes. */
+class Workload implements WorldExtension {
   readonly #random: Prng;
   readonly #addresses: Prng;
   readonly #env: { readonly newId: () => string };
   readonly #nodeIds: readonly string[];
 
-  constructor(random: Prng, env: { readonly newId: () => string }, nodeIds: readonly string[]) {
+  constructor({ world, random }: ExtensionContext) {
+    const ids = new Prng(world.seed).fork('ids');
     this.#random = random;
     this.#addresses = random.fork('addresses');
-    this.#env = env;
-    this.#nodeIds = nodeIds;
+    this.#env = {
+      newId: () => newObjectId((count) => Uint8Array.from({ length: count }, () => ids.nextInt(256))),
+    };
+    this.#nodeIds = world.hosts.map(({ nodeId }) => nodeId);
   }
 
-  next(): Command {
+  nextCommand(): Command {
     const name = this.#random.pick(NAMES);
     const draw = this.#random.pick([
       () => this.#create(name),

@@ -19,4 +19,5 @@ export interface WorldContext extends RequestsContext {
   crashCount: number;
   /** Starts that failed on a corrupt log. */
   corruptLogCount: number;
+  hostOf(nodeId: string): SimHost;
 }

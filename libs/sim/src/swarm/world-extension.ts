@@ -1,31 +1,72 @@
+import { defined, type Prng } from '@skep/kernel';
 import type { NodeDescription } from '@skep/model';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
-import type { RpcSocket } from '@skep/wire';
+import type { Plant } from '../core/plants.ts';
 
 import type { Problem } from './convergence.ts';
 import type { ManagerExtension } from './manager-extension.ts';
 import type { SimContainer } from './sim-engine.ts';
-import type { SimHost } from './sim-host.ts';
-import type { SwarmScenario } from './swarm-scenario.ts';
+import type { SwarmWorld } from './swarm-world.ts';
 import type { Command } from './workload.ts';
 
-/** What another world adds to the swarm world. It draws from separate random streams. A hook may throw a `Violation`. */
+export interface ExtensionContext {
+  readonly world: SwarmWorld;
+  /** A random stream that no other extension uses. */
+  readonly random: Prng;
+  readonly plant: Plant | undefined;
+}
+
+/** The extensions of a world. The key names the extension's random stream. */
+export type Extensions = Readonly<Record<string, (context: ExtensionContext) => WorldExtension>>;
+
+/** One feature: its duties, workload and checkers. It outlives the crashes of all managers. A hook may throw a `Violation`. */
 export interface WorldExtension extends ManagerExtension {
-  readonly scenario: SwarmScenario;
   /** Returns the version and labels that an agent reports. */
-  engineOf?(nodeId: string): NodeDescription['engine'] | undefined;
+  engineOf?(nodeId: string): Partial<NodeDescription['engine']>;
   /** Runs in the transaction that creates the cluster. */
   setUp?(tx: WriteTx): void;
   /** Starts the workload and the faults, once the cluster is up. Faults must stop when the safety phase ends. */
   start?(): void;
-  /** Replaces the workload of the swarm world. */
+  /** Draws a user's command. Each extension sends `commandsPerMinute` of them. */
   nextCommand?(): Command;
   /** Called when an agent receives the welcome. It has closed its previous session by then. */
-  onSession?(agent: SimHost, manager: SimHost, socket: RpcSocket): void;
+  onSession?(nodeId: string): void;
   /** Called when a container is created, starts or exits. */
   onContainer?(host: number, container: SimContainer): void;
-  /** Called by every manager for every entry, so also for entries that are replayed after a crash. */
+  /** Called once for each entry, when the first manager applies it. */
   onApplied?(tx: ReadTx, applied: AppliedEntry): void;
   /** Returns what has not converged yet in the liveness phase. */
-  problem(): Problem | undefined;
+  problem?(): Problem | undefined;
+  /** Returns counters that prove that a run exercised the feature. Their names must be unique among the extensions. */
+  figures?(): Readonly<Record<string, number>>;
+}
+
+export type CombinedExtension = Required<Omit<WorldExtension, 'nextCommand'>>;
+
+/** Returns hooks that call all extensions in order. Where their engine descriptions conflict, the last one wins. */
+export function combine(extensions: readonly WorldExtension[]): CombinedExtension {
+  return {
+    engineOf: (nodeId) => {
+      const engines = extensions.flatMap((each) => each.engineOf?.(nodeId) ?? []);
+      const labels = Object.fromEntries(engines.flatMap((engine) => Object.entries(engine.labels ?? {})));
+      const version = engines.findLast((engine) => engine.version !== undefined)?.version;
+      return engines.length === 0 ? {} : defined({ version, labels });
+    },
+    isLegacyManager: (nodeId) => extensions.some((each) => each.isLegacyManager?.(nodeId) === true),
+    setUp: (tx) => extensions.forEach((each) => each.setUp?.(tx)),
+    start: () => extensions.forEach((each) => each.start?.()),
+    duties: (manager) => {
+      const all = extensions.flatMap((each) => each.duties?.(manager) ?? []);
+      return {
+        leader: all.flatMap(({ leader }) => leader ?? []),
+        follower: all.flatMap(({ follower }) => follower ?? []),
+      };
+    },
+    loopTx: (tx) => extensions.reduce((wrapped, each) => each.loopTx?.(wrapped) ?? wrapped, tx),
+    onSession: (nodeId) => extensions.forEach((each) => each.onSession?.(nodeId)),
+    onContainer: (...args) => extensions.forEach((each) => each.onContainer?.(...args)),
+    onApplied: (...args) => extensions.forEach((each) => each.onApplied?.(...args)),
+    problem: () => extensions.map((each) => each.problem?.()).find((problem) => problem !== undefined),
+    figures: () => Object.fromEntries(extensions.flatMap((each) => Object.entries(each.figures?.() ?? {}))),
+  };
 }

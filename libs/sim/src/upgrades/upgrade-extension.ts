@@ -14,10 +14,10 @@ import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-holds.ts';
 import { drawLatencyMs } from '../raft/sim-network.ts';
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
+import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
 import { HostUpgrader, type LeaderRequest } from './host-upgrader.ts';
 
 const PACKAGE: UpgradePackage = {
@@ -39,7 +39,7 @@ const FAILOVER_SHARE = 0.5;
  * Upgrades the cluster once, with the real controllers and server. An operator starts the upgrade, and resumes it when it
  * pauses. In some runs one manager has version 0.1.0: it is skipped, and runs no upgrade duties until the upgrade is over.
  */
-export class UpgradeExtension implements ControllersExtension {
+export class UpgradeExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #settings: Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'>;
   readonly #hosts: ReadonlyMap<string, HostUpgrader>;
@@ -48,7 +48,6 @@ export class UpgradeExtension implements ControllersExtension {
   readonly #holders = new Set<string>();
   readonly #figures = { upgradeFailovers: 0, takeovers: 0 };
   #upgrade: Upgrade | undefined;
-  #appliedIndex = 0;
   #lastId = 0;
   readonly #ids = { newId: (): string => `upgrade${String((this.#lastId += 1))}` };
 
@@ -111,10 +110,9 @@ export class UpgradeExtension implements ControllersExtension {
     };
   }
 
-  onApplied(tx: ReadTx, { logIndex, events }: AppliedEntry): void {
-    if (logIndex > this.#appliedIndex) {
-      this.#appliedIndex = logIndex;
-      this.#upgrade = events.some(({ kind }) => kind === 'upgrade') ? latestUpgrade(tx) : this.#upgrade;
+  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
+    if (events.some(({ kind }) => kind === 'upgrade')) {
+      this.#upgrade = latestUpgrade(tx);
     }
   }
 
@@ -159,7 +157,7 @@ export class UpgradeExtension implements ControllersExtension {
       leaderAddr: () => manager.raftStatus().leader?.addr,
       notify: (nodeId) => {
         const host = this.#context.world.hostOf(nodeId);
-        if (manager.dispatcher.connectedNodeIds().includes(nodeId) && this.#canReach(self, host)) {
+        if (world.sessions.between(manager, nodeId) !== undefined && this.#canReach(self, host)) {
           const send = this.#connect(host, self, service);
           host.agent.process.post(this.#latencyMs(), () => {
             world.guard(this.#hosts.get(nodeId)?.poll(send) ?? Promise.resolve());

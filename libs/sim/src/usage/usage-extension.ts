@@ -13,9 +13,9 @@ import { SwarmError } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 
 import { FastTime } from '../core/fast-time.ts';
-import type { ControllersExtension, ExtensionContext } from '../swarm/controllers-extension.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
+import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
 
 /** The leader samples twice per simulated second, and followers fetch every 1.5 seconds. */
 const SPEED = 20;
@@ -62,7 +62,7 @@ interface Manager extends ManagerParts {
 }
 
 /** Runs the usage history controllers with a simulated transport and database. One manager gets two hours of earlier history. */
-export class UsageExtension implements ControllersExtension {
+export class UsageExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
   readonly #managers = new Map<string, Manager>();
