@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
@@ -15,8 +15,10 @@ const SETPRIV = '/usr/bin/setpriv';
  */
 export class HostClock {
   readonly #folder: string;
+  readonly #library: string;
 
-  constructor(folder: string) {
+  constructor(folder: string, library: string = LIBRARY) {
+    this.#library = library;
     this.#folder = folder;
   }
 
@@ -26,6 +28,7 @@ export class HostClock {
 
   /** Enables the fake clock from the host's next start. */
   enable(): void {
+    this.#requireLibrary();
     const bin = join(this.#folder, 'bin');
     mkdirSync(bin, { recursive: true });
     const { PATH: _path, ...variables } = this.#variables();
@@ -33,9 +36,11 @@ export class HostClock {
     // libfaketime keeps a semaphore per process and cannot open another user's, so load it after the user switch.
     const script = [
       '#!/bin/sh',
-      'user=$1 group=$2 groups=$3',
+      // Other callers, such as Git sync, inherit the library or do not need it.
+      `[ "$3 $4" = '--init-groups --' ] || exec ${SETPRIV} "$@"`,
+      'user=$1 group=$2',
       'shift 4',
-      `exec ${SETPRIV} "$user" "$group" "$groups" -- env ${settings.join(' ')} "$@"`,
+      `exec ${SETPRIV} "$user" "$group" --init-groups -- env ${settings.join(' ')} "$@"`,
     ];
     writeFileSync(join(bin, 'setpriv'), `${script.join('\n')}\n`, { mode: 0o755 });
     this.set('+0');
@@ -49,7 +54,10 @@ export class HostClock {
         'setting a clock requires an offset such as +100d or -1h, and a lab that was started with --clocks',
       );
     }
-    writeFileSync(this.#offsetFile, `${offset}\n`);
+    this.#requireLibrary();
+    // A process that reads a truncated file would see the machine's time for a second.
+    writeFileSync(`${this.#offsetFile}.new`, `${offset}\n`);
+    renameSync(`${this.#offsetFile}.new`, this.#offsetFile);
   }
 
   /** Returns the environment for swarmd. */
@@ -57,10 +65,20 @@ export class HostClock {
     return existsSync(this.#offsetFile) ? { ...process.env, ...this.#variables() } : process.env;
   }
 
+  /** The dynamic linker ignores a missing library, so the clock would not change. */
+  #requireLibrary(): void {
+    if (!existsSync(this.#library)) {
+      throw new SwarmError(
+        'failed_precondition',
+        `--clocks: ${this.#library} is missing; run "apt-get install faketime" and start the lab again`,
+      );
+    }
+  }
+
   #variables(): Record<string, string> {
     return {
       PATH: `${join(this.#folder, 'bin')}:${process.env['PATH'] ?? ''}`,
-      LD_PRELOAD: LIBRARY,
+      LD_PRELOAD: this.#library,
       FAKETIME_TIMESTAMP_FILE: this.#offsetFile,
       FAKETIME_DONT_FAKE_MONOTONIC: '1',
       FAKETIME_CACHE_DURATION: '1',
