@@ -1,6 +1,6 @@
 export { assert, assertNever, present, InvariantError, INVARIANT_EXIT_CODE } from './assert.ts';
 export { backoffMs, type BackoffPolicy } from './backoff.ts';
-export { ManualClock, type Clock, type TimestampMs } from './clock.ts';
+export { ManualClock, isFromFuture, isWithinLast, type Clock, type TimestampMs } from './clock.ts';
 export { closest, didYouMean } from './closest.ts';
 export { decodeCbor, encodeCbor } from './codec.ts';
 export { escapeControls, escapeLine } from './control-characters.ts';

@@ -107,6 +107,8 @@ export const VERSION_GATES = {
   templateRepositories: { manager: 7 },
   /** `Cluster.failover`, `Task.lostAtMs`, held and powered-off nodes, and tasks that run at most once. */
   failover: { manager: 8 },
+  /** The store action `retime`. */
+  timeRepair: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

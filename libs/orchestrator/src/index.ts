@@ -40,7 +40,7 @@ export {
 export { preflightFailure, unsupportedHostFailure, type Probe } from './certificates/preflight.ts';
 export { certificateStatusOf, usedCertificates } from './certificates/status.ts';
 export { forecastTasks } from './forecast/forecast.ts';
-export { canRedeploy, canStoreRolloutState } from './nodes/manager-level.ts';
+export { canRedeploy, canRepairTimes, canStoreRolloutState } from './nodes/manager-level.ts';
 export { nodeTitle } from './nodes/node-name.ts';
 export {
   outcomeOf,
@@ -114,3 +114,4 @@ export { copyNodeState } from './volumes/wait-reasons.ts';
 export { isOverlay } from './allocator/ipam.ts';
 export { hasMeshPorts } from './allocator/ports.ts';
 export { volumeWarnings } from './volumes/warnings.ts';
+export { hasFutureTimes, repairFutureTimes } from './clock/repair-times.ts';

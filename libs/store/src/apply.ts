@@ -4,6 +4,7 @@ import type { HistoryEntry, Task } from '@skep/model';
 import {
   type Entry,
   type MergeAction,
+  type RetimeAction,
   type SetAction,
   type StoreAction,
   type UnknownAction,
@@ -12,6 +13,7 @@ import { deepFreeze } from './freeze.ts';
 import { KIND_TITLES, type Kind, type ObjectOf } from './objects.ts';
 import { Overlay, assertWhen, outOfSequence, withFields } from './overlay.ts';
 import { assertReferences } from './references.ts';
+import { withTimeChange } from './retime.ts';
 import type { AnyObject, StoreState } from './state.ts';
 
 /** One object that an applied entry changed. `kind` discriminates the type of `new` and `old`. */
@@ -115,6 +117,9 @@ function applyAction(overlay: Overlay, action: StoreAction | UnknownAction): voi
         throw new SwarmError('not_found', `${KIND_TITLES[action.k]} ${action.id} not found`);
       }
       return;
+    case 'retime':
+      applyRetime(overlay, action);
+      return;
     case 'trim':
       overlay.trimHistory(action.upTo);
       return;
@@ -140,6 +145,13 @@ function applyMerge(overlay: Overlay, { k: kind, o: object, f: fields }: MergeAc
   const values = object as unknown as Readonly<Record<string, unknown>>;
   const changes = Object.fromEntries(fields.map((field) => [field, values[field]]));
   overlay.put(kind, current === undefined ? object : deepFreeze(withFields(current, changes)));
+}
+
+function applyRetime(overlay: Overlay, { k: kind, id, t: changes }: RetimeAction): void {
+  const current: AnyObject | undefined = overlay.get(kind, id);
+  if (current !== undefined) {
+    overlay.put(kind, deepFreeze(changes.reduce<AnyObject>(withTimeChange, current)));
+  }
 }
 
 function applySet(overlay: Overlay, action: SetAction): void {
@@ -193,7 +205,7 @@ interface Stamp {
 
 function stamp(state: StoreState, { kind, base, next, logIndex, nowMs }: Stamp): AnyObject {
   const stored = { ...next, version: logIndex, updatedAtMs: nowMs };
-  stored.createdAtMs = base?.createdAtMs ?? nowMs;
+  stored.createdAtMs = base === undefined ? nowMs : next.createdAtMs;
   if (kind === 'task' && (base === undefined || (base as Task).nodeId !== (stored as Task).nodeId)) {
     state.internTask(stored as Task);
   }

@@ -3,6 +3,7 @@ import type { HistoryRecord, TaskStatus } from '@skep/model';
 
 import { deepFreeze } from './freeze.ts';
 import { isIgnorable, isKind, type Kind } from './objects.ts';
+import type { TimeChange } from './retime.ts';
 import type { AnyObject } from './state.ts';
 import type { Scalar } from './tx.ts';
 
@@ -55,6 +56,14 @@ export interface DeleteAction {
   readonly ver?: number;
 }
 
+/** Corrects the times of an object. It cannot fail: an object or a time that has changed meanwhile is skipped. */
+export interface RetimeAction {
+  readonly op: 'retime';
+  readonly k: Kind;
+  readonly id: string;
+  readonly t: readonly TimeChange[];
+}
+
 /** Drops history records up to a log index. */
 export interface TrimAction {
   readonly op: 'trim';
@@ -73,7 +82,14 @@ export interface UnknownAction {
   readonly isIgnorable: boolean;
 }
 
-export type StoreAction = PutAction | SetAction | MergeAction | StatusAction | DeleteAction | TrimAction;
+export type StoreAction =
+  | PutAction
+  | SetAction
+  | MergeAction
+  | StatusAction
+  | DeleteAction
+  | RetimeAction
+  | TrimAction;
 
 /** One Raft proposal, applied atomically. */
 export interface Entry {
@@ -101,7 +117,7 @@ export function encodeEntry(entry: Entry): Uint8Array {
     atMs: entry.atMs,
     actions: entry.actions.map((action) => {
       const encoded = action.op === 'put' ? shared.encodePut(action) : action;
-      return isIgnorable(action.k) ? { ...encoded, ign: true } : encoded;
+      return isIgnorable(action.k) || action.op === 'retime' ? { ...encoded, ign: true } : encoded;
     }),
   };
   if (entry.requestId !== undefined) {
@@ -206,7 +222,7 @@ function decodeAction(wire: Wire, shared: readonly unknown[]): StoreAction | Unk
   if (op === 'trim' && k === 'history' && typeof wire['upTo'] === 'number') {
     return { op, k, upTo: wire['upTo'] };
   }
-  if (!isKind(k) || !['put', 'set', 'merge', 'status', 'del'].includes(op)) {
+  if (!isKind(k) || !['put', 'set', 'merge', 'status', 'del', 'retime'].includes(op)) {
     return { op: 'unknown', k, name: op, isIgnorable: wire['ign'] === true };
   }
   if (op === 'put') {
@@ -225,6 +241,9 @@ function decodeChange(wire: Wire, op: string, k: Kind): StoreAction {
   }
   if (op === 'status') {
     return { op, k: 'task', id, s: deepFreeze(asRecord(wire['s'], 'status')) as unknown as TaskStatus };
+  }
+  if (op === 'retime') {
+    return { op, k, id, t: Array.isArray(wire['t']) ? (wire['t'] as TimeChange[]) : [] };
   }
   const ver = typeof wire['ver'] === 'number' ? { ver: wire['ver'] } : {};
   if (op === 'del') {

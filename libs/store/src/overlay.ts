@@ -8,6 +8,7 @@ import {
 } from '@skep/model';
 
 import { claimConflict } from './claim-conflict.ts';
+import type { RetimeAction } from './entry.ts';
 import { deepFreeze } from './freeze.ts';
 import { bucketKeysOf, claimsOf, hasSameClaims, networkOfClaim, type BucketsOf } from './index-keys.ts';
 import { KIND_TITLES, KINDS, type Kind, type ObjectOf } from './objects.ts';
@@ -39,6 +40,7 @@ const changeKey = (kind: Kind, id: string): string => `${kind}/${id}`;
 export class Overlay extends ReadQueries implements WriteTx {
   readonly nowMs: number;
   readonly records: HistoryRecord[] = [];
+  readonly retimes: RetimeAction[] = [];
   trimUpTo: number | undefined;
   readonly #state: StoreState;
   readonly #changes = new Map<string, PendingChange>();
@@ -175,6 +177,10 @@ export class Overlay extends ReadQueries implements WriteTx {
       change.version = options.version;
     }
     return true;
+  }
+
+  retime(kind: Kind, id: string, changes: RetimeAction['t']): void {
+    this.retimes.push({ op: 'retime', k: kind, id, t: changes });
   }
 
   record(record: HistoryRecord): void {

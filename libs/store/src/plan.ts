@@ -38,11 +38,12 @@ const OP_ORDER: Readonly<Record<StoreAction['op'], number>> = {
   status: 2,
   set: 3,
   put: 4,
-  trim: 5,
+  retime: 5,
+  trim: 6,
 };
 
 export function compileActions(overlay: Overlay): StoreAction[] {
-  const actions: StoreAction[] = [];
+  const actions: StoreAction[] = [...overlay.retimes];
   for (const change of overlay.changes()) {
     compileChange(change, actions);
   }

@@ -1,6 +1,7 @@
 import type { Cluster, HistoryRecord, Service, Task, TaskStatus } from '@skep/model';
 
 import type { Kind, NamedKind, ObjectOf } from './objects.ts';
+import type { TimeChange } from './retime.ts';
 
 /** The object that holds a unique claim. */
 export interface Owner {
@@ -87,6 +88,11 @@ export interface WriteTx extends ReadTx {
   setTaskStatus(taskId: string, status: TaskStatus): boolean;
   /** Removes an object, only at `version` if that is given. Returns false if it does not exist. */
   remove(kind: Kind, id: string, options?: { readonly version?: number }): boolean;
+  /**
+   * Corrects times that a wrong clock wrote, including `createdAtMs`. It conflicts with no other write. This transaction
+   * does not see the result.
+   */
+  retime(kind: Kind, id: string, changes: readonly TimeChange[]): void;
   /** Adds an audit or event record to the entry. */
   record(record: HistoryRecord): void;
   /** Drops history records up to a log index, once every manager has projected them. */

@@ -6,6 +6,7 @@ import type { AppliedEntry, WriteTx } from '@skep/store';
 import type { LoopLog } from '../leadership/controller.ts';
 import type { ReadsState } from '../state/state-access.ts';
 import { runPass, type PassResult } from './reconcile-pass.ts';
+import { TimeRepair } from './time-repair.ts';
 import { WakeTimes } from './wake-times.ts';
 import { WorkQueue } from './work-queue.ts';
 
@@ -54,6 +55,7 @@ export class ControlLoops {
   readonly #work = new WorkQueue();
   readonly #wakeTimes = new WakeTimes();
   #allocator = new AddressAllocator();
+  #timeRepair = new TimeRepair();
   #stops: (() => void)[] = [];
   #cancelPass: (() => void) | undefined;
   #passAtMs = Number.POSITIVE_INFINITY;
@@ -78,6 +80,7 @@ export class ControlLoops {
     this.#isPassRunning = false;
     this.#failures = 0;
     this.#allocator = new AddressAllocator();
+    this.#timeRepair = new TimeRepair();
     this.#stops = [
       this.#ports.onApplied((applied) => this.#onApplied(applied)),
       this.#ports.onRestored(() => this.#rebuild()),
@@ -130,7 +133,7 @@ export class ControlLoops {
   }
 
   #nextWorkMs(nowMs: number): number {
-    if (this.#work.hasServices || this.#work.hasNewNetworks) {
+    if (this.#work.hasServices || this.#work.hasNewNetworks || this.#isRepairDue(nowMs)) {
       return nowMs;
     }
     const retryMs = this.#work.isEmpty ? Number.POSITIVE_INFINITY : this.#retryAtMs;
@@ -152,6 +155,11 @@ export class ControlLoops {
     this.#cancelPass = undefined;
     this.#passAtMs = Number.POSITIVE_INFINITY;
     const nowMs = this.#ports.clock.nowMs();
+    this.#lastPlaceMs = Math.min(this.#lastPlaceMs, nowMs);
+    if (this.#isRepairDue(nowMs)) {
+      this.#repairTimes();
+      return;
+    }
     const work = this.#work;
     this.#wakeTimes.takeDue(nowMs).forEach((key) => {
       work.addDue(key);
@@ -180,6 +188,26 @@ export class ControlLoops {
         if (term === this.#term) {
           this.#isPassRunning = false;
           this.#onPassDone(isOk);
+        }
+      },
+    );
+  }
+
+  #isRepairDue(nowMs: number): boolean {
+    return this.#ports.view((tx) => this.#timeRepair.isDue(tx, nowMs));
+  }
+
+  /** Takes the place of a pass, so that no new task is older than its predecessor. */
+  #repairTimes(): void {
+    const term = this.#term;
+    this.#isPassRunning = true;
+    this.#ports.change(
+      (tx) => this.#timeRepair.run(tx),
+      (isOk) => {
+        if (term === this.#term) {
+          this.#isPassRunning = false;
+          this.#failures = isOk ? 0 : this.#failures + 1;
+          this.#rebuild();
         }
       },
     );

@@ -163,6 +163,18 @@ describe('ticks', () => {
     job.cluster.pass(MINUTE_MS);
     expect([job.runs().length, job.alerts()]).toEqual([3, []]);
   });
+
+  test('the schedule continues after a clock that was days ahead is corrected', () => {
+    const job = setUpJob(jobSpec('quick'));
+    const runCount = (): number => job.cluster.store.view().list('service')[0]!.schedule!.runCount;
+    job.jump(3000 * MINUTE_MS);
+    job.cluster.pass(3 * MINUTE_MS);
+    job.jump(-3000 * MINUTE_MS);
+    const before = runCount();
+    job.cluster.pass(3 * MINUTE_MS);
+    expect(runCount()).toBeGreaterThanOrEqual(before + 2);
+    expect(job.alerts()).toEqual([]);
+  });
 });
 
 describe('concurrency', () => {

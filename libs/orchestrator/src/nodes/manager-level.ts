@@ -19,6 +19,9 @@ export const canAutoscale = (tx: ReadTx): boolean => managersWithout(tx, 'autosc
 /** Whether all managers can continue a rebalance. */
 export const canRebalance = (tx: ReadTx): boolean => managersWithout(tx, 'rebalancing').length === 0;
 
+/** Whether all managers apply the store action `retime`. */
+export const canRepairTimes = (tx: ReadTx): boolean => managersWithout(tx, 'timeRepair').length === 0;
+
 /** Features that an agent gained in the same release as its manager. */
 const AGENT_FEATURES: Partial<Record<ManagerFeature, SessionFeature>> = {
   networkEncryption: 'encryptedNetworks',

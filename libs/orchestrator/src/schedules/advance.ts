@@ -1,4 +1,4 @@
-import { defined, formatDurationMs } from '@skep/kernel';
+import { defined, formatDurationMs, isFromFuture } from '@skep/kernel';
 import { runsInProgress, type JobRun, type ScheduleSettings, type ScheduleState } from '@skep/model';
 
 import { lastTick, nextTick } from './cron.ts';
@@ -6,6 +6,8 @@ import { outcomeOf, withTasks, type RunFacts } from './run-outcome.ts';
 
 /** The limit of concurrent runs under the policy `allow`. */
 const CONCURRENT_RUNS_MAX = 10;
+/** The longest time that a schedule waits for a clock that was set back. */
+const CLOCK_WAIT_MAX_MS = 86_400_000;
 
 export interface ScheduleFacts extends RunFacts {
   readonly settings: ScheduleSettings;
@@ -18,7 +20,14 @@ export function advanceSchedule(state: ScheduleState, facts: ScheduleFacts): Sch
     const outcome = outcomeOf(run, facts) ?? timeoutOf(run, facts);
     next = outcome === undefined ? next : endRun(next, { ...run, ...outcome }, facts);
   }
-  return handleTicks(next, facts);
+  return handleTicks(afterClockCorrection(next, facts), facts);
+}
+
+/** After a smaller step back, the schedule waits for its last tick, so that no tick runs twice. */
+function afterClockCorrection(state: ScheduleState, { settings, nowMs }: ScheduleFacts): ScheduleState {
+  return state.nextTickMs !== undefined && isFromFuture(state.lastTickMs ?? 0, nowMs + CLOCK_WAIT_MAX_MS)
+    ? defined<ScheduleState>({ ...state, lastTickMs: nowMs, nextTickMs: nextTick(settings, nowMs) })
+    : state;
 }
 
 /** Ends the runs in progress and drops the next tick, for a stack that is stopped. */
