@@ -30,6 +30,8 @@ export const ClusterSpec = z.strictObject({
 });
 export type ClusterSpec = z.infer<typeof ClusterSpec>;
 
+const ReservedAmount = z.int().min(0, 'must not be negative; use 0 to reserve nothing');
+
 /**
  * The cluster singleton. `joinTokens` and `unlockKey` are secrets, and are returned only on explicit request. The other
  * keys are never returned.
@@ -93,6 +95,8 @@ export const Cluster = z.strictObject({
   logRetention: LogRetention.optional(),
   /** Absent until a user changes a default. */
   alertThresholds: AlertThresholds.optional(),
+  /** See `systemReservedOn`. Set in new clusters. Absent in clusters created before 0.4.0, which reserve nothing. */
+  systemReserved: z.strictObject({ nanoCpus: ReservedAmount, memoryBytes: ReservedAmount }).optional(),
   /** Docker's `CAConfig.ForceRotate` counter. Docker clients change it to request a new root. */
   caForceRotate: z.int().min(0).optional(),
   /** Set from a restore of the cluster until its volumes are back. Volume failover and scheduled backups are suspended. */

@@ -109,6 +109,7 @@ export const VERSION_GATES = {
   failover: { manager: 8 },
   /** The store action `retime`. */
   timeRepair: { manager: 8 },
+  systemReserved: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

@@ -19,6 +19,8 @@ export const en = {
     ...domainsEn.problems,
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
     'sched.constraintNode': '{node} does not satisfy the constraint {constraint}.',
+    'sched.resourcesSystem':
+      'Not enough {res}: {need} required, at most {max} available (on {node}, which reserves {system} for Skep).',
     'sched.resources': 'Not enough {res}: {need} required, at most {max} available (on {node}).',
     'sched.port': 'Port {port} is already used by {service}.',
     'sched.portUnnamed': 'A published port is already in use on every node.',

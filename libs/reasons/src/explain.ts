@@ -31,6 +31,7 @@ export interface Why {
 /** Codes with several messages. The first one whose parameters are all known is used. */
 export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'sched.constraint': ['sched.constraintNode', 'sched.constraint'],
+  'sched.resources': ['sched.resourcesSystem', 'sched.resources'],
   'sched.port': ['sched.port', 'sched.portUnnamed'],
   'sched.network': ['sched.network', 'sched.networkUnnamed'],
   'sched.after': ['sched.after', 'sched.afterUnnamed'],

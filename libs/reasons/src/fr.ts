@@ -15,6 +15,8 @@ export const fr: Texts = {
     ...domainsFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
     'sched.constraintNode': '{node} ne satisfait pas la contrainte {constraint}.',
+    'sched.resourcesSystem':
+      'Pas assez de {res} : {need} requis, au plus {max} disponibles (sur {node}, qui réserve {system} pour Skep).',
     'sched.resources': 'Pas assez de {res} : {need} requis, au plus {max} disponibles (sur {node}).',
     'sched.port': 'Le port {port} est déjà utilisé par {service}.',
     'sched.portUnnamed': 'Un port publié est déjà utilisé sur tous les nœuds.',

@@ -383,3 +383,8 @@ function readEnvLines(text: string): [string, string][] {
     return [[key, isQuoted ? value.slice(1, -1) : withoutComment(value)]];
   });
 }
+
+export function parseNanoCpus(flag: string, text: string | undefined): number | undefined {
+  const cpus = parseNumber(flag, text);
+  return cpus === undefined ? undefined : Math.round(cpus * 1e9);
+}

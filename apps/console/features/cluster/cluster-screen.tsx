@@ -20,6 +20,7 @@ import { useBlocked } from '../session/blocked.ts';
 import { AlertPanel } from './alert-panel.tsx';
 import { EncryptionPanel } from './encryption-panel.tsx';
 import { optionLines, type LogFields } from './log-form.ts';
+import { ReservationPanel } from './reservation-panel.tsx';
 import { Ipv6Ports, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
 const ClusterDialog = lazyDialog(async () => (await import('./cluster-dialog.tsx')).ClusterDialog);
@@ -51,6 +52,7 @@ export function ClusterScreen() {
             <AutolockPanel isOn={cluster.spec.autoLockManagers} />
             <JoinTokensPanel />
             <LogSettings cluster={cluster} />
+            <ReservationPanel cluster={cluster} />
             <RootCertificate cluster={cluster} />
           </div>
         </div>

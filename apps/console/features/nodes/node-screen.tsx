@@ -4,6 +4,7 @@ import { useSearchParams } from 'next/navigation';
 import { useMemo } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
+import { systemReservedOn } from '@skep/model/system-reserved';
 import { conditionFindings, isEnded, nodeState } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
@@ -148,6 +149,16 @@ function NodePage({ node, isGone, tab }: NodePageProps) {
   );
 }
 
+function SystemReservation({ node }: { readonly node: NodeRow }) {
+  const t = useTranslations('nodes');
+  const { nanoCpus, memoryBytes } = systemReservedOn(node, useRows('cluster')[0]?.systemReserved);
+  return (
+    <Fact name={t('systemReserved')}>
+      <Cpus nanos={nanoCpus} />, <Bytes value={memoryBytes} />
+    </Fact>
+  );
+}
+
 function Overview({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
   const shell = useTranslations('shell');
@@ -181,6 +192,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
               <Fact name={t('memory')}>
                 <Bytes value={node.description.resources.memoryBytes} />
               </Fact>
+              <SystemReservation node={node} />
               <Fact name={t('version')}>
                 <code>{node.description.engine.version}</code>
               </Fact>

@@ -77,6 +77,7 @@ export const ClusterView = z.strictObject({
   logDriver: clusterShape.logDriver,
   logRetention: clusterShape.logRetention,
   alertThresholds: clusterShape.alertThresholds,
+  systemReserved: clusterShape.systemReserved,
   caForceRotate: clusterShape.caForceRotate,
   recovery: clusterShape.recovery,
 });
@@ -159,7 +160,12 @@ export const RaftView = z.strictObject({
 });
 export type RaftView = z.infer<typeof RaftView>;
 
-export const NodeView = z.strictObject({ ...Node.shape, ...whyShape });
+export const NodeView = z.strictObject({
+  ...Node.shape,
+  ...whyShape,
+  /** The part of the node's capacity that tasks cannot reserve. */
+  systemReserved: clusterShape.systemReserved,
+});
 export type NodeView = z.infer<typeof NodeView>;
 
 export const TaskCounts = z.strictObject({

@@ -151,6 +151,7 @@ export class WorkQueue {
           this.#onNetwork(tx, event.id);
           break;
         case 'cluster':
+          this.nodes.syncCluster(event.new);
           if (affectsServices(event.old, event.new)) {
             tx.list('service').forEach(({ id }) => this.services.add(id));
             this.isRetryDue = true;

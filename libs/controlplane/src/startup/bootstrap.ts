@@ -9,6 +9,7 @@ import {
   DEFAULT_SUBNET_PREFIX_LENGTH,
   defaultClusterSpec,
 } from '@skep/model';
+import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 import { repeatCaRotationPhase } from '@skep/orchestrator/control/ca-rotation';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import { beginRecovery } from '@skep/orchestrator/control/volumes/volume';
@@ -166,6 +167,7 @@ function createFirstObjects(
       publishIpv6: true,
       maskSensitiveValues: true,
       logDriver: DEFAULT_LOG_DRIVER,
+      systemReserved: DEFAULT_SYSTEM_RESERVED,
     },
     {
       newId: options.newId,

@@ -73,6 +73,7 @@ export interface UpdateClusterInput extends LogFields {
   readonly networkKeyIntervalMs?: number | undefined;
   readonly caForceRotate?: number | undefined;
   readonly alertThresholds?: Cluster['alertThresholds'];
+  readonly systemReserved?: Cluster['systemReserved'];
   readonly version?: number | undefined;
 }
 
@@ -108,6 +109,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     ...logSettings(tx, input),
     ...alertSettings(tx, input),
     ...failoverSettings(tx, input),
+    ...reservationSetting(tx, input),
     ...(input.caForceRotate === undefined ? {} : { caForceRotate: input.caForceRotate }),
     ...(volumeFailover === undefined ? {} : { volumeFailover }),
     ...(maskSensitiveValues === undefined ? {} : { maskSensitiveValues }),
@@ -170,6 +172,16 @@ function failoverSettings(tx: ReadTx, { failover = {} }: UpdateClusterInput): Pi
   }
   assertManagersSupport(tx, 'failover', 'failover settings');
   return { failover: { ...requireCluster(tx).failover, ...changes } };
+}
+
+function reservationSetting(
+  tx: ReadTx,
+  { systemReserved }: UpdateClusterInput,
+): Pick<Cluster, 'systemReserved'> {
+  if (systemReserved !== undefined) {
+    assertManagersSupport(tx, 'systemReserved', 'system reservations');
+  }
+  return defined({ systemReserved });
 }
 
 function logSettings(tx: ReadTx, { logDriver, logRetention }: LogFields): LogFields {

@@ -36,8 +36,8 @@ export function fitsOf(tx: ReadTx, service: Service, task: FitTask): NodeFit[] {
         .map((filter) => withServiceName(tx, filter.reason(demand, [info], nodes.size))),
       ...locations.flatMap((location) => volumeRejection(location, info.id) ?? []),
     ],
-    freeNanoCpus: info.freeNanoCpus,
-    freeMemoryBytes: info.freeMemoryBytes,
+    freeNanoCpus: Math.max(0, info.freeNanoCpus),
+    freeMemoryBytes: Math.max(0, info.freeMemoryBytes),
   }));
 }
 

@@ -77,6 +77,7 @@ function stayReason(tx: ReadTx, { serviceId, taskId }: TaskMove): string | undef
 /** Returns the scheduler's view, with the reservations of only those nodes that still receive tasks. */
 function targetNodes(tx: ReadTx, moves: readonly TaskMove[]): NodeSet {
   const nodes = new NodeSet();
+  nodes.syncCluster(tx.cluster());
   tx.list('node').forEach((node) => nodes.syncNode(node.id, node));
   for (const nodeId of new Set(
     moves.filter(({ state }) => state === 'pending').map((move) => move.toNodeId),

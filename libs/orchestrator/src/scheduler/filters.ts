@@ -56,9 +56,10 @@ const resources: Filter = {
   name: 'resources',
   isDynamic: true,
   appliesTo: (demand) => demand.nanoCpus > 0 || demand.memoryBytes > 0 || demand.generic.length > 0,
+  // A node is overcommitted if its capacity shrank or its system reservation grew.
   fits: (demand, info) =>
-    info.freeNanoCpus >= demand.nanoCpus &&
-    info.freeMemoryBytes >= demand.memoryBytes &&
+    Math.max(0, info.freeNanoCpus) >= demand.nanoCpus &&
+    Math.max(0, info.freeMemoryBytes) >= demand.memoryBytes &&
     info.generic.canSatisfy(demand.generic),
   explain: onNodes('insufficient resources'),
   reason: resourceReason,
@@ -80,6 +81,8 @@ function resourceReason(demand: Demand, rejected: readonly NodeInfo[]): TaskReas
     need: number,
   ) => {
     const best = largest(free);
+    const { nanoCpus = 0, memoryBytes = 0 } = best?.systemReserved ?? {};
+    const system = res === 'CPU' ? nanoCpus : res === 'memory' ? memoryBytes : 0;
     return {
       code: 'sched.resources',
       params: {
@@ -87,6 +90,7 @@ function resourceReason(demand: Demand, rejected: readonly NodeInfo[]): TaskReas
         need: format(need),
         max: format(Math.max(0, best === undefined ? 0 : free(best))),
         node: best === undefined ? '' : nameOf(best),
+        ...(system > 0 ? { system: format(system) } : {}),
       },
     };
   };

@@ -1,5 +1,6 @@
 import { hostOf } from '@skep/kernel';
 import { constraintSubject, type ConstraintSubject, type GenericResource, type Node } from '@skep/model';
+import { NO_SYSTEM_RESERVED, systemReservedOn, type CpuAndMemory } from '@skep/model/system-reserved';
 
 import type { Usage } from './demand.ts';
 import { GenericPool } from './generic-resources.ts';
@@ -16,6 +17,7 @@ export class NodeInfo {
   subject: ConstraintSubject;
   freeNanoCpus = 0;
   freeMemoryBytes = 0;
+  systemReserved: CpuAndMemory = NO_SYSTEM_RESERVED;
   generic: GenericPool;
   taskCount = 0;
   readonly #countByService = new Map<string, number>();
@@ -49,6 +51,14 @@ export class NodeInfo {
     this.generic.release(after?.generic);
     this.node = node;
     this.subject = constraintSubject(node);
+  }
+
+  /** Replaces the resources that are kept free for Skep. They depend on the node's capacity. */
+  reserveForSystem(setting: CpuAndMemory | undefined): void {
+    const reserved = systemReservedOn(this.node, setting);
+    this.freeNanoCpus += this.systemReserved.nanoCpus - reserved.nanoCpus;
+    this.freeMemoryBytes += this.systemReserved.memoryBytes - reserved.memoryBytes;
+    this.systemReserved = reserved;
   }
 
   countOf(serviceId: string): number {

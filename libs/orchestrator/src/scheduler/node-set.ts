@@ -1,4 +1,11 @@
-import { compareTaskStates, isTerminalState, type GenericResource, type Node, type Task } from '@skep/model';
+import {
+  compareTaskStates,
+  isTerminalState,
+  type Cluster,
+  type GenericResource,
+  type Node,
+  type Task,
+} from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { isActive } from '../tasks/slot.ts';
@@ -25,9 +32,11 @@ export class NodeSet {
   readonly #reservations = new Map<string, Reservation>();
   /** The number of reservations per service. */
   readonly #countByService = new Map<string, number>();
+  #systemReserved: Cluster['systemReserved'];
 
   static fromStore(tx: ReadTx): NodeSet {
     const set = new NodeSet();
+    set.syncCluster(tx.cluster());
     tx.list('node').forEach((node) => set.syncNode(node.id, node));
     tx.list('task').forEach((task) => set.syncTask(task.id, task));
     return set;
@@ -49,6 +58,12 @@ export class NodeSet {
     return this.#countByService.has(serviceId);
   }
 
+  /** Applies the cluster's system reservation to all nodes. */
+  syncCluster(cluster: Pick<Cluster, 'systemReserved'> | undefined): void {
+    this.#systemReserved = cluster?.systemReserved;
+    this.#nodes.forEach((info) => info.reserveForSystem(this.#systemReserved));
+  }
+
   /** Adds or updates a node, or removes it if `node` is undefined. */
   syncNode(id: string, node: Node | undefined): void {
     const info = this.#nodes.get(id);
@@ -59,6 +74,7 @@ export class NodeSet {
     } else {
       info.update(node);
     }
+    this.#nodes.get(id)?.reserveForSystem(this.#systemReserved);
   }
 
   #addNode(info: NodeInfo): void {

@@ -2,7 +2,7 @@ import { defined, fail, ok, parseDurationMs, replacingPatch, unwrap, type Result
 import { HostPermission, type Cluster } from '@skep/model';
 
 import { parseHostPermissions } from '../../flags/host-permissions.ts';
-import { keyValues, compact, parseBytesFlag, parseMilliseconds } from '../../flags/parse.ts';
+import { keyValues, compact, parseBytesFlag, parseMilliseconds, parseNanoCpus } from '../../flags/parse.ts';
 import { print } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
 import { printUnlockKey } from './recovery.ts';
@@ -27,6 +27,8 @@ interface SettingsOptions {
   readonly maskSensitiveValues?: string;
   readonly publishIpv6?: string;
   readonly restrictLoopback?: string;
+  readonly systemReservedCpu?: string;
+  readonly systemReservedMemory?: string;
   readonly taskHistoryLimit?: string;
   readonly volumeFailover?: string;
   readonly disconnectTimeout?: string;
@@ -39,7 +41,7 @@ const NS_PER_MS = 1_000_000;
 
 /** Registers `swarm update`. */
 export function registerSettings(program: Command): void {
-  addEncryptionOptions(addAlertOptions(addFailoverOptions(program.command('update'))))
+  addEncryptionOptions(addAlertOptions(addReservationOptions(addFailoverOptions(program.command('update')))))
     .description('update the cluster settings')
     .examples(
       'swarm update --dispatcher-heartbeat 5s',
@@ -145,6 +147,18 @@ function addEncryptionOptions(command: Command): Command {
     );
 }
 
+function addReservationOptions(command: Command): Command {
+  return command
+    .option(
+      '--system-reserved-cpu <cpus>',
+      'CPUs reserved for Skep on each node, up to a quarter of its capacity (initially 0.25)',
+    )
+    .option(
+      '--system-reserved-memory <bytes>',
+      'memory reserved for Skep on each node, up to a quarter of its capacity (initially 512m)',
+    );
+}
+
 function addAlertOptions(command: Command): Command {
   return command
     .option(
@@ -212,6 +226,10 @@ export function settingsPatch(
       taskHistoryLimit === undefined ? undefined : { taskHistoryRetentionLimit: Number(taskHistoryLimit) },
     publishIpv6: parseBoolean(options.publishIpv6),
     restrictLoopback: parseBoolean(options.restrictLoopback),
+    systemReserved: compact({
+      nanoCpus: parseNanoCpus('--system-reserved-cpu', options.systemReservedCpu),
+      memoryBytes: parseBytesFlag('--system-reserved-memory', options.systemReservedMemory),
+    }),
     volumeFailover: parseBoolean(options.volumeFailover),
   });
   return Object.keys(patch).length > 0

@@ -27,6 +27,7 @@ import type { Finding } from './finding.ts';
 import { checkIpv6Ports } from './ipv6.ts';
 import { checkLogLimit } from './logs.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
+import { checkSystemReserved } from './system-reserved.ts';
 import { checkVolumes } from './volumes.ts';
 
 /** These checks read the manager's copy of the state, which is outdated without a quorum. */
@@ -95,6 +96,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   access: checkMasking,
   loopback: checkLoopback,
   ipv6: checkIpv6Ports,
+  reservations: checkSystemReserved,
   logs: checkLogLimit,
   history: async ({ client }) => {
     const { deps } = await client.call('getHealth', {});

@@ -7,6 +7,7 @@ import {
   parseDurationNs,
   compact,
   keyValues,
+  parseNanoCpus,
   parseNumber,
   splitWords,
 } from '../../flags/parse.ts';
@@ -149,18 +150,14 @@ function override<T extends object>(current: T | undefined, changes: NoInfer<T>)
 
 /** Applies flags to a task spec. Fields without a flag keep their values. */
 export function applyTaskFlags(task: TaskSpec, flags: SpecFlags): TaskSpec {
-  const nanos = (flag: string, text: string | undefined): number | undefined => {
-    const cpus = parseNumber(flag, text);
-    return cpus === undefined ? undefined : Math.round(cpus * 1e9);
-  };
   const limits = override(task.resources?.limits, {
     memoryBytes: parseBytesFlag('--limit-memory', flags.limitMemory),
-    nanoCpus: nanos('--limit-cpu', flags.limitCpu),
+    nanoCpus: parseNanoCpus('--limit-cpu', flags.limitCpu),
     pids: parseCount('--limit-pids', flags.limitPids),
   });
   const reservations = override(task.resources?.reservations, {
     memoryBytes: parseBytesFlag('--reserve-memory', flags.reserveMemory),
-    nanoCpus: nanos('--reserve-cpu', flags.reserveCpu),
+    nanoCpus: parseNanoCpus('--reserve-cpu', flags.reserveCpu),
   });
   return {
     ...task,

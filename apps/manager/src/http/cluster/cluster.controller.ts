@@ -13,6 +13,7 @@ import {
   failoverSettingsOf,
   logSettingsOf,
 } from '@skep/model';
+import { DEFAULT_SYSTEM_RESERVED, NO_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 import { requireCluster, rotateNetworkKeys, updateCluster } from '@skep/orchestrator/control/cluster';
 
 import { AuditLog } from '../../audit/audit-log.ts';
@@ -43,6 +44,7 @@ const LogFields = Cluster.pick({ logDriver: true, logRetention: true });
 const AlertFields = Cluster.pick({ alertThresholds: true });
 
 const FailoverFields = Cluster.pick({ failover: true });
+const ReservationFields = Cluster.pick({ systemReserved: true });
 
 function settingsOf(cluster: ClusterView): unknown {
   const { spec, deployerPermissions, volumeFailover, restrictLoopback, maskSensitiveValues } = cluster;
@@ -61,6 +63,7 @@ function settingsOf(cluster: ClusterView): unknown {
     networkKeyIntervalMs: cluster.networkKeyIntervalMs ?? DEFAULT_NETWORK_KEY_INTERVAL_MS,
     logDriver,
     logRetention,
+    systemReserved: cluster.systemReserved ?? NO_SYSTEM_RESERVED,
     alertThresholds: cluster.alertThresholds ?? DEFAULT_ALERT_THRESHOLDS,
   };
 }
@@ -81,13 +84,12 @@ function patchedLogFields(
   });
 }
 
-/** Returns the alert thresholds if a patch changes them. `null` restores the default of one or of all. */
+/** Returns the alert thresholds if a patch changes them. */
 function patchedAlertFields(
   { alertThresholds: current = DEFAULT_ALERT_THRESHOLDS }: Cluster,
   { alertThresholds: patch }: Record<string, unknown>,
 ): Pick<Cluster, 'alertThresholds'> {
-  const merged = patch === null ? {} : mergePatch(current, patch);
-  const alertThresholds = isRecord(merged) ? { ...DEFAULT_ALERT_THRESHOLDS, ...merged } : merged;
+  const alertThresholds = mergeWithDefaults(current, patch, DEFAULT_ALERT_THRESHOLDS);
   return patch === undefined ? {} : validateValue(AlertFields, { alertThresholds });
 }
 
@@ -98,6 +100,21 @@ function patchedFailoverFields({ failover: patch }: Record<string, unknown>): Pi
     ? Object.fromEntries(Object.entries(patch).map(([key, value]) => [key, value ?? initial[key]]))
     : patch;
   return validateValue(FailoverFields, { failover: failover === null ? initial : failover });
+}
+
+/** Returns the system reservation if a patch changes it. */
+function patchedReservation(
+  { systemReserved: current = NO_SYSTEM_RESERVED }: Cluster,
+  { systemReserved: patch }: Record<string, unknown>,
+): Pick<Cluster, 'systemReserved'> {
+  const systemReserved = mergeWithDefaults(current, patch, DEFAULT_SYSTEM_RESERVED);
+  return patch === undefined ? {} : validateValue(ReservationFields, { systemReserved });
+}
+
+/** Applies a merge patch in which `null` restores the default of one field or of all. */
+function mergeWithDefaults(current: object, patch: unknown, defaults: object): unknown {
+  const merged = patch === null ? {} : mergePatch(current, patch);
+  return isRecord(merged) ? { ...defaults, ...merged } : merged;
 }
 
 @Controller()
@@ -124,7 +141,7 @@ export class ClusterController {
     const patch = Object.fromEntries(
       Object.entries(body).filter(
         ([key]) =>
-          ![ExtraSettings, LogFields, AlertFields, FailoverFields].some(({ shape }) =>
+          ![ExtraSettings, LogFields, AlertFields, FailoverFields, ReservationFields].some(({ shape }) =>
             Object.hasOwn(shape, key),
           ),
       ),
@@ -147,6 +164,7 @@ export class ClusterController {
           ...logs,
           ...patchedFailoverFields(body),
           ...patchedAlertFields(requireCluster(tx), body),
+          ...patchedReservation(requireCluster(tx), body),
           version: query.version,
         });
         return syncUnlockKey(tx, cluster, this.randomBytes);

@@ -5,6 +5,7 @@ import type { ControlPlane, UpdateContext, EventDraft } from '@skep/controlplane
 import { coded, type AuditDetail } from '@skep/controlplane/audit';
 import { SwarmError, mergePatch } from '@skep/kernel';
 import { NodeSpec, type Node, type NodeRole } from '@skep/model';
+import { systemReservedOn } from '@skep/model/system-reserved';
 import { assertVersion } from '@skep/orchestrator/control/env';
 import { updateNode } from '@skep/orchestrator/control/node';
 import { nodeProblem, type Reader } from '@skep/reasons';
@@ -26,6 +27,11 @@ interface SpecChange {
   readonly ref: string;
   readonly version?: number | undefined;
   readonly toSpec: (node: Node) => NodeSpec;
+}
+
+function withReservation(tx: ReadTx, node: Node): NodeView {
+  const setting = tx.cluster()?.systemReserved;
+  return setting === undefined ? node : { ...node, systemReserved: systemReservedOn(node, setting) };
 }
 
 @Controller()
@@ -53,7 +59,9 @@ export class NodesController {
         name: nodeName(node),
         labels: node.description?.engine.labels,
       }));
-      const items = page.items.map((node) => withWhy(node, nodeProblem(node, all), reader));
+      const items = page.items.map((node) =>
+        withWhy(withReservation(tx, node), nodeProblem(node, all), reader),
+      );
       return { ...page, items, rev: tx.logIndex };
     });
   }
@@ -63,7 +71,8 @@ export class NodesController {
   get(@Input() { params }: RequestOf<'getNode'>, @Localized() reader: Reader): NodeView {
     const all = this.controlPlane.view((tx) => tx.list('node'));
     const node = this.#get(params.node);
-    return withWhy(node, nodeProblem(node, all), reader);
+    const view = this.controlPlane.view((tx) => withReservation(tx, node));
+    return withWhy(view, nodeProblem(node, all), reader);
   }
 
   @Handles('patchNode')

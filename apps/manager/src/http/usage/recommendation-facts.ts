@@ -1,3 +1,4 @@
+import { allocatableOn } from '@skep/model/system-reserved';
 import type { ReadTx } from '@skep/store';
 
 import type { RecommendationFacts } from './recommendation.ts';
@@ -19,15 +20,15 @@ export function recommendationFacts(
     .tasksByService(serviceId)
     .filter(({ status, endedAtMs = status.atMs }) => status.state === 'failed' && endedAtMs >= sinceMs);
   const killed = failed.filter(({ status }) => status.reason?.code === 'run.oom');
-  const nodes = tx.list('node').map(({ description }) => description?.resources);
+  const nodes = tx.list('node').map((node) => allocatableOn(node, tx.cluster()?.systemReserved));
   return {
     reserved: { cpus: (reservations?.nanoCpus ?? 0) / NANO, memoryBytes: reservations?.memoryBytes },
     limit: { cpus: (limits?.nanoCpus ?? 0) / NANO, memoryBytes: limits?.memoryBytes },
     failures: failed.length,
     killedAtBytes: Math.max(0, ...killed.map(({ spec }) => spec.resources?.limits?.memoryBytes ?? 0)),
     largestNode: {
-      cpus: Math.max(0, ...nodes.map((capacity) => (capacity?.nanoCpus ?? 0) / NANO)),
-      memoryBytes: Math.max(0, ...nodes.map((capacity) => capacity?.memoryBytes ?? 0)),
+      cpus: Math.max(0, ...nodes.map((capacity) => capacity.nanoCpus / NANO)),
+      memoryBytes: Math.max(0, ...nodes.map((capacity) => capacity.memoryBytes)),
     },
   };
 }
