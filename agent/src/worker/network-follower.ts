@@ -9,6 +9,7 @@ import type { NetworkApi } from '../network/api/network-api.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import type { AssignmentState } from './state/assignment-state.ts';
+import { effectiveEndpoints } from './state/effective-endpoints.ts';
 
 export function networkStateOf(
   { nodeId, advertiseAddr, dataPathAddr, dataPathPort, managers }: MembershipState,
@@ -21,7 +22,7 @@ export function networkStateOf(
     peers: [...peers.values()],
     wireguardPeers: [...wireguardPeers.values()],
     services: [...services.values()],
-    endpoints: [...endpoints.values()],
+    endpoints: effectiveEndpoints(endpoints),
     publishIpv6: portSettings.get(PORT_SETTINGS_ID)?.publishIpv6,
     managers: managers.map(({ addr }) => hostOf(addr)),
   };

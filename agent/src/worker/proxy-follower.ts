@@ -4,6 +4,7 @@ import { PROXY_ASSIGNMENT_ID, type Assignments } from '@skep/wire';
 
 import type { ProxyAssignment } from '../proxy/plan/proxy-input.ts';
 import type { AssignmentState } from './state/assignment-state.ts';
+import { effectiveEndpoints } from './state/effective-endpoints.ts';
 import type { WorkerOptions } from './worker-options.ts';
 
 type Options = Pick<WorkerOptions, 'proxy' | 'state' | 'identity'>;
@@ -68,7 +69,7 @@ function proxyAssignmentOf(
     settings,
     owners: [...assignments.routes.values()],
     certificates: [...assignments.certificates.values()],
-    endpoints: [...assignments.endpoints.values()].filter(({ networkId }) => networkId === ingress?.id),
+    endpoints: effectiveEndpoints(assignments.endpoints).filter(({ networkId }) => networkId === ingress?.id),
     peers: [...assignments.peers.values()],
     managers,
     self: { nodeId, dataPathAddr: dataPathAddr ?? advertiseAddr },

@@ -40,7 +40,12 @@ export {
 export { preflightFailure, unsupportedHostFailure, type Probe } from './certificates/preflight.ts';
 export { certificateStatusOf, usedCertificates } from './certificates/status.ts';
 export { forecastTasks } from './forecast/forecast.ts';
-export { canRedeploy, canRepairTimes, canStoreRolloutState } from './nodes/manager-level.ts';
+export {
+  canDeferFailover,
+  canRedeploy,
+  canRepairTimes,
+  canStoreRolloutState,
+} from './nodes/manager-level.ts';
 export { nodeTitle } from './nodes/node-name.ts';
 export {
   outcomeOf,
@@ -73,7 +78,7 @@ export {
 export { reconcileService } from './reconciler/reconcile-service.ts';
 export { hasRunningDependents } from './reconciler/reconcile-stopped.ts';
 export { recordWait, blockingDependency } from './reconciler/start-order.ts';
-export type { PendingScaleUp, TaskPlan } from './reconciler/task-plan.ts';
+export type { PendingScaleUp, ReconcileInput, TaskPlan } from './reconciler/task-plan.ts';
 export { runSchedule } from './schedules/run-schedule.ts';
 export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
@@ -115,3 +120,13 @@ export { isOverlay } from './allocator/ipam.ts';
 export { hasMeshPorts } from './allocator/ports.ts';
 export { volumeWarnings } from './volumes/warnings.ts';
 export { hasFutureTimes, repairFutureTimes } from './clock/repair-times.ts';
+export { planLostTasks } from './failover/lost-tasks.ts';
+export {
+  failoverStageOf,
+  planFailover,
+  type Absence,
+  type FailoverPlan,
+  type FailoverStage,
+  type Hold,
+} from './failover/plan-failover.ts';
+export { startGate } from './failover/start-gates.ts';

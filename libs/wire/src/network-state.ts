@@ -80,6 +80,8 @@ export const WireEndpoint = z.strictObject({
   /** Without prefix length. */
   address: z.string(),
   isServing: z.boolean(),
+  /** The task was serving when its node went down, and can be adopted. Only for agents with the gate `lostTasks`. */
+  isLost: z.boolean().optional(),
   /**
    * Aliases of a standalone container, or the host names of a task. A task that is stopping has none, and gives up its
    * slot name too. Sent from session level 8 on.

@@ -23,7 +23,7 @@ export function flowTargets({ self, peers, networks, endpoints }: ClusterNetwork
     if (isServing || ready.has(nodeId)) {
       const ipv6 = mappings.get(networkId)?.toIpv6(address);
       for (const one of ipv6 === undefined ? [address] : [address, ipv6]) {
-        targets.set(one, isServing ? 'serving' : 'ending');
+        targets.set(one, isServing && ready.has(nodeId) ? 'serving' : 'ending');
       }
     }
   }

@@ -218,7 +218,7 @@ describe('restarts', () => {
 });
 
 describe('nodes', () => {
-  test('reschedules the tasks of a lost node immediately, and stops the old ones when it returns', () => {
+  test('reschedules the tasks of a lost node immediately, and stops the old ones when it returns late', () => {
     const cluster = setUp();
     const id = deploy(cluster, aSpec('web', 6));
     cluster.until(() => cluster.running(id).length === 6);
@@ -232,6 +232,7 @@ describe('nodes', () => {
       ['shutdown', 'running'],
     ]);
     expect(lost[0]?.status.reason).toEqual({ code: 'node.down', params: { node: 'n1' } });
+    cluster.pass(600_000);
     cluster.reviveNode('n1');
     cluster.until(() =>
       cluster.store

@@ -1,8 +1,12 @@
-import type { Task } from '@skep/model';
+import { isLostTask, type Service, type Task } from '@skep/model';
 import {
   allocateService,
   applyTaskPlan,
+  canDeferFailover,
   canStoreRolloutState,
+  planLostTasks,
+  startGate,
+  type ReconcileInput,
   evictionOf,
   hasRunningDependents,
   continueScaleUp,
@@ -43,19 +47,21 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   if (error !== undefined) {
     context.onProblem({ kind: 'service', id: serviceId, message: error.message });
   }
-  const tasks = tx.tasksByService(serviceId);
+  const input = inputOf(tx, service, context);
+  const { tasks, wakeAtMs: lostAtMs } = settleLostTasks(
+    tx,
+    input,
+    () => tx.tasksByService(serviceId),
+    context,
+  );
   const wait = blockingDependency(tx, service, tx.nowMs);
   recordWait(tx, service, wait);
   const plan = reconcileService({
-    service,
+    ...input,
     tasks,
     blockedBy: wait?.service,
     hasRunningDependents: () => hasRunningDependents(tx, service, tx.nowMs),
-    eviction: (task) => evictionOf(context.volumes, service, task),
-    canOverlap: () => canStoreRolloutState(tx),
-    node: (id) => tx.get('node', id),
     nodes: () => tx.list('node'),
-    nowMs: tx.nowMs,
     createMax: context.createMax - context.created.length,
   });
   context.created.push(...applyTaskPlan(tx, service, plan, context.newId));
@@ -66,10 +72,13 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const hasSettled = error === undefined && isSettled(service, plan);
   work.recordServicePass(serviceId, hasSettled ? plan : undefined);
   if (work.rollouts.has(serviceId)) {
-    wakeTimes.set(serviceId, earliest(plan.wakeAtMs, reapAtMs));
+    wakeTimes.set(serviceId, earliest(plan.wakeAtMs, lostAtMs, reapAtMs));
     wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), plan.rolloutWakeAtMs);
   } else {
-    wakeTimes.set(serviceId, earliest(plan.wakeAtMs, plan.rolloutWakeAtMs, reapAtMs, schedule.wakeAtMs));
+    wakeTimes.set(
+      serviceId,
+      earliest(plan.wakeAtMs, plan.rolloutWakeAtMs, lostAtMs, reapAtMs, schedule.wakeAtMs),
+    );
   }
   return plan.hasMore === true && !hasSettled;
 }
@@ -103,12 +112,12 @@ export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
 }
 
 /**
- * Reconciles individual slots of a settled service. Returns false, without changes, if the service needs a full pass.
+ * Reconciles individual slots of a settled service. Returns false if the service needs a full pass.
  */
 export function runSlotPass(
   tx: WriteTx,
   serviceId: string,
-  slots: Iterable<number>,
+  slots: readonly number[],
   context: ServiceContext,
 ): boolean {
   const service = tx.get('service', serviceId);
@@ -116,32 +125,58 @@ export function runSlotPass(
     return false;
   }
   const progress = context.work.rollouts.get(serviceId);
-  const result = reconcileSlots(
-    {
-      service,
-      tasksOf: (slot) => tx.tasksBySlot(serviceId, slot),
-      eviction: (task) => evictionOf(context.volumes, service, task),
-      canOverlap: () => canStoreRolloutState(tx),
-      node: (id) => tx.get('node', id),
-      nowMs: tx.nowMs,
-      createMax: context.createMax,
-    },
-    slots,
-    progress,
+  const input = inputOf(tx, service, context);
+  const settled = new Map(
+    slots.map((slot) => [slot, settleLostTasks(tx, input, () => tx.tasksBySlot(serviceId, slot), context)]),
   );
+  const tasksOf = (slot: number): readonly Task[] => settled.get(slot)?.tasks ?? [];
+  const result = reconcileSlots({ ...input, tasksOf }, slots, progress);
   if (result === undefined) {
     return false;
   }
   context.created.push(...applyTaskPlan(tx, service, result.plan, context.newId));
   for (const [slot, wakeAtMs] of result.wakes) {
     const reapAtMs = reapTasks(tx, tx.tasksBySlot(serviceId, slot), service);
-    context.wakeTimes.set(slotKey(serviceId, slot), earliest(wakeAtMs, reapAtMs));
+    context.wakeTimes.set(
+      slotKey(serviceId, slot),
+      earliest(wakeAtMs, settled.get(slot)?.wakeAtMs, reapAtMs),
+    );
   }
   if (progress !== undefined) {
     context.wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), result.plan.rolloutWakeAtMs);
   }
   removeServiceIfEmpty(tx, service);
   return true;
+}
+
+function inputOf(tx: WriteTx, service: Service, context: ServiceContext): Omit<ReconcileInput, 'tasks'> {
+  let canKeepLost: boolean | undefined;
+  return {
+    service,
+    eviction: (task) => evictionOf(context.volumes, service, task),
+    canOverlap: () => canStoreRolloutState(tx),
+    canKeepLost: () => (canKeepLost ??= canDeferFailover(tx)),
+    startBlocker: startGate(tx, service),
+    node: (id) => tx.get('node', id),
+    nowMs: tx.nowMs,
+    createMax: context.createMax,
+  };
+}
+
+/** Adopts or stops lost tasks. Returns the resulting tasks, and when to check again. */
+function settleLostTasks(
+  tx: WriteTx,
+  input: Omit<ReconcileInput, 'tasks'>,
+  read: () => readonly Task[],
+  { newId }: ServiceContext,
+): { readonly tasks: readonly Task[]; readonly wakeAtMs?: number | undefined } {
+  const tasks = read();
+  if (!tasks.some(isLostTask)) {
+    return { tasks };
+  }
+  const plan = planLostTasks(tx, { ...input, tasks });
+  applyTaskPlan(tx, input.service, plan, newId);
+  return { tasks: read(), wakeAtMs: plan.wakeAtMs };
 }
 
 function earliest(...timesMs: readonly (number | undefined)[]): number | undefined {

@@ -35,6 +35,7 @@ function affectsService(before: Task | undefined, after: Task | undefined): bool
   return (
     before.desiredState !== after.desiredState ||
     before.nodeId !== after.nodeId ||
+    before.lostAtMs !== undefined ||
     (was !== is && (is === 'running' || isTerminalState(is)))
   );
 }
@@ -46,6 +47,8 @@ function affectsPlacement(before: Node | undefined, after: Node | undefined): bo
   }
   return (
     before.status.state !== after.status.state ||
+    before.status.isHeld !== after.status.isHeld ||
+    before.status.isPoweredOff !== after.status.isPoweredOff ||
     conditionOf(before, 'diskPressure')?.sinceMs !== conditionOf(after, 'diskPressure')?.sinceMs ||
     !isDeepEqual(before.spec, after.spec) ||
     !isDeepEqual(before.description, after.description)
@@ -53,9 +56,13 @@ function affectsPlacement(before: Node | undefined, after: Node | undefined): bo
 }
 
 /**
- * Whether a task with a per-node replica limit has started, so that its replacement may now be placed on the same node.
+ * Whether a task's replacement may now be placed: the task can no longer be adopted, or it has a per-node replica limit
+ * and has started.
  */
 function unblocksReplacement(before: Task | undefined, after: Task | undefined): boolean {
+  if (before?.lostAtMs !== undefined) {
+    return after?.lostAtMs === undefined;
+  }
   return (
     after?.status.state === 'running' &&
     before?.status.state !== 'running' &&
@@ -265,6 +272,12 @@ export class WorkQueue {
     change: { readonly before: Node | undefined; readonly after: Node | undefined },
   ): void {
     this.nodes.syncNode(id, change.after);
+    // An older manager ends the wait of all lost tasks.
+    if (change.before?.manager?.level !== change.after?.manager?.level) {
+      tx.list('node')
+        .filter(({ status }) => status.state !== 'ready')
+        .forEach((node) => this.addNodeTasks(tx, node.id));
+    }
     if (!affectsPlacement(change.before, change.after)) {
       return;
     }

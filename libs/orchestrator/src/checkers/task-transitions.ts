@@ -1,9 +1,9 @@
-import { TASK_STATE_ORDER } from '@skep/model';
+import { TASK_STATE_ORDER, isLostTask } from '@skep/model';
 import type { StoreEvent } from '@skep/store';
 
 import { Violation } from './violation.ts';
 
-/** Invariant: a task's current and desired states are monotonic, and its node never changes. */
+/** Invariant: a task's current and desired states are monotonic, except for an adoption, and its node never changes. */
 export function checkTaskTransitions(events: readonly StoreEvent[]): void {
   for (const event of events) {
     if (event.kind !== 'task' || event.old === undefined || event.new === undefined) {
@@ -16,7 +16,7 @@ export function checkTaskTransitions(events: readonly StoreEvent[]): void {
     if (TASK_STATE_ORDER[after.status.state] < TASK_STATE_ORDER[before.status.state]) {
       fail(`went back from ${before.status.state} to ${after.status.state}`);
     }
-    if (TASK_STATE_ORDER[after.desiredState] < TASK_STATE_ORDER[before.desiredState]) {
+    if (TASK_STATE_ORDER[after.desiredState] < TASK_STATE_ORDER[before.desiredState] && !isLostTask(before)) {
       fail(`has the desired state ${after.desiredState} after ${before.desiredState}`);
     }
     if (before.nodeId !== undefined && before.nodeId !== after.nodeId) {

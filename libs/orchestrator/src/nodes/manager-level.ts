@@ -22,6 +22,14 @@ export const canRebalance = (tx: ReadTx): boolean => managersWithout(tx, 'rebala
 /** Whether all managers apply the store action `retime`. */
 export const canRepairTimes = (tx: ReadTx): boolean => managersWithout(tx, 'timeRepair').length === 0;
 
+/** Whether all managers know lost tasks and held nodes. A manager that is still joining must not end an adoption. */
+export const canDeferFailover = (tx: ReadTx): boolean =>
+  tx
+    .list('node')
+    .every(
+      (node) => !isManagerWithout(node, 'failover') || (isLevelPending(node) && supports(node, 'lostTasks')),
+    );
+
 /** Features that an agent gained in the same release as its manager. */
 const AGENT_FEATURES: Partial<Record<ManagerFeature, SessionFeature>> = {
   networkEncryption: 'encryptedNetworks',

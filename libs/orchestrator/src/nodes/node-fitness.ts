@@ -1,4 +1,5 @@
 import {
+  NODE_DOWN_REASON,
   constraintSubject,
   matchesConstraint,
   type Constraint,
@@ -32,12 +33,15 @@ export const LABEL_PREFIXES = [
   ['engine.labels.', 'engineLabels'],
 ] as const;
 
+/** Whether a node is down and its tasks are to be replaced. */
+export const isFailedOver = ({ status }: Node): boolean => status.state === 'down' && status.isHeld !== true;
+
 /** Why a node can no longer run a task that is assigned to it. */
 export type UnfitCause = 'gone' | 'down' | 'drain' | 'constraint' | 'crowded';
 
 /**
  * Returns why a task must leave its node, or undefined if it can stay. This is swarmkit's constraint enforcer plus the
- * handling of lost nodes. A node keeps its tasks while it is paused, or unknown after a leader change.
+ * handling of lost nodes. A node keeps its tasks while it is paused, disconnected or held.
  */
 export function unfitCauseOf(
   node: Node | undefined,
@@ -46,7 +50,7 @@ export function unfitCauseOf(
   if (node === undefined) {
     return 'gone';
   }
-  if (node.status.state === 'down') {
+  if (isFailedOver(node)) {
     return 'down';
   }
   if (node.spec.availability === 'drain') {
@@ -70,7 +74,7 @@ export function unfitReason(unfit: UnfitCause, node: Node | undefined, service: 
       };
     case 'gone':
     case 'down':
-      return { code: 'node.down', params: { node: name } };
+      return { code: NODE_DOWN_REASON, params: { node: name } };
     case 'drain':
       return { code: 'node.drain', params: { node: name } };
     case 'constraint':

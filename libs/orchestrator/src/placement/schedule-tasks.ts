@@ -2,6 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import type { Service, Task, TaskReason, Volume } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { placementGate } from '../failover/start-gates.ts';
 import { restartNodeOf } from '../nodes/disk-pressure.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { demandOf, type Demand } from '../scheduler/demand.ts';
@@ -63,6 +64,20 @@ export function scheduleTasks(
   group: TaskGroup,
   index = new VolumeIndex(tx),
 ): number {
+  const waitOf = placementGate(tx, group.service);
+  const tasks: Task[] = [];
+  for (const task of group.tasks) {
+    const explanation = waitOf(task);
+    if (explanation === undefined) {
+      tasks.push(task);
+    } else {
+      recordUnschedulable(tx, task.id, { explanation, reason: explanation.reason });
+    }
+  }
+  return group.tasks.length - tasks.length + placeGroup(tx, nodes, { ...group, tasks }, index);
+}
+
+function placeGroup(tx: WriteTx, nodes: NodeSet, group: TaskGroup, index: VolumeIndex): number {
   const [first] = group.tasks;
   if (first === undefined) {
     return 0;

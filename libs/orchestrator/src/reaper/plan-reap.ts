@@ -1,6 +1,6 @@
-import { TASK_STATE_ORDER, slotOrNodeOf, type Node, type Task } from '@skep/model';
+import { TASK_STATE_ORDER, isLostTask, slotOrNodeOf, type Node, type Task } from '@skep/model';
 
-import { byNewest, isAlive, isRetired } from '../tasks/slot.ts';
+import { byNewest, isActive, isAlive, isRetired } from '../tasks/slot.ts';
 
 /** Tasks are marked as orphaned after their node has been down this long, as in Swarm. */
 export const ORPHAN_AFTER_MS = 24 * 3600 * 1000;
@@ -18,7 +18,7 @@ export interface ReapPlan {
   readonly remove: string[];
   /** When the next task is due for deletion. */
   wakeAtMs?: number;
-  /** IDs of the tasks whose node was removed or has been down for {@link ORPHAN_AFTER_MS}. */
+  /** IDs of the tasks whose node was removed, is powered off, or has been down for {@link ORPHAN_AFTER_MS}. */
   readonly orphan: string[];
 }
 
@@ -33,6 +33,8 @@ export interface ReapInput {
   readonly jobIteration?: number;
   /** The runs of a scheduled job that are in progress. Each counts as a current run with its own slots. */
   readonly openRuns?: readonly number[];
+  /** The tasks wait for their node without a time limit. */
+  readonly isAtMostOnce?: boolean;
 }
 
 /**
@@ -108,16 +110,23 @@ function removeWhenDue(task: Task, nowMs: number, plan: ReapPlan): void {
   }
 }
 
-function isOrphan(task: Task, { node, nowMs }: ReapInput): boolean {
+function isOrphan(task: Task, input: ReapInput): boolean {
   if (task.nodeId === undefined || !isAlive(task)) {
     return false;
   }
-  const host = node(task.nodeId);
-  if (host === undefined) {
+  const host = input.node(task.nodeId);
+  if (host === undefined || host.status.isPoweredOff === true) {
     return true;
   }
   const downSinceMs = host.status.state === 'down' ? host.status.sinceMs : undefined;
-  return downSinceMs !== undefined && nowMs - downSinceMs >= ORPHAN_AFTER_MS;
+  return downSinceMs !== undefined && input.nowMs - downSinceMs >= ORPHAN_AFTER_MS && !isAwaited(task, input);
+}
+
+/** A replica without a replacement stays adoptable. A global task does not, or every dead node would keep its addresses. */
+function isAwaited(task: Task, { tasks, isAtMostOnce }: ReapInput): boolean {
+  const isReplacement = (other: Task): boolean =>
+    other.slot === task.slot && isActive(other) && other.nodeId !== undefined;
+  return isAtMostOnce === true || (isLostTask(task) && task.slot > 0 && !tasks.some(isReplacement));
 }
 
 function reapSlot(tasks: readonly Task[], input: ReapInput, plan: ReapPlan): void {

@@ -2,6 +2,7 @@ import { defined } from '@skep/kernel';
 import { runsInProgress, type Service, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { runsAtMostOnce } from '../failover/start-gates.ts';
 import { planReap } from './plan-reap.ts';
 
 /** Swarm's default. Applies until the cluster object exists. */
@@ -33,6 +34,7 @@ export function reapTasks(
       node: (id) => tx.get('node', id),
       historyLimit: tx.cluster()?.spec.orchestration.taskHistoryRetentionLimit ?? HISTORY_LIMIT_DEFAULT,
       nowMs: tx.nowMs,
+      isAtMostOnce: service && runsAtMostOnce(tx, service),
       jobIteration: service?.jobIteration,
       openRuns: runsInProgress(service?.schedule).map(({ number }) => number),
     }),

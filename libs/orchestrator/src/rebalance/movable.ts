@@ -1,5 +1,6 @@
 import {
   hasAnonymousVolumes,
+  hasAtMostOnceLabel,
   hasPeerDiscovery,
   rebalanceChoiceOf,
   supports,
@@ -32,6 +33,7 @@ export function serviceStayReason(tx: ReadTx, service: Service): string | undefi
   }
   return (
     dataReason(service) ??
+    (hasAtMostOnceLabel(service.spec) ? 'atMostOnce' : undefined) ??
     (isReplaceable(service) ? undefined : 'noRestart') ??
     (choice === 'true' ? undefined : overlapReason(service, mode.replicas)) ??
     (isUpdating(tx, service) ? 'updating' : undefined)

@@ -1,6 +1,8 @@
 import { defined } from '@skep/kernel';
 import {
   compareTaskStates,
+  isLostTask,
+  isStatusStale,
   type Actor,
   type NetworkAttachmentConfig,
   type Service,
@@ -12,7 +14,7 @@ import type { NewObject, WriteTx } from '@skep/store';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
-import type { NewTask, PlannedEvent, TaskPlan } from './task-plan.ts';
+import type { NewTask, PlannedEvent, StopTask, TaskPlan } from './task-plan.ts';
 
 export function newTask(
   service: Service,
@@ -51,17 +53,12 @@ export function newTask(
 
 /** Writes a plan to the transaction. Returns the new tasks, which still need addresses and a node. */
 export function applyTaskPlan(tx: WriteTx, service: Service, plan: TaskPlan, newId: () => string): Task[] {
-  for (const { taskId, desiredState, reason, isInterrupted } of plan.stop) {
-    const task = tx.get('task', taskId);
-    if (task === undefined || compareTaskStates(desiredState, task.desiredState) <= 0) {
-      continue;
-    }
-    tx.patch('task', taskId, isInterrupted === true ? { desiredState, isInterrupted } : { desiredState });
-    if (compareTaskStates(task.status.state, 'assigned') < 0) {
-      // The task was never assigned, so no agent will report its shutdown.
-      tx.setTaskStatus(taskId, { ...task.status, state: 'shutdown', atMs: tx.nowMs, message: 'shutdown' });
-    } else if (reason !== undefined) {
-      tx.setTaskStatus(taskId, { ...task.status, reason });
+  // A slot has one active task, so replacements are stopped before their originals are adopted.
+  plan.stop.forEach((stop) => stopTask(tx, stop));
+  for (const { taskId, desiredState } of plan.adopt ?? []) {
+    const { status } = tx.patch('task', taskId, { desiredState, lostAtMs: undefined });
+    if (isStatusStale(status)) {
+      tx.setTaskStatus(taskId, defined({ ...status, reason: undefined }));
     }
   }
   for (const taskId of plan.start) {
@@ -80,6 +77,25 @@ export function applyTaskPlan(tx: WriteTx, service: Service, plan: TaskPlan, new
   return plan.create.map((planned) =>
     tx.create('task', newTask(current, planned, { id: newId(), nowMs: tx.nowMs })),
   );
+}
+
+function stopTask(tx: WriteTx, { taskId, desiredState, reason, isInterrupted, isLost }: StopTask): void {
+  const task = tx.get('task', taskId);
+  if (task === undefined || (compareTaskStates(desiredState, task.desiredState) <= 0 && !isLostTask(task))) {
+    return;
+  }
+  const isAssigned = compareTaskStates(task.status.state, 'assigned') >= 0;
+  tx.patch('task', taskId, {
+    desiredState,
+    lostAtMs: isLost === true && isAssigned ? tx.nowMs : undefined,
+    ...(isInterrupted === true ? { isInterrupted } : {}),
+  });
+  if (!isAssigned) {
+    // No agent will report the shutdown.
+    tx.setTaskStatus(taskId, { ...task.status, state: 'shutdown', atMs: tx.nowMs, message: 'shutdown' });
+  } else if (reason !== undefined) {
+    tx.setTaskStatus(taskId, { ...task.status, reason });
+  }
 }
 
 /** The actor of an automatic rollback. */

@@ -1,4 +1,11 @@
-import { constraintSubject, constraintsOf, matchesConstraint, type Node, type Service } from '@skep/model';
+import {
+  constraintSubject,
+  constraintsOf,
+  isLostTask,
+  matchesConstraint,
+  type Node,
+  type Service,
+} from '@skep/model';
 
 import { slotsByNode, stoppingTasks, type Slot } from '../tasks/slot.ts';
 import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
@@ -30,7 +37,10 @@ export function fillNodes(
   },
 ): void {
   const { plan, slots, filled } = context;
-  const empty = eligibleNodes(input.service, input.nodes).filter(({ id }) => !filled.has(id));
+  const adopting = new Set(slots.filter(({ tasks }) => tasks.some(isLostTask)).map(({ key }) => key));
+  const empty = eligibleNodes(input.service, input.nodes).filter(
+    ({ id }) => !filled.has(id) && !adopting.has(id),
+  );
   for (const { id } of empty.slice(0, input.createMax)) {
     const slot = slots.find(({ key }) => key === id);
     const hasToWait = slot !== undefined && stoppingTasks(slot, input.node).length > 0;
@@ -56,7 +66,7 @@ export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readon
   }
   fillNodes(input, { plan, slots, filled });
   for (const { facts } of occupied) {
-    startReadyTasks(facts, { service: input.service, nowMs: input.nowMs, plan });
+    startReadyTasks(facts, input, plan);
   }
   if (input.blockedBy === undefined) {
     const facts = occupied.map((result) => result.facts);

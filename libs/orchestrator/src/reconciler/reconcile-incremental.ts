@@ -73,7 +73,7 @@ function reconcileSlotNumber(
   input: IncrementalInput,
   plan: TaskPlan,
 ): SlotFacts | 'gone' | 'unclear' {
-  const { service, nowMs } = input;
+  const { service } = input;
   const tasks = input.tasksOf(number).filter((task) => !isGone(task));
   // A removed slot stays empty.
   if (tasks.every(({ desiredState }) => desiredState === 'remove')) {
@@ -87,7 +87,7 @@ function reconcileSlotNumber(
   if (!isOccupied) {
     return 'unclear';
   }
-  startReadyTasks(facts, { service, nowMs, plan });
+  startReadyTasks(facts, input, plan);
   return facts;
 }
 

@@ -34,7 +34,7 @@ function currentRun(input: ReconcileInput, plan: TaskPlan): Run {
 function reconcileJobSlot(slot: Slot, run: Run, input: ReconcileInput, plan: TaskPlan): SlotResult {
   const result = reconcileSlot(slot, input, plan);
   const facts = { ...result.facts, stopping: [...result.facts.stopping, ...run.stopping] };
-  startReadyTasks(facts, { service: input.service, nowMs: input.nowMs, plan });
+  startReadyTasks(facts, input, plan);
   return result;
 }
 

@@ -35,7 +35,7 @@ export function reconcileReplicated(base: ReconcileInput): TaskPlan {
   }
   const facts = staying.map((upkeep) => upkeep.facts);
   for (const slot of facts) {
-    startReadyTasks(slot, { service: input.service, nowMs: input.nowMs, plan });
+    startReadyTasks(slot, input, plan);
   }
   if (input.blockedBy === undefined) {
     planUpdate(input.service, facts, { nowMs: input.nowMs, plan, createMax: input.createMax });

@@ -19,6 +19,7 @@ import {
   isRunning,
   isActive,
   slotFacts,
+  slotName,
   stoppingTasks,
   type Slot,
   type SlotFacts,
@@ -203,6 +204,10 @@ function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | undefine
   if (task.nodeId === undefined) {
     return undefined;
   }
+  // A disconnected node cannot report a start, so such a task would never get traffic.
+  if (!isRunning(task) && input.node(task.nodeId)?.status.state === 'disconnected') {
+    return 'down';
+  }
   const isCrowded = input.overNodeLimit?.has(task.id) === true;
   return cachedUnfitCause(task.nodeId, input) ?? (isCrowded ? 'crowded' : input.eviction?.(task));
 }
@@ -286,11 +291,6 @@ function loopEvent(task: Task, { count, sinceMs, lastMs, exitCode }: CrashLoop):
   };
 }
 
-/** Returns the display name of a task's slot, such as `web.2`. Global services have no slot number. */
-function slotName({ serviceName, slot }: Task): string {
-  return slot === 0 ? serviceName : `${serviceName}.${String(slot)}`;
-}
-
 function recordFailure(task: Task, plan: TaskPlan): void {
   if (task.status.state === 'failed' || task.status.state === 'rejected') {
     plan.events.push({
@@ -327,7 +327,8 @@ function replaceEvicted(
   const isReachable = unfit !== 'gone' && unfit !== 'down';
   const isForVolume = typeof unfit !== 'string';
   const reason = isForVolume ? unfit : unfitReason(unfit, node, input.service);
-  plan.stop.push({ taskId: task.id, desiredState: 'shutdown', reason });
+  const isLost = unfit === 'down' && input.canKeepLost?.() === true;
+  plan.stop.push({ taskId: task.id, desiredState: 'shutdown', reason, ...(isLost ? { isLost } : {}) });
   // A task of a global service is not rescheduled on another node.
   if (!isForVolume && (slot.nodeId !== undefined || !isReplaceable(input.service))) {
     return undefined;
@@ -342,8 +343,8 @@ function replaceEvicted(
 
 /** Whether the newest task has stopped and the restart policy does not replace it. */
 function isSlotFinished(slot: Slot, { service, nowMs }: ReconcileInput): boolean {
-  const [latest] = slot.tasks;
-  if (latest === undefined || latest.desiredState === 'remove' || wasInterrupted(service, latest)) {
+  const latest = slot.tasks.find(({ desiredState }) => desiredState !== 'remove');
+  if (latest === undefined || wasInterrupted(service, latest)) {
     return false;
   }
   if (isAlive(latest)) {

@@ -1,4 +1,4 @@
-import { effectiveUpdateConfig, type Service } from '@skep/model';
+import { effectiveUpdateConfig, hasAtMostOnceLabel, type Service } from '@skep/model';
 
 import { exclusiveClaims } from '../volumes/claims.ts';
 
@@ -9,10 +9,11 @@ export function isRollback(service: Service): boolean {
   return state === 'rollback_started' || state === 'rollback_paused';
 }
 
-/** Returns the effective update or rollback config. Forces `stop-first` if two tasks would write to the same volume. */
+/** Returns the effective update or rollback config. Forces `stop-first` if two tasks must not overlap. */
 export function rolloutPolicy(service: Service): RolloutPolicy {
   const policy = effectiveUpdateConfig(isRollback(service) ? service.spec.rollback : service.spec.update);
-  return policy.order === 'start-first' && exclusiveClaims(service).length > 0
+  return policy.order === 'start-first' &&
+    (hasAtMostOnceLabel(service.spec) || exclusiveClaims(service).length > 0)
     ? { ...policy, order: 'stop-first' }
     : policy;
 }

@@ -3,6 +3,7 @@ import {
   CRASH_LOOP_COUNT_FAILED,
   crashLoopOf,
   hasExited,
+  isLostTask,
   runsInProgress,
   startAfterOf,
   type DependencyWait,
@@ -175,7 +176,10 @@ function isMet(service: Service, condition: StartAfter['condition'], slots: read
 /** A replacement is created in the same transaction that retires a task, so a retired newest task is final. */
 function hasGivenUp(service: Service, attempts: Attempts): boolean {
   const [latest] = attempts;
-  if (latest === undefined || attempts.some((task) => isActive(task) || isComplete(task))) {
+  if (
+    latest === undefined ||
+    attempts.some((task) => isActive(task) || isLostTask(task) || isComplete(task))
+  ) {
     return false;
   }
   return hasExited(latest) || (!isGlobal(service) && !isReplaceable(service));

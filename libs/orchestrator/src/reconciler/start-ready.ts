@@ -1,21 +1,24 @@
-import { effectiveStopGraceNs, type Service, type Task } from '@skep/model';
+import { effectiveStopGraceNs, type Task } from '@skep/model';
 
 import { isAlive, isActive, type SlotFacts } from '../tasks/slot.ts';
 import { STOP_WAIT_EXTRA_MS } from './reconcile-slot.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
-import { wakeAt, type TaskPlan } from './task-plan.ts';
+import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+
+/** A blocker can belong to another service, whose changes do not trigger a pass. */
+const BLOCKER_POLL_MS = 2_000;
 
 const isWaiting = (task: Task): boolean => task.desiredState === 'ready' && isAlive(task);
 
 /**
  * Starts prepared tasks whose restart delay has elapsed and whose predecessor has stopped. The wait for the predecessor
- * times out after its grace period plus {@link STOP_WAIT_EXTRA_MS}.
+ * times out after its grace period plus {@link STOP_WAIT_EXTRA_MS}, unless the service runs at most once.
  */
 export function startReadyTasks(
   facts: SlotFacts,
-  context: { readonly service: Service; readonly nowMs: number; readonly plan: TaskPlan },
+  { service, nowMs, startBlocker }: Pick<ReconcileInput, 'service' | 'nowMs' | 'startBlocker'>,
+  plan: TaskPlan,
 ): void {
-  const { service, nowMs, plan } = context;
   if (!facts.current.some(isWaiting) && !facts.outdated.some(isWaiting)) {
     return;
   }
@@ -34,6 +37,12 @@ export function startReadyTasks(
       wakeAt(plan, deadlineMs);
       continue;
     }
-    plan.start.push(task.id);
+    const reason = startBlocker?.(task);
+    if (reason === undefined) {
+      plan.start.push(task.id);
+    } else {
+      plan.explain.push({ taskId: task.id, reason });
+      wakeAt(plan, nowMs + BLOCKER_POLL_MS);
+    }
   }
 }

@@ -27,6 +27,8 @@ export interface StopTask {
   readonly desiredState: 'shutdown' | 'remove';
   /** See `Task.isInterrupted`. */
   readonly isInterrupted?: boolean;
+  /** The stop is provisional; see `Task.lostAtMs`. A later stop without this flag makes it final. */
+  readonly isLost?: boolean;
   /** Added to the status that the agent last reported. */
   readonly reason?: TaskReason;
 }
@@ -53,6 +55,8 @@ export interface TaskPlan {
   readonly start: string[];
   /** Why prepared tasks do not start. Added to the status that the agent last reported. */
   readonly explain: { readonly taskId: string; readonly reason: TaskReason }[];
+  /** Lost tasks that become active again. */
+  adopt?: { readonly taskId: string; readonly desiredState: NewTask['desiredState'] }[];
   updateStatus?: UpdateStatus;
   /** Restores the previous spec. */
   isRollingBack?: boolean;
@@ -104,6 +108,10 @@ export interface ReconcileInput {
   readonly hasRunningDependents?: () => boolean;
   /** Whether a draining task may overlap with its replacement, which older managers cannot store. */
   readonly canOverlap?: () => boolean;
+  /** Whether a task on a node that is down may be kept for adoption, which older managers cannot do. */
+  readonly canKeepLost?: () => boolean;
+  /** Why a prepared task must not start; see `startGate`. */
+  readonly startBlocker?: (task: Task) => TaskReason | undefined;
   readonly createMax: number;
 }
 

@@ -1,5 +1,6 @@
 import {
   compareTaskStates,
+  isLostTask,
   isTerminalState,
   type Cluster,
   type GenericResource,
@@ -155,7 +156,7 @@ export class NodeSet {
   }
 }
 
-/** A task reserves resources from its assignment until it terminates. It counts for spreading while it is active. */
+/** A task reserves resources from its assignment until it terminates. It counts for spreading while it is active or lost. */
 function reservationOf(task: Task | undefined, before: Reservation | undefined): Reservation | undefined {
   if (
     task?.nodeId === undefined ||
@@ -164,7 +165,7 @@ function reservationOf(task: Task | undefined, before: Reservation | undefined):
   ) {
     return undefined;
   }
-  const isCounted = isActive(task);
+  const isCounted = isActive(task) || isLostTask(task);
   if (before?.nodeId === task.nodeId && before.isCounted === isCounted) {
     return before;
   }

@@ -1,5 +1,13 @@
 import { defined } from '@skep/kernel';
-import { slotOrNodeOf, type JobRun, type JobRunTask, type Node, type Service, type Task } from '@skep/model';
+import {
+  isLostTask,
+  slotOrNodeOf,
+  type JobRun,
+  type JobRunTask,
+  type Node,
+  type Service,
+  type Task,
+} from '@skep/model';
 
 import { reconcileRun } from '../reconciler/reconcile-job.ts';
 import { byNewest, isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
@@ -45,7 +53,7 @@ export function withTasks(run: JobRun, all: readonly Task[]): JobRun {
 export function outcomeOf(run: JobRun, facts: RunFacts): Pick<JobRun, 'state' | 'error'> | undefined {
   const tasks = tasksOfRun(facts.tasks, run);
   const isPending = (task: Task): boolean =>
-    isActive(task) || (isAlive(task) && isNodeReachable(facts.node(task.nodeId ?? '')));
+    isActive(task) || isLostTask(task) || (isAlive(task) && isNodeReachable(facts.node(task.nodeId ?? '')));
   if (
     tasks.some(isPending) ||
     reconcileRun({ ...facts, tasks, createMax: 1 }, run.number).create.length > 0

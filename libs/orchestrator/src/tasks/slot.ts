@@ -29,6 +29,11 @@ export const isGone = (task: Task): boolean => task.desiredState === 'remove' &&
 
 export const isRunning = (task: Task): boolean => task.status.state === 'running';
 
+/** Returns the display name of a task's slot, such as `web.2`. Global services have no slot number. */
+export function slotName({ serviceName, slot }: Task): string {
+  return slot === 0 ? serviceName : `${serviceName}.${String(slot)}`;
+}
+
 /** Total order, newest first. */
 export function byNewest(a: Task, b: Task): number {
   return b.createdAtMs - a.createdAtMs || b.version - a.version || (a.id < b.id ? -1 : 1);
@@ -84,7 +89,7 @@ export interface SlotFacts {
 
 /** Whether a node can report that its tasks have stopped. */
 export function isNodeReachable(node: Node | undefined): boolean {
-  return node !== undefined && node.status.state !== 'down';
+  return node !== undefined && node.status.state !== 'down' && node.status.state !== 'disconnected';
 }
 
 /** Returns the tasks of a slot that are shutting down on reachable nodes. */

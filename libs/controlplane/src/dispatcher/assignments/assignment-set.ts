@@ -2,6 +2,7 @@ import { defined } from '@skep/kernel';
 import {
   CONSOLE_ROUTE_ID,
   isEncryptedNetwork,
+  isStatusStale,
   logSettingsOf,
   stopSettingsOf,
   sessionSupports,
@@ -102,11 +103,11 @@ function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
   return { networkIds, secretIds, configIds };
 }
 
-/** Excludes `status`, which the agent reports itself. Only control plane decisions cause a resend. */
+/** Excludes `status`, which the agent reports itself. Only control plane decisions, and a stale status, cause a resend. */
 function taskFingerprint(task: Task): string {
   const networks = task.networks.map(({ networkId, addresses }) => `${networkId}=${addresses.join(',')}`);
   const ending = JSON.stringify(stopSettingsOf(task.spec.container));
-  return `${task.desiredState}|${String(task.specVersion)}|${String(task.startAfterMs ?? 0)}|${ending}|${networks.join(';')}`;
+  return `${task.desiredState}|${isStatusStale(task.status) ? '?' : ''}|${String(task.specVersion)}|${String(task.startAfterMs ?? 0)}|${ending}|${networks.join(';')}`;
 }
 
 /**

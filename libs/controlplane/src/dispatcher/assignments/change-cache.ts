@@ -1,5 +1,5 @@
 import { encodeCbor } from '@skep/kernel';
-import { sessionSupports, type Node, type Task } from '@skep/model';
+import { isLostTask, sessionSupports, type Node, type Task } from '@skep/model';
 import type { AssignmentChange } from '@skep/wire';
 
 import { hostnamesOf } from './task-hostnames.ts';
@@ -35,12 +35,15 @@ export class ChangeCache {
   readonly #endpoints = new Map<string, CacheEntry>();
   /** The same for agents that do not accept `aliases`. */
   readonly #plainEndpoints = new Map<string, CacheEntry>();
+  /** The endpoints of lost tasks, for agents that accept `isLost`. */
+  readonly #lostEndpoints = new Map<string, CacheEntry>();
   readonly #encoded = new Map<AssignmentChange | string, Uint8Array>();
 
   clear(): void {
     this.#peers.clear();
     this.#endpoints.clear();
     this.#plainEndpoints.clear();
+    this.#lostEndpoints.clear();
     this.#encoded.clear();
   }
 
@@ -63,9 +66,15 @@ export class ChangeCache {
     { networkId, node, sessionLevel }: EndpointContext,
   ): DesiredObject | undefined {
     const hasAliases = sessionSupports(sessionLevel, 'endpointAliases');
-    return memoize(hasAliases ? this.#endpoints : this.#plainEndpoints, id, task, () => {
-      const value = toWireEndpoint(task, networkId);
-      const aliases = hasAliases ? hostnamesOf(task, networkId, node) : [];
+    const isLost =
+      isLostTask(task) && task.status.state === 'running' && sessionSupports(sessionLevel, 'lostTasks');
+    const cache = isLost ? this.#lostEndpoints : hasAliases ? this.#endpoints : this.#plainEndpoints;
+    return memoize(cache, id, task, () => {
+      const endpoint = toWireEndpoint(task, networkId);
+      const value = endpoint && isLost ? { ...endpoint, isLost } : endpoint;
+      // The agent decides whether a lost task keeps its names.
+      const named: Task = isLost ? { ...task, desiredState: 'running' } : task;
+      const aliases = hasAliases ? hostnamesOf(named, networkId, node) : [];
       return value === undefined
         ? undefined
         : {
@@ -75,7 +84,13 @@ export class ChangeCache {
               id,
               value: aliases.length === 0 ? value : { ...value, aliases },
             },
-            fingerprint: [value.nodeId, value.address, value.isServing, value.taskName, ...aliases].join('|'),
+            fingerprint: [
+              value.nodeId,
+              value.address,
+              isLost ? 'lost' : value.isServing,
+              value.taskName,
+              ...aliases,
+            ].join('|'),
           };
     });
   }

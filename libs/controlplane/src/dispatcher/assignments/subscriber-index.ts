@@ -3,7 +3,7 @@ import { logSettingsOf, stopSettingsOf, type Cluster, type Node, type Service, t
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { defaultHostnameOf } from './task-hostnames.ts';
-import { EVERYWHERE, ROUTED, isAssigned, isLive, reachOf } from './wire-objects.ts';
+import { EVERYWHERE, ROUTED, isAssigned, isLive, reachOf, receivesTraffic } from './wire-objects.ts';
 import { keyRotationOf, wireGuardLabelOf } from './wireguard-assignments.ts';
 
 /** A node that receives changes, with its networks as of the last assignments sent. */
@@ -166,7 +166,7 @@ function isSamePeer(before: Node | undefined, after: Node | undefined): boolean 
     before.dataPathAddr === after.dataPathAddr &&
     wireGuardLabelOf(before) === wireGuardLabelOf(after) &&
     before.description?.hostname === after.description?.hostname &&
-    (before.status.state === 'ready') === (after.status.state === 'ready')
+    receivesTraffic(before) === receivesTraffic(after)
   );
 }
 
@@ -188,6 +188,7 @@ function affectsAssignments(before: Task | undefined, after: Task | undefined): 
     before === undefined ||
     after === undefined ||
     before.desiredState !== after.desiredState ||
+    before.lostAtMs !== undefined ||
     before.nodeId !== after.nodeId ||
     before.specVersion !== after.specVersion ||
     before.startAfterMs !== after.startAfterMs ||

@@ -58,3 +58,13 @@ test('peer discovery is sent only to agents that know it', () => {
   );
   expect(sent.map((one) => one !== undefined && 'hasPeerDiscovery' in one)).toEqual([false, true]);
 });
+
+test('the names of a lost task are sent only to agents that know lost tasks', () => {
+  const status = { state: 'running', atMs: 0, message: '' } as const;
+  const task = taskWith({ hostname: 'db' }, { desiredState: 'shutdown', lostAtMs: 1, status });
+  const shared = new ChangeCache();
+  expect([10, 9].map((sessionLevel) => aliasesOf(task, { sessionLevel }, shared))).toEqual([
+    ['db'],
+    undefined,
+  ]);
+});

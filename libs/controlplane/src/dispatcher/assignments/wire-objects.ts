@@ -8,6 +8,7 @@ import {
   ENCRYPTED_OPTION,
   isEncryptedNetwork,
   isIpv6Pool,
+  isLostTask,
   isServingTask,
   isTerminalState,
   originServiceIdOf,
@@ -71,6 +72,9 @@ function toWireDriverOpts(driverOpts: WireNetwork['driverOpts']): WireNetwork['d
   return others;
 }
 
+export const receivesTraffic = ({ status }: Node): boolean =>
+  status.state === 'ready' || status.state === 'disconnected';
+
 /** Undefined while the node has never had a session and so no address is known. */
 export function toWirePeer(node: Node): WirePeer | undefined {
   const addr = node.dataPathAddr ?? hostOf(node.status.addr);
@@ -81,7 +85,7 @@ export function toWirePeer(node: Node): WirePeer | undefined {
     nodeId: node.id,
     hostname: node.description?.hostname ?? node.id,
     addr,
-    isReady: node.status.state === 'ready',
+    isReady: receivesTraffic(node),
   };
 }
 
@@ -146,15 +150,10 @@ export function toWireService(
 
 /** Converts a task for an agent with the given session level, with the service's current stop settings. */
 export function toWireTask(
-  {
-    loop: _ofManagers,
-    generation: _generation,
-    replaces: _replaces,
-    isInterrupted: _isInterrupted,
-    ...task
-  }: Task,
+  stored: Task,
   { service, sessionLevel }: { readonly service: Service | undefined; readonly sessionLevel: number },
 ): Task {
+  const task = withoutManagerFields(stored);
   const { container, networks } = task.spec;
   const ended =
     service === undefined
@@ -166,6 +165,19 @@ export function toWireTask(
   const joined = networks?.map(({ ipv4Address: _ofService, ...network }) => network);
   const known = defined<Task['spec']>({ ...task.spec, networks: joined, container: withoutNewFields(ended) });
   return { ...task, spec: known };
+}
+
+/** A lost task gets the desired state `ready`, with which an agent of any version neither stops nor starts a container. */
+function withoutManagerFields(stored: Task): Task {
+  const {
+    loop: _loop,
+    generation: _generation,
+    replaces: _replaces,
+    isInterrupted: _isInterrupted,
+    lostAtMs: _lostAtMs,
+    ...task
+  } = stored;
+  return isLostTask(stored) ? { ...task, desiredState: 'ready' } : task;
 }
 
 function withoutNewFields(container: ContainerSpec): ContainerSpec {

@@ -2,6 +2,8 @@ import { Prng, newObjectId } from '@skep/kernel';
 import {
   compareTaskStates,
   defaultClusterSpec,
+  isLostTask,
+  isStatusStale,
   isTerminalState,
   type Node,
   type NodeSpec,
@@ -188,23 +190,23 @@ export class MiniCluster {
     });
   }
 
-  /** Simulates a host failure: the agent goes silent, and the node is marked down after `afterMs`. */
-  killNode(id: string, afterMs = 3000): void {
+  /** Simulates a host failure: the agent goes silent, and the node gets `status` after `afterMs`. */
+  killNode(id: string, afterMs = 3000, status: Omit<Node['status'], 'addr'> = { state: 'down' }): void {
     this.#silent.add(id);
-    this.after(afterMs, () => this.#setNodeState(id, 'down'));
+    this.after(afterMs, () => this.#setNodeState(id, status));
   }
 
   /** Brings a failed host back. */
   reviveNode(id: string): void {
     this.#silent.delete(id);
-    this.#setNodeState(id, 'ready');
+    this.#setNodeState(id, { state: 'ready' });
   }
 
-  #setNodeState(id: string, state: 'down' | 'ready'): void {
+  #setNodeState(id: string, status: Omit<Node['status'], 'addr'>): void {
     this.run((tx) => {
       const node = tx.get('node', id);
       if (node !== undefined) {
-        tx.patch('node', id, { status: { ...node.status, state, sinceMs: this.nowMs } });
+        tx.patch('node', id, { status: { ...status, addr: node.status.addr, sinceMs: this.nowMs } });
       }
     });
   }
@@ -219,8 +221,15 @@ export class MiniCluster {
 
   /** Schedules the fake agent's next step for a task, if there is one. */
   #stepTask(task: Task): void {
+    if (this.#silent.has(task.nodeId ?? '')) {
+      return;
+    }
     const isStopping = compareTaskStates(task.desiredState, 'running') > 0;
-    const next = isStopping ? stoppedState(task) : this.#nextState(task);
+    const next = isLostTask(task)
+      ? confirmedState(task)
+      : isStopping
+        ? stoppedState(task)
+        : this.#nextState(task);
     if (next === undefined) {
       return;
     }
@@ -228,7 +237,6 @@ export class MiniCluster {
     this.after(next.inMs, () => {
       this.#busy.delete(task.id);
       if (task.nodeId === undefined || this.#silent.has(task.nodeId)) {
-        this.after(100, () => this.#stepAgents());
         return;
       }
       this.run((tx) =>
@@ -290,6 +298,10 @@ export class MiniCluster {
       )
       .join('\n');
   }
+}
+
+function confirmedState({ status }: Task): { state: TaskState; inMs: number } | undefined {
+  return isStatusStale(status) ? { state: status.state, inMs: 20 } : undefined;
 }
 
 function stoppedState(task: Task): { state: TaskState; inMs: number } | undefined {

@@ -1,0 +1,275 @@
+import { describe, expect, test } from 'vitest';
+
+import {
+  AT_MOST_ONCE_LABEL,
+  isLostTask,
+  type FailoverOverrides,
+  type ServiceSpec,
+  type TaskState,
+} from '@skep/model';
+import {
+  removeService,
+  restartService,
+  scaleService,
+  updateService,
+  withImage,
+} from '@skep/orchestrator/control/service';
+
+import { deploy, setUp } from './testing/cluster-helpers.ts';
+import { aSpec } from './testing/mini-cluster.ts';
+
+const MINUTE_MS = 60_000;
+const TWO_DAYS_MS = 48 * 60 * MINUTE_MS;
+const container = { image: 'good:1' };
+const JOB = { mode: { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 } } as const;
+const NO_RESTART = { task: { container, restart: { condition: 'none' } } } as const;
+const mount = { type: 'volume', source: 'data', target: '/data' } as const;
+const LOCAL_VOLUME = { task: { container: { ...container, mounts: [mount] } } };
+const nfs = { driver: { name: 'local', options: { type: 'nfs', o: 'addr=10.9.0.1', device: ':/data' } } };
+const NETWORK_VOLUME = { task: { container: { ...container, mounts: [{ ...mount, volume: nfs }] } } };
+const AT_MOST_ONCE = { labels: { [AT_MOST_ONCE_LABEL]: 'true' } };
+const SCHEDULED = { ...JOB, labels: { 'skep.schedule': '0 * * * *' } };
+
+/** Runs a service whose first task is on the node that the test interrupts. */
+function start(changes: Partial<ServiceSpec> = {}, failover: FailoverOverrides = { networkVolumes: false }) {
+  const cluster = setUp();
+  cluster.run((tx) => tx.patch('cluster', 'cluster', { failover, volumeFailover: false }));
+  const spec = aSpec('app', 1, changes);
+  const id = deploy(cluster, spec);
+  cluster.until(() => cluster.running(id).length > 0, 61 * MINUTE_MS);
+  cluster.pass(10_000);
+  const { id: taskId, nodeId = '' } = cluster.running(id)[0]!;
+  const all = () => cluster.store.view().list('task');
+  const everRan = new Set<string>();
+  /** The tasks whose containers run, including those on silent nodes. */
+  const containers = () =>
+    all()
+      .filter(({ status }) => status.state === 'running')
+      .map((task) => task.id)
+      .sort();
+  cluster.check = () => containers().forEach((each) => everRan.add(each));
+  return {
+    cluster,
+    id,
+    spec,
+    taskId,
+    nodeId,
+    all,
+    containers,
+    everRan,
+    serving: () =>
+      cluster
+        .running(id)
+        .map((task) => task.id)
+        .sort(),
+    lose: (durationMs = 5000, status?: Parameters<typeof cluster.killNode>[2]) => {
+      cluster.killNode(nodeId, 0, status);
+      cluster.pass(durationMs);
+    },
+    /** `state` is what the node reports for the task, if it no longer runs. */
+    revive: (state?: TaskState) => {
+      cluster.reviveNode(nodeId);
+      if (state !== undefined) {
+        cluster.pass(15);
+        cluster.run((tx) => tx.setTaskStatus(taskId, { state, atMs: 0, message: state }));
+      }
+      cluster.pass(20_000);
+    },
+  };
+}
+
+describe('a node that returns', () => {
+  test.each<[string, Partial<ServiceSpec>]>([
+    ['replicas', { mode: { type: 'replicated', replicas: 6 } }],
+    ['a job', JOB],
+    ['a scheduled job', { ...JOB, labels: { ...SCHEDULED.labels, 'skep.schedule.concurrency': 'allow' } }],
+  ])('gets its replaced tasks back: %s', (_what, changes) => {
+    const { lose, revive, serving, containers, taskId, all } = start(changes);
+    const before = serving();
+    lose(MINUTE_MS);
+    expect(serving()).toHaveLength(before.length);
+    expect(serving()).not.toContain(taskId);
+    revive();
+    expect([serving(), containers()]).toEqual([before, before]);
+    expect(all().map(({ lostAtMs, status }) => lostAtMs ?? status.reason)).toEqual(
+      before.map(() => undefined),
+    );
+  });
+
+  test.each<[string, Partial<ServiceSpec>, number]>([
+    ['a local volume', LOCAL_VOLUME, TWO_DAYS_MS],
+    ['a pinned task', { task: { container, placement: { constraints: ['node.id==n2'] } } }, TWO_DAYS_MS],
+    ['a job without retries', { ...JOB, ...NO_RESTART }, TWO_DAYS_MS],
+    [
+      'one replica per node',
+      {
+        mode: { type: 'replicated', replicas: 3 },
+        task: { container, placement: { maxReplicasPerNode: 1 } },
+      },
+      60 * MINUTE_MS,
+    ],
+    ['a global service', { mode: { type: 'global' } }, 60 * MINUTE_MS],
+    ['a global job', { mode: { type: 'global-job' } }, 60 * MINUTE_MS],
+    ['a scheduled job without retries', { ...SCHEDULED, ...NO_RESTART }, 120 * MINUTE_MS],
+    ['a service that runs at most once', AT_MOST_ONCE, TWO_DAYS_MS],
+  ])('keeps a task without a replacement: %s', (_what, changes, absenceMs) => {
+    const { lose, revive, serving, everRan } = start(changes);
+    const before = serving();
+    lose(absenceMs);
+    revive();
+    expect([serving(), [...everRan].sort()]).toEqual([before, before]);
+  });
+
+  type Run = ReturnType<typeof start>;
+  test.each<[string, (run: Run) => unknown]>([
+    ['the adoption window has passed', ({ cluster }) => cluster.pass(MINUTE_MS)],
+    ['it was drained', ({ cluster, nodeId }) => cluster.patchNode(nodeId, { availability: 'drain' })],
+    [
+      'the service was updated',
+      ({ cluster, spec }) =>
+        cluster.run((tx) => updateService(tx, { service: 'app', spec: withImage(spec, 'good:2') })),
+    ],
+    [
+      'the service was scaled down',
+      ({ cluster }) => cluster.run((tx) => scaleService(tx, { service: 'app', replicas: 0 })),
+    ],
+    ['the service was removed', ({ cluster }) => cluster.run((tx) => removeService(tx, 'app'))],
+  ])('stops the original if %s', (_what, change) => {
+    const run = start({}, { adoptionWindowMs: MINUTE_MS });
+    run.lose();
+    change(run);
+    run.cluster.pass(10_000);
+    const replacements = run.serving();
+    run.revive();
+    expect(run.containers()).toEqual(replacements);
+  });
+
+  test('leaves the replacement alone after a reboot', () => {
+    const { lose, revive, serving, all } = start();
+    lose();
+    const replacements = serving();
+    revive('failed');
+    expect(serving()).toEqual(replacements);
+    expect(all().filter(isLostTask)).toEqual([]);
+  });
+
+  test.each([LOCAL_VOLUME, AT_MOST_ONCE, { mode: { type: 'global' } } as const])(
+    'restarts a task that did not survive: %j',
+    (changes) => {
+      const { lose, revive, serving, taskId } = start(changes);
+      const { length } = serving();
+      lose();
+      revive('failed');
+      expect(serving()).toHaveLength(length);
+      expect(serving()).not.toContain(taskId);
+    },
+  );
+
+  test('does not run a job again that completed in the meantime', () => {
+    const { lose, revive, everRan, taskId, cluster, id } = start(SCHEDULED);
+    lose();
+    revive('complete');
+    expect([...everRan]).toEqual([taskId]);
+    expect(cluster.store.view().get('service', id)?.schedule?.runs[0]?.state).toBe('succeeded');
+  });
+
+  test('does not displace the replacement while it flaps', () => {
+    const { lose, serving, cluster, nodeId, all } = start();
+    lose();
+    const replacements = serving();
+    cluster.reviveNode(nodeId);
+    cluster.pass(1000);
+    lose();
+    expect(serving()).toEqual(replacements);
+    expect(all().find(isLostTask)?.status.reason?.code).toBe('node.down');
+  });
+
+  test('takes precedence over a replacement that was lost too', () => {
+    const { lose, revive, containers, cluster, id, taskId } = start();
+    lose();
+    const second = cluster.running(id)[0]!.nodeId!;
+    cluster.killNode(second, 0);
+    cluster.pass(5000);
+    expect(containers()).toHaveLength(3);
+    cluster.reviveNode(second);
+    revive();
+    expect(containers()).toEqual([taskId]);
+  });
+
+  test('stops a writer whose network volume has failed over, as in an upgraded cluster', () => {
+    const { lose, revive, serving, containers } = start(NETWORK_VOLUME, {});
+    lose();
+    const replacements = serving();
+    expect(replacements).toHaveLength(1);
+    revive();
+    expect(containers()).toEqual(replacements);
+  });
+});
+
+test('no task stays lost once an older manager is a member', () => {
+  const { lose, all, cluster } = start();
+  lose();
+  expect(all().filter(isLostTask)).toHaveLength(1);
+  const manager = { raftId: 1, addr: '', reachability: 'reachable', isLeader: false, level: 7 } as const;
+  cluster.run((tx) => tx.patch('node', 'n3', { manager }));
+  cluster.pass(1000);
+  expect(all().filter(({ lostAtMs }) => lostAtMs !== undefined)).toEqual([]);
+});
+
+test.each([{ state: 'disconnected' }, { state: 'down', isHeld: true }] as const)(
+  'a node with the status %j keeps its tasks until it fails over',
+  (status) => {
+    const { lose, serving, all, taskId } = start();
+    lose(MINUTE_MS, status);
+    expect([serving(), all().length]).toEqual([[taskId], 1]);
+    lose();
+    expect(serving()).toEqual([expect.not.stringMatching(taskId)]);
+  },
+);
+
+describe('a task that must not run twice', () => {
+  test.each<[string, Partial<ServiceSpec>]>([
+    ['the label', AT_MOST_ONCE],
+    ['the single writer of a network volume', NETWORK_VOLUME],
+    ['a job that forbids overlap', SCHEDULED],
+    [
+      'a job whose run times out',
+      { ...JOB, labels: { ...SCHEDULED.labels, 'skep.schedule.timeout': '50m' } },
+    ],
+  ])('waits until its node is confirmed as powered off: %s', (_what, changes) => {
+    const { lose, everRan, taskId, cluster, id, nodeId, containers } = start(changes);
+    lose(TWO_DAYS_MS);
+    expect([...everRan]).toEqual([taskId]);
+    expect(cluster.tasks(id)[0]?.status.reason).toEqual({
+      code: 'sched.atMostOnce',
+      params: { node: nodeId },
+    });
+    lose(5000, { state: 'down', isPoweredOff: true });
+    expect(containers()).toEqual([expect.not.stringMatching(taskId)]);
+  });
+
+  test.each([{ state: 'ready' }, { state: 'disconnected' }, { state: 'down', isHeld: true }] as const)(
+    'waits in an update while its silent node has the status %j',
+    (status) => {
+      const { lose, revive, everRan, taskId, cluster, containers } = start(AT_MOST_ONCE);
+      cluster.patchNode(cluster.store.view().get('task', taskId)!.nodeId!, { availability: 'pause' });
+      lose(0, status);
+      cluster.run((tx) => restartService(tx, { service: 'app' }));
+      cluster.pass(5 * MINUTE_MS);
+      expect([...everRan]).toEqual([taskId]);
+      revive();
+      expect(containers()).toEqual([expect.not.stringMatching(taskId)]);
+    },
+  );
+
+  test('waits for the task of a removed service with the same name', () => {
+    const { lose, revive, everRan, taskId, cluster, spec } = start(AT_MOST_ONCE);
+    lose();
+    cluster.run((tx) => removeService(tx, 'app'));
+    const id = deploy(cluster, spec);
+    cluster.pass(5 * MINUTE_MS);
+    expect([...everRan]).toEqual([taskId]);
+    revive();
+    expect(cluster.running(id)).toHaveLength(1);
+  });
+});

@@ -1,0 +1,170 @@
+import {
+  compareTaskStates,
+  constraintsOf,
+  failoverSettingsOf,
+  isLostTask,
+  isNodeLocal,
+  isStatusStale,
+  runsInProgress,
+  slotOrNodeOf,
+  supports,
+  type Node,
+  type Service,
+  type Task,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { unfitCauseOf, unfitReason } from '../nodes/node-fitness.ts';
+import { nameOfNode } from '../nodes/node-name.ts';
+import { emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from '../reconciler/task-plan.ts';
+import { hasSucceeded } from '../tasks/restart-policy.ts';
+import { byNewest, isActive, isAlive, isRunning, slotName } from '../tasks/slot.ts';
+import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { exclusiveClaims, serviceClaims } from '../volumes/claims.ts';
+import { runsAtMostOnce } from './start-gates.ts';
+
+/** A running replacement is drained only after the node has been back this long, in case it disappears again. */
+const STABLE_MS = 3_000;
+/** How long a returned node has to report a task. Agents before 0.4.0 report only changes, so that wait always expires. */
+const REPORT_TIMEOUT_MS = { current: 30_000, legacy: 5_000 } as const;
+
+type LostInput = Pick<ReconcileInput, 'service' | 'tasks' | 'nowMs' | 'eviction' | 'canKeepLost'>;
+
+/** A lost task, with the other tasks of its slot and job run. */
+interface Contest {
+  readonly task: Task;
+  readonly node: Node;
+  /** The tasks that an adoption removes: the active ones, and the history since the loss. */
+  readonly rivals: readonly Task[];
+}
+
+/** A number is the time at which to decide again. */
+type Verdict = 'adopt' | 'stop' | 'wait' | number;
+
+/**
+ * Decides what becomes of the lost tasks of a service, or of some of its slots: each is adopted, is stopped for good, or
+ * waits for its node. Apply this plan before the slots are reconciled.
+ */
+export function planLostTasks(tx: ReadTx, input: LostInput): TaskPlan {
+  const plan = emptyPlan();
+  const keyOf = (task: Task): string => `${slotOrNodeOf(task)}/${String(task.jobIteration)}`;
+  Map.groupBy(input.tasks, keyOf).forEach((tasks) => planSlot(tx, { ...input, tasks }, plan));
+  return plan;
+}
+
+/** A replacement can be lost too. The oldest task takes precedence, because it has the original placement. */
+function planSlot(tx: ReadTx, input: LostInput, plan: TaskPlan): void {
+  const { service, tasks } = input;
+  for (const task of tasks.filter(isLostTask).sort(byNewest).reverse()) {
+    const node = tx.get('node', task.nodeId ?? '');
+    const rivals = tasks.filter((other) => other !== task && (isActive(other) || byNewest(other, task) < 0));
+    const verdict = node === undefined ? 'stop' : verdictOf(tx, { task, node, rivals }, input);
+    if (verdict === 'adopt' && node !== undefined) {
+      adopt({ task, node, rivals }, plan);
+      return;
+    }
+    if (verdict === 'stop') {
+      const isInterrupted = service.stopped !== undefined && isAlive(task);
+      plan.stop.push({ taskId: task.id, desiredState: 'shutdown', isInterrupted });
+    } else if (node?.status.state !== 'ready' && !isStatusStale(task.status)) {
+      // The node has reported the task and is gone again.
+      plan.explain.push({ taskId: task.id, reason: unfitReason('down', node, service) });
+    }
+    if (typeof verdict === 'number') {
+      wakeAt(plan, verdict);
+    }
+  }
+}
+
+function verdictOf(tx: ReadTx, contest: Contest, input: LostInput): Verdict {
+  const { task, node, rivals } = contest;
+  const { service, nowMs } = input;
+  if (isObsolete(task, input) || isSuperseded(contest, service)) {
+    return 'stop';
+  }
+  if (!isAlive(task)) {
+    // A job that has completed in the meantime need not run again.
+    return hasSucceeded(service, task) && !rivals.some(isServing) ? 'adopt' : 'stop';
+  }
+  const windowEndMs = (task.lostAtMs ?? 0) + failoverSettingsOf(tx.cluster()).adoptionWindowMs;
+  if (node.status.state === 'ready') {
+    return verdictAfterReturn(contest, { ...input, windowEndMs });
+  }
+  // A scheduled run cannot end while it has a lost task.
+  if (service.schedule !== undefined && !runsAtMostOnce(tx, service)) {
+    return nowMs >= windowEndMs || nowMs < (task.lostAtMs ?? 0) ? 'stop' : windowEndMs;
+  }
+  return 'wait';
+}
+
+function verdictAfterReturn(
+  { task, node, rivals }: Contest,
+  { service, nowMs, windowEndMs }: LostInput & { readonly windowEndMs: number },
+): Verdict {
+  const { sinceMs = nowMs } = node.status;
+  const isBackFor = (durationMs: number): boolean =>
+    nowMs >= sinceMs + durationMs || nowMs < sinceMs - durationMs;
+  const timeoutMs = REPORT_TIMEOUT_MS[supports(node, 'lostTasks') ? 'current' : 'legacy'];
+  if (isStatusStale(task.status) && !isBackFor(timeoutMs)) {
+    return sinceMs + timeoutMs;
+  }
+  const serving = rivals.filter(isServing);
+  if (serving.length === 0) {
+    return 'adopt';
+  }
+  const isPreferred =
+    sinceMs < windowEndMs &&
+    isRunning(task) &&
+    isTaskCurrent(service, task) &&
+    serving.every((other) => byNewest(other, task) < 0) &&
+    unfitCauseOf(node, constraintsOf(service.spec.task.placement)) === undefined;
+  if (!isPreferred) {
+    return 'stop';
+  }
+  return isBackFor(STABLE_MS) ? 'adopt' : sinceMs + STABLE_MS;
+}
+
+const isServing = (task: Task): boolean => isActive(task) && isRunning(task);
+
+/** Whether the task would have been stopped on a healthy node too, or an older manager could not handle it. */
+function isObsolete(task: Task, { service, eviction, canKeepLost }: LostInput): boolean {
+  const runs =
+    service.schedule === undefined
+      ? [service.jobIteration ?? 0]
+      : runsInProgress(service.schedule).map(({ number }) => number);
+  return (
+    service.pendingDelete === true ||
+    service.stopped !== undefined ||
+    !runs.includes(task.jobIteration ?? 0) ||
+    eviction?.(task) !== undefined ||
+    canKeepLost?.() !== true
+  );
+}
+
+/** Whether a replacement has done the task's work, or has taken over its data after a volume failover. */
+function isSuperseded({ task, rivals }: Contest, service: Service): boolean {
+  const ownsData = exclusiveClaims(service).length > 0 || serviceClaims(service).some(isNodeLocal);
+  return rivals.some(
+    (other) =>
+      hasSucceeded(service, other) ||
+      (ownsData && byNewest(other, task) < 0 && (other.nodeId ?? task.nodeId) !== task.nodeId),
+  );
+}
+
+function adopt({ task, node, rivals }: Contest, plan: TaskPlan): void {
+  const name = nameOfNode(node);
+  for (const rival of rivals) {
+    const reason = isAlive(rival) ? { reason: { code: 'node.returned', params: { node: name } } } : {};
+    plan.stop.push({ taskId: rival.id, desiredState: 'remove', ...reason });
+  }
+  // A task that has not started waits again for its dependencies, its predecessor and its restart delay.
+  const hasStarted = compareTaskStates(task.status.state, 'starting') >= 0;
+  (plan.adopt ??= []).push({ taskId: task.id, desiredState: hasStarted ? 'running' : 'ready' });
+  plan.events.push({
+    action: 'task.adopted',
+    severity: 'info',
+    taskId: task.id,
+    message: `${slotName(task)}: kept on ${name}, which has returned`,
+    attributes: { service: task.serviceName, slot: String(task.slot), node: name },
+  });
+}

@@ -1,0 +1,85 @@
+import {
+  compareTaskStates,
+  failoverSettingsOf,
+  hasAtMostOnceLabel,
+  isLostTask,
+  type Service,
+  type Task,
+  type TaskReason,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { nodeTitle } from '../nodes/node-name.ts';
+import type { Explanation } from '../scheduler/explain.ts';
+import { scheduleSettingsOf } from '../schedules/settings.ts';
+import { isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
+import { exclusiveClaims, isGlobal } from '../volumes/claims.ts';
+
+/** Whether a task of the service may start only when its predecessor is known to have stopped. */
+export function runsAtMostOnce(tx: ReadTx, service: Service): boolean {
+  // A global task is never replaced on another node.
+  if (isGlobal(service)) {
+    return false;
+  }
+  return (
+    hasAtMostOnceLabel(service.spec) ||
+    (service.schedule !== undefined && scheduleSettingsOf(service.spec.labels).concurrency === 'forbid') ||
+    (exclusiveClaims(service).some(({ storage }) => storage === 'network') &&
+      !failoverSettingsOf(tx.cluster()).networkVolumes)
+  );
+}
+
+/**
+ * Returns a function that explains why a task of the service must not start yet. A task waits for the earlier tasks of its
+ * slot, for those of other job runs, and for those of a removed service with the same name.
+ */
+export function startGate(tx: ReadTx, service: Service): (task: Task) => TaskReason | undefined {
+  let unconfirmed: readonly Task[] | undefined;
+  return (task) => {
+    unconfirmed ??= runsAtMostOnce(tx, service) ? unconfirmedTasks(tx, service) : [];
+    const blocker = unconfirmed.find(
+      ({ id, serviceId, slot, jobIteration }) =>
+        id !== task.id &&
+        (serviceId !== task.serviceId || slot === task.slot || jobIteration !== task.jobIteration),
+    );
+    return blocker && { code: 'sched.atMostOnce', params: { node: nodeTitle(tx, blocker.nodeId ?? '') } };
+  };
+}
+
+/** Returns the tasks that may still run, although they were stopped or their node cannot be reached. */
+function unconfirmedTasks(tx: ReadTx, { spec }: Service): Task[] {
+  return tx
+    .list('service')
+    .filter((each) => each.spec.name === spec.name)
+    .flatMap(({ id }) => tx.tasksByService(id))
+    .filter((task) => isAlive(task) && compareTaskStates(task.status.state, 'assigned') >= 0)
+    .filter(
+      (task) =>
+        !isActive(task) ||
+        tx.get('service', task.serviceId)?.pendingDelete === true ||
+        (task.desiredState === 'running' && !isNodeReachable(tx.get('node', task.nodeId ?? ''))),
+    );
+}
+
+/**
+ * Returns a function that explains why a task must stay unassigned. An agent starts a task with the desired state
+ * `running` at once, so the {@link startGate} applies to its placement. A replacement also waits while its original may
+ * be adopted, or both would run on the node that has just returned.
+ */
+export function placementGate(tx: ReadTx, service: Service): (task: Task) => Explanation | undefined {
+  const blockerOf = startGate(tx, service);
+  const isReturning = (other: Task): boolean =>
+    isLostTask(other) && tx.get('node', other.nodeId ?? '')?.status.state === 'ready';
+  return (task) => {
+    const original = task.slot === 0 ? undefined : tx.tasksBySlot(service.id, task.slot).find(isReturning);
+    if (original !== undefined) {
+      return waiting({ code: 'sched.adoption', params: { node: nodeTitle(tx, original.nodeId ?? '') } });
+    }
+    const reason = task.desiredState === 'running' ? blockerOf(task) : undefined;
+    return reason && waiting(reason);
+  };
+}
+
+function waiting(reason: TaskReason): Explanation {
+  return { text: `the previous task may still run on ${reason.params?.['node'] ?? ''}`, reason, counts: {} };
+}
