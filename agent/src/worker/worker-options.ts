@@ -7,7 +7,7 @@ import type { ManagerAddress } from '@skep/wire';
 
 import type { NodeBuilds } from '../builds/node-builds.ts';
 import type { MembershipState, NodeTls } from '../cluster/identity-store.ts';
-import { dialManager, type DialManager } from '../cluster/manager-client.ts';
+import { dialManager, managerClient, type DialManager } from '../cluster/manager-client.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NodeImages } from '../images/node-images.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
@@ -16,6 +16,7 @@ import { readTcpActivity } from '../network/kernel/tcp-activity.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeProxy } from '../proxy/node-proxy.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
+import type { ImagePullerOptions } from './pull/image-puller.ts';
 import type { NodeConditions } from './report/node-conditions.ts';
 import type { RetainedLogs } from './retained-logs/retained-logs.ts';
 import type { Welcome } from './session/session-client.ts';
@@ -101,4 +102,16 @@ export interface WorkerOptions {
   readonly dataPath?: DataPathProbe;
   /** Absent in a simulation. */
   readonly proxy?: Pick<NodeProxy, 'follow' | 'remove' | 'metrics'>;
+}
+
+/** A simulation, which supplies a runtime, has no registry credentials. */
+export function credentialsSource({
+  runtime,
+  identity,
+  state,
+}: WorkerOptions): Pick<ImagePullerOptions, 'getCredentials'> {
+  const client = managerClient(state, identity);
+  return runtime === undefined
+    ? { getCredentials: async (request) => (await client.call('pullCredentials', request)).login }
+    : {};
 }

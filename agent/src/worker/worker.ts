@@ -11,7 +11,6 @@ import {
   type ManagerMessage,
 } from '@skep/wire';
 
-import { managerClient } from '../cluster/manager-client.ts';
 import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { ContainerSummary } from '../engine/api/container-api.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
@@ -20,7 +19,7 @@ import { applyTrust } from './apply-trust.ts';
 import { OneOffTasks } from './exec/one-off-tasks.ts';
 import { NetworkFollower, networkStateOf } from './network-follower.ts';
 import { ProxyFollower } from './proxy-follower.ts';
-import { ImagePuller, type ImagePullerOptions } from './pull/image-puller.ts';
+import { ImagePuller } from './pull/image-puller.ts';
 import { DescriptionReporter } from './report/description-reporter.ts';
 import { portConflictParams } from './report/node-conditions.ts';
 import { StatusReporter } from './report/status-reporter.ts';
@@ -36,11 +35,16 @@ import { adoptedStatus } from './task/adopted-status.ts';
 import { followHealth } from './task/follow-health.ts';
 import { observe } from './task/observe-container.ts';
 import { listTaskContainers, removeTaskContainer } from './task/task-containers.ts';
-import type { TaskNode } from './task/task-files.ts';
+import { taskNodeOf, type TaskNode } from './task/task-files.ts';
 import { TaskRunner, type RunnerPorts } from './task/task-runner.ts';
 import { VolumeWriters } from './task/volume-writers.ts';
 import { waitForWithdrawal } from './task/withdrawal.ts';
-import { processRuntime, type WorkerOptions, type WorkerRuntime } from './worker-options.ts';
+import {
+  credentialsSource,
+  processRuntime,
+  type WorkerOptions,
+  type WorkerRuntime,
+} from './worker-options.ts';
 
 const NO_CONTAINER = { kind: 'none' } as const;
 /** Concurrency for removing task containers when the node leaves. */
@@ -259,7 +263,7 @@ export class Worker {
         nowMs,
         timers,
         obtain: images?.obtain,
-        ...this.#credentialsSource(),
+        ...credentialsSource(this.#options),
       }),
       starts: limitConcurrency(parallelStarts),
       writers: this.#writers,
@@ -291,23 +295,8 @@ export class Worker {
     };
   }
 
-  /** A simulation, which supplies a runtime, has no registry credentials. */
-  #credentialsSource(): Pick<ImagePullerOptions, 'getCredentials'> {
-    const { runtime, identity, state } = this.#options;
-    const client = managerClient(state, identity);
-    return runtime === undefined
-      ? { getCredentials: async (request) => (await client.call('pullCredentials', request)).login }
-      : {};
-  }
-
   #taskNode(): TaskNode {
-    const { platform, hostname } = this.#description ?? { platform: {}, hostname: '' };
-    return {
-      id: this.#options.state().nodeId,
-      hostname,
-      os: platform.os ?? 'linux',
-      architecture: platform.architecture ?? '',
-    };
+    return taskNodeOf(this.#options.state().nodeId, this.#description);
   }
 
   #newSession(): SessionClient {
@@ -356,6 +345,7 @@ export class Worker {
         this.#reporter.disconnected();
         this.#streams.closeAll();
       },
+      heartbeatLate: () => this.#options.dataPath?.pings.listen(),
       removed: () => {
         if (this.#onLeft !== undefined) {
           this.#onLeft();
@@ -399,6 +389,9 @@ export class Worker {
       case 'upgrade':
         this.#options.upgradeRequested?.();
         return;
+      case 'pingPeers':
+        this.#options.dataPath?.pings.ping(message.nodeIds);
+        return;
       case 'measure':
         this.#usage.start(message.everyMs);
         return;
@@ -435,6 +428,7 @@ export class Worker {
     this.#proxy.assigned(this.#assignments, update);
     for (const taskId of delta.changedTaskIds) {
       this.#assignTask(taskId);
+      this.#runners.get(taskId)?.correctStatus({ isComplete: update.mode === 'complete' });
     }
     for (const taskId of delta.removedTaskIds) {
       this.#runners.get(taskId)?.unassign();

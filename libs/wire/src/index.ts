@@ -68,6 +68,7 @@ export {
   LogsOpen,
   ManagerAddress,
   ManagerMessage,
+  PINGED_PEERS_MAX,
   SESSION_PROTOCOL_VERSION,
   StatsOpen,
   StreamOpen,

@@ -154,6 +154,9 @@ export const LeaderResponse = z.strictObject({
   managers: z.array(ManagerAddress).max(64),
 });
 
+export const PINGED_PEERS_MAX = 1_000;
+const PingedPeers = z.array(z.string().max(64)).max(PINGED_PEERS_MAX);
+
 /** Agent to manager. */
 export const AgentMessage = z.discriminatedUnion('t', [
   z.strictObject({
@@ -186,6 +189,8 @@ export const AgentMessage = z.discriminatedUnion('t', [
   ConditionReport,
   RetainedLogsReport,
   DataPathReport,
+  /** The nodes of a `pingPeers` that have responded. */
+  z.strictObject({ t: z.literal('peersAlive'), nodeIds: PingedPeers }),
   ExecEnded,
   StreamPart,
 ]);
@@ -228,6 +233,8 @@ export const ManagerMessage = z.discriminatedUnion('t', [
   z.strictObject({ t: z.literal('measure'), everyMs: z.int().min(1_000) }),
   /** A cluster upgrade is in progress; see the call `reportUpgrade`. Only for agents of session level 3 or later. */
   z.strictObject({ t: z.literal('upgrade') }),
+  /** Asks whether silent nodes respond on the data path. Only for agents with the gate `peerPings`. */
+  z.strictObject({ t: z.literal('pingPeers'), nodeIds: PingedPeers }),
   StreamPart,
 ]);
 export type ManagerMessage = z.infer<typeof ManagerMessage>;

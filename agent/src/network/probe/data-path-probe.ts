@@ -2,13 +2,14 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { defined, errorMessage, every, type Timers } from '@skep/kernel';
 import { sessionSupports } from '@skep/model';
-import { type DataPathReport, type DataPathResult } from '@skep/wire';
+import { type AgentMessage, type DataPathResult } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import { usablePeers } from '../state/active-overlays.ts';
 import { DEFAULT_NAMING, nodeMac, vxlanName } from '../state/naming.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
-import { encodeProbe } from './probe-frame.ts';
+import { PeerPings } from './peer-pings.ts';
+import { HEARD, SMALL_BYTES, encodeProbe } from './probe-frame.ts';
 import { ProbeRounds } from './probe-rounds.ts';
 import type { ProbeLink } from './probe-socket.ts';
 
@@ -26,15 +27,23 @@ interface ProbePorts {
 
 /** Probes the path to the other nodes through the VXLAN device of the ingress network, and reports changes to the leader. */
 export class DataPathProbe {
+  readonly pings: PeerPings;
   readonly #ports: ProbePorts;
+  #cluster: Pick<ClusterNetworkState, 'self' | 'peers'> | undefined;
   #target: { readonly device: string; readonly addr: string; readonly rounds: ProbeRounds } | undefined;
-  #send: ((report: DataPathReport) => void) | undefined;
+  #send: ((report: AgentMessage) => void) | undefined;
   #reported: { readonly result: DataPathResult | undefined; ageTicks: number } | undefined;
   #stop: (() => void) | undefined;
   #hasWarned = false;
 
   constructor(ports: ProbePorts) {
     this.#ports = ports;
+    this.pings = new PeerPings({
+      timers: ports.timers,
+      poll: () => this.#guard(() => this.#receive()),
+      send: (nodeId, kind) => this.#guard(() => this.#sendPing(nodeId, kind)),
+      report: (nodeIds) => this.#send?.({ t: 'peersAlive', nodeIds }),
+    });
   }
 
   /** Starts probing, or updates the peers. Nodes that are not ready are left out: they are reported as down. */
@@ -48,53 +57,79 @@ export class DataPathProbe {
       const offset = Math.floor(this.#ports.random() * cluster.peers.length);
       this.#target = { device, addr, rounds: new ProbeRounds(nodeId, offset) };
     }
-    this.#target?.rounds.setPeers(usablePeers(cluster).filter(({ isReady }) => isReady));
-    this.#stop ??= every(this.#ports.timers, PROBE_TICK_MS, () => {
-      this.#tick();
-    });
+    this.#cluster = { self: cluster.self, peers: usablePeers(cluster) };
+    this.#target?.rounds.setPeers(this.#cluster.peers.filter(({ isReady }) => isReady));
+    if (this.#stop === undefined) {
+      this.#stop = every(this.#ports.timers, PROBE_TICK_MS, () => this.#guard(() => this.#tick()));
+      this.pings.listen();
+    }
   }
 
   stop(): void {
     this.#stop?.();
     // Ignores a `follow` that is still queued.
     this.#stop = () => undefined;
+    this.pings.stop();
     this.#ports.link.close();
   }
 
   /** A session with a manager of this session level has opened. */
-  connected(level: number, send: (report: DataPathReport) => void): void {
+  connected(level: number, send: (report: AgentMessage) => void): void {
     this.#send = sessionSupports(level, 'dataPathProbes') ? send : undefined;
     this.#reported = undefined;
+    this.pings.setSession(true);
   }
 
   disconnected(): void {
     this.#send = undefined;
+    this.pings.setSession(false);
+  }
+
+  /** Reads the queued frames. Returns the MTU of the device, or undefined if there is none. */
+  #receive(): number | undefined {
+    const { link } = this.#ports;
+    const mtu = this.#target && link.attach(this.#target.device);
+    const frames = mtu === undefined ? [] : link.receive();
+    frames.filter(({ kind }) => kind === undefined).forEach((probe) => this.#target?.rounds.receive(probe));
+    this.pings.receive(frames);
+    return mtu;
+  }
+
+  #sendPing(peerId: string, kind: 'ping' | 'pong'): void {
+    const peer = this.#cluster?.peers.find(({ nodeId }) => nodeId === peerId);
+    if (this.#cluster !== undefined && peer !== undefined) {
+      const { nodeId, dataPathAddr } = this.#cluster.self;
+      const frame = { kind, nodeId, bytes: SMALL_BYTES, mtu: 0, heard: HEARD.nothing };
+      this.#ports.link.send(encodeProbe(frame, { from: nodeMac(dataPathAddr), to: nodeMac(peer.addr) }));
+    }
   }
 
   #tick(): void {
-    const { link, log } = this.#ports;
-    const target = this.#target;
+    const mtu = this.#receive();
+    if (this.#target === undefined || mtu === undefined) {
+      this.#report(undefined, 0);
+      return;
+    }
+    const { rounds } = this.#target;
+    const from = nodeMac(this.#target.addr);
+    for (const { addr, probe } of rounds.tick(mtu)) {
+      this.#ports.link.send(encodeProbe(probe, { from, to: nodeMac(addr) }));
+    }
+    // After a restart, the leader keeps the previous result until there is a new one.
+    const result = rounds.result();
+    if (result !== undefined) {
+      this.#report(result, REPEAT_ROUNDS * rounds.roundTicks);
+    }
+  }
+
+  #guard(action: () => unknown): void {
     try {
-      const mtu = target && link.attach(target.device);
-      if (target === undefined || mtu === undefined) {
-        this.#report(undefined, 0);
-        return;
-      }
-      const { rounds } = target;
-      for (const probe of link.receive()) {
-        rounds.receive(probe);
-      }
-      const from = nodeMac(target.addr);
-      for (const { addr, probe } of rounds.tick(mtu)) {
-        link.send(encodeProbe(probe, { from, to: nodeMac(addr) }));
-      }
-      // After a restart, the leader keeps the previous result until there is a new one.
-      const result = rounds.result();
-      if (result !== undefined) {
-        this.#report(result, REPEAT_ROUNDS * rounds.roundTicks);
-      }
+      action();
     } catch (error) {
-      log[this.#hasWarned ? 'debug' : 'warn']({ err: errorMessage(error) }, 'cannot probe the data path');
+      this.#ports.log[this.#hasWarned ? 'debug' : 'warn'](
+        { err: errorMessage(error) },
+        'cannot probe the data path',
+      );
       this.#hasWarned = true;
       this.#report(undefined, 0);
     }

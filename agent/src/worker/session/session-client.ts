@@ -54,6 +54,8 @@ export interface SessionPorts {
   /** Called for each message from the leader after the welcome. */
   received(message: ManagerMessage): void;
   closed(): void;
+  /** Called when the acknowledgement of a heartbeat is overdue. */
+  heartbeatLate?(): void;
   /** Called when the leader reports that this node was removed. */
   removed(): void;
   managersChanged(managers: readonly ManagerAddress[]): void;
@@ -305,6 +307,7 @@ export class SessionClient {
       this.send({ t: 'heartbeat' });
       this.#cancelFailoverCheck();
       this.#cancelFailoverCheck = this.#timers.after(welcome.heartbeatMs * SUSPECT_AFTER, () => {
+        this.#ports.heartbeatLate?.();
         void this.#checkFailover(socket, addr);
       });
     });

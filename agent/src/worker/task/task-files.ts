@@ -8,6 +8,7 @@ import {
   variableValueOf,
   variableValueProblem,
   type FileTarget,
+  type NodeDescription,
   type Task,
   type TemplateContext,
   type LogSettings,
@@ -21,6 +22,11 @@ export interface TaskNode {
   readonly hostname: string;
   readonly os: string;
   readonly architecture: string;
+}
+
+export function taskNodeOf(id: string, description: NodeDescription | undefined): TaskNode {
+  const { platform, hostname } = description ?? { platform: {}, hostname: '' };
+  return { id, hostname, os: platform.os ?? 'linux', architecture: platform.architecture ?? '' };
 }
 
 /** The secrets and configs assigned to this node, by ID. */

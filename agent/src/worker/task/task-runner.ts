@@ -14,6 +14,7 @@ import {
 import type { ContainerApi, HealthState } from '../../engine/api/container-api.ts';
 import type { PublishedPort } from '../../engine/api/network-provider.ts';
 import type { ImagePuller } from '../pull/image-puller.ts';
+import { correctedStatus } from './corrected-status.ts';
 import { exited, observe } from './observe-container.ts';
 import { startSlotsOf } from './start-slots.ts';
 import { toContainerConfig } from './task-container.ts';
@@ -155,6 +156,14 @@ export class TaskRunner {
     this.#task = task;
     this.#isAssigned = true;
     this.reconcile();
+  }
+
+  /** Reports the status again if the latest assignment shows that the leader needs it. */
+  correctStatus(assignment: { readonly isComplete: boolean }): void {
+    const status = correctedStatus(this.#status, this.#task.status, assignment);
+    if (status !== undefined) {
+      this.#report(status);
+    }
   }
 
   /** Stops and removes the task's container. */

@@ -1,8 +1,7 @@
 import { processTimers } from '@skep/io/timers';
-import { SwarmError, errorMessage, every, isSwarmError, type Clock, type Timers } from '@skep/kernel';
+import { SwarmError, errorMessage, isSwarmError, type Clock, type Timers } from '@skep/kernel';
 import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
-import { isInstalling } from '@skep/orchestrator/control/upgrade';
 import type { AppliedEntry } from '@skep/store';
 import {
   CLOSE_RESTART,
@@ -25,15 +24,9 @@ import { AssignmentPublisher } from './assignment-publisher.ts';
 import { CloneGuard } from './nodes/clone-guard.ts';
 import { storeDataPath } from './nodes/data-path.ts';
 import { ConditionReports } from './nodes/node-conditions.ts';
-import { NodeLiveness } from './nodes/node-liveness.ts';
+import { NodeMonitor } from './nodes/node-monitor.ts';
 import { recordExecEnd, storeDescription } from './nodes/node-records.ts';
-import {
-  applyReports,
-  markDown,
-  gracePeriodMs,
-  reconnectGraceMs,
-  systemContext,
-} from './nodes/node-status.ts';
+import { applyReports, gracePeriodMs, systemContext } from './nodes/node-status.ts';
 import { registerNode, effectiveRole, type Hello } from './nodes/registration.ts';
 import { RetainedLogIndex } from './nodes/retained-log-index.ts';
 import { StatusBatcher, type PendingReport } from './nodes/status-batcher.ts';
@@ -42,8 +35,6 @@ import { leaderReply, sendWelcome } from './session-replies.ts';
 import { AgentSession } from './session/agent-session.ts';
 import type { AgentStream } from './session/session-streams.ts';
 import { TimeSlicedQueue } from './time-sliced-queue.ts';
-
-const SWEEP_MS = 200;
 
 type InventoryReport = Extract<AgentMessage, { t: 'images' | 'volumes' | 'retainedLogs' }>;
 
@@ -67,7 +58,7 @@ export class Dispatcher {
   readonly #ports: DispatcherPorts;
   readonly #sessions = new Map<string, AgentSession>();
   readonly #assignments: AssignmentPublisher;
-  readonly #liveness = new NodeLiveness();
+  readonly #monitor: NodeMonitor;
   readonly #batcher: StatusBatcher;
   readonly #usage: UsageCache;
   readonly #conditions: ConditionReports;
@@ -80,7 +71,6 @@ export class Dispatcher {
   readonly clones: CloneGuard;
   readonly #onSession = new Listeners<string>();
   #isLeading = false;
-  #stopSweep: () => void = () => undefined;
 
   constructor(ports: DispatcherPorts) {
     this.#ports = ports;
@@ -92,10 +82,15 @@ export class Dispatcher {
       view: (fn) => ports.view(fn),
     });
     this.#usage = new UsageCache(ports.clock);
+    this.#monitor = new NodeMonitor(ports, {
+      timers: this.#timers,
+      byNode: this.#sessions,
+      timedOut: (nodeId) => this.#end(this.#sessions.get(nodeId), 'heartbeat timed out'),
+    });
     this.clones = new CloneGuard(ports, {
       timers: this.#timers,
       of: (nodeId) => this.#sessions.get(nodeId),
-      keepAlive: (nodeId) => this.#liveness.heartbeat(nodeId, ports.clock.monotonicMs()),
+      keepAlive: (nodeId) => this.#monitor.liveness.heartbeat(nodeId, ports.clock.monotonicMs()),
     });
     this.#conditions = new ConditionReports(ports);
     this.#batcher = new StatusBatcher((reports) => this.#commitReports(reports), {
@@ -131,16 +126,11 @@ export class Dispatcher {
     const nowMs = this.#ports.clock.monotonicMs();
     this.#ports.view((tx) => {
       this.clones.start(tx.list('node'));
-      const graceMs = reconnectGraceMs(tx);
-      for (const node of tx.list('node')) {
-        // A node that never had a session has no tasks to fail over.
-        if (node.status.state === 'ready' || node.status.state === 'disconnected') {
-          this.#liveness.awaitReconnect(node.id, nowMs, graceMs, node.sessionEpoch);
-          this.images.expect(node.id, sessionLevelOf(node.description), nowMs);
-        }
+      this.#monitor.start(tx);
+      for (const node of tx.list('node').filter(({ status }) => status.state === 'ready')) {
+        this.images.expect(node.id, sessionLevelOf(node.description), nowMs);
       }
     });
-    this.#stopSweep = every(this.#timers, SWEEP_MS, () => this.#markSilentNodes());
   }
 
   /** Closes all sessions and redirects the agents to the new leader. */
@@ -149,8 +139,7 @@ export class Dispatcher {
       return;
     }
     this.#isLeading = false;
-    this.#stopSweep();
-    this.#liveness.clear();
+    this.#monitor.stop();
     this.clones.stop();
     this.#usage.clear();
     this.images.clear();
@@ -207,7 +196,11 @@ export class Dispatcher {
       return;
     }
     if (this.#isLeading && !this.clones.isKnownClone(channel)) {
-      this.#liveness.connected(peer.nodeId, this.#ports.clock.monotonicMs(), this.#ports.view(gracePeriodMs));
+      this.#monitor.liveness.connected(
+        peer.nodeId,
+        this.#ports.clock.monotonicMs(),
+        this.#ports.view(gracePeriodMs),
+      );
     }
     let session: AgentSession | undefined;
     let isRegistering = false;
@@ -313,7 +306,7 @@ export class Dispatcher {
     }
     // Track the node even if its agent has disconnected again, because the store has it as ready.
     const graceMs = this.#ports.view(gracePeriodMs);
-    this.#liveness.track(peer.nodeId, this.#ports.clock.monotonicMs(), graceMs, result.epoch);
+    this.#monitor.liveness.track(peer.nodeId, this.#ports.clock.monotonicMs(), graceMs, result.epoch);
     if (!channel.isOpen) {
       return undefined;
     }
@@ -349,7 +342,7 @@ export class Dispatcher {
       channel.close(1000, 'this session is closed');
       return;
     }
-    this.#liveness.heartbeat(session.nodeId, this.#ports.clock.monotonicMs());
+    this.#monitor.liveness.heartbeat(session.nodeId, this.#ports.clock.monotonicMs());
     switch (message.t) {
       case 'hello':
       case 'whoLeads':
@@ -378,6 +371,9 @@ export class Dispatcher {
         return;
       case 'dataPath':
         storeDataPath(this.#ports, session, message.result);
+        return;
+      case 'peersAlive':
+        this.#monitor.peersAlive(session.nodeId, message.nodeIds);
         return;
       case 'conditions':
         this.#conditions.record(session, message.conditions);
@@ -428,8 +424,7 @@ export class Dispatcher {
 
   #leave(session: AgentSession): void {
     this.retainedLogs.left(session.nodeId);
-    this.#liveness.forget(session.nodeId);
-    void markDown(this.#ports, session, 'left the swarm').finally(() => {
+    void this.#monitor.left(session).finally(() => {
       session.post({ t: 'removed' });
       this.#end(session, 'the node has left');
     });
@@ -444,7 +439,7 @@ export class Dispatcher {
       return;
     }
     if (node === undefined) {
-      this.#liveness.forget(id);
+      this.#monitor.liveness.forget(id);
       this.#usage.forget(id);
       session.post({ t: 'removed' });
       this.#end(session, 'this node was removed from the cluster');
@@ -458,7 +453,7 @@ export class Dispatcher {
     // The node may reconnect immediately. Only a heartbeat timeout marks it down.
     if (this.#sessions.get(session.nodeId) === session) {
       this.#forget(session);
-      this.#liveness.closed(session.nodeId, code === CLOSE_RESTART);
+      this.#monitor.liveness.closed(session.nodeId, code === CLOSE_RESTART);
       this.#ports.log.info({ nodeId: session.nodeId, sessionId: session.sessionId }, 'session closed');
     }
   }
@@ -475,17 +470,6 @@ export class Dispatcher {
     if (this.#sessions.get(session.nodeId) === session) {
       this.#sessions.delete(session.nodeId);
       this.volumes.forget(session.nodeId);
-    }
-  }
-
-  #markSilentNodes(): void {
-    const { nodeId: own, clock } = this.#ports;
-    const isRestarting = (nodeId: string): boolean => this.#ports.view((tx) => isInstalling(tx, nodeId));
-    const graceMs = this.#ports.view(gracePeriodMs);
-    for (const silent of this.#liveness.takeSilent(clock.monotonicMs(), { own, isRestarting, graceMs })) {
-      this.#ports.log.warn({ nodeId: silent.nodeId }, 'node heartbeat timed out');
-      this.#end(this.#sessions.get(silent.nodeId), 'heartbeat timed out');
-      void markDown(this.#ports, silent, 'heartbeat failure');
     }
   }
 

@@ -21,7 +21,7 @@ const MISSED_MAX = 3;
 const RETURN_PERIODS = 1.5;
 const RETURN_EXTRA_MS = 1_000;
 /** A longer gap between sweeps means that this process was stalled. */
-const STALL_MS = 500;
+export const STALL_MS = 500;
 /** After a failover, each reconnect gives the missing nodes at least this much more time. */
 const NEXT_RETURN_MS = 1_000;
 /** The upper limit of those extensions. */
@@ -132,7 +132,7 @@ export class NodeLiveness {
     if (late.length === 0) {
       return [];
     }
-    if (own !== undefined && this.#nodes.has(own) && this.#areAllSilent(nowMs)) {
+    if (own !== undefined && this.#nodes.has(own) && this.late(nowMs).length === this.size) {
       this.#allSilentAtMs = nowMs;
     }
     const isOverloaded = nowMs - this.#allSilentAtMs <= graceMs;
@@ -146,7 +146,18 @@ export class NodeLiveness {
     return silent;
   }
 
-  #areAllSilent(nowMs: number): boolean {
-    return [...this.#nodes.values()].every(({ lastSeenMs, graceMs }) => nowMs - lastSeenMs > graceMs / 2);
+  has(nodeId: string): boolean {
+    return this.#nodes.has(nodeId);
+  }
+
+  get size(): number {
+    return this.#nodes.size;
+  }
+
+  /** Returns the nodes that have been silent for more than half of their grace period. */
+  late(nowMs: number): string[] {
+    return [...this.#nodes]
+      .filter(([, { lastSeenMs, graceMs }]) => nowMs - lastSeenMs > graceMs / 2)
+      .map(([nodeId]) => nodeId);
   }
 }

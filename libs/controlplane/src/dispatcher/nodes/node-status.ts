@@ -1,11 +1,9 @@
-import { errorMessage } from '@skep/kernel';
-import type { EventRecord, TaskStatus } from '@skep/model';
+import type { TaskStatus } from '@skep/model';
 import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { UpdateContext } from '../../state/state-access.ts';
-import { AWAIT_MAX_MS, heartbeatTimeoutMs, reconnectTimeoutMs, type SilentNode } from './node-liveness.ts';
-import type { NodeUpdatePorts } from './node-update-ports.ts';
+import { AWAIT_MAX_MS, heartbeatTimeoutMs, reconnectTimeoutMs } from './node-liveness.ts';
 import type { PendingReport } from './status-batcher.ts';
 
 export function heartbeatMs(tx: ReadTx): number {
@@ -49,53 +47,6 @@ export function applyReports(tx: WriteTx, reports: readonly PendingReport[]): vo
       }
     }
   }
-}
-
-/**
- * Marks a node down after the session with this epoch ended. Returns false if the node is already down or has opened a
- * newer session, which the caller may not have seen yet.
- */
-export function markNodeDown(
-  tx: WriteTx,
-  nodeId: string,
-  cause: { readonly message: string; readonly epoch: number | undefined },
-): boolean {
-  const { message, epoch } = cause;
-  const node = tx.get('node', nodeId);
-  if (node === undefined || node.status.state === 'down' || node.sessionEpoch !== epoch) {
-    return false;
-  }
-  const status = { ...node.status, state: 'down', message, sinceMs: tx.nowMs } as const;
-  tx.patch('node', nodeId, { status }, { when: { sessionEpoch: epoch ?? null } });
-  return true;
-}
-
-/** `epoch` identifies the session that ended, because the store may have a newer one before the dispatcher does. */
-export async function markDown(
-  ports: NodeUpdatePorts,
-  { nodeId, epoch }: SilentNode,
-  message: string,
-): Promise<void> {
-  try {
-    await ports.update(
-      {
-        ...systemContext<boolean>(ports),
-        events: (isDown) => (isDown ? [downEvent(nodeId, message)] : []),
-      },
-      (tx) => markNodeDown(tx, nodeId, { message, epoch }),
-    );
-  } catch (error) {
-    ports.log.warn({ nodeId, err: errorMessage(error) }, 'failed to mark node as down');
-  }
-}
-
-function downEvent(nodeId: string, message: string): Omit<EventRecord, 'type' | 'atMs'> {
-  return {
-    action: 'node.down',
-    severity: 'error',
-    target: { kind: 'node', id: nodeId },
-    message: `Node ${nodeId} is down: ${message}`,
-  };
 }
 
 /** Returns the context of an update by the dispatcher or, with `actor`, on behalf of a node. */

@@ -3,10 +3,11 @@ import { toEntry, type Planned, type WriteTx } from '@skep/store';
 import { expect, test } from 'vitest';
 
 import { MiniCluster } from '../../loops/testing/mini-cluster.ts';
-import { markNodeDown } from './node-status.ts';
+import { advanceNode } from './node-stages.ts';
 import { registerNode } from './registration.ts';
 
-const markDown = (tx: WriteTx): boolean => markNodeDown(tx, 'n1', { message: 'heartbeat failure', epoch: 1 });
+const markDown = (tx: WriteTx): boolean =>
+  advanceNode(tx, { nodeId: 'n1', stage: 'down', message: 'heartbeat failure', epoch: 1 });
 
 function register(tx: WriteTx): number {
   const description = tx.get('node', 'n1')?.description as NonNullable<Node['description']>;
@@ -59,5 +60,6 @@ test('a node stays ready if it registers before it is marked down', () => {
   const race = new Race();
   expect(race.apply(race.back)).toBe(true);
   expect(race.apply(race.down)).toBe(false);
+  expect(race.plan(markDown).value).toBe(false);
   expect(race.state).toBe('ready');
 });
