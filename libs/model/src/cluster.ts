@@ -2,12 +2,14 @@ import { z } from 'zod';
 
 import { AlertThresholds } from './alert-thresholds.ts';
 import { CaRotation, SigningCa } from './cluster-ca.ts';
+import { PORT_TAKEOVER_DELAY_MAX_MS } from './defaults.ts';
 import { DockerListener } from './docker-listener.ts';
 import { FailoverOverrides } from './failover.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
 import { NotificationChannel, NotificationState } from './notification.ts';
+import { PORT_RANGE_FORMAT, parsePortRange } from './port-range.ts';
 import { ProxySettings } from './proxy-settings.ts';
 import { RebalanceState } from './rebalance.ts';
 import { LogDriver } from './service.ts';
@@ -71,6 +73,16 @@ export const Cluster = z.strictObject({
    * clusters created by 0.1.0 and 0.2.0, where it means false.
    */
   publishIpv6: z.boolean().optional(),
+  /** Host ports that no service or container may publish, in addition to Skep's own: `22`, `9100-9110/tcp`. */
+  reservedPorts: z
+    .array(z.string().refine((text) => parsePortRange(text) !== undefined, PORT_RANGE_FORMAT))
+    .max(256)
+    .optional(),
+  /**
+   * How long a service waits for a port after a host process has released it, so that the process can restart. Absent in
+   * clusters created by 0.1.0 to 0.3.0, where it means 0.
+   */
+  portTakeoverDelayMs: z.int().min(0).max(PORT_TAKEOVER_DELAY_MAX_MS, 'must be at most 1 hour').optional(),
   /**
    * Whether the API masks environment values, command lines and config contents for viewers and operators. True in new
    * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means false.

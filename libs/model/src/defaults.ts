@@ -16,6 +16,10 @@ export const DEFAULT_LOG_RETENTION = { periodMs: 7 * 86_400_000, maxBytes: 1024 
 export const DYNAMIC_PORT_FIRST = 30_000;
 export const DYNAMIC_PORT_LAST = 32_767;
 
+/** `Cluster.portTakeoverDelayMs` of a new cluster. */
+export const DEFAULT_PORT_TAKEOVER_DELAY_MS = 120_000;
+export const PORT_TAKEOVER_DELAY_MAX_MS = 3_600_000;
+
 type Complete<T> = { readonly [K in keyof T]-?: Exclude<T[K], undefined> };
 
 export function effectiveRestartPolicy(policy: RestartPolicy | undefined): Complete<RestartPolicy> {

@@ -13,3 +13,10 @@ export const DockerListener = z.strictObject({
   caSha256: z.string(),
 });
 export type DockerListener = z.infer<typeof DockerListener>;
+
+/** Returns the port of a cluster's listener, or undefined while it is disabled. */
+export function dockerPortOf(
+  cluster: { readonly dockerListener?: DockerListener | undefined } | undefined,
+): number | undefined {
+  return cluster?.dockerListener?.isEnabled === true ? cluster.dockerListener.port : undefined;
+}

@@ -115,6 +115,7 @@ export {
   DEFAULT_NODE_CERT_EXPIRY_NS,
   DEFAULT_STOP_GRACE_NS,
   DEFAULT_SUBNET_PREFIX_LENGTH,
+  DEFAULT_PORT_TAKEOVER_DELAY_MS,
   DYNAMIC_PORT_FIRST,
   DYNAMIC_PORT_LAST,
   defaultClusterSpec,
@@ -385,4 +386,15 @@ export { REBALANCE_LABEL, rebalanceChoiceOf, type RebalanceChoice } from './reba
 export { STARTED_WITH_ANONYMOUS_VOLUMES, hasAnonymousVolumes } from './legacy-status.ts';
 export { IPV6_DISABLED_LABEL, IPV6_MTU_MIN, dualStackOf, isIpv6Pool, type DualStack } from './dual-stack.ts';
 export { CaRotation, CaRotationResult, ClusterCa, ExternalCaUrls } from './cluster-ca.ts';
-export { DOCKER_TLS_PORT, DockerListener } from './docker-listener.ts';
+export { PORT_RANGE_FORMAT, coversPort, parsePortRange, type PortRange } from './port-range.ts';
+export {
+  NODE_PORTS_LABEL,
+  clusterReservedPorts,
+  describeReservedPort,
+  formatNodePorts,
+  parseNodePorts,
+  reservedPort,
+  type PortPurpose,
+  type ReservedPort,
+} from './reserved-ports.ts';
+export { DOCKER_TLS_PORT, DockerListener, dockerPortOf } from './docker-listener.ts';

@@ -61,6 +61,8 @@ export const VERSION_GATES = {
   lostTasks: { session: 10 },
   /** The messages `pingPeers` and `peersAlive`. */
   peerPings: { session: 10 },
+  /** The fields of the assignment `portSettings` other than `publishIpv6`. */
+  reservedPorts: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -110,6 +112,8 @@ export const VERSION_GATES = {
   /** The store action `retime`. */
   timeRepair: { manager: 8 },
   systemReserved: { manager: 8 },
+  /** `Cluster.reservedPorts` and `Cluster.portTakeoverDelayMs`. */
+  storedReservedPorts: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

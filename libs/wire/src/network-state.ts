@@ -21,8 +21,14 @@ export type WireNetwork = z.infer<typeof WireNetwork>;
 /** The ID of the `portSettings` assignment. */
 export const PORT_SETTINGS_ID = 'cluster';
 
-/** The cluster's settings for published ports. They are sent only while IPv6 is on. */
-export const WirePortSettings = z.strictObject({ publishIpv6: z.boolean() });
+/** The cluster's settings for published ports. They are not sent while all are off. */
+export const WirePortSettings = z.strictObject({
+  publishIpv6: z.boolean(),
+  reservedPorts: z.array(z.string()).optional(),
+  /** The port of the Docker API listener, while it is enabled. Workers reserve it too, because they can be promoted. */
+  dockerPort: z.int().optional(),
+  takeoverDelayMs: z.int().optional(),
+});
 export type WirePortSettings = z.infer<typeof WirePortSettings>;
 
 /** Another node of the cluster, as the VXLAN tunnel endpoint for its tasks. */

@@ -24,6 +24,8 @@ export interface HostInfo {
   readonly deployerRights?: readonly string[] | null;
   /** Whether tasks start without their data when its node is unavailable. Only managers know it. */
   readonly volumeFailover?: boolean;
+  /** The ports that an administrator has reserved. Only managers know them. */
+  readonly reservedPorts?: readonly string[];
   /** Set while a restored cluster waits for its volumes. */
   readonly recovery?: { readonly sinceMs: number };
 }
@@ -43,6 +45,7 @@ export async function hostInfoWithCluster(connection: Connection): Promise<HostI
     const {
       deployerPermissions = null,
       volumeFailover = true,
+      reservedPorts,
       recovery,
     } = await connection.client.call('getCluster', {
       signal: AbortSignal.timeout(CLUSTER_TIMEOUT_MS),
@@ -52,6 +55,7 @@ export async function hostInfoWithCluster(connection: Connection): Promise<HostI
       deployerPermissions,
       deployerRights: deployerPermissions,
       volumeFailover,
+      ...(reservedPorts === undefined ? {} : { reservedPorts }),
       ...(recovery === undefined ? {} : { recovery }),
     };
   } catch {

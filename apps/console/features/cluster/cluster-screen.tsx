@@ -20,6 +20,7 @@ import { useBlocked } from '../session/blocked.ts';
 import { AlertPanel } from './alert-panel.tsx';
 import { EncryptionPanel } from './encryption-panel.tsx';
 import { optionLines, type LogFields } from './log-form.ts';
+import { PortsPanel } from './ports-panel.tsx';
 import { ReservationPanel } from './reservation-panel.tsx';
 import { Ipv6Ports, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
@@ -45,6 +46,7 @@ export function ClusterScreen() {
             <VolumeFailover cluster={cluster} />
             <ValueMasking cluster={cluster} />
             <Ipv6Ports cluster={cluster} />
+            <PortsPanel cluster={cluster} />
             <EncryptionPanel cluster={cluster} />
             <AlertPanel cluster={cluster} />
           </div>

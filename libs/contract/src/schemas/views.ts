@@ -70,6 +70,8 @@ export const ClusterView = z.strictObject({
   failoverOverrides: clusterShape.failover,
   restrictLoopback: clusterShape.restrictLoopback,
   publishIpv6: clusterShape.publishIpv6,
+  reservedPorts: clusterShape.reservedPorts,
+  portTakeoverDelayMs: clusterShape.portTakeoverDelayMs,
   maskSensitiveValues: clusterShape.maskSensitiveValues,
   encryptNetworks: clusterShape.encryptNetworks,
   networkKeyIntervalMs: clusterShape.networkKeyIntervalMs,

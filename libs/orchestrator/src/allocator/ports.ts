@@ -2,6 +2,7 @@ import { fail, ok, type Result } from '@skep/kernel';
 import {
   DYNAMIC_PORT_FIRST,
   DYNAMIC_PORT_LAST,
+  coversPort,
   isLoopback,
   routesOf,
   specificAddress,
@@ -9,6 +10,8 @@ import {
   type Service,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
+
+import { knownReservations, type KnownReservation } from './reserved-ports.ts';
 
 export function hasMeshPorts(spec: Service['spec']): boolean {
   return (spec.endpoint?.ports ?? []).some((port) => port.publishMode === 'ingress');
@@ -22,10 +25,14 @@ export function needsIngress(spec: Service['spec']): boolean {
 export const hasStaticPort = (port: PortConfig): boolean =>
   port.publishedPort !== undefined && port.publishedPort !== 0;
 
-/** Allocates a service's dynamic ingress ports, which stay stable. The node allocates dynamic host-mode ports. */
+/** Allocates a service's dynamic ingress ports, which stay stable unless they are reserved. The node allocates host-mode ports. */
 export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> {
   const ports: PortConfig[] = [];
   const taken = new Set<string>();
+  let reserved: KnownReservation[] | undefined;
+  const isUsable = (protocol: string, port = 0): boolean =>
+    !taken.has(keyOf(protocol, port)) &&
+    !(reserved ??= knownReservations(tx)).some((range) => coversPort(range, protocol, port));
   for (const port of service.spec.endpoint?.ports ?? []) {
     if (port.publishMode === 'host' || hasStaticPort(port)) {
       ports.push(port);
@@ -37,9 +44,9 @@ export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> 
         other.protocol === port.protocol &&
         other.targetPort === port.targetPort &&
         other.name === port.name &&
-        !taken.has(keyOf(other.protocol, other.publishedPort)),
+        isUsable(other.protocol, other.publishedPort),
     );
-    const publishedPort = previous?.publishedPort ?? firstFreePort(tx, port.protocol, taken);
+    const publishedPort = previous?.publishedPort ?? firstFreePort(tx, port.protocol, isUsable);
     if (publishedPort === undefined) {
       return fail(
         'resource_exhausted',
@@ -54,9 +61,13 @@ export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> 
 
 const keyOf = (protocol: string, port: number | undefined): string => `${protocol}/${String(port)}`;
 
-function firstFreePort(tx: ReadTx, protocol: string, taken: ReadonlySet<string>): number | undefined {
+function firstFreePort(
+  tx: ReadTx,
+  protocol: string,
+  isUsable: (protocol: string, port: number) => boolean,
+): number | undefined {
   for (let port = DYNAMIC_PORT_FIRST; port <= DYNAMIC_PORT_LAST; port += 1) {
-    if (tx.ownerOfIngressPort(protocol, port) === undefined && !taken.has(keyOf(protocol, port))) {
+    if (tx.ownerOfIngressPort(protocol, port) === undefined && isUsable(protocol, port)) {
       return port;
     }
   }

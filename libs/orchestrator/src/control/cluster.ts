@@ -14,6 +14,7 @@ import { chooseSubnets } from '../allocator/ipam.ts';
 import { chooseVni } from '../allocator/vni.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertPrintableName, assertVersion, invalidField, type ControlEnv } from './env.ts';
+import { portSettings, type PortFields } from './reserved-ports.ts';
 
 /**
  * Creates the cluster object and the ingress network. The first node is not in the store yet, so `hostNetworks`
@@ -61,7 +62,7 @@ export function requireCluster(tx: ReadTx): Cluster {
 type LogFields = Pick<Cluster, 'logDriver' | 'logRetention'>;
 
 /** Optional settings that are absent keep their values. */
-export interface UpdateClusterInput extends LogFields {
+export interface UpdateClusterInput extends LogFields, PortFields {
   readonly spec: ClusterSpec;
   readonly deployerRights?: readonly HostPermission[] | undefined;
   readonly volumeFailover?: boolean | undefined;
@@ -105,6 +106,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     spec: input.spec,
     ...loopbackSetting(tx, input.restrictLoopback),
     ...ipv6Setting(tx, input),
+    ...portSettings(tx, input),
     ...encryptionSettings(tx, input),
     ...logSettings(tx, input),
     ...alertSettings(tx, input),

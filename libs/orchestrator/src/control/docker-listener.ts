@@ -7,6 +7,7 @@ import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertTokenCapacity, createApiToken, tokensOwnedBy, type CreateApiTokenInput } from './access.ts';
 import { requireCluster } from './cluster.ts';
 import type { ControlEnv } from './env.ts';
+import { assertListenPortNotReserved, assertNotPublished } from './reserved-ports.ts';
 
 type DockerCa = NonNullable<CertificateConfig['dockerCa']>;
 
@@ -43,6 +44,11 @@ export function updateDockerListener(
 ): void {
   assertManagersSupport(tx, 'dockerListener', 'the Docker API listener and its certificates');
   const { id, dockerListener = { isEnabled: false, port: DOCKER_TLS_PORT, hosts: [] } } = requireCluster(tx);
+  const { isEnabled, port } = { ...dockerListener, ...changes };
+  if (port !== dockerListener.port || (isEnabled && !dockerListener.isEnabled)) {
+    assertListenPortNotReserved(tx, 'port', port);
+    assertNotPublished(tx, 'port', [{ protocol: 'tcp', first: port, last: port }]);
+  }
   const { dockerCa = newCa } = certificateConfigOf(tx);
   patchCertificateConfig(tx, { dockerCa });
   tx.patch('cluster', id, {

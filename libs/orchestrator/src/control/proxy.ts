@@ -15,6 +15,7 @@ import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { routeOwnersOf } from '../routes/route-owners.ts';
 import { requireCluster } from './cluster.ts';
 import { invalidField } from './env.ts';
+import { assertListenPortNotReserved } from './reserved-ports.ts';
 import { proxyPortConflict, proxyPortPublishedBy } from './service-routes.ts';
 
 /** An absent setting keeps its value, and null removes it. */
@@ -52,6 +53,9 @@ export function updateProxy(tx: WriteTx, patch: ProxyPatch): Cluster {
       'nodeLabel',
       `no node has the label ${JSON.stringify(proxy.nodeLabel)}, so no domain would be served; add it first with "swarm node update --label-add"`,
     );
+  }
+  for (const field of (['httpPort', 'httpsPort'] as const).filter((name) => proxy[name] !== before[name])) {
+    assertListenPortNotReserved(tx, field, proxy[field]);
   }
   const updated = tx.update('cluster', { ...cluster, proxy });
   assertPortsFree(tx, proxy);

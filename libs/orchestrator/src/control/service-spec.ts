@@ -27,6 +27,7 @@ import { assertImageWatch } from './image-watch-label.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { assertPeerDiscovery } from './peer-discovery-label.ts';
 import { assertRebalanceLabel } from './rebalance.ts';
+import { assertPortsNotReserved } from './reserved-ports.ts';
 import { resolveNetwork } from './resolve.ts';
 import { assertSchedule } from './schedule-labels.ts';
 import { assertSecretVariables } from './secret-variables.ts';
@@ -68,6 +69,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   assertPeerDiscovery(tx, spec);
   assertRebalanceLabel(spec, stored?.spec);
   assertPortsFree(tx, spec, ownId);
+  assertPortsNotReserved(tx, spec, stored?.spec);
   if (needsIngress(spec) && tx.ingressNetwork() === undefined) {
     throw new SwarmError(
       'failed_precondition',

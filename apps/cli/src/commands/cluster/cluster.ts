@@ -237,6 +237,7 @@ export function renderInfo(info: HostInfo): string {
     ],
     ['Managers', (info.managers ?? []).map(({ addr }) => addr).join(', ')],
     ['RBAC', info.deployerPermissions === undefined ? undefined : permissionsText(info.deployerPermissions)],
+    ['Reserved', info.reservedPorts?.length ? `ports ${info.reservedPorts.join(', ')}` : undefined],
     ['Volumes', info.volumeFailover === undefined ? undefined : failoverText(info.volumeFailover)],
     ['Recovery', info.recovery && 'waiting for volumes; run "swarm recover"'],
     ['Error', info.error],

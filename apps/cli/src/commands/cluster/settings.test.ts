@@ -68,3 +68,11 @@ test('--log-opt changes options, and --log-driver replaces them', () => {
     value: { logDriver: { name: 'json-file', options: { 'max-size': null, tag: 'a' } } },
   });
 });
+
+test('--reserved-ports takes a list or none', () => {
+  expect(settingsPatch({ reservedPorts: '22, 50-53/udp' })).toMatchObject({
+    value: { reservedPorts: ['22', '50-53/udp'] },
+  });
+  expect(settingsPatch({ reservedPorts: 'none' })).toMatchObject({ value: { reservedPorts: [] } });
+  expect(() => settingsPatch({ reservedPorts: '22,ssh' })).toThrow('--reserved-ports: "ssh" must be a port');
+});

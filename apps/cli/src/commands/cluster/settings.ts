@@ -1,5 +1,14 @@
-import { defined, fail, ok, parseDurationMs, replacingPatch, unwrap, type Result } from '@skep/kernel';
-import { HostPermission, type Cluster } from '@skep/model';
+import {
+  SwarmError,
+  defined,
+  fail,
+  ok,
+  parseDurationMs,
+  replacingPatch,
+  unwrap,
+  type Result,
+} from '@skep/kernel';
+import { HostPermission, PORT_RANGE_FORMAT, parsePortRange, type Cluster } from '@skep/model';
 
 import { parseHostPermissions } from '../../flags/host-permissions.ts';
 import { keyValues, compact, parseBytesFlag, parseMilliseconds, parseNanoCpus } from '../../flags/parse.ts';
@@ -26,6 +35,8 @@ interface SettingsOptions {
   readonly logRetentionSize?: string;
   readonly maskSensitiveValues?: string;
   readonly publishIpv6?: string;
+  readonly reservedPorts?: string;
+  readonly portTakeoverDelay?: string;
   readonly restrictLoopback?: string;
   readonly systemReservedCpu?: string;
   readonly systemReservedMemory?: string;
@@ -41,7 +52,9 @@ const NS_PER_MS = 1_000_000;
 
 /** Registers `swarm update`. */
 export function registerSettings(program: Command): void {
-  addEncryptionOptions(addAlertOptions(addReservationOptions(addFailoverOptions(program.command('update')))))
+  addEncryptionOptions(
+    addAlertOptions(addReservationOptions(addFailoverOptions(addPortOptions(program.command('update'))))),
+  )
     .description('update the cluster settings')
     .examples(
       'swarm update --dispatcher-heartbeat 5s',
@@ -50,6 +63,7 @@ export function registerSettings(program: Command): void {
       'swarm update --volume-failover false',
       'swarm update --disconnect-timeout 30m --failover-hold 10m',
       'swarm update --encrypt-networks true',
+      'swarm update --reserved-ports 5432,9100-9110/tcp',
       'swarm update --log-opt max-size=50m --log-opt max-file=3',
       'swarm update --log-retention 30d --log-retention-size 5g',
       'swarm update --deployer-permissions host.paths,host.network',
@@ -136,6 +150,30 @@ function addFailoverOptions(command: Command): Command {
       '--volume-failover <true|false>',
       "when a volume's node is unavailable, start its tasks on another node without the data (true), or wait (false)",
     );
+}
+
+function addPortOptions(command: Command): Command {
+  return command
+    .option(
+      '--reserved-ports <list>',
+      'host ports that cannot be published: none, or a comma-separated list of PORT[-PORT][/PROTOCOL]; replaces the list',
+    )
+    .option(
+      '--port-takeover-delay <duration>',
+      'how long a service waits for a port that a host process has released (initially 2m)',
+    );
+}
+
+function parseReservedPorts(text: string | undefined): string[] | undefined {
+  const entries = text === 'none' ? [] : text?.split(',').map((entry) => entry.trim());
+  const invalid = entries?.find((entry) => parsePortRange(entry) === undefined);
+  if (invalid !== undefined) {
+    throw new SwarmError(
+      'invalid_argument',
+      `--reserved-ports: "${invalid}" ${PORT_RANGE_FORMAT}; "none" clears the list`,
+    );
+  }
+  return entries;
 }
 
 function addEncryptionOptions(command: Command): Command {
@@ -225,6 +263,8 @@ export function settingsPatch(
     orchestration:
       taskHistoryLimit === undefined ? undefined : { taskHistoryRetentionLimit: Number(taskHistoryLimit) },
     publishIpv6: parseBoolean(options.publishIpv6),
+    reservedPorts: parseReservedPorts(options.reservedPorts),
+    portTakeoverDelayMs: parseMilliseconds('--port-takeover-delay', options.portTakeoverDelay),
     restrictLoopback: parseBoolean(options.restrictLoopback),
     systemReserved: compact({
       nanoCpus: parseNanoCpus('--system-reserved-cpu', options.systemReservedCpu),

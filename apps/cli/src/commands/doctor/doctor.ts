@@ -27,6 +27,7 @@ import type { Finding } from './finding.ts';
 import { checkIpv6Ports } from './ipv6.ts';
 import { checkLogLimit } from './logs.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
+import { checkPortTakeover } from './port-takeover.ts';
 import { checkSystemReserved } from './system-reserved.ts';
 import { checkVolumes } from './volumes.ts';
 
@@ -97,6 +98,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   loopback: checkLoopback,
   ipv6: checkIpv6Ports,
   reservations: checkSystemReserved,
+  ports: checkPortTakeover,
   logs: checkLogLimit,
   history: async ({ client }) => {
     const { deps } = await client.call('getHealth', {});

@@ -5,7 +5,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
 import { createDockerCa } from '@skep/controlplane/certificates';
 import { probeTls } from '@skep/io/tls-probe';
-import { SwarmError, defined, hostOf, type Clock } from '@skep/kernel';
+import { defined, hostOf, type Clock } from '@skep/kernel';
 import { DOCKER_TLS_PORT } from '@skep/model';
 import { certificateConfigOf } from '@skep/orchestrator';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
@@ -17,9 +17,8 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';
-import { listenAddress, type ManagerConfig } from '../../core/config.ts';
 import { nodeName } from '../../core/lookup.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 
@@ -43,7 +42,6 @@ export class DockerListenerController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
-    @Inject(CONFIG) private readonly config: ManagerConfig,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
@@ -74,7 +72,6 @@ export class DockerListenerController {
     @Input() { body }: RequestOf<'patchDockerListener'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'patchDockerListener'>> {
-    this.#assertFreePort(body.port);
     const before = this.controlPlane.view(settingsOf);
     const detail = summarize(fieldChanges(before, { ...before, ...body }));
     const ca = this.controlPlane.view(certificateConfigOf).dockerCa ?? (await this.#newCa());
@@ -95,17 +92,6 @@ export class DockerListenerController {
       (tx) => rotateDockerCa(tx, ca),
     );
     return { rev };
-  }
-
-  /** swarmd could otherwise take the port while the manager restarts. */
-  #assertFreePort(port: number | undefined): void {
-    const { apiAddr, listenAddr } = this.config;
-    if ([apiAddr, listenAddr].some((address) => listenAddress('addr', address).port === port)) {
-      const message = `the managers already use port ${String(port)}; choose another, such as ${String(DOCKER_TLS_PORT)}`;
-      throw new SwarmError('invalid_argument', message, {
-        fields: [{ path: 'port', code: 'in_use', message }],
-      });
-    }
   }
 
   #newCa(): ReturnType<typeof createDockerCa> {

@@ -21,6 +21,7 @@ import {
 
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
 import type { DesiredObject } from './change-cache.ts';
+import { portSettingsOf } from './port-settings.ts';
 import { PROXY_KINDS, desiredProxyObject, proxyIdsOf, runsProxy } from './proxy-assignments.ts';
 import { SentPeers } from './sent-peers.ts';
 import {
@@ -396,9 +397,8 @@ export class AssignmentSet {
         ? withFingerprint({ op: 'put', kind, id, value: logSettingsOf(view.cluster()) })
         : undefined;
     }
-    return view.cluster()?.publishIpv6 === true && sessionSupports(this.#sessionLevel, 'ipv6')
-      ? withFingerprint({ op: 'put', kind, id, value: { publishIpv6: true } })
-      : undefined;
+    const value = portSettingsOf(view.cluster(), this.#sessionLevel);
+    return value && withFingerprint({ op: 'put', kind, id, value });
   }
 
   #desiredService(view: AssignmentView, id: string): DesiredObject | undefined {

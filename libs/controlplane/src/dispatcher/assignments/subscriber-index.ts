@@ -2,6 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import { logSettingsOf, stopSettingsOf, type Cluster, type Node, type Service, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
+import { portSettingsOf } from './port-settings.ts';
 import { defaultHostnameOf } from './task-hostnames.ts';
 import { EVERYWHERE, ROUTED, isAssigned, isLive, reachOf, receivesTraffic } from './wire-objects.ts';
 import { keyRotationOf, wireGuardLabelOf } from './wireguard-assignments.ts';
@@ -176,7 +177,7 @@ function hasSameSettings(before: Cluster | undefined, after: Cluster | undefined
     isDeepEqual(before?.proxy, after?.proxy) &&
     before?.acmeThumbprint === after?.acmeThumbprint &&
     before?.ca.consoleProxyKey === after?.ca.consoleProxyKey &&
-    before?.publishIpv6 === after?.publishIpv6 &&
+    isDeepEqual(portSettingsOf(before), portSettingsOf(after)) &&
     isDeepEqual(keyRotationOf(before), keyRotationOf(after)) &&
     isDeepEqual(logSettingsOf(before), logSettingsOf(after))
   );
