@@ -300,6 +300,10 @@ export class FakeManager implements ControlPlane {
     this.handler = handler;
   }
 
+  recentContacts(): readonly string[] {
+    return [];
+  }
+
   usage(): UsageView {
     return this.usageView;
   }

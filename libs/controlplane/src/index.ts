@@ -27,6 +27,7 @@ export { ImageIndex } from './images/image-index.ts';
 export { ImageResolver } from './images/image-resolver.ts';
 export { neededImages } from './images/needed-images.ts';
 export { ControllerLoop, type ControllerPorts } from './leadership/controller.ts';
+export { LeadershipTakeover, type TakeoverPorts } from './leadership/takeover.ts';
 export { Leadership, type DutyRole, type DutySet, type LeaderDuty } from './leadership/leadership.ts';
 export { ControlLoops } from './loops/control-loops.ts';
 export { createControlPlane } from './manager/control-plane.ts';

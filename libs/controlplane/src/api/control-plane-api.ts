@@ -65,6 +65,9 @@ export interface ControlPlane extends ChangesState {
   /** Returns the current resource usage that nodes and tasks report to the leader. Empty on a follower. */
   usage(): UsageView;
 
+  /** Returns the nodes that have recently asked this follower for the leader. */
+  recentContacts(): readonly string[];
+
   /** Resolves the names of images that exist only on nodes, using the inventories reported to the leader. */
   readonly images: ImageResolver;
 

@@ -27,6 +27,7 @@ import { ConditionReports } from './nodes/node-conditions.ts';
 import { NodeMonitor } from './nodes/node-monitor.ts';
 import { recordExecEnd, storeDescription } from './nodes/node-records.ts';
 import { applyReports, gracePeriodMs, systemContext } from './nodes/node-status.ts';
+import { RecentContacts } from './nodes/recent-contacts.ts';
 import { registerNode, effectiveRole, type Hello } from './nodes/registration.ts';
 import { RetainedLogIndex } from './nodes/retained-log-index.ts';
 import { StatusBatcher, type PendingReport } from './nodes/status-batcher.ts';
@@ -69,6 +70,7 @@ export class Dispatcher {
   readonly volumes = new VolumeReports();
   readonly retainedLogs = new RetainedLogIndex();
   readonly clones: CloneGuard;
+  readonly contacts: RecentContacts;
   readonly #onSession = new Listeners<string>();
   #isLeading = false;
 
@@ -81,6 +83,7 @@ export class Dispatcher {
       timers: this.#timers,
       view: (fn) => ports.view(fn),
     });
+    this.contacts = new RecentContacts(ports.clock);
     this.#usage = new UsageCache(ports.clock);
     this.#monitor = new NodeMonitor(ports, {
       timers: this.#timers,
@@ -195,7 +198,9 @@ export class Dispatcher {
       channel.close(1008, 'a node certificate is required');
       return;
     }
-    if (this.#isLeading && !this.clones.isKnownClone(channel)) {
+    if (!this.#isLeading) {
+      this.contacts.record(peer.nodeId);
+    } else if (!this.clones.isKnownClone(channel)) {
       this.#monitor.liveness.connected(
         peer.nodeId,
         this.#ports.clock.monotonicMs(),

@@ -219,6 +219,10 @@ class Manager implements ControlPlane {
     return this.#components.imageNames;
   }
 
+  recentContacts(): readonly string[] {
+    return this.#components.dispatcher.contacts.nodeIds();
+  }
+
   usage(): UsageView {
     return this.#components.dispatcher.usage;
   }

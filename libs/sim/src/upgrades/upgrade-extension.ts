@@ -1,6 +1,6 @@
-import { ControllerLoop, type LeaderDuty } from '@skep/controlplane';
+import { ControllerLoop, LeadershipTakeover, type LeaderDuty, type TakeoverPorts } from '@skep/controlplane';
 import { isBehind } from '@skep/controlplane/parts';
-import { UpgradeService, UpgradeTakeover, type TakeoverPorts } from '@skep/controlplane/upgrades';
+import { UpgradeService } from '@skep/controlplane/upgrades';
 import { isSwarmError } from '@skep/kernel';
 import { UPGRADE_LABEL, type NodeDescription, type Upgrade, type UpgradePackage } from '@skep/model';
 import {
@@ -101,7 +101,7 @@ export class UpgradeExtension implements WorldExtension {
     const service = this.#newService(manager);
     ports.onApplied((applied) => service.onApplied(applied));
     manager.dispatcher.onSession((id) => service.loop.current?.onSession(id));
-    const takeover = new ControllerLoop(ports, () => new UpgradeTakeover(this.#takeoverPorts(manager)));
+    const takeover = new ControllerLoop(ports, () => new LeadershipTakeover(this.#takeoverPorts(manager)));
     const onElected: LeaderDuty = { start: () => this.#onElected(manager), stop: () => undefined };
     // Planted bug: no follower takes the leadership from an outdated leader.
     return {
@@ -198,7 +198,7 @@ export class UpgradeExtension implements WorldExtension {
       });
   }
 
-  #takeoverPorts({ nodeId, ports, raftStatus }: ManagerParts): TakeoverPorts {
+  #takeoverPorts({ nodeId, ports, raftStatus, dispatcher }: ManagerParts): TakeoverPorts {
     return {
       ...ports,
       nodeId,
@@ -206,6 +206,7 @@ export class UpgradeExtension implements WorldExtension {
         const { leader, members } = raftStatus();
         return { leaderId: leader?.nodeId, managerIds: members.map((member) => member.nodeId) };
       },
+      recentContacts: () => dispatcher.contacts.nodeIds(),
       requestLeadership: () => {
         const self = this.#context.world.hostOf(nodeId);
         const leader = this.#context.world.hostOf(raftStatus().leader?.nodeId ?? nodeId);

@@ -1,8 +1,9 @@
 import { errorMessage } from '@skep/kernel';
 import { isUnknownToLeader } from '@skep/orchestrator/control/upgrade';
+import type { ReadTx } from '@skep/store';
 
-import type { Controller, LoopLog } from '../leadership/controller.ts';
 import type { ReadsState } from '../state/state-access.ts';
+import type { Controller, LoopLog } from './controller.ts';
 
 const INTERVAL_MS = 3_000;
 
@@ -11,11 +12,13 @@ export interface TakeoverPorts extends ReadsState {
   readonly log: LoopLog;
   /** Returns the Raft members, and the leader if one is known. */
   members(): { readonly leaderId: string | undefined; readonly managerIds: readonly string[] };
+  /** Returns the nodes that have recently asked this manager for the leader. */
+  recentContacts(): readonly string[];
   /** Asks the leader to transfer the leadership to this manager. */
   requestLeadership(): Promise<unknown>;
 }
 
-/** The number of consecutive passes in which an upgrade was stalled under one leader. */
+/** The number of consecutive passes in which one leader was unfit. */
 interface Stall {
   readonly leaderId: string;
   readonly passes: number;
@@ -24,8 +27,8 @@ interface Stall {
 interface Observation {
   readonly nodeId: string;
   readonly managerIds: readonly string[];
-  /** The leader, if it is too old for the running upgrade. */
-  readonly outdatedLeaderId: string | undefined;
+  /** The leader, if this manager should replace it. */
+  readonly unfitLeaderId: string | undefined;
 }
 
 /**
@@ -34,7 +37,7 @@ interface Observation {
  */
 export function decideTakeover(
   previous: Stall | undefined,
-  { nodeId, managerIds, outdatedLeaderId: leaderId }: Observation,
+  { nodeId, managerIds, unfitLeaderId: leaderId }: Observation,
 ): { readonly isDue: boolean; readonly stall?: Stall } {
   if (leaderId === undefined) {
     return { isDue: false };
@@ -44,8 +47,23 @@ export function decideTakeover(
   return passes > 1 + rank ? { isDue: true } : { isDue: false, stall: { leaderId, passes } };
 }
 
-/** Follower controller that takes the leadership from a 0.1.0 manager, under which a running upgrade would stall. */
-export class UpgradeTakeover implements Controller {
+/** Returns why a follower would be a better leader, given the nodes that reach it. */
+function takeoverReason(tx: ReadTx, leaderId: string, contacts: readonly string[]): string | undefined {
+  if (isUnknownToLeader(tx, leaderId)) {
+    return 'the leader is too old to continue the upgrade';
+  }
+  const stranded = contacts.filter((id) => (tx.get('node', id)?.status.state ?? 'ready') !== 'ready');
+  const isMajority =
+    stranded.length > 0 &&
+    stranded.length > tx.list('node').filter(({ status }) => status.state === 'ready').length;
+  return isMajority ? 'most nodes reach this manager but not the leader' : undefined;
+}
+
+/**
+ * Follower controller that takes the leadership from a leader that most nodes cannot reach, or from a 0.1.0 manager,
+ * under which a running upgrade would stall.
+ */
+export class LeadershipTakeover implements Controller {
   readonly #ports: TakeoverPorts;
   #stall: Stall | undefined;
 
@@ -56,18 +74,18 @@ export class UpgradeTakeover implements Controller {
   async reconcile(): Promise<number> {
     const ports = this.#ports;
     const { leaderId, managerIds } = ports.members();
-    const isOutdated =
-      leaderId !== undefined &&
-      leaderId !== ports.nodeId &&
-      ports.view((tx) => isUnknownToLeader(tx, leaderId));
+    const reason =
+      leaderId === undefined || leaderId === ports.nodeId
+        ? undefined
+        : ports.view((tx) => takeoverReason(tx, leaderId, ports.recentContacts()));
     const { isDue, stall } = decideTakeover(this.#stall, {
       nodeId: ports.nodeId,
       managerIds,
-      outdatedLeaderId: isOutdated ? leaderId : undefined,
+      unfitLeaderId: reason === undefined ? undefined : leaderId,
     });
     this.#stall = stall;
     if (isDue) {
-      ports.log.info({}, 'the leader is too old to continue the upgrade; requesting leadership');
+      ports.log.info({ reason }, 'requesting leadership');
       await ports.requestLeadership().catch((error: unknown) => {
         // The connection to the former leader may close before its response arrives.
         ports.log.debug({ err: errorMessage(error) }, 'the previous leader did not respond');

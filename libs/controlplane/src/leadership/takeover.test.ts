@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 
-import { decideTakeover } from './upgrade-takeover.ts';
+import { decideTakeover } from './takeover.ts';
 
 /** Returns the passes, counted from 1, in which a manager requests the leadership. */
-function duePasses(nodeId: string, outdatedLeaders: readonly (string | undefined)[]): number[] {
+function duePasses(nodeId: string, unfitLeaders: readonly (string | undefined)[]): number[] {
   let stall: Parameters<typeof decideTakeover>[0];
-  return outdatedLeaders.flatMap((outdatedLeaderId, index) => {
-    const decision = decideTakeover(stall, { nodeId, managerIds: ['c', 'a', 'b'], outdatedLeaderId });
+  return unfitLeaders.flatMap((unfitLeaderId, index) => {
+    const decision = decideTakeover(stall, { nodeId, managerIds: ['c', 'a', 'b'], unfitLeaderId });
     ({ stall } = decision);
     return decision.isDue ? [index + 1] : [];
   });

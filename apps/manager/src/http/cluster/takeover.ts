@@ -1,18 +1,22 @@
 import type { FactoryProvider } from '@nestjs/common';
-import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
-import { UpgradeTakeover, type TakeoverPorts } from '@skep/controlplane/upgrades';
+import {
+  ControllerLoop,
+  LeadershipTakeover,
+  type ControlPlane,
+  type TakeoverPorts,
+} from '@skep/controlplane';
 
 import { localPrincipal } from '../../access/principal.ts';
 import { Duties, type DutyPorts } from '../../core/duties.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { FROM_HEADER } from '../../request/request-context.ts';
 
-export const upgradeTakeoverProvider: FactoryProvider = {
-  provide: Symbol('UpgradeTakeover'),
+export const takeoverProvider: FactoryProvider = {
+  provide: Symbol('LeadershipTakeover'),
   inject: [CONTROL_PLANE, Duties],
   useFactory: (controlPlane: ControlPlane, duties: Duties) => {
     const takeover = takeoverPorts(controlPlane, duties.ports);
-    return duties.add(new ControllerLoop(duties.ports, () => new UpgradeTakeover(takeover)), 'follower');
+    return duties.add(new ControllerLoop(duties.ports, () => new LeadershipTakeover(takeover)), 'follower');
   },
 };
 
@@ -30,6 +34,7 @@ export function takeoverPorts(
       const { leader, managers } = controlPlane.status();
       return { leaderId: leader?.nodeId, managerIds: managers.map((manager) => manager.nodeId) };
     },
+    recentContacts: () => controlPlane.recentContacts(),
     requestLeadership: () =>
       controlPlane.forward({
         method: 'POST',

@@ -1,10 +1,9 @@
-import type { LeaderDuty } from '@skep/controlplane';
-import { UpgradeTakeover } from '@skep/controlplane/upgrades';
+import { LeadershipTakeover, type LeaderDuty } from '@skep/controlplane';
 import type { Upgrade } from '@skep/model';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-import { takeoverPorts } from '../src/http/upgrade/upgrade-takeover.ts';
+import { takeoverPorts } from '../src/http/cluster/takeover.ts';
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
 
@@ -46,7 +45,7 @@ function setUpgradeState(state: Upgrade['state']): void {
 async function leaderAfter(passes: number): Promise<FakeManager | undefined> {
   const takeovers = followers().map(
     (manager) =>
-      new UpgradeTakeover(
+      new LeadershipTakeover(
         takeoverPorts(manager, { hostname: manager.name, newId, log: pino({ level: 'silent' }) }),
       ),
   );
@@ -103,6 +102,25 @@ test('a leader without a level is replaced only after a grace period, whichever 
     const next = followers()[0];
     expect(await leaderAfter(2)).toBe(next);
   }
+});
+
+test('takes leadership once more nodes are stranded at this manager than the leader has', async () => {
+  setUpgradeState('paused');
+  const first = cluster.leader;
+  const next = followers()[1]!;
+  const ready = next.view((tx) => tx.list('node')).map(({ id }) => id);
+  const stranded = Array.from({ length: ready.length + 1 }, newId);
+  const spec = { role: 'worker', availability: 'active' } as const;
+  cluster.commit((tx) => {
+    stranded.forEach((id) => tx.create('node', { id, spec, status: { state: 'disconnected', addr: '' } }));
+  });
+  const contacts = vi
+    .spyOn(next, 'recentContacts')
+    .mockReturnValue([...ready, 'removed', ...stranded.slice(1)]);
+  expect(await leaderAfter(9)).toBe(first);
+  contacts.mockReturnValue(stranded);
+  expect(await leaderAfter(3)).toBe(next);
+  contacts.mockRestore();
 });
 
 test('the application runs the takeover as a follower duty', async () => {
