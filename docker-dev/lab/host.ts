@@ -15,7 +15,7 @@ import { readTextIfPresent } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import { removeCgroup } from './cgroups.ts';
-import { must } from './command.ts';
+import { run } from './command.ts';
 import { HostClock } from './host-clock.ts';
 import { isListening } from './local-api.ts';
 import type { HostPaths } from './paths.ts';
@@ -277,9 +277,11 @@ export class Host {
     return ['--target', String(this.#init?.pid ?? 0), '--mount', '--uts', '--pid', '--net', '--wd=/'];
   }
 
-  /** Returns the size of the host's data root, in bytes. */
+  /** Returns the disk usage of the host's data root, in bytes. */
   async diskBytes(): Promise<number> {
-    return Number((await must(['du', '-sb', this.paths.dataRoot])).split('\t')[0]);
+    // du fails if a file disappears while it runs, but still prints the total.
+    const { stdout } = await run(['du', '--summarize', '--block-size=1', this.paths.dataRoot]);
+    return Number.parseInt(stdout, 10);
   }
 }
 

@@ -2,16 +2,16 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError } from '@skep/kernel';
 
-import { remainingCgroups, removeCgroup } from './cgroups.ts';
-import { run } from './command.ts';
+import { destroyCgroups, remainingCgroups } from './cgroups.ts';
 import { Host } from './host.ts';
 import { mustCall } from './local-api.ts';
 import {
   CLIENT_ADDRESS,
   HOSTS_MAX,
   LAB_PREFIX,
+  MANAGER_PORT,
   REGISTRY,
   SAMPLE_IMAGE,
   hostPaths,
@@ -21,6 +21,7 @@ import {
 } from './paths.ts';
 import { isAlive, signalProcess, waitUntil, type ProcessRecord } from './processes.ts';
 import { SKEP_ENGINE, SKEP_WITHOUT_DATABASE, assertPrerequisites, type HostEngine } from './program.ts';
+import { startReaper } from './reaper.ts';
 import { inClient, pushSample, startRegistry } from './registry.ts';
 import { jobLogFolder, saveLogs } from './saved-logs.ts';
 import { Switch } from './switch.ts';
@@ -70,7 +71,6 @@ export interface LabReport {
 interface LabState {
   readonly hosts: number;
   readonly inits: Record<string, ProcessRecord>;
-  readonly registry?: ProcessRecord;
 }
 
 /**
@@ -81,7 +81,7 @@ export class Lab {
   readonly paths: LabPaths;
   readonly switch: Switch;
   #hosts: Host[] = [];
-  #registry: ProcessRecord | undefined;
+  #stopReaper: (() => void) | undefined;
   readonly #engine: HostEngine;
 
   private constructor(name: string, engine = SKEP_ENGINE) {
@@ -103,24 +103,34 @@ export class Lab {
       );
     }
     const state = JSON.parse(readFileSync(lab.paths.stateFile, 'utf8')) as LabState;
-    lab.#registry = state.registry;
     lab.#hosts = Array.from({ length: state.hosts }, (_, index) =>
       lab.#newHost(index + 1, state.inits[`h${String(index + 1)}`]),
     );
     return lab;
   }
 
-  /** Starts a lab, after removing any leftovers of an earlier lab with the same name. */
+  /** Removes a lab in any state, and returns its {@link leftovers}. */
+  static async remove(name: string, { keepLogs = false } = {}): Promise<string[]> {
+    const lab = new Lab(name);
+    await lab.down({ keepLogs });
+    return lab.leftovers();
+  }
+
+  /**
+   * Starts a lab, after removing any leftovers of an earlier lab with the same name. The lab is removed when this process
+   * ends, unless {@link detach} is called.
+   */
   static async up(options: UpOptions, name = 'lab'): Promise<Lab> {
     checkSize(options);
     assertPrerequisites();
     const log = options.onProgress ?? (() => undefined);
-    if (existsSync(labPaths(name).stateFile)) {
-      log('removing the previous lab');
-      await Lab.open(name).down();
-    }
     const lab = new Lab(name, options.hasDatabase === false ? SKEP_WITHOUT_DATABASE : options.engine);
-    await lab.#cleanUp();
+    // The test runner removes the labs of a job itself, and they pass from one test process to the next.
+    lab.#stopReaper = jobLogFolder() === undefined ? await startReaper(name) : undefined;
+    if (existsSync(lab.paths.stateFile)) {
+      log('removing the previous lab');
+    }
+    await Lab.remove(name);
     try {
       await lab.#up(options, log);
     } catch (error) {
@@ -158,8 +168,7 @@ export class Lab {
   }
 
   async #startRegistry(): Promise<void> {
-    this.#registry = await startRegistry(this.paths);
-    this.#save();
+    await startRegistry(this.paths);
     await pushSample(this.paths, 'sample', [SAMPLE_IMAGE]);
   }
 
@@ -213,7 +222,11 @@ export class Lab {
     await mustCall(host.paths.apiSocket, {
       method: 'POST',
       path: '/local/v1/join',
-      body: { remoteAddrs: [`${manager.paths.address}:2377`], token, advertiseAddr: host.paths.address },
+      body: {
+        remoteAddrs: [`${manager.paths.address}:${String(MANAGER_PORT)}`],
+        token,
+        advertiseAddr: host.paths.address,
+      },
     });
   }
 
@@ -325,41 +338,34 @@ export class Lab {
     };
   }
 
+  /** Keeps the lab running after this process ends. */
+  detach(): void {
+    this.#stopReaper?.();
+    this.#stopReaper = undefined;
+  }
+
   /** Kills every process of the lab and removes all its resources. `keepLogs` saves the daemons' logs first. */
   async down({ keepLogs = false } = {}): Promise<void> {
-    await forAll(this.#hosts, async (host) => {
-      if (host.isUp) {
-        host.resume();
-      }
-      await host.crash();
-    });
-    if (this.#registry !== undefined) {
-      const registry = this.#registry;
-      signalProcess(registry, 'SIGKILL');
-      await waitUntil('the registry has exited', () => !isAlive(registry), { timeoutMs: 5000 });
-    }
+    // The state file lacks the processes of an interrupted start, so the namespaces are the source.
+    const processes = await this.switch.processes();
+    processes.forEach((target) => signalProcess(target, 'SIGKILL'));
+    await destroyCgroups([this.paths.cgroup]);
+    await waitUntil("the lab's processes have exited", () => !processes.some(isAlive), { timeoutMs: 60_000 });
     if (keepLogs || jobLogFolder() !== undefined) {
       saveLogs(this.paths);
     }
-    await this.#cleanUp();
-  }
-
-  async #cleanUp(): Promise<void> {
     await this.switch.remove();
-    removeCgroup(this.paths.cgroup);
     rmSync(this.paths.root, { recursive: true, force: true });
+    this.detach();
   }
 
   /** Lists the resources that `down` failed to remove. */
-  async leftovers(): Promise<string[]> {
-    const netns = await run(['ip', 'netns', 'list']);
-    const prefix = namespaceName(this.paths.name, '');
-    const namespaces = netns.stdout.split('\n').filter((line) => line.startsWith(prefix));
+  leftovers(): string[] {
     const mounts = readFileSync('/proc/self/mounts', 'utf8')
       .split('\n')
-      .filter((line) => line.includes(this.paths.root));
+      .filter((line) => line.replaceAll(' ', '/').includes(`${this.paths.root}/`));
     return [
-      ...namespaces,
+      ...this.switch.namespaces(),
       ...mounts,
       ...remainingCgroups(this.paths.cgroup),
       ...(existsSync(this.paths.root) ? [this.paths.root] : []),
@@ -378,11 +384,7 @@ export class Lab {
         inits[host.paths.name] = host.init;
       }
     }
-    const state: LabState = defined({
-      hosts: this.#hosts.length,
-      inits,
-      registry: this.#registry,
-    });
+    const state: LabState = { hosts: this.#hosts.length, inits };
     const tempFile = join(this.paths.root, 'lab.json.new');
     writeFileSync(tempFile, JSON.stringify(state));
     renameSync(tempFile, this.paths.stateFile);

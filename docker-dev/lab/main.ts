@@ -55,6 +55,7 @@ program
       },
       nameOf(),
     );
+    lab.detach();
     print(
       await lab.status(),
       options.json,
@@ -111,13 +112,20 @@ for (const [verb, [description, perform]] of Object.entries(HOST_COMMANDS)) {
 program
   .command('partition <left> <right>')
   .description('block traffic between two groups of hosts: partition h1,h2 h3,h4')
+  .option('--control-only', 'block only the manager port, so that containers stay reachable', false)
   .option('--json', 'print the result as JSON', false)
-  .action(async (left: string, right: string, { json }: { json: boolean }) => {
-    const lab = open();
-    const [a, b] = [left, right].map((list) => list.split(',').map((name) => memberName(lab, name)));
-    await lab.switch.partition(a ?? [], b ?? []);
-    print({ left: a, right: b }, json, `partitioned ${left} from ${right}; undo it with npm run lab -- heal`);
-  });
+  .action(
+    async (left: string, right: string, { json, controlOnly }: { json: boolean; controlOnly: boolean }) => {
+      const lab = open();
+      const [a, b] = [left, right].map((list) => list.split(',').map((name) => memberName(lab, name)));
+      await lab.switch.partition(a ?? [], b ?? [], { isControlOnly: controlOnly });
+      print(
+        { left: a, right: b, controlOnly },
+        json,
+        `partitioned ${left} from ${right}; undo it with npm run lab -- heal`,
+      );
+    },
+  );
 
 function memberName(lab: Lab, name: string): string {
   return name === 'client' || name === 'registry' ? name : lab.host(name).paths.name;
@@ -160,14 +168,14 @@ program
   .description('stop the lab and remove all its data')
   .option('--json', 'print the result as JSON', false)
   .action(async ({ json }: { json: boolean }) => {
-    const lab = open();
-    await lab.down();
-    const leftovers = await lab.leftovers();
+    const leftovers = await Lab.remove(nameOf());
     process.exitCode = leftovers.length === 0 ? 0 : 1;
     print(
       { leftovers },
       json,
-      leftovers.length === 0 ? 'The lab was removed.' : `Left behind:\n${leftovers.join('\n')}`,
+      leftovers.length === 0
+        ? `Nothing is left of the lab "${nameOf()}".`
+        : `Left behind:\n${leftovers.join('\n')}`,
     );
   });
 

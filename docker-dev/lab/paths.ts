@@ -1,11 +1,14 @@
 import { join } from 'node:path';
 
+import { SwarmError } from '@skep/kernel';
+
 /** The lab's /24 subnet. `h1` is .1, `h2` is .2, and so on. */
 export const LAB_PREFIX = '10.88.0';
 export const CLIENT_ADDRESS = `${LAB_PREFIX}.200`;
 export const REGISTRY_ADDRESS = `${LAB_PREFIX}.250`;
 export const REGISTRY = `${REGISTRY_ADDRESS}:5000`;
 export const SAMPLE_IMAGE = `${REGISTRY}/skep/sample:latest`;
+export const MANAGER_PORT = 2377;
 export const HOSTS_MAX = 64;
 
 /** Paths of one lab. They are outside the checkout because socket paths are limited to 108 bytes. */
@@ -25,7 +28,11 @@ export const LABS_ROOT = '/var/lib/skep-lab';
 /** The lab of a test. The test runner gives each job its own. */
 export const LAB_NAME = process.env['SKEP_LAB'] ?? 'test';
 
+/** @throws SwarmError `invalid_argument` unless the name is a plain file name. */
 export function labPaths(name: string): LabPaths {
+  if (!/^\w[\w.-]*$/.test(name)) {
+    throw new SwarmError('invalid_argument', `invalid lab name "${name}"; use letters, digits and hyphens`);
+  }
   const root = join(LABS_ROOT, name);
   return {
     name,

@@ -1,5 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 
+import { errnoOf } from '@skep/io/fs';
 import { pollUntil } from '@skep/io/timers';
 import { SwarmError, parseProcStat, type ProcStat } from '@skep/kernel';
 
@@ -30,8 +31,14 @@ export function isAlive({ pid, startTicks }: ProcessRecord): boolean {
 
 /** Sends a signal to the process, unless it has exited or its PID was reused. */
 export function signalProcess(target: ProcessRecord, signal: NodeJS.Signals): void {
-  if (isAlive(target)) {
-    process.kill(target.pid, signal);
+  try {
+    if (isAlive(target)) {
+      process.kill(target.pid, signal);
+    }
+  } catch (error) {
+    if (errnoOf(error) !== 'ESRCH') {
+      throw error;
+    }
   }
 }
 

@@ -1,5 +1,10 @@
+import { globSync } from 'node:fs';
+
+import { SwarmError } from '@skep/kernel';
+
 import { must, run } from './command.ts';
-import { CLIENT_ADDRESS, REGISTRY_ADDRESS, namespaceName } from './paths.ts';
+import { CLIENT_ADDRESS, MANAGER_PORT, REGISTRY_ADDRESS, namespaceName } from './paths.ts';
+import { recordProcess, type ProcessRecord } from './processes.ts';
 
 const BRIDGE = 'switch';
 const PARTITION_TABLE = 'skeplab';
@@ -7,6 +12,11 @@ const PARTITION_TABLE = 'skeplab';
 /** Returns the name of the bridge port for `member`. */
 function portOf(member: string): string {
   return `p-${member}`;
+}
+
+/** Returns the ports of `members` as an nftables set. */
+function portSetOf(members: readonly string[]): string {
+  return `{ ${members.map((member) => `"${portOf(member)}"`).join(', ')} }`;
 }
 
 /**
@@ -59,17 +69,32 @@ export class Switch {
     await run(['ip', 'netns', 'delete', namespaceName(this.#lab, member)]);
   }
 
-  /** Drops all traffic between the two groups, in both directions. Earlier partitions remain. */
-  async partition(left: readonly string[], right: readonly string[]): Promise<void> {
-    const pairs = left.flatMap((a) => right.flatMap((b) => [[a, b] as const, [b, a] as const]));
+  /**
+   * Drops the traffic between two groups, in both directions. Earlier partitions remain. `isControlOnly` drops only that
+   * of the manager port: sessions and Raft.
+   * @throws SwarmError `invalid_argument` if the groups overlap.
+   */
+  async partition(
+    left: readonly string[],
+    right: readonly string[],
+    { isControlOnly = false } = {},
+  ): Promise<void> {
+    const shared = left.find((member) => right.includes(member));
+    if (shared !== undefined) {
+      throw new SwarmError('invalid_argument', `${shared} is in both groups; remove it from one`);
+    }
+    const [a, b] = [portSetOf(left), portSetOf(right)];
+    const filters = isControlOnly
+      ? ['sport', 'dport'].map((end) => `tcp ${end} ${String(MANAGER_PORT)}`)
+      : [''];
     await must(['ip', 'netns', 'exec', this.netns, 'nft', '-f', '-'], {
       input: [
         `add table bridge ${PARTITION_TABLE}`,
         `add chain bridge ${PARTITION_TABLE} cut { type filter hook forward priority 0; policy accept; }`,
-        ...pairs.map(
-          ([a, b]) =>
-            `add rule bridge ${PARTITION_TABLE} cut iifname "${portOf(a)}" oifname "${portOf(b)}" drop`,
-        ),
+        ...filters.flatMap((filter) => [
+          `add rule bridge ${PARTITION_TABLE} cut iifname ${a} oifname ${b} ${filter} drop`,
+          `add rule bridge ${PARTITION_TABLE} cut iifname ${b} oifname ${a} ${filter} drop`,
+        ]),
         '',
       ].join('\n'),
     });
@@ -80,15 +105,23 @@ export class Switch {
     await run(['ip', 'netns', 'exec', this.netns, 'nft', 'delete', 'table', 'bridge', PARTITION_TABLE]);
   }
 
+  /** Lists the lab's namespaces. No member has a hyphen, so those of the lab `a-b` do not count for the lab `a`. */
+  namespaces(): string[] {
+    const prefix = namespaceName(this.#lab, '');
+    return globSync(`${prefix}*`, { cwd: '/run/netns' }).filter((name) => !name.includes('-', prefix.length));
+  }
+
+  /** Lists the processes in the lab's namespaces, except the client's, which belong to the user. */
+  async processes(): Promise<ProcessRecord[]> {
+    const names = this.namespaces().filter((name) => name !== namespaceName(this.#lab, 'client'));
+    const lists = await Promise.all(names.map((name) => run(['ip', 'netns', 'pids', name])));
+    return lists.flatMap(({ stdout }) => stdout.match(/\d+/g) ?? []).map((pid) => recordProcess(Number(pid)));
+  }
+
   /** Deletes all namespaces of the lab, in any state. */
   async remove(): Promise<void> {
-    const listed = await run(['ip', 'netns', 'list']);
-    const prefix = namespaceName(this.#lab, '');
-    for (const line of listed.stdout.split('\n')) {
-      const name = line.split(' ')[0] ?? '';
-      if (name.startsWith(prefix)) {
-        await run(['ip', 'netns', 'delete', name]);
-      }
+    for (const name of this.namespaces()) {
+      await run(['ip', 'netns', 'delete', name]);
     }
   }
 }

@@ -38,7 +38,7 @@ test('removes a lab with a paused container, and keeps its logs', async () => {
 
   await scope.remove();
 
-  expect([await lab.leftovers(), processes.filter(isAlive), existsSync(cgroup)]).toEqual([[], [], false]);
+  expect([lab.leftovers(), processes.filter(isAlive), existsSync(cgroup)]).toEqual([[], [], false]);
   const logs = globSync(join(folder, 'logs/*/h1/{swarmd,manager}.log'));
   expect(logs.map((path) => readFileSync(path, 'utf8').includes('"level"'))).toEqual([true, true]);
 }, 300_000);

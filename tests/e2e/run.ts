@@ -38,8 +38,9 @@ try {
   const child = spawn(program, args, { cwd: ROOT, stdio: 'inherit', env: { ...process.env, SKEP_LAB: LAB } });
   process.exitCode = await new Promise<number>((resolve) => child.on('close', (code) => resolve(code ?? 1)));
 } finally {
-  if (process.env['SKEP_E2E_KEEP'] !== '1') {
-    // Reopen the lab, because the tests restart hosts, which changes their processes.
-    await Lab.open(LAB).down({ keepLogs: process.exitCode !== 0 });
+  if (process.env['SKEP_E2E_KEEP'] === '1') {
+    lab.detach();
+  } else {
+    await lab.down({ keepLogs: process.exitCode !== 0 });
   }
 }

@@ -109,7 +109,7 @@ export class LabFixture {
         return;
       }
       await this.#lab?.down({ keepLogs: hasPassed !== true });
-      expect((await this.#lab?.leftovers()) ?? []).toEqual([]);
+      expect(this.#lab?.leftovers() ?? []).toEqual([]);
     }, 180_000);
   }
 

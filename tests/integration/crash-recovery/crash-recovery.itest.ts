@@ -58,7 +58,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await lab?.down();
-  expect(await lab?.leftovers()).toEqual([]);
+  expect(lab?.leftovers()).toEqual([]);
 }, 120_000);
 
 async function post(path: string, body?: unknown): Promise<Record<string, unknown>> {
