@@ -27,7 +27,8 @@ const FEATURES: Readonly<Record<string, readonly string[]>> = {
 export const LISTED_FILES: readonly string[] = Object.values(FEATURES).flat();
 
 export function isLeftToFullTier(file: string): boolean {
-  return isTestFile(file) && !isUnitTest(file) && !LISTED_FILES.includes(file);
+  const isSoakOnly = file.startsWith('tests/chaos/');
+  return isTestFile(file) && !isUnitTest(file) && !isSoakOnly && !LISTED_FILES.includes(file);
 }
 
 /**

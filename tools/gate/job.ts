@@ -43,6 +43,8 @@ export interface Job {
   readonly after?: readonly string[];
   /** Workspaces and paths that the job runs or reads, besides the workspace of its test files. */
   readonly inputs: readonly string[];
+  /** The output is a report, which is printed even without `--verbose`. Only for an exclusive job. */
+  readonly printsReport?: boolean;
   readonly env?: Readonly<Record<string, string>>;
 }
 

@@ -145,7 +145,7 @@ class JobRun {
       env: { ...env, ...scope.environment, ...this.#job.env, ...moreEnv, ...reportEnv },
       logFile: this.logFile,
       cgroup: scope.cgroup,
-      isVerbose,
+      isVerbose: isVerbose || this.#job.printsReport === true,
       nice: niceOf(this.#job),
       signal: this.#signal(),
     });

@@ -14,8 +14,10 @@ const ids = (jobs: readonly Job[]) => jobs.map(({ id }) => id);
 const steps = (jobs: readonly Job[]) => [...new Set(jobs.map(({ step }) => step))].toSorted();
 
 describe('the plan', () => {
-  test('of the full tier has every test file of the repository exactly once', () => {
-    expect(gate.flatMap(filesOf).toSorted()).toEqual(files.filter(isTestFile));
+  test('of the full tier has every test file exactly once, except the chaos test of a soak run', () => {
+    const chaos = unwrap(selectJobs(planJobs('soak', files, 1), ['chaos'])).flatMap(filesOf);
+    expect(chaos).toEqual(['tests/chaos/chaos.itest.ts']);
+    expect([...gate.flatMap(filesOf), ...chaos].toSorted()).toEqual(files.filter(isTestFile));
   });
 
   test.each(['test', 'full', 'soak'] as const)(

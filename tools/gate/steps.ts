@@ -32,6 +32,7 @@ export const STEPS = {
   packaging: 'packages, installation and adding a host over SSH',
   console: 'the console in a browser, against a fake manager',
   e2e: 'the console in a browser, against a real cluster',
+  chaos: 'a real application under traffic, with random operations and faults',
   vm: 'systemd, cgroup v2, AppArmor and reboots in virtual machines',
 } as const;
 
@@ -41,8 +42,8 @@ export function stepsOf(mode: Mode): readonly Step[] {
   const all = Object.keys(STEPS) as Step[];
   const excluded = {
     check: all.filter((step) => !['static', 'unit'].includes(step)),
-    test: ['images', 'engine', 'network', 'host', 'packaging', 'e2e', 'vm'],
-    full: ['vm'],
+    test: ['images', 'engine', 'network', 'host', 'packaging', 'e2e', 'chaos', 'vm'],
+    full: ['chaos', 'vm'],
     soak: ['static'],
   };
   return all.filter((step) => !excluded[mode].includes(step));
@@ -133,7 +134,7 @@ function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
 }
 
 /** A rule that turns integration test files into jobs. */
-interface Suite extends Partial<Pick<Job, 'load' | 'needs' | 'inputs' | 'processes'>> {
+interface Suite extends Partial<Pick<Job, 'load' | 'needs' | 'inputs' | 'processes' | 'printsReport'>> {
   readonly step: Step;
   /** Files and folders. A file belongs to the first suite that has it. */
   readonly paths: readonly string[];
@@ -204,6 +205,14 @@ const SUITES: readonly Suite[] = [
     inputs: [...LAB_INPUTS, 'docs/getting-started.md'],
     paths: itests('tests/integration', 'tutorial'),
   },
+  {
+    ...IN_LAB,
+    step: 'cluster',
+    id: 'cluster-interruptions',
+    paths: itests('tests/integration', 'interruptions'),
+    // It then has 30 hosts.
+    inSoak: { load: 'exclusive' },
+  },
   { ...IN_LAB, step: 'compatibility', paths: ['tests/compatibility'] },
   {
     ...IN_LAB,
@@ -248,6 +257,7 @@ const SUITES: readonly Suite[] = [
     paths: itests('apps/manager/test', 'heavy-input'),
   },
   { step: 'managers', needs: ['generate'], paths: ['apps/manager'] },
+  { ...IN_LAB, step: 'chaos', load: 'exclusive', printsReport: true, paths: ['tests/chaos'] },
 ];
 
 function vitestJob(suite: Suite, id: string, files: readonly string[]): Job {
@@ -259,6 +269,7 @@ function vitestJob(suite: Suite, id: string, files: readonly string[]): Job {
     needs,
     inputs,
     processes,
+    printsReport: suite.printsReport === true,
     runner: { kind: 'vitest', config: 'vitest.itest.config.ts', files, prefix },
   };
 }

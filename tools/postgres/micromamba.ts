@@ -61,7 +61,7 @@ export function download(packages: readonly CondaPackage[], architecture: Archit
 function create(args: readonly string[], { conda }: Architecture, scratch: string): string {
   if (!hasProgram('micromamba')) {
     throw new Error(
-      "micromamba is not on the PATH. It downloads conda-forge's PostgreSQL for the packages: install micromamba 2 or later.",
+      'micromamba is not on the PATH. It downloads programs from conda-forge: install micromamba 2 or later.',
     );
   }
   return output(
