@@ -109,4 +109,19 @@ describe('clocks', () => {
     await waitWritable('after-200-days');
     await fixture.waitReplicas('h1', 'spread', '4/4');
   });
+
+  test('certificates and tasks from the future recover after the clocks are corrected', async () => {
+    await Promise.all(HOSTS.map((name) => fixture.lab.crash(name)));
+    setClocks('+0');
+    await Promise.all(HOSTS.map((name) => fixture.lab.start(name)));
+    await waitUntil(
+      'all certificates are reissued',
+      () => !HOSTS.some((name) => isValidAfter(name, 100)),
+      WAIT,
+    );
+    await waitAllReady();
+    await waitWritable('after-correction');
+    await fixture.dockerOk('h1', 'service', 'update', '--force', '--detach=false', '--quiet', 'spread');
+    await fixture.waitReplicas('h1', 'spread', '4/4');
+  });
 });

@@ -10,7 +10,7 @@ import {
   caDigest,
   digestOfToken,
   isIssuedBy,
-  isOnlyExpired,
+  isOnlyOutsideValidity,
   toPem,
   type RpcRequest,
   type RpcResponse,
@@ -109,14 +109,15 @@ function joinClient(addrs: readonly string[], token: string): RpcClient {
 
 /**
  * Renews this node's certificate, which carries the role that the managers have assigned. A node with an expired
- * certificate also accepts a manager with an expired one, because the entire cluster may have been offline.
+ * certificate also accepts a manager with an expired one, because the entire cluster may have been offline. The same
+ * applies to certificates that are not yet valid, because all clocks may have been ahead.
  */
 export async function renewCertificate(
   addrs: readonly string[],
   tls: NodeTls,
   request: Pick<RpcRequest<'renewCertificate'>, 'csrPem' | 'hostname'>,
 ): Promise<IssuedIdentity> {
-  const isExpired = hasMerelyExpired(tls.certificatePem, tls.caPem);
+  const isExpired = isValidExceptForDates(tls.certificatePem, tls.caPem);
   const connect = managerTlsOptions(tls);
   const client = verifyingClient(addrs, { ...connect, rejectUnauthorized: !isExpired }, (socket) =>
     verifyAllowingExpiry(socket, tls.caPem, connect),
@@ -126,12 +127,12 @@ export async function renewCertificate(
   return issued;
 }
 
-function hasMerelyExpired(certificate: string | Buffer, caPem: string): boolean {
-  return isOnlyExpired(new X509Certificate(certificate), parseRoots(caPem), Date.now());
+function isValidExceptForDates(certificate: string | Buffer, caPem: string): boolean {
+  return isOnlyOutsideValidity(new X509Certificate(certificate), parseRoots(caPem), Date.now());
 }
 
 /**
- * @throws SwarmError `unauthenticated` if the peer's certificate fails verification for any reason other than expiry.
+ * @throws SwarmError `unauthenticated` if the peer's certificate fails verification for any reason but its dates.
  */
 function verifyAllowingExpiry(
   socket: TLSSocket,
@@ -142,7 +143,7 @@ function verifyAllowingExpiry(
     return;
   }
   const certificate = socket.getPeerCertificate();
-  const problem = hasMerelyExpired(certificate.raw, caPem)
+  const problem = isValidExceptForDates(certificate.raw, caPem)
     ? checkServerIdentity?.('', certificate)
     : new SwarmError('unauthenticated', String(socket.authorizationError));
   if (problem !== undefined) {

@@ -190,7 +190,7 @@ export class LocalApiServer {
   }
 
   async #info(): Promise<unknown> {
-    const { state, nodeId, nodeAddr, isManager, error, managers, isConnected, ports } =
+    const { state, nodeId, nodeAddr, isManager, error, managers, isConnected, certificateProblem, ports } =
       await this.#options.node.info();
     const conditions = this.#options.conditions?.() ?? [];
     return {
@@ -206,6 +206,7 @@ export class LocalApiServer {
       ports,
       ...(conditions.length === 0 ? {} : { conditions }),
       isConnected,
+      certificateProblem,
       networkProblems: this.#options.networkProblems?.(),
     };
   }

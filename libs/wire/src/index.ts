@@ -9,7 +9,7 @@ export {
 export { PROXY_ASSIGNMENT_ID, PROXY_KEY_HEADER, WireCertificate, WireProxy, WireRoutes } from './proxy.ts';
 export { encodeAssignments } from './assignments-frame.ts';
 export { ErrorRecordSchema, fromWireError, toWireError } from './error-record.ts';
-export { identityDigest, isIssuedBy, isOnlyExpired } from './trusted-roots.ts';
+export { identityDigest, isIssuedBy, isOnlyOutsideValidity } from './trusted-roots.ts';
 export { FRAME_BYTES_MAX, decodeFrame, isFrameRejected, encodeFrame } from './frame.ts';
 export { BootstrapIdentity, BootstrapSettings, NODE_FILE, RAFT_FILE, RemovalMark } from './host-files.ts';
 export { caDigest, digestOfToken, newJoinToken, toPem } from './join-token.ts';

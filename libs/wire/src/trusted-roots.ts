@@ -2,6 +2,7 @@ import { sha256Hex, splitCertificates } from '@skep/kernel';
 
 /** The subset of Node's `X509Certificate` that the checks need. */
 interface Certificate<C, Key> {
+  readonly validFromDate: Date;
   readonly validToDate: Date;
   readonly publicKey: Key;
   checkIssued(other: C): boolean;
@@ -14,16 +15,17 @@ export function isIssuedBy<C extends Certificate<C, Key>, Key>(leaf: C, roots: r
 }
 
 /**
- * Whether a certificate was issued by one of the roots and is invalid only because it has expired. TLS reports just one
- * of several verification errors, so "expired" can also hide an untrusted issuer.
+ * Whether a certificate was issued by one of the roots and is invalid only because it has expired or is not yet valid.
+ * TLS reports just one of several verification errors, so these two can also hide an untrusted issuer.
  */
-export function isOnlyExpired<C extends Certificate<C, Key>, Key>(
+export function isOnlyOutsideValidity<C extends Certificate<C, Key>, Key>(
   leaf: C,
   roots: readonly C[],
   nowMs: number,
 ): boolean {
-  const valid = roots.filter(({ validToDate }) => validToDate.getTime() >= nowMs);
-  return leaf.validToDate.getTime() < nowMs && isIssuedBy<C, Key>(leaf, valid);
+  const isCurrent = ({ validFromDate, validToDate }: C): boolean =>
+    validFromDate.getTime() <= nowMs && nowMs <= validToDate.getTime();
+  return !isCurrent(leaf) && isIssuedBy<C, Key>(leaf, roots.filter(isCurrent));
 }
 
 /** Identifies a node certificate together with the roots that the node trusts. */

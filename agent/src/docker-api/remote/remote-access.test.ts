@@ -73,14 +73,21 @@ test('limits the connections of one address, and still accepts other addresses',
   expect(idle.filter((socket) => socket.destroyed)).toHaveLength(0);
 });
 
-test('renews the server certificate every day, and retries a failed renewal', async () => {
+test.each([
+  ['after a day', 86_400_000],
+  ['when the clock is set back', -7_200_000],
+])('renews the server certificate %s, and retries a failed renewal', async (_when, deltaMs) => {
   const { handshake, after, signServerKey } = await start();
   const first = await handshake();
+  after.mock.lastCall?.[1]();
+  expect(await handshake()).toBe(first);
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + deltaMs);
+  onTestFinished(() => now.mockRestore());
   signServerKey.mockRejectedValueOnce(new Error('no manager'));
-  for (const count of [2, 3]) {
+  for (const count of [3, 4]) {
     after.mock.lastCall?.[1]();
     await vi.waitFor(() => expect(after).toHaveBeenCalledTimes(count), WAIT);
   }
-  expect(after.mock.calls.map(([delayMs]) => delayMs)).toEqual([86_400_000, 2000, 86_400_000]);
+  expect(after.mock.calls.map(([delayMs]) => delayMs)).toEqual([10_000, 10_000, 2000, 10_000]);
   expect(await handshake()).not.toBe(first);
 });

@@ -1,11 +1,13 @@
 import type { DockerServerSettings } from '@skep/contract';
-import { errorMessage, isDeepEqual, isSwarmError } from '@skep/kernel';
+import { errorMessage, isDeepEqual, isSwarmError, isWithinLast } from '@skep/kernel';
 
 import { CoalescingRunner } from '../../process/coalescing-runner.ts';
 import type { TlsListener, TlsListenerOptions } from './tls-listener.ts';
 
 const RETRY_MS = 2000;
 const RENEWAL_MS = 86_400_000;
+/** The age of the certificate is polled, because timers do not follow a change of the clock. */
+const CHECK_MS = 10_000;
 
 /** Runs the TLS listener for Docker clients while this host's manager runs and the cluster has it enabled. */
 export class RemoteAccess {
@@ -47,11 +49,12 @@ export class RemoteAccess {
     // Most clusters never enable the listener, so its modules are loaded on demand.
     const listener = this.#listener ?? new (await import('./tls-listener.ts')).TlsListener(this.#options);
     this.#listener = listener;
+    const issuedAtMs = Date.now();
     await listener.apply(settings);
     this.#applied = settings;
     this.#isRenewalDue = false;
     this.#lastError = '';
-    this.#schedule(RENEWAL_MS);
+    this.#schedule(CHECK_MS, () => !isWithinLast(RENEWAL_MS, issuedAtMs, Date.now()));
   }
 
   /** A manager that has stopped, or is too old, has no listener. The next manager triggers a refresh when it starts. */
@@ -80,9 +83,13 @@ export class RemoteAccess {
     this.#schedule(RETRY_MS);
   }
 
-  #schedule(delayMs: number): void {
+  #schedule(delayMs: number, isDue: () => boolean = () => true): void {
     this.#cancelTimer?.();
     this.#cancelTimer = this.#options.timers.after(delayMs, () => {
+      if (!isDue()) {
+        this.#schedule(delayMs, isDue);
+        return;
+      }
       this.#isRenewalDue = true;
       this.refresh();
     });

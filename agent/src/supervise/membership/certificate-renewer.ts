@@ -10,10 +10,12 @@ import { isIssuedBy } from '@skep/wire';
 import { renewCertificate, type IssuedIdentity } from '../../cluster/certificate-client.ts';
 import { generateKeyAndCsr } from '../../cluster/certificate-request.ts';
 import { certificateTimes, type IdentityStore, type NodeTls } from '../../cluster/identity-store.ts';
+import { isRenewalDue, validityProblem } from './certificate-validity.ts';
 
-const CHECK_MS = 60_000;
-/** Shorter interval for an expired certificate, which cuts this host off from the cluster. */
-const EXPIRED_CHECK_MS = 5_000;
+/** Short, because a change of the clock can invalidate the certificate, which cuts this host off from the cluster. */
+const CHECK_MS = 5_000;
+/** The delay if a renewal is not urgent and has failed, or has not helped because the leader's clock differs. */
+const BACKOFF_MS = 60_000;
 
 export interface CertificateRenewerOptions {
   readonly identity: IdentityStore;
@@ -32,9 +34,19 @@ export class CertificateRenewer {
   readonly #lock = new Mutex();
   #timer: NodeJS.Timeout | undefined;
   #isRunning = false;
+  /** On the monotonic clock. */
+  #backoffUntilMs = 0;
+  #lastError: string | undefined;
+  #problem: string | undefined;
 
   constructor(options: CertificateRenewerOptions) {
     this.#options = options;
+  }
+
+  /** Why the certificate is invalid, if the last check could not fix that. */
+  get problem(): string | undefined {
+    const suffix = this.#lastError === undefined ? '' : ` (renewal failed: ${this.#lastError})`;
+    return this.#isRunning && this.#problem !== undefined ? this.#problem + suffix : undefined;
   }
 
   start(): void {
@@ -50,10 +62,10 @@ export class CertificateRenewer {
   }
 
   async #check(): Promise<void> {
-    const isExpired = await this.#renewWhenDue();
+    await this.#renewWhenDue();
     if (this.#isRunning) {
       clearTimeout(this.#timer);
-      this.#timer = setTimeout(() => void this.#check(), isExpired ? EXPIRED_CHECK_MS : CHECK_MS);
+      this.#timer = setTimeout(() => void this.#check(), CHECK_MS);
     }
   }
 
@@ -109,20 +121,29 @@ export class CertificateRenewer {
     return issued;
   }
 
-  /** Returns true if the certificate is still expired. */
-  async #renewWhenDue(): Promise<boolean> {
-    let isExpired = false;
+  /** Reads the certificate, updates {@link problem}, and returns whether a renewal is due. */
+  async #inspect(): Promise<boolean> {
+    const validity = certificateTimes((await this.#options.identity.readTls()).certificatePem);
+    const problem = validityProblem(validity, Date.now());
+    if (problem !== undefined && this.#problem === undefined) {
+      this.#backoffUntilMs = 0;
+    }
+    this.#problem = problem;
+    return isRenewalDue(validity, Date.now());
+  }
+
+  async #renewWhenDue(): Promise<void> {
     try {
-      const { certificatePem } = await this.#options.identity.readTls();
-      const { fromMs, toMs } = certificateTimes(certificatePem);
-      isExpired = Date.now() > toMs;
-      if (Date.now() > fromMs + (toMs - fromMs) / 2) {
+      if ((await this.#inspect()) && performance.now() >= this.#backoffUntilMs) {
         await this.renew();
-        isExpired = false;
+        this.#lastError = undefined;
+        this.#backoffUntilMs = (await this.#inspect()) ? performance.now() + BACKOFF_MS : 0;
       }
     } catch (error) {
-      this.#options.log.warn({ err: errorMessage(error), isExpired }, 'failed to renew the node certificate');
+      const err = errorMessage(error);
+      this.#lastError = err;
+      this.#options.log.warn({ err, problem: this.#problem }, 'failed to renew the node certificate');
+      this.#backoffUntilMs = this.#problem === undefined ? performance.now() + BACKOFF_MS : 0;
     }
-    return isExpired;
   }
 }

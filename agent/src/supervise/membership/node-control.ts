@@ -18,6 +18,8 @@ export interface NodeControlInfo {
   readonly error: string;
   /** Whether the node has a session with the leader. */
   readonly isConnected?: boolean;
+  /** Why the node certificate is invalid by this host's clock. */
+  readonly certificateProblem?: string | undefined;
   readonly managers: readonly { readonly nodeId: string; readonly addr: string }[];
   /** The ports for cluster traffic. Absent outside a swarm. */
   readonly ports?: { readonly manager: number; readonly dataPath: number; readonly image: number };

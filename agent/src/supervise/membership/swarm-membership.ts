@@ -125,6 +125,7 @@ export class SwarmMembership implements NodeControl {
       isManager: isMember && state.role === 'manager',
       error: this.#error,
       isConnected: this.#worker?.isConnected === true,
+      certificateProblem: this.#certificate.problem,
       managers: (state?.managers ?? []).map(({ nodeId, addr }) => ({ nodeId, addr })),
       ...portInfoOf(state, this.#options),
     });

@@ -14,6 +14,7 @@ export interface HostInfo {
   readonly conditions?: readonly ObservedCondition[];
   /** Whether the node has a session with the leader. Older versions do not report this and `networkProblems`. */
   readonly isConnected?: boolean;
+  readonly certificateProblem?: string;
   readonly networkProblems?: readonly string[];
   readonly managers?: readonly { readonly nodeId: string; readonly addr: string }[];
   /** The ports for cluster traffic. Absent outside a cluster, and in older versions. */

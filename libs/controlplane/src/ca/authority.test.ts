@@ -3,7 +3,7 @@ import 'reflect-metadata';
 import { createHash, generateKeyPairSync, randomBytes, webcrypto, X509Certificate } from 'node:crypto';
 
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
-import { newJoinToken } from '@skep/wire';
+import { isOnlyOutsideValidity, newJoinToken } from '@skep/wire';
 import { describe, expect, test } from 'vitest';
 
 import {
@@ -12,6 +12,7 @@ import {
   mayRenewExpired,
   readIdentity,
   roleOfToken,
+  type RootCa,
 } from './authority.ts';
 
 const NOW = Date.UTC(2030, 0, 1);
@@ -127,8 +128,47 @@ describe('an expired certificate', () => {
       mayRenewExpired(
         { certificate: { ...newest, issuedAtMs }, status: { addr: '', ...status } },
         certificatePem,
+        NOW + 200 * DAY,
       ),
     ).toBe(isRenewable);
+  });
+});
+
+describe('after a wrong clock', () => {
+  const AHEAD = NOW + 80 * DAY;
+  const issue = async (root: RootCa, nowMs: number) =>
+    issueNodeCertificate(root, { ...request, nowMs, csrPem: await newRequest(), role: 'worker' });
+
+  test.each([0, AHEAD])('a root that was created at %d is valid', async (nowMs) => {
+    const { validFromDate, validToDate } = new X509Certificate((await createRootCa(nowMs)).certificatePem);
+    expect(validFromDate.getTime()).toBeLessThan(NOW);
+    expect(validToDate.getTime()).toBeGreaterThan(NOW + 3650 * DAY);
+  });
+
+  test('a certificate from the future identifies its node only under a trusted root that is valid', async () => {
+    const [root, other] = [await createRootCa(NOW), await createRootCa(NOW)];
+    const leaf = new X509Certificate((await issue(root, AHEAD)).certificatePem);
+    const identifies = ({ certificatePem }: RootCa, nowMs: number): boolean =>
+      isOnlyOutsideValidity(leaf, [new X509Certificate(certificatePem)], nowMs);
+    expect([identifies(root, NOW), identifies(other, NOW), identifies(root, 0)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  test.each([
+    ['the stored certificate is renewable', AHEAD, AHEAD, 'down', true],
+    ['a superseded one is not, although its date is later', AHEAD, NOW - DAY, 'ready', false],
+    ['a superseded one is not after the node went down', AHEAD, NOW - DAY, 'down', false],
+    ['a renewal whose response was lost can be repeated', AHEAD, NOW - 5000, 'ready', true],
+    ['an expired one is superseded by one from the future', NOW - 100 * DAY, AHEAD, 'down', false],
+  ] as const)('%s', async (_title, presentedMs, storedMs, state, isRenewable) => {
+    const root = await createRootCa(NOW);
+    const presented = await issue(root, presentedMs);
+    const certificate = storedMs === presentedMs ? presented : await issue(root, storedMs);
+    const node = { certificate, status: { addr: '', state, sinceMs: NOW } };
+    expect(mayRenewExpired(node, presented.certificatePem, NOW)).toBe(isRenewable);
   });
 });
 

@@ -24,7 +24,7 @@ import {
   type JsonGeneralName,
 } from '@peculiar/x509';
 
-import { SwarmError, errorMessage, sha256Hex } from '@skep/kernel';
+import { SwarmError, errorMessage, isFromFuture, sha256Hex } from '@skep/kernel';
 import type { Node, NodeRole } from '@skep/model';
 import { toPem } from '@skep/wire';
 
@@ -34,6 +34,8 @@ const RSA_SIGNING = { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' } as const;
 /** Tolerated clock skew of joining nodes. Docker Swarm backdates by the same amount. */
 export const BACKDATE_MS = 3_600_000;
 const ROOT_VALID_MS = 20 * 365 * 86_400_000;
+/** Before the first release. Roots are valid from then, because a root with the date of a wrong clock cannot be repaired. */
+const ROOT_START_MS = Date.UTC(2025, 0, 1);
 /** The maximum random reduction of the validity period, so that nodes do not all renew at once. */
 const EXPIRY_JITTER = 0.05;
 
@@ -112,8 +114,8 @@ export async function createRootCa(nowMs: number, commonName = 'swarm-ca'): Prom
   const certificate = await X509CertificateGenerator.createSelfSigned({
     serialNumber: serialNumber(),
     name: `CN=${commonName}`,
-    notBefore: new Date(nowMs - BACKDATE_MS),
-    notAfter: new Date(nowMs + ROOT_VALID_MS),
+    notBefore: new Date(Math.min(nowMs - BACKDATE_MS, ROOT_START_MS)),
+    notAfter: new Date(Math.max(nowMs, ROOT_START_MS) + ROOT_VALID_MS),
     keys,
     signingAlgorithm: SIGNING,
     extensions: [
@@ -211,18 +213,31 @@ const HANDOVER_MS = 120_000;
  * Whether a node may renew an expired certificate. A superseded certificate, such as one from a discarded disk, must
  * not stay valid forever. It counts as superseded only once the node was up with the newer one, because the response
  * may have been lost. A certificate newer than the stored one is accepted, because a backup may have been restored.
+ *
+ * If either certificate is from the future, the dates do not show which is newer. The node must then present the stored
+ * one, unless it may have missed the response of its last renewal.
  */
 export function mayRenewExpired(
   { certificate, status }: Pick<Node, 'certificate' | 'status'>,
   certificatePem: string,
+  nowMs: number,
 ): boolean {
-  if (certificate === undefined) {
+  const { raw, validFromDate } = new NodeCertificate(certificatePem);
+  if (certificate === undefined || certificate.fingerprint === `sha256:${sha256Hex(raw)}`) {
     return true;
   }
-  const issuedAtMs = new NodeCertificate(certificatePem).validFromDate.getTime() + BACKDATE_MS;
-  const isNewest = issuedAtMs >= Math.floor(certificate.issuedAtMs / 1000) * 1000;
+  if (isFromFuture(certificate.issuedAtMs - BACKDATE_MS, nowMs)) {
+    return false;
+  }
   const { state, sinceMs = Number.POSITIVE_INFINITY } = status;
-  return isNewest || (state !== 'ready' && sinceMs < certificate.issuedAtMs + HANDOVER_MS);
+  const handoverMs = certificate.issuedAtMs + HANDOVER_MS;
+  if (state !== 'ready' && sinceMs < handoverMs) {
+    return true;
+  }
+  // A session outlasts the correction of a clock, so a node that is ready may be repeating its request.
+  return validFromDate.getTime() > nowMs
+    ? nowMs < handoverMs
+    : validFromDate.getTime() + BACKDATE_MS >= Math.floor(certificate.issuedAtMs / 1000) * 1000;
 }
 
 function subjectField(subject: string, field: string): string {

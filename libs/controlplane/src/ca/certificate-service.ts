@@ -128,9 +128,9 @@ export class CertificateService {
     if (node === undefined) {
       throw permissionDenied(`node ${nodeId} was removed from this cluster`);
     }
-    if (peer.isExpired === true && !mayRenewExpired(node, peer.certificatePem)) {
+    if (peer.isExpired === true && !mayRenewExpired(node, peer.certificatePem, this.#ports.clock.nowMs())) {
       throw permissionDenied(
-        `this certificate of node ${nodeId} has expired, and a newer one has been issued. ` +
+        `this certificate of node ${nodeId} has expired or is not yet valid, and a newer one has been issued. ` +
           'If the host has lost the newer certificate, run "swarm leave --force" on it and join again',
       );
     }

@@ -27,7 +27,7 @@ const BATCH_MAX = 40;
 /** Combines the changes of a deploy into one pass. */
 const DEBOUNCE_MS = 20;
 /** Bounds the effect of a clock change on a long wait. */
-const IDLE_MAX_MS = 3_600_000;
+const IDLE_MAX_MS = 60_000;
 
 interface RunningAttempt {
   readonly abort: AbortController;

@@ -7,7 +7,7 @@ export interface ChannelPeer {
   readonly role: PeerRole;
   readonly clusterId: string;
   readonly certificatePem: string;
-  /** An expired certificate only identifies the peer. */
+  /** The certificate has expired or is not yet valid, so it only identifies the peer. */
   readonly isExpired?: boolean;
 }
 

@@ -3,7 +3,7 @@ import type { PeerCertificate, TLSSocket } from 'node:tls';
 
 import { parseRoots } from '@skep/io/root-cas';
 import { SwarmError } from '@skep/kernel';
-import { isOnlyExpired } from '@skep/wire';
+import { isOnlyOutsideValidity } from '@skep/wire';
 
 import type { ChannelPeer, PeerRole } from './channel.ts';
 
@@ -29,8 +29,8 @@ export function identityOf(certificate: PeerCertificate): ChannelPeer {
   return { nodeId, role, clusterId, certificatePem };
 }
 
-export function isValidButExpired(certificate: string | Buffer, caPem: string): boolean {
-  return isOnlyExpired(new X509Certificate(certificate), parseRoots(caPem), Date.now());
+export function isValidExceptForDates(certificate: string | Buffer, caPem: string): boolean {
+  return isOnlyOutsideValidity(new X509Certificate(certificate), parseRoots(caPem), Date.now());
 }
 
 /**
@@ -46,7 +46,7 @@ export function peerOf(
   if (Object.keys(certificate).length === 0) {
     return undefined;
   }
-  const isExpired = !socket.authorized && isValidButExpired(certificate.raw, expected.caPem);
+  const isExpired = !socket.authorized && isValidExceptForDates(certificate.raw, expected.caPem);
   if (!socket.authorized && !isExpired) {
     throw new SwarmError(
       'unauthenticated',
@@ -55,9 +55,11 @@ export function peerOf(
   }
   const peer = { ...identityOf(certificate), ...(isExpired ? { isExpired } : {}) };
   if (isExpired && !expected.takesExpired) {
+    const { valid_from: from, valid_to: to } = certificate;
+    const dates = Date.parse(from) > Date.now() ? `is not valid before ${from}` : `expired on ${to}`;
     throw new SwarmError(
       'unauthenticated',
-      `the certificate of node ${peer.nodeId} expired on ${certificate.valid_to}; it must be renewed first`,
+      `the certificate of node ${peer.nodeId} ${dates}; it must be renewed first`,
     );
   }
   if (peer.clusterId !== expected.clusterId) {

@@ -9,7 +9,7 @@ import {
 
 import { SwarmError } from '@skep/kernel';
 
-import { isValidButExpired, identityOf } from './peer-identity.ts';
+import { isValidExceptForDates, identityOf } from './peer-identity.ts';
 
 /** The certificate, key and root CA, in PEM format. */
 export interface TlsMaterial {
@@ -50,7 +50,7 @@ export function clientOptions(tls: TlsMaterial, expected: ExpectedManager): Conn
   };
 }
 
-/** Like {@link clientOptions}, but accepts a server certificate that is valid apart from its expiry. */
+/** Like {@link clientOptions}, but accepts a server certificate that is valid apart from its dates. */
 export function clientOptionsAllowingExpired(tls: TlsMaterial, expected: ExpectedManager): object {
   return {
     ...clientOptions(tls, expected),
@@ -74,7 +74,7 @@ function verifyPeer(socket: TLSSocket, caPem: string, expected: ExpectedManager)
     return undefined;
   }
   const certificate = socket.getPeerCertificate();
-  return isValidButExpired(certificate.raw, caPem)
+  return isValidExceptForDates(certificate.raw, caPem)
     ? verifyIdentity(certificate, expected)
     : new SwarmError('unauthenticated', String(socket.authorizationError));
 }

@@ -211,3 +211,18 @@ test.each([
 ])('with the default settings, %s gives the failure %s', (host, code) => {
   expect(unsupportedHostFailure(host, DEFAULT_CERTIFICATE_SETTINGS)?.code).toBe(code);
 });
+
+test.each([
+  ['internal', ['app.test internal'], 'pending'],
+  ['acme', [], 'valid'],
+])(
+  'an %s certificate from the future is reissued only if the leader set its dates',
+  (source, names, state) => {
+    const host = source === 'acme' ? HOST : 'app.test';
+    deploy('web', host);
+    settle();
+    const fields = afterIssuance({ ...bundleOf(host, 170 * DAY), notBeforeMs: 80 * DAY }, 80 * DAY, 0);
+    const certificate = store.run((tx) => tx.patch('certificate', resolveCertificate(tx, host).id, fields));
+    expect([due(80 * DAY), due(0), certificateStatusOf(certificate, 0).state]).toEqual([[], names, state]);
+  },
+);

@@ -5,6 +5,7 @@ import type { PatchFields, ReadTx, WriteTx } from '@skep/store';
 import { canStoreCertificates } from '../nodes/manager-level.ts';
 import { certificateConfigOf, type EffectiveConfig } from './config.ts';
 import { automaticHostsOf, certificateIdOf, type AutomaticSource } from './demand.ts';
+import { isNotYetValid } from './status.ts';
 
 const HOUR_MS = 3_600_000;
 /** How long an unused certificate is kept. A redeploy within this time needs no new order. */
@@ -54,7 +55,7 @@ export function planCertificates(tx: ReadTx, nowMs: number): CertificatePlan {
       changes.push({ op: 'patch', id, fields });
     } else if (challengeRecord !== undefined && order === undefined) {
       cleanups.push(certificate);
-    } else if (atMs > nowMs) {
+    } else if (atMs > nowMs && !isNotYetValid(certificate, nowMs)) {
       nextAtMs = Math.min(nextAtMs ?? atMs, atMs);
     } else if (source === undefined) {
       changes.push({ op: 'remove', id });

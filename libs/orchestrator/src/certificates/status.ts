@@ -1,4 +1,4 @@
-import { defined } from '@skep/kernel';
+import { defined, isFromFuture } from '@skep/kernel';
 import type { Certificate, CertificateFailure } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
@@ -14,13 +14,18 @@ export interface CertificateStatus {
   readonly failure?: CertificateFailure;
 }
 
+/** Whether the internal CA issued a certificate while the clock was ahead. Other CAs have their own clock. */
+export function isNotYetValid({ source, bundle }: Certificate, nowMs: number): boolean {
+  return source === 'internal' && isFromFuture(bundle?.notBeforeMs ?? 0, nowMs);
+}
+
 /** Returns the state of a certificate, and the failure to report. */
 export function certificateStatusOf(certificate: Certificate, nowMs: number): CertificateStatus {
   const { source, bundle, failure: stored } = certificate;
   const isQuiet =
     stored !== undefined && isAmong(PREFLIGHT_CODES, stored.code) && stored.attempts <= QUIET_CHECKS;
   const failure = isQuiet ? undefined : stored;
-  if (bundle === undefined) {
+  if (bundle === undefined || isNotYetValid(certificate, nowMs)) {
     return defined({ state: failure === undefined ? 'pending' : 'failed', failure });
   }
   const leftMs = bundle.notAfterMs - nowMs;

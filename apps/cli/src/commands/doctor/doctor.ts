@@ -19,6 +19,7 @@ import { checkAutoscalers } from './autoscale.ts';
 import { checkCaRotation } from './ca.ts';
 import { cachingClient } from './caching-client.ts';
 import { checkCertificates } from './certificates.ts';
+import { checkNodeCertificates } from './clocks.ts';
 import { checkConditions, checkHostConditions, failedCheck } from './conditions.ts';
 import { checkDockerListener } from './docker-listener.ts';
 import { checkDomains } from './domains.ts';
@@ -55,6 +56,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
     return [
       { isOk: bad.length === 0, text: `nodes: ${text}` },
       ...checkConditions(items, terminalReader(Date.now())),
+      ...checkNodeCertificates(items, Date.now()),
       ...checkDataPath(items),
     ];
   },

@@ -37,13 +37,12 @@ export function checkDataPath(nodes: readonly Node[]): Finding[] {
 
 /** Returns the network problems that the host detects without the managers. */
 export function checkHostNetwork(info: HostInfo): Finding[] {
-  const { state, isConnected, networkProblems = [] } = info;
-  const texts = [
-    ...(state === 'active' && isConnected === false
-      ? [`not connected to the leader; check that this host can reach ${managersOf(info)}`]
-      : []),
-    ...networkProblems,
-  ];
+  const { state, isConnected, certificateProblem, networkProblems = [] } = info;
+  const connectionProblem =
+    state === 'active' && isConnected === false
+      ? `not connected to the leader; ${certificateProblem ?? `check that this host can reach ${managersOf(info)}`}`
+      : certificateProblem;
+  const texts = [connectionProblem ?? [], networkProblems].flat();
   return texts.map((text) => ({ isOk: false, text: `this host: ${text}` }));
 }
 

@@ -3,7 +3,8 @@ const GRACE_MS = 3_600_000;
 
 /**
  * Whether to accept members with expired certificates. After a long outage of all managers, renewal needs a leader, and
- * an election needs connections. A cluster with a leader does not need this exception.
+ * an election needs connections. A cluster with a leader does not need this exception. A certificate that is not yet
+ * valid counts as expired.
  */
 export function acceptsExpiredMembers(facts: {
   readonly hasQuorum: boolean;

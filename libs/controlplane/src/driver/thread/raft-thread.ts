@@ -13,7 +13,7 @@ import { RPC_ENDPOINTS } from '@skep/wire';
 import { ChannelBridge } from '../../transport/bridge/channel-bridge.ts';
 import { SocketChannel, peerClient } from '../../transport/dial-channel.ts';
 import { ManagerServer, serverPath, type ServerPath } from '../../transport/manager-server.ts';
-import { isValidButExpired } from '../../transport/peer-identity.ts';
+import { isValidExceptForDates } from '../../transport/peer-identity.ts';
 import { AddressTracker } from '../../transport/raft/address-tracker.ts';
 import { RaftTransport } from '../../transport/raft/raft-transport.ts';
 import { RAFT_FRAME_BYTES_MAX } from '../../transport/raft/raft-wire.ts';
@@ -77,7 +77,7 @@ class RaftThread {
     this.#storage = storage;
     this.#server = server;
     this.#tls = options.tls;
-    this.#wasExpired = isValidButExpired(options.tls.certificatePem, options.tls.caPem);
+    this.#wasExpired = isValidExceptForDates(options.tls.certificatePem, options.tls.caPem);
     this.#node = new RaftNode(
       {
         ...RAFT_CONFIG_DEFAULTS,
