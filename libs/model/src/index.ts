@@ -140,6 +140,7 @@ export {
   NotificationKind,
   NotificationSeverity,
   NotificationState,
+  QueuedMessage,
   SentAlert,
   WebhookFormat,
   WebhookDestination,

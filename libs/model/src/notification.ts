@@ -103,12 +103,23 @@ export const SentAlert = z.strictObject({
 });
 export type SentAlert = z.infer<typeof SentAlert>;
 
-/** The delivery state, with the sent alerts in `things`. It is replicated, so that a new leader sends no duplicates. */
+/** A message that its channel has not accepted yet. */
+export const QueuedMessage = z.strictObject({
+  id: z.string(),
+  channel: z.string(),
+  /** The rendered message, as JSON. */
+  body: z.string(),
+});
+export type QueuedMessage = z.infer<typeof QueuedMessage>;
+
+/** The delivery state, with the sent alerts in `things`. It is replicated, so that a new leader repeats no alert. */
 export const NotificationState = z.strictObject({
   things: z.record(z.string(), SentAlert),
   /** The send times of the last hour, for rate limiting. */
   sentMs: z.array(z.int()),
   /** When the last rate limit notice was sent. */
   heldMs: z.int().optional(),
+  /** Oldest first. */
+  queue: z.array(QueuedMessage).optional(),
 });
 export type NotificationState = z.infer<typeof NotificationState>;

@@ -57,6 +57,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   hideSnapshotError: ['storage', 5, 'anytime_goodBackupRestores'],
   pruneWholeBackups: ['storage', 5, 'anytime_newestBackupIsKept'],
   forgetSentAlerts: ['controllers', 2, 'anytime_oneAlertPerIncident'],
+  forgetQueuedAlerts: ['controllers', 2, 'eventually_alertsAreDelivered'],
   sendAlertBeforeCommit: ['controllers', 1, 'anytime_alertIsRecordedFirst'],
   ignoreSendFailure: ['controllers', 8, 'eventually_alertsAreDelivered'],
   followerSamplesUsage: ['controllers', 1, 'anytime_onlyLeaderSamples'],

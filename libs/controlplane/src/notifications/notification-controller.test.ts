@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 
 import { ManualClock } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
-import type { ReadTx } from '@skep/store';
+import type { WriteTx } from '@skep/store';
 import { expect, test, vi } from 'vitest';
 
 import { encryptCredentials } from './channel-credentials.ts';
@@ -33,24 +33,32 @@ const EVENTS = ['volume.removed', 'volume.move-failed', 'volume.restore-failed']
   }),
 );
 
-function setUp(update: () => Promise<unknown>) {
+function setUp(outcome: 'committed' | 'rejected' | 'inDoubt') {
+  let cluster = CLUSTER;
+  let idCount = 0;
   const tx = {
-    cluster: () => CLUSTER,
+    cluster: () => cluster,
+    update: (_kind: string, next: Cluster) => (cluster = next),
     get: () => undefined,
     list: () => [],
     byName: () => undefined,
-  } as unknown as ReadTx;
-  /** Completes each request that was started. */
-  const requests: (() => void)[] = [];
+  } as unknown as WriteTx;
+  /** The requests that were started. */
+  const requests: { id: string; complete: () => void }[] = [];
   const timers = { after: vi.fn((_delayMs: number, _run: () => void) => () => undefined) };
   const ports: NotificationPorts = {
     clock: new ManualClock(),
     timers,
     log: { debug: vi.fn(), info: vi.fn(), warn: vi.fn() },
     hostname: 'm1',
-    newId: () => 'id',
+    newId: () => String((idCount += 1)),
     view: (fn) => fn(tx),
-    update: update as NotificationPorts['update'],
+    update: (_context, fn) => {
+      const value = outcome === 'rejected' ? undefined : fn(tx);
+      return outcome === 'committed'
+        ? Promise.resolve({ value: value as never, rev: 1 })
+        : Promise.reject(new Error('no quorum'));
+    },
     watch: vi.fn(),
     autoscalers: () => [],
     usage: () => ({
@@ -59,32 +67,43 @@ function setUp(update: () => Promise<unknown>) {
       route: () => undefined,
       requests: () => undefined,
     }),
-    send: () => new Promise((resolve) => requests.push(resolve)),
+    send: (_to, _credentials, { id }) => new Promise((complete) => requests.push({ id, complete })),
     auditCredentialUse: vi.fn(),
   };
   const events = { recent: () => EVENTS } as unknown as VolumeEvents;
-  return { controller: new NotificationController(ports, events), requests, timers };
+  const elect = (signal = new AbortController().signal): NotificationController =>
+    new NotificationController(ports, events, { signal, wake: vi.fn() });
+  return { elect, requests };
 }
 
-test('sends nothing when the record cannot be committed', async () => {
-  const { controller, requests } = setUp(() => Promise.reject(new Error('no quorum')));
-  expect(await controller.reconcile()).toBe(10_000);
-  expect(requests).toEqual([]);
+test.each([
+  ['sends nothing when the record cannot be committed', 'rejected', 0],
+  ['sends a message whose record was committed without a response', 'inDoubt', 1],
+] as const)('%s', async (_title, outcome, count) => {
+  const { elect, requests } = setUp(outcome);
+  expect(await elect().reconcile()).toBe(10_000);
+  expect(requests).toHaveLength(count);
 });
 
-test('drains its queue for ten seconds after the term has ended', async () => {
-  const { controller, requests, timers } = setUp(() => Promise.resolve());
-  await controller.reconcile();
-  expect(controller.deliveryStatus('team').waiting).toBe(3);
-  controller.stop();
-  requests[0]?.();
-  await setImmediate();
-  expect(requests).toHaveLength(2);
+test('a new leader sends the undelivered messages with the same IDs, and the former one stops', async () => {
+  const { elect, requests } = setUp('committed');
+  const complete = async (): Promise<void> => {
+    requests.at(-1)?.complete();
+    await setImmediate();
+  };
+  const term = new AbortController();
+  const former = elect(term.signal);
+  await former.reconcile();
+  await complete();
+  await former.reconcile();
+  term.abort();
+  await complete();
 
-  const [delayMs, expire] = timers.after.mock.calls[0] ?? [];
-  expect(delayMs).toBe(10_000);
-  expire?.();
-  requests[1]?.();
-  await setImmediate();
-  expect(requests).toHaveLength(2);
+  const next = elect();
+  await next.reconcile();
+  await complete();
+  await complete();
+  await next.reconcile();
+  expect(requests.map(({ id }) => id)).toEqual(['1', '2', '2', '3']);
+  expect(elect().deliveryStatus('team').waiting).toBe(0);
 });

@@ -1,11 +1,17 @@
-import { SwarmError, errorMessage } from '@skep/kernel';
-import type { AutoscaleStatus, NotificationChannel, NotificationState } from '@skep/model';
+import { SwarmError, defined, errorMessage, isFromFuture } from '@skep/kernel';
+import type { AutoscaleStatus, NotificationChannel, NotificationState, QueuedMessage } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotified } from '@skep/orchestrator/control/notification';
+import type { WriteTx } from '@skep/store';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { CredentialUse } from '../credentials/credential-audit.ts';
-import { ControllerLoop, type Controller, type ControllerPorts } from '../leadership/controller.ts';
+import {
+  ControllerLoop,
+  type Controller,
+  type ControllerPorts,
+  type Term,
+} from '../leadership/controller.ts';
 import type { DutySet } from '../leadership/leadership.ts';
 import type { EventDraft } from '../state/state-access.ts';
 import { decryptCredentials, type ChannelCredentials } from './channel-credentials.ts';
@@ -13,13 +19,14 @@ import { clusterFacts } from './cluster-facts.ts';
 import { evaluateConditions } from './conditions.ts';
 import { decide, type Notice, type Observations } from './decide.ts';
 import { renderMessage, testMessage, filterNotice, type Envelope, type Message } from './message.ts';
-import { Outbox, type DeliveryStatus, type QueuedNotice } from './outbox.ts';
+import { Outbox, type DeliveryStatus } from './outbox.ts';
+import { limitQueue } from './queue-limits.ts';
 import { readerFor } from './utc-reader.ts';
 import { VolumeEvents } from './volume-events.ts';
 
 const EVALUATION_INTERVAL_MS = 10_000;
-/** How long a former leader still sends queued messages. Its successor does not send them. */
-const DRAIN_MS = 10_000;
+/** Combines the removals of delivered messages into one write. */
+const DEQUEUE_DELAY_MS = 200;
 const EVENT_CHARS_MAX = 1000;
 
 export interface NotificationPorts
@@ -40,52 +47,52 @@ export type NotificationLoop = ControllerLoop<NotificationController>;
 
 export function notificationDuties(ports: NotificationPorts): DutySet & { readonly loop: NotificationLoop } {
   const volumeEvents = new VolumeEvents(ports);
-  const loop = new ControllerLoop(ports, () => new NotificationController(ports, volumeEvents));
+  const loop = new ControllerLoop(ports, (term) => new NotificationController(ports, volumeEvents, term));
   return { loop, leader: [volumeEvents, loop], follower: [volumeEvents] };
 }
 
 /**
  * Evaluates the alert conditions on the leader and sends the resulting messages.
  *
- * Each message is recorded through Raft before it is sent, so the next leader does not repeat it. The delivery queues
- * are in memory: a message is lost if the term ends, or the write is in doubt, between the record and the delivery.
+ * Delivery is at least once. A message is queued in the entry that records its alert, and removed after its delivery.
+ * The next leader sends what remains, with the same IDs.
  */
 export class NotificationController implements Controller {
   readonly #ports: NotificationPorts;
   readonly #volumeEvents: VolumeEvents;
   readonly #outbox: Outbox;
   #observations: Observations = new Map();
+  #observedAtMs = 0;
 
-  constructor(ports: NotificationPorts, volumeEvents: VolumeEvents) {
+  constructor(ports: NotificationPorts, volumeEvents: VolumeEvents, term: Term) {
     this.#ports = ports;
     this.#volumeEvents = volumeEvents;
     this.#outbox = new Outbox({
-      send: (name, entry) => this.#sendQueued(name, entry),
-      nowMs: () => ports.clock.nowMs(),
+      send: async ({ channel, body }) =>
+        this.#deliver(this.#requireChannel(channel), JSON.parse(body) as Message),
+      stored: () => (term.signal.aborted ? [] : ports.view((tx) => tx.cluster()?.notified?.queue ?? [])),
+      clock: ports.clock,
+      onFinished: () => term.wake(DEQUEUE_DELAY_MS),
       onFailure: (name, error) => void this.#recordFailure(name, error),
     });
   }
 
   async reconcile(): Promise<number> {
-    this.#outbox.tick();
     const channels = this.#channels();
     if (channels.length > 0) {
       await this.#evaluate(channels).catch((error: unknown) => {
         this.#ports.log.warn({ reason: errorMessage(error) }, 'failed to evaluate alerts');
       });
     }
+    this.#outbox.tick();
     return EVALUATION_INTERVAL_MS;
-  }
-
-  stop(): void {
-    this.#ports.timers.after(DRAIN_MS, () => this.#outbox.clear());
   }
 
   deliveryStatus(name: string): DeliveryStatus {
     return this.#outbox.statusOf(name);
   }
 
-  /** Resets the backoff of a channel that was updated, or drops the queue of one that was removed. */
+  /** Resets the backoff of a channel that was updated, or drops the status of one that was removed. */
   onChannelChanged(name: string): void {
     const exists = this.#channels().some((channel) => channel.name === name);
     this.#outbox.reset(name, exists);
@@ -94,7 +101,7 @@ export class NotificationController implements Controller {
   /** Sends a test message at once, without retries. @throws SwarmError that describes the failure. */
   async sendTest(name: string): Promise<NotificationChannel> {
     const channel = this.#requireChannel(name);
-    const envelope = this.#envelope({ id: this.#ports.newId(), atMs: this.#ports.clock.nowMs() });
+    const envelope = this.#newEnvelope();
     try {
       await this.#deliver(channel, testMessage(name, envelope, readerFor(channel.language)));
       this.#outbox.recordResult(name);
@@ -107,6 +114,10 @@ export class NotificationController implements Controller {
 
   async #evaluate(channels: readonly NotificationChannel[]): Promise<void> {
     const nowMs = this.#ports.clock.nowMs();
+    if (isFromFuture(this.#observedAtMs, nowMs)) {
+      this.#observations = new Map();
+    }
+    this.#observedAtMs = nowMs;
     const [facts, notified] = this.#ports.view((tx) => [
       clusterFacts(tx, this.#ports.usage(), this.#volumeEvents.recent(nowMs), nowMs),
       tx.cluster()?.notified,
@@ -118,23 +129,36 @@ export class NotificationController implements Controller {
       nowMs,
       hasReceiver,
     );
-    if (decision.notified !== undefined) {
+    const unfinished = this.#outbox.unfinished();
+    const next =
+      decision.notified ?? (unfinished.length < (notified?.queue?.length ?? 0) ? notified : undefined);
+    if (next !== undefined) {
       const events = decision.notices.flatMap((notice) => sentEvent(notice, channels) ?? []);
-      await this.#record(events, decision.notified);
+      const added = decision.notices.flatMap((notice) => this.#render(notice, channels));
+      const queue = limitQueue([...unfinished, ...added]);
+      await this.#record(events, (tx) => {
+        if (tx.cluster()?.notified !== notified) {
+          throw new SwarmError('unavailable', 'the alert records changed during the evaluation');
+        }
+        setNotified(tx, defined<NotificationState>({ ...next, queue: queue.length > 0 ? queue : undefined }));
+      });
     }
     this.#observations = decision.observations;
-    for (const { name, notice } of decision.notices.flatMap((each) => receiversOf(each, channels))) {
-      this.#outbox.enqueue(name, { id: this.#ports.newId(), atMs: nowMs, notice });
-    }
   }
 
-  async #record(events: readonly EventDraft[], notified?: NotificationState): Promise<void> {
-    const actor = { name: 'system', from: this.#ports.hostname, via: 'system' } as const;
-    await this.#ports.update({ actor, requestId: this.#ports.newId(), events }, (tx) => {
-      if (notified !== undefined) {
-        setNotified(tx, notified);
-      }
+  #render(notice: Notice, channels: readonly NotificationChannel[]): QueuedMessage[] {
+    return receiversOf(notice, channels).map(({ channel, part }) => {
+      const message = renderMessage(part, this.#newEnvelope(), readerFor(channel.language));
+      return { id: message.id, channel: channel.name, body: JSON.stringify(message) };
     });
+  }
+
+  async #record(
+    events: readonly EventDraft[],
+    write: (tx: WriteTx) => void = () => undefined,
+  ): Promise<void> {
+    const actor = { name: 'system', from: this.#ports.hostname, via: 'system' } as const;
+    await this.#ports.update({ actor, requestId: this.#ports.newId(), events }, write);
   }
 
   async #recordFailure(name: string, reason: string): Promise<void> {
@@ -165,14 +189,9 @@ export class NotificationController implements Controller {
     return channel;
   }
 
-  #envelope({ id, atMs }: Pick<QueuedNotice, 'id' | 'atMs'>): Envelope {
-    return { id, atMs, cluster: this.#ports.view((tx) => tx.cluster()?.spec.name ?? '') };
-  }
-
-  async #sendQueued(name: string, entry: QueuedNotice): Promise<void> {
-    const channel = this.#requireChannel(name);
-    const message = renderMessage(entry.notice, this.#envelope(entry), readerFor(channel.language));
-    await this.#deliver(channel, message);
+  #newEnvelope(): Envelope {
+    const cluster = this.#ports.view((tx) => tx.cluster()?.spec.name ?? '');
+    return { id: this.#ports.newId(), atMs: this.#ports.clock.nowMs(), cluster };
   }
 
   async #deliver({ name, place, sealed }: NotificationChannel, message: Message): Promise<void> {
@@ -197,15 +216,15 @@ export class NotificationController implements Controller {
 function receiversOf(
   notice: Notice,
   channels: readonly NotificationChannel[],
-): { readonly name: string; readonly notice: Notice }[] {
+): { readonly channel: NotificationChannel; readonly part: Notice }[] {
   return channels.flatMap((channel) => {
     const part = filterNotice(notice, channel);
-    return part === undefined ? [] : { name: channel.name, notice: part };
+    return part === undefined ? [] : { channel, part };
   });
 }
 
 function sentEvent(notice: Notice, channels: readonly NotificationChannel[]): EventDraft | undefined {
-  const names = receiversOf(notice, channels).map(({ name }) => name);
+  const names = receiversOf(notice, channels).map(({ channel }) => channel.name);
   if (names.length === 0) {
     return undefined;
   }

@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 
 import { SwarmError } from '@skep/kernel';
+import type { QueuedMessage } from '@skep/model';
 import { expect, test } from 'vitest';
 
 import { Outbox } from './outbox.ts';
@@ -14,23 +15,23 @@ class Fixture {
   error = new Error('no answer');
   readonly log: string[] = [];
   readonly failures: string[] = [];
+  stored: QueuedMessage[] = [];
   readonly box = new Outbox({
-    send: (channel, { id }) => {
+    send: ({ channel, id }) => {
       this.log.push(`${channel} ${id} ${String(Math.round(this.nowMs / MINUTE))}`);
       return this.isDown ? Promise.reject(this.error) : Promise.resolve();
     },
-    nowMs: () => this.nowMs,
+    stored: () => this.stored,
+    clock: { nowMs: () => 0, monotonicMs: () => this.nowMs },
+    onFinished: () => undefined,
     onFailure: (channel, error) => {
       this.failures.push(`${channel}: ${error}`);
     },
   });
 
   put(id: string): void {
-    this.box.enqueue('team', {
-      id,
-      atMs: this.nowMs,
-      notice: { state: 'held', severity: 'error', items: [] },
-    });
+    this.stored.push({ id, channel: 'team', body: '' });
+    this.box.tick();
   }
 
   async pass(minutes: number): Promise<void> {
@@ -64,14 +65,16 @@ test('retries a failing channel with backoff, and reports the failure once', asy
   expect(fixture.box.statusOf('team')).toEqual({ waiting: 0, sentAtMs: expect.any(Number) as number });
 });
 
-test('queues at most 50 messages, and drops a message after its last retry', async () => {
+test.each([
+  ['drops a message that the receiver keeps rejecting', 'failed_precondition', 1],
+  ['keeps the messages of an unreachable receiver', 'unavailable', 2],
+] as const)('%s', async (_title, code, waiting) => {
   const fixture = new Fixture();
-  for (let index = 0; index < 60; index += 1) {
-    fixture.put(String(index));
-  }
-  expect(fixture.box.statusOf('team').waiting).toBe(50);
-  await fixture.pass(90);
-  expect(fixture.box.statusOf('team').waiting).toBe(49);
+  fixture.error = new SwarmError(code, 'failed');
+  fixture.put('a');
+  fixture.put('b');
+  await fixture.pass(120);
+  expect(fixture.box.statusOf('team').waiting).toBe(waiting);
 });
 
 test('retries at once when a channel is updated, and stops when it is removed', async () => {
@@ -83,6 +86,7 @@ test('retries at once when a channel is updated, and stops when it is removed', 
   fixture.box.tick();
   expect(fixture.log).toHaveLength(before + 1);
   await setImmediate();
+  fixture.stored = [];
   fixture.box.reset('team', false);
   await fixture.pass(90);
   expect(fixture.log).toHaveLength(before + 1);

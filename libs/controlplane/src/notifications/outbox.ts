@@ -1,16 +1,10 @@
-import { defined, errorMessage, isSwarmError } from '@skep/kernel';
+import { defined, errorMessage, isSwarmError, type Clock } from '@skep/kernel';
+import type { QueuedMessage } from '@skep/model';
 
-import type { Notice } from './decide.ts';
-
-/** The queue length per channel. The oldest messages are dropped first. */
-const QUEUE_LENGTH_MAX = 50;
+/** After these, a message that the receiver rejects is dropped, because it would block the queue. */
 const RETRY_DELAYS_MS = [10_000, 60_000, 300_000, 900_000, 3_600_000] as const;
-
-export interface QueuedNotice {
-  readonly id: string;
-  readonly atMs: number;
-  readonly notice: Notice;
-}
+/** An unreachable receiver is retried without limit. */
+const UNREACHABLE_RETRY_MS = 900_000;
 
 export interface DeliveryStatus {
   readonly waiting: number;
@@ -20,8 +14,8 @@ export interface DeliveryStatus {
 }
 
 interface ChannelQueue {
-  entries: QueuedNotice[];
   retries: number;
+  /** On the monotonic clock. */
   dueMs: number;
   isBusy: boolean;
   sentAtMs?: number;
@@ -31,35 +25,42 @@ interface ChannelQueue {
 
 interface OutboxPorts {
   /** Makes one delivery attempt. */
-  readonly send: (channel: string, entry: QueuedNotice) => Promise<void>;
-  readonly nowMs: () => number;
+  readonly send: (message: QueuedMessage) => Promise<void>;
+  /** Returns the committed queue of all channels. */
+  readonly stored: () => readonly QueuedMessage[];
+  readonly clock: Clock;
+  /** Called when a message can be removed from the stored queue. */
+  readonly onFinished: () => void;
   /** Called for the first of consecutive failures. */
   readonly onFailure: (channel: string, error: string) => void;
 }
 
-/** In-memory delivery queues with retries. Each channel has its own queue, so a slow one does not block the others. */
+/** Delivers the stored messages of each channel in order, with retries. A slow channel does not block the others. */
 export class Outbox {
   readonly #queues = new Map<string, ChannelQueue>();
   readonly #ports: OutboxPorts;
+  /** The IDs of messages that were delivered or dropped, and are still stored. */
+  #finished = new Set<string>();
 
   constructor(ports: OutboxPorts) {
     this.#ports = ports;
   }
 
-  enqueue(channel: string, entry: QueuedNotice): void {
-    const queue = this.#queueOf(channel);
-    queue.entries = [...queue.entries, entry].slice(-QUEUE_LENGTH_MAX);
-    void this.#drain(channel, queue);
+  /** Returns the stored messages that still have to be sent. */
+  unfinished(): QueuedMessage[] {
+    return this.#ports.stored().filter(({ id }) => !this.#finished.has(id));
   }
 
   /** Starts the attempts that are due. */
   tick(): void {
-    for (const [channel, queue] of this.#queues) {
-      void this.#drain(channel, queue);
+    const stored = this.#ports.stored();
+    this.#finished = new Set(stored.map(({ id }) => id).filter((id) => this.#finished.has(id)));
+    for (const channel of new Set(stored.map((message) => message.channel))) {
+      void this.#drain(channel, this.#queueOf(channel));
     }
   }
 
-  /** Resets the backoff of a channel that was updated, or drops the queue of one that was removed. */
+  /** Resets the backoff of a channel that was updated, or drops the status of one that was removed. */
   reset(channel: string, exists: boolean): void {
     const queue = this.#queues.get(channel);
     if (!exists) {
@@ -70,13 +71,10 @@ export class Outbox {
     }
   }
 
-  clear(): void {
-    this.#queues.clear();
-  }
-
   statusOf(channel: string): DeliveryStatus {
-    const { entries = [], sentAtMs, error, failedAtMs } = this.#queues.get(channel) ?? {};
-    return defined({ waiting: entries.length, sentAtMs, error, failedAtMs });
+    const { sentAtMs, error, failedAtMs } = this.#queues.get(channel) ?? {};
+    const waiting = this.unfinished().filter((message) => message.channel === channel).length;
+    return defined({ waiting, sentAtMs, error, failedAtMs });
   }
 
   /** Records the result of a test message, which bypasses the queue. */
@@ -91,25 +89,26 @@ export class Outbox {
   }
 
   #queueOf(channel: string): ChannelQueue {
-    const queue = this.#queues.get(channel) ?? { entries: [], retries: 0, dueMs: 0, isBusy: false };
+    const queue = this.#queues.get(channel) ?? { retries: 0, dueMs: 0, isBusy: false };
     this.#queues.set(channel, queue);
     return queue;
   }
 
   async #drain(channel: string, queue: ChannelQueue): Promise<void> {
-    const { send, nowMs, onFailure } = this.#ports;
-    while (!queue.isBusy && queue.dueMs <= nowMs() && this.#queues.get(channel) === queue) {
-      const [entry] = queue.entries;
+    const { send, clock, onFailure, onFinished } = this.#ports;
+    while (!queue.isBusy && queue.dueMs <= clock.monotonicMs() && this.#queues.get(channel) === queue) {
+      const entry = this.unfinished().find((message) => message.channel === channel);
       if (entry === undefined) {
         return;
       }
       queue.isBusy = true;
-      const { error, isSent } = await send(channel, entry).then(
-        () => ({ error: undefined, isSent: true }),
+      const { error, isSent, isUnreachable } = await send(entry).then(
+        () => ({ error: undefined, isSent: true, isUnreachable: false }),
         // A retry would send the message twice to the recipients that have it.
         (cause: unknown) => ({
           error: errorMessage(cause),
           isSent: isSwarmError(cause) && cause.details['isPartlySent'] === true,
+          isUnreachable: isSwarmError(cause, 'unavailable'),
         }),
       );
       queue.isBusy = false;
@@ -118,24 +117,25 @@ export class Outbox {
       if (error !== undefined && wasHealthy) {
         onFailure(channel, error);
       }
-      if (isSent || queue.retries >= RETRY_DELAYS_MS.length) {
-        queue.entries = queue.entries.filter((each) => each !== entry);
+      if (isSent || (!isUnreachable && queue.retries >= RETRY_DELAYS_MS.length)) {
+        this.#finished.add(entry.id);
+        onFinished();
         queue.retries = 0;
         continue;
       }
-      queue.dueMs = nowMs() + (RETRY_DELAYS_MS[queue.retries] ?? 0);
+      queue.dueMs = clock.monotonicMs() + (RETRY_DELAYS_MS[queue.retries] ?? UNREACHABLE_RETRY_MS);
       queue.retries += 1;
     }
   }
 
   #updateStatus(queue: ChannelQueue, error: string | undefined): void {
     if (error === undefined) {
-      queue.sentAtMs = this.#ports.nowMs();
+      queue.sentAtMs = this.#ports.clock.nowMs();
       delete queue.error;
       delete queue.failedAtMs;
     } else {
       queue.error = error;
-      queue.failedAtMs = this.#ports.nowMs();
+      queue.failedAtMs = this.#ports.clock.nowMs();
     }
   }
 }

@@ -1,3 +1,4 @@
+import { isWithinLast } from '@skep/kernel';
 import type { EventRecord } from '@skep/model';
 import { stackOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
@@ -48,7 +49,7 @@ export class VolumeEvents implements LeaderDuty {
 
   recent(nowMs: number): readonly VolumeEvent[] {
     this.#read();
-    return this.#events.filter(({ record }) => nowMs - record.atMs <= EVENT_MAX_AGE_MS);
+    return this.#events.filter(({ record }) => isWithinLast(EVENT_MAX_AGE_MS, record.atMs, nowMs));
   }
 
   #read(): void {

@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 import type { NotificationChannel, NotificationState } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
@@ -35,18 +35,21 @@ export function removeNotificationChannel(tx: WriteTx, name: string): Notificati
   }
   const remaining = channels.filter((each) => each !== channel);
   const { notified, ...rest } = cluster;
+  const queue = notified?.queue?.filter((message) => message.channel !== name);
   tx.update('cluster', {
     ...rest,
     // Clear the state with the last channel, so that the next channel receives all firing alerts.
-    ...(remaining.length === 0 || notified === undefined ? {} : { notified }),
+    ...(remaining.length === 0 || notified === undefined
+      ? {}
+      : { notified: defined({ ...notified, queue }) }),
     notificationChannels: remaining,
     changedFrom: changedFromOf(cluster),
   });
   return channel;
 }
 
-/** Records which alerts have been notified. Called before the notifications are sent. */
+/** Records which alerts have been notified, and the messages to send. The write is versioned, so it overwrites no other. */
 export function setNotified(tx: WriteTx, notified: NotificationState): void {
   const cluster = requireCluster(tx);
-  tx.patch('cluster', cluster.id, { notified, changedFrom: changedFromOf(cluster) });
+  tx.update('cluster', { ...cluster, notified, changedFrom: changedFromOf(cluster) });
 }

@@ -6,7 +6,8 @@ export class AlertReceiver {
   /** By title: messages that are committed and have not arrived. */
   readonly #recorded = new Map<string, number>();
   readonly #ids = new Set<string>();
-  readonly #acknowledgedIds = new Set<string>();
+  /** Message IDs with the term of their sender. */
+  readonly #acknowledged = new Set<string>();
   /** State and subject of the messages about injected incidents. Each subject has one incident per run. */
   readonly #transitions = new Set<string>();
   retryCount = 0;
@@ -15,9 +16,9 @@ export class AlertReceiver {
     return this.#ids.size;
   }
 
-  /** Messages that are committed and have not arrived. */
-  get missingCount(): number {
-    return [...this.#recorded.values()].reduce((sum, count) => sum + count, 0);
+  /** The title of a message that is committed and has not arrived. */
+  get missingTitle(): string | undefined {
+    return [...this.#recorded].find(([, count]) => count > 0)?.[0];
   }
 
   countOf(state: Message['state']): number {
@@ -28,15 +29,15 @@ export class AlertReceiver {
     this.#recorded.set(title, (this.#recorded.get(title) ?? 0) + 1);
   }
 
-  /** The sender has seen the response, so it must not retry. */
-  onAcknowledged({ id }: Message): void {
-    this.#acknowledgedIds.add(id);
+  /** The sender has seen the response, so it must not retry in the same term. */
+  onAcknowledged({ id }: Message, term: number): void {
+    this.#acknowledged.add(`${id} ${String(term)}`);
   }
 
   /** @throws Violation for a duplicate, or for a message that is not committed. */
-  receive(message: Message): void {
+  receive(message: Message, term: number): void {
     const { id, title } = message;
-    if (this.#acknowledgedIds.has(id)) {
+    if (this.#acknowledged.has(`${id} ${String(term)}`)) {
       throw new Violation('anytime_oneAlertPerIncident', `"${title}" was retried after its delivery`);
     }
     if (this.#ids.has(id)) {

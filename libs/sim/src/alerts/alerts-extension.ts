@@ -1,11 +1,7 @@
 import type { EventDraft, UsageView } from '@skep/controlplane';
-import {
-  notificationDuties,
-  encryptCredentials,
-  type Message,
-  type NotificationPorts,
-} from '@skep/controlplane/notifications';
+import { notificationDuties, encryptCredentials, type Message } from '@skep/controlplane/notifications';
 import { SwarmError } from '@skep/kernel';
+import type { Cluster, NotificationState } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotificationChannel } from '@skep/orchestrator/control/notification';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
@@ -23,7 +19,7 @@ const SPEED = 60;
 const CHANNEL = 'ops';
 const SENT_PREFIX = `Sent to ${CHANNEL}: `;
 const VOLUME_EVENTS_PER_MINUTE = 4;
-/** Fewer than the attempts after which the controller drops a message. */
+/** Keeps the backoff shorter than a run. */
 const FAILURES_PER_MESSAGE_MAX = 3;
 
 const RESOURCES = ['disk', 'cpu', 'memory'] as const;
@@ -37,25 +33,18 @@ interface Incident {
   isResolved?: boolean;
 }
 
-/** One term of a leader, with the titles of the messages that it has recorded and not delivered yet. */
-interface LeaderTerm {
-  readonly isRunning: () => boolean;
-  readonly undelivered: string[];
-}
-
 /**
- * Runs the notification controller against an unreliable receiver. No message may be sent twice. A message may be lost
- * only if the write of its record is in doubt, or if the leader's term ends before the delivery.
+ * Runs the notification controller against an unreliable receiver. Every recorded message must arrive, also across
+ * failovers. It may arrive again only with the same ID.
  */
 export class AlertsExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
   readonly #receiver = new AlertReceiver();
   readonly #incidents = new Map<string, Incident>();
-  /** The latest term of each manager. */
-  readonly #terms = new Map<string, LeaderTerm>();
   /** Failed attempts by message ID. */
   readonly #failures = new Map<string, number>();
+  #termCount = 0;
   #logIndex = 0;
   #volumeCount = 0;
 
@@ -104,51 +93,57 @@ export class AlertsExtension implements WorldExtension {
   }
 
   duties(manager: ManagerParts): Duties {
-    const { nodeId, ports, process, isLeader, watch } = manager;
-    const { life } = process;
-    let hasWritten = false;
+    const { nodeId, ports, watch } = manager;
+    let term = 0;
+    let inherited: Cluster['notified'];
+    let planted: Cluster['notified'];
+    const plantedView = <T extends ReadTx>(tx: T): T => {
+      const cluster = tx.cluster();
+      const notified = planted;
+      return notified !== undefined && cluster !== undefined && cluster.notified === inherited
+        ? withOverrides(tx, { cluster: () => ({ ...cluster, notified }) } as Partial<T>)
+        : tx;
+    };
     const { leader, follower } = notificationDuties({
       ...ports,
       ...this.#time.ports(ports),
       hostname: nodeId,
       watch,
-      view: (fn) => ports.view((tx) => fn(hasWritten ? tx : this.#inheritedState(tx))),
-      update: async (context, fn) => {
-        const term = this.#terms.get(nodeId);
-        const result = await this.#update(manager)(context, fn);
-        hasWritten = true;
-        term?.undelivered.push(...sentTitles(typeof context.events === 'object' ? context.events : []));
-        return result;
-      },
+      view: (fn) => ports.view((tx) => fn(plantedView(tx))),
+      update: (context, fn) =>
+        ports.update(context, (tx) => {
+          const value = fn(plantedView(tx));
+          this.#sendUncommitted(tx);
+          return value;
+        }),
       usage: () => this.#usage,
       autoscalers: () => [],
-      send: (_destination, _credentials, message) => this.#send(manager, message),
+      send: (_destination, _credentials, message) => this.#send(manager, message, term),
       auditCredentialUse: () => undefined,
     });
     const start = (): void => {
-      hasWritten = false;
-      this.#terms.set(nodeId, { isRunning: () => process.life === life && isLeader(), undelivered: [] });
+      term = this.#termCount += 1;
+      inherited = ports.view((tx) => tx.cluster()?.notified);
+      planted = inherited && this.#plantedState(inherited);
     };
     return { leader: [{ start, stop: () => undefined }, ...leader], follower };
   }
 
-  /** Planted fault: a new leader does not see which alerts its predecessors have sent. */
-  #inheritedState(tx: ReadTx): ReadTx {
-    const cluster = tx.cluster();
-    return this.#context.plant === 'forgetSentAlerts' && cluster !== undefined
-      ? withOverrides(tx, { cluster: () => ({ ...cluster, notified: { things: {}, sentMs: [] } }) })
-      : tx;
+  /** Planted faults: a new leader does not see which alerts its predecessors have sent, or have still to send. */
+  #plantedState(inherited: NotificationState): NotificationState | undefined {
+    const { plant } = this.#context;
+    if (plant === 'forgetQueuedAlerts') {
+      return { ...inherited, queue: [] };
+    }
+    return plant === 'forgetSentAlerts' ? { ...inherited, things: {} } : undefined;
   }
 
-  /** Planted fault: the write is acknowledged before it is proposed. */
-  #update({ ports, process }: ManagerParts): NotificationPorts['update'] {
-    if (this.#context.plant !== 'sendAlertBeforeCommit') {
-      return (context, fn) => ports.update(context, fn);
+  /** Planted fault: messages are sent when their record is planned. */
+  #sendUncommitted(tx: ReadTx): void {
+    const { plant, world } = this.#context;
+    for (const { body } of plant === 'sendAlertBeforeCommit' ? (tx.cluster()?.notified?.queue ?? []) : []) {
+      world.check(() => this.#receiver.receive(JSON.parse(body) as Message, 0));
     }
-    return (context, fn) => {
-      process.after(100, () => void ports.update(context, fn).catch(() => undefined));
-      return Promise.resolve({ value: undefined as never, rev: 0 });
-    };
   }
 
   readonly #usage: UsageView = {
@@ -175,23 +170,20 @@ export class AlertsExtension implements WorldExtension {
   };
 
   /** Delivers a request. While faults are injected, the request or its response may be lost. */
-  async #send({ nodeId, process }: ManagerParts, message: Message): Promise<void> {
+  async #send({ process }: ManagerParts, message: Message, term: number): Promise<void> {
     const { world, random, plant } = this.#context;
-    const term = this.#terms.get(nodeId);
     const failures = this.#failures.get(message.id) ?? 0;
     const isFailing = world.isSafetyPhase && failures < FAILURES_PER_MESSAGE_MAX && random.chance(0.3);
     const latencyMs = 1 + random.nextInt(100);
     if (!isFailing || random.chance(0.5)) {
       world.queue.after(latencyMs, () => {
         world.trace.record(world.queue.nowMs, 'alert', message.title);
-        world.check(() => this.#receiver.receive(message));
+        world.check(() => this.#receiver.receive(message, term));
       });
     }
     await new Promise<void>((resolve) => process.post(2 * latencyMs, resolve));
     if (!isFailing) {
-      this.#receiver.onAcknowledged(message);
-      const index = term?.undelivered.indexOf(message.title) ?? -1;
-      term?.undelivered.splice(index, index < 0 ? 0 : 1);
+      this.#receiver.onAcknowledged(message, term);
       return;
     }
     this.#failures.set(message.id, failures + 1);
@@ -226,10 +218,10 @@ export class AlertsExtension implements WorldExtension {
         text: `the ${open[1].resource} alert of ${open[0]} has not fired and resolved`,
       };
     }
-    const [title] = [...this.#terms.values()].flatMap((term) => (term.isRunning() ? term.undelivered : []));
+    const title = this.#receiver.missingTitle;
     return title === undefined
       ? undefined
-      : { property: 'eventually_alertsAreDelivered', text: `the leader has not delivered "${title}"` };
+      : { property: 'eventually_alertsAreDelivered', text: `no leader has delivered "${title}"` };
   }
 
   figures(): Record<string, number> {
@@ -240,7 +232,6 @@ export class AlertsExtension implements WorldExtension {
       alertsResolved: receiver.countOf('over'),
       alertEvents: receiver.countOf('news'),
       alertRetries: receiver.retryCount,
-      alertsLost: receiver.missingCount,
     };
   }
 }

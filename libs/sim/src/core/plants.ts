@@ -46,6 +46,7 @@ export const PLANTS = {
   ],
   controllers: [
     'forgetSentAlerts',
+    'forgetQueuedAlerts',
     'sendAlertBeforeCommit',
     'ignoreSendFailure',
     'followerSamplesUsage',
