@@ -21,7 +21,7 @@ export {
   type StoredImageCopy,
   type StoredVolumeCopy,
 } from './backups/retention.ts';
-export { dueBackup, nextBackupTime } from './backups/timing.ts';
+export { dueBackup, newestBackupsFirst, nextBackupTime } from './backups/timing.ts';
 export { certificateConfigOf, patchCertificateConfig } from './certificates/config.ts';
 export { certificateUsage } from './certificates/demand.ts';
 export {

@@ -16,6 +16,7 @@ describe('nextToCollect', () => {
   test.each<[string, Partial<CollectableImage>, boolean]>([
     ['can be pulled again', {}, true],
     ['has no name', { isDangling: true, isFetchable: false }, true],
+    ['was pulled while the clock was ahead', { lastUsedAtMs: 86_400_000 }, true],
     ['is in use', { isInUse: true }, false],
     ['exists nowhere else', { isFetchable: false }, false],
     ['is on other nodes, in no registry', { isFetchable: false, isSpare: true }, true],

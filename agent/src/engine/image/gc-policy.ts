@@ -1,3 +1,5 @@
+import { isWithinLast } from '@skep/kernel';
+
 import type { StatsFs } from 'node:fs';
 
 /** A candidate for garbage collection. */
@@ -45,7 +47,7 @@ export function nextToCollect(
       (image) =>
         !image.isInUse &&
         (image.isFetchable || (image.isSpare ?? image.isDangling)) &&
-        limits.nowMs - image.lastUsedAtMs >= limits.minAgeMs,
+        !isWithinLast(limits.minAgeMs, image.lastUsedAtMs, limits.nowMs),
     )
     .sort(
       (a, b) =>

@@ -144,12 +144,12 @@ export async function setFrozen(
   const file = join(directory, host.version === 2 ? 'cgroup.freeze' : 'freezer.state');
   const [thawed, frozen] = host.version === 2 ? ['0', '1'] : ['THAWED', 'FROZEN'];
   const desired = isFrozen ? frozen : thawed;
-  const deadline = Date.now() + deadlineMs;
+  const deadline = performance.now() + deadlineMs;
   for (let poll = 1; ; poll += 1) {
     if (await setAndRead(host, { directory, file, desired, mayBeGone: !isFrozen })) {
       return;
     }
-    if (Date.now() > deadline) {
+    if (performance.now() > deadline) {
       await writeFile(file, thawed);
       throw new SwarmError(
         'deadline_exceeded',

@@ -28,13 +28,13 @@ interface ProcessInfo {
  * @throws SwarmError `deadline_exceeded` if a process is still alive after ten seconds.
  */
 export async function killInterruptedStart(bundle: string): Promise<void> {
-  const deadline = Date.now() + DEADLINE_MS;
+  const deadline = performance.now() + DEADLINE_MS;
   for (;;) {
     const found = await processesOf(bundle);
     if (found.length === 0) {
       return;
     }
-    if (Date.now() > deadline) {
+    if (performance.now() > deadline) {
       throw new SwarmError(
         'deadline_exceeded',
         `process ${String(found[0]?.pid)} from an earlier start in ${bundle} did not exit`,

@@ -19,3 +19,9 @@ test('evicts expired keys', () => {
   }
   expect(keys.size).toBe(3);
 });
+
+test('a key expires when the clock is set back', () => {
+  const keys = new ExpiringKeys();
+  keys.add('a', { nowMs: 86_400_000, forMs: 1000 });
+  expect([keys.has('a', 86_400_000), keys.has('a', 0)]).toEqual([true, false]);
+});

@@ -1,21 +1,24 @@
+import { isWithinLast } from '@skep/kernel';
+
 /** A set of keys with a TTL. Expired keys are evicted on each insertion. */
 export class ExpiringKeys {
-  readonly #untilMs = new Map<string, number>();
+  readonly #entries = new Map<string, { readonly addedAtMs: number; readonly forMs: number }>();
 
   get size(): number {
-    return this.#untilMs.size;
+    return this.#entries.size;
   }
 
   has(key: string, nowMs: number): boolean {
-    return nowMs < (this.#untilMs.get(key) ?? 0);
+    const entry = this.#entries.get(key);
+    return entry !== undefined && isWithinLast(entry.forMs, entry.addedAtMs, nowMs);
   }
 
   add(key: string, { nowMs, forMs }: { readonly nowMs: number; readonly forMs: number }): void {
-    for (const [other, untilMs] of this.#untilMs) {
-      if (untilMs <= nowMs) {
-        this.#untilMs.delete(other);
+    for (const other of this.#entries.keys()) {
+      if (!this.has(other, nowMs)) {
+        this.#entries.delete(other);
       }
     }
-    this.#untilMs.set(key, nowMs + forMs);
+    this.#entries.set(key, { addedAtMs: nowMs, forMs });
   }
 }

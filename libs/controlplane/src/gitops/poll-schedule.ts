@@ -1,4 +1,4 @@
-import { backoffMs } from '@skep/kernel';
+import { backoffMs, isFromFuture } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
 
 export interface PollState {
@@ -43,9 +43,10 @@ export function duePolls(
   states: ReadonlyMap<string, PollState>,
   nowMs: number,
 ): { readonly name: string; readonly git: StackGit }[] {
-  return stacks.flatMap(({ name, git }) =>
-    git !== undefined && (nextPollMs(git, states.get(name) ?? INITIAL_POLL_STATE) ?? Infinity) <= nowMs
-      ? [{ name, git }]
-      : [],
-  );
+  return stacks.flatMap(({ name, git }) => {
+    const state = states.get(name) ?? INITIAL_POLL_STATE;
+    const dueMs =
+      git && nextPollMs(git, isFromFuture(state.polledAtMs ?? 0, nowMs) ? INITIAL_POLL_STATE : state);
+    return git !== undefined && (dueMs ?? Infinity) <= nowMs ? [{ name, git }] : [];
+  });
 }

@@ -1,4 +1,4 @@
-import { missingBackupParts, usedCertificates } from '@skep/orchestrator';
+import { missingBackupParts, newestBackupsFirst, usedCertificates } from '@skep/orchestrator';
 import { ownerNameOf } from '@skep/orchestrator/control/access';
 import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
 import { activeDockerListener, isCurrentCertificate } from '@skep/orchestrator/control/docker-listener';
@@ -19,7 +19,7 @@ export function clusterFacts(
   nowMs: number,
 ): ClusterFacts {
   const cluster = tx.cluster();
-  const [backup] = tx.list('backup').toSorted((a, b) => b.endedAtMs - a.endedAtMs);
+  const [backup] = newestBackupsFirst(tx.list('backup'), nowMs);
   const isScheduled = tx.list('backupPlan').length > 0;
   return {
     nodes: tx.list('node'),

@@ -1,4 +1,4 @@
-import { errorMessage, type Clock } from '@skep/kernel';
+import { errorMessage, isWithinLast, type Clock } from '@skep/kernel';
 import type { Upgrade, UpgradeReport } from '@skep/model';
 import {
   advanceUpgrade,
@@ -87,8 +87,9 @@ export class UpgradeController implements Controller {
   #notifyNodes(upgrade: Upgrade): void {
     const nowMs = this.#ports.clock.nowMs();
     for (const { nodeId } of upgrade.nodes) {
-      const contactMs = Math.max(this.#reports.get(nodeId)?.atMs ?? 0, this.#notifiedAtMs.get(nodeId) ?? 0);
-      const isDue = this.#reconnected.delete(nodeId) || nowMs - contactMs >= RENOTIFY_MS;
+      const contacts = [this.#reports.get(nodeId)?.atMs ?? 0, this.#notifiedAtMs.get(nodeId) ?? 0];
+      const isDue =
+        this.#reconnected.delete(nodeId) || !contacts.some((atMs) => isWithinLast(RENOTIFY_MS, atMs, nowMs));
       if (orderFor(upgrade, nodeId).do !== 'end' && isDue) {
         this.#notifiedAtMs.set(nodeId, nowMs);
         this.#ports.notify(nodeId);

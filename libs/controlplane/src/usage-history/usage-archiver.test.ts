@@ -13,9 +13,9 @@ const SERVICES = 2_000;
 function setUp(insert: UsageArchive['insert']) {
   const replica = new UsageReplica(new UsageHistory(), processTimers);
   replica.position = { untilMs: NOW };
-  const archive = { isAvailable: () => true, insert, removeBefore: () => Promise.resolve() };
+  const archive = { isAvailable: () => true, insert, removeBefore: vi.fn(() => Promise.resolve()) };
   const ports = { clock: new ManualClock(NOW), timers: processTimers, archive };
-  return { replica, history: replica.history, archiver: new UsageArchiver(ports, replica) };
+  return { ...ports, replica, history: replica.history, archiver: new UsageArchiver(ports, replica) };
 }
 
 test('inserts thousands of services in batches, and skips hours without samples', async () => {
@@ -28,8 +28,8 @@ test('inserts thousands of services in batches, and skips hours without samples'
   const read = vi.spyOn(history, 'read');
   await archiver.reconcile();
   expect(sizes).toEqual([500, 500, 500, 500, 1]);
-  // Once for each hour of the day, and once for each target in the hour that has samples.
-  expect(read).toHaveBeenCalledTimes(24 + 1 + SERVICES);
+  // Once for each hour of the day, once for the retention, and once for each target in the hour that has samples.
+  expect(read).toHaveBeenCalledTimes(24 + 1 + 1 + SERVICES);
 });
 
 test('archives older hours that are backfilled during an insert', async () => {
@@ -48,4 +48,19 @@ test('archives older hours that are backfilled during an insert', async () => {
   await archiver.reconcile();
   await archiver.reconcile();
   expect(hoursAgo).toContain(5.5);
+});
+
+test('a clock that jumps ahead deletes nothing, and archiving continues after the correction', async () => {
+  const insert = vi.fn(() => Promise.resolve());
+  const { history, archiver, archive, clock } = setUp(insert);
+  clock.advance(2000 * HOUR);
+  history.record('cluster', 'all', clock.nowMs(), [1]);
+  await archiver.reconcile();
+  expect(archive.removeBefore).not.toHaveBeenCalled();
+  clock.advance(-2000 * HOUR);
+  history.record('cluster', 'all', NOW, [1]);
+  clock.advance(13 * HOUR);
+  await archiver.reconcile();
+  expect(insert).toHaveBeenCalledOnce();
+  expect(archive.removeBefore).toHaveBeenCalledOnce();
 });

@@ -1,3 +1,5 @@
+import { isFromFuture } from '@skep/kernel';
+
 import type { Controller, ControllerPorts } from '../leadership/controller.ts';
 import { USAGE_METRICS, type UsageKind } from './layout.ts';
 import type { UsageHistory } from './usage-history.ts';
@@ -7,6 +9,8 @@ const INTERVAL_MS = 10_000;
 const HOUR_MS = 3_600_000;
 const DAY_HOURS = 24;
 const RETENTION_MS = 31 * DAY_HOURS * HOUR_MS;
+/** Rows expire only if there are samples of this age, so a clock that jumps ahead deletes nothing for that long. */
+const STEADY_HOURS = 12;
 /** Time for the last steps of an hour to reach every manager. */
 const REPLICATION_LAG_MS = 300_000;
 /** Rows that are built and inserted between two yields to the event loop. */
@@ -52,10 +56,15 @@ export class UsageArchiver implements Controller {
     const replica = this.#replica;
     const nowMs = clock.nowMs();
     replica.history.prune(nowMs);
+    if (isFromFuture(replica.archivedHour * HOUR_MS, nowMs)) {
+      replica.markPastChanged();
+    }
     const lastHour = Math.floor((nowMs - REPLICATION_LAG_MS) / HOUR_MS) - 1;
     if (replica.position.untilMs > 0 && replica.archivedHour < lastHour && archive.isAvailable()) {
       await this.#archiveUpTo(lastHour, nowMs);
-      await archive.removeBefore(nowMs - RETENTION_MS - HOUR_MS);
+      if (hasSamples(replica.history, { hour: lastHour - STEADY_HOURS, nowMs })) {
+        await archive.removeBefore(nowMs - RETENTION_MS - HOUR_MS);
+      }
     }
     return INTERVAL_MS;
   }
@@ -94,6 +103,12 @@ export class UsageArchiver implements Controller {
       await yieldTo(this.#ports.timers);
     }
   }
+}
+
+function hasSamples(history: UsageHistory, time: { readonly hour: number; readonly nowMs: number }): boolean {
+  return history
+    .idsOf('cluster')
+    .some((targetId) => rowOf(history, { kind: 'cluster', targetId }, time) !== undefined);
 }
 
 /** Returns undefined if the target has no samples in that hour. */

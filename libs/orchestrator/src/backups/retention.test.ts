@@ -150,3 +150,15 @@ test('a check clears earlier damage, but not the errors of the backup itself', (
   expect(marked.volumes?.map(({ error }) => error)).toEqual(['damaged: bad', 'exit 1']);
   expect(withCheckResult(marked, [])).toEqual(result);
 });
+
+test('daily backups remain after one that was made with a clock far ahead', () => {
+  const backups: string[] = [];
+  const records = [80, 1, 2, 3, 4].map((day) => {
+    const endedAtMs = START + day * 24 * HOUR;
+    const name = newBackupName(ID, endedAtMs, backups);
+    backups.push(name);
+    return { name, endedAtMs, rev: 1, checkedAtMs: 1 };
+  });
+  const { remove } = planRetention(input(0, { backups, records, keep: { last: 1, daily: 3 } }));
+  expect(remove).toEqual(backups.slice(0, 2));
+});

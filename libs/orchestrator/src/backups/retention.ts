@@ -1,3 +1,4 @@
+import { isFromFuture } from '@skep/kernel';
 import type { BackupRetention, BackupRecord } from '@skep/model';
 
 import { utcTime } from './calendar.ts';
@@ -21,7 +22,8 @@ export interface StoredVolumeCopy extends StoredImageCopy {
 type RetentionRecord = Pick<
   BackupRecord,
   'name' | 'rev' | 'error' | 'checkedAtMs' | 'volumes' | 'images' | 'isKeptForVolumes'
->;
+> &
+  Partial<Pick<BackupRecord, 'endedAtMs'>>;
 
 /** The contents of one destination, and the cluster's records of them. */
 export interface RetentionInput {
@@ -56,9 +58,7 @@ export function planRetention(input: RetentionInput): RetentionPlan {
   const all = new Set([...backups, ...[...volumes, ...images].map(({ backup }) => backup)]);
   const lastGood = newestGoodBackup(input);
   const retained =
-    lastGood === undefined
-      ? all
-      : new Set([lastGood, ...input.inUse, ...retainedByRules(completeBackups(input), input.keep)]);
+    lastGood === undefined ? all : new Set([lastGood, ...input.inUse, ...retainedByRules(input)]);
   const last = lastCopies(input);
   const remains = (copy: StoredImageCopy): boolean => retained.has(copy.backup) || last.has(copy);
   const holders = new Set([...last].map(({ backup }) => backup));
@@ -111,10 +111,17 @@ const PERIODS = {
   monthly: (atMs: number) => utcTime(atMs).slice(0, 2).join('-'),
 } as const satisfies Readonly<Record<keyof BackupRetention, (atMs: number) => number | string>>;
 
-function retainedByRules(newestFirst: readonly string[], keep: BackupRetention): string[] {
+function retainedByRules(input: RetentionInput): string[] {
+  const newestFirst = completeBackups(input);
+  const records = recordsByName(input);
+  // After a backup from the future, all names continue from its time and would fall into one period.
+  const timeOf = (name: string): number => {
+    const { endedAtMs = Infinity } = records.get(name) ?? {};
+    return isFromFuture(backupTimeOf(name), endedAtMs) ? endedAtMs : backupTimeOf(name);
+  };
   return Object.entries(PERIODS).flatMap(([rule, periodOf]) => {
-    const periods = Map.groupBy(newestFirst, (name) => periodOf(backupTimeOf(name)));
-    const count = keep[rule as keyof BackupRetention] ?? 0;
+    const periods = Map.groupBy(newestFirst, (name) => periodOf(timeOf(name)));
+    const count = input.keep[rule as keyof BackupRetention] ?? 0;
     return [...periods.values()].slice(0, count).flatMap((names) => names.slice(0, 1));
   });
 }

@@ -1,8 +1,8 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 
 import type { BackupTiming } from '@skep/model';
 
-import { dueBackup, nextBackupTime } from './timing.ts';
+import { dueBackup, newestBackupsFirst, nextBackupTime } from './timing.ts';
 
 const HOUR = 3_600_000;
 const at = (text: string): number => Date.parse(text);
@@ -25,8 +25,9 @@ test('a new leader repeats no backup and catches up on missed ones once', () => 
   expect(dueBackup(plan, [first], lateMs)).toBe(5 * HOUR);
   const catchUp = { dueAtMs: 5 * HOUR, rev: 9, endedAtMs: lateMs };
   expect(dueBackup(plan, [first, catchUp], lateMs + 1)).toBeUndefined();
-  // The clock of the next leader is behind.
-  expect(dueBackup(plan, [first, catchUp], 4 * HOUR)).toBeUndefined();
+  // The clock of the next leader is slightly behind.
+  const onTime = { ...catchUp, endedAtMs: catchUp.dueAtMs };
+  expect(dueBackup(plan, [first, onTime], onTime.dueAtMs - 30_000)).toBeUndefined();
   // A manual backup does not count for the schedule.
   expect(dueBackup(plan, [first, { rev: 9, endedAtMs: lateMs }], lateMs)).toBe(5 * HOUR);
 });
@@ -63,4 +64,23 @@ test.each(['02:30', '00:00', '23:59'])('%s is due once a day across daylight sav
   }
   expect(new Set(gaps.slice(1))).toEqual(new Set([23, 24, 25]));
   expect(gaps.slice(1).reduce((sum, gap) => sum + gap)).toBe(364 * 24);
+});
+
+describe('after a clock that was ahead is corrected', () => {
+  const everyMs = 3_600_000;
+  const nowMs = 1000.5 * everyMs;
+  const aheadMs = 3000 * everyMs;
+  const future = { dueAtMs: aheadMs, endedAtMs: aheadMs, rev: 1 };
+  const current = { dueAtMs: 1000 * everyMs, endedAtMs: nowMs, rev: 2 };
+
+  test.each([0, aheadMs])('a schedule that was created at %d continues', (createdAtMs) => {
+    const plan = { timing: { type: 'interval', everyMs }, createdAtMs } as const;
+    expect(dueBackup(plan, [future], nowMs)).toBe(current.dueAtMs);
+    expect(dueBackup(plan, [future, current], nowMs)).toBeUndefined();
+    expect(nextBackupTime(plan, nowMs)).toBe(1001 * everyMs);
+  });
+
+  test('a later result is the newest', () => {
+    expect(newestBackupsFirst([future, current], nowMs)).toEqual([current, future]);
+  });
 });

@@ -1,4 +1,4 @@
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, isFromFuture } from '@skep/kernel';
 import type { BackupPlan, BackupRecord } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
@@ -99,7 +99,9 @@ export function updateBackupRecords(tx: WriteTx, changes: BackupRecordChanges, e
   const records = tx.list('backup').filter((record) => record.rev !== undefined && record.place === place);
   const put = new Map(changes.put.map((result) => [result.name, result]));
   // The schedule must not repeat its last run, so a newer backup inherits `dueAtMs`.
-  const [lastScheduled] = records.toSorted((a, b) => (b.dueAtMs ?? 0) - (a.dueAtMs ?? 0));
+  const [lastScheduled] = records
+    .filter(({ endedAtMs }) => !isFromFuture(endedAtMs, tx.nowMs))
+    .sort((a, b) => (b.dueAtMs ?? 0) - (a.dueAtMs ?? 0));
   if (lastScheduled?.dueAtMs !== undefined && forget.includes(lastScheduled.name)) {
     const successor = records.find(({ name }) => name > lastScheduled.name && !forget.includes(name));
     if (successor !== undefined) {

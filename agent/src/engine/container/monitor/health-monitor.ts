@@ -1,4 +1,4 @@
-import { errorMessage } from '@skep/kernel';
+import { errorMessage, isWithinLast } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import type { HealthProbe, HealthState, HealthStatus } from '../../api/container-api.ts';
@@ -137,5 +137,5 @@ export class HealthMonitor {
 }
 
 function isInStartPeriod(entry: ContainerEntry, check: EffectiveHealthcheck): boolean {
-  return Date.now() - entry.record.state.startedAtMs < check.startPeriodMs;
+  return isWithinLast(check.startPeriodMs, entry.record.state.startedAtMs, Date.now());
 }

@@ -5,8 +5,8 @@ import { assertVolumeBackupsSupported, type ControlPlane, type UpdateContext } f
 import { requireBackupPlan } from '@skep/controlplane/backups';
 import { withTimeout } from '@skep/io/timers';
 import { defined, type Clock } from '@skep/kernel';
-import { formatBackupDestination, type BackupPlan, type BackupRecord } from '@skep/model';
-import { nextBackupTime } from '@skep/orchestrator';
+import { formatBackupDestination, type BackupPlan } from '@skep/model';
+import { newestBackupsFirst, nextBackupTime } from '@skep/orchestrator';
 import { removeBackupPlan, setBackupPlan } from '@skep/orchestrator/control/backup';
 
 import { AuditLog } from '../../audit/audit-log.ts';
@@ -80,7 +80,7 @@ export class BackupsController {
   @Handles('listBackups')
   list(): ResponseOf<'listBackups'> {
     return this.controlPlane.view((tx) => ({
-      items: newestFirst(tx.list('backup')).map(toRecordView),
+      items: newestBackupsFirst(tx.list('backup'), this.clock.nowMs()).map(toRecordView),
       rev: tx.logIndex,
     }));
   }
@@ -151,7 +151,3 @@ export class BackupsController {
 }
 
 const target = { kind: 'backupSchedule' };
-
-function newestFirst(records: readonly BackupRecord[]): BackupRecord[] {
-  return [...records].sort((a, b) => b.endedAtMs - a.endedAtMs);
-}

@@ -11,7 +11,7 @@ import {
 } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { issueDockerServer } from '@skep/controlplane/certificates';
-import { SwarmError, type Clock } from '@skep/kernel';
+import { SwarmError, isWithinLast, type Clock } from '@skep/kernel';
 import { activeDockerListener, requireDockerListener } from '@skep/orchestrator/control/docker-listener';
 
 import { assertAccess, authorize, deployerPermissionsIn } from '../../access/authorization.ts';
@@ -101,7 +101,7 @@ export class DockerGateController {
   /** A partitioned manager misses revocations and cannot write audit entries, so it must not grant access to its host. */
   async #requireCurrentState({ isRecheck = false }: DockerAccessRequest): Promise<void> {
     const sinceMs = this.leader.leaderlessSinceMs;
-    if (sinceMs !== undefined && this.clock.nowMs() - sinceMs > LEADERLESS_MS_MAX) {
+    if (sinceMs !== undefined && !isWithinLast(LEADERLESS_MS_MAX, sinceMs, this.clock.nowMs())) {
       throw new SwarmError(
         'unavailable',
         'this manager cannot verify client certificates, because it has no leader; use another manager, or connect with SSH',

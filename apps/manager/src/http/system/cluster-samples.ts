@@ -1,5 +1,5 @@
 import { NodeAvailability, NodeRole, NodeState, TaskState, UpdateState, type Node } from '@skep/model';
-import { isGoodBackup, missingBackupParts } from '@skep/orchestrator';
+import { isGoodBackup, missingBackupParts, newestBackupsFirst } from '@skep/orchestrator';
 import { expectedTasks } from '@skep/reasons';
 import type { Kind, ReadTx } from '@skep/store';
 
@@ -23,30 +23,30 @@ const KINDS = [
 /**
  * Returns the cluster's metrics. Possible label values are exported with 0, so that rates and alerts have a baseline.
  */
-export function clusterSamples(tx: ReadTx): Sample[] {
+export function clusterSamples(tx: ReadTx, nowMs: number): Sample[] {
   return [
     ...nodeSamples(tx.list('node')),
     ...serviceSamples(tx),
     ...taskSamples(tx),
-    ...backupSamples(tx),
+    ...backupSamples(tx, nowMs),
     ...objectSamples(tx),
   ];
 }
 
 /** Returns no samples if backups are not scheduled. */
-function backupSamples(tx: ReadTx): Sample[] {
+function backupSamples(tx: ReadTx, nowMs: number): Sample[] {
   if (tx.count('backupPlan') === 0) {
     return [];
   }
-  const records = tx.list('backup');
-  const [last] = records.filter(isGoodBackup).sort((a, b) => b.endedAtMs - a.endedAtMs);
+  const records = newestBackupsFirst(tx.list('backup'), nowMs);
+  const last = records.find(isGoodBackup);
   const failures = Math.max(0, ...records.map((record) => record.failures ?? 0));
   const seconds: Sample[] =
     last === undefined
       ? []
       : [{ name: 'skep_backup_last_success_timestamp_seconds', value: last.endedAtMs / 1000 }];
   // The newest backup can exist without being good: a hook failed, or a check found damage.
-  const [newest] = records.filter(({ rev }) => rev !== undefined).sort((a, b) => b.endedAtMs - a.endedAtMs);
+  const newest = records.find(({ rev }) => rev !== undefined);
   const isIncomplete =
     newest !== undefined && (!isGoodBackup(newest) || missingBackupParts(newest).length > 0);
   return [{ name: 'skep_backup_failures', value: failures + (isIncomplete ? 1 : 0) }, ...seconds];

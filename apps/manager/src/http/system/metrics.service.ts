@@ -114,7 +114,7 @@ export class MetricsService implements OnApplicationShutdown {
       return [];
     }
     const samples = this.controlPlane.view((tx) => [
-      ...clusterSamples(tx),
+      ...clusterSamples(tx, this.clock.nowMs()),
       ...certificateSamples(tx, this.clock.nowMs()),
       ...caSamples(tx.cluster()?.ca.certificatePem ?? ''),
       {

@@ -58,7 +58,7 @@ interface RateLimitedRequest {
 export async function retryOnRateLimit(request: RateLimitedRequest): Promise<RegistryResponse> {
   const { registry, key, signal, rateLimits, waitMaxMs } = request;
   for (let attempt = 1; ; attempt += 1) {
-    const remainingMs = rateLimits.remainingMs(key, Date.now());
+    const remainingMs = rateLimits.remainingMs(key, Math.floor(performance.now()));
     if (remainingMs > waitMaxMs) {
       throw rateLimitError(`the rate limit of the registry ${registry} was exceeded`, remainingMs);
     }
@@ -72,7 +72,7 @@ export async function retryOnRateLimit(request: RateLimitedRequest): Promise<Reg
     }
     const retryAfterMs = parseRetryAfter(headerOf(response, 'retry-after'), Date.now());
     if (isLimit && retryAfterMs !== undefined) {
-      rateLimits.record(key, Date.now() + Math.min(retryAfterMs, LIMIT_TTL_MAX_MS));
+      rateLimits.record(key, Math.floor(performance.now()) + Math.min(retryAfterMs, LIMIT_TTL_MAX_MS));
     }
     const waitMs =
       retryAfterMs ??

@@ -46,7 +46,9 @@ export class RegistryAuthenticator {
       return `Bearer ${this.#credentials.registryToken}`;
     }
     const token = this.#tokens.get(scope);
-    return token !== undefined && token.expiresAtMs - TOKEN_MARGIN_MS > Date.now() ? token.header : undefined;
+    return token !== undefined && token.expiresAtMs - TOKEN_MARGIN_MS > performance.now()
+      ? token.header
+      : undefined;
   }
 
   /** Returns the `Authorization` header for a 401 challenge, or undefined if the credentials cannot satisfy it. */
@@ -95,7 +97,7 @@ export class RegistryAuthenticator {
     }
     const lifetimeMs = (parsed.data.expires_in ?? TOKEN_LIFETIME_DEFAULT_SECONDS) * 1000;
     const header = `Bearer ${token}`;
-    this.#tokens.set(scope, { header, expiresAtMs: Date.now() + Math.max(lifetimeMs, 30_000) });
+    this.#tokens.set(scope, { header, expiresAtMs: performance.now() + Math.max(lifetimeMs, 30_000) });
     return header;
   }
 
