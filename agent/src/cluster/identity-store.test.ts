@@ -1,7 +1,9 @@
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { NODE_FILE } from '@skep/wire';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { IdentityStore, type MembershipState } from './identity-store.ts';
@@ -49,6 +51,15 @@ describe.skipIf(process.getuid?.() !== 0)('the files of a node', () => {
     await store.finishTls();
     expect(await store.readTls()).toEqual(renewed);
     expect(existsSync(join(root, 'node', 'next-tls.json'))).toBe(false);
+  });
+
+  test('removes the membership first, so that a crash leaves no member without an identity', async () => {
+    await store.writeTls({ certificatePem: 'certificate', keyPem: 'key', caPem: 'root' });
+    await store.writeState(state);
+    const watcher = watch(join(root, 'node'));
+    const [firstEvent] = await Promise.all([once(watcher, 'change'), store.clear()]);
+    watcher.close();
+    expect(firstEvent).toEqual(['rename', NODE_FILE.state]);
   });
 
   test('does not let a pending write recreate a cleared state', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { SecureContextOptions } from 'node:tls';
 
 import { Mutex } from '@skep/io/concurrency';
-import { isDiskFull, isErrno } from '@skep/io/fs';
+import { isDiskFull, isErrno, syncDirectory } from '@skep/io/fs';
 import { WriteRetry } from '@skep/io/write-retry';
 import { errorMessage, SwarmError, tryParseJson } from '@skep/kernel';
 import { ManagerAddress, NODE_FILE, type BootstrapSettings } from '@skep/wire';
@@ -168,6 +168,7 @@ export class IdentityStore {
     for (const [name] of files) {
       await rename(join(this.#dir, `${name}.new`), join(this.#dir, name));
     }
+    await syncDirectory(this.#dir);
     await rm(join(this.#dir, NEXT_TLS), { force: true });
   }
 
@@ -210,10 +211,15 @@ export class IdentityStore {
 
   /** Deletes the identity and the membership state. */
   async clear(): Promise<void> {
-    await this.#writeLock.run(() => {
+    await this.#writeLock.run(async () => {
       this.#deferredState = undefined;
       this.#deferredTls = undefined;
-      return rm(this.#dir, { recursive: true, force: true });
+      // A state without its certificate would block the next start.
+      if (existsSync(this.#dir)) {
+        await rm(join(this.#dir, NODE_FILE.state), { force: true });
+        await syncDirectory(this.#dir);
+      }
+      await rm(this.#dir, { recursive: true, force: true });
     });
   }
 
@@ -224,6 +230,7 @@ export class IdentityStore {
   async #replace(name: string, content: string): Promise<void> {
     await this.#stage(name, content);
     await rename(join(this.#dir, `${name}.new`), join(this.#dir, name));
+    await syncDirectory(this.#dir);
   }
 
   async #stage(name: string, content: string): Promise<void> {

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, statfsSync, writeFileSync
 import { join } from 'node:path';
 
 import { spawn } from '@skep/io/process';
-import { SwarmError, formatBytes } from '@skep/kernel';
+import { SwarmError, formatBytes, tryParseJson } from '@skep/kernel';
 import type { UpgradeMethod, UpgradePackage } from '@skep/model';
 import { z } from 'zod';
 
@@ -78,6 +78,8 @@ export class Installer {
       'the tarball cannot be unpacked',
     );
     await runOrThrow(['sh', join(unpacked, 'install.sh'), '--check'], 'the package cannot be installed');
+    // After a power loss, the installation would otherwise copy empty files.
+    await runOrThrow(['sync', '--file-system', unpacked], 'the package cannot be written to disk');
   }
 
   /** Starts an installation, unless this order has run or another installer is running. Returns whether it started. */
@@ -107,15 +109,15 @@ export class Installer {
   /** Returns the most recent installation, which an earlier swarmd may have started. */
   last(): Installation | undefined {
     const read = (name: string): string => readFileOrEmpty(join(this.#resultDirectory, name));
-    const order = read('order.json');
-    if (order === '') {
+    const order = Order.safeParse(tryParseJson(read('order.json'))).data;
+    if (order === undefined) {
       return undefined;
     }
     const result = read('result').trim();
     // An installer that was killed, for example by a reboot, leaves no result either.
     const isRunning = result === '' && hasProcessWith([WRAPPER_NAME, this.#resultDirectory]);
     return {
-      ...Order.parse(JSON.parse(order)),
+      ...order,
       ...(result === '' ? {} : { exitCode: Number(result) }),
       ...(isRunning ? { isRunning } : {}),
       words: lastLines(read('log')),

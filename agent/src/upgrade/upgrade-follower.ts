@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { sha256OfFile } from '@skep/io/fs';
+import { sha256OfFile, syncFile } from '@skep/io/fs';
 import { defined, errorMessage, SwarmError } from '@skep/kernel';
 import type { UpgradeOrder, UpgradePackage, UpgradeReport } from '@skep/model';
 import type { RpcConnection } from '@skep/wire';
@@ -129,6 +129,7 @@ export class UpgradeFollower {
       mkdirSync(this.#packages, { recursive: true, mode: 0o700 });
       assertFreeSpace(this.#packages, requested.sizeBytes);
       await this.#download(requested, partialPath, leader);
+      await syncFile(partialPath);
       renameSync(partialPath, path);
       await this.#ports.installer.check(path, requested);
       writeFileSync(ready, '');

@@ -27,12 +27,17 @@ export async function writeFileAtomically(
 }
 
 /** Makes the creation or rename of a directory's entries durable. */
-export async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, 'r');
+export function syncDirectory(path: string): Promise<void> {
+  return syncFile(path);
+}
+
+/** Makes the content of a file durable. */
+export async function syncFile(path: string): Promise<void> {
+  const file = await open(path, 'r');
   try {
-    await directory.sync();
+    await file.sync();
   } finally {
-    await directory.close();
+    await file.close();
   }
 }
 

@@ -1,7 +1,7 @@
-import { chmod, mkdir, open, readFile, rename } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
-import { isErrno } from '@skep/io/fs';
+import { isErrno, writeFileAtomically } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { BootstrapIdentity, BootstrapSettings, NODE_FILE, RAFT_FILE } from '@skep/wire';
 import type { z } from 'zod';
@@ -84,18 +84,8 @@ export async function readBootstrapIdentity(raftDir: string): Promise<BootstrapI
   return readJson(identityPath(raftDir), BootstrapIdentity);
 }
 
-/** Writes atomically: temporary file, fsync, rename. */
 export async function writeBootstrapIdentity(raftDir: string, identity: BootstrapIdentity): Promise<void> {
   const path = identityPath(raftDir);
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  const temporary = `${path}.new`;
-  const file = await open(temporary, 'w', 0o600);
-  try {
-    await file.writeFile(JSON.stringify(identity));
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await chmod(temporary, 0o600);
-  await rename(temporary, path);
+  await writeFileAtomically(path, JSON.stringify(identity));
 }

@@ -113,6 +113,14 @@ describe('PackageStore', () => {
     expect(await write(data, 0, data.length)).toHaveProperty('package');
   });
 
+  test('accepts a package again whose record a power loss left empty', async () => {
+    const data = file();
+    const directory = mkdtempSync(join(folder, 'store-'));
+    writeFileSync(join(directory, `${digestOf(data)}.json`), '');
+    store = new PackageStore(directory);
+    expect(await write(data, 0, data.length)).toHaveProperty('package');
+  });
+
   test('reports insufficient disk space', async () => {
     const part = { digest: 'a'.repeat(64), sizeBytes: 1e15, offset: 0, data: Buffer.from('x') };
     await expect(store.write(part)).rejects.toMatchObject({ code: 'resource_exhausted' });

@@ -1,8 +1,6 @@
 import {
   appendFileSync,
-  existsSync,
   mkdirSync,
-  readFileSync,
   readdirSync,
   renameSync,
   rmSync,
@@ -13,8 +11,8 @@ import {
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { sha256OfFile } from '@skep/io/fs';
-import { SwarmError, formatBytes } from '@skep/kernel';
+import { readTextIfPresent, sha256OfFile, syncFile } from '@skep/io/fs';
+import { SwarmError, formatBytes, tryParseJson } from '@skep/kernel';
 import { UpgradePackage } from '@skep/model';
 
 import { inspectPackage } from './package-file.ts';
@@ -79,10 +77,7 @@ export class PackageStore {
 
   /** Returns a complete package. */
   find(digest: string): UpgradePackage | undefined {
-    const path = this.#path(digest, 'json');
-    return existsSync(path)
-      ? UpgradePackage.safeParse(JSON.parse(readFileSync(path, 'utf8'))).data
-      : undefined;
+    return UpgradePackage.safeParse(tryParseJson(readTextIfPresent(this.#path(digest, 'json')) ?? '')).data;
   }
 
   /** Reads a package from `offset`. The result is empty at the end of the file. */
@@ -109,6 +104,7 @@ export class PackageStore {
         );
       }
       const found: UpgradePackage = { digest, sizeBytes, ...(await inspectPackage(path)) };
+      await syncFile(path);
       renameSync(path, this.#path(digest, 'package'));
       writeFileSync(this.#path(digest, 'json'), JSON.stringify(found));
       return found;
