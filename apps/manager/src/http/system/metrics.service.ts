@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises';
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import type { HealthView } from '@skep/contract';
 import { certificateExpiryMs, type ControlPlane, type ControlPlaneStatus } from '@skep/controlplane';
-import { ERROR_CODES, type Clock } from '@skep/kernel';
+import { ERROR_CODES, isFromFuture, type Clock } from '@skep/kernel';
 import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
 import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client';
 
@@ -68,8 +68,9 @@ export class MetricsService implements OnApplicationShutdown {
     FAILURE_REASONS.forEach((reason) => {
       failures.inc({ reason }, 0);
     });
+    const startedAtMs = clock.nowMs();
     this.#failures = new FailureWatch(controlPlane, {
-      sinceMs: clock.nowMs(),
+      sinceMs: () => (isFromFuture(startedAtMs, clock.nowMs()) ? 0 : startedAtMs),
       onFailure: (reason) => {
         failures.inc({ reason });
       },

@@ -48,13 +48,13 @@ const POLL_MS = 1000;
 /** Polls the store's changes before they leave its buffer, and reports each task failure. */
 export class FailureWatch {
   readonly #subscription: Subscription;
-  readonly #sinceMs: number;
+  readonly #sinceMs: () => number;
   readonly #onFailure: (reason: FailureReason) => void;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
     source: Pick<ControlPlane, 'watch'>,
-    options: { readonly sinceMs: number; readonly onFailure: (reason: FailureReason) => void },
+    options: { readonly sinceMs: () => number; readonly onFailure: (reason: FailureReason) => void },
   ) {
     this.#sinceMs = options.sinceMs;
     this.#onFailure = options.onFailure;
@@ -72,7 +72,7 @@ export class FailureWatch {
     this.#timer = undefined;
     for (const result of drain(this.#subscription)) {
       for (const event of result.type === 'entries' ? result.entries.flatMap(({ events }) => events) : []) {
-        const reason = failureOf(event, this.#sinceMs);
+        const reason = failureOf(event, this.#sinceMs());
         if (reason !== undefined) {
           this.#onFailure(reason);
         }
