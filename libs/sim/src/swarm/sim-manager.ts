@@ -23,7 +23,7 @@ import type { ManagerExtension, ManagerParts } from './manager-extension.ts';
 import { RaftPort } from './raft-port.ts';
 import { silentLog } from './silent-log.ts';
 import { SimGroup } from './sim-group.ts';
-import { plantedTx } from './swarm-plants.ts';
+import { plantedTx, withOverrides } from './swarm-plants.ts';
 
 export interface SimManagerOptions {
   readonly nodeId: string;
@@ -138,8 +138,11 @@ export class SimManager implements MemberApplication {
     const loops = leaderLoops(
       {
         ...ports,
+        view: (fn) => ports.view((tx) => fn(withoutFastTimes(tx))),
         updateInBatches: (context, fn) =>
-          ports.updateInBatches(context, (tx: WriteTx) => fn(plantedTx(plant, extension.loopTx(tx)))),
+          ports.updateInBatches(context, (tx: WriteTx) =>
+            fn(plantedTx(plant, extension.loopTx(withoutFastTimes(tx)))),
+          ),
       },
       process,
     );
@@ -274,4 +277,10 @@ export class SimManager implements MemberApplication {
 /** Returns the listen address of a host's manager. */
 export function addressOf(host: number): string {
   return `10.1.0.${String(host)}:2377`;
+}
+
+/** Controllers on `FastTime` write these kinds. The control loops would repair their times as those of a wrong clock. */
+function withoutFastTimes<T extends ReadTx>(tx: T): T {
+  const list: ReadTx['list'] = (kind) => (kind === 'cluster' || kind === 'certificate' ? [] : tx.list(kind));
+  return withOverrides(tx, { list } as Partial<T>);
 }
