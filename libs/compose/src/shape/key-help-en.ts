@@ -167,7 +167,8 @@ export const keyHelp: KeyHelp = {
   'services.deploy.mode':
     '`replicated`: a set number of tasks. `global`: one task per node. Jobs run to completion',
   'services.deploy.replicas': 'Number of replicas',
-  'services.deploy.labels': 'Service labels; `labels` outside `deploy` sets container labels',
+  'services.deploy.labels':
+    'Service labels, such as `skep.at-most-once`; `labels` outside `deploy` sets container labels',
   'services.deploy.endpoint_mode':
     '`vip`: one virtual IP for all tasks. `dnsrr`: DNS round robin over task addresses',
   'services.deploy.update_config': 'Rolling update settings',

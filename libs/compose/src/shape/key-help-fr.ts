@@ -178,7 +178,8 @@ export const keyHelp: KeyHelp = {
   'services.deploy.mode':
     '`replicated` : un nombre fixe de tâches. `global` : une tâche par nœud. Les jobs s’exécutent jusqu’à leur terme',
   'services.deploy.replicas': 'Nombre de réplicas',
-  'services.deploy.labels': 'Labels du service ; `labels` hors de `deploy` définit ceux des conteneurs',
+  'services.deploy.labels':
+    'Labels du service, comme `skep.at-most-once` ; `labels` hors de `deploy` définit ceux des conteneurs',
   'services.deploy.endpoint_mode':
     '`vip` : une IP virtuelle pour toutes les tâches. `dnsrr` : round-robin DNS sur les adresses des tâches',
   'services.deploy.update_config': 'Paramètres de mise à jour progressive',

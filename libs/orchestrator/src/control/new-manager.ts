@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { isEncryptedNetwork, sessionSupports, type SessionFeature } from '@skep/model';
+import { hasAtMostOnceLabel, isEncryptedNetwork, sessionSupports, type SessionFeature } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { hasIpv6HostAddress } from '../allocator/ports.ts';
@@ -40,6 +40,11 @@ const REQUIREMENTS: readonly Requirement[] = [
     subject: 'the Docker API listener',
     feature: 'remoteDockerClients',
     isUsed: (tx) => tx.cluster()?.dockerListener?.isEnabled === true,
+  },
+  {
+    subject: 'at-most-once services',
+    feature: 'lostTasks',
+    isUsed: (tx) => tx.list('service').some(({ spec }) => hasAtMostOnceLabel(spec)),
   },
 ];
 

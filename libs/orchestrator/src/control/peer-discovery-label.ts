@@ -2,6 +2,7 @@ import { PEER_DISCOVERY_LABEL, hasPeerDiscovery, isPredefinedNetwork, type Servi
 import type { ReadTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { assertBooleanLabel } from './boolean-label.ts';
 import { invalidField } from './env.ts';
 
 /**
@@ -9,19 +10,7 @@ import { invalidField } from './env.ts';
  * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
  */
 export function assertPeerDiscovery(tx: ReadTx, spec: ServiceSpec): void {
-  if (spec.task.container.labels?.[PEER_DISCOVERY_LABEL] !== undefined) {
-    throw invalidField(
-      'task.container.labels',
-      `label ${PEER_DISCOVERY_LABEL} has no effect on a container; set it on the service, with --label or under deploy.labels`,
-    );
-  }
-  const text = spec.labels?.[PEER_DISCOVERY_LABEL] ?? 'false';
-  if (text !== 'true' && text !== 'false') {
-    throw invalidField(
-      'labels',
-      `label ${PEER_DISCOVERY_LABEL}: "${text.slice(0, 80)}" is not valid; use "true" or "false"`,
-    );
-  }
+  assertBooleanLabel(PEER_DISCOVERY_LABEL, spec);
   if (!hasPeerDiscovery(spec)) {
     return;
   }

@@ -1,14 +1,12 @@
 import { SwarmError, defined } from '@skep/kernel';
-import {
-  REBALANCE_LABEL,
-  type EventRecord,
-  type PlannedMove,
-  type RebalancePlan,
-  type RebalanceRun,
-  type RebalanceSettings,
-  type RebalanceState,
-  type ServiceSpec,
-  type TaskMove,
+import type {
+  EventRecord,
+  PlannedMove,
+  RebalancePlan,
+  RebalanceRun,
+  RebalanceSettings,
+  RebalanceState,
+  TaskMove,
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -20,27 +18,8 @@ import { planRebalance } from '../rebalance/plan.ts';
 import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
 import { emptyPlan, type TaskPlan } from '../reconciler/task-plan.ts';
 import { requireCluster } from './cluster.ts';
-import { changedFromOf, invalidField, type ControlEnv } from './env.ts';
+import { changedFromOf, type ControlEnv } from './env.ts';
 import { resolveService } from './resolve.ts';
-
-/** Validates the label `skep.rebalance`. A value that the stored service already has passes. */
-export function assertRebalanceLabel(spec: ServiceSpec, before: ServiceSpec | undefined): void {
-  const isMisplaced = (each?: ServiceSpec): boolean =>
-    each?.task.container.labels?.[REBALANCE_LABEL] !== undefined;
-  if (isMisplaced(spec) && !isMisplaced(before)) {
-    throw invalidField(
-      'task.container.labels',
-      `label ${REBALANCE_LABEL} has no effect on a container; set it on the service, with --label or under deploy.labels`,
-    );
-  }
-  const text = spec.labels?.[REBALANCE_LABEL] ?? 'true';
-  if (text !== 'true' && text !== 'false' && text !== before?.labels?.[REBALANCE_LABEL]) {
-    throw invalidField(
-      'labels',
-      `label ${REBALANCE_LABEL}: "${text.slice(0, 80)}" is not valid; use "true" or "false"`,
-    );
-  }
-}
 
 /**
  * Plans a manual rebalance of the given services, or of all.

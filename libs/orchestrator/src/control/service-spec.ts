@@ -1,5 +1,6 @@
 import { SwarmError, isDeepEqual } from '@skep/kernel';
 import {
+  REBALANCE_LABEL,
   hasCustomConfinement,
   hasTmpfsOptions,
   addressesOverlap,
@@ -20,13 +21,14 @@ import type { ReadTx } from '@skep/store';
 
 import { hasIpv6HostAddress, hasStaticPort, needsIngress } from '../allocator/ports.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { assertAtMostOnce } from './at-most-once-label.ts';
 import { assertAutoscale } from './autoscale.ts';
+import { assertBooleanLabel } from './boolean-label.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
 import { assertImageWatch } from './image-watch-label.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { assertPeerDiscovery } from './peer-discovery-label.ts';
-import { assertRebalanceLabel } from './rebalance.ts';
 import { assertPortsNotReserved } from './reserved-ports.ts';
 import { resolveNetwork } from './resolve.ts';
 import { assertSchedule } from './schedule-labels.ts';
@@ -67,7 +69,8 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   }
   assertMeshLabels(spec);
   assertPeerDiscovery(tx, spec);
-  assertRebalanceLabel(spec, stored?.spec);
+  assertAtMostOnce(tx, spec, stored?.spec);
+  assertBooleanLabel(REBALANCE_LABEL, spec, stored?.spec);
   assertPortsFree(tx, spec, ownId);
   assertPortsNotReserved(tx, spec, stored?.spec);
   if (needsIngress(spec) && tx.ingressNetwork() === undefined) {

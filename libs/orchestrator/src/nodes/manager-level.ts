@@ -35,6 +35,7 @@ const AGENT_FEATURES: Partial<Record<ManagerFeature, SessionFeature>> = {
   networkEncryption: 'encryptedNetworks',
   storedIpv6: 'ipv6',
   dockerListener: 'remoteDockerClients',
+  failover: 'lostTasks',
 };
 
 /** A promoted node reports no manager level until it has joined the Raft group, so the level of its agent counts. */

@@ -7,8 +7,8 @@ import { noteWarnings, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { collect, type Command } from '../command.ts';
 import { applyImageWatch } from './image-watch.ts';
+import { applyLabelFlags } from './label-flags.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
-import { applyPeerDiscovery } from './peer-discovery.ts';
 import { applyRebalance } from './rebalance-flag.ts';
 import { addScheduleFlags, applyScheduleFlags, type ScheduleFlags } from './schedule-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
@@ -86,9 +86,9 @@ export function toSpec(image: string, args: readonly string[], flags: CreateFlag
   });
   const all = flags as Readonly<Record<string, unknown>>;
   const hosts = [...((all['host'] as readonly string[] | undefined) ?? []), ...(flags.addHost ?? [])];
-  const withLists = applyPeerDiscovery(
+  const withLists = applyLabelFlags(
     applyListFlags(applyScheduleFlags(base, flags), { ...all, host: hosts }, { add: '' }),
-    flags.peerDiscovery,
+    flags,
   );
   const spec = changeCapabilities(
     applyRebalance(applyImageWatch(withLists, flags.imageWatch), flags.rebalance),

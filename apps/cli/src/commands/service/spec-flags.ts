@@ -48,6 +48,7 @@ export interface SpecFlags extends UpdateConfigFlags {
   readonly healthcheck?: boolean;
   readonly endpointMode?: string;
   readonly peerDiscovery?: boolean;
+  readonly atMostOnce?: boolean;
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
   readonly logDriver?: string;
@@ -105,6 +106,11 @@ export function addSpecFlags(command: Command): Command {
     )
     .option('--peer-discovery', 'resolve tasks.NAME and slot names before the tasks are healthy')
     .option('--no-peer-discovery', 'resolve only healthy tasks')
+    .option(
+      '--at-most-once',
+      'replace a task only when it is known to have stopped, even if its node is down',
+    )
+    .option('--no-at-most-once', 'replace a task when its node is down, although it may still run')
     .option('--cap-add <capability>', 'add a Linux capability (repeatable)', collect)
     .option('--cap-drop <capability>', 'drop a Linux capability (repeatable)', collect)
     .option('--log-driver <name>', 'logging driver')

@@ -14,8 +14,8 @@ import { noteWarnings, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { collect, type Command } from '../command.ts';
 import { applyImageWatch } from './image-watch.ts';
+import { applyLabelFlags } from './label-flags.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
-import { applyPeerDiscovery } from './peer-discovery.ts';
 import { applyRebalance } from './rebalance-flag.ts';
 import { addScheduleFlags, applyScheduleFlags, type ScheduleFlags } from './schedule-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
@@ -89,13 +89,13 @@ export function applyUpdateFlags(
     name,
     networkIds.get(name) ?? name,
   ]);
-  const withLists = applyPeerDiscovery(
+  const withLists = applyLabelFlags(
     applyListFlags(
       applyScheduleFlags(spec, flags),
       { ...all, networkRm: removed },
       { add: '-add', remove: '-rm' },
     ),
-    flags.peerDiscovery,
+    flags,
   );
   const next = changeCapabilities(
     applyRebalance(applyImageWatch(withLists, flags.imageWatch), flags.rebalance),
