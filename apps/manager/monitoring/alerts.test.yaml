@@ -81,6 +81,12 @@ tests:
       - { series: 'skep_data_filesystem_avail_bytes{instance="a"}', values: '4x90' }
       - { series: 'skep_data_filesystem_size_bytes{instance="a"}', values: '100x90' }
       - { series: 'skep_node_up{instance="a", node="host-1", node_id="n1"}', values: '0x90' }
+      - { series: 'skep_node_up{node_id="n3"}', values: '0x90' }
+      - { series: 'skep_node_disconnected{node_id="n3"}', values: '1x90' }
+      - { series: 'skep_node_up{node_id="n4"}', values: '0x90' }
+      - { series: 'skep_node_failover_held{node_id="n4"}', values: '1x90' }
+      - { series: 'skep_node_up{node_id="n5"}', values: '0x90' }
+      - { series: 'skep_node_failover_held{node_id="n5"}', values: '1x90' }
       - {
           series: 'skep_node_condition{node="host-2", node_id="n2", condition="diskPressure"}',
           values: '1x90',
@@ -146,6 +152,8 @@ tests:
           - { labels: '{alertname="SkepTaskProcessesKilled"}', value: 1 }
           - { labels: '{alertname="SkepTasksOutOfMemory"}', value: 1 }
           - { labels: '{alertname="SkepNodeDown"}', value: 1 }
+          - { labels: '{alertname="SkepNodeDisconnected"}', value: 1 }
+          - { labels: '{alertname="SkepFailoverHeld"}', value: 1 }
           - { labels: '{alertname="SkepNodeDiskPressure"}', value: 1 }
           - { labels: '{alertname="SkepNodeCloned"}', value: 1 }
           - { labels: '{alertname="SkepServiceShort"}', value: 1 }

@@ -105,12 +105,28 @@ groups:
           description: Run "swarm events" to list them. Raise the memory limit of their services, or check for a memory leak.
 
       - alert: SkepNodeDown
-        expr: max by (node, node_id) (skep_node_up) == 0
+        expr: max by (node, node_id) (skep_node_up) == 0 unless on (node_id) (skep_node_disconnected or skep_node_failover_held)
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: Node {{ $labels.node }} is down
           description: Its tasks are rescheduled on other nodes where possible. Remove the node if it will not come back.
+
+      - alert: SkepNodeDisconnected
+        expr: max by (node, node_id) (skep_node_disconnected) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.node }} is disconnected from the leader
+          description: Other nodes reach it, and its tasks keep running until the disconnect timeout. Check its connection to the managers.
+
+      - alert: SkepFailoverHeld
+        expr: count(max by (node_id) (skep_node_failover_held)) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Failover is on hold for {{ $value }} nodes
+          description: Most nodes became unreachable together. Check the network of the leader. If the nodes have really failed, run "swarm node failover --all".
 
       - alert: SkepNodeDiskPressure
         expr: max by (node, node_id) (skep_node_condition{condition="diskPressure"}) == 1

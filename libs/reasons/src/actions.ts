@@ -179,6 +179,8 @@ const PHRASES: Readonly<Record<string, Localized>> = {
   'cluster.restore': text('Restore the cluster from a backup', 'Restaurer le cluster depuis une sauvegarde'),
   'docker.request': text('Send a Docker API request', 'Envoyer une requête à l’API Docker'),
   'in.sign': text('Sign in', 'Se connecter'),
+  'node.failover': text('Fail over a node', 'Basculer un nœud'),
+  'node.powered-off': text('Confirm that a node is powered off', 'Confirmer qu’un nœud est éteint'),
   'node.join': text('Join the cluster', 'Rejoindre le cluster'),
   'out.sign': text('Sign out', 'Se déconnecter'),
   'password.choose': text('Set a password', 'Définir un mot de passe'),

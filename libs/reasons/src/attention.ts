@@ -1,5 +1,8 @@
+import type { FailoverSettings } from '@skep/model';
+
 import type { Finding } from './explain.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
+import { holdFinding, isHeldNode } from './failover.ts';
 import { conditionFindings, nodeProblem, quorumFinding } from './findings.ts';
 import { faultTolerance } from './managers.ts';
 import type { ServiceSummary } from './service-state.ts';
@@ -14,7 +17,7 @@ export interface SummarisedService {
 /** One item of the "needs attention" list: the affected object and its problem. */
 export type Problem =
   | {
-      readonly kind: 'quorum';
+      readonly kind: 'quorum' | 'hold';
       readonly key: string;
       readonly family: 'bad';
       readonly cause: Finding;
@@ -40,9 +43,10 @@ export interface Cluster {
   readonly nodes: readonly NodeFacts[];
   readonly services: readonly SummarisedService[];
   readonly quorum: boolean;
+  readonly failover?: FailoverSettings | undefined;
 }
 
-const ORDER: readonly Problem['kind'][] = ['quorum', 'manager', 'node', 'service'];
+const ORDER: readonly Problem['kind'][] = ['quorum', 'hold', 'manager', 'node', 'service'];
 
 /** An unreachable manager can be the cause of failed services, even if the quorum tolerates its loss. */
 const severityOf = ({ kind, family }: Problem) => (kind === 'manager' ? 'bad' : family);
@@ -53,13 +57,18 @@ export function problemsOf(cluster: Cluster): readonly Problem[] {
   if (!cluster.quorum) {
     problems.push({ kind: 'quorum', key: 'quorum', family: 'bad', cause: quorumFinding(cluster.nodes) });
   }
+  const hold = holdFinding(cluster.nodes);
+  if (hold !== undefined) {
+    problems.push({ kind: 'hold', key: 'hold', family: 'bad', cause: hold });
+  }
   for (const node of cluster.nodes) {
-    const cause = nodeProblem(node, cluster.nodes);
+    const cause = nodeProblem(node, cluster.nodes, cluster.failover);
     if (cause?.code === 'manager.lost') {
       const family = faultTolerance(cluster.nodes).tolerance === 0 ? 'bad' : 'warn';
       problems.push({ kind: 'manager', key: node.id, family, node, cause });
-    } else if (cause !== undefined && nodeState(node).family === 'bad') {
-      problems.push({ kind: 'node', key: node.id, family: 'bad', node, cause });
+    } else if (cause !== undefined && node.status.state !== 'ready' && !isHeldNode(node)) {
+      const family = node.status.state === 'disconnected' ? 'warn' : 'bad';
+      problems.push({ kind: 'node', key: node.id, family, node, cause });
     }
     for (const finding of conditionFindings(node)) {
       const key = `${node.id}/${finding.code}`;
@@ -95,6 +104,7 @@ export interface Verdict {
   readonly servicesDown: number;
   readonly servicesDegraded: number;
   readonly nodesDown: number;
+  readonly nodesDisconnected: number;
 }
 
 /** Returns the overall status and counts for the overview's headline. */
@@ -102,15 +112,17 @@ export function verdictOf(cluster: Cluster): Verdict {
   const count = (family: string) =>
     cluster.services.filter(({ summary }) => summary.state.family === family).length;
   const nodesDown = cluster.nodes.filter((node) => nodeState(node).family === 'bad').length;
+  const nodesDisconnected = cluster.nodes.filter(({ status }) => status.state === 'disconnected').length;
   const servicesDown = count('bad');
   const servicesDegraded = count('warn');
   const isBad = !cluster.quorum || servicesDown > 0 || nodesDown > 0;
   return {
-    family: isBad ? 'bad' : servicesDegraded > 0 ? 'warn' : 'ok',
+    family: isBad ? 'bad' : servicesDegraded + nodesDisconnected > 0 ? 'warn' : 'ok',
     services: cluster.services.length,
     nodes: cluster.nodes.length,
     servicesDown,
     servicesDegraded,
     nodesDown,
+    nodesDisconnected,
   };
 }

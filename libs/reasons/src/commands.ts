@@ -105,6 +105,11 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'sched.disk': ['swarm why {node}'],
   'node.diskPressure': ['docker system df'],
   'node.cloned': ['swarm leave --force'],
+  'node.disconnected': ['swarm node failover {node}'],
+  'node.held': ['swarm node failover --all'],
+  'task.held': ['swarm node failover --all'],
+  'cluster.failoverHeld': ['swarm node failover --all'],
+  'sched.atMostOnce': ['swarm node failover --powered-off {node}'],
   'node.drained': ['swarm node activate {self}'],
   'node.paused': ['swarm node activate {self}'],
 };

@@ -1,6 +1,7 @@
 import { autoscaleEn } from './autoscale-en.ts';
 import { certificatesEn } from './certificates-en.ts';
 import { domainsEn } from './domains-en.ts';
+import { failoverEn } from './failover-en.ts';
 import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
 import { USAGE_EN } from './usage-en.ts';
@@ -12,6 +13,7 @@ import { USAGE_EN } from './usage-en.ts';
  */
 export const en = {
   problems: {
+    ...failoverEn.problems,
     ...autoscaleEn.problems,
     ...certificatesEn.problems,
     ...rolloutsEn.problems,
@@ -154,6 +156,7 @@ export const en = {
     'cluster.files': 'Low on inodes on {node}: {free} of {size} free.',
   },
   next: {
+    ...failoverEn.next,
     ...autoscaleEn.next,
     ...certificatesEn.next,
     ...rolloutsEn.next,
@@ -296,6 +299,7 @@ export const en = {
   },
   /** Why one node cannot run a task. */
   lacks: {
+    ...failoverEn.lacks,
     'sched.resources': 'Not enough {res}: {need} required, {max} available.',
     'sched.plugin': 'Missing plugin {plugin}.',
     'sched.ipv6': 'IPv6 is disabled.',
@@ -316,6 +320,7 @@ export const en = {
   },
   /** Event messages, by action. `{by}` is the actor, and `{place}` is the task's slot name. */
   events: {
+    ...failoverEn.events,
     ...autoscaleEn.events,
     ...certificatesEn.events,
     ...rolloutsEn.events,
@@ -429,6 +434,7 @@ export const en = {
   },
   /** Notification texts: titles for grouped alerts, and for resolved ones. */
   notices: {
+    ...failoverEn.notices,
     service: '{count} services are unhealthy',
     rollout: '{count} updates are stalled',
     node: '{count} nodes are down',

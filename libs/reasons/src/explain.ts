@@ -54,6 +54,7 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'service.paused': ['service.rollbackPausedBy', 'service.pausedBy', 'service.paused'],
   'engine.unknown': ['engine.unknownSaid', 'engine.unknown'],
   'node.diskPressure': ['node.diskPressure', 'node.diskPressureInodes'],
+  'node.disconnected': ['node.disconnectedUntil', 'node.disconnected'],
   'manager.lost': ['manager.lost', 'manager.lostLast'],
   'cluster.quorum': ['cluster.quorum', 'cluster.quorumUncounted'],
 };

@@ -196,3 +196,51 @@ describe('nodes and managers', () => {
     );
   });
 });
+
+describe('failover', () => {
+  const host = (status: Partial<NodeFacts['status']>): NodeFacts =>
+    node('n1', { status: { state: 'down', addr: '', sinceMs: NOW - 5_000, ...status } });
+  const web: ServiceFacts = {
+    id: 's',
+    version: 1,
+    createdAtMs: 0,
+    updatedAtMs: 0,
+    specVersion: 1,
+    spec: { name: 'web', task: { container: { image: 'web:1' } }, mode: { type: 'replicated', replicas: 1 } },
+  };
+  const explainWeb = (current: TaskFacts, on: NodeFacts, ...history: TaskFacts[]): Why | undefined => {
+    const lookup = (id: string) => (id === on.id ? on : undefined);
+    return explain(serviceProblem(web, summarise(web, [current, ...history], lookup, NOW), lookup));
+  };
+  const pending = (code: string): TaskFacts =>
+    task(
+      { state: 'pending', reason: { code, params: { node: 'host-n1' } } },
+      { nodeId: undefined, createdAtMs: NOW },
+    );
+  const lost = { desiredState: 'shutdown', lostAtMs: NOW } as const;
+
+  test.each([
+    [{ state: 'disconnected' }, {}, 'node.disconnected', undefined],
+    [{ isHeld: true }, {}, 'node.held', 'task.held'],
+    [{}, lost, 'node.down', 'task.adoptable'],
+    [{}, { ...lost, desiredState: 'remove' }, 'node.down', 'task.lost'],
+    [{ isPoweredOff: true }, lost, 'node.poweredOff', 'task.poweredOff'],
+  ] as const)('explains the node %j and its task %j', (status, part, nodeCode, taskCode) => {
+    expect(nodeProblem(host(status), [])?.code).toBe(nodeCode);
+    expect(taskProblem(task({}, part), () => host(status), NOW)?.code).toBe(taskCode);
+  });
+  test('a service is healthy on a disconnected node, and names the command on a held one', () => {
+    expect(explainWeb(task({}), host({ state: 'disconnected' }))).toBeUndefined();
+    expect(explainWeb(task({}), host({ isHeld: true }))?.command).toBe('swarm node failover --all');
+  });
+  test('an at-most-once service is down as soon as it waits for a node that is down', () => {
+    expect(explainWeb(pending('sched.atMostOnce'), host({}), task({}, lost))).toMatchObject({
+      code: 'service.down',
+      command: 'swarm node failover --powered-off host-n1',
+    });
+  });
+  test.each(['sched.atMostOnce', 'sched.adoption'])('%s for a ready node is no placement failure', (code) => {
+    const why = explainWeb(pending(code), host({ state: 'ready' }), task({}, lost));
+    expect(why?.code).toBe(code);
+  });
+});

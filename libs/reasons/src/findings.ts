@@ -1,5 +1,8 @@
+import type { FailoverSettings } from '@skep/model';
+
 import type { Finding } from './explain.ts';
 import { nodeName, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
+import { isWaitingForPredecessor, livenessFinding, unreachableTaskCode } from './failover.ts';
 import { isLegacyPlainExit } from './legacy-status.ts';
 import { faultTolerance } from './managers.ts';
 import {
@@ -25,7 +28,7 @@ export function taskFinding(task: TaskFacts, nodeOf: NodeLookup): Finding {
   const common = { self: task.serviceName, ref: task.image };
   if (assignedNode !== undefined && taskState(task, assignedNode).label === 'task.unknown') {
     return {
-      code: 'task.lost',
+      code: unreachableTaskCode(task, assignedNode),
       params: { ...common, node: nodeName(assignedNode) },
       sinceMs: assignedNode.status.sinceMs,
     };
@@ -98,9 +101,8 @@ export function taskCause(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): F
   const loop = activeCrashLoop(task, nowMs);
   const finding = taskFinding(task, nodeOf);
   const isPlain = task.status.reason === undefined || COVERED_BY_LOOP.has(finding.code);
-  return loop === undefined || !isPlain || finding.code === 'task.lost'
-    ? finding
-    : loopFinding(loop, task.serviceName);
+  const isUnknown = taskState(task, nodeOf(task.nodeId ?? '')).label === 'task.unknown';
+  return loop === undefined || !isPlain || isUnknown ? finding : loopFinding(loop, task.serviceName);
 }
 
 /** Returns why a service is unhealthy: its crash loop, and the reason of the last failed task. */
@@ -112,7 +114,7 @@ export function causeFinding(
     return undefined;
   }
   const last = taskFinding(culprit, nodeOf);
-  if (loop === undefined || isWaitingForLostVolume(culprit)) {
+  if (loop === undefined || isWaitingForLostVolume(culprit) || isWaitingForPredecessor(culprit)) {
     return last;
   }
   if (isRejected(culprit)) {
@@ -172,7 +174,9 @@ export function serviceProblem(
   }
   if (
     !isUnhealthy &&
-    [isWaitingForTransfer, isWaitingForPort, isAwaitingHealthCheck].some((waits) => waits(culprit))
+    [isWaitingForTransfer, isWaitingForPredecessor, isWaitingForPort, isAwaitingHealthCheck].some((waits) =>
+      waits(culprit),
+    )
   ) {
     return cause;
   }
@@ -217,7 +221,11 @@ export function conditionFinding(kind: string, node: string, params: Params = {}
 }
 
 /** Returns a node's problem, with the remaining fault tolerance for a manager. `nodes` must list the entire cluster. */
-export function nodeProblem(node: NodeFacts, nodes: readonly NodeFacts[]): Finding | undefined {
+export function nodeProblem(
+  node: NodeFacts,
+  nodes: readonly NodeFacts[],
+  failover?: FailoverSettings,
+): Finding | undefined {
   const name = nodeName(node);
   const { sinceMs } = node.status;
   if (node.manager?.reachability === 'unreachable') {
@@ -228,9 +236,9 @@ export function nodeProblem(node: NodeFacts, nodes: readonly NodeFacts[]): Findi
       sinceMs: node.status.state === 'ready' ? undefined : sinceMs,
     };
   }
-  const [condition] = conditionFindings(node);
-  if (condition !== undefined) {
-    return condition;
+  const finding = livenessFinding(node, failover) ?? conditionFindings(node)[0];
+  if (finding !== undefined) {
+    return finding;
   }
   const { family, label } = nodeState(node);
   return family === 'ok'

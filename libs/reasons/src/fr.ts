@@ -1,6 +1,7 @@
 import { autoscaleFr } from './autoscale-fr.ts';
 import { certificatesFr } from './certificates-fr.ts';
 import { domainsFr } from './domains-fr.ts';
+import { failoverFr } from './failover-fr.ts';
 import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import type { Texts } from './texts.ts';
@@ -8,6 +9,7 @@ import { USAGE_FR } from './usage-fr.ts';
 
 export const fr: Texts = {
   problems: {
+    ...failoverFr.problems,
     ...autoscaleFr.problems,
     ...certificatesFr.problems,
     ...rolloutsFr.problems,
@@ -159,6 +161,7 @@ export const fr: Texts = {
     'cluster.files': 'Inodes bientôt épuisés sur {node} : {free} libres sur {size}.',
   },
   next: {
+    ...failoverFr.next,
     ...autoscaleFr.next,
     ...certificatesFr.next,
     ...rolloutsFr.next,
@@ -309,6 +312,7 @@ export const fr: Texts = {
     'cluster.files': 'Supprimez des images inutilisées ou de petits fichiers pour libérer des inodes.',
   },
   lacks: {
+    ...failoverFr.lacks,
     'sched.resources': 'Pas assez de {res} : {need} requis, {max} disponibles.',
     'sched.plugin': 'Plugin {plugin} absent.',
     'sched.ipv6': 'IPv6 est désactivé.',
@@ -328,6 +332,7 @@ export const fr: Texts = {
     'manager.lost': 'Injoignable.',
   },
   events: {
+    ...failoverFr.events,
     ...autoscaleFr.events,
     ...certificatesFr.events,
     ...rolloutsFr.events,
@@ -438,6 +443,7 @@ export const fr: Texts = {
     more: 'et {count} de plus',
   },
   notices: {
+    ...failoverFr.notices,
     service: '{count} services sont défaillants',
     rollout: '{count} mises à jour sont bloquées',
     node: '{count} nœuds sont hors ligne',

@@ -34,6 +34,7 @@ export {
   taskFinding,
   taskProblem,
 } from './findings.ts';
+export { holdFinding, isHeldNode, livenessFinding } from './failover.ts';
 export { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
 export { exitMeaning, explainFinding, type Finding, type Reader, type Why } from './explain.ts';
 export {

@@ -10,7 +10,7 @@ import { fill, placeholdersOf } from './texts.ts';
 
 /** Extracts reason codes from the manager and agent sources, so that a code or parameter without a message fails. */
 const ROOT = join(import.meta.dirname, '../../..');
-const REASON_CODE = /^(?:sched|image|start|run|node|engine|volume)\.[a-z\d]+$/;
+const REASON_CODE = /^(?:sched|image|start|run|node|engine|volume)\.[a-z\d]+$|^sched\.atMostOnce$/;
 
 interface Report {
   readonly code: string;
@@ -144,7 +144,7 @@ describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
   test('has no message for a code that is never reported', () => {
     const reported = new Set([...reports.map(({ code }) => code), ...conditionKinds()]);
     const derivedCodes =
-      /^(?:service|cluster|manager|task|certificate|domain|proxy|autoscale|usage)\.|^run\.(?:loop|left|done)|^node\.(?:unknown|drained|paused)|^volume\.(?:failover|removed|\w+-failed)/;
+      /^(?:service|cluster|manager|task|certificate|domain|proxy|autoscale|usage)\.|^run\.(?:loop|left|done)|^node\.(?:unknown|drained|paused|disconnected|held|poweredOff)|^volume\.(?:failover|removed|\w+-failed)/;
     const codes = Object.keys(problems).map(
       (key) =>
         Object.entries(VARIANTS).find(([, keys]) => (keys as readonly string[]).includes(key))?.[0] ?? key,

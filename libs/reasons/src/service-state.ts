@@ -2,6 +2,7 @@ import type { UpdateState } from '@skep/model';
 import { runsInProgress } from '@skep/model/schedule-labels';
 
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
+import { isWaitingForDownNode, isWaitingForPredecessor } from './failover.ts';
 import { legacyFailedSlots, legacyPausedBy } from './legacy-status.ts';
 import { principalName } from './principal-name.ts';
 import { scheduleState } from './schedule-state.ts';
@@ -143,22 +144,25 @@ export const isWaitingForLostVolume = (task: TaskFacts | undefined): boolean =>
   isUnplaced(task) && ['sched.volumeNodeDown', 'sched.volumeNodeRemoved'].includes(reasonCodeOf(task));
 
 interface Waiting {
-  /** Tasks without a node; those whose volume is lost come first. */
+  /** Tasks for which no node is suitable. */
   readonly unplaced: readonly TaskFacts[];
   /** Tasks that wait for a transfer, which is planned downtime. */
   readonly held: readonly TaskFacts[];
+  /** Tasks that wait for a node that is down: for its volume, its at-most-once task or its failover. */
+  readonly blocked: readonly TaskFacts[];
 }
 
-function waitingTasks(slots: readonly Slot[], nowMs: number): Waiting {
-  const all = slots.flatMap(({ current }) => current ?? []).filter(isUnplaced);
+function waitingTasks(slots: readonly Slot[], nodeOf: NodeLookup, nowMs: number): Waiting {
+  const tasks = slots.flatMap(({ current }) => current ?? []);
+  const all = tasks.filter((task) => isUnplaced(task) && !isWaitingForPredecessor(task));
   const isHeld = (task: TaskFacts): boolean =>
     isWaitingForTransfer(task) && nowMs - task.status.atMs < TRANSFER_GRACE_MS;
   return {
-    unplaced: [
-      ...all.filter(isWaitingForLostVolume),
-      ...all.filter((task) => !isWaitingForLostVolume(task) && !isHeld(task)),
-    ],
+    unplaced: all.filter((task) => !isHeld(task)),
     held: all.filter(isHeld),
+    blocked: slots
+      .filter((slot) => isWaitingForLostVolume(slot.current) || isWaitingForDownNode(slot, nodeOf))
+      .flatMap(({ current }) => current ?? []),
   };
 }
 
@@ -168,7 +172,7 @@ interface SlotCounts {
   readonly failures: readonly TaskFacts[];
   readonly unplaced: number;
   readonly held: number;
-  readonly hasLostVolume: boolean;
+  readonly isBlocked: boolean;
   readonly looping: number;
   /** The label for tasks that crash or are rejected again and again. */
   readonly failingLabel: string | undefined;
@@ -235,7 +239,7 @@ function updateState(service: ServiceFacts, facts: SlotCounts, updated: number):
   if (by !== undefined) {
     return pausedState(service, by);
   }
-  if (service.updateStatus?.state === 'updating' && (facts.looping > 0 || facts.hasLostVolume)) {
+  if (service.updateStatus?.state === 'updating' && (facts.looping > 0 || facts.isBlocked)) {
     return undefined;
   }
   switch (rolloutState(service)) {
@@ -286,9 +290,9 @@ function jobState({ healthy, desired, givenUp, failingLabel, unplaced }: SlotCou
     : view('ok', 'complete', 'service.jobDone');
 }
 
-/** Returns the state of a service that waits for a volume, or undefined if it does not. */
-function volumeState({ healthy, desired, held, hasLostVolume }: SlotCounts): ViewState | undefined {
-  if (hasLostVolume && healthy === 0) {
+/** Returns the state of a service that waits for a volume or a node, or undefined if it does not. */
+function waitingState({ healthy, desired, held, isBlocked }: SlotCounts): ViewState | undefined {
+  if (isBlocked && healthy === 0) {
     return view('bad', 'failed', 'service.down', { healthy, desired });
   }
   return held > 0 && healthy + held >= desired
@@ -361,7 +365,7 @@ function stateOf(service: ServiceFacts, facts: SlotCounts, updated: number, nowM
   return (
     dependencyState(service, facts) ??
     updateState(service, facts, updated) ??
-    volumeState(facts) ??
+    waitingState(facts) ??
     healthState(service, facts)
   );
 }
@@ -436,14 +440,14 @@ export function summarise(
   const givenUp = all.flatMap((slot) => givenUpTask(slot) ?? []);
   const waiting = slots.filter((slot) => !isHealthy(slot.current, isJob, nodeOfTask(slot.current)));
   const youngest = Math.max(service.updatedAtMs, ...waiting.map((slot) => slot.current?.createdAtMs ?? 0));
-  const { unplaced: unplacedTasks, held } = waitingTasks(slots, nowMs);
+  const { unplaced: unplacedTasks, held, blocked } = waitingTasks(slots, nodeOf, nowMs);
   const facts: SlotCounts = {
     desired,
     healthy,
     failures,
     unplaced: unplacedTasks.length,
     held: held.length,
-    hasLostVolume: unplacedTasks.some(isWaitingForLostVolume),
+    isBlocked: blocked.length > 0,
     looping: looping.keys.size,
     failingLabel: failingLabelOf(failing),
     isInGrace: nowMs - youngest < START_GRACE_MS,
@@ -468,12 +472,12 @@ export function summarise(
       state.family === 'ok' || state.family === 'off'
         ? undefined
         : ([
-            ...unplacedTasks.filter(isWaitingForLostVolume),
+            ...blocked,
             failing,
             ...failures,
             ...unplacedTasks,
             ...held,
-            waiting.map(latestOf).find(isWaitingForPort),
+            waiting.map(latestOf).find((task) => isWaitingForPort(task) || isWaitingForPredecessor(task)),
             ...(isOneShot ? givenUp : []),
           ].find((task) => task !== undefined) ??
           abandonedTask(all, desired, isOneShot) ??

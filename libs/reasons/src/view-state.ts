@@ -126,8 +126,14 @@ const CONDITION_LABELS: Readonly<Record<string, string>> = {
 export function nodeState(node: NodeFacts, tasks?: readonly TaskFacts[]): ViewState {
   switch (node.status.state) {
     case 'down':
+      if (node.status.isPoweredOff === true) {
+        return view('bad', 'stopped', 'node.poweredOff');
+      }
+      return node.status.isHeld === true
+        ? view('bad', 'unknown', 'node.held')
+        : view('bad', 'failed', 'node.down');
     case 'disconnected':
-      return view('bad', 'failed', 'node.down');
+      return view('warn', 'attention', 'node.disconnected');
     case 'unknown':
       return view('bad', 'unknown', 'node.unknown');
     case 'ready':

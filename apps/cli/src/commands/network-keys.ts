@@ -41,18 +41,19 @@ export function registerRotateKeys(network: Command): void {
     });
 }
 
-/** A rotation is done when every node with a key has published one of this generation, or is down. */
+/** A rotation is done when every node with a key has published one of this generation, or is offline. */
 export function rotationProgress(
   nodes: readonly Node[],
   generation: number,
 ): { readonly text: string; readonly isDone: boolean; readonly offline: readonly Node[] } {
   const keyed = nodes.filter((node) => wireGuardIdentityOf(node) !== undefined);
   const outdated = keyed.filter((node) => (wireGuardIdentityOf(node)?.generation ?? 0) < generation);
-  const pending = outdated.filter(({ status }) => status.state !== 'down');
+  const offline = outdated.filter(({ status }) => status.state === 'down' || status.state === 'disconnected');
+  const pending = outdated.filter((node) => !offline.includes(node));
   const count = `New keys: ${String(keyed.length - outdated.length)} of ${String(keyed.length)} nodes`;
   return {
     text: pending.length === 0 ? count : `${count}; waiting for ${formatNodeNames(pending)}`,
     isDone: pending.length === 0,
-    offline: outdated.filter(({ status }) => status.state === 'down'),
+    offline,
   };
 }

@@ -4,7 +4,7 @@ import type { Connection } from '../connection/connection.ts';
 import { keyValues } from '../flags/parse.ts';
 import { note, print, printJson } from '../terminal/output.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
-import { confirmOnTerminal, isInteractive } from '../terminal/prompts.ts';
+import { isInteractive, requireConfirmation } from '../terminal/prompts.ts';
 import { timeoutMs } from '../wait/flags.ts';
 import { applyPlan } from './apply/apply.ts';
 import { withLocks, type RenewLocks } from './apply/lock.ts';
@@ -117,13 +117,6 @@ async function plan(migration: Migration, { format }: MigrateFlags): Promise<voi
   process.exitCode = blockersOf(report).length === 0 ? 0 : 2;
 }
 
-async function confirm(question: string, { yes }: MigrateFlags): Promise<void> {
-  if (yes !== true && !isInteractive()) {
-    throw new SwarmError('invalid_argument', `${question} Without a terminal, confirm with --yes.`);
-  }
-  await (yes === true ? Promise.resolve() : confirmOnTerminal(question));
-}
-
 async function apply(migration: Migration, flags: MigrateFlags): Promise<void> {
   const { snapshot, report } = await checkedPlan(migration);
   const blockers = blockersOf(report);
@@ -149,7 +142,7 @@ async function apply(migration: Migration, flags: MigrateFlags): Promise<void> {
     ...(isPrepareOnly || stopping.length === 0 ? [] : [`stop ${stopping.join(', ')}`]),
   ];
   if (actions.length > 0) {
-    await confirm(`In Docker, ${actions.join(', and ')}?`, flags);
+    await requireConfirmation(`In Docker, ${actions.join(', and ')}?`, flags);
   }
   await applyPlan(migration, snapshot, { isPrepareOnly });
 }
@@ -181,7 +174,7 @@ async function confirmAndUndo(
         : [],
     );
   if (names.length > 0) {
-    await confirm(`Remove ${names.join(', ')} from Skep, and start in Docker?`, flags);
+    await requireConfirmation(`Remove ${names.join(', ')} from Skep, and start in Docker?`, flags);
   }
   await undoPlan(migration, snapshot, renewLocks);
 }

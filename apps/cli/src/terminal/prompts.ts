@@ -20,6 +20,20 @@ export async function confirmOnTerminal(message: string): Promise<void> {
   }
 }
 
+/** Like {@link confirmOnTerminal}, but a script must pass `--yes`. */
+export async function requireConfirmation(
+  question: string,
+  { yes }: { readonly yes?: boolean | undefined },
+): Promise<void> {
+  if (yes === true) {
+    return;
+  }
+  if (!isInteractive()) {
+    throw new SwarmError('invalid_argument', `${question} Without a terminal, confirm with --yes.`);
+  }
+  await confirmOnTerminal(question);
+}
+
 /** Prompts for a secret without echo. Without a terminal, reads the first line of stdin. */
 export async function promptSecret(message: string): Promise<string> {
   if (!process.stdin.isTTY) {

@@ -6,14 +6,15 @@ import type { Task } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 import { tasksOfRemoved, waitForTasksToStop } from './task-stop.ts';
 
-/** A cluster whose node n2 is down. */
-const connection = {
-  client: { call: () => Promise.resolve({ items: [{ id: 'n2', description: { hostname: 'worker-2' } }] }) },
-} as unknown as Connection;
 const tasks = (): Promise<readonly Task[]> =>
   Promise.resolve([{ id: 't1', nodeId: 'n2', status: { state: 'running' } } as Task]);
 
-describe('tasks on a node that is down', () => {
+describe.each(['down', 'disconnected'])('tasks on a node that is %s', (state) => {
+  const node = { id: 'n2', description: { hostname: 'worker-2' }, status: { state } };
+  const call = (_operation: string, { query }: { query: { state: string } }) =>
+    Promise.resolve({ items: query.state === state ? [node] : [] });
+  const connection = { client: { call } } as unknown as Connection;
+
   test('do not fail a removal', async () => {
     await waitForTasksToStop(connection, { subject: 'web', tasks, isRemoval: true }, { quiet: true });
   });
@@ -21,7 +22,7 @@ describe('tasks on a node that is down', () => {
   test('fail a drain', async () => {
     await expect(
       waitForTasksToStop(connection, { subject: 'worker-2', tasks }, { quiet: true }),
-    ).rejects.toThrow('worker-2: waiting for 1 task to stop on worker-2 (down)');
+    ).rejects.toThrow(`worker-2: waiting for 1 task to stop on worker-2 (${state})`);
   });
 });
 

@@ -54,7 +54,7 @@ export async function waitForTasksToStop(
       const hosts = [...new Set(remaining.map(({ nodeId }) => down.get(nodeId ?? '') ?? nodeId ?? ''))].join(
         ', ',
       );
-      const reason = `${subject}: ${text} on ${hosts} (down); tasks stop when their node reconnects`;
+      const reason = `${subject}: ${text} on ${hosts}; tasks stop when their node reconnects`;
       if (areAllDown && isRemoval) {
         note(reason);
         return;
@@ -67,15 +67,20 @@ export async function waitForTasksToStop(
   }
 }
 
-/** Returns the names of the tasks' nodes that are down, by ID. */
+/** Returns the name and state of the tasks' nodes that are down or disconnected, by ID. */
 async function downNodeNames(
   { client }: Connection,
   tasks: readonly Task[],
 ): Promise<ReadonlyMap<string, string>> {
-  const { items } = await client.call('listNodes', { query: { state: 'down' } });
+  const pages = await Promise.all(
+    (['down', 'disconnected'] as const).map((state) => client.call('listNodes', { query: { state } })),
+  );
   const used = new Set(tasks.map(({ nodeId }) => nodeId));
   return new Map(
-    items.filter(({ id }) => used.has(id)).map(({ id, description }) => [id, description?.hostname ?? id]),
+    pages
+      .flatMap(({ items }) => items)
+      .filter(({ id }) => used.has(id))
+      .map(({ id, description, status }) => [id, `${description?.hostname ?? id} (${status.state})`]),
   );
 }
 

@@ -102,6 +102,7 @@ const VERBS: Readonly<Record<string, string>> = { put: 'update', patch: 'update'
 
 /** Operations whose audit action cannot be derived from their name. */
 const ACTIONS: Partial<Record<Operation, string>> = {
+  failOverNodes: 'node.failover',
   createPasswordLink: 'user.update',
   endUserSessions: 'session.remove',
   pauseRollout: 'service.pause',

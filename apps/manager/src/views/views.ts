@@ -63,7 +63,7 @@ export function toClusterView(cluster: Cluster): ClusterView {
     ...rest,
     ...(deployerPermissions === undefined ? {} : { deployerPermissions }),
     ...(caRotation === undefined ? {} : { caRotation }),
-    ...defined({ failoverOverrides }),
+    ...(failoverOverrides === undefined ? {} : { failoverOverrides }),
     failover: failoverSettingsOf(cluster),
     ca: toRootCaView(ca),
   };

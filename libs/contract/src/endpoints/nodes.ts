@@ -86,6 +86,23 @@ export const nodeEndpoints = {
     query: z.strictObject({ force: QueryFlag.optional() }),
     response: Removed,
   }),
+  failOverNodes: endpoint({
+    method: 'POST',
+    path: '/nodes/failover',
+    tag: 'nodes',
+    summary:
+      'Replace the tasks of held or disconnected nodes now, and return the nodes that changed. `poweredOff` also releases at-most-once tasks, and requires `node.write`',
+    access: 'node.operate',
+    body: z.strictObject({
+      nodes: z.array(Ref).max(1000).optional(),
+      /** Selects every held or disconnected node instead of `nodes`. */
+      all: z.boolean().optional(),
+      /** Confirms that nothing runs on `nodes`. */
+      poweredOff: z.boolean().optional(),
+    }),
+    response: z.strictObject({ rev: Removed.shape.rev, items: z.array(NodeView) }),
+    example: { all: true },
+  }),
   promoteNode: endpoint({
     method: 'POST',
     path: '/nodes/:node/promote',

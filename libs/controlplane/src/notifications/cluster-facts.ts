@@ -1,3 +1,4 @@
+import { failoverSettingsOf } from '@skep/model';
 import { missingBackupParts, newestBackupsFirst, usedCertificates } from '@skep/orchestrator';
 import { ownerNameOf } from '@skep/orchestrator/control/access';
 import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
@@ -27,6 +28,7 @@ export function clusterFacts(
     diskOf: (nodeId) => usage.node(nodeId)?.figures,
     readings: usageReadings(tx, usage),
     thresholds: cluster?.alertThresholds,
+    failover: failoverSettingsOf(cluster),
     sentOf: (key) => cluster?.notified?.things[key],
     caExpiryMs: cluster === undefined ? undefined : certificateExpiryMs(cluster.ca.certificatePem),
     caRotationPending: caRotationProgress(tx).flatMap(({ name, state }) => (state === 'done' ? [] : name)),

@@ -2,6 +2,7 @@ import type {
   AlertThresholds,
   AutoscaleStatus,
   BackupRecord,
+  FailoverSettings,
   NotificationKind,
   NotificationSeverity,
   SentAlert,
@@ -21,8 +22,8 @@ export interface Subject {
   readonly kind: NotificationKind;
   readonly name: string;
   readonly stack?: string | undefined;
-  /** Set for an alert about CPU or memory usage, or about autoscaling. It selects the title. */
-  readonly metric?: UsageMetric | 'autoscale' | undefined;
+  /** Set for an alert about CPU or memory usage, autoscaling or a failover on hold. It selects the title. */
+  readonly metric?: UsageMetric | 'autoscale' | 'failover' | undefined;
 }
 
 /** An alert condition that currently holds. */
@@ -59,6 +60,7 @@ export interface ClusterFacts {
   readonly diskOf: (nodeId: string) => DiskFacts | undefined;
   readonly readings?: readonly UsageReading[];
   readonly thresholds?: AlertThresholds | undefined;
+  readonly failover?: FailoverSettings;
   readonly autoscalers?: readonly AutoscaleStatus[];
   /** Returns the record of an alert that was sent. */
   readonly sentOf?: (key: string) => SentAlert | undefined;

@@ -224,3 +224,16 @@ test('every alert about a CA has a subject, without which it would be sent again
   });
   expect(conditions.map(({ key }) => subjectOf(key)?.name)).toEqual(['CA rotation', 'CA', 'Docker API CA']);
 });
+
+test('a disconnected node is a warning, which becomes an error when the node is down', () => {
+  const nodes = (state: 'disconnected' | 'down') => [node('w1', { status: { state, addr: '' } })];
+  expect(alerts({ nodes: nodes('disconnected') })).toEqual(['warning node:w1 node.disconnected']);
+  expect(alerts({ nodes: nodes('down') })).toEqual(['error node:w1 node.down']);
+});
+
+test('held nodes raise one alert, and do not count as recovered', () => {
+  const nodes = ['a', 'b', 'c'].map((id) => node(id, { status: { state: 'down', addr: '', isHeld: true } }));
+  expect(alerts({ nodes })).toEqual(['error failover cluster.failoverHeld']);
+  expect(evaluate({ nodes }).indeterminate).toContain('node:a');
+  expect(evaluate({}).subjectOf('failover')).toMatchObject({ kind: 'node', metric: 'failover' });
+});

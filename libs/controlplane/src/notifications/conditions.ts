@@ -11,6 +11,7 @@ import {
   conditionFindings,
   isAutomaticRollback,
   isAutoscaleProblem,
+  isHeldNode,
   isWaitingForLostVolume,
   nodeName,
   pausedBy,
@@ -66,6 +67,9 @@ const CA_SUBJECTS: ReadonlyMap<string, Subject> = new Map([
   ['certificate:rotation', { kind: 'certificate', name: 'CA rotation' }],
 ]);
 
+/** The kind is `node`, so that existing channels receive it. */
+const FAILOVER_SUBJECT: Subject = { kind: 'node', name: 'failover', metric: 'failover' };
+
 function isOpen({ sentOf }: ClusterFacts, key: string): boolean {
   const sent = sentOf?.(key);
   return sent !== undefined && sent.overMs === undefined;
@@ -76,7 +80,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const summaries = new Map(services.map((each) => [each.service.id, each]));
   // Only a leader evaluates, so there is a quorum.
-  const problems = problemsOf({ nodes, services, quorum: true });
+  const problems = problemsOf({ nodes, services, quorum: true, failover: facts.failover });
   const disks = nodes.map((node) => diskCondition(node, facts));
   const { thresholds = DEFAULT_ALERT_THRESHOLDS } = facts;
   const readings = (facts.readings ?? []).filter(({ subject }) => thresholds[`${subject.metric}Percent`] > 0);
@@ -105,6 +109,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
       ...readings.filter(({ isComplete }) => !isComplete).map(({ key }) => key),
       ...nodes.filter((_, at) => disks[at] === 'unknown').map(({ id }) => `disk:${id}`),
       ...nodes.filter(({ status }) => status.state !== 'ready').flatMap(conditionKeys),
+      ...nodes.filter(isHeldNode).map(({ id }) => `node:${id}`),
       // One alert per host: an unreachable manager implies its node.
       ...problems.flatMap((problem) => (problem.kind === 'manager' ? `node:${problem.node.id}` : [])),
       ...facts.domainCertificates.flatMap(({ id, state }) => (state === 'pending' ? `tls:${id}` : [])),
@@ -128,6 +133,8 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
         case 'disk':
         case 'certificate':
           return node ? { kind, name: nodeName(node) } : CA_SUBJECTS.get(key);
+        case 'failover':
+          return FAILOVER_SUBJECT;
         case 'docker':
           return dockerSubject(facts, id);
         case 'tls':
@@ -170,10 +177,12 @@ function problemCondition(
   switch (problem.kind) {
     case 'quorum':
       return undefined;
+    case 'hold':
+      return { ...FAILOVER_SUBJECT, key: 'failover', severity, finding: problem.cause, holdMs: 10_000 };
     case 'manager':
     case 'node': {
       const { kind, node, cause } = problem;
-      if (kind === 'node' && problem.family === 'warn') {
+      if (kind === 'node' && node.status.state === 'ready') {
         // See `nodeConditions`.
         return undefined;
       }

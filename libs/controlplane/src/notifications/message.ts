@@ -114,7 +114,7 @@ function formatText(notices: NoticeTexts, key: string, params: Readonly<Record<s
   return fill(text, params) ?? Object.values(params).join(' ');
 }
 
-const UNREACHABLE_NODE_CODES: ReadonlySet<string> = new Set(['node.down', 'node.unknown']);
+const UNREACHABLE_NODE_CODES: ReadonlySet<string> = new Set(['node.down', 'node.unknown', 'node.poweredOff']);
 
 function usageTitle({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
   const topic = items[0]?.metric === 'autoscale' ? 'autoscale' : `usage.${kind}`;

@@ -24,6 +24,7 @@ import { checkConditions, checkHostConditions, failedCheck } from './conditions.
 import { checkDockerListener } from './docker-listener.ts';
 import { checkDomains } from './domains.ts';
 import { checkEncryption } from './encryption.ts';
+import { checkFailover } from './failover.ts';
 import type { Finding } from './finding.ts';
 import { checkIpv6Ports } from './ipv6.ts';
 import { checkLogLimit } from './logs.ts';
@@ -60,6 +61,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
       ...checkDataPath(items),
     ];
   },
+  failover: (connection) => checkFailover(connection, terminalReader(Date.now())),
   services: checkServices,
   autoscaling: async ({ client }) => {
     const autoscalers = (await client.call('getRaft', {})).hasQuorum

@@ -70,7 +70,10 @@ export async function warnOnEvenManagers(
   }
 }
 
-/** The conditions of a node that is down are outdated. */
+/** The conditions of a node that is not ready are outdated. One that is down shows the state of its failover instead. */
 function conditionKinds({ status }: NodeView): string[] {
+  if (status.state === 'down') {
+    return status.isPoweredOff === true ? ['poweredOff'] : status.isHeld === true ? ['failoverHeld'] : [];
+  }
   return status.state === 'ready' ? (status.conditions ?? []).map(({ kind }) => kind) : [];
 }

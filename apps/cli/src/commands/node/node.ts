@@ -14,6 +14,7 @@ import { followTransfers } from '../volume/follow.ts';
 import { confirmNodeData } from '../volume/node-data.ts';
 import { requirePlacements } from '../volume/placements.ts';
 import { registerNodeAdd } from './add.ts';
+import { registerNodeFailover } from './failover.ts';
 import { printNodes, warnOnEvenManagers } from './list.ts';
 import { registerNodeRm } from './remove.ts';
 
@@ -41,6 +42,7 @@ export function registerNode(program: Command): void {
   registerLs(node);
   registerUpdate(node);
   registerDrain(node);
+  registerNodeFailover(node);
   node
     .command('inspect <node...>')
     .description('show detailed information on nodes ("self" is the connected manager)')

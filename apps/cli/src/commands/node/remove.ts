@@ -20,13 +20,13 @@ interface RemoveOptions {
 export function registerNodeRm(node: Command): void {
   node
     .command('rm <node...>')
-    .description('remove nodes that are down; with --uninstall, remove any node and uninstall Skep')
+    .description('remove nodes that are down, which releases their at-most-once tasks')
     .examples(
       'swarm node rm worker-2',
       'swarm node rm --uninstall worker-2',
       'swarm node rm --uninstall --purge worker-2 ssh://root@10.0.0.2',
     )
-    .option('-f, --force', 'remove the nodes in any state')
+    .option('-f, --force', 'remove the nodes in any state; their at-most-once tasks may then run twice')
     .option(
       '--uninstall',
       'drain the node, remove it and uninstall Skep over SSH; an ssh://user@host argument after a node sets its address',

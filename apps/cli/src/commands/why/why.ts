@@ -9,6 +9,7 @@ import {
   isAutoscaleProblem,
   overlayNodeIds,
   taskState,
+  livenessFinding,
   nodeProblem,
   portConflictFindings,
   explainFinding,
@@ -122,8 +123,13 @@ async function diagnose(
       `no service, task or node named "${name}"; see "swarm service ls", "swarm ps" and "swarm node ls"`,
     );
   }
-  const finding = nodeProblem(node, nodes);
-  const others = conditionFindings(node).filter(({ code }) => code !== finding?.code);
+  const cluster =
+    node.status.state === 'disconnected' ? await connection.client.call('getCluster', {}) : undefined;
+  const finding = nodeProblem(node, nodes, cluster?.failover);
+  const liveness = livenessFinding(node, cluster?.failover);
+  const others = (liveness === undefined ? conditionFindings(node) : [liveness]).filter(
+    ({ code }) => code !== finding?.code,
+  );
   return { name: node.description?.hostname ?? node.id, finding, others, overlayIds: new Set([node.id]) };
 }
 

@@ -4,10 +4,11 @@ import { roleHolds, type NodeView, type RequestOf, type ResponseOf } from '@skep
 import type { ControlPlane, UpdateContext, EventDraft } from '@skep/controlplane';
 import { coded, type AuditDetail } from '@skep/controlplane/audit';
 import { SwarmError, mergePatch } from '@skep/kernel';
-import { NodeSpec, type Node, type NodeRole } from '@skep/model';
+import { NodeSpec, failoverSettingsOf, type Node, type NodeRole } from '@skep/model';
 import { systemReservedOn } from '@skep/model/system-reserved';
 import { assertVersion } from '@skep/orchestrator/control/env';
 import { updateNode } from '@skep/orchestrator/control/node';
+import { failOverNodes } from '@skep/orchestrator/control/node-failover';
 import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
@@ -60,7 +61,7 @@ export class NodesController {
         labels: node.description?.engine.labels,
       }));
       const items = page.items.map((node) =>
-        withWhy(withReservation(tx, node), nodeProblem(node, all), reader),
+        withWhy(withReservation(tx, node), nodeProblem(node, all, failoverSettingsOf(tx.cluster())), reader),
       );
       return { ...page, items, rev: tx.logIndex };
     });
@@ -72,7 +73,8 @@ export class NodesController {
     const all = this.controlPlane.view((tx) => tx.list('node'));
     const node = this.#get(params.node);
     const view = this.controlPlane.view((tx) => withReservation(tx, node));
-    return withWhy(view, nodeProblem(node, all), reader);
+    const failover = this.controlPlane.view((tx) => failoverSettingsOf(tx.cluster()));
+    return withWhy(view, nodeProblem(node, all, failover), reader);
   }
 
   @Handles('patchNode')
@@ -81,12 +83,8 @@ export class NodesController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'patchNode'>> {
     const isOperation = Object.keys(body).every((key) => key === 'availability');
-    if (!isOperation && !roleHolds(caller.principal.role, 'node.write')) {
-      throw new SwarmError(
-        'permission_denied',
-        `the role ${caller.principal.role} may only change a node's availability`,
-        { details: { permission: 'node.write', role: caller.principal.role } },
-      );
+    if (!isOperation) {
+      assertMayWrite(caller, "may only change a node's availability");
     }
     return this.#changeSpec(
       {
@@ -126,6 +124,31 @@ export class NodesController {
       { ref: params.node, toSpec: ({ spec }) => ({ ...spec, role: 'worker' }) },
       caller,
     );
+  }
+
+  @Handles('failOverNodes')
+  async failOver(
+    @Input() { body }: RequestOf<'failOverNodes'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'failOverNodes'>> {
+    const isPoweredOff = body.poweredOff === true;
+    if (isPoweredOff) {
+      assertMayWrite(caller, 'may not confirm that a node is powered off');
+    }
+    const action = isPoweredOff ? 'node.powered-off' : 'node.failover';
+    const { rev, value } = await this.writer.write<Node[]>(
+      caller,
+      {
+        action,
+        target: ([node, ...more]) =>
+          node === undefined || more.length > 0 ? { kind: 'node' } : targetOf(node),
+        detail: (nodes) =>
+          nodes.length === 0 ? coded('none') : coded('text', nodes.map(nodeName).join(', ')),
+        events: (nodes) => nodes.map((node) => failoverEvent(action, node, caller)),
+      },
+      (tx) => failOverNodes(tx, { ...body, nodes: body.nodes?.map((ref) => this.#find(tx, ref).id) }),
+    );
+    return { rev, items: value.map(({ id }) => this.#get(id)) };
   }
 
   @Handles('removeNode')
@@ -196,6 +219,29 @@ export class NodesController {
   #find(tx: ReadTx, ref: string): Node {
     return findNode(tx, ref, this.controlPlane.nodeId);
   }
+}
+
+function assertMayWrite({ principal: { role } }: Caller, restriction: string): void {
+  if (!roleHolds(role, 'node.write')) {
+    throw new SwarmError('permission_denied', `the role ${role} ${restriction}`, {
+      details: { permission: 'node.write', role },
+    });
+  }
+}
+
+function failoverEvent(
+  action: 'node.failover' | 'node.powered-off',
+  node: Node,
+  { actor }: Caller,
+): EventDraft {
+  const outcome = action === 'node.failover' ? 'failed over' : 'confirmed as powered off';
+  return {
+    action,
+    severity: 'warning',
+    target: targetOf(node),
+    message: `node ${nodeName(node)} was ${outcome} by ${actor.name}`,
+    attributes: { by: actor.name },
+  };
 }
 
 function targetOf(node: Node): { kind: string; id: string; name: string } {

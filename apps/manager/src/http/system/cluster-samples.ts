@@ -1,6 +1,6 @@
 import { NodeAvailability, NodeRole, NodeState, TaskState, UpdateState, type Node } from '@skep/model';
 import { isGoodBackup, missingBackupParts, newestBackupsFirst } from '@skep/orchestrator';
-import { expectedTasks } from '@skep/reasons';
+import { expectedTasks, isHeldNode } from '@skep/reasons';
 import type { Kind, ReadTx } from '@skep/store';
 
 import { nodeName } from '../../core/lookup.ts';
@@ -71,6 +71,12 @@ function samplesOfNode(node: Node): Sample[] {
   const samples: Sample[] = [{ name: 'skep_node_up', labels, value: Number(node.status.state === 'ready') }];
   for (const { kind } of node.status.state === 'ready' ? (node.status.conditions ?? []) : []) {
     samples.push({ name: 'skep_node_condition', labels: { ...labels, condition: kind }, value: 1 });
+  }
+  if (node.status.state === 'disconnected') {
+    samples.push({ name: 'skep_node_disconnected', labels, value: 1 });
+  }
+  if (isHeldNode(node)) {
+    samples.push({ name: 'skep_node_failover_held', labels, value: 1 });
   }
   if (node.certificate !== undefined) {
     const value = node.certificate.expiresAtMs / 1000;

@@ -19,6 +19,8 @@ const GAUGES = {
     'condition',
   ],
   skep_node_up: ['Whether the node is ready (1) or not (0).', 'node', 'node_id'],
+  skep_node_disconnected: ['1 while only other nodes reach the node.', 'node', 'node_id'],
+  skep_node_failover_held: ['1 while the node is down and its failover is on hold.', 'node', 'node_id'],
   skep_node_certificate_expiry_timestamp_seconds: [
     'Expiry of the node certificate, in seconds since the Unix epoch.',
     'node',

@@ -3,7 +3,7 @@ import { Controller, Inject } from '@nestjs/common';
 import { roleHolds, type ExplainView, type RequestOf } from '@skep/contract';
 import { serviceSummary, type ControlPlane } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
-import { slotOrNodeOf, type Task } from '@skep/model';
+import { failoverSettingsOf, slotOrNodeOf, type Task } from '@skep/model';
 import { fitsOf, hasLocalData } from '@skep/orchestrator';
 import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
 import {
@@ -89,7 +89,9 @@ export class ExplainController {
   node(@Input() { params }: RequestOf<'explainNode'>, @Localized() reader: Reader): ExplainView {
     return this.controlPlane.view((tx) => {
       const node = markStale(findNode(tx, params.node, this.controlPlane.nodeId), this.leader.freshness);
-      const finding = nodeProblem(node, tx.list('node')) ?? dataPathFailure(tx, new Set([node.id]));
+      const finding =
+        nodeProblem(node, tx.list('node'), failoverSettingsOf(tx.cluster())) ??
+        dataPathFailure(tx, new Set([node.id]));
       return explain(tx, { name: nodeName(node), finding }, { reader, nowMs: this.clock.nowMs() });
     });
   }
