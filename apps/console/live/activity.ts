@@ -6,6 +6,8 @@ export const ACTIVITY_ACTIONS = [
   'stack.',
   'node.ready',
   'node.down',
+  'node.disconnected',
+  'failover.held',
   'node.upgraded',
   'manager.',
   'task.looping',

@@ -134,7 +134,8 @@ export function useCluster(): Cluster {
   const nodes = useRows('nodes');
   const services = useSummaries();
   const { quorum } = useConnection();
-  return useMemo(() => ({ nodes, services, quorum }), [nodes, services, quorum]);
+  const failover = useRows('cluster')[0]?.failover;
+  return useMemo(() => ({ nodes, services, quorum, failover }), [nodes, services, quorum, failover]);
 }
 
 const REVISION_TIMEOUT_MS = 3_000;

@@ -1,5 +1,6 @@
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import type { FileTarget, ServiceSpec } from '@skep/model';
+import { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel } from '@skep/model/at-most-once';
 import { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from '@skep/model/peer-discovery';
 import { REBALANCE_LABEL, rebalanceChoiceOf } from '@skep/model/rebalance-label';
 import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
@@ -24,6 +25,7 @@ const FORM_MODES = {
 const FIELD_LABELS: readonly string[] = [
   PEER_DISCOVERY_LABEL,
   REBALANCE_LABEL,
+  AT_MOST_ONCE_LABEL,
   SCHEDULE_LABELS.cron,
   SCHEDULE_LABELS.timeZone,
 ];
@@ -82,6 +84,7 @@ export function fromSpec(spec: ServiceSpec, networkName: (target: string) => str
     networks: (networks ?? []).map((each) => networkRowOf(each, networkName)),
     peerDiscovery: hasPeerDiscovery(spec),
     constraints: (placement?.constraints ?? []).join('\n'),
+    atMostOnce: hasAtMostOnceLabel(spec),
     rebalance: rebalanceChoiceOf(spec.labels),
     other: otherFieldsText(spec),
     restart: restart?.condition ?? 'any',

@@ -1,4 +1,5 @@
 import type { ServiceSpec } from '@skep/model';
+import { AT_MOST_ONCE_LABEL } from '@skep/model/at-most-once';
 import { PEER_DISCOVERY_LABEL } from '@skep/model/peer-discovery';
 import { REBALANCE_LABEL } from '@skep/model/rebalance-label';
 import { isRouteLabel } from '@skep/model/route-labels';
@@ -266,6 +267,7 @@ export function toSpec(form: ServiceForm): {
     ...labels.value,
     ...labelsOfRoutes(form.routes),
     ...scheduleLabelsOf(form),
+    ...(form.atMostOnce && form.mode.startsWith('replicated') ? { [AT_MOST_ONCE_LABEL]: 'true' } : {}),
     ...(form.peerDiscovery ? { [PEER_DISCOVERY_LABEL]: 'true' } : {}),
     ...(form.mode === 'replicated' && form.rebalance !== 'default'
       ? { [REBALANCE_LABEL]: form.rebalance }

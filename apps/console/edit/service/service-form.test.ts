@@ -36,6 +36,12 @@ test('preserves peer discovery, secret variables, and the owner and mode of secr
   expect(toSpec(opened).spec).toEqual(spec);
 });
 
+test('shows the label skep.at-most-once in its field, which a global service does not have', () => {
+  const { spec } = toSpec(form({ atMostOnce: true }));
+  expect(fromSpec(spec, String)).toMatchObject({ atMostOnce: true, labels: '' });
+  expect(toSpec(form({ atMostOnce: true, mode: 'global' })).spec.labels ?? {}).toEqual({});
+});
+
 test('shows the label skep.rebalance in its field, and an unknown value as excluded', () => {
   const { spec } = toSpec(form({ rebalance: 'true' }));
   expect(spec.labels).toEqual({ 'skep.rebalance': 'true' });

@@ -48,6 +48,7 @@ export interface ServiceForm extends OptionValues {
   readonly secrets: readonly PayloadRow[];
   readonly configs: readonly PayloadRow[];
   readonly constraints: string;
+  readonly atMostOnce: boolean;
   readonly rebalance: RebalanceChoice;
   /** A shell command, or Docker's `Test` list as JSON. */
   readonly healthCommand: string;
@@ -81,6 +82,7 @@ export const EMPTY_FORM: ServiceForm = {
   secrets: [],
   configs: [],
   constraints: '',
+  atMostOnce: false,
   rebalance: 'default',
   healthCommand: '',
   command: '',

@@ -19,6 +19,7 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { AlertPanel } from './alert-panel.tsx';
 import { EncryptionPanel } from './encryption-panel.tsx';
+import { FailoverPanel } from './failover-panel.tsx';
 import { optionLines, type LogFields } from './log-form.ts';
 import { PortsPanel } from './ports-panel.tsx';
 import { ReservationPanel } from './reservation-panel.tsx';
@@ -43,6 +44,7 @@ export function ClusterScreen() {
         <div className="grid items-start gap-4 px-4 py-4 sm:px-6 xl:grid-cols-2">
           <div className="min-w-0 space-y-4">
             <Settings spec={cluster.spec} />
+            {cluster.failover === undefined ? null : <FailoverPanel settings={cluster.failover} />}
             <VolumeFailover cluster={cluster} />
             <ValueMasking cluster={cluster} />
             <Ipv6Ports cluster={cluster} />

@@ -2,6 +2,8 @@ import type { ClusterView } from '@skep/contract';
 import { formatBytes, parseBytes, parseDurationMs } from '@skep/kernel/units';
 import { DEFAULT_LOG_RETENTION } from '@skep/model/defaults';
 
+import { durationInput } from './duration-input.ts';
+
 export type LogFields = Pick<ClusterView, 'logDriver' | 'logRetention'>;
 
 export interface LogForm {
@@ -12,12 +14,6 @@ export interface LogForm {
   readonly size: string;
 }
 
-const DURATION_UNITS = [
-  ['d', 86_400_000],
-  ['h', 3_600_000],
-  ['m', 60_000],
-  ['s', 1_000],
-] as const;
 const PERIOD_MAX_MS = 365 * 86_400_000;
 
 export function optionLines(options: Readonly<Record<string, string>> = {}): string[] {
@@ -26,11 +22,10 @@ export function optionLines(options: Readonly<Record<string, string>> = {}): str
 
 export function formOfLogs({ logDriver, logRetention = DEFAULT_LOG_RETENTION }: LogFields): LogForm {
   const { periodMs, maxBytes } = logRetention;
-  const [unit, unitMs] = DURATION_UNITS.find(([, each]) => periodMs % each === 0) ?? ['ms', 1];
   return {
     driver: logDriver?.name ?? 'json-file',
     options: optionLines(logDriver?.options).join('\n'),
-    period: `${String(periodMs / unitMs)}${unit}`,
+    period: durationInput(periodMs),
     size: formatBytes(maxBytes),
   };
 }

@@ -222,6 +222,7 @@ function PlacementSection(parts: FormParts) {
   const t = useTranslations('deploy');
   const { form, change } = parts;
   const isReplicated = form.mode === 'replicated';
+  const canMove = form.mode.startsWith('replicated');
   const isSet = isReplicated && form.rebalance !== 'default';
   return (
     <Section
@@ -229,7 +230,11 @@ function PlacementSection(parts: FormParts) {
       title={t('sections.placement')}
       parts={parts}
       fields={['constraints']}
-      summary={[...form.constraints.split('\n'), isSet ? t(`rebalanceChoices.${form.rebalance}`) : '']}
+      summary={[
+        ...form.constraints.split('\n'),
+        isSet ? t(`rebalanceChoices.${form.rebalance}`) : '',
+        canMove && form.atMostOnce ? t('fields.atMostOnce') : '',
+      ]}
       group="placement"
     >
       <Lines field="constraints" example="node.labels.zone == east" {...parts} />
@@ -241,6 +246,14 @@ function PlacementSection(parts: FormParts) {
           values={REBALANCE_CHOICES}
           name={(key) => t(`rebalanceChoices.${key}`)}
           onChange={(rebalance) => change({ rebalance })}
+        />
+      ) : null}
+      {canMove ? (
+        <Checkbox
+          label={t('fields.atMostOnce')}
+          hint={t('atMostOnceHint')}
+          checked={form.atMostOnce}
+          onChange={(atMostOnce) => change({ atMostOnce })}
         />
       ) : null}
     </Section>

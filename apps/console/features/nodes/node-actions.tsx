@@ -1,8 +1,21 @@
 'use client';
 
-import { ArrowDown, ArrowUp, Crown, Ellipsis, PauseCircle, PlayCircle, Trash2, Waves } from 'lucide-react';
+import {
+  ArrowDown,
+  ArrowUp,
+  Crown,
+  Ellipsis,
+  PauseCircle,
+  PlayCircle,
+  PowerOff,
+  Shuffle,
+  Trash2,
+  Waves,
+} from 'lucide-react';
 import { createContext, useCallback, useContext, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
+
+import { isHeldNode } from '@skep/reasons';
 
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
@@ -84,12 +97,13 @@ export function NodeMenu({ node, isPlain = false }: { readonly node: NodeRow; re
   const operate = useBlocked('node.operate');
   const write = useBlocked('node.write');
   const { availability, role } = node.spec;
+  const { state, isPoweredOff = false } = node.status;
   const entry = (verb: NodeAction, icon: ReactNode, blocked: string | undefined) => ({
     key: verb,
     label: t(`verbs.${verb}`),
     icon,
     blocked,
-    tone: verb === 'remove' ? ('danger' as const) : ('plain' as const),
+    tone: verb === 'remove' || verb === 'poweredOff' ? ('danger' as const) : ('plain' as const),
     onSelect: () => {
       openDialog(verb, node);
     },
@@ -109,7 +123,11 @@ export function NodeMenu({ node, isPlain = false }: { readonly node: NodeRow; re
         role === 'worker'
           ? entry('promote', <ArrowUp size={14} />, write)
           : entry('demote', <ArrowDown size={14} />, write),
+        ...(state === 'disconnected' || isHeldNode(node)
+          ? [entry('failover', <Shuffle size={14} />, operate)]
+          : []),
         'line' as const,
+        ...(state === 'down' && !isPoweredOff ? [entry('poweredOff', <PowerOff size={14} />, write)] : []),
         entry('remove', <Trash2 size={14} />, write),
       ]}
     />

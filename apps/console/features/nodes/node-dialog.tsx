@@ -19,10 +19,11 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { offerUndo } from '../undo/offer.ts';
 import { boundServices } from '../volumes/copies.ts';
 import { DrainDialog } from './drain-dialog.tsx';
+import { FailoverDialog } from './failover-dialog.tsx';
 
-export type NodeAction = 'drain' | 'pause' | 'active' | 'promote' | 'demote' | 'remove';
+type SimpleAction = 'pause' | 'active' | 'promote' | 'demote' | 'remove';
 
-type SimpleAction = Exclude<NodeAction, 'drain'>;
+export type NodeAction = SimpleAction | 'drain' | 'failover' | 'poweredOff';
 
 interface NodeDialogProps<Verb = NodeAction> {
   readonly verb: Verb;
@@ -59,6 +60,9 @@ const COMMANDS: Readonly<Record<SimpleAction, (name: string) => string>> = {
 
 /** Dialog that explains and confirms an action on a node. */
 export function NodeDialog({ verb, ...props }: NodeDialogProps) {
+  if (verb === 'failover' || verb === 'poweredOff') {
+    return <FailoverDialog verb={verb} {...props} />;
+  }
   return verb === 'drain' ? <DrainDialog {...props} /> : <SimpleDialog verb={verb} {...props} />;
 }
 

@@ -5,7 +5,7 @@ import { useMemo } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { systemReservedOn } from '@skep/model/system-reserved';
-import { conditionFindings, isEnded, nodeState } from '@skep/reasons';
+import { conditionFindings, isEnded, livenessFinding } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { NodeBadge } from '../../components/cluster/node-badge.tsx';
@@ -162,15 +162,15 @@ function SystemReservation({ node }: { readonly node: NodeRow }) {
 function Overview({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
   const shell = useTranslations('shell');
-  const isDown = node.status.state === 'down';
+  const isOffline = node.status.state === 'down' || node.status.state === 'disconnected';
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
-      {nodeState(node).family === 'bad' ? <NotResponding node={node} /> : null}
+      <NotResponding node={node} />
       <NodeConditions node={node} />
       <LazyBoundary>
         <NodeVolumes nodeId={node.id} />
       </LazyBoundary>
-      {isDown ? null : <NodeUsageGauges node={node} />}
+      {isOffline ? null : <NodeUsageGauges node={node} />}
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <FactsPanel title={t('host')}>
           <Fact name={t('id')}>
@@ -218,7 +218,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
         </FactsPanel>
         <div className="space-y-4">
           <NodeLabels node={node} />
-          {isDown ? null : <NodeDiskUsage nodeId={node.id} />}
+          {isOffline ? null : <NodeDiskUsage nodeId={node.id} />}
           {node.certificate === undefined && node.manager === undefined ? null : (
             <FactsPanel title={t('membership')}>
               {node.manager === undefined ? null : (
@@ -272,16 +272,21 @@ function CertificateExpiry({ certificate }: CertificateExpiryProps) {
 function NotResponding({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
   const describe = useExplainFinding();
-  const { sinceMs, message } = node.status;
-  const name = nodeName(node);
+  const finding = livenessFinding(node, useRows('cluster')[0]?.failover);
+  if (finding === undefined) {
+    return null;
+  }
+  const { state, sinceMs, message } = node.status;
+  const { code, headline, next, command } = describe(finding);
   return (
-    <Banner tone="bad">
+    <Banner tone={state === 'disconnected' ? 'warn' : 'bad'}>
       <p className="font-semibold">
         {t('notResponding')} {sinceMs === undefined ? null : <RelTime atMs={sinceMs} />}
         {message === undefined || message === '' ? null : <span className="font-normal"> ({message})</span>}
       </p>
+      {code === 'node.down' ? null : <p>{headline}</p>}
       <p className="text-muted">
-        {describe({ code: nodeState(node).label, params: { self: name, node: name } }).next}
+        {next} {command === undefined ? null : <code className="font-mono">{command}</code>}
       </p>
     </Banner>
   );

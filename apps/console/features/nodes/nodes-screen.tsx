@@ -5,7 +5,7 @@ import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { NodeUsage, UsageTrend } from '@skep/contract';
-import { compareSeverity, nodeProblem, nodeState, occupiesNode } from '@skep/reasons';
+import { compareSeverity, holdFinding, nodeProblem, nodeState, occupiesNode } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage, type Usage } from '../../api/use-usage.ts';
@@ -30,6 +30,7 @@ import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useCan } from '../session/session.tsx';
+import { HoldBanner } from './hold-banner.tsx';
 import { NodeActions, NodeMenu, RoleName } from './node-actions.tsx';
 import { RebalancePanel } from './rebalance/rebalance-panel.tsx';
 
@@ -214,8 +215,10 @@ function Nodes() {
       ),
     [list.shown],
   );
+  const failover = useRows('cluster')[0]?.failover;
+  const hold = holdFinding(nodes);
   const problemOf = (node: NodeRow) => {
-    const finding = nodeProblem(node, nodes);
+    const finding = nodeProblem(node, nodes, failover);
     return finding === undefined ? undefined : describe(finding).headline;
   };
   return (
@@ -233,6 +236,7 @@ function Nodes() {
         ) : null
       }
     >
+      {hold === undefined ? null : <HoldBanner why={describe(hold)} />}
       <ListScreen isLoaded={isLoaded} list={list} label={t('filter')} example={t('filterHint')}>
         <DataTable
           label={t('title')}

@@ -60,7 +60,8 @@ const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
 
 /** Shows the nodes by name. Those that are down come first, because the list may scroll. */
 export function NodeTiles({ nodes }: { readonly nodes: readonly NodeRow[] }) {
-  const rank = (node: NodeRow) => (nodeState(node).family === 'bad' ? 0 : 1);
+  const rank = (node: NodeRow) =>
+    nodeState(node).family === 'bad' || node.status.state === 'disconnected' ? 0 : 1;
   return (
     <ul
       className={clsx(

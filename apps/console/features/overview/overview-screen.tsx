@@ -70,12 +70,14 @@ const VERDICT_GLYPHS: Partial<Record<Family, Glyph>> = { ok: 'complete', warn: '
 /** Shows the cluster's health in one line, with the colour and glyph of its state. */
 function Verdict({ cluster }: { readonly cluster: Cluster }) {
   const t = useTranslations('overview');
-  const { family, services, nodes, servicesDown, servicesDegraded, nodesDown } = verdictOf(cluster);
+  const { family, services, nodes, servicesDown, servicesDegraded, nodesDown, nodesDisconnected } =
+    verdictOf(cluster);
   const faults = [
     cluster.quorum ? '' : t('noQuorum'),
     servicesDown > 0 ? t('servicesDown', { count: servicesDown }) : '',
     servicesDegraded > 0 ? t('servicesDegraded', { count: servicesDegraded }) : '',
     nodesDown > 0 ? t('nodesDown', { count: nodesDown }) : '',
+    nodesDisconnected > 0 ? t('nodesDisconnected', { count: nodesDisconnected }) : '',
   ].filter((part) => part !== '');
   return (
     <span className={`flex gap-2.5 ${FAMILY_TEXT[family]}`}>

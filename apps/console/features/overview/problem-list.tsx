@@ -53,6 +53,15 @@ function ProblemCells({ problem }: { readonly problem: AttentionItem }) {
           <span className="font-medium">{describe(problem.cause).headline}</span>
         </Cells>
       );
+    case 'hold':
+      return (
+        <Cells
+          atMs={problem.cause.sinceMs}
+          action={<LinkButton href={routes.nodes()}>{t('openNodes')}</LinkButton>}
+        >
+          <span className="font-medium">{describe(problem.cause).headline}</span>
+        </Cells>
+      );
     case 'manager':
     case 'node': {
       const { node, cause } = problem;

@@ -29,16 +29,17 @@ export type Badges = Partial<Record<EntryKey, Badge>>;
 
 /** Returns the counts of unhealthy services and nodes. The object keeps its identity until a count changes. */
 export function useBadges(): Badges {
-  const { servicesDown, servicesDegraded, nodesDown } = verdictOf(useCluster());
+  const { servicesDown, servicesDegraded, nodesDown, nodesDisconnected } = verdictOf(useCluster());
   return useMemo(() => {
     const services = servicesDown + servicesDegraded;
+    const nodes = nodesDown + nodesDisconnected;
     return {
       ...(services > 0
         ? { services: { count: services, family: servicesDown > 0 ? 'bad' : 'warn' } as const }
         : {}),
-      ...(nodesDown > 0 ? { nodes: { count: nodesDown, family: 'bad' } as const } : {}),
+      ...(nodes > 0 ? { nodes: { count: nodes, family: nodesDown > 0 ? 'bad' : 'warn' } as const } : {}),
     };
-  }, [servicesDown, servicesDegraded, nodesDown]);
+  }, [servicesDown, servicesDegraded, nodesDown, nodesDisconnected]);
 }
 
 export function useEntries(): readonly SidebarEntry[] {

@@ -144,7 +144,8 @@ export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
 function slotStateOf(slot: Slot, { service, nodeOf }: RolloutInput, policy: RolloutPolicy): SlotState {
   const tasks = [slot.current, ...slot.history].filter((task) => task !== undefined);
   const created = tasks.filter(({ specVersion }) => specVersion === service.specVersion);
-  const isLost = ({ nodeId }: TaskRow) => nodeId !== undefined && nodeOf(nodeId)?.status.state !== 'ready';
+  const isLost = ({ nodeId }: TaskRow) =>
+    nodeId !== undefined && !['ready', 'disconnected'].includes(nodeOf(nodeId)?.status.state ?? '');
   const ends = created.map(({ startedAtMs, endedAtMs }) => startedAtMs ?? endedAtMs);
   const times = ends.filter((atMs) => atMs !== undefined);
   return {
