@@ -6,7 +6,7 @@ import type { Slot } from './slots.ts';
 import { isEnded, nodeState } from './view-state.ts';
 
 export const isHeldNode = (node: NodeFacts | undefined): boolean =>
-  node !== undefined && nodeState(node).label === 'node.held';
+  node?.status.state === 'down' && node.status.isHeld === true;
 
 /** Explains why a node is not ready. With `failover`, it includes when a disconnected node will be marked as down. */
 export function livenessFinding(node: NodeFacts, failover?: FailoverSettings): Finding | undefined {

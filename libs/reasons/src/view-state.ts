@@ -122,16 +122,18 @@ const CONDITION_LABELS: Readonly<Record<string, string>> = {
   cloned: 'node.cloned',
 };
 
+function downState({ status }: NodeFacts): ViewState {
+  if (status.isPoweredOff === true) {
+    return view('bad', 'stopped', 'node.poweredOff');
+  }
+  return status.isHeld === true ? view('bad', 'unknown', 'node.held') : view('bad', 'failed', 'node.down');
+}
+
 /** Returns a node's display state. With the node's `tasks`, it also distinguishes draining from drained. */
 export function nodeState(node: NodeFacts, tasks?: readonly TaskFacts[]): ViewState {
   switch (node.status.state) {
     case 'down':
-      if (node.status.isPoweredOff === true) {
-        return view('bad', 'stopped', 'node.poweredOff');
-      }
-      return node.status.isHeld === true
-        ? view('bad', 'unknown', 'node.held')
-        : view('bad', 'failed', 'node.down');
+      return downState(node);
     case 'disconnected':
       return view('warn', 'attention', 'node.disconnected');
     case 'unknown':

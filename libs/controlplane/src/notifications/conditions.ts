@@ -84,7 +84,10 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
   const disks = nodes.map((node) => diskCondition(node, facts));
   const { thresholds = DEFAULT_ALERT_THRESHOLDS } = facts;
   const readings = (facts.readings ?? []).filter(({ subject }) => thresholds[`${subject.metric}Percent`] > 0);
-  const usageSubjects = new Map(readings.map(({ key, subject }) => [key, subject]));
+  const subjects = new Map<string, Subject>([
+    ['failover', FAILOVER_SUBJECT],
+    ...readings.map(({ key, subject }) => [key, subject] as const),
+  ]);
   const current = problems.flatMap((each) => problemCondition(each, summaries, (id) => byId.get(id)) ?? []);
   const currentKeys = new Set(current.map(({ key }) => key));
   return {
@@ -133,8 +136,6 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
         case 'disk':
         case 'certificate':
           return node ? { kind, name: nodeName(node) } : CA_SUBJECTS.get(key);
-        case 'failover':
-          return FAILOVER_SUBJECT;
         case 'docker':
           return dockerSubject(facts, id);
         case 'tls':
@@ -142,7 +143,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
         case 'backup':
           return backupSubject(facts);
         default:
-          return usageSubjects.get(key);
+          return subjects.get(key);
       }
     },
   };

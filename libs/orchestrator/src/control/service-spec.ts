@@ -67,10 +67,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   if (spec.task.container.imageMounts !== undefined) {
     assertManagersSupport(tx, 'storedContainerOptions', 'image mounts');
   }
-  assertMeshLabels(spec);
-  assertPeerDiscovery(tx, spec);
-  assertAtMostOnce(tx, spec, stored?.spec);
-  assertBooleanLabel(REBALANCE_LABEL, spec, stored?.spec);
+  assertLabels(tx, spec, stored);
   assertPortsFree(tx, spec, ownId);
   assertPortsNotReserved(tx, spec, stored?.spec);
   if (needsIngress(spec) && tx.ingressNetwork() === undefined) {
@@ -86,6 +83,17 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   assertRoutes(tx, resolved, ownId);
   assertAutoscale(tx, resolved, stored?.spec);
   return resolved;
+}
+
+function assertLabels(
+  tx: ReadTx,
+  spec: ServiceSpec,
+  stored: { readonly spec: ServiceSpec } | undefined,
+): void {
+  assertMeshLabels(spec);
+  assertPeerDiscovery(tx, spec);
+  assertAtMostOnce(tx, spec, stored?.spec);
+  assertBooleanLabel(REBALANCE_LABEL, spec, stored?.spec);
 }
 
 function assertMounts(task: TaskSpec): void {
