@@ -56,6 +56,21 @@ describe('NodeLiveness', () => {
     expect(sweep(liveness, 13_000, 14_000)).toEqual({ n1: 13_200 });
   });
 
+  test('waits for the nodes that closed their sessions during a stall, while they are reconnecting', () => {
+    const liveness = new NodeLiveness();
+    const nodeIds = ['n1', 'n2', 'n3', 'n4'];
+    nodeIds.forEach((nodeId) => liveness.track(nodeId, 0, 3_000));
+    sweep(liveness, 0, 1_000);
+    sweep(liveness, 12_000, 12_000);
+    nodeIds.forEach((nodeId) => liveness.closed(nodeId, false));
+    expect(sweep(liveness, 12_200, 13_800)).toEqual({});
+    for (const [index, nodeId] of nodeIds.entries()) {
+      const atMs = 13_800 + index * 800;
+      liveness.track(nodeId, atMs, 30_000);
+      expect(sweep(liveness, atMs + 200, atMs + 800)).toEqual({});
+    }
+  });
+
   test('waits a minute when all nodes are silent, including the local agent', () => {
     const liveness = new NodeLiveness();
     for (const [index, nodeId] of ['own', 'n2', 'n3'].entries()) {

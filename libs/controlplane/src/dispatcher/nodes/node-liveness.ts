@@ -3,8 +3,13 @@ interface TrackedNode {
   graceMs: number;
   /** The node has not reconnected to this leader yet. */
   isAwaited: boolean;
+  /** Its session with this leader has ended. */
+  isClosed?: boolean;
   readonly epoch: number | undefined;
 }
+
+const isReconnecting = (tracked: TrackedNode | undefined): boolean =>
+  tracked?.isAwaited === true || tracked?.isClosed === true;
 
 /** A node whose heartbeat timed out, with the epoch of that session. It may have opened a newer one since. */
 export interface SilentNode {
@@ -56,7 +61,7 @@ export class NodeLiveness {
 
   /** Starts or renews tracking of a node, for the session with this epoch. */
   track(nodeId: string, nowMs: number, graceMs: number, epoch?: number): void {
-    if (this.#nodes.get(nodeId)?.isAwaited === true) {
+    if (isReconnecting(this.#nodes.get(nodeId))) {
       this.#extendAwaited(nowMs);
     }
     this.#nodes.set(nodeId, { lastSeenMs: nowMs, graceMs, isAwaited: false, epoch });
@@ -86,7 +91,7 @@ export class NodeLiveness {
   }
 
   #awaitUntil(tracked: TrackedNode, untilMs: number): void {
-    if (tracked.isAwaited) {
+    if (isReconnecting(tracked)) {
       tracked.graceMs = Math.max(tracked.graceMs, Math.min(untilMs, this.#awaitEndMs) - tracked.lastSeenMs);
     }
   }
@@ -101,8 +106,9 @@ export class NodeLiveness {
   /** Records the end of a session. An agent that announced a restart gets a longer grace period. */
   closed(nodeId: string, isRestarted: boolean): void {
     const tracked = this.#nodes.get(nodeId);
-    if (tracked !== undefined && isRestarted) {
-      tracked.graceMs = Math.max(tracked.graceMs, RESTART_MS);
+    if (tracked !== undefined) {
+      tracked.isClosed = true;
+      tracked.graceMs = Math.max(tracked.graceMs, isRestarted ? RESTART_MS : 0);
     }
   }
 
@@ -121,6 +127,8 @@ export class NodeLiveness {
     const sinceMs = nowMs - (this.#lastSweepMs ?? nowMs);
     this.#lastSweepMs = nowMs;
     if (sinceMs > STALL_MS) {
+      // After a long stall the agents have closed their sessions, and all reconnect as after an election.
+      this.#awaitEndMs = nowMs + AWAIT_MAX_MS;
       for (const tracked of this.#nodes.values()) {
         tracked.lastSeenMs = Math.min(nowMs, tracked.lastSeenMs + sinceMs);
       }
