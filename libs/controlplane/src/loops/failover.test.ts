@@ -227,6 +227,15 @@ test.each([{ state: 'disconnected' }, { state: 'down', isHeld: true }] as const)
   },
 );
 
+test('no task starts without the data of a held node, even with volume failover', () => {
+  const { lose, everRan, taskId, cluster } = start(LOCAL_VOLUME);
+  cluster.run((tx) => tx.patch('cluster', 'cluster', { volumeFailover: true }));
+  lose(1000, { state: 'down', isHeld: true });
+  cluster.run((tx) => restartService(tx, { service: 'app' }));
+  cluster.pass(MINUTE_MS);
+  expect([...everRan]).toEqual([taskId]);
+});
+
 describe('a task that must not run twice', () => {
   test.each<[string, Partial<ServiceSpec>]>([
     ['the label', AT_MOST_ONCE],

@@ -33,9 +33,6 @@ export const LABEL_PREFIXES = [
   ['engine.labels.', 'engineLabels'],
 ] as const;
 
-/** Whether a node is down and its tasks are to be replaced. */
-export const isFailedOver = ({ status }: Node): boolean => status.state === 'down' && status.isHeld !== true;
-
 /** Why a node can no longer run a task that is assigned to it. */
 export type UnfitCause = 'gone' | 'down' | 'drain' | 'constraint' | 'crowded';
 
@@ -50,7 +47,7 @@ export function unfitCauseOf(
   if (node === undefined) {
     return 'gone';
   }
-  if (isFailedOver(node)) {
+  if (node.status.state === 'down' && node.status.isHeld !== true) {
     return 'down';
   }
   if (node.spec.availability === 'drain') {

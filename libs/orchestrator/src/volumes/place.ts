@@ -93,7 +93,8 @@ function placeUnassigned(context: PlaceContext, task: PlacedTask, located: Locat
     return unplaced(task, explainSplit(required));
   }
   const usable = common.filter((each) => copyNodeState(tx, each) === 'ready');
-  const canFailOver = context.canFailOver ?? isFailoverEnabled(tx);
+  const isHeld = common.some(({ nodeId }) => tx.get('node', nodeId)?.status.isHeld === true);
+  const canFailOver = !isHeld && (context.canFailOver ?? isFailoverEnabled(tx));
   if (canFailOver && !usable.some(({ nodeId }) => meetsConstraints(tx, service, nodeId))) {
     const result = placeAmong(context, task, located, () => true);
     // Otherwise the reason names the volume: the remedy for a constraint would start the task without its data.

@@ -11,6 +11,7 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
+import { isNodeReachable } from '../tasks/slot.ts';
 import { heldNodeOf, liveTasksOn } from './holds.ts';
 import { lastNodeName, overlappingTransfer, repinned } from './transfer-plan.ts';
 import { VolumeIndex, isSameUser } from './volume-index.ts';
@@ -36,7 +37,7 @@ const nodesOf = ({ backup, fromNodeId = '', toNodeId }: VolumeTransfer): string[
 
 /**
  * Decides the next step of an active transfer from the store alone, so that a new leader can resume it. Services never
- * stay stopped while a node is down: the transfer returns to `copying`.
+ * stay stopped while a node is unreachable: the transfer returns to `copying`.
  */
 export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): TransferStep {
   const { phase } = transfer;
@@ -51,9 +52,11 @@ export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): Transfer
   if (error !== undefined) {
     return { kind: 'enter', phase: 'failed', error };
   }
-  const downNodeId = nodesOf(transfer).find((nodeId) => tx.get('node', nodeId)?.status.state === 'down');
-  if (downNodeId !== undefined) {
-    const waiting = `waiting for ${nodeTitle(tx, downNodeId)}, which is down`;
+  const absent = nodesOf(transfer)
+    .flatMap((nodeId) => tx.get('node', nodeId) ?? [])
+    .find((node) => !isNodeReachable(node));
+  if (absent !== undefined) {
+    const waiting = `waiting for ${nodeTitle(tx, absent.id)}, which is ${absent.status.state}`;
     return transfer.error === waiting && phase === 'copying'
       ? WAIT
       : { kind: 'enter', phase: 'copying', error: waiting };

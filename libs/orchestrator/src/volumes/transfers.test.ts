@@ -82,6 +82,14 @@ describe('a move', () => {
     },
   );
 
+  test('restarts the service when the target is disconnected', () => {
+    const cluster = withDatabase();
+    const transfer = drive(cluster, move(cluster), 'syncing');
+    cluster.run((tx) => tx.patch('node', 'b', { status: { state: 'disconnected', addr: '' } }));
+    expect(drive(cluster, transfer).error).toBe('waiting for host-b, which is disconnected');
+    expect(cluster.nodesOf('db')).toEqual(['a']);
+  });
+
   test('does not delay the removal of a copy that it has created', () => {
     const cluster = new VolumeCluster();
     cluster.report('a', { data: {} });

@@ -1,7 +1,6 @@
 import type { Volume } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { isFailedOver } from '../nodes/node-fitness.ts';
 import type { Explanation } from '../scheduler/explain.ts';
 
 /** Whether the node of a copy can run a task, and why not. */
@@ -12,7 +11,7 @@ export function copyNodeState(tx: ReadTx, { nodeId }: Pick<Volume, 'nodeId'>): C
   if (node === undefined) {
     return 'removed';
   }
-  if (isFailedOver(node)) {
+  if (node.status.state === 'down') {
     return 'down';
   }
   return ({ active: 'ready', pause: 'paused', drain: 'drained' } as const)[node.spec.availability];
