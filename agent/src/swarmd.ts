@@ -24,7 +24,8 @@ import { ClusterAttachments } from './network/attachable/cluster-attachments.ts'
 import { connectInNamespace } from './network/kernel/namespace-connect.ts';
 import { NetworkManager } from './network/network-manager.ts';
 import { NodeProxy } from './proxy/node-proxy.ts';
-import { imagePortLabel, imagePortOf } from './supervise/address/cluster-ports.ts';
+import { imagePortOf } from './supervise/address/cluster-ports.ts';
+import { nodePortsOf, portLabels } from './supervise/address/node-ports.ts';
 import { DiskMonitor } from './supervise/host/disk-monitor.ts';
 import { HeldSocket, startListening } from './supervise/host/held-socket.ts';
 import { purgeHost } from './supervise/host/purge-host.ts';
@@ -106,10 +107,15 @@ export class Swarmd {
     const idMap = usernsRemap === undefined ? undefined : readUserRemapping(usernsRemap);
     const { service } = this.#host;
     service.status('Starting: networks');
+    const identity = new IdentityStore(paths.nodeDir, this.#managerUser()?.gid ?? 0);
+    // The node's own ports must be known before the first port is published.
+    await identity.readState();
     const networks = await NetworkManager.open({
       stateDir: join(dataRoot, 'network'),
       runDir: join(runRoot, 'network'),
       nameservers: this.#config.dns,
+      nodePorts: () => nodePortsOf(identity.lastState, this.#config),
+      proxyRunDir: paths.proxyRunDir,
       wireguard: { port: this.#config.wireguardPort, adopt: (pid) => this.#cgroup?.move(pid) },
       logger: this.#log,
     });
@@ -122,7 +128,7 @@ export class Swarmd {
     this.#evacuateServiceCgroup(engine);
     this.#store = new WorkerStore(paths.workerDatabase, this.#log);
     const proxy = this.#newProxy();
-    const membership = this.#newMembership({ engine, networks, store: this.#store, proxy });
+    const membership = this.#newMembership({ engine, networks, store: this.#store, proxy }, identity);
     this.#membership = membership;
     this.#swarm = connectSwarm(paths.managerSocket);
     this.#docker = new DockerApiServer({
@@ -373,11 +379,10 @@ export class Swarmd {
     }
   }
 
-  #newMembership(parts: WorkerParts): SwarmMembership {
+  #newMembership(parts: WorkerParts, identity: IdentityStore): SwarmMembership {
     const config = this.#config;
     const paths = agentPaths(config);
     const user = this.#managerUser();
-    const identity = new IdentityStore(paths.nodeDir, user?.gid ?? 0);
     this.#manager = user === undefined ? undefined : this.#newManager(user);
     return new SwarmMembership({
       identity,
@@ -421,7 +426,7 @@ export class Swarmd {
 
   #newWorker(parts: WorkerParts, identity: IdentityStore, callbacks: WorkerCallbacks): Worker {
     const { hostname, parallelStarts, upgradeCommand } = this.#config;
-    const labels = { ...this.#config.labels, ...imagePortLabel(callbacks.state(), this.#config) };
+    const labels = { ...this.#config.labels, ...portLabels(callbacks.state(), this.#config) };
     this.#hostUpgrade?.stop();
     const client = managerClient(callbacks.state, () => identity.readTls());
     const method = detectInstallMethod(

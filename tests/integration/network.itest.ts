@@ -183,7 +183,13 @@ describe('overlay and mesh', () => {
   });
 
   test('a published port that a host process holds is reported with its node', async () => {
-    const warning = 'h1 cannot serve published port 2377/tcp';
+    const onHost = (script: string): Promise<string> =>
+      must(fixture.lab.host('h1').enter(['sh', '-c', script]));
+    const pid = await onHost(
+      `${process.execPath} -e 'net.createServer().listen(9377)' </dev/null >/dev/null 2>&1 & echo $!`,
+    );
+    await expect.poll(() => onHost('ss -Hlnt'), { timeout: 20_000 }).toContain(':9377');
+    const warning = 'h1 cannot serve published port 9377/tcp';
     const created = await fixture.swarm(
       'h1',
       'service',
@@ -193,7 +199,7 @@ describe('overlay and mesh', () => {
       '--replicas',
       '0',
       '--publish',
-      '2377:80',
+      '9377:80',
       fixture.image,
     );
     expect(created.stderr).toContain(`warning: service clash: ${warning}`);
@@ -205,6 +211,7 @@ describe('overlay and mesh', () => {
     await expect
       .poll(async () => (await fixture.swarm('h1', 'why', 'h1')).stdout, { timeout: 20_000 })
       .not.toContain(warning);
+    await onHost(`kill ${pid}`);
   });
 
   test('rejects a bridge option on an overlay network', async () => {

@@ -75,6 +75,7 @@ export class IdentityStore {
   readonly #gid: number;
   /** Serializes writes, so that the newest one wins. */
   readonly #writeLock = new Mutex();
+  #lastState: MembershipState | undefined;
   #deferredState: string | undefined;
   #deferredTls: NodeTls | undefined;
   readonly #retry = new WriteRetry();
@@ -82,6 +83,11 @@ export class IdentityStore {
   constructor(dir: string, gid: number) {
     this.#dir = dir;
     this.#gid = gid;
+  }
+
+  /** The state that was last read or written. */
+  get lastState(): MembershipState | undefined {
+    return this.#lastState;
   }
 
   /** Returns undefined outside a swarm. @throws SwarmError `data_loss` if the file is corrupt. */
@@ -92,13 +98,15 @@ export class IdentityStore {
       return undefined;
     }
     try {
-      return MembershipState.parse(JSON.parse(text));
+      this.#lastState = MembershipState.parse(JSON.parse(text));
+      return this.#lastState;
     } catch (error) {
       throw new SwarmError('data_loss', `${path} is corrupt: ${errorMessage(error)}`, { cause: error });
     }
   }
 
   async writeState(state: MembershipState): Promise<void> {
+    this.#lastState = state;
     const text = `${JSON.stringify(state, undefined, 2)}\n`;
     await this.#writeLock.run(async () => {
       const isWritten = await this.#tryUpdate(NODE_FILE.state, () => this.#replace(NODE_FILE.state, text));
@@ -211,6 +219,7 @@ export class IdentityStore {
 
   /** Deletes the identity and the membership state. */
   async clear(): Promise<void> {
+    this.#lastState = undefined;
     await this.#writeLock.run(async () => {
       this.#deferredState = undefined;
       this.#deferredTls = undefined;

@@ -11,6 +11,7 @@ import type {
   NetworkApi,
   NetworkStats,
   NetworkDetails,
+  PortConflicts,
   ServiceView,
 } from './api/network-api.ts';
 import { ConntrackCleaner } from './conntrack/conntrack-cleaner.ts';
@@ -40,9 +41,8 @@ import {
 } from './kernel/parse-ip.ts';
 import { releaseParents, withParent } from './macvlan/parent-links.ts';
 import { planNetworks } from './plan/plan.ts';
-import { HostPorts } from './ports/host-ports.ts';
-import { relayIpv6Ports } from './ports/ipv6-ports.ts';
-import { MeshPorts } from './ports/mesh-ports.ts';
+import { PublishedPorts } from './ports/published-ports.ts';
+import type { ReservedPortsOptions } from './ports/reserved-ports.ts';
 import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
 import { overlayPools } from './state/ipv6-overlays.ts';
 import { LocalNetworkStore } from './state/local-network-store.ts';
@@ -51,7 +51,7 @@ import { ClusterFile, ClusterFileSelf, StateFile } from './state/state-file.ts';
 import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from './state/state.ts';
 import { writeDelayMs } from './state/write-delay.ts';
 
-export interface NetworkManagerOptions {
+export interface NetworkManagerOptions extends Pick<ReservedPortsOptions, 'nodePorts' | 'proxyRunDir'> {
   /** Directory for persistent state: `<data-root>/network`. */
   readonly stateDir: string;
   /** Directory that is cleared at boot. Namespace files are in `<run-dir>/netns`. */
@@ -78,8 +78,7 @@ export class NetworkManager implements NetworkApi {
   readonly #host: HostNetwork;
   readonly #netns: NetnsDirectory;
   readonly #reconciler: KernelReconciler;
-  readonly #ports = new HostPorts();
-  readonly #meshPorts = new MeshPorts(this.#ports, () => this.#reconciler.reconcile());
+  readonly #ports: PublishedPorts;
   readonly #dns: DnsServer;
   readonly #containers: ContainerNetworks;
   readonly #flows: ConntrackCleaner;
@@ -90,7 +89,6 @@ export class NetworkManager implements NetworkApi {
   #predefined: PredefinedIds = { hostId: '', noneId: '', createdAtMs: 0 };
   #foreignSubnets: readonly string[] = [];
   #hostNetworks: readonly string[] = [];
-  #onPortConflicts: ((ports: ReadonlySet<string>) => void) | undefined;
   #listing = '';
   #rotation = 0;
   #persistTimer: NodeJS.Timeout | undefined;
@@ -102,6 +100,7 @@ export class NetworkManager implements NetworkApi {
     const tunnelNetns = join(options.runDir, 'tunnel', 'wireguard');
     this.#naming = { ...(options.naming ?? DEFAULT_NAMING), tunnelNetns };
     this.#logger = options.logger.child({ component: 'network' });
+    this.#ports = new PublishedPorts({ ...options, logger: this.#logger }, () => this.#reconcileIfAdopted());
     this.#flows = new ConntrackCleaner(this.#logger);
     this.#fastPath = new FastPath(this.#logger, options.kernelRelease ?? release());
     this.#resolvers = new HostResolvers(this.#logger);
@@ -143,7 +142,7 @@ export class NetworkManager implements NetworkApi {
       netns: this.#netns,
       reconciler: this.#reconciler,
       dns: this.#dns,
-      ports: this.#ports,
+      ports: this.#ports.host,
       defaultResolvers: () => this.#defaultResolvers(),
       logger: this.#logger,
       onAdopted: () => this.#onAdopted(),
@@ -164,6 +163,7 @@ export class NetworkManager implements NetworkApi {
   async setClusterState(state: ClusterNetworkState): Promise<void> {
     const usedIpv6 = this.#host.usesIpv6;
     this.#host.setCluster(state);
+    this.#ports.reserved.setSettings(state.portSettings);
     this.encryption.setCluster(state);
     if (this.#host.usesIpv6 !== usedIpv6) {
       this.#observeIpv6();
@@ -183,6 +183,7 @@ export class NetworkManager implements NetworkApi {
 
   async clearClusterState(): Promise<void> {
     this.#host.setCluster(undefined);
+    this.#ports.reserved.setSettings(undefined);
     this.encryption.setCluster(undefined);
     this.#flows.begin(undefined);
     this.#persistCluster();
@@ -280,8 +281,8 @@ export class NetworkManager implements NetworkApi {
     return { reconciles: passes, problems: [...problems, ...this.#host.conflictingNetworks().values()] };
   }
 
-  watchPortConflicts(listener: (ports: ReadonlySet<string>) => void): void {
-    this.#onPortConflicts = listener;
+  watchPortConflicts(listener: (conflicts: PortConflicts) => void): void {
+    this.#ports.onConflicts = listener;
   }
 
   hostNetworks(): readonly string[] {
@@ -300,8 +301,7 @@ export class NetworkManager implements NetworkApi {
     await this.encryption.close();
     this.#fastPath.close();
     this.#dns.close();
-    this.#meshPorts.close();
-    this.#ports.close();
+    await this.#ports.close();
     await this.#containers.close();
     this.#netns.close();
   }
@@ -327,7 +327,7 @@ export class NetworkManager implements NetworkApi {
       hasNumberedMaps,
       allRpFilter: Number((await readSysctl('ipv4/conf/all/rp_filter')) ?? '0'),
     };
-    await this.encryption.start();
+    await Promise.all([this.encryption.start(), this.#ports.reserved.start()]);
     this.#loadLocal();
     this.#loadCluster();
     this.#flows.begin(this.#host.cluster);
@@ -336,7 +336,7 @@ export class NetworkManager implements NetworkApi {
   #onObserved(observation: Observation): void {
     const { addresses } = observation.listings;
     this.#listing = addresses;
-    this.#meshPorts.dockerPorts = observation.dockerMeshPorts;
+    this.#ports.mesh.dockerPorts = observation.dockerMeshPorts;
     this.#foreignSubnets = parseForeignSubnets(this.#naming, addresses);
     this.#hostNetworks = parseHostNetworks(this.#naming, observation.listings);
     this.#host.observed = {
@@ -398,16 +398,12 @@ export class NetworkManager implements NetworkApi {
   }
 
   #plan(): ReturnType<typeof planNetworks> {
-    this.#host.heldPorts = this.#meshPorts.reserve(this.#host.meshPorts());
-    this.#onPortConflicts?.(this.#host.heldPorts);
     const hasFastPath = this.#host.cluster !== undefined && this.#fastPath.isSupported;
     this.#host.observed = { ...this.#host.observed, hasFastPath };
     if (this.#host.observed.ipv6 === undefined) {
       this.#observeIpv6();
     }
-    const input = this.#host.planInput();
-    const heldIpv6Ports = relayIpv6Ports(this.#ports, input, this.#host.meshPorts());
-    return planNetworks({ ...input, host: { ...input.host, heldIpv6Ports } });
+    return planNetworks(this.#ports.apply(this.#host.planInput(), this.#host.meshPorts()));
   }
 
   #newNetwork(spec: LocalNetworkSpec, isDefault: boolean): LocalNetwork {

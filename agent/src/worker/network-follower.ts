@@ -24,6 +24,7 @@ export function networkStateOf(
     services: [...services.values()],
     endpoints: effectiveEndpoints(endpoints),
     publishIpv6: portSettings.get(PORT_SETTINGS_ID)?.publishIpv6,
+    portSettings: portSettings.get(PORT_SETTINGS_ID),
     managers: managers.map(({ addr }) => hostOf(addr)),
   };
 }

@@ -21,7 +21,7 @@ import { NetworkFollower, networkStateOf } from './network-follower.ts';
 import { ProxyFollower } from './proxy-follower.ts';
 import { ImagePuller } from './pull/image-puller.ts';
 import { DescriptionReporter } from './report/description-reporter.ts';
-import { portConflictParams } from './report/node-conditions.ts';
+import { portConditions } from './report/node-conditions.ts';
 import { StatusReporter } from './report/status-reporter.ts';
 import { UsageReporter } from './report/usage-reporter.ts';
 import { SessionClient } from './session/session-client.ts';
@@ -84,9 +84,7 @@ export class Worker {
     this.#network = new NetworkFollower(options.networks, options.log, timers, options.dataPath);
     this.#proxy = new ProxyFollower(options);
     this.#descriptions = new DescriptionReporter({ ...options, send: this.#send, timers });
-    options.networks.watchPortConflicts?.((held) =>
-      this.setCondition('portConflict', portConflictParams(held)),
-    );
+    options.networks.watchPortConflicts?.(portConditions(options.conditions));
     options.networks.encryption?.watch(
       ({ hasNewLabels, isUnpublished, failed, blocked }) => {
         this.setCondition('encryptionFailed', failed);

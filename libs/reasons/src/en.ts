@@ -70,6 +70,7 @@ export const en = {
     'start.permissionUnnamed': 'The command in the image is not executable (exit code 126).',
     'start.mount': 'Mount source {src} does not exist on {node}.',
     'start.port': 'Port {port} is already in use on {node}.',
+    'start.reserved': 'Port {port} is reserved on {node}.',
     'start.plugin': 'A plugin volume could not be mounted on {node}: {why}',
     'start.runtime': 'The container failed to start on {node}: {why}',
     'start.runtimeSilent': 'The container failed to start on {node}.',
@@ -122,7 +123,9 @@ export const en = {
     'node.down': 'Node {node} is down.',
     'node.unknown': 'Node {node} has not sent a heartbeat since the last leader election.',
     'node.portConflict':
-      '{node} cannot serve published port {ports}: another process on the host is using it.',
+      '{node} cannot serve published port {ports}: another process on the host is using it, or has just released it.',
+    'node.portReserved':
+      '{node} does not serve published port {ports}: it is reserved for Skep, for the SSH server or by an administrator.',
     'node.drain': 'Stopped because {node} was drained.',
     'node.drained': '{node} is drained: its tasks are rescheduled, and it accepts no new ones.',
     'node.paused': '{node} is paused: existing tasks keep running, but it accepts no new ones.',
@@ -214,6 +217,8 @@ export const en = {
     'start.permission': 'Make the file executable in the image, or use a different command.',
     'start.mount': 'Create the path on the node, or change the mount source.',
     'start.port': 'Publish a different port, or stop the process that uses it on the node.',
+    'start.reserved':
+      'Publish a different port. This one is reserved for Skep, for the SSH server or by an administrator.',
     'start.plugin': 'Check the volume plugin on the node, and the options and labels of the volume.',
     'start.runtime': 'Fix the setting of {self} that caused the error.',
     'run.exit': 'Check the logs for the cause.',
@@ -262,7 +267,9 @@ export const en = {
       'Check that the host is running and can reach the managers. Its tasks are rescheduled where possible.',
     'node.unknown': 'Wait a minute, then check that the host is running and can reach the managers.',
     'node.portConflict':
-      'Stop that process or publish a different port. The node serves the port as soon as it is free.',
+      'Stop that process or publish a different port. The node serves a free port after the delay that “swarm update --port-takeover-delay” sets.',
+    'node.portReserved':
+      'Publish a different port. “swarm service ls” and “docker ps” show what publishes this one.',
     'node.drain': 'No action is needed. A new task replaces this one.',
     'node.drained': 'Activate the node when maintenance is finished.',
     'node.paused': 'Activate the node when maintenance is finished.',

@@ -68,6 +68,7 @@ export const fr: Texts = {
     'start.permissionUnnamed': 'La commande n’est pas exécutable dans l’image (code de sortie 126).',
     'start.mount': 'La source de montage {src} n’existe pas sur {node}.',
     'start.port': 'Le port {port} est déjà utilisé sur {node}.',
+    'start.reserved': 'Le port {port} est réservé sur {node}.',
     'start.plugin': 'Un volume de plugin n’a pas pu être monté sur {node} : {why}',
     'start.runtime': 'Le conteneur n’a pas pu démarrer sur {node} : {why}',
     'start.runtimeSilent': 'Le conteneur n’a pas pu démarrer sur {node}.',
@@ -122,7 +123,9 @@ export const fr: Texts = {
     'node.down': 'Le nœud {node} est hors ligne.',
     'node.unknown': 'Le nœud {node} n’a pas envoyé de heartbeat depuis la dernière élection du leader.',
     'node.portConflict':
-      '{node} ne peut pas servir le port publié {ports} : un autre processus de l’hôte l’utilise.',
+      '{node} ne peut pas servir le port publié {ports} : un autre processus de l’hôte l’utilise ou vient de le libérer.',
+    'node.portReserved':
+      '{node} ne sert pas le port publié {ports} : il est réservé pour Skep, pour le serveur SSH ou par un administrateur.',
     'node.drain': 'Arrêtée à la suite du drain de {node}.',
     'node.drained': '{node} est drainé : ses tâches sont replacées ailleurs et il n’en accepte plus.',
     'node.paused': '{node} est en pause : ses tâches continuent, mais il n’en accepte plus de nouvelles.',
@@ -222,6 +225,8 @@ export const fr: Texts = {
     'start.permission': 'Rendez le fichier exécutable dans l’image, ou utilisez une autre commande.',
     'start.mount': 'Créez le chemin sur le nœud, ou changez la source du montage.',
     'start.port': 'Publiez un autre port, ou arrêtez le processus qui l’utilise sur le nœud.',
+    'start.reserved':
+      'Publiez un autre port. Celui-ci est réservé pour Skep, pour le serveur SSH ou par un administrateur.',
     'start.plugin':
       'Vérifiez le plugin de volume sur le nœud, ainsi que les options et les labels du volume.',
     'start.runtime': 'Corrigez le paramètre de {self} à l’origine de l’erreur.',
@@ -273,7 +278,9 @@ export const fr: Texts = {
       'Vérifiez que l’hôte est démarré et peut joindre les managers. Ses tâches sont replacées ailleurs si possible.',
     'node.unknown': 'Attendez une minute, puis vérifiez que l’hôte est démarré et peut joindre les managers.',
     'node.portConflict':
-      'Arrêtez ce processus ou publiez un autre port. Le nœud sert le port dès qu’il est libre.',
+      'Arrêtez ce processus ou publiez un autre port. Le nœud sert un port libre après le délai défini par « swarm update --port-takeover-delay ».',
+    'node.portReserved':
+      'Publiez un autre port. « swarm service ls » et « docker ps » indiquent ce qui publie celui-ci.',
     'node.drain': 'Aucune action n’est requise. Une nouvelle tâche remplace celle-ci.',
     'node.drained': 'Réactivez le nœud à la fin de la maintenance.',
     'node.paused': 'Réactivez le nœud à la fin de la maintenance.',

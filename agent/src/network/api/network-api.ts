@@ -40,11 +40,8 @@ export interface NetworkApi {
 
   stats(): NetworkStats;
 
-  /**
-   * Sets the listener for mesh ports (`tcp/8080`) that this host cannot serve because something else holds them. It is called
-   * after each reconcile pass. Absent in a simulation.
-   */
-  watchPortConflicts?(listener: (ports: ReadonlySet<string>) => void): void;
+  /** Sets a listener that is called in each reconcile pass. Absent in a simulation. */
+  watchPortConflicts?(listener: (conflicts: PortConflicts) => void): void;
 
   /** Absent in a simulation. */
   readonly encryption?: {
@@ -152,4 +149,10 @@ export interface NetworkStats {
   readonly reconciles: number;
   /** Current problems, one message each. Empty if the desired state is applied. */
   readonly problems: readonly string[];
+}
+
+/** The published ports (`tcp/8080`) that this host does not serve, by cause. */
+export interface PortConflicts {
+  readonly inUse: ReadonlySet<string>;
+  readonly reserved: ReadonlySet<string>;
 }

@@ -40,6 +40,7 @@ export class ContainerPorts {
       );
       return this.#reserve(state, port, {
         hostAddresses,
+        isService: isTask,
         first,
         last: Math.max(first, port.hostPortEnd ?? first),
       });
@@ -53,6 +54,7 @@ export class ContainerPorts {
         hostAddresses: [port.hostAddress],
         first: port.hostPort,
         last: port.hostPort,
+        isRunning: true,
       }),
     );
   }
@@ -88,7 +90,7 @@ export class ContainerPorts {
   #reserve(
     { request: { containerId }, attachments, gateways }: Connectivity,
     { protocol, containerPort }: Pick<PublishedPort, 'protocol' | 'containerPort'>,
-    range: Pick<PortRequest, 'hostAddresses' | 'first' | 'last'>,
+    range: Pick<PortRequest, 'hostAddresses' | 'first' | 'last' | 'isService' | 'isRunning'>,
   ): LocalPublication[] {
     const hostPort = this.#ports.reserve({
       ...range,

@@ -30,7 +30,6 @@ export interface ObservedHost extends Pick<
 export class HostNetwork {
   readonly localNetworks = new Map<string, LocalNetwork>();
   readonly containers = new Map<string, LocalContainer>();
-  heldPorts: ReadonlySet<string> = new Set();
   earlierContainers: ReadonlySet<string> = new Set();
   observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasFastPath: false, hasNumberedMaps: false };
   readonly #options: HostNetworkOptions;
@@ -169,7 +168,7 @@ export class HostNetwork {
         ipv6: this.observed.ipv6,
         nodeIndexes: this.#nodeIndexes,
         earlierContainers: this.earlierContainers,
-        heldPorts: this.heldPorts,
+        heldPorts: new Set<string>(),
       }),
       localNetworks: [...this.localNetworks.values()],
       containers: [...this.containers.values()],

@@ -242,7 +242,7 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
       if (host.heldPorts.has(`${port.protocol}/${String(published)}`)) {
         sink.problems.push(
           `port ${String(published)}/${port.protocol} of service ${service.name} is in use by a process of this ` +
-            'host; stop it or publish another port',
+            'host, or reserved; free it or publish another port',
         );
         continue;
       }

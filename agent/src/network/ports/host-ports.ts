@@ -1,5 +1,6 @@
 import { ERRNO } from '@skep/io/libc/errno';
 import { SwarmError, formatHost, isSwarmError, parseIp, requireIp } from '@skep/kernel';
+import { coversPort, describeReservedPort, type PortPurpose, type ReservedPort } from '@skep/model';
 
 import type { TransportProtocol } from '../../engine/api/network-provider.ts';
 import { hasDockerBridge } from '../kernel/docker-engine.ts';
@@ -16,19 +17,31 @@ export interface PortRequest {
   /** Range of acceptable ports. 0 means any free port. */
   readonly first: number;
   readonly last: number;
+  /** A service retries until it gets its port, so it must also wait for a host process that restarts. */
+  readonly isService?: boolean;
+  /** The container is already running. A port that the policy forbids is suspended instead of rejected. */
+  readonly isRunning?: boolean;
   /** Whether IPv4 host addresses get a relay too. IPv6 addresses always get one. */
   readonly isIpv4Relayed?: boolean;
   /** Returns the target for traffic that the kernel cannot translate. */
   readonly relayTo?: (port: number, hostAddress: string) => RelayTarget | undefined;
 }
 
+export interface PortPolicy {
+  /** Returns the ports that must not be published. */
+  list(): readonly ReservedPort[];
+  /** Called when a service finds that another process uses a port (`tcp/8080`). */
+  noteConflict(key: string): void;
+}
+
 interface Reservation {
   readonly owner: string;
   readonly hostAddress: string;
-  readonly close: () => void;
+  readonly request: PortRequest;
+  readonly port: number;
+  /** Closes the socket. Undefined while the port is suspended. */
+  close: (() => void) | undefined;
 }
-
-const WILDCARD_ADDRESSES: readonly string[] = ['0.0.0.0', '::'];
 
 /** The kernel's ephemeral range, used as in Docker when no host port is specified. */
 const EPHEMERAL_FIRST = 32_768;
@@ -41,6 +54,11 @@ const EPHEMERAL_LAST = 60_999;
 export class HostPorts {
   readonly #reservations = new Map<string, Reservation[]>();
   #next = EPHEMERAL_FIRST;
+  readonly #policy: PortPolicy;
+
+  constructor(policy: PortPolicy) {
+    this.#policy = policy;
+  }
 
   /**
    * Reserves one port for `owner`.
@@ -61,19 +79,44 @@ export class HostPorts {
         return port;
       }
     }
-    throw new SwarmError(
-      'already_exists',
-      `Bind for ${formatHost(request.hostAddresses[0] ?? '')}:${String(request.last)} failed: port is already allocated`,
-      {
-        details: {
-          dockerStatus: 500,
-          port: request.last,
-          reason: 'start.port',
-          params: { port: String(request.last) },
-          // Docker may hold the port for a service that is moving to Skep.
-          ...(hasDockerBridge() ? { isHandover: true } : {}),
-        },
-      },
+    throw unavailableError(request, this.purposeOf(`${request.protocol}/${String(request.last)}`, request));
+  }
+
+  /** Returns why the policy forbids a port (`tcp/8080`), or undefined if it does not. */
+  purposeOf(
+    key: string,
+    { hostAddresses, isService = false }: Pick<PortRequest, 'hostAddresses' | 'isService'>,
+    reserved: readonly ReservedPort[] = this.#policy.list(),
+  ): PortPurpose | undefined {
+    const [protocol = '', port] = key.split('/');
+    return reserved.find(
+      (one) =>
+        coversPort(one, protocol, Number(port)) &&
+        (isService || one.purpose !== 'process') &&
+        hostAddresses.some((address) => overlaps(one.address ?? address, address)),
+    )?.purpose;
+  }
+
+  /** Suspends the ports that the policy now forbids, and binds those again that it allows. */
+  enforcePolicy(): void {
+    const reserved = this.#policy.list();
+    for (const [key, list] of this.#reservations) {
+      for (const held of list) {
+        if (
+          this.purposeOf(key, { ...held.request, hostAddresses: [held.hostAddress] }, reserved) === undefined
+        ) {
+          held.close ??= tryResume(held);
+        } else {
+          held.close?.();
+          held.close = undefined;
+        }
+      }
+    }
+  }
+
+  isSuspended(key: string, hostAddress: string): boolean {
+    return (this.#reservations.get(key) ?? []).some(
+      (held) => held.hostAddress === hostAddress && held.close === undefined,
     );
   }
 
@@ -83,7 +126,7 @@ export class HostPorts {
       const remaining = list.filter((held) => held.owner !== owner);
       for (const held of list) {
         if (held.owner === owner) {
-          held.close();
+          held.close?.();
         }
       }
       if (remaining.length === 0) {
@@ -96,7 +139,7 @@ export class HostPorts {
 
   /**
    * Sets the ports (`tcp/8080`) that `owner` reserves on all IPv4 addresses, or as `binding` specifies. Returns those that
-   * another process or owner holds.
+   * another process or owner holds, or that the policy forbids.
    */
   reserveExactly(
     owner: string,
@@ -105,8 +148,8 @@ export class HostPorts {
   ): Set<string> {
     for (const [key, list] of this.#reservations) {
       const mine = list.find((held) => held.owner === owner);
-      if (mine !== undefined && !desired.has(key)) {
-        mine.close();
+      if (mine !== undefined && (!desired.has(key) || mine.close === undefined)) {
+        mine.close?.();
         this.#reservations.set(
           key,
           list.filter((held) => held !== mine),
@@ -117,7 +160,7 @@ export class HostPorts {
     for (const key of desired) {
       const isMine = this.#reservations.get(key)?.some((held) => held.owner === owner) ?? false;
       const [protocol, port] = key.split('/');
-      const request = { owner, ...binding, first: Number(port), last: Number(port) };
+      const request = { owner, ...binding, isService: true, first: Number(port), last: Number(port) };
       if (
         !isMine &&
         !this.#tryReserve({ ...request, protocol: protocol as TransportProtocol }, Number(port))
@@ -130,16 +173,17 @@ export class HostPorts {
 
   close(): void {
     for (const held of [...this.#reservations.values()].flat()) {
-      held.close();
+      held.close?.();
     }
     this.#reservations.clear();
   }
 
   #reserveAny(request: PortRequest): number {
+    const forbidden = this.#policy.list();
     for (let tries = 0; tries <= EPHEMERAL_LAST - EPHEMERAL_FIRST; tries += 1) {
       const port = this.#next;
       this.#next = port >= EPHEMERAL_LAST ? EPHEMERAL_FIRST : port + 1;
-      if (this.#tryReserve(request, port)) {
+      if (this.#tryReserve(request, port, forbidden)) {
         return port;
       }
     }
@@ -150,26 +194,35 @@ export class HostPorts {
   }
 
   /** Reserves the port on all addresses or on none. */
-  #tryReserve(request: PortRequest, port: number): boolean {
+  #tryReserve(
+    request: PortRequest,
+    port: number,
+    forbidden: readonly ReservedPort[] = this.#policy.list(),
+  ): boolean {
     const key = `${request.protocol}/${String(port)}`;
     const list = this.#reservations.get(key) ?? [];
     if (request.hostAddresses.some((address) => list.some((held) => overlaps(held.hostAddress, address)))) {
       return false;
     }
+    const isForbidden = this.purposeOf(key, request, forbidden) !== undefined;
+    if (isForbidden && request.isRunning !== true) {
+      return false;
+    }
     const reserved: Reservation[] = [];
     const undo = (): void => {
       reserved.forEach((held) => {
-        held.close();
+        held.close?.();
       });
     };
     try {
       for (const hostAddress of request.hostAddresses) {
-        const close = hold(request, hostAddress, port);
-        if (close === undefined) {
+        const close = isForbidden ? undefined : hold(request, hostAddress, port);
+        if (close === undefined && !isForbidden) {
           undo();
+          this.#noteConflict(request, key);
           return false;
         }
-        reserved.push({ owner: request.owner, hostAddress, close });
+        reserved.push({ owner: request.owner, hostAddress, request, port, close });
       }
     } catch (error) {
       undo();
@@ -178,13 +231,48 @@ export class HostPorts {
     this.#reservations.set(key, [...list, ...reserved]);
     return true;
   }
+
+  #noteConflict({ isService, first }: PortRequest, key: string): void {
+    if (isService === true && first !== 0) {
+      this.#policy.noteConflict(key);
+    }
+  }
+}
+
+/** The message starts with Docker's, which clients match. */
+function unavailableError(
+  { hostAddresses, protocol, last: port }: PortRequest,
+  purpose: PortPurpose | undefined,
+): SwarmError {
+  const cause =
+    purpose === undefined ? '' : `: ${describeReservedPort(purpose, protocol, port)}; publish another port`;
+  const params = { port: String(port) };
+  // Docker may hold the port for a service that is moving to Skep.
+  const inUse = { reason: 'start.port', params, ...(hasDockerBridge() ? { isHandover: true } : {}) };
+  const details =
+    purpose === undefined || purpose === 'process' ? inUse : { reason: 'start.reserved', params };
+  return new SwarmError(
+    'already_exists',
+    `Bind for ${formatHost(hostAddresses[0] ?? '')}:${String(port)} failed: port is already allocated${cause}`,
+    { details: { dockerStatus: 500, port, ...details } },
+  );
+}
+
+/** A port that cannot be bound, for example because its address is gone, stays suspended and is reported. */
+function tryResume({ request, hostAddress, port }: Reservation): (() => void) | undefined {
+  try {
+    return hold(request, hostAddress, port);
+  } catch {
+    return undefined;
+  }
 }
 
 /** Whether two addresses cannot share a port: they are equal, or one is the wildcard of their family. */
 function overlaps(a: string, b: string): boolean {
+  const [first, second] = [parseIp(a), parseIp(b)];
   return (
-    parseIp(a)?.family === parseIp(b)?.family &&
-    (a === b || WILDCARD_ADDRESSES.includes(a) || WILDCARD_ADDRESSES.includes(b))
+    first?.family === second?.family &&
+    (first?.value === second?.value || first?.value === 0n || second?.value === 0n)
   );
 }
 

@@ -4,7 +4,7 @@ const OWNER = 'routing mesh';
 /** The kernel does not notify when a port is released, so a port in use is polled. */
 const RETRY_MS = 500;
 
-/** Reserves the ports of the routing mesh, and takes over a port as soon as another process releases it. */
+/** Reserves the ports of the routing mesh, and takes over a port as soon as it is available. */
 export class MeshPorts {
   /** The ports that Docker's routing mesh forwards. They are left to Docker. */
   dockerPorts: ReadonlySet<string> = new Set();

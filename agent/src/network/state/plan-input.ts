@@ -27,7 +27,7 @@ export interface HostFacts {
   readonly nodeIndexes: ReadonlyMap<string, number>;
   /** Running containers that predate conntrack zones per entry host. Assigning zones would break their connections. */
   readonly earlierContainers: ReadonlySet<string>;
-  /** Mesh ports, as `tcp/8080`, that a host process holds. They are skipped. */
+  /** Mesh ports, as `tcp/8080`, that are reserved or that a host process holds. They are skipped. */
   readonly heldPorts: ReadonlySet<string>;
   /** Ports of services that a host process holds on IPv6. They are published only on IPv4. */
   readonly heldIpv6Ports?: ReadonlySet<string>;

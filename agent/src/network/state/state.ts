@@ -1,5 +1,12 @@
 import { defined, type IpFamily } from '@skep/kernel';
-import type { WireEndpoint, WireGuardPeer, WireNetwork, WirePeer, WireService } from '@skep/wire';
+import type {
+  WireEndpoint,
+  WireGuardPeer,
+  WireNetwork,
+  WirePeer,
+  WirePortSettings,
+  WireService,
+} from '@skep/wire';
 
 import type { Link } from '../../engine/api/link.ts';
 import { familyOf, type PoolSpec } from '../address/ipam-checks.ts';
@@ -20,6 +27,8 @@ export interface ClusterNetworkState {
   readonly endpoints: readonly WireEndpoint[];
   /** Whether the published ports of services are also open on IPv6. */
   readonly publishIpv6?: boolean | undefined;
+  /** The reserved ports. They have their own file, because earlier versions would discard the cluster file. */
+  readonly portSettings?: Omit<WirePortSettings, 'publishIpv6'> | undefined;
   /** The nodes that can encrypt, this host included. Absent in the state that is loaded from the cluster file. */
   readonly wireguardPeers?: readonly WireGuardPeer[];
   /** IP addresses of the managers. */

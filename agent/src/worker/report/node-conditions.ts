@@ -4,15 +4,21 @@ import { sessionSupports, type ObservedCondition } from '@skep/model';
 import { type ConditionReport } from '@skep/wire';
 
 import type { LogProblems } from '../../engine/api/engine-api.ts';
+import type { PortConflicts } from '../../network/api/network-api.ts';
 
 /** Keeps the list within the size limit of a condition's parameter. */
 const PORTS_MAX = 80;
 const PARAM_LENGTH_MAX = 1024;
 
-/**
- * Returns the parameters of the `portConflict` condition for ports such as `tcp/8080`, or undefined if there are none.
- */
-export function portConflictParams(held: ReadonlySet<string>): Record<string, string> | undefined {
+/** Returns a function that keeps the conditions `portConflict` and `portReserved` up to date. */
+export function portConditions(conditions: NodeConditions | undefined): (conflicts: PortConflicts) => void {
+  return ({ inUse, reserved }) => {
+    conditions?.set('portConflict', portParams(inUse));
+    conditions?.set('portReserved', portParams(reserved));
+  };
+}
+
+function portParams(held: ReadonlySet<string>): Record<string, string> | undefined {
   const ports = [...held].map((key) => key.split('/').reverse().join('/')).sort();
   return ports.length === 0 ? undefined : { ports: ports.slice(0, PORTS_MAX).join(', ') };
 }

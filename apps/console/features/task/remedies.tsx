@@ -26,6 +26,7 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
   'start.permission': ['command', 'image'],
   'start.mount': ['storage'],
   'start.port': ['ports'],
+  'start.reserved': ['ports'],
   'start.plugin': ['storage'],
   'run.oom': ['resources', 'logs'],
   'run.health': ['health', 'logs'],

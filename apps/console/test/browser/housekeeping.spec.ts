@@ -28,3 +28,16 @@ test('stops and starts a stack, and changes an alert threshold', async ({
   await expect(page.getByText('85%')).toBeVisible();
   expect(faults).toEqual([]);
 });
+
+test('reserves ports', async ({ context, page, manager, faults }) => {
+  await signIn(context, manager);
+  await openLive(page, '/settings/cluster');
+  await page.getByRole('button', { name: 'Edit ports' }).click();
+  await page.getByLabel('Additional ports').fill('5432, 20-10');
+  await expect(page.getByText('20-10 is not valid')).toBeVisible();
+  await page.getByLabel('Additional ports').fill('5433 9100-9110/udp');
+  expect(await axeViolations(page)).toEqual([]);
+  await page.keyboard.press('Enter');
+  await expect(page.getByText('5433, 9100-9110/udp')).toBeVisible();
+  expect(faults).toEqual([]);
+});

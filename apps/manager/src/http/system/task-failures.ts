@@ -20,6 +20,7 @@ export const FAILURE_REASONS = [
   'start.permission',
   'start.plugin',
   'start.port',
+  'start.reserved',
   'start.runtime',
   'other',
 ] as const;

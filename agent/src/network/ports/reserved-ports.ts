@@ -1,0 +1,174 @@
+import { clusterReservedPorts, type ReservedPort } from '@skep/model';
+import { WirePortSettings } from '@skep/wire';
+import type { Logger } from 'pino';
+import { z } from 'zod';
+
+import { CoalescingRunner } from '../../process/coalescing-runner.ts';
+import { StateFile } from '../state/state-file.ts';
+import { claimedPorts, nextClaims, portKeyOf, type DaemonClaim } from './daemon-claims.ts';
+import {
+  listenerFingerprint,
+  observeListeners,
+  type HostListener,
+  type ListenAddress,
+} from './host-listeners.ts';
+import type { PortPolicy } from './host-ports.ts';
+import { observeConfiguredSsh } from './ssh-config.ts';
+
+/** Parsing drops the fields that are not persisted. No time is stored, so each delay starts again with swarmd. */
+const ReservedPortsFile = z.object({
+  settings: WirePortSettings.omit({ publishIpv6: true }).strip(),
+  claims: z.array(
+    z.object({
+      purpose: z.enum(['ssh', 'process']),
+      protocol: z.string(),
+      port: z.int(),
+      address: z.string().optional(),
+    }),
+  ),
+});
+type ReservedPortsFile = z.infer<typeof ReservedPortsFile>;
+
+export interface ReservedPortsOptions {
+  readonly stateDir: string;
+  readonly logger: Logger;
+  /** Returns the ports of Skep itself on this host. */
+  readonly nodePorts?: () => readonly ReservedPort[];
+  /** Identifies the processes of the ingress proxy, which are not daemons of the host. */
+  readonly proxyRunDir?: string;
+}
+
+const POLL_MS = 3000;
+const SSH_CONFIG_INTERVAL_MS = 60_000;
+
+/**
+ * Tracks the ports that this host must not publish: those of Skep, of the cluster's settings and of the host's daemons.
+ * They are persisted, because after a reboot containers start before the managers respond.
+ */
+export class ReservedPorts implements PortPolicy {
+  readonly #options: ReservedPortsOptions;
+  readonly #onChange: () => void;
+  readonly #file: StateFile<ReservedPortsFile>;
+  readonly #scans = new CoalescingRunner(() => this.#scan(), 'the network manager is shut down');
+  #settings: ReservedPortsFile['settings'] = {};
+  #claims: readonly DaemonClaim[] = [];
+  #reserved: readonly ReservedPort[] = [];
+  #saved = '';
+  /** The time of each port's last conflict. */
+  readonly #conflicts = new Map<string, number>();
+  #fingerprint: string | undefined;
+  #listeners: readonly HostListener[] = [];
+  #configuredSsh: readonly ListenAddress[] = [];
+  #configuredAtMs = Number.NEGATIVE_INFINITY;
+  #isFailing = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  /** `onChange` is called when the ports of the host's daemons have changed. */
+  constructor(options: ReservedPortsOptions, onChange: () => void) {
+    this.#options = options;
+    this.#onChange = onChange;
+    this.#file = new StateFile(options.stateDir, 'reserved-ports.json', ReservedPortsFile);
+  }
+
+  async start(): Promise<void> {
+    try {
+      const saved = this.#file.read() ?? { settings: {}, claims: [] };
+      this.#settings = saved.settings;
+      this.#claims = saved.claims;
+      this.#saved = JSON.stringify(saved);
+    } catch (err) {
+      this.#options.logger.warn({ err }, 'failed to read the saved reserved ports');
+    }
+    await this.#scans.run();
+    this.#timer = setInterval(() => this.#scanSoon(), POLL_MS).unref();
+  }
+
+  list(): ReservedPort[] {
+    return [...(this.#options.nodePorts?.() ?? []), ...this.#reserved];
+  }
+
+  setSettings(settings: ReservedPortsFile['settings'] = {}): void {
+    this.#settings = settings;
+    this.#update();
+  }
+
+  noteConflict(key: string): void {
+    const isNew = !this.#conflicts.has(key);
+    this.#conflicts.set(key, performance.now());
+    if (isNew) {
+      this.#scanSoon();
+    }
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#scans.close();
+  }
+
+  #scanSoon(): void {
+    // A scan is rejected only after `close`.
+    this.#scans.run().catch(() => undefined);
+  }
+
+  async #scan(): Promise<void> {
+    const contested = new Set(this.#conflicts.keys());
+    for (const [key, atMs] of this.#conflicts) {
+      if (performance.now() - atMs > POLL_MS) {
+        this.#conflicts.delete(key);
+      }
+    }
+    try {
+      await this.#observe([...contested, ...this.#claims.map(portKeyOf)]);
+      this.#isFailing = false;
+    } catch (err) {
+      this.#options.logger[this.#isFailing ? 'debug' : 'warn'](
+        { err },
+        'failed to list the listening ports of the host',
+      );
+      this.#isFailing = true;
+    }
+    this.#claims = nextClaims(this.#claims, {
+      listeners: this.#listeners,
+      configuredSsh: this.#configuredSsh,
+      contested,
+      takeoverDelayMs: this.#settings.takeoverDelayMs ?? 0,
+      nowMs: performance.now(),
+    });
+    const before = JSON.stringify(this.#reserved);
+    this.#update();
+    if (JSON.stringify(this.#reserved) !== before) {
+      this.#onChange();
+    }
+  }
+
+  /** Finding the process of a socket is expensive, so it is done only after a listener has changed. */
+  async #observe(watched: readonly string[]): Promise<void> {
+    const udpPorts = watched.filter((key) => key.startsWith('udp/')).map((key) => Number(key.split('/')[1]));
+    const fingerprint = await listenerFingerprint(new Set(udpPorts));
+    const hasChanged = fingerprint !== this.#fingerprint;
+    if (hasChanged) {
+      this.#listeners = await observeListeners(this.#options.proxyRunDir);
+      this.#fingerprint = fingerprint;
+    }
+    if (hasChanged || performance.now() - this.#configuredAtMs >= SSH_CONFIG_INTERVAL_MS) {
+      this.#configuredAtMs = performance.now();
+      this.#configuredSsh = await observeConfiguredSsh();
+    }
+  }
+
+  #update(): void {
+    this.#reserved = [
+      ...clusterReservedPorts(this.#settings),
+      ...claimedPorts(this.#claims, this.#configuredSsh),
+    ];
+    const content = ReservedPortsFile.parse({ settings: this.#settings, claims: this.#claims });
+    if (JSON.stringify(content) !== this.#saved) {
+      this.#saved = JSON.stringify(content);
+      try {
+        this.#file.write(content, { isDurable: true });
+      } catch (err) {
+        this.#options.logger.error({ err }, 'failed to save the reserved ports');
+      }
+    }
+  }
+}
