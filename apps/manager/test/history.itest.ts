@@ -467,7 +467,10 @@ describe('hourly usage', () => {
       (client) => client.$queryRaw<unknown[]>`SELECT 1 FROM usage_hour WHERE cluster_id = ${clusterId}`,
     );
     expect(rows).toHaveLength(5);
-    await write(managers[1]!, replicaOf(new UsageHistory()), nowMs + 32 * 24 * HOUR);
+    const laterMs = nowMs + 32 * 24 * HOUR;
+    const later = new UsageHistory();
+    later.record('cluster', 'all', laterMs - 13 * HOUR, [1]);
+    await write(managers[1]!, replicaOf(later), laterMs);
     expect(await read(31)).toEqual([]);
   });
 

@@ -315,6 +315,8 @@ test('a node failure fires once and resolves once across a failover', async () =
   await until('the use of the address is audited', () => credentialUses.length > 0);
   const target = { kind: 'notificationChannel', name: 'team' };
   expect(credentialUses).toEqual([{ target, sentTo: new URL(hook.url).host }]);
+  await advanceMinutes(1);
+  expect(cluster.first.view(requireCluster).notified?.queue).toBeUndefined();
   cluster.elect(cluster.managers[1]);
   await advanceMinutes(5);
   expect(titles()).toHaveLength(1);
