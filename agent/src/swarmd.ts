@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
 
@@ -27,7 +27,7 @@ import { NodeProxy } from './proxy/node-proxy.ts';
 import { imagePortOf } from './supervise/address/cluster-ports.ts';
 import { nodePortsOf, portLabels } from './supervise/address/node-ports.ts';
 import { DiskMonitor } from './supervise/host/disk-monitor.ts';
-import { HeldSocket, startListening } from './supervise/host/held-socket.ts';
+import { HeldSocket, isSocketMounted, startListening } from './supervise/host/held-socket.ts';
 import { purgeHost } from './supervise/host/purge-host.ts';
 import { createRootDirectories } from './supervise/host/root-directories.ts';
 import { ensureServiceUser, type ServiceUser } from './supervise/host/service-user.ts';
@@ -365,15 +365,8 @@ export class Swarmd {
     if (this.#host.sockets.has(dockerSocket)) {
       return;
     }
-    const socket = statSync(dockerSocket, { throwIfNoEntry: false });
-    const running = (await this.#engine?.containers.list()) ?? [];
-    const isMounted = running.some(({ mounts }) =>
-      mounts.some(({ type, source }) => {
-        const mounted = type === 'bind' ? statSync(source, { throwIfNoEntry: false }) : undefined;
-        return mounted !== undefined && mounted.ino === socket?.ino && mounted.dev === socket.dev;
-      }),
-    );
-    if (!isMounted) {
+    const mounts = ((await this.#engine?.containers.list()) ?? []).flatMap((container) => container.mounts);
+    if (!isSocketMounted(dockerSocket, mounts)) {
       new HeldSocket(dockerSocket).release();
       unlinkSocket(this.#socketLink ?? dockerSocket, dockerSocket);
     }

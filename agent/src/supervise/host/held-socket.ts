@@ -116,3 +116,15 @@ export async function startListening(
 ): Promise<void> {
   await once(server.listen(address), 'listening');
 }
+
+/** Whether one of the mounts binds the socket, under any of its paths. */
+export function isSocketMounted(
+  path: string,
+  mounts: readonly { readonly type: string; readonly source: string }[],
+): boolean {
+  const socket = statSync(path, { throwIfNoEntry: false });
+  return mounts.some(({ type, source }) => {
+    const mounted = type === 'bind' ? statSync(source, { throwIfNoEntry: false }) : undefined;
+    return mounted !== undefined && mounted.ino === socket?.ino && mounted.dev === socket.dev;
+  });
+}
