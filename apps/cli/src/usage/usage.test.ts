@@ -68,6 +68,7 @@ const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   percent: ['90%', '101'],
   platform: ['linux/amd64', 'linux amd64'],
   port: ['8080:80', '80:http:tcp'],
+  'port-ranges': ['22,9100-9110/tcp', '20-10'],
   ratio: ['0.1', '1.5'],
   repository: ['git@git.example:team/shop.git', 'a b'],
   permissions: ['host.paths,host.network', 'paths'],

@@ -20,6 +20,7 @@ import {
   parseUlimit,
   splitWords,
 } from '../flags/parse.ts';
+import { parseReservedPorts } from '../flags/reserved-ports.ts';
 import { parseDockerAddress } from '../migrate/docker/endpoint.ts';
 import { RISKS } from '../migrate/plan/findings.ts';
 import { compileFormat } from '../terminal/output.ts';
@@ -132,6 +133,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   permissions: parseHostPermissions,
   platform: matches(/^[a-z\d]+(\/[a-z\d]+){0,2}$/i, 'a platform such as linux/amd64'),
   port: parsePublishFlag,
+  'port-ranges': parseReservedPorts,
   ratio: between(0, 1),
   repository: matches(/^[^\s-]\S*$/, 'a Git URL such as https://git.example/team/shop.git'),
   risk: (text) => (RISKS.some((risk) => risk === text) ? undefined : `use ${RISKS.join(', ')}`),

@@ -1,17 +1,9 @@
-import {
-  SwarmError,
-  defined,
-  fail,
-  ok,
-  parseDurationMs,
-  replacingPatch,
-  unwrap,
-  type Result,
-} from '@skep/kernel';
-import { HostPermission, PORT_RANGE_FORMAT, parsePortRange, type Cluster } from '@skep/model';
+import { defined, fail, ok, parseDurationMs, replacingPatch, unwrap, type Result } from '@skep/kernel';
+import { HostPermission, type Cluster } from '@skep/model';
 
 import { parseHostPermissions } from '../../flags/host-permissions.ts';
 import { keyValues, compact, parseBytesFlag, parseMilliseconds, parseNanoCpus } from '../../flags/parse.ts';
+import { parseReservedPorts } from '../../flags/reserved-ports.ts';
 import { print } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
 import { printUnlockKey } from './recovery.ts';
@@ -155,25 +147,13 @@ function addFailoverOptions(command: Command): Command {
 function addPortOptions(command: Command): Command {
   return command
     .option(
-      '--reserved-ports <list>',
+      '--reserved-ports <port-ranges>',
       'host ports that cannot be published: none, or a comma-separated list of PORT[-PORT][/PROTOCOL]; replaces the list',
     )
     .option(
       '--port-takeover-delay <duration>',
       'how long a service waits for a port that a host process has released (initially 2m)',
     );
-}
-
-function parseReservedPorts(text: string | undefined): string[] | undefined {
-  const entries = text === 'none' ? [] : text?.split(',').map((entry) => entry.trim());
-  const invalid = entries?.find((entry) => parsePortRange(entry) === undefined);
-  if (invalid !== undefined) {
-    throw new SwarmError(
-      'invalid_argument',
-      `--reserved-ports: "${invalid}" ${PORT_RANGE_FORMAT}; "none" clears the list`,
-    );
-  }
-  return entries;
 }
 
 function addEncryptionOptions(command: Command): Command {
