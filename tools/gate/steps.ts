@@ -105,6 +105,7 @@ const SEEDS = {
   oneoff: { from: 3, test: 0, full: 2, soak: 500 },
   rebalance: { from: 3, test: 0, full: 2, soak: 500 },
   ca: { from: 3, test: 0, full: 2, soak: 500 },
+  combined: { from: 9, test: 3, full: 8, soak: 500 },
 };
 
 /** A soak run divides the seeds of a world, so that an interruption loses only minutes. */

@@ -4,3 +4,7 @@ export type { DialManager } from '../cluster/manager-client.ts';
 export { TASK_ID_LABEL } from '../cluster/task-label.ts';
 export type { WorkerStorage, WorkerOptions, WorkerRuntime } from './worker-options.ts';
 export { Worker } from './worker.ts';
+export { DataPathProbe } from '../network/probe/data-path-probe.ts';
+export { decodeProbe, type Probe } from '../network/probe/probe-frame.ts';
+export type { ProbeLink } from '../network/probe/probe-socket.ts';
+export { nodeMac } from '../network/state/naming.ts';

@@ -19,7 +19,9 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 stacks: a cluster with a stack that is stopped and started;
                 rebalance: a cluster that moves tasks;
                 ca: a cluster that rotates its root CA;
-                oneoff: a cluster with one-off tasks (default: all)
+                oneoff: a cluster with one-off tasks;
+                combined: a random subset of all features, with availability checks
+                (default: all)
   --seed N      run one seed, and print its scenario and result
   --seeds N     run N seeds of each world, and print a summary (default 100)
   --from N      first seed of --seeds (default 1)

@@ -14,6 +14,7 @@ const SEEDS_MAX: Readonly<Record<World, number>> = {
   oneoff: 8,
   rebalance: 8,
   ca: 12,
+  combined: 12,
 };
 
 /**
@@ -95,6 +96,12 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   dropNextTick: ['schedules', 1, 'eventually_schedulesContinue'],
   ignoreStop: ['stacks', 1, 'anytime_stoppedStackStartsNothing'],
   ignoreDependents: ['stacks', 1, 'anytime_dependentsStopFirst'],
+  stopLostTasks: ['combined', 1, 'anytime_healthyTaskStays'],
+  preferReplacement: ['combined', 1, 'anytime_originalIsKept'],
+  ignorePeers: ['combined', 1, 'anytime_reachableNodeKeepsTasks'],
+  skipHold: ['combined', 4, 'anytime_massSilenceIsHeld'],
+  replaceSingleWriter: ['combined', 1, 'anytime_atMostOneRuns'],
+  reportOnlyChanges: ['combined', 1, 'eventually_viewMatchesEngines'],
 };
 
 describe('detects the planted bug', () => {

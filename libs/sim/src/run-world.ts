@@ -1,5 +1,7 @@
 import { Prng, errorMessage } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
+import { drawCombinedScenario } from './combined/combined-scenario.ts';
+import { combinedExtensions } from './combined/combined-world.ts';
 
 import { CA_EXTENSIONS, drawCaScenario } from './ca-rotation/ca-rotation-world.ts';
 import { CONTROLLER_EXTENSIONS, drawControllersScenario } from './controllers/controllers-world.ts';
@@ -55,6 +57,7 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   oneoff: cluster('one-off', drawOneOffScenario, withServices(ONE_OFF_EXTENSIONS)),
   rebalance: cluster('rebalance', drawRebalanceScenario, withServices(REBALANCE_EXTENSIONS)),
   ca: cluster('ca', drawCaScenario, withServices(CA_EXTENSIONS)),
+  combined: cluster('combined', drawCombinedScenario, combinedExtensions),
 };
 
 export const WORLDS = Object.keys(DEFINITIONS) as readonly World[];

@@ -17,6 +17,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   rebalance: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   ca: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   oneoff: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
+  combined: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
 };
 const TIMEOUT_MS = 600_000;
 
@@ -38,6 +39,14 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   rebalance: { movesStarted: 1, automaticMoves: 0, movesCompleted: 0 },
   ca: { rotations: 0, cancelledRotations: 0, trustFailures: 1 },
   oneoff: { oneOffTasks: 5, oneOffStarts: 2, oneOffFailovers: 0 },
+  combined: {
+    singleFaults: 0,
+    healthyStops: 5,
+    adoptedTasks: 1,
+    disconnectedNodes: 0,
+    heldNodes: 0,
+    stateRestores: 0,
+  },
   controllers: {
     committed: 20,
     leaders: 1,

@@ -16,7 +16,6 @@ import { REPORT_MS, SimReports, type Load } from './sim-load.ts';
 
 /** Nodes report twice per simulated second. */
 const SPEED = 20;
-/** No service name of the workload may be a prefix of it, or that service's commands would resolve to this one. */
 const SERVICE_ID = 'scaled';
 const [MIN, MAX] = [1, 4];
 const DOWN_WINDOW_MS = 40_000;

@@ -14,6 +14,8 @@ export interface Writer {
   readonly slot: string;
   /** Whether each slot of its service keeps a separate copy under one name. */
   readonly hasOwnCopy: boolean;
+  /** A one-off task writes beside the slot's own task. */
+  readonly isOneOff: boolean;
 }
 
 const countMissing = (acknowledged: readonly number[], { writes }: Copy): number => {
@@ -48,6 +50,9 @@ export class AnytimeDataIsKept {
         'anytime_taskHasItsData',
         `${task} starts on a copy of ${copy.name} that lacks ${String(missing)} writes`,
       );
+    }
+    if (writer.isOneOff) {
+      return;
     }
     const other = this.#writers.get(`${copy.name}/${slot}`);
     if (other !== undefined) {

@@ -4,7 +4,6 @@ import type { ReadTx } from '@skep/store';
 interface Container {
   readonly id: string;
   readonly taskId: string;
-  readonly state: string;
 }
 
 interface Engine {
@@ -18,7 +17,7 @@ interface Engine {
  */
 export function findLeak(tx: ReadTx, engines: ReadonlyMap<string, Engine>): string | undefined {
   for (const [nodeId, engine] of engines) {
-    for (const { id, taskId, state } of engine.containers.values()) {
+    for (const { id, taskId } of engine.containers.values()) {
       const task = tx.get('task', taskId);
       if (task === undefined) {
         return `container ${id} on ${nodeId} belongs to the removed task ${taskId}`;
@@ -26,9 +25,17 @@ export function findLeak(tx: ReadTx, engines: ReadonlyMap<string, Engine>): stri
       if (task.nodeId !== nodeId) {
         return `container ${id} on ${nodeId} belongs to a task on ${String(task.nodeId)}`;
       }
-      if (state === 'running' && task.status.state !== 'running') {
-        return `container ${id} is running, but its task is ${task.status.state}`;
-      }
+    }
+  }
+  return findStaleStatus(tx, engines) ?? findAddressLeak(tx);
+}
+
+/** Describes the first task about which the store and the engines disagree on whether it runs. */
+export function findStaleStatus(tx: ReadTx, engines: ReadonlyMap<string, Engine>): string | undefined {
+  for (const { id, taskId } of [...engines.values()].flatMap(({ running }) => running)) {
+    const state = tx.get('task', taskId)?.status.state ?? 'unknown';
+    if (state !== 'running') {
+      return `container ${id} is running, but its task ${taskId} is ${state}`;
     }
   }
   for (const task of tx.list('task')) {
@@ -37,5 +44,5 @@ export function findLeak(tx: ReadTx, engines: ReadonlyMap<string, Engine>): stri
       return `task ${task.id} is reported as running, but has no running container`;
     }
   }
-  return findAddressLeak(tx);
+  return undefined;
 }

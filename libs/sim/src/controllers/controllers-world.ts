@@ -10,7 +10,7 @@ import type { Extensions } from '../swarm/world-extension.ts';
 import { UpgradeExtension } from '../upgrades/upgrade-extension.ts';
 import { UsageExtension } from '../usage/usage-extension.ts';
 
-export const CONTROLLER_EXTENSIONS: Extensions = {
+export const CONTROLLER_EXTENSIONS = {
   'extension alerts': (context) => new AlertsExtension(context),
   'extension usage': (context) => new UsageExtension(context),
   'extension upgrade': (context) => new UpgradeExtension(context),
@@ -18,7 +18,7 @@ export const CONTROLLER_EXTENSIONS: Extensions = {
   'extension imageWatch': (context) => new ImageWatchExtension(context),
   'extension autoscale': (context) => new AutoscaleExtension(context),
   'extension certificates': (context) => new CertificatesExtension(context),
-};
+} satisfies Extensions;
 
 /** A swarm scenario with frequent failovers. Few service changes keep a seed cheap. */
 export function drawControllersScenario(random: Prng): SwarmScenario {

@@ -76,6 +76,14 @@ export const PLANTS = {
   oneoff: ['forgetOneOffTasks', 'missDisconnect', 'loopsSeeOneOffTasks'],
   rebalance: ['moveIgnoresMounts', 'forgetMoveBudget', 'moveStopsFirst'],
   ca: ['skipOfflineNodes', 'skipRetirePhase', 'failoverStallsRotation'],
+  combined: [
+    'stopLostTasks',
+    'preferReplacement',
+    'ignorePeers',
+    'skipHold',
+    'replaceSingleWriter',
+    'reportOnlyChanges',
+  ],
 } as const;
 
 export type Plant = (typeof PLANTS)[keyof typeof PLANTS][number];

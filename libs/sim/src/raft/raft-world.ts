@@ -181,11 +181,7 @@ export class RaftWorld {
     const { survivor, lost } = recovery;
     this.#groups.startEpoch(survivor.raftId, this.#queue.nowMs);
     survivor.start();
-    this.#network.partition(
-      [survivor.raftId],
-      lost.map(({ raftId }) => raftId),
-      false,
-    );
+    this.#network.partition({ side: [survivor.raftId], others: lost.map(({ raftId }) => raftId) });
     this.#queue.after(this.#random.nextInt(20_000), () => {
       this.#network.heal();
     });
@@ -201,7 +197,7 @@ export class RaftWorld {
   /** Isolates one member during membership changes. If it becomes the survivor, it does not know the new members. */
   #isolateOneMember(): void {
     const ids = this.#random.shuffle([...this.#members.keys()]);
-    this.#network.partition(ids.slice(0, 1), ids.slice(1), false);
+    this.#network.partition({ side: ids.slice(0, 1), others: ids.slice(1) });
     for (let i = 0; i < CHANGES_WHILE_ISOLATED; i += 1) {
       this.#runUntil(this.#queue.nowMs + 1000);
       this.#changeMembership();
@@ -352,7 +348,7 @@ export class RaftWorld {
     const size = 1 + this.#random.nextInt(Math.max(1, ids.length - 1));
     const side = isLeaderAlone ? [leader.raftId] : ids.slice(0, size);
     const others = ids.filter((raftId) => !side.includes(raftId));
-    this.#network.partition(side, others, this.#random.chance(0.3));
+    this.#network.partition({ side, others, isOneWay: this.#random.chance(0.3) });
     this.#queue.after(1_000 + this.#random.nextInt(12_000), () => {
       this.#network.heal();
     });

@@ -96,7 +96,10 @@ export class SimDisk {
   }
 
   /** Stages the write of `batch`. */
-  stage(batch: readonly Ready[], lazyHardState: HardState | undefined): void {
+  stage(
+    batch: readonly Pick<Ready, 'snapshot' | 'entries' | 'hardState'>[],
+    lazyHardState: HardState | undefined,
+  ): void {
     const records: WalRecord[] = [];
     if (lazyHardState !== undefined) {
       records.push({ kind: 'append', position: undefined, entries: [], hardState: lazyHardState });

@@ -24,12 +24,27 @@ interface NetworkOptions {
   readonly hostOf?: (raftId: number) => number;
 }
 
+/** Blocks the traffic between two groups of hosts. */
+export interface Partition {
+  readonly side: readonly number[];
+  readonly others: readonly number[];
+  /** Traffic from `others` still arrives. */
+  readonly isOneWay?: boolean;
+  /** The data path still works. */
+  readonly isControlOnly?: boolean;
+}
+
+export function blocks({ side, others, isOneWay = false }: Partition, from: number, to: number): boolean {
+  return (
+    (side.includes(from) && others.includes(to)) || (!isOneWay && side.includes(to) && others.includes(from))
+  );
+}
+
 /** Simulated Raft transport with delay, loss, duplication, reordering, and symmetric or asymmetric partitions. */
 export class SimNetwork {
   readonly #options: NetworkOptions;
   #faults: Faults;
-  /** Blocked directions, as `from>to`. */
-  readonly #cut = new Set<string>();
+  #partitions: readonly Partition[] = [];
   sentCount = 0;
 
   constructor(options: NetworkOptions) {
@@ -37,21 +52,21 @@ export class SimNetwork {
     this.#faults = options.faults;
   }
 
-  /** Partitions `side` from `others`. With `oneWay`, traffic from `others` still arrives. */
-  partition(side: readonly number[], others: readonly number[], oneWay: boolean): void {
-    for (const from of side) {
-      for (const to of others) {
-        this.#cut.add(`${String(from)}>${String(to)}`);
-        if (!oneWay) {
-          this.#cut.add(`${String(to)}>${String(from)}`);
-        }
-      }
-    }
+  /** Starts a partition. Returns a function that heals only this one. */
+  partition(partition: Partition): () => void {
+    this.#partitions = [...this.#partitions, partition];
+    return () => {
+      this.#partitions = this.#partitions.filter((each) => each !== partition);
+    };
   }
 
-  /** Reports whether traffic from one host to another is blocked. */
+  /** Reports whether control traffic from one host to another is blocked. */
   isCut(from: number, to: number): boolean {
-    return this.#cut.has(`${String(from)}>${String(to)}`);
+    return this.#partitions.some((each) => blocks(each, from, to));
+  }
+
+  isDataPathCut(from: number, to: number): boolean {
+    return this.#partitions.some((each) => each.isControlOnly !== true && blocks(each, from, to));
   }
 
   /** Whether two hosts can reach each other in both directions. */
@@ -65,7 +80,7 @@ export class SimNetwork {
   }
 
   heal(): void {
-    this.#cut.clear();
+    this.#partitions = [];
   }
 
   /** Stops injecting faults. */

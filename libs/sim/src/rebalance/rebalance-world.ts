@@ -74,7 +74,7 @@ class RebalanceExtension implements WorldExtension {
   /** Writes the settings without validation, because the managers have not reported their levels yet. */
   setUp(tx: WriteTx): void {
     for (const [name, mounts] of [
-      ['web', []],
+      ['www', []],
       ['store', [DATA]],
     ] as const) {
       const task = { container: { image: 'good:1', mounts: [...mounts] } };
@@ -152,7 +152,7 @@ class RebalanceExtension implements WorldExtension {
   #checkStop(tx: ReadTx, { id, serviceId, slot, status }: Task): void {
     const isMoving =
       this.#run?.moves.some(({ taskId, state }) => taskId === id && state === 'starting') === true;
-    if (!isMoving || serviceId !== 'web' || status.state !== 'running' || status.reason !== undefined) {
+    if (!isMoving || serviceId !== 'www' || status.state !== 'running' || status.reason !== undefined) {
       return;
     }
     this.#figures.movesCompleted += 1;

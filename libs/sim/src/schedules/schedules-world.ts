@@ -26,10 +26,13 @@ function jobSpec(name: string, concurrency: string, image: string, mode: Service
   return { name, labels, mode, task: { container: { image }, restart: { delayNs: 1e8, maxAttempts: 1 } } };
 }
 
+/** The replicated job that forbids overlap. */
+export const EXCLUSIVE_JOB = 'failing';
+
 /** No job allows concurrent runs, so `anytime_slotRunsOne` also checks that runs do not overlap. */
 const JOBS = [
   jobSpec('replacing', 'replace', 'done:1', ONCE),
-  jobSpec('failing', 'forbid', 'crash:1', ONCE),
+  jobSpec(EXCLUSIVE_JOB, 'forbid', 'crash:1', ONCE),
   jobSpec('everywhere', 'forbid', 'done:1', { type: 'global-job' }),
 ];
 
@@ -123,7 +126,11 @@ class SchedulesExtension implements WorldExtension {
         this.#onService(event.new, event.old?.schedule?.runCount ?? 0);
       }
       const task = event.kind === 'task' && event.op === 'create' ? event.new : undefined;
-      if (task !== undefined && !this.#started.has(`${task.serviceId}/${String(task.jobIteration)}`)) {
+      if (
+        task !== undefined &&
+        JOBS.some(({ name }) => name === task.serviceId) &&
+        !this.#started.has(`${task.serviceId}/${String(task.jobIteration)}`)
+      ) {
         throw new Violation(
           'anytime_runIsRecordedFirst',
           `task ${task.id} belongs to no run of ${task.serviceName}`,

@@ -26,8 +26,8 @@ function specOf(name: string, mode: ServiceSpec['mode'], labels: ServiceSpec['la
 }
 
 const SERVICES = [
-  specOf('db', { type: 'replicated', replicas: 1 }),
-  specOf('web', { type: 'replicated', replicas: 2 }, { [START_AFTER_LABEL]: 'db:started' }),
+  specOf('pg', { type: 'replicated', replicas: 1 }),
+  specOf('web', { type: 'replicated', replicas: 2 }, { [START_AFTER_LABEL]: 'pg:started' }),
   specOf('exporter', { type: 'global' }),
 ];
 
@@ -134,10 +134,12 @@ class StacksExtension implements WorldExtension {
       !isTerminalState(status.state) &&
       readyNodeIds.includes(nodeId) &&
       task.updatedAtMs - updatedAtMs < 60_000;
-    if (isStopped && task.serviceName === 'db' && tx.tasksByService('web').some(isServing)) {
+    // The cluster has already withdrawn the traffic of a lost task.
+    const wasLost = before?.lostAtMs !== undefined;
+    if (isStopped && !wasLost && task.serviceName === 'pg' && tx.tasksByService('web').some(isServing)) {
       throw new Violation(
         'anytime_dependentsStopFirst',
-        `task ${task.id} of db stopped while web was running`,
+        `task ${task.id} of pg stopped while web was running`,
       );
     }
   }

@@ -256,8 +256,13 @@ class StorageExtension implements WorldExtension {
   }
 
   #writerOf({ taskId }: SimContainer): Writer {
-    const { serviceName = '', slot = 0 } = this.#tasks.get(taskId) ?? {};
-    return { taskId, slot: `${serviceName}.${String(slot)}`, hasOwnCopy: serviceName === POOL };
+    const { serviceName = '', slot = 0, oneOff } = this.#tasks.get(taskId) ?? {};
+    return {
+      taskId,
+      slot: `${serviceName}.${String(slot)}`,
+      hasOwnCopy: serviceName === POOL,
+      isOneOff: oneOff !== undefined,
+    };
   }
 
   #write(nodeId: string, container: SimContainer): void {

@@ -97,6 +97,7 @@ class CloneFixture {
         startFailureShare: 0,
         onCreated: noop,
         onStarted: noop,
+        onStopping: noop,
         onEnded: noop,
       }),
       random: new Prng(3),

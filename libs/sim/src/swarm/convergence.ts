@@ -1,4 +1,5 @@
 import { convergenceProblem, Violation } from '@skep/orchestrator/checkers';
+import type { SimEngine } from './sim-engine.ts';
 
 import { findLeak } from '../checkers/finally-nothing-leaked.ts';
 import type { SimHost } from './sim-host.ts';
@@ -14,6 +15,9 @@ export interface Problem {
 }
 
 const notConverged = (text: string): Problem => ({ property: 'eventually_servicesConverge', text });
+
+export const enginesOf = (hosts: readonly SimHost[]): ReadonlyMap<string, SimEngine> =>
+  new Map(hosts.map(({ nodeId, agent }) => [nodeId, agent.engine]));
 
 /** Returns the first condition that has not converged, or undefined if the cluster has converged. */
 export function findProblem(hosts: readonly SimHost[]): Problem | undefined {
@@ -40,7 +44,7 @@ export function findProblem(hosts: readonly SimHost[]): Problem | undefined {
   if (unconverged !== undefined) {
     return notConverged(unconverged);
   }
-  const leak = findLeak(tx, new Map(hosts.map(({ nodeId, agent }) => [nodeId, agent.engine])));
+  const leak = findLeak(tx, enginesOf(hosts));
   return leak === undefined ? undefined : { property: 'finally_nothingLeaked', text: leak };
 }
 

@@ -1,4 +1,4 @@
-import { bootstrapState, type Member } from '@skep/raft';
+import { bootstrapState, initialMembership, type Member } from '@skep/raft';
 
 import { startUnlessDamaged } from '../checkers/anytime-damage-is-refused.ts';
 import type { SimProcess } from '../core/sim-process.ts';
@@ -33,6 +33,18 @@ export class ManagerProcess {
     this.#member = this.#ports.newMember(self.raftId);
     this.#member.disk.format(bootstrapState([self]));
     this.#member.start();
+  }
+
+  /** Starts a single-member group whose first snapshot is a backup. */
+  restore(self: Member, logIndex: number, data: Uint8Array): void {
+    const snapshot = { meta: { logIndex, term: 1, membership: initialMembership([self]) }, data };
+    this.#member = this.#ports.newMember(self.raftId);
+    this.#member.disk.stage(
+      [{ snapshot, entries: [], hardState: { term: 1, vote: 0, commit: logIndex } }],
+      undefined,
+    );
+    this.#member.disk.sync();
+    this.start();
   }
 
   /** Its Raft member, running or not. Undefined until it has joined. */

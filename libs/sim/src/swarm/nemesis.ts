@@ -114,7 +114,11 @@ function partition(world: WorldContext): void {
   const { random, network } = world;
   const numbers = random.shuffle(world.hosts.map(({ number }) => number));
   const size = 1 + random.nextInt(Math.max(1, numbers.length - 1));
-  network.partition(numbers.slice(0, size), numbers.slice(size), random.chance(0.3));
+  network.partition({
+    side: numbers.slice(0, size),
+    others: numbers.slice(size),
+    isOneWay: random.chance(0.3),
+  });
   world.queue.after(1_000 + random.nextInt(12_000), () => {
     network.heal();
   });

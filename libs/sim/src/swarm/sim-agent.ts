@@ -1,6 +1,12 @@
-import { Worker, type DialManager, type WorkerOptions } from '@skep/agent/worker';
+import {
+  DataPathProbe,
+  Worker,
+  type DialManager,
+  type ProbeLink,
+  type WorkerOptions,
+} from '@skep/agent/worker';
 import type { Prng } from '@skep/kernel';
-import type { NodeDescription, NodeRole } from '@skep/model';
+import { supports, type NodeDescription, type NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
 import type { AssignedNetworks } from '../checkers/anytime-network-outlives-task.ts';
@@ -25,6 +31,7 @@ export interface SimAgentOptions {
   readonly nowMs: () => number;
   readonly managers: readonly ManagerAddress[];
   readonly dial: DialManager;
+  readonly openProbeLink?: () => ProbeLink;
   readonly onSession: () => void;
   /** Called when the host applies its network assignments. */
   readonly onNetworks: (assigned: AssignedNetworks) => void;
@@ -42,6 +49,7 @@ export class SimAgent {
   readonly #storage: SimWorkerStorage;
   #managers: readonly ManagerAddress[];
   #worker: Worker | undefined;
+  isPoweredOff = false;
 
   constructor(options: SimAgentOptions) {
     this.#options = options;
@@ -59,6 +67,7 @@ export class SimAgent {
 
   start(): void {
     const { process, random, engine, dial, nowMs } = this.#options;
+    this.isPoweredOff = false;
     process.start();
     this.#worker = new Worker({
       engine: engine.api(process),
@@ -72,6 +81,7 @@ export class SimAgent {
         },
         clearClusterState: () => Promise.resolve(),
       },
+      ...this.#dataPath(),
       store: this.#storage,
       log: silentLog,
       runtime: { nowMs, random: () => random.nextFloat(), timers: process, dial },
@@ -91,6 +101,21 @@ export class SimAgent {
     void this.#worker.start();
   }
 
+  /** An agent that reports an older level neither sends pings nor responds to them. */
+  #dataPath(): Pick<WorkerOptions, 'dataPath'> {
+    const { process, random, openProbeLink } = this.#options;
+    if (openProbeLink === undefined || !supports({ description: this.#description() }, 'peerPings')) {
+      return {};
+    }
+    const ports = {
+      link: openProbeLink(),
+      timers: process,
+      random: () => random.nextFloat(),
+      log: silentLog,
+    };
+    return { dataPath: new DataPathProbe(ports) };
+  }
+
   /** Opens a new session with the current certificate. */
   reconnect(): void {
     this.#worker?.reconnect();
@@ -104,6 +129,7 @@ export class SimAgent {
   /** Powers off the host. */
   powerLoss(): void {
     this.process.crash();
+    this.isPoweredOff = true;
     this.#storage.powerLoss();
     this.engine.powerLoss();
   }

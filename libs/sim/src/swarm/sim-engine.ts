@@ -24,7 +24,7 @@ export interface SimContainer {
   readonly taskId: string;
   readonly image: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** The names of the volumes that it mounts. */
+  /** The names of the local volumes that it mounts. */
   readonly volumes: readonly string[];
   state: 'created' | 'running' | 'exited';
   exitCode: number;
@@ -48,6 +48,7 @@ export interface SimEngineOptions {
   readonly plant: Plant | undefined;
   readonly onCreated: (host: number, container: SimContainer) => void;
   readonly onStarted: (host: number, container: SimContainer) => void;
+  readonly onStopping: (container: SimContainer) => void;
   readonly onEnded: (host: number, container: SimContainer) => void;
 }
 
@@ -216,7 +217,9 @@ export class SimEngine {
       taskId: labels[TASK_ID_LABEL] ?? '',
       image,
       labels,
-      volumes: mounts.flatMap((mount) => (mount.type === 'volume' ? (mount.source ?? []) : [])),
+      volumes: mounts.flatMap((mount) =>
+        mount.type === 'volume' && mount.driverOptions?.['type'] === undefined ? (mount.source ?? []) : [],
+      ),
       state: 'created',
       exitCode: 0,
       error: '',
@@ -281,6 +284,7 @@ export class SimEngine {
     if (container.state !== 'running') {
       return false;
     }
+    this.#options.onStopping(container);
     const { life } = process;
     const bootCount = this.#bootCount;
     // The signal has been sent, so the container stops even if the engine crashes.
@@ -309,6 +313,9 @@ export class SimEngine {
   }
 
   #remove(container: SimContainer): void {
+    if (container.state === 'running') {
+      this.#options.onStopping(container);
+    }
     if (this.#options.plant !== 'leakContainers' || this.#options.random.chance(0.9)) {
       this.#end(container, OOM_EXIT_CODE, false);
       this.containers.delete(container.id);

@@ -43,6 +43,7 @@ export class SimSessions {
   /** Returns the dial function of a node's agent. Only planted bugs draw from `random`. */
   dialerOf(nodeId: string, random: Prng): DialManager {
     const chance = (): number => random.nextFloat();
+    const reported = new Set<string>();
     return (addr, _tls, endpoint) => {
       const { hosts, connections } = this.#world;
       const target = present(
@@ -64,7 +65,7 @@ export class SimSessions {
           },
         },
         toAgent: (frame) => plantedForAgent(this.#plant, frame, chance),
-        toManager: (frame, reply) => plantedForManager(this.#plant, frame, { chance, reply }),
+        toManager: (frame, reply) => plantedForManager(this.#plant, frame, { chance, reply, reported }),
       });
       if (endpoint === RPC_TABLE.session.endpoint) {
         this.#latest.set(nodeId, { manager: target, socket });

@@ -5,7 +5,7 @@ import {
   checkTaskTransitions,
   UpdateParallelismChecker,
 } from '@skep/orchestrator/checkers';
-import type { AppliedEntry, ReadTx, StoreEvent } from '@skep/store';
+import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { checkNetworks, type AssignedNetworks } from '../checkers/anytime-network-outlives-task.ts';
 import { AnytimeTaskRunsOnce } from '../checkers/anytime-task-runs-once.ts';
@@ -22,17 +22,32 @@ export class SwarmCheckers {
   readonly #policy = new UpdateParallelismChecker();
   readonly #tasks = new AnytimeTaskRunsOnce();
   readonly #tasksById = new Map<string, Task>();
+  readonly #taskIds = new Set<string>();
+  /** The tasks from before a restore. The restored leader has no say in when they start. */
+  #formerTaskIds: ReadonlySet<string> = new Set();
+
+  /** Returns the checkers for a cluster that continues from the older state `tx`. */
+  afterRestore(tx: ReadTx): SwarmCheckers {
+    const next = new SwarmCheckers();
+    next.#formerTaskIds = this.#taskIds;
+    next.onApplied(
+      tx,
+      tx.list('service').map((service) => ({ kind: 'service', op: 'create', id: service.id, new: service })),
+    );
+    return next;
+  }
 
   /** Tasks that have run so far. */
   get taskCount(): number {
     return this.#tasks.count;
   }
 
-  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
+  onApplied(tx: ReadTx, events: readonly StoreEvent[]): void {
     for (const event of events) {
       if (event.kind === 'task' && event.new === undefined) {
         this.#tasksById.delete(event.id);
       } else if (event.kind === 'task' && event.new !== undefined) {
+        this.#taskIds.add(event.id);
         this.#tasksById.set(event.id, event.new);
       }
     }
@@ -50,15 +65,19 @@ export class SwarmCheckers {
   }
 
   onStarted(host: number, taskId: string): void {
-    this.#tasks.onStarted(host, taskId);
-    this.#slots.onStarted(taskId);
+    if (!this.#formerTaskIds.has(taskId)) {
+      this.#tasks.onStarted(host, taskId);
+      this.#slots.onStarted(taskId);
+    }
   }
 
   /** Checks the networks that a host has applied against its running containers. */
   onNetworks(assigned: AssignedNetworks, runningTaskIds: readonly string[]): void {
     checkNetworks(
       assigned,
-      runningTaskIds.flatMap((id) => this.#tasksById.get(id) ?? []),
+      runningTaskIds
+        .filter((id) => !this.#formerTaskIds.has(id))
+        .flatMap((id) => this.#tasksById.get(id) ?? []),
     );
   }
 

@@ -129,8 +129,15 @@ function withoutLastNetworks(frame: Uint8Array): Uint8Array {
 export function plantedForManager(
   plant: Plant | undefined,
   frame: Uint8Array,
-  context: { readonly chance: () => number; readonly reply: (frame: Uint8Array) => void },
+  context: {
+    readonly chance: () => number;
+    readonly reply: (frame: Uint8Array) => void;
+    readonly reported: Set<string>;
+  },
 ): Uint8Array | undefined {
+  if (plant === 'reportOnlyChanges') {
+    return withoutRepeatedEnds(frame, context.reported);
+  }
   if (plant !== 'ackBeforeCommit') {
     return frame;
   }
@@ -140,4 +147,15 @@ export function plantedForManager(
   }
   context.reply(encodeFrame({ t: 'statusAck', batch: message.batch }));
   return undefined;
+}
+
+/** Planted bug: an agent reports the end of a task only once, even if the leader has lost that report. */
+function withoutRepeatedEnds(frame: Uint8Array, reported: Set<string>): Uint8Array {
+  const message = decodeFrame(AgentMessage, frame);
+  if (message.t !== 'status') {
+    return frame;
+  }
+  const updates = message.updates.filter(({ taskId }) => !reported.has(taskId));
+  updates.filter(({ status }) => isTerminalState(status.state)).forEach(({ taskId }) => reported.add(taskId));
+  return encodeFrame({ ...message, updates });
 }

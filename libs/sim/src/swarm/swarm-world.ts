@@ -1,6 +1,8 @@
 import { Prng, assert } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 import type { Message } from '@skep/raft';
+import { Store, type ReadTx } from '@skep/store';
+import { SimDataPath } from './sim-data-path.ts';
 
 import { RaftSafety } from '../checkers/raft-safety.ts';
 import { EventQueue } from '../core/event-queue.ts';
@@ -67,8 +69,9 @@ export class SwarmWorld implements WorldContext {
   readonly trace = new TraceHash();
   readonly requests: Requests = new Requests(this);
   readonly #root: Prng;
-  readonly #safety = new RaftSafety();
-  readonly #checkers = new SwarmCheckers();
+  readonly #dataPath: SimDataPath;
+  #safety = new RaftSafety();
+  #checkers = new SwarmCheckers();
   readonly #plant: Plant | undefined;
   readonly #extensions: readonly WorldExtension[];
   readonly #extension: CombinedExtension;
@@ -101,6 +104,7 @@ export class SwarmWorld implements WorldContext {
       isCut: (from, to) => this.network.isCut(from, to),
       trace: (from, to, bytes) => this.trace.record(this.queue.nowMs, from, to, bytes),
     });
+    this.#dataPath = new SimDataPath(this, this.#root.fork('data path'));
     this.sessions = new SimSessions(this, plant);
     this.hosts = Array.from({ length: this.scenario.hosts }, (_, i) => this.#newHost(i + 1));
     this.#extensions = Object.entries(extensions).map(([name, create]) =>
@@ -135,6 +139,7 @@ export class SwarmWorld implements WorldContext {
       nowMs: () => clock.nowMs(),
       managers: this.#managerAddresses(),
       dial: this.sessions.dialerOf(nodeId, this.#root.fork(`plants ${String(number)}`)),
+      openProbeLink: () => this.#dataPath.open(host),
       onSession: () => this.#extension.onSession(nodeId),
       onNetworks: (assigned) => {
         const running = agent.engine.running.map(({ taskId }) => taskId);
@@ -176,6 +181,7 @@ export class SwarmWorld implements WorldContext {
         this.trace.record(this.queue.nowMs, 'start', taskId);
         this.check(() => this.#checkers.onStarted(host, taskId));
       },
+      onStopping: (container) => this.check(() => this.#extension.onStopping(container)),
       onEnded: (_host, container) => {
         const { taskId, exitCode } = container;
         this.#extension.onContainer(host, container);
@@ -223,7 +229,7 @@ export class SwarmWorld implements WorldContext {
           onApplied: (store, applied) => {
             if (applied.logIndex > this.#appliedIndex) {
               this.#appliedIndex = applied.logIndex;
-              this.check(() => this.#checkers.onApplied(store.view(), applied));
+              this.check(() => this.#checkers.onApplied(store.view(), applied.events));
               this.check(() => this.#extension.onApplied(store.view(), applied));
             }
           },
@@ -388,6 +394,39 @@ export class SwarmWorld implements WorldContext {
         );
       }
     }
+  }
+
+  /** Discards all managers, and restores a backup on the first. The others join it again. Returns the restored state. */
+  restore(backup: Uint8Array): ReadTx {
+    const store = new Store();
+    store.restore(backup);
+    this.trace.record(this.queue.nowMs, 'restore', store.logIndex);
+    this.#safety = new RaftSafety();
+    this.#checkers = this.#checkers.afterRestore(store.view());
+    this.#appliedIndex = store.logIndex;
+    this.#lastRaftId += 1;
+    for (const { number, nodeId, manager } of this.hosts.filter(({ role }) => role === 'manager')) {
+      this.connections.died(manager.process, true);
+      manager.discard();
+      if (number === 1) {
+        manager.restore(
+          { raftId: this.#lastRaftId, nodeId, addr: addressOf(number) },
+          store.logIndex,
+          backup,
+        );
+      } else {
+        manager.start();
+      }
+    }
+    return store.view();
+  }
+
+  /** The host of the leader with the highest term. */
+  get leader(): SimHost | undefined {
+    const termOf = ({ manager }: SimHost): number => manager.member?.node?.term ?? 0;
+    return this.hosts
+      .filter(({ manager }) => manager.plane?.isLeading === true)
+      .sort((a, b) => termOf(b) - termOf(a))[0];
   }
 
   /** Picks a manager that considers itself the leader. There may be several, or none. */

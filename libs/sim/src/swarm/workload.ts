@@ -13,7 +13,8 @@ import {
 import type { WriteTx } from '@skep/store';
 import type { ExtensionContext, Extensions, WorldExtension } from './world-extension.ts';
 
-const NAMES = ['a', 'b', 'c', 'd'];
+/** Commands also resolve ID prefixes. No ID has capitals, so they never select the service of another extension. */
+const NAMES = ['A', 'B', 'C', 'D'];
 const NETWORKS = ['x', 'y', 'z'];
 /** Few enough that services compete for the same address. */
 const ADDRESSES = ['2', '3', '4', '5'];

@@ -33,6 +33,8 @@ export interface WorldExtension extends ManagerExtension {
   onSession?(nodeId: string): void;
   /** Called when a container is created, starts or exits. */
   onContainer?(host: number, container: SimContainer): void;
+  /** Called when an agent stops or removes a running container. */
+  onStopping?(container: SimContainer): void;
   /** Called once for each entry, when the first manager applies it. */
   onApplied?(tx: ReadTx, applied: AppliedEntry): void;
   /** Returns what has not converged yet in the liveness phase. */
@@ -65,6 +67,7 @@ export function combine(extensions: readonly WorldExtension[]): CombinedExtensio
     loopTx: (tx) => extensions.reduce((wrapped, each) => each.loopTx?.(wrapped) ?? wrapped, tx),
     onSession: (nodeId) => extensions.forEach((each) => each.onSession?.(nodeId)),
     onContainer: (...args) => extensions.forEach((each) => each.onContainer?.(...args)),
+    onStopping: (container) => extensions.forEach((each) => each.onStopping?.(container)),
     onApplied: (...args) => extensions.forEach((each) => each.onApplied?.(...args)),
     problem: () => extensions.map((each) => each.problem?.()).find((problem) => problem !== undefined),
     figures: () => Object.fromEntries(extensions.flatMap((each) => Object.entries(each.figures?.() ?? {}))),

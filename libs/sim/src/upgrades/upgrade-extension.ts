@@ -1,4 +1,4 @@
-import { ControllerLoop, LeadershipTakeover, type LeaderDuty, type TakeoverPorts } from '@skep/controlplane';
+import type { LeaderDuty } from '@skep/controlplane';
 import { isBehind } from '@skep/controlplane/parts';
 import { UpgradeService } from '@skep/controlplane/upgrades';
 import { isSwarmError } from '@skep/kernel';
@@ -11,6 +11,7 @@ import {
   resumeUpgrade,
 } from '@skep/orchestrator/control/upgrade';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+import { takeoverDuty } from '../swarm/sim-takeover.ts';
 
 import { AnytimeUpgradeLimitHolds } from '../checkers/anytime-upgrade-limit-holds.ts';
 import { drawLatencyMs } from '../raft/sim-network.ts';
@@ -51,7 +52,8 @@ export class UpgradeExtension implements WorldExtension {
   #lastId = 0;
   readonly #ids = { newId: (): string => `upgrade${String((this.#lastId += 1))}` };
 
-  constructor(context: ExtensionContext) {
+  /** @param legacyShare the share of runs in which a manager has version 0.1.0 */
+  constructor(context: ExtensionContext, legacyShare = 0.5) {
     const { world, random } = context;
     this.#context = context;
     this.#settings = {
@@ -60,7 +62,7 @@ export class UpgradeExtension implements WorldExtension {
       timeoutMs: random.pick([30_000, 60_000]),
     };
     const managers = world.hosts.filter(({ role }) => role === 'manager');
-    this.#legacy = managers.length > 1 && random.chance(0.5) ? random.pick(managers) : undefined;
+    this.#legacy = managers.length > 1 && random.chance(legacyShare) ? random.pick(managers) : undefined;
     const checker = new AnytimeUpgradeLimitHolds(this.#settings.parallel);
     const onInstall = (): void => {
       if (world.isSafetyPhase && random.chance(FAILOVER_SHARE)) {
@@ -101,7 +103,7 @@ export class UpgradeExtension implements WorldExtension {
     const service = this.#newService(manager);
     ports.onApplied((applied) => service.onApplied(applied));
     manager.dispatcher.onSession((id) => service.loop.current?.onSession(id));
-    const takeover = new ControllerLoop(ports, () => new LeadershipTakeover(this.#takeoverPorts(manager)));
+    const takeover = takeoverDuty(this.#context, manager, () => (this.#figures.takeovers += 1));
     const onElected: LeaderDuty = { start: () => this.#onElected(manager), stop: () => undefined };
     // Planted bug: no follower takes the leadership from an outdated leader.
     return {
@@ -198,27 +200,6 @@ export class UpgradeExtension implements WorldExtension {
       });
   }
 
-  #takeoverPorts({ nodeId, ports, raftStatus, dispatcher }: ManagerParts): TakeoverPorts {
-    return {
-      ...ports,
-      nodeId,
-      members: () => {
-        const { leader, members } = raftStatus();
-        return { leaderId: leader?.nodeId, managerIds: members.map((member) => member.nodeId) };
-      },
-      recentContacts: () => dispatcher.contacts.nodeIds(),
-      requestLeadership: () => {
-        const self = this.#context.world.hostOf(nodeId);
-        const leader = this.#context.world.hostOf(raftStatus().leader?.nodeId ?? nodeId);
-        if (this.#canReach(self, leader)) {
-          this.#figures.takeovers += 1;
-          leader.manager.process.post(this.#latencyMs(), () => this.#transferLeadership(self, leader));
-        }
-        return Promise.resolve();
-      },
-    };
-  }
-
   #onElected({ ports }: ManagerParts): void {
     const { world, plant } = this.#context;
     const upgrade = ports.view(latestUpgrade);
@@ -267,8 +248,8 @@ export class UpgradeExtension implements WorldExtension {
     }
   }
 
-  #transferLeadership(to: SimHost, from = this.#leader()): void {
-    from?.manager.member?.transferLeadership(to.manager.member?.raftId ?? 0);
+  #transferLeadership(to: SimHost): void {
+    this.#leader()?.manager.member?.transferLeadership(to.manager.member?.raftId ?? 0);
   }
 
   #leader(): SimHost | undefined {

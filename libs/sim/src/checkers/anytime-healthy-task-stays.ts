@@ -1,0 +1,131 @@
+import { compareTaskStates, isLostTask, slotOrNodeOf, type Task } from '@skep/model';
+import { Violation } from '@skep/orchestrator/checkers';
+import type { ReadTx, StoreEvent } from '@skep/store';
+
+import type { SimContainer } from '../swarm/sim-engine.ts';
+import { RequestedStops } from './requested-stops.ts';
+
+interface TrackedTask {
+  task: Task;
+  container?: SimContainer;
+  /** Set once the control plane has decided to stop the task for good. */
+  verdict?: Violation | 'justified' | undefined;
+}
+
+const isHealthy = (container: SimContainer | undefined): boolean =>
+  container?.state === 'running' && (container.health ?? 'healthy') === 'healthy';
+const isKept = (task: Task | undefined): boolean =>
+  task !== undefined && (compareTaskStates(task.desiredState, 'running') <= 0 || isLostTask(task));
+const slotOf = (task: Task): string => `${task.serviceId}/${slotOrNodeOf(task)}/${String(task.jobIteration)}`;
+const describe = (task: Task): string =>
+  `task ${task.id} (${task.serviceName}.${String(task.slot)} on ${task.nodeId ?? ''})`;
+
+/**
+ * anytime_healthyTaskStays: a healthy container is stopped only if a user asked for it, or its replacement serves.
+ * anytime_originalIsKept: after a short interruption the replacement is stopped, not the original.
+ *
+ * A stop is judged when it is committed, because it can reach the node much later. It fails the run when an engine
+ * executes it on a container that is still healthy.
+ */
+export class AnytimeHealthyTaskStays {
+  readonly figures = { healthyStops: 0 };
+  /** In the order of their creation. */
+  readonly #tasks = new Map<string, TrackedTask>();
+  readonly #requested = new RequestedStops();
+  readonly #areAbsencesShort: boolean;
+
+  /** @param areAbsencesShort whether every node returns within the adoption window */
+  constructor(areAbsencesShort: boolean) {
+    this.#areAbsencesShort = areAbsencesShort;
+  }
+
+  isHealthy(taskId: string): boolean {
+    return isHealthy(this.#tasks.get(taskId)?.container);
+  }
+
+  onContainer(container: SimContainer): void {
+    const tracked = this.#tasks.get(container.taskId);
+    if (tracked !== undefined && container.state === 'running') {
+      tracked.container = container;
+    }
+  }
+
+  onApplied(tx: ReadTx, events: readonly StoreEvent[]): void {
+    this.#requested.onApplied(tx, events);
+    for (const event of events) {
+      // A one-off task ends with the stream of its client.
+      if (event.kind === 'task' && event.new !== undefined && event.new.oneOff === undefined) {
+        this.#tasks.set(event.id, { ...this.#tasks.get(event.id), task: event.new });
+      }
+    }
+    for (const event of events) {
+      const tracked = this.#tasks.get(event.id);
+      if (event.kind === 'task' && tracked !== undefined && !isKept(event.new)) {
+        tracked.verdict ??= this.#judge(tx, tracked);
+      }
+    }
+  }
+
+  /** With a restore, the user asks to stop the tasks that the backup does not have on their nodes. */
+  onRestored(tx: ReadTx): void {
+    for (const [id, tracked] of this.#tasks) {
+      const restored = tx.get('task', id);
+      if (!isKept(restored) || restored?.nodeId !== tracked.task.nodeId) {
+        tracked.verdict = 'justified';
+      }
+      tracked.task = restored ?? tracked.task;
+    }
+  }
+
+  /** Called when an agent tells its engine to stop a running container. */
+  onStopping(container: SimContainer): void {
+    const tracked = this.#tasks.get(container.taskId);
+    if (tracked === undefined || !isHealthy(container)) {
+      return;
+    }
+    this.figures.healthyStops += 1;
+    if (tracked.verdict !== 'justified') {
+      throw (
+        tracked.verdict ??
+        new Violation(
+          'anytime_healthyTaskStays',
+          `the agent stopped ${describe(tracked.task)}, which the leader keeps`,
+        )
+      );
+    }
+  }
+
+  #judge(tx: ReadTx, tracked: TrackedTask): Violation | 'justified' {
+    const { task, container } = tracked;
+    if (!isHealthy(container) || this.#requested.covers(tx, task)) {
+      return 'justified';
+    }
+    const slot = [...this.#tasks.values()].filter((each) => slotOf(each.task) === slotOf(task));
+    const substitute = slot.find((each) => each !== tracked && isServing(tx, each));
+    if (substitute === undefined) {
+      return new Violation(
+        'anytime_healthyTaskStays',
+        `${describe(task)} was stopped, although no user asked for it and no replacement served`,
+      );
+    }
+    const isOriginal = slot.indexOf(tracked) < slot.indexOf(substitute);
+    const isMoved = slot.some((each) => each.task.replaces === task.id);
+    return this.#areAbsencesShort && isOriginal && !isMoved && substitute.task.status.state !== 'complete'
+      ? new Violation(
+          'anytime_originalIsKept',
+          `${describe(task)} was stopped in favour of ${describe(substitute.task)}`,
+        )
+      : 'justified';
+  }
+}
+
+/** Whether a task serves, or has completed its job. The leader cannot know of an exit that has not been reported yet. */
+function isServing(tx: ReadTx, { task, container }: TrackedTask): boolean {
+  const { state } = task.status;
+  const hasCompleted = task.jobIteration !== undefined && state === 'complete';
+  const isExitUnreported = container?.state === 'exited' && state === 'running';
+  return (
+    hasCompleted ||
+    (tx.get('task', task.id)?.desiredState === 'running' && (isHealthy(container) || isExitUnreported))
+  );
+}

@@ -1,0 +1,84 @@
+import { isDeepEqual } from '@skep/kernel';
+import { isTransferActive, type Service, type Task } from '@skep/model';
+import type { ReadTx, StoreEvent } from '@skep/store';
+
+const replicasOf = (service: Service | undefined): number =>
+  service?.spec.mode.type === 'replicated' ? service.spec.mode.replicas : 0;
+
+/**
+ * Tracks the tasks that users have asked to stop, directly or through a policy. A request stays valid after the user has
+ * reverted it, because a plan may be in flight.
+ */
+export class RequestedStops {
+  readonly #taskIds = new Set<string>();
+  /** Tasks whose service was scaled down. That justifies only the removal of a complete slot. */
+  readonly #scaledDown = new Set<string>();
+
+  add(taskId: string): void {
+    this.#taskIds.add(taskId);
+  }
+
+  onApplied(tx: ReadTx, events: readonly StoreEvent[]): void {
+    for (const event of events) {
+      const tasks = affectedTasks(tx, event);
+      tasks.filter((task) => isStopRequested(tx, task)).forEach(({ id }) => this.add(id));
+      const isSurplus =
+        event.kind === 'task' &&
+        (event.new?.slot ?? 0) > replicasOf(tx.get('service', event.new?.serviceId ?? ''));
+      if (isSurplus || (event.kind === 'service' && replicasOf(event.new) < replicasOf(event.old))) {
+        tasks.forEach(({ id }) => this.#scaledDown.add(id));
+      }
+    }
+  }
+
+  /** Call it with the state in which the stop is committed. */
+  covers(tx: ReadTx, { id, serviceId, slot }: Task): boolean {
+    return (
+      this.#taskIds.has(id) ||
+      (this.#scaledDown.has(id) &&
+        tx.tasksBySlot(serviceId, slot).every(({ desiredState }) => desiredState === 'remove'))
+    );
+  }
+}
+
+function affectedTasks(tx: ReadTx, event: StoreEvent): readonly Task[] {
+  switch (event.kind) {
+    case 'task':
+      return [event.new ?? event.old ?? []].flat();
+    case 'service':
+      return tx.tasksByService(event.id);
+    case 'node':
+      return tx.tasksByNode(event.id);
+    case 'volumeTransfer':
+      return tx.list('task');
+    default:
+      return [];
+  }
+}
+
+function isStopRequested(tx: ReadTx, task: Task): boolean {
+  const service = tx.get('service', task.serviceId);
+  if (service === undefined || service.pendingDelete === true || service.stopped !== undefined) {
+    return true;
+  }
+  const isRollout = !isDeepEqual(task.spec, service.spec.task);
+  const isDrained = tx.get('node', task.nodeId ?? '')?.spec.availability === 'drain';
+  return isRollout || isDrained || isRunCancelled(service, task) || isVolumeMoving(tx, task);
+}
+
+/** Whether a scheduled run has reached its timeout, or the next run replaces it. */
+function isRunCancelled({ schedule }: Service, task: Task): boolean {
+  const state = schedule?.runs.find(({ number }) => number === task.jobIteration)?.state;
+  return state === 'timed-out' || state === 'replaced';
+}
+
+function isVolumeMoving(tx: ReadTx, { spec, slot }: Task): boolean {
+  const names = (spec.container.mounts ?? []).map(({ source }) =>
+    source?.replace('{{.Task.Slot}}', String(slot)),
+  );
+  return tx
+    .list('volumeTransfer')
+    .some(
+      (transfer) => isTransferActive(transfer) && transfer.volumes.some(({ name }) => names.includes(name)),
+    );
+}

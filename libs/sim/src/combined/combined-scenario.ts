@@ -1,0 +1,94 @@
+import type { Prng } from '@skep/kernel';
+import { failoverSettingsOf, type FailoverSettings } from '@skep/model';
+
+import { drawStorageScenario, type StorageScenario } from '../storage/storage-scenario.ts';
+
+const FEATURES = [
+  'services',
+  'storage',
+  'schedules',
+  'stacks',
+  'oneOff',
+  'rebalance',
+  'ca',
+  'alerts',
+  'usage',
+  'upgrade',
+  'gitops',
+  'imageWatch',
+  'autoscale',
+  'certificates',
+] as const;
+export type Feature = (typeof FEATURES)[number];
+
+const INTERRUPTIONS = [
+  'partition',
+  'controlCut',
+  'leaderLinkCut',
+  'isolatedLeader',
+  'isolatedManagers',
+  'stalledLeader',
+] as const;
+export type InterruptionKind = (typeof INTERRUPTIONS)[number];
+
+export interface CombinedScenario extends StorageScenario {
+  readonly features: readonly Feature[];
+  readonly interruptions: readonly InterruptionKind[];
+  /** How many interruptions can overlap. */
+  readonly concurrentInterruptions: number;
+  readonly failover: FailoverSettings;
+  /** The hosts whose agents report a session level without peer pings. */
+  readonly olderHosts: readonly number[];
+  /** Whether the managers are restored from an older state. */
+  readonly hasRestore: boolean;
+}
+
+/** Some rules apply to an interruption only while nothing else fails. */
+const NO_PROCESS_FAULTS = {
+  managerCrashPerMinute: 0,
+  agentCrashPerMinute: 0,
+  powerLossPerMinute: 0,
+  absencePerMinute: 0,
+  pausePerMinute: 0,
+  roleChangesPerMinute: 0,
+  concurrentInterruptions: 1,
+};
+
+/** Draws a subset of the features and of the faults. */
+export function drawCombinedScenario(random: Prng): CombinedScenario {
+  const hasRestore = random.chance(0.2);
+  const featureShare = random.pick([0.15, 0.3, 0.3, 0.6, 1]);
+  // The checkers of the other features assume that no committed state is lost.
+  const features = FEATURES.filter((name) =>
+    hasRestore ? name === 'services' : random.chance(featureShare),
+  );
+  const hosts = 3 + random.nextInt(5);
+  const olderShare = random.pick([0, 0, 0, 0.4]);
+  // The default timeouts are longer than a run, and the short ones expire during an interruption.
+  const timeoutMs = (): number | undefined =>
+    random.chance(0.25) ? 5_000 + random.nextInt(10_000) : undefined;
+  const failover = {
+    disconnectTimeoutMs: timeoutMs(),
+    adoptionWindowMs: timeoutMs(),
+    holdTimeoutMs: timeoutMs(),
+    networkVolumes: false,
+  };
+  const hasFixedManagers = hasRestore || features.includes('upgrade') || features.includes('usage');
+  return {
+    ...drawStorageScenario(random.fork('storage')),
+    managers: random.pick([1, 3]),
+    hosts,
+    safetyMs: 70_000 + random.nextInt(40_000),
+    commandsPerMinute: 8 + random.nextInt(20),
+    // Interruptions replace the partitions of the swarm world.
+    partitionPerMinute: 0,
+    roleChangesPerMinute: hasFixedManagers ? 0 : random.pick([0, 0, 3]),
+    features,
+    interruptions: random.shuffle([...INTERRUPTIONS]).slice(0, 1 + random.nextInt(INTERRUPTIONS.length)),
+    concurrentInterruptions: random.pick([1, 1, 2]),
+    failover: failoverSettingsOf({ failover }),
+    olderHosts: Array.from({ length: hosts }, (_, i) => i + 1).filter(() => random.chance(olderShare)),
+    hasRestore,
+    ...(random.chance(0.5) ? NO_PROCESS_FAULTS : {}),
+  };
+}

@@ -1,0 +1,43 @@
+import { CA_EXTENSIONS } from '../ca-rotation/ca-rotation-world.ts';
+import { CONTROLLER_EXTENSIONS } from '../controllers/controllers-world.ts';
+import { ONE_OFF_EXTENSIONS } from '../one-off/one-off-world.ts';
+import { REBALANCE_EXTENSIONS } from '../rebalance/rebalance-world.ts';
+import { SCHEDULE_EXTENSIONS } from '../schedules/schedules-world.ts';
+import { STACK_EXTENSIONS } from '../stacks/stacks-world.ts';
+import { storageExtensions } from '../storage/storage-world.ts';
+import { SERVICE_EXTENSIONS } from '../swarm/workload.ts';
+import type { Extensions } from '../swarm/world-extension.ts';
+import { UpgradeExtension } from '../upgrades/upgrade-extension.ts';
+import { AvailabilityExtension } from './availability-extension.ts';
+import type { CombinedScenario, Feature } from './combined-scenario.ts';
+
+/** Returns the extensions of a scenario's features. The availability extension is last, so that it sets the session levels. */
+export function combinedExtensions(scenario: CombinedScenario): Extensions {
+  const extensionsOf = (feature: Feature): Extensions => {
+    switch (feature) {
+      case 'services':
+        return SERVICE_EXTENSIONS;
+      case 'storage':
+        return storageExtensions(scenario);
+      case 'schedules':
+        return SCHEDULE_EXTENSIONS;
+      case 'stacks':
+        return STACK_EXTENSIONS;
+      case 'oneOff':
+        return ONE_OFF_EXTENSIONS;
+      case 'rebalance':
+        return REBALANCE_EXTENSIONS;
+      case 'ca':
+        return CA_EXTENSIONS;
+      case 'upgrade':
+        // An older manager turns adoption and holds off.
+        return { upgrade: (context) => new UpgradeExtension(context, 0) };
+      default:
+        return { [feature]: CONTROLLER_EXTENSIONS[`extension ${feature}`] };
+    }
+  };
+  return {
+    ...Object.fromEntries(scenario.features.flatMap((feature) => Object.entries(extensionsOf(feature)))),
+    availability: (context) => new AvailabilityExtension(context, scenario),
+  };
+}
