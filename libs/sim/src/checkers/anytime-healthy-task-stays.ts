@@ -108,7 +108,8 @@ export class AnytimeHealthyTaskStays {
         `${describe(task)} was stopped, although no user asked for it and no replacement served`,
       );
     }
-    const isOriginal = slot.indexOf(tracked) < slot.indexOf(substitute);
+    // A task that was never reported as running has had no traffic.
+    const isOriginal = task.status.state === 'running' && slot.indexOf(tracked) < slot.indexOf(substitute);
     const isMoved = slot.some((each) => each.task.replaces === task.id);
     return this.#areAbsencesShort && isOriginal && !isMoved && substitute.task.status.state !== 'complete'
       ? new Violation(

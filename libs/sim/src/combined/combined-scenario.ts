@@ -37,7 +37,7 @@ export interface CombinedScenario extends StorageScenario {
   /** How many interruptions can overlap. */
   readonly concurrentInterruptions: number;
   readonly failover: FailoverSettings;
-  /** The hosts whose agents report a session level without peer pings. */
+  /** The workers whose agents report a session level without peer pings. */
   readonly olderHosts: readonly number[];
   /** Whether the managers are restored from an older state. */
   readonly hasRestore: boolean;
@@ -73,10 +73,13 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
     holdTimeoutMs: timeoutMs(),
     networkVolumes: false,
   };
-  const hasFixedManagers = hasRestore || features.includes('upgrade') || features.includes('usage');
+  const hasFixedManagers =
+    hasRestore || olderShare > 0 || features.includes('upgrade') || features.includes('usage');
+  const storage = drawStorageScenario(random.fork('storage'));
+  const managers = random.pick([1, 3]);
   return {
-    ...drawStorageScenario(random.fork('storage')),
-    managers: random.pick([1, 3]),
+    ...storage,
+    managers,
     hosts,
     safetyMs: 70_000 + random.nextInt(40_000),
     commandsPerMinute: 8 + random.nextInt(20),
@@ -87,7 +90,9 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
     interruptions: random.shuffle([...INTERRUPTIONS]).slice(0, 1 + random.nextInt(INTERRUPTIONS.length)),
     concurrentInterruptions: random.pick([1, 1, 2]),
     failover: failoverSettingsOf({ failover }),
-    olderHosts: Array.from({ length: hosts }, (_, i) => i + 1).filter(() => random.chance(olderShare)),
+    olderHosts: Array.from({ length: hosts }, (_, i) => i + 1).filter(
+      (host) => random.chance(olderShare) && host > managers,
+    ),
     hasRestore,
     ...(random.chance(0.5) ? NO_PROCESS_FAULTS : {}),
   };

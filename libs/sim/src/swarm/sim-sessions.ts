@@ -1,6 +1,6 @@
 import type { DialManager } from '@skep/agent/worker';
 import { present, type Prng } from '@skep/kernel';
-import { RPC_TABLE, type RpcSocket } from '@skep/wire';
+import type { RpcSocket } from '@skep/wire';
 
 import type { Plant } from '../core/plants.ts';
 import type { ManagerParts } from './manager-extension.ts';
@@ -19,12 +19,18 @@ export interface SimSession {
 export class SimSessions {
   readonly #world: WorldContext;
   readonly #plant: Plant | undefined;
-  /** An agent closes its session before it dials again, so only the latest attempt can be open. */
   readonly #latest = new Map<string, SimSession>();
+  /** The connection whose frame an agent is handling. Queries for the leader use the same endpoint as sessions. */
+  #receiving: SimSession | undefined;
 
   constructor(world: WorldContext, plant: Plant | undefined) {
     this.#world = world;
     this.#plant = plant;
+  }
+
+  /** Call it while an agent handles the welcome. */
+  opened(nodeId: string): void {
+    this.#latest.set(nodeId, present(this.#receiving, 'connection of the welcome'));
   }
 
   /** Returns the session that a node's agent considers open. */
@@ -44,7 +50,7 @@ export class SimSessions {
   dialerOf(nodeId: string, random: Prng): DialManager {
     const chance = (): number => random.nextFloat();
     const reported = new Set<string>();
-    return (addr, _tls, endpoint) => {
+    return (addr) => {
       const { hosts, connections } = this.#world;
       const target = present(
         hosts.find((host) => addressOf(host.number) === addr),
@@ -67,9 +73,8 @@ export class SimSessions {
         toAgent: (frame) => plantedForAgent(this.#plant, frame, chance),
         toManager: (frame, reply) => plantedForManager(this.#plant, frame, { chance, reply, reported }),
       });
-      if (endpoint === RPC_TABLE.session.endpoint) {
-        this.#latest.set(nodeId, { manager: target, socket });
-      }
+      const connection = { manager: target, socket };
+      socket.on('message', () => (this.#receiving = connection));
       return socket;
     };
   }

@@ -140,7 +140,10 @@ export class SwarmWorld implements WorldContext {
       managers: this.#managerAddresses(),
       dial: this.sessions.dialerOf(nodeId, this.#root.fork(`plants ${String(number)}`)),
       openProbeLink: () => this.#dataPath.open(host),
-      onSession: () => this.#extension.onSession(nodeId),
+      onSession: () => {
+        this.sessions.opened(nodeId);
+        this.#extension.onSession(nodeId);
+      },
       onNetworks: (assigned) => {
         const running = agent.engine.running.map(({ taskId }) => taskId);
         this.check(() => this.#checkers.onNetworks(assigned, running));
