@@ -30,6 +30,9 @@ export interface ServiceOptions {
   readonly networks?: readonly string[];
   readonly constraints?: readonly string[];
   readonly parallelism?: number;
+  /** Default: `sleep`. */
+  readonly command?: readonly string[];
+  readonly labels?: Readonly<Record<string, string>>;
   /** Ingress ports. The published port equals the target port. */
   readonly ports?: readonly number[];
 }
@@ -74,10 +77,12 @@ export class BenchCluster {
 
   #spec(options: ServiceOptions): object {
     const { name, replicas, networks = [], constraints = [], parallelism = 0, ports = [] } = options;
+    const { command = ['sleep', '1000000'], labels = {} } = options;
     return {
       Name: name,
+      Labels: labels,
       TaskTemplate: {
-        ContainerSpec: { Image: this.#image, Args: ['sleep', '1000000'], StopGracePeriod: 1_000_000_000 },
+        ContainerSpec: { Image: this.#image, Args: command, StopGracePeriod: 1_000_000_000 },
         Networks: networks.map((Target) => ({ Target })),
         Placement: { Constraints: constraints },
       },
@@ -178,6 +183,18 @@ export class BenchCluster {
   async leader(): Promise<string> {
     const nodes = await this.#nodes();
     return nodes.find((node) => node.ManagerStatus?.Leader === true)?.Description.Hostname ?? '';
+  }
+
+  /** Returns a worker that runs a task of the service. */
+  async workerOf(service: string): Promise<{ readonly id: string; readonly name: string }> {
+    const ids = (await this.running(service)).map(({ NodeID }) => NodeID);
+    const node = (await this.#nodes()).find(
+      ({ ID, ManagerStatus }) => ManagerStatus === undefined && ids.includes(ID),
+    );
+    if (node === undefined) {
+      throw new SwarmError('internal', `no worker runs a task of service ${service}`);
+    }
+    return { id: node.ID, name: node.Description.Hostname };
   }
 
   async nodeId(hostname: string): Promise<string> {

@@ -4,7 +4,7 @@ import type { Lab } from '../lab/lab.ts';
 import { BenchCluster } from './bench-cluster.ts';
 import { hasDocker, withDockerLab } from './docker-lab.ts';
 import { measureManyTasks, measureOneReplica, measureOverlay } from './measure-deploys.ts';
-import { measureLeaderLoss } from './measure-failover.ts';
+import { measureLeaderLoss, measureWorkerLoss } from './measure-failover.ts';
 import { withTemporaryLab } from './temporary-lab.ts';
 
 /** Benchmarks deployments and failover in a lab. Repeats the measurements with Docker if it is installed. */
@@ -29,6 +29,10 @@ const ROWS = {
   write: { work: 'leader failover, until the next write succeeds', goal: '1 s' },
   everyWrite: { work: 'leader failover, until every manager accepts writes', goal: '1 s' },
   moved: { work: 'leader failover, until its tasks run on other nodes', goal: '3 s' },
+  withdrawn5: { work: 'worker crash, 5 hosts, until its traffic is withdrawn', goal: '4 s' },
+  replaced5: { work: 'worker crash, 5 hosts, until its tasks run on other nodes', goal: '4 s' },
+  withdrawn30: { work: 'worker crash, 30 hosts, until its traffic is withdrawn', goal: '4 s' },
+  replaced30: { work: 'worker crash, 30 hosts, until its tasks run on other nodes', goal: '4 s' },
 } as const satisfies Record<string, Pick<BenchFigure, 'work' | 'goal'>>;
 type Key = keyof typeof ROWS;
 type Runs = Partial<Record<Key, readonly number[]>>;
@@ -67,7 +71,7 @@ async function inWarmLab<T>(
   return system.inLab(size, async (lab) => {
     const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
     await cluster.waitReady();
-    // // Pull the image on every host first, so that only the start time is measured.
+    // Pull the image on every host first, so that only the start time is measured.
     const id = await cluster.createService({ name: 'warm-up', replicas: size.hosts * 2 });
     await cluster.waitRunning(id, size.hosts * 2);
     await cluster.removeService(id);
@@ -138,11 +142,28 @@ async function measureFailovers(system: System): Promise<Runs> {
   });
 }
 
+/** These rows have a time limit, and no comparison with Docker. */
+async function measureCrashes(system: System, hosts: '5' | '30'): Promise<Runs> {
+  if (!parts.has(`crash-${hosts}`) || system !== SKEP) {
+    return {};
+  }
+  return inWarmLab(system, { hosts: Number(hosts), managers: 3 }, async (cluster) => {
+    log(`${system.name}, ${hosts} hosts: power loss of a worker`);
+    const runs = await repeat(system.rounds, (round) => measureWorkerLoss(cluster, round));
+    return {
+      [`withdrawn${hosts}`]: runs.map(({ withdrawnMs }) => withdrawnMs),
+      [`replaced${hosts}`]: runs.map(({ replacedMs }) => replacedMs),
+    };
+  });
+}
+
 async function measure(system: System): Promise<Runs> {
   return {
     ...(await measureDeploys(system)),
     ...(await measureOverlays(system)),
     ...(await measureFailovers(system)),
+    ...(await measureCrashes(system, '5')),
+    ...(await measureCrashes(system, '30')),
   };
 }
 

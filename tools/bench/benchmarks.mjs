@@ -117,7 +117,7 @@ const SINGLE = {
     options: {
       json,
       'no-peer': noPeer,
-      only: only('many', 'one', 'overlay', 'failover'),
+      only: only('many', 'one', 'overlay', 'failover', 'crash-5', 'crash-30'),
       rounds: integer('rounds of each measurement', 3),
       scale: positive('multiply the number of replicas', 1),
       name: text('NAME', 'name of the lab', 'bench'),
