@@ -44,7 +44,7 @@ const admin = owner('admin', { '': 'app.test/admin', ...port, '.basic-auth': 'us
 const owners = [
   owner('app', { '': 'app.test', ...port, '.redirect-from': 'www.test', '.access-log': 'true' }),
   owner('api', { '': 'app.test/api/v1', ...port, '.strip-prefix': 'true' }),
-  { ...admin, routes: admin.routes.map((route) => ({ ...route, userDigests: [digest('ann:pä:ss')] })) },
+  { ...admin, routes: admin.routes.map((route) => ({ ...route, usersId: 'staff' })) },
   owner('plain', { '': 'plain.example/x', ...port, '.certificate': 'none', '.redirect-from': 'old.test' }),
   owner('wild', { '': '*.wild.test', ...port, '.allow-http': 'true' }),
   owner('sticky', { '': 'sticky.test', ...port, '.sticky': 'true' }),
@@ -64,6 +64,7 @@ const passthrough = [
   }),
 ].map((each) => ({ ...each, createdAtMs: 2 }));
 const base = assignment({
+  users: new Map([['staff', { digests: [digest('ann:pä:ss')] }]]),
   settings: { httpPort, httpsPort, trustedProxies: [], acmeThumbprint: 'THUMB-print_1' },
   owners,
   certificates: [selfSigned('all', '*.test'), selfSigned('wild', '*.wild.test')],

@@ -68,6 +68,7 @@ function proxyAssignmentOf(
   return {
     settings,
     owners: [...assignments.routes.values()],
+    users: new Map(assignments.users),
     certificates: [...assignments.certificates.values()],
     endpoints: effectiveEndpoints(assignments.endpoints).filter(({ networkId }) => networkId === ingress?.id),
     peers: [...assignments.peers.values()],

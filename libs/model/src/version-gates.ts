@@ -63,6 +63,10 @@ export const VERSION_GATES = {
   peerPings: { session: 10 },
   /** The fields of the assignment `portSettings` other than `publishIpv6`. */
   reservedPorts: { session: 10 },
+  /** The assignment `users`, which routes share. */
+  userLists: { session: 10 },
+  /** The message `assignmentsPart`. */
+  assignmentParts: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },

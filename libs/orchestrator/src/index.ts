@@ -56,7 +56,8 @@ export {
 } from './one-off/plan-one-off.ts';
 export { fitsOf, hasLocalData } from './placement/fit.ts';
 export { groupTasks, scheduleTasks } from './placement/schedule-tasks.ts';
-export { basicAuthUsersOf } from './routes/basic-auth-users.ts';
+export { ACCESS_ENTRIES_MAX } from './routes/access-entries.ts';
+export { basicAuthSecretIdOf, usersOfSecret } from './routes/basic-auth-users.ts';
 export { routeOwnersOf, type StoredRouteOwner } from './routes/route-owners.ts';
 export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
 export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';

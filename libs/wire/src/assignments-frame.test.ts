@@ -1,9 +1,9 @@
 import { encodeCbor } from '@skep/kernel';
 import { expect, test } from 'vitest';
 
-import { encodeAssignments } from './assignments-frame.ts';
-import type { AssignmentChange } from './assignments.ts';
-import { encodeFrame } from './frame.ts';
+import { AssignmentsAssembler, encodeAssignments } from './assignments-frame.ts';
+import { AssignmentsPart, type AssignmentChange, type Assignments } from './assignments.ts';
+import { decodeFrame, encodeFrame } from './frame.ts';
 
 const PUT: AssignmentChange = {
   op: 'put',
@@ -18,13 +18,31 @@ test.each([0, 1, 23, 24, 255, 256, 65_536])(
   (count) => {
     const changes = Array.from({ length: count }, (_, index) => (index === 0 ? PUT : REMOVAL));
     const [put, removal] = [encodeCbor(PUT), encodeCbor(REMOVAL)];
-    const encoded = changes.map((change) => (change === PUT ? put : removal));
+    const encode = (change: AssignmentChange) => (change === PUT ? put : removal);
     for (const head of [
       { mode: 'complete', resultsIn: 's.1' },
       { mode: 'incremental', appliesTo: 's.1', resultsIn: 's.2' },
     ] as const) {
       const expected = encodeFrame({ t: 'assignments', ...head, changes });
-      expect(Buffer.compare(encodeAssignments(head, encoded), expected)).toBe(0);
+      const frames = [...encodeAssignments({ ...head, changes }, encode, expected.length)];
+      expect(frames.map((frame) => Buffer.compare(frame, expected))).toEqual([0]);
     }
   },
 );
+
+test('parts of any size give the update back, after the last one', () => {
+  const update: Assignments = {
+    t: 'assignments',
+    mode: 'complete',
+    resultsIn: 's.1',
+    changes: [PUT, REMOVAL],
+  };
+  const { length } = encodeFrame(update);
+  const assembler = new AssignmentsAssembler();
+  for (let partBytes = 1; partBytes < length; partBytes += 1) {
+    const results = [...encodeAssignments(update, encodeCbor, partBytes)].map((frame) =>
+      assembler.add(decodeFrame(AssignmentsPart, frame)),
+    );
+    expect(results).toEqual([...Array.from({ length: Math.ceil(length / partBytes) - 1 }), update]);
+  }
+});

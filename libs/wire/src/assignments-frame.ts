@@ -1,6 +1,7 @@
-import { encodeCbor } from '@skep/kernel';
+import { decodeCbor, encodeCbor } from '@skep/kernel';
 
-import type { Assignments } from './assignments.ts';
+import { Assignments, type AssignmentChange, type AssignmentsPart } from './assignments.ts';
+import { parseMessage } from './frame.ts';
 
 const KEYS = {
   t: encodeCbor('t'),
@@ -15,28 +16,59 @@ const MAP_OF = 0xa0;
 const ARRAY_OF = 0x80;
 
 /**
- * Builds an assignments frame from pre-encoded changes. The bytes equal those of `encodeFrame`. A change that goes to
- * many nodes is therefore encoded only once.
+ * Encodes an update lazily. Up to `partBytes`, the result is one frame with the same bytes as from `encodeFrame`. A larger
+ * update is split into parts. `encode` can cache a change that goes to many nodes.
  */
-export function encodeAssignments(
-  { mode, appliesTo, resultsIn }: Omit<Assignments, 't' | 'changes'>,
-  changes: readonly Uint8Array[],
-): Uint8Array {
-  const parts: Uint8Array[] = [
-    Uint8Array.of(MAP_OF + (appliesTo === undefined ? 4 : 5)),
-    KEYS.t,
-    KEYS.kind,
-    KEYS.mode,
-    encodeCbor(mode),
-    KEYS.changes,
-    arrayHeader(changes.length),
-  ];
-  const trailer = [
-    ...(appliesTo === undefined ? [] : [KEYS.appliesTo, encodeCbor(appliesTo)]),
-    KEYS.resultsIn,
-    encodeCbor(resultsIn),
-  ];
-  return concat([parts, changes, trailer]);
+export function* encodeAssignments(
+  update: Omit<Assignments, 't'>,
+  encode: (change: AssignmentChange) => Uint8Array,
+  partBytes: number,
+): Generator<Uint8Array, void> {
+  let chunks: Uint8Array[] = [];
+  let freeBytes = partBytes;
+  let isSplit = false;
+  for (let chunk of chunksOf(update, encode)) {
+    while (chunk.length > freeBytes) {
+      yield encodePart([...chunks, chunk.subarray(0, freeBytes)], false);
+      chunk = chunk.subarray(freeBytes);
+      chunks = [];
+      freeBytes = partBytes;
+      isSplit = true;
+    }
+    chunks.push(chunk);
+    freeBytes -= chunk.length;
+  }
+  yield isSplit ? encodePart(chunks, true) : concat(chunks);
+}
+
+/** Joins the parts of updates, so that each is applied atomically. Use one instance per connection. */
+export class AssignmentsAssembler {
+  readonly #chunks: Uint8Array[] = [];
+
+  /** Returns the update after its last part. @throws SwarmError `invalid_argument` if the update is invalid. */
+  add({ data, isLast }: AssignmentsPart): Assignments | undefined {
+    this.#chunks.push(data);
+    return isLast ? parseMessage(Assignments, decodeCbor(concat(this.#chunks.splice(0)))) : undefined;
+  }
+}
+
+function encodePart(chunks: readonly Uint8Array[], isLast: boolean): Uint8Array {
+  return encodeCbor({ t: 'assignmentsPart', data: concat(chunks), isLast } satisfies AssignmentsPart);
+}
+
+function* chunksOf(
+  { mode, appliesTo, resultsIn, changes }: Omit<Assignments, 't'>,
+  encode: (change: AssignmentChange) => Uint8Array,
+): Generator<Uint8Array, void> {
+  yield Uint8Array.of(MAP_OF + (appliesTo === undefined ? 4 : 5));
+  yield* [KEYS.t, KEYS.kind, KEYS.mode, encodeCbor(mode), KEYS.changes, arrayHeader(changes.length)];
+  for (const change of changes) {
+    yield encode(change);
+  }
+  if (appliesTo !== undefined) {
+    yield* [KEYS.appliesTo, encodeCbor(appliesTo)];
+  }
+  yield* [KEYS.resultsIn, encodeCbor(resultsIn)];
 }
 
 /** Encodes the header of a CBOR array (RFC 8949, section 3). */
@@ -53,20 +85,12 @@ function arrayHeader(count: number): Uint8Array {
   return head;
 }
 
-function concat(lists: readonly (readonly Uint8Array[])[]): Uint8Array {
-  let length = 0;
-  for (const list of lists) {
-    for (const part of list) {
-      length += part.length;
-    }
-  }
-  const bytes = new Uint8Array(length);
+function concat(chunks: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
   let offset = 0;
-  for (const list of lists) {
-    for (const part of list) {
-      bytes.set(part, offset);
-      offset += part.length;
-    }
+  for (const chunk of chunks) {
+    bytes.set(chunk, offset);
+    offset += chunk.length;
   }
   return bytes;
 }

@@ -10,7 +10,7 @@ import {
   WirePortSettings,
   WireService,
 } from './network-state.ts';
-import { WireCertificate, WireProxy, WireRoutes } from './proxy.ts';
+import { WireCertificate, WireProxy, WireRoutes, WireUsers } from './proxy.ts';
 
 /** The content of a secret or config, sent to a node whose tasks use it. Never logged. */
 export const WirePayload = z.strictObject({
@@ -36,6 +36,7 @@ export const ASSIGNMENT_KINDS = [
   'endpoint',
   'proxy',
   'routes',
+  'users',
   'certificate',
   'logSettings',
   'portSettings',
@@ -56,6 +57,8 @@ export const AssignmentChange = z.union([
   put('proxy', WireProxy),
   put('routes', WireRoutes),
   put('certificate', WireCertificate),
+  // Only for agents with the gate `userLists`.
+  put('users', WireUsers),
   // Only for agents with the gate `retainedLogs`.
   put('logSettings', LogSettings),
   // Only for agents with the gate `ipv6`.
@@ -74,6 +77,14 @@ export const Assignments = z.strictObject({
   mode: z.enum(['complete', 'incremental']),
   appliesTo: z.string().optional(),
   resultsIn: z.string(),
-  changes: z.array(AssignmentChange).max(100_000),
+  changes: z.array(AssignmentChange),
 });
 export type Assignments = z.infer<typeof Assignments>;
+
+/** Consecutive bytes of a large {@link Assignments} message. Only for agents with the gate `assignmentParts`. */
+export const AssignmentsPart = z.strictObject({
+  t: z.literal('assignmentsPart'),
+  data: z.instanceof(Uint8Array),
+  isLast: z.boolean(),
+});
+export type AssignmentsPart = z.infer<typeof AssignmentsPart>;

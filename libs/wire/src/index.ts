@@ -6,8 +6,15 @@ export {
   WirePayload,
   type AssignmentKind,
 } from './assignments.ts';
-export { PROXY_ASSIGNMENT_ID, PROXY_KEY_HEADER, WireCertificate, WireProxy, WireRoutes } from './proxy.ts';
-export { encodeAssignments } from './assignments-frame.ts';
+export {
+  PROXY_ASSIGNMENT_ID,
+  PROXY_KEY_HEADER,
+  WireCertificate,
+  WireProxy,
+  WireRoutes,
+  WireUsers,
+} from './proxy.ts';
+export { AssignmentsAssembler, encodeAssignments } from './assignments-frame.ts';
 export { ErrorRecordSchema, fromWireError, toWireError } from './error-record.ts';
 export { identityDigest, isIssuedBy, isOnlyOutsideValidity } from './trusted-roots.ts';
 export { FRAME_BYTES_MAX, decodeFrame, isFrameRejected, encodeFrame } from './frame.ts';

@@ -17,6 +17,10 @@ export const WireProxy = z.strictObject({
 });
 export type WireProxy = z.infer<typeof WireProxy>;
 
+/** The users of a `basic-auth` secret: the SHA-256 of each `user:password`, in hexadecimal. Never logged. */
+export const WireUsers = z.strictObject({ digests: z.array(z.string()) });
+export type WireUsers = z.infer<typeof WireUsers>;
+
 /** The routes of a service, or of the console. */
 export const WireRoutes = z.strictObject({
   id: z.string(),
@@ -24,7 +28,9 @@ export const WireRoutes = z.strictObject({
   routes: z.array(
     z.strictObject({
       ...Route.shape,
-      /** For basic authentication: the SHA-256 of each `user:password`, in hexadecimal. Never logged. */
+      /** The ID of the route's {@link WireUsers}. */
+      usersId: z.string().optional(),
+      /** A copy of the digests instead of `usersId`, if the leader or the agent lacks the gate `userLists`. */
       userDigests: z.array(z.string()).optional(),
     }),
   ),

@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { NodeDescription, NodeRole, TaskStatus } from '@skep/model';
 
-import { Assignments } from './assignments.ts';
+import { Assignments, AssignmentsPart } from './assignments.ts';
 import { BUILD_STREAMS } from './builds.ts';
 import { ConditionReport } from './conditions.ts';
 import { DataPathReport } from './data-path.ts';
@@ -223,6 +223,7 @@ export const ManagerMessage = z.discriminatedUnion('t', [
   z.strictObject({ t: z.literal('role'), role: NodeRole }),
   z.strictObject({ t: z.literal('statusAck'), batch: z.int().positive() }),
   Assignments,
+  AssignmentsPart,
   z.strictObject({ t: z.literal('open'), streamId: z.int().positive(), open: StreamOpen }),
   z.strictObject({ t: z.literal('close'), streamId: z.int().positive() }),
   /** The node was removed from the cluster. The agent stops its tasks and deletes its identity. */

@@ -29,7 +29,7 @@ function serversOf({ servers }: ProxyPlan): Map<string, string> {
 export async function updateLive(
   api: RuntimeApi,
   before: ProxyPlan,
-  { plan, pems, lostAddresses }: PlannedProxy,
+  { plan, lists, pems, lostAddresses }: PlannedProxy,
 ): Promise<string[]> {
   const [had, wanted] = [serversOf(before), serversOf(plan)];
   for (const [server, definition] of wanted) {
@@ -48,7 +48,7 @@ export async function updateLive(
     }
   }
   if (!isDeepStrictEqual(before.map, plan.map)) {
-    await replaceMap(api, plan.map);
+    await replaceMap(api, [...plan.map, ...lists.lines()]);
   }
   const removed = [...had.keys()].filter((server) => !wanted.has(server));
   for (const server of removed) {

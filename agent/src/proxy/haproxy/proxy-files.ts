@@ -45,7 +45,7 @@ export interface ProxyRecord {
  */
 export class ProxyFiles {
   readonly directory: string;
-  /** The content of each file that this process wrote. */
+  /** The fingerprint of each file that this process wrote. */
   readonly #written = new Map<string, string>();
 
   constructor(directory: string) {
@@ -53,7 +53,7 @@ export class ProxyFiles {
   }
 
   write(
-    { plan, pems }: PlannedProxy,
+    { plan, lists, pems }: PlannedProxy,
     { user, caPem }: { readonly user: ServiceUser; readonly caPem: string },
   ): void {
     const isFirst = this.#written.size === 0;
@@ -66,7 +66,7 @@ export class ProxyFiles {
     hosts.forEach(({ host, file }) => this.#put(file, pems.get(host) ?? ''));
     this.#put(CERTIFICATE_LIST_FILE, list);
     this.#put(CA_FILE, caPem);
-    this.#put(MAP_FILE, plan.map.map((line) => `${line}\n`).join(''));
+    this.#put(MAP_FILE, plan.map.join('\n'), () => [...plan.map, ...lists.lines(), ''].join('\n'));
     this.#put(CONFIG_FILE, `${plan.frontends}\n${renderBackends(plan.slots.capacity, plan.servers)}`);
     if (isListChanged) {
       this.#removeCertificatesExcept(new Set(hosts.map(({ file }) => file)));
@@ -105,14 +105,15 @@ export class ProxyFiles {
     }
   }
 
-  #put(name: string, content: string): void {
-    if (this.#written.get(name) !== content) {
+  /** Writes a file if its fingerprint has changed. By default, the fingerprint is the content. */
+  #put(name: string, fingerprint: string, render = (): string => fingerprint): void {
+    if (this.#written.get(name) !== fingerprint) {
       const path = join(this.directory, name);
-      writeFileSync(`${path}.new`, content);
+      writeFileSync(`${path}.new`, render());
       // The directory keeps other users out. The mode must not depend on the umask.
       chmodSync(`${path}.new`, 0o644);
       renameSync(`${path}.new`, path);
-      this.#written.set(name, content);
+      this.#written.set(name, fingerprint);
     }
   }
 

@@ -25,9 +25,9 @@ const respond = (status: number, message: string, headers = ''): string =>
 export function allowRules(directive: string, deny: string): string[] {
   const isIpv4 = '{ var(txn.client) -m len 8 }';
   return [
-    `${directive} set-var(txn.backend) ${field('backend')} if ${has('allow')}`,
-    `${deny} if ${has('allow')} ${isIpv4} !${isListed('allow4', 'backend', 'client')}`,
-    `${deny} if ${has('allow')} !${isIpv4} !${isListed('allow6', 'backend', 'client')}`,
+    `${directive} set-var(txn.networks) ${field('networks')} if ${has('allow')}`,
+    `${deny} if ${has('allow')} ${isIpv4} !${isListed('allow4', 'networks', 'client')}`,
+    `${deny} if ${has('allow')} !${isIpv4} !${isListed('allow6', 'networks', 'client')}`,
   ];
 }
 
@@ -137,9 +137,9 @@ function guardRules(): string[] {
   return [
     `http-request set-var(txn.client) src,hex if ${has('allow')}`,
     ...allowRules('http-request', respond(403, 'your address is not allowed')),
-    `http-request set-var(txn.backend) ${field('backend')} if ${has('auth')}`,
+    `http-request set-var(txn.users) ${field('users')} if ${has('auth')}`,
     `http-request set-var(txn.user) "req.fhdr(authorization),word(2,' '),b64dec,sha2(256),hex" if ${has('auth')}`,
-    `${respond(401, 'authentication is required', challenge)} if ${has('auth')} !${isListed('user', 'backend', 'user')}`,
+    `${respond(401, 'authentication is required', challenge)} if ${has('auth')} !${isListed('user', 'users', 'user')}`,
     `http-request set-var(txn.limit) ${field('maxBody')},add(0) if ${has('limit')}`,
     `${respond(413, 'the request body is too large')} if ${isSet('limit')} { req.hdr_val(content-length),sub(txn.limit) gt 0 }`,
     // HAProxy cannot count a streamed body. In HTTP/2, only its first byte shows that there is one.

@@ -5,12 +5,15 @@ import type {
   WirePeer,
   WireProxy,
   WireRoutes,
+  WireUsers,
 } from '@skep/wire';
 
 /** The part of the cluster's state from which a node configures its proxy. */
 export interface ProxyAssignment {
   readonly settings: WireProxy;
   readonly owners: readonly WireRoutes[];
+  /** By the `usersId` of the routes. */
+  readonly users: ReadonlyMap<string, WireUsers>;
   readonly certificates: readonly WireCertificate[];
   /** The tasks on the ingress network. */
   readonly endpoints: readonly WireEndpoint[];

@@ -29,9 +29,9 @@ test('no text of a route reaches the configuration, or breaks a line of the map'
         { ...web, routes: [{ ...route, allow: [other], basicAuth: other, userDigests: [other] }] },
       ];
       const settings = { httpPort: 80, httpsPort: 443, trustedProxies: [other], acmeThumbprint: other };
-      const { plan } = planProxy(assignment({ owners, settings }), listeners);
+      const { plan, lists } = planProxy(assignment({ owners, settings }), listeners);
       expect(plan.frontends).toBe(reference);
-      expect(plan.map.filter((line) => !/^[^\s#;]+ [^\s#;]+$/.test(line))).toEqual([]);
+      expect([...plan.map, ...lists.lines()].filter((line) => !/^[^\s#;]+ [^\s#;]+$/.test(line))).toEqual([]);
     }),
   );
 });
@@ -75,4 +75,24 @@ test('verifies managers, and sends nothing to another host without TLS', () => {
     expect.stringMatching(/^127\.0\.0\.1:8377 (?!.*ssl)/),
     expect.stringMatching(/^\[2001:db8::3\]:8377 .* ssl verify required/),
   ]);
+});
+
+test.each(['shared', 'inline'])('equal lists are in the map once, with %s users', (form) => {
+  const planWith = (digests: string[], allow: string) => {
+    const owners = Array.from({ length: 50 }, (_, index) => {
+      const each = owner(`s${String(index)}`, {
+        '': `a.test/${String(index)}`,
+        '.basic-auth': 'u',
+        '.allow': allow,
+      });
+      const users = form === 'shared' ? { usersId: 'u' } : { userDigests: [...digests] };
+      return { ...each, routes: [{ ...each.routes[0]!, ...users }] };
+    });
+    return planProxy(assignment({ owners, users: new Map([['u', { digests }]]) }), listeners);
+  };
+  const { plan, lists } = planWith(['aa', 'bb'], '192.0.2.0/25');
+  expect([plan.map.length, [...lists.lines()].length]).toEqual([50, 2 + 8]);
+  // Only a change of these lines updates HAProxy.
+  expect(planWith(['aa'], '192.0.2.0/25').plan.map).not.toEqual(plan.map);
+  expect(planWith(['aa', 'bb'], '192.0.2.0/26').plan.map).not.toEqual(plan.map);
 });

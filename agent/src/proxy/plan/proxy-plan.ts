@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { CONSOLE_ROUTE_ID, certificateChooser, domainClaimsOf, routeIdOf, terminatesTls } from '@skep/model';
 import type { WireCertificate } from '@skep/wire';
 
+import { AccessLists } from './access-lists.ts';
 import { extendSlots, newSlots, type BackendSlots, type SlotRequest } from './backend-slots.ts';
 import { renderFrontends } from './haproxy-config.ts';
 import type { Listeners, ProxyAssignment } from './proxy-input.ts';
@@ -15,6 +16,7 @@ export interface ProxyPlan {
   readonly slots: BackendSlots;
   /** By backend. */
   readonly servers: Readonly<Record<string, Servers>>;
+  /** The lines of the routes. They name access lists by digest, so they change whenever a list does. */
   readonly map: readonly string[];
   /** The digest of each host's certificate. */
   readonly certificates: Readonly<Record<string, string>>;
@@ -22,6 +24,7 @@ export interface ProxyPlan {
 
 export interface PlannedProxy {
   readonly plan: ProxyPlan;
+  readonly lists: AccessLists;
   /** Whether the running process cannot reach the plan through its runtime API. */
   readonly needsReload: boolean;
   /** The addresses of tasks whose node is not ready. Their connections would never end. */
@@ -59,7 +62,9 @@ export function planProxy(
     capacity: slots.capacity,
     hasAccessLog,
   });
+  const lists = new AccessLists(assignment.users);
   return {
+    lists,
     needsReload: extended === undefined || frontends !== running?.frontends,
     plan: {
       frontends,
@@ -70,7 +75,7 @@ export function planProxy(
           serversOf(owner.id, route),
         ]),
       ),
-      map: renderRouteMap(claims, slots.byRoute, settings),
+      map: renderRouteMap(claims, slots.byRoute, settings, lists),
       certificates: Object.fromEntries(served.map(([host, { digest }]) => [host, digest])),
     },
     lostAddresses: lostAddressesOf(assignment),

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
 
-import { parsePrefix } from '@skep/kernel';
 import { CONSOLE_ROUTE_ID, routeIdOf, terminatesTls, type DomainClaim } from '@skep/model';
 import type { WireProxy, WireRoutes } from '@skep/wire';
 
+import type { AccessLists } from './access-lists.ts';
 import type { BackendSlots } from './backend-slots.ts';
 import type { AssignedRoute } from './proxy-input.ts';
 
@@ -15,8 +15,8 @@ import type { AssignedRoute } from './proxy-input.ts';
  *   /sni/HOST/                  the same, for a passthrough route
  *   /tls/HOST/                  `yes`, if the proxy terminates TLS and passthrough routes exist
  *   /acme/HOST/                 the account's thumbprint
- *   /user/BACKEND/SHA256/       `yes`
- *   /allow4/BACKEND/HEX_PREFIX  `yes`; likewise /allow6/
+ *   /user/LIST_ID/SHA256/       `yes`
+ *   /allow4/LIST_ID/HEX_PREFIX  `yes`; likewise /allow6/
  */
 
 export const ROUTE_FIELDS = [
@@ -28,6 +28,8 @@ export const ROUTE_FIELDS = [
   'redirect',
   'cookie',
   'key',
+  'networks',
+  'users',
 ] as const;
 export type RouteField = (typeof ROUTE_FIELDS)[number];
 
@@ -47,27 +49,27 @@ export type RouteFlag =
 
 export type ServedClaim = Omit<DomainClaim<WireRoutes>, 'route'> & { readonly route: AssignedRoute };
 
+type Fields = Partial<Record<RouteField, string | number | undefined>>;
 type Entry = readonly [key: string, value: string];
 
 /** The characters that a map file and the runtime API take literally. */
 const SAFE_TEXT = /^[\w.,|/*~@+=-]+$/;
 
-/** Returns the lines of the map. An entry with other characters than the API accepts is left out. */
+/** Returns the lines of the routes, and fills `lists`. An entry with other characters than the API accepts is left out. */
 export function renderRouteMap(
   claims: readonly ServedClaim[],
   slots: BackendSlots['byRoute'],
   settings: WireProxy,
+  lists: AccessLists,
 ): string[] {
   const entries = new Map<string, string>();
-  const guarded = new Set<AssignedRoute>();
   const hasPassthrough = claims.some(({ route }) => route.protocol === 'passthrough');
   for (const claim of claims) {
     const backend = slots[routeIdOf(claim.owner.id, claim.route.name)]?.backend ?? '';
-    const guards = guarded.has(claim.route) ? [] : guardEntries(claim.route, backend);
-    guarded.add(claim.route);
+    const target = { backend, ...lists.add(claim.route) };
     const terminated =
       hasPassthrough && terminatesTls(claim.route) ? [[`/tls/${claim.host}/`, 'yes'] as const] : [];
-    for (const [key, value] of [...domainEntries(claim, backend, settings), ...terminated, ...guards]) {
+    for (const [key, value] of [...domainEntries(claim, target, settings), ...terminated]) {
       if (SAFE_TEXT.test(key) && SAFE_TEXT.test(value)) {
         entries.set(key, value);
       }
@@ -76,17 +78,17 @@ export function renderRouteMap(
   return [...entries].map(([key, value]) => `${key} ${value}`);
 }
 
-function domainEntries(claim: ServedClaim, backend: string, settings: WireProxy): Entry[] {
+function domainEntries(claim: ServedClaim, target: Fields, settings: WireProxy): Entry[] {
   const { host, path, route } = claim;
   if (route.protocol === 'passthrough') {
     return [
-      [`/sni/${host}/`, formatRoute({ backend }, { allow: route.allow.length > 0 })],
+      [`/sni/${host}/`, formatRoute(target, { allow: route.allow.length > 0 })],
       [`${host}/`, formatRoute({}, { https: true })],
     ];
   }
   const { acmeThumbprint } = settings;
   return [
-    [`${host}${path}/`, claim.isRedirect ? redirectValue(route) : routeValue(claim, backend, settings)],
+    [`${host}${path}/`, claim.isRedirect ? redirectValue(route) : routeValue(claim, target, settings)],
     ...(terminatesTls(route) && acmeThumbprint !== undefined
       ? [[`/acme/${host}/`, acmeThumbprint] as const]
       : []),
@@ -98,12 +100,12 @@ function redirectValue(route: AssignedRoute): string {
   return formatRoute({ redirect: host, prefix: path }, { redirect: true, plain: !terminatesTls(route) });
 }
 
-function routeValue({ owner, route, path }: ServedClaim, backend: string, { consoleKey }: WireProxy): string {
+function routeValue({ owner, route, path }: ServedClaim, target: Fields, { consoleKey }: WireProxy): string {
   const isConsole = owner.id === CONSOLE_ROUTE_ID;
   const isStripped = route.stripPrefix && path !== '';
   return formatRoute(
     {
-      backend,
+      ...target,
       maxBody: route.maxBodyBytes,
       timeout: route.timeoutMs,
       prefix: isStripped ? path : undefined,
@@ -127,38 +129,10 @@ function routeValue({ owner, route, path }: ServedClaim, backend: string, { cons
   );
 }
 
-function formatRoute(
-  fields: Partial<Record<RouteField, string | number | undefined>>,
-  flags: Partial<Record<RouteFlag, boolean>>,
-): string {
+function formatRoute(fields: Fields, flags: Partial<Record<RouteFlag, boolean>>): string {
   const set = Object.entries(flags).flatMap(([flag, isSet]) => (isSet ? [flag] : []));
   const values = { ...fields, flags: set.length === 0 ? 'none' : set.join(',') };
   return ROUTE_FIELDS.map((field) => String(values[field] ?? ''))
     .join('|')
     .replace(/\|+$/, '');
-}
-
-function guardEntries({ allow, userDigests = [] }: AssignedRoute, backend: string): Entry[] {
-  return [
-    ...allow.flatMap((network) => networkKeys(network, backend)),
-    ...userDigests.map((digest) => `/user/${backend}/${digest.toUpperCase()}/`),
-  ].map((key) => [key, 'yes']);
-}
-
-/**
- * Converts a network to prefixes of an address in hexadecimal, since an IP map cannot include the route in its key. A
- * length that is not a multiple of four takes up to eight prefixes.
- */
-function networkKeys(network: string, backend: string): string[] {
-  const prefix = parsePrefix(network);
-  if (prefix === undefined) {
-    return [];
-  }
-  const { family, first, prefixLength } = prefix;
-  const digits = Math.ceil(prefixLength / 4);
-  const base = first >> BigInt((family === 4 ? 32 : 128) - 4 * digits);
-  return Array.from({ length: 2 ** (4 * digits - prefixLength) }, (_, index) => {
-    const hex = (base + BigInt(index)).toString(16).toUpperCase().padStart(digits, '0').slice(0, digits);
-    return `/allow${String(family)}/${backend}/${hex}`;
-  });
 }

@@ -32,6 +32,7 @@ export function assignment(parts: Partial<ProxyAssignment> = {}): ProxyAssignmen
   return {
     settings: { httpPort: 80, httpsPort: 443, trustedProxies: [] },
     owners: [],
+    users: new Map(),
     certificates: [],
     endpoints: [],
     peers: [],

@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 import { processTimers, resolvesWithin } from '@skep/io/timers';
 import { backoffMs, errorMessage, every, type Timers } from '@skep/kernel';
 import {
+  AssignmentsAssembler,
   CLOSE_RESTART,
   ManagerMessage,
   RPC_TABLE,
@@ -255,8 +256,9 @@ export class SessionClient {
       socket.on('open', () => {
         socket.send(encodeFrame(hello));
       });
+      const assembler = new AssignmentsAssembler();
       socket.on('message', (data: Uint8Array) => {
-        const message = this.#decode(socket, data);
+        const message = this.#decode(socket, data, assembler);
         if (message?.t === 'welcome' && !wasOpen) {
           wasOpen = true;
           stopWaiting();
@@ -279,9 +281,10 @@ export class SessionClient {
     });
   }
 
-  #decode(socket: RpcSocket, data: Uint8Array): ManagerMessage | undefined {
+  #decode(socket: RpcSocket, data: Uint8Array, assembler: AssignmentsAssembler): ManagerMessage | undefined {
     try {
-      return decodeFrame(ManagerMessage, data);
+      const message = decodeFrame(ManagerMessage, data);
+      return message.t === 'assignmentsPart' ? (assembler.add(message) ?? message) : message;
     } catch (error) {
       this.#ports.log.error({ err: errorMessage(error) }, 'rejected an invalid frame from the manager');
       socket.terminate();
@@ -349,6 +352,7 @@ export class SessionClient {
     this.#cancelFailoverCheck();
     switch (message.t) {
       case 'heartbeatAck':
+      case 'assignmentsPart':
       case 'leader':
         return;
       case 'notLeader':

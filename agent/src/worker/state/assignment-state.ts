@@ -13,6 +13,7 @@ import {
   type WireProxy,
   type WireRoutes,
   type WireService,
+  type WireUsers,
 } from '@skep/wire';
 
 /** This node's assignments, by kind and ID. */
@@ -27,6 +28,7 @@ export interface AssignmentState {
   readonly endpoints: Map<string, WireEndpoint>;
   readonly proxy: Map<string, WireProxy>;
   readonly routes: Map<string, WireRoutes>;
+  readonly users: Map<string, WireUsers>;
   readonly certificates: Map<string, WireCertificate>;
   readonly logSettings: Map<string, LogSettings>;
   readonly portSettings: Map<string, WirePortSettings>;
@@ -52,6 +54,7 @@ export function emptyAssignmentState(): AssignmentState {
     endpoints: new Map(),
     proxy: new Map(),
     routes: new Map(),
+    users: new Map(),
     certificates: new Map(),
     logSettings: new Map(),
     portSettings: new Map(),
@@ -80,6 +83,8 @@ export function tableOf(state: AssignmentState, kind: AssignmentChange['kind']):
       return state.proxy;
     case 'routes':
       return state.routes;
+    case 'users':
+      return state.users;
     case 'certificate':
       return state.certificates;
     case 'logSettings':
@@ -127,6 +132,7 @@ export function applyAssignments(state: AssignmentState, update: Assignments): A
         break;
       case 'proxy':
       case 'routes':
+      case 'users':
       case 'certificate':
       case 'logSettings':
         break;

@@ -369,7 +369,7 @@ export class Dispatcher {
         this.#leave(session);
         return;
       case 'stream':
-        session.streams.receive(message);
+        session.receiveStreamPart(message, this.#ports.clock.monotonicMs());
         return;
       case 'usage':
         session.setUsageInterval(this.#usage.record(session.nodeId, message));

@@ -19,6 +19,7 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { assertAccessEntries, countAccessEntries } from '../routes/access-entries.ts';
 import { basicAuthUsersOf } from '../routes/basic-auth-users.ts';
 import { routeOwnersOf, type StoredRouteOwner } from '../routes/route-owners.ts';
 import { invalidField } from './env.ts';
@@ -142,6 +143,20 @@ export function assertDomainsFree(
   }
   if (isStackDeploy !== true) {
     assertDomainCount([...routeOwnersOf(tx).filter(({ id }) => id !== ownId), own]);
+  }
+}
+
+/** Rejects a spec, whose secrets are resolved, that exceeds the cluster's limit of users and allowed networks. */
+export function assertAccessLists(
+  tx: ReadTx,
+  spec: ServiceSpec,
+  { ownId, isStackDeploy }: DomainCheck,
+): void {
+  if (
+    isStackDeploy !== true &&
+    routesOf(spec).some(({ allow, basicAuth }) => allow.length > 0 || basicAuth !== undefined)
+  ) {
+    assertAccessEntries(tx, countAccessEntries(tx), countAccessEntries(tx, { id: ownId, spec }));
   }
 }
 

@@ -11,7 +11,7 @@ import { pruneServiceCredentials } from './credentials.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
 import { resolveService } from './resolve.ts';
 import { scheduleField } from './schedule-labels.ts';
-import { assertDomainsFree } from './service-routes.ts';
+import { assertAccessLists, assertDomainsFree } from './service-routes.ts';
 import { resolveServiceSpec } from './service-spec.ts';
 import { assertStaysInStack, stoppedField } from './stopped-service.ts';
 
@@ -28,9 +28,11 @@ export function createService(
   isStackDeploy = false,
 ): Service {
   assertDomainsFree(tx, spec, { isStackDeploy });
+  const resolved = resolveServiceSpec(tx, spec);
+  assertAccessLists(tx, resolved, { isStackDeploy });
   return tx.create('service', {
     id: env.newId(),
-    spec: withAutoscaledReplicas(resolveServiceSpec(tx, spec), undefined),
+    spec: withAutoscaledReplicas(resolved, undefined),
     changedFrom: tx.logIndex,
     specVersion: nextSpecVersion(tx),
     ...(isJob(spec) ? { jobIteration: 0 } : {}),
@@ -75,6 +77,7 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   assertDomainsFree(tx, input.spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
   const withCount = input.isScale === true ? withManualReplicas : withAutoscaledReplicas;
   const spec = withCount(resolveServiceSpec(tx, input.spec, service.id), service.spec);
+  assertAccessLists(tx, spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
   const isRollback = input.isRollback === true;
   const record = isRollback && input.isStackDeploy !== true ? rollbackRecord(tx, service, spec) : {};
   return replaceSpec(tx, { ...service, ...record }, spec, isRollback);
@@ -162,6 +165,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   const before = withAutoscaledReplicas(withPinnedImage(previousSpec, input.image), service.spec);
   const spec = resolveServiceSpec(tx, withFileDigestOf(service.spec, before), service.id);
   assertDomainsFree(tx, spec, { ownId: service.id });
+  assertAccessLists(tx, spec, { ownId: service.id });
   assertStaysInStack(service, spec);
   const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
   const updateStatus = {

@@ -5,14 +5,10 @@ const USERS_MAX = 1000;
 const PASSWORD_HASH = /^(\$(apr1|2[abxy]|[156y])\$.{20,}|\{SHA\}.{28})$/;
 
 /**
- * Returns the `user:password` lines of a route's basic authentication, or undefined if it has none. The secret must be
- * one of the service's own, so that it is versioned with the service and cannot be removed while it is in use.
+ * Returns the ID of a route's `basic-auth` secret. The secret must be one of the service's own, so that it is versioned
+ * with the service and cannot be removed while it is in use.
  */
-export function basicAuthUsersOf(
-  { task }: ServiceSpec,
-  { basicAuth: name }: Route,
-  getSecret: (id: string) => Secret | undefined,
-): Result<string[]> | undefined {
+export function basicAuthSecretIdOf({ task }: ServiceSpec, { basicAuth: name }: Route): string | undefined {
   if (name === undefined) {
     return undefined;
   }
@@ -20,12 +16,36 @@ export function basicAuthUsersOf(
   const reference =
     secrets.find(({ file }) => file.name === name || file.name === `/run/secrets/${name}`) ??
     secrets.find(({ secretName }) => secretName === name);
-  const secret = getSecret(reference?.secretId ?? '');
-  if (secret === undefined) {
-    return fail('invalid_argument', `the service has no secret ${name}; add it to the service's secrets`);
+  return reference?.secretId;
+}
+
+/** Returns the `user:password` lines of a route's basic authentication, or undefined if it has none. */
+export function basicAuthUsersOf(
+  spec: ServiceSpec,
+  route: Route,
+  getSecret: (id: string) => Secret | undefined,
+): Result<readonly string[]> | undefined {
+  const name = route.basicAuth;
+  if (name === undefined) {
+    return undefined;
   }
-  const text = decodeText(secret.data, `secret ${name}`);
-  return text.ok ? parseUsers(text.value, name) : text;
+  const secret = getSecret(basicAuthSecretIdOf(spec, route) ?? '');
+  return secret === undefined
+    ? fail('invalid_argument', `the service has no secret ${name}; add it to the service's secrets`)
+    : usersOfSecret(secret, name);
+}
+
+const parsedSecrets = new WeakMap<Secret, Result<readonly string[]>>();
+
+/** Parses a valid secret only once, because thousands of routes can share it. `name` is for error messages. */
+export function usersOfSecret(secret: Secret, name: string = secret.spec.name): Result<readonly string[]> {
+  let users = parsedSecrets.get(secret);
+  if (users?.ok !== true) {
+    const text = decodeText(secret.data, `secret ${name}`);
+    users = text.ok ? parseUsers(text.value, name) : text;
+    parsedSecrets.set(secret, users);
+  }
+  return users;
 }
 
 /**

@@ -37,6 +37,8 @@ export class SimulatedAgent {
   #inFlight:
     | { readonly batch: number; readonly updates: { taskId: string; status: TaskStatus }[] }
     | undefined;
+  /** Joined here, because the validation of `AssignmentsAssembler` would slow down the fleet. */
+  #parts: Uint8Array[] = [];
   #batch = 0;
   #held: NodeJS.Timeout | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
@@ -50,6 +52,7 @@ export class SimulatedAgent {
 
   connected(channel: number): void {
     this.#channel = channel;
+    this.#parts = [];
     this.#send({
       t: 'hello',
       v: SESSION_PROTOCOL_VERSION,
@@ -113,6 +116,12 @@ export class SimulatedAgent {
         return;
       case 'assignments':
         this.#assign(message);
+        return;
+      case 'assignmentsPart':
+        this.#parts.push(message.data);
+        if (message.isLast) {
+          this.receive(channel, Buffer.concat(this.#parts.splice(0)));
+        }
         return;
       case 'statusAck':
         if (this.#inFlight?.batch === message.batch) {

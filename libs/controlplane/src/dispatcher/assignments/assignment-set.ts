@@ -26,6 +26,7 @@ import { PROXY_KINDS, desiredProxyObject, proxyIdsOf, runsProxy } from './proxy-
 import { SentPeers } from './sent-peers.ts';
 import {
   EVERYWHERE,
+  basicAuthSecretIdsOf,
   endpointId,
   isAssigned,
   isLive,
@@ -173,6 +174,10 @@ export class AssignmentSet {
     for (const object of changed) {
       isScopeStale = this.#addKeysOf(view, object, keys) || isScopeStale;
     }
+    if (changed.some(({ kind }) => kind === 'service')) {
+      // A list may have lost its last route.
+      this.#sent('users').forEach((_fingerprint, id) => keys.add('users', id));
+    }
     if (isScopeStale) {
       this.#updateScope(view, keys);
       this.#updatePeerKeys(view, keys);
@@ -206,6 +211,7 @@ export class AssignmentSet {
       case 'service':
         keys.add('service', object.id);
         keys.add('routes', object.id);
+        basicAuthSecretIdsOf(view.services.get(object.id)).forEach((id) => keys.add('users', id));
         for (const task of view.tasks.onNode(this.nodeId)) {
           if (task.serviceId === object.id) {
             keys.add('task', task.id);
@@ -213,6 +219,9 @@ export class AssignmentSet {
         }
         return false;
       case 'secret':
+        keys.add('secret', object.id);
+        keys.add('users', object.id);
+        return false;
       case 'config':
       case 'certificate':
         keys.add(object.kind, object.id);
@@ -383,7 +392,7 @@ export class AssignmentSet {
       case 'portSettings':
         return this.#desiredSettings(view, kind, id);
       default:
-        return this.#runsProxy ? desiredProxyObject(view, kind, id) : undefined;
+        return this.#runsProxy ? desiredProxyObject(view, kind, id, this.#sessionLevel) : undefined;
     }
   }
 

@@ -12,7 +12,7 @@ export interface DesiredObject {
 }
 
 /** The kinds of which all nodes get the same change object. */
-const SHARED_KINDS: ReadonlySet<string> = new Set(['peer', 'endpoint', 'routes', 'certificate']);
+const SHARED_KINDS: ReadonlySet<string> = new Set(['peer', 'endpoint', 'routes', 'users', 'certificate']);
 
 interface EndpointContext {
   readonly networkId: string;

@@ -1,4 +1,6 @@
-import { defined, sha256Hex } from '@skep/kernel';
+import { hash } from 'node:crypto';
+
+import { assert, defined } from '@skep/kernel';
 import {
   CONSOLE_ROUTE_ID,
   consoleRouteOf,
@@ -8,21 +10,19 @@ import {
   sessionSupports,
   type Certificate,
   type Cluster,
+  type Secret,
   type Service,
-  type ServiceSpec,
 } from '@skep/model';
-import { basicAuthUsersOf } from '@skep/orchestrator';
+import { basicAuthSecretIdOf, usersOfSecret } from '@skep/orchestrator';
 import { PROXY_ASSIGNMENT_ID, type WireProxy, type WireRoutes } from '@skep/wire';
 
 import { consoleProxyKeyOf } from '../../ca/derived-keys.ts';
 import type { AssignmentView } from './assignment-view.ts';
 import type { DesiredObject } from './change-cache.ts';
-import { ROUTED } from './wire-objects.ts';
+import { ROUTED, basicAuthSecretIdsOf, guardedBy } from './wire-objects.ts';
 
-export const PROXY_KINDS = ['proxy', 'certificate', 'routes'] as const;
+export const PROXY_KINDS = ['proxy', 'certificate', 'users', 'routes'] as const;
 export type ProxyKind = (typeof PROXY_KINDS)[number];
-
-const digestOf = (text: string): string => sha256Hex(new TextEncoder().encode(text));
 
 /** Whether a node runs the proxy: the settings select it, and a domain exists. */
 export function runsProxy(view: AssignmentView, nodeId: string, sessionLevel: number): boolean {
@@ -44,6 +44,8 @@ export function proxyIdsOf(view: AssignmentView, kind: ProxyKind): string[] {
       return [PROXY_ASSIGNMENT_ID];
     case 'routes':
       return [CONSOLE_ROUTE_ID, ...view.servicesOn(ROUTED)];
+    case 'users':
+      return [...view.servicesOn(ROUTED)].flatMap((id) => basicAuthSecretIdsOf(view.services.get(id)));
     case 'certificate':
       return [...view.certificates.all()].map(({ id }) => id);
   }
@@ -54,33 +56,44 @@ export function desiredProxyObject(
   view: AssignmentView,
   kind: ProxyKind,
   id: string,
+  sessionLevel: number,
 ): DesiredObject | undefined {
-  const cluster = view.cluster();
-  if (kind === 'certificate') {
-    const certificate = view.certificates.get(id);
-    return certificate && memoize(certificate, () => desiredCertificate(certificate));
+  const hasUserLists = sessionSupports(sessionLevel, 'userLists');
+  switch (kind) {
+    case 'certificate':
+      return memoize(converted, view.certificates.get(id), desiredCertificate);
+    case 'proxy':
+      return memoize(converted, view.cluster(), desiredProxy);
+    case 'users': {
+      const [serviceId] = view.servicesOn(guardedBy(id));
+      return hasUserLists && serviceId !== undefined
+        ? memoize(converted, view.secrets.get(id), desiredUsers)
+        : undefined;
+    }
+    case 'routes': {
+      if (id === CONSOLE_ROUTE_ID) {
+        const route = consoleRouteOf(proxySettingsOf(view.cluster()));
+        return route && desiredRoutes({ id, createdAtMs: 0, routes: [route] });
+      }
+      const routes = memoize(converted, view.services.get(id), desiredServiceRoutes);
+      return hasUserLists ? routes : memoize(converted, routes, (shared) => withInlineUsers(view, shared));
+    }
   }
-  if (kind === 'proxy') {
-    return cluster && memoize(cluster, () => desiredProxy(cluster));
-  }
-  if (id === CONSOLE_ROUTE_ID) {
-    const route = consoleRouteOf(proxySettingsOf(cluster));
-    return route && desiredRoutes({ id, createdAtMs: 0, routes: [route] });
-  }
-  const service = view.services.get(id);
-  return service === undefined || service.pendingDelete === true || routesOf(service.spec).length === 0
-    ? undefined
-    : memoize(service, () => desiredRoutes(toWireRoutes(view, service)));
 }
 
 /** All proxy nodes get the same objects, so each is converted once and the sessions share its fingerprint. */
 const converted = new WeakMap<object, DesiredObject | undefined>();
+const digests = new WeakMap<object, string[]>();
 
-function memoize(source: object, convert: () => DesiredObject | undefined): DesiredObject | undefined {
-  if (!converted.has(source)) {
-    converted.set(source, convert());
+function memoize<S extends object, T>(
+  cache: WeakMap<object, T>,
+  source: S | undefined,
+  convert: (source: S) => T,
+): T | undefined {
+  if (source !== undefined && !cache.has(source)) {
+    cache.set(source, convert(source));
   }
-  return converted.get(source);
+  return source && cache.get(source);
 }
 
 function desiredProxy(cluster: Cluster): DesiredObject {
@@ -111,14 +124,33 @@ function desiredRoutes(value: WireRoutes): DesiredObject {
   return { change: { op: 'put', kind: 'routes', id: value.id, value }, fingerprint: JSON.stringify(value) };
 }
 
-function toWireRoutes(view: AssignmentView, { id, createdAtMs, spec }: Service): WireRoutes {
-  return { id, createdAtMs, routes: routesWithUsers(view, spec) };
+function desiredServiceRoutes({ id, createdAtMs, spec, pendingDelete }: Service): DesiredObject | undefined {
+  const routes = routesOf(spec).map((route) => {
+    const usersId = basicAuthSecretIdOf(spec, route);
+    return usersId === undefined ? route : { ...route, usersId };
+  });
+  return pendingDelete === true || routes.length === 0
+    ? undefined
+    : desiredRoutes({ id, createdAtMs, routes });
 }
 
-/** A route whose secret cannot be read has no users, so it rejects every request. */
-function routesWithUsers(view: AssignmentView, spec: ServiceSpec): WireRoutes['routes'] {
-  return routesOf(spec).map((route) => {
-    const users = basicAuthUsersOf(spec, route, (id) => view.secrets.get(id));
-    return users === undefined ? route : { ...route, userDigests: users.ok ? users.value.map(digestOf) : [] };
-  });
+function desiredUsers(secret: Secret): DesiredObject {
+  const value = { digests: digestsOf(secret) };
+  return { change: { op: 'put', kind: 'users', id: secret.id, value }, fingerprint: String(secret.version) };
+}
+
+/** A secret that cannot be read has no users, so its routes reject every request. */
+function digestsOf(secret: Secret | undefined): string[] {
+  const users = secret && usersOfSecret(secret);
+  const lines = users?.ok === true ? users.value : undefined;
+  return memoize(digests, lines, (all) => all.map((line) => hash('sha256', line))) ?? [];
+}
+
+/** Converts routes for an older agent. The fingerprint stays valid, because the data of a secret never changes. */
+function withInlineUsers(view: AssignmentView, { change, fingerprint }: DesiredObject): DesiredObject {
+  assert(change.kind === 'routes', 'only routes have users');
+  const routes = change.value.routes.map(({ usersId, ...route }) =>
+    usersId === undefined ? route : { ...route, userDigests: digestsOf(view.secrets.get(usersId)) },
+  );
+  return { change: { ...change, value: { ...change.value, routes } }, fingerprint };
 }

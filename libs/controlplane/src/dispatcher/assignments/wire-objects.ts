@@ -23,6 +23,7 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
+import { basicAuthSecretIdOf } from '@skep/orchestrator';
 import { addressOf } from '@skep/store';
 import type { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
 
@@ -100,6 +101,15 @@ export const EVERYWHERE = '*';
 /** A pseudo network ID for services with domains, which every proxy node receives. */
 export const ROUTED = '@';
 
+/** Returns a pseudo network ID for the services whose routes use a secret for basic authentication. */
+export const guardedBy = (secretId: string): string => `${ROUTED}${secretId}`;
+
+export function basicAuthSecretIdsOf(service: Service | undefined): string[] {
+  return service === undefined || service.pendingDelete === true
+    ? []
+    : routesOf(service.spec).flatMap((route) => basicAuthSecretIdOf(service.spec, route) ?? []);
+}
+
 /**
  * Returns the networks on which a service is reachable, including {@link EVERYWHERE} and {@link ROUTED}. Other nodes do
  * not receive it.
@@ -110,6 +120,7 @@ export function reachOf(service: Service): string[] {
     ...(service.endpoint?.virtualIps ?? []).map(({ networkId }) => networkId),
     ...(ingressPortsOf(service).length === 0 ? [] : [EVERYWHERE]),
     ...(service.pendingDelete === true || routesOf(service.spec).length === 0 ? [] : [ROUTED]),
+    ...basicAuthSecretIdsOf(service).map(guardedBy),
   ];
   return [...new Set(networkIds)];
 }

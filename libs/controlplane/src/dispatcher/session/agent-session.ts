@@ -5,18 +5,22 @@ import {
   type Assignments,
   type ManagerAddress,
   type ManagerMessage,
+  type StreamPart,
 } from '@skep/wire';
 
 import type { Channel } from '../../transport/channel.ts';
 import { AssignmentSet } from '../assignments/assignment-set.ts';
 import type { ChangedObject, AssignmentView } from '../assignments/assignment-view.ts';
-import type { ChangeCache } from '../assignments/change-cache.ts';
+import { FrameQueue } from './frame-queue.ts';
+import { splitLegacyUpdate } from './legacy-updates.ts';
 import { SessionStreams } from './session-streams.ts';
 
 /** The maximum number of changes queued for a slow agent. Beyond it, the agent gets a complete assignment set. */
 const CHANGED_MAX = 50_000;
-/** The maximum secret and config bytes per message. A frame is limited to 16 MiB. */
-const STEP_PAYLOAD_BYTES_MAX = 8 * 1024 * 1024;
+/** Each frame shows the agent that the leader is alive, so none may take long on a slow link. */
+const PART_BYTES = 64 * 1024;
+/** The interval between the acknowledgements that stream data triggers. */
+const STREAM_ACK_INTERVAL_MS = 250;
 
 /** Encoded once, because it is sent for every heartbeat. */
 const HEARTBEAT_ACK = encodeFrame({ t: 'heartbeatAck' } satisfies ManagerMessage);
@@ -30,10 +34,13 @@ export class AgentSession {
   readonly streams: SessionStreams;
   readonly #channel: Channel;
   readonly #assignments: AssignmentSet;
+  /** Bulk data waits in these queues, and all other messages overtake it. */
+  readonly #assignmentFrames: FrameQueue;
+  readonly #streamFrames: FrameQueue;
   #sequence = 0;
   #changed: ChangedObject[] = [];
   #needsComplete = true;
-  #isBlocked = false;
+  #streamAckMs = -Infinity;
   #sentRole: NodeRole;
   #sentManagers = '';
   #sentIntervalMs = 0;
@@ -56,8 +63,10 @@ export class AgentSession {
     this.#sentRole = options.certificateRole;
     this.level = options.level;
     this.#assignments = new AssignmentSet(options.nodeId, options.level);
+    this.#assignmentFrames = new FrameQueue(options.channel);
+    this.#streamFrames = new FrameQueue(options.channel);
     this.streams = new SessionStreams((message) => {
-      this.post(message);
+      this.#streamFrames.push([encodeFrame(message)]);
     });
   }
 
@@ -71,17 +80,20 @@ export class AgentSession {
   }
 
   post(message: ManagerMessage): void {
-    this.#postFrame(encodeFrame(message));
-  }
-
-  #postFrame(frame: Uint8Array): void {
-    if (!this.#channel.send(frame)) {
-      this.#isBlocked = true;
-    }
+    this.#channel.send(encodeFrame(message));
   }
 
   ackHeartbeat(): void {
-    this.#postFrame(HEARTBEAT_ACK);
+    this.#channel.send(HEARTBEAT_ACK);
+  }
+
+  /** Acknowledges stream data like a heartbeat, because the agent's heartbeats wait behind that data on a slow link. */
+  receiveStreamPart(part: StreamPart, nowMs: number): void {
+    if (nowMs - this.#streamAckMs >= STREAM_ACK_INTERVAL_MS) {
+      this.#streamAckMs = nowMs;
+      this.ackHeartbeat();
+    }
+    this.streams.receive(part);
   }
 
   /** Queues a change for the next {@link flush}. */
@@ -103,12 +115,14 @@ export class AgentSession {
 
   /** Called when the send buffer has drained. */
   unblock(): void {
-    this.#isBlocked = false;
+    this.#assignmentFrames.unblock();
+    this.#streamFrames.unblock();
+    this.#streamFrames.flush();
   }
 
   /** Sends the pending assignments, unless the connection is under backpressure. */
   flush(view: AssignmentView): void {
-    if (this.#isBlocked || !this.#channel.isOpen) {
+    if (!this.#channel.isOpen || !this.#assignmentFrames.flush()) {
       return;
     }
     if (this.#needsComplete) {
@@ -173,64 +187,22 @@ export class AgentSession {
     this.streams.closeAll('the connection to the node was lost');
   }
 
-  /** Sends secrets and configs in separate messages if they would not fit into one frame. */
-  #send({ shared }: AssignmentView, mode: Assignments['mode'], changes: Assignments['changes']): void {
-    const { head, payloads } = splitPayloads(changes, STEP_PAYLOAD_BYTES_MAX);
-    this.#sendStep(shared, mode, head);
-    payloads.forEach((part) => {
-      this.#sendStep(shared, 'incremental', part);
-    });
-  }
-
-  #sendStep(shared: ChangeCache, mode: Assignments['mode'], changes: Assignments['changes']): void {
-    const appliesTo = this.#stepName();
-    this.#sequence += 1;
-    const resultsIn = this.#stepName();
-    this.#postFrame(
-      encodeAssignments(
-        { mode, ...(mode === 'incremental' ? { appliesTo } : {}), resultsIn },
-        changes.map((change) => shared.encode(change)),
-      ),
-    );
+  #send({ shared }: AssignmentView, mode: Assignments['mode'], all: Assignments['changes']): void {
+    const hasParts = sessionSupports(this.level, 'assignmentParts');
+    for (const [index, changes] of (hasParts ? [all] : splitLegacyUpdate(all)).entries()) {
+      const base =
+        mode === 'complete' && index === 0
+          ? { mode }
+          : { mode: 'incremental' as const, appliesTo: this.#stepName() };
+      this.#sequence += 1;
+      const update = { ...base, resultsIn: this.#stepName(), changes };
+      this.#assignmentFrames.push(
+        encodeAssignments(update, (change) => shared.encode(change), hasParts ? PART_BYTES : Infinity),
+      );
+    }
   }
 
   #stepName(): string {
     return `${this.sessionId}.${String(this.#sequence)}`;
   }
-}
-
-/**
- * Splits off secrets and configs that exceed `bytesMax`. Returns the other changes, and the payloads in parts that fit.
- * The agent holds a task until its payloads arrive.
- */
-export function splitPayloads(
-  changes: Assignments['changes'],
-  bytesMax: number,
-): { readonly head: Assignments['changes']; readonly payloads: Assignments['changes'][] } {
-  const sizeOf = (change: Assignments['changes'][number]): number =>
-    change.op === 'put' && (change.kind === 'secret' || change.kind === 'config')
-      ? change.value.data.byteLength
-      : 0;
-  // Certificates stay in the head, because a proxy must never see a partial set. They count toward its size.
-  const certificateSize = (change: Assignments['changes'][number]): number =>
-    change.op === 'put' && change.kind === 'certificate'
-      ? change.value.bundle.chainPem.length + change.value.bundle.keyPem.length
-      : 0;
-  if (changes.reduce((sum, change) => sum + sizeOf(change) + certificateSize(change), 0) <= bytesMax) {
-    return { head: changes, payloads: [] };
-  }
-  const payloads: Assignments['changes'][] = [];
-  let part: Assignments['changes'] = [];
-  let partBytes = 0;
-  for (const change of changes.filter((candidate) => sizeOf(candidate) > 0)) {
-    if (part.length > 0 && partBytes + sizeOf(change) > bytesMax) {
-      payloads.push(part);
-      part = [];
-      partBytes = 0;
-    }
-    part.push(change);
-    partBytes += sizeOf(change);
-  }
-  payloads.push(part);
-  return { head: changes.filter((change) => sizeOf(change) === 0), payloads };
 }

@@ -210,13 +210,7 @@ export class MemoryCluster {
       spec: {
         container: {
           image: 'busybox',
-          secrets: [
-            {
-              secretId: `secret${String(step.value % 3)}`,
-              secretName: 's',
-              file: { name: 's', uid: '0', gid: '0', mode: 0o444 },
-            },
-          ],
+          secrets: secretsOf(step),
         },
       },
       // A task's spec is immutable, so a new version represents another task.
@@ -235,11 +229,15 @@ export class MemoryCluster {
       ...meta(id, this.#version),
       spec: {
         name: id,
-        labels: step.value % 3 === 0 ? {} : { 'skep.domain': `d${String(step.value)}.test` },
+        labels:
+          step.value % 3 === 0
+            ? {}
+            : { 'skep.domain': `d${String(step.value)}.test`, 'skep.domain.basic-auth': 's' },
         mode: { type: 'global' },
         task: {
           container: {
             image: 'x',
+            secrets: secretsOf(step),
             stopGracePeriodNs: step.value,
             stopSignal: `SIG${String(step.value % 2)}`,
           },
@@ -257,6 +255,11 @@ export class MemoryCluster {
       },
     };
   }
+}
+
+function secretsOf({ value }: Step): NonNullable<Task['spec']['container']['secrets']> {
+  const file = { name: 's', uid: '0', gid: '0', mode: 0o444 };
+  return [{ secretId: `secret${String(value % 3)}`, secretName: 's', file }];
 }
 
 /** Has only the fields that assignments depend on. */

@@ -16,6 +16,7 @@ import {
 } from '@skep/model';
 import { ENTRY_CHANGES_MAX, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
+import { assertAccessEntries, countAccessEntries } from '../../routes/access-entries.ts';
 import type { ControlEnv } from '../env.ts';
 import { createNetwork, removeNetwork } from '../network.ts';
 import { originalNameOf, isStillReferenced, retirePayload } from '../payload-versions.ts';
@@ -121,6 +122,7 @@ function takeChanges(steps: Iterable<StackChange>, limit: number): StackChange[]
 /** Deploys one object per step of the iteration. */
 function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): Generator<StackChange> {
   const changes: StackChange[] = [];
+  const accessEntries = countAccessEntries(tx);
   const track = (change: StackChange): StackChange => {
     changes.push(change);
     return change;
@@ -149,6 +151,7 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     yield* prune(tx, input.name, new Set(kept));
   }
   assertStackDomains(tx, input.name);
+  assertAccessEntries(tx, accessEntries, countAccessEntries(tx));
 }
 
 /** Returns the objects that the services use. One with the stack's label can be `external` in the Compose file. */
