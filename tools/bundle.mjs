@@ -47,6 +47,7 @@ const PROGRAMS = {
     entries: {
       swarmd: 'src/main.ts',
       'archive-worker': '../libs/oci/src/io/archive/archive-worker.ts',
+      'session-thread': 'src/worker/session/session-thread.ts',
       'sync-worker': 'src/volume/sync/sync-worker.ts',
       'build-worker': 'src/engine/build/files/build-worker.ts',
     },

@@ -17,7 +17,7 @@ import {
 } from '@skep/wire';
 
 import type { NodeTls } from './identity-store.ts';
-import { managerTlsOptions, openManagerSocket } from './manager-client.ts';
+import { managerTlsOptions, openManagerSocket } from './manager-socket.ts';
 
 export type IssuedIdentity = RpcResponse<'join'>;
 

@@ -2,7 +2,6 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { chmod, chown, mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SecureContextOptions } from 'node:tls';
 
 import { Mutex } from '@skep/io/concurrency';
 import { isDiskFull, isErrno, syncDirectory } from '@skep/io/fs';
@@ -39,11 +38,6 @@ export type MembershipState = z.infer<typeof MembershipState>;
 /** The node certificate, its key and the trusted roots, in PEM format. */
 const TlsFiles = z.strictObject({ certificatePem: z.string(), keyPem: z.string(), caPem: z.string() });
 export type NodeTls = Readonly<z.infer<typeof TlsFiles>>;
-
-/** Returns the options for mutual TLS 1.3 with this identity, as a client or as a server. */
-export function tlsOptionsOf({ certificatePem, keyPem, caPem }: NodeTls): SecureContextOptions {
-  return { ca: caPem, cert: certificatePem, key: keyPem, minVersion: 'TLSv1.3' };
-}
 
 /** Journal that holds all files of a new identity while they are replaced one by one. */
 const NEXT_TLS = 'next-tls.json';

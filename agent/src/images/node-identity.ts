@@ -6,7 +6,8 @@ import { SwarmError } from '@skep/kernel';
 import type { ImagePeer } from '@skep/oci';
 import { isIssuedBy } from '@skep/wire';
 
-import { tlsOptionsOf, type NodeTls } from '../cluster/identity-store.ts';
+import type { NodeTls } from '../cluster/identity-store.ts';
+import { tlsOptionsOf } from '../cluster/manager-socket.ts';
 
 const NODE_UNITS: readonly unknown[] = ['swarm-manager', 'swarm-worker'];
 

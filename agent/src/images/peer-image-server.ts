@@ -9,7 +9,8 @@ import type { Logger } from 'pino';
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 import { REGISTRY_NAMES_HEADER } from '@skep/oci';
 
-import { tlsOptionsOf, type NodeTls } from '../cluster/identity-store.ts';
+import type { NodeTls } from '../cluster/identity-store.ts';
+import { tlsOptionsOf } from '../cluster/manager-socket.ts';
 import type { LocalBlob, SharedImages } from '../engine/api/shared-images.ts';
 import { BandwidthLimiter } from './bandwidth-limiter.ts';
 import { parseBlobRequest, parseRange, type BlobRequest, type ByteRange } from './blob-request.ts';

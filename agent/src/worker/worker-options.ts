@@ -7,7 +7,7 @@ import type { ManagerAddress } from '@skep/wire';
 
 import type { NodeBuilds } from '../builds/node-builds.ts';
 import type { MembershipState, NodeTls } from '../cluster/identity-store.ts';
-import { dialManager, managerClient, type DialManager } from '../cluster/manager-client.ts';
+import { managerClient, type DialManager } from '../cluster/manager-client.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NodeImages } from '../images/node-images.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
@@ -20,6 +20,7 @@ import type { ImagePullerOptions } from './pull/image-puller.ts';
 import type { NodeConditions } from './report/node-conditions.ts';
 import type { RetainedLogs } from './retained-logs/retained-logs.ts';
 import type { Welcome } from './session/session-client.ts';
+import { ThreadSocket } from './session/thread-socket.ts';
 import type { WorkerStore } from './state/worker-store.ts';
 
 /** The worker's clock, randomness and transport. The simulator replaces them. */
@@ -37,7 +38,7 @@ export const processRuntime: WorkerRuntime = {
   nowMs: () => Date.now(),
   random: () => Math.random(),
   timers: processTimers,
-  dial: dialManager,
+  dial: (addr, tls, endpoint) => new ThreadSocket(addr, tls, endpoint),
   readTcpActivity,
 };
 

@@ -298,6 +298,7 @@ export class SessionClient {
     this.#cloneRejections = 0;
     this.#missedHeartbeats = 0;
     this.#ports.log.info({ addr, sessionId: welcome.sessionId }, 'manager session opened');
+    socket.keepAlive?.(welcome.heartbeatMs);
     this.#learnManagers(welcome.managers);
     this.#ports.opened(welcome);
     return every(this.#timers, welcome.heartbeatMs, () => {

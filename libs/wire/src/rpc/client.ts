@@ -15,6 +15,8 @@ export interface RpcSocket {
   send(frame: Uint8Array): void;
   close(code?: number): void;
   terminate(): void;
+  /** Makes a socket that has its own thread send heartbeats while the caller's thread is blocked. */
+  keepAlive?(heartbeatMs: number): void;
   on(event: 'open' | 'close', listener: () => void): unknown;
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'message', listener: (data: Uint8Array) => void): unknown;

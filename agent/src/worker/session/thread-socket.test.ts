@@ -1,0 +1,64 @@
+import { once } from 'node:events';
+
+import { afterAll, expect, test } from 'vitest';
+
+import { AgentMessage, RPC_ENDPOINTS, decodeFrame, encodeFrame } from '@skep/wire';
+
+import { FakeManagers } from '../../cluster/testing/fake-managers.ts';
+import { ThreadSocket } from './thread-socket.ts';
+
+const managers = new FakeManagers();
+afterAll(() => managers.close());
+
+const dial = (addr: string, tls = managers.tls): ThreadSocket =>
+  new ThreadSocket(addr, tls, RPC_ENDPOINTS.session);
+
+/** Connects to a manager that echoes each frame. */
+async function connect(): Promise<{ socket: ThreadSocket; echoed: string[] }> {
+  const socket = dial(await managers.open('/session', (frame) => decodeFrame(AgentMessage, frame)));
+  const echoed: string[] = [];
+  socket.on('message', (frame: Uint8Array) => echoed.push(decodeFrame(AgentMessage, frame).t));
+  await once(socket, 'open');
+  return { socket, echoed };
+}
+
+test('writes frames while the main thread is blocked', async () => {
+  const { socket, echoed } = await connect();
+  socket.send(encodeFrame({ t: 'resync' }));
+  for (let waits = 0; socket.bufferedAmount > 0 && waits < 1000; waits += 1) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+  }
+  expect(socket.bufferedAmount).toBe(0);
+  socket.close();
+  await once(socket, 'close');
+  expect(echoed).toEqual(['resync']);
+});
+
+test('sends a limited number of heartbeats each time that the main thread falls silent', async () => {
+  const { socket, echoed } = await connect();
+  const stall = ['heartbeat', 'heartbeat', 'heartbeat'];
+  socket.keepAlive(1, 3);
+  await expect.poll(() => echoed, { timeout: 10_000 }).toEqual(stall);
+  socket.send(encodeFrame({ t: 'resync' }));
+  await expect.poll(() => echoed, { timeout: 10_000 }).toEqual([...stall, 'resync', ...stall]);
+  socket.terminate();
+  await once(socket, 'close');
+});
+
+test.each([
+  ['a rejected request', async () => dial(await managers.open('/other', () => ({}))), /HTTP 404/],
+  ['a lost connection', async () => dial(await managers.openBroken()), /socket|ECONNRESET|EPIPE/],
+  [
+    'an invalid certificate',
+    async () => dial(await managers.openBroken(), { ...managers.tls, certificatePem: 'x' }),
+    /PEM/,
+  ],
+])('reports %s, and closes', async (_name, open, message) => {
+  const socket = await open();
+  const errors: string[] = [];
+  socket.on('error', (error: Error) => errors.push(error.message));
+  await new Promise((resolve) => {
+    socket.once('close', resolve);
+  });
+  expect(errors).toEqual([expect.stringMatching(message)]);
+});
