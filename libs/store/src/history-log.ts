@@ -83,6 +83,11 @@ export class HistoryLog {
     return found;
   }
 
+  /** Returns all records, and decodes one pack at a time. */
+  batches(): Iterable<readonly HistoryEntry[]> {
+    return this.#parts(-1);
+  }
+
   /** Returns a copy that later changes do not affect. */
   copy(): HistoryLog {
     const copy = new HistoryLog();

@@ -1,19 +1,23 @@
-import { SwarmError, decodeCbor, encodeCbor, sha256Hex } from '@skep/kernel';
+import { SwarmError, decodeCbor, encodeCbor, sha256Hex, type Steps } from '@skep/kernel';
 import type { HistoryEntry, Task } from '@skep/model';
 
 import { deepFreeze } from './freeze.ts';
+import type { HistoryLog } from './history-log.ts';
 import { KINDS, isIgnorable, isKind, type Kind } from './objects.ts';
 import { StoreState, type AnyObject, type RecentEntry } from './state.ts';
 
 const SNAPSHOT_VERSION = 1;
 
 /** Maximum number of objects per part, so that a large snapshot can be written incrementally. */
-const PART_OBJECTS_MAX = 2000;
+const PART_OBJECTS_MAX = 500;
+/** The same for the kinds whose objects can have a megabyte. */
+const PART_OBJECTS_MAX_OF: Partial<Record<Kind, number>> = { secret: 8, config: 8, stack: 8, service: 32 };
+const CBOR_ARRAY = 0x80;
 
 /** The state at one log index. Objects are immutable, so the store can apply entries while this is encoded. */
 export interface StateImage {
   readonly logIndex: number;
-  /** Encodes the state lazily, part by part. The encoding is deterministic. */
+  /** Encodes the state lazily, part by part. A part may be empty. The encoding is deterministic. */
   parts(): Iterable<Uint8Array>;
 }
 
@@ -30,16 +34,33 @@ export function captureState(state: StoreState): StateImage {
       const specs = new SpecTable();
       for (const { kind, objects } of tables) {
         objects.sort((a, b) => (a.id < b.id ? -1 : 1));
-        for (let start = 0; start < objects.length; start += PART_OBJECTS_MAX) {
-          const part = objects.slice(start, start + PART_OBJECTS_MAX);
+        const count = PART_OBJECTS_MAX_OF[kind] ?? PART_OBJECTS_MAX;
+        for (let start = 0; start < objects.length; start += count) {
+          const part = objects.slice(start, start + count);
           const table = { t: 'table', k: kind, o: part.map((object) => specs.pack(kind, object)) };
           yield frame(encodeCbor(isIgnorable(kind) ? { ...table, ign: true } : table));
         }
       }
       yield frame(encodeCbor({ t: 'specs', s: specs.encoded }));
-      yield frame(encodeCbor({ t: 'tail', history: history.after(-1, history.length), recent }));
+      yield* encodeTail(history, recent);
     },
   };
+}
+
+/** The format has the entire history in one part. Yields empty parts while it encodes that. */
+function* encodeTail(history: HistoryLog, recent: readonly RecentEntry[]): Iterable<Uint8Array> {
+  // The longest key is last in canonical CBOR. An array header differs from an integer only in its major type.
+  const chunks: Uint8Array[] = [
+    encodeCbor({ t: 'tail', recent, history: [] }).subarray(0, -1),
+    encodeCbor(history.length).map((byte, index) => (index === 0 ? byte | CBOR_ARRAY : byte)),
+  ];
+  for (const batch of history.batches()) {
+    if (batch.length > 0) {
+      chunks.push(joinParts(batch.map((entry) => encodeCbor(entry))));
+      yield new Uint8Array();
+    }
+  }
+  yield frame(joinParts(chunks));
 }
 
 /** Deduplicates task specs by content. */
@@ -88,12 +109,16 @@ export function joinParts(parts: Iterable<Uint8Array>): Uint8Array {
 }
 
 /**
- * Builds a state from a snapshot.
+ * Builds a state from a snapshot, one part per step.
  * @throws SwarmError `data_loss` if it is corrupt, `unimplemented` if its format is newer.
  */
-export function restoreState(bytes: Uint8Array): StoreState {
+export function* restoreState(bytes: Uint8Array): Steps<StoreState> {
   const state = new StoreState();
-  const parts = [...readParts(bytes)];
+  const parts: Readonly<Record<string, unknown>>[] = [];
+  for (const part of readParts(bytes)) {
+    parts.push(part);
+    yield;
+  }
   const head = parts[0];
   if (head?.['t'] !== 'head' || typeof head['logIndex'] !== 'number') {
     throw corruptSnapshot('missing header');
@@ -115,9 +140,15 @@ export function restoreState(bytes: Uint8Array): StoreState {
     const isSkipped = part['ign'] === true && !(typeof part['k'] === 'string' && isKind(part['k']));
     if (part['t'] === 'table' && Array.isArray(part['o']) && !isSkipped) {
       restoreTable(state, part['k'], part['o'], specs);
+      yield;
     }
   }
-  state.history.append(deepFreeze(tail['history'] as HistoryEntry[]));
+  for (let start = 0; start < tail['history'].length; start += PART_OBJECTS_MAX) {
+    state.history.append(
+      deepFreeze(tail['history'].slice(start, start + PART_OBJECTS_MAX) as HistoryEntry[]),
+    );
+    yield;
+  }
   (tail['recent'] as RecentEntry[]).forEach((entry) => state.remember(entry));
   return state;
 }

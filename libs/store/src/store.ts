@@ -1,4 +1,4 @@
-import { assert } from '@skep/kernel';
+import { assert, runSteps, type Steps } from '@skep/kernel';
 import type { HistoryEntry } from '@skep/model';
 
 import { applyEntry, type AppliedEntry } from './apply.ts';
@@ -99,7 +99,12 @@ export class Store {
    * @throws SwarmError `data_loss` if it is corrupt; the state is then unchanged.
    */
   restore(bytes: Uint8Array): void {
-    this.#state = restoreState(bytes);
+    runSteps(this.restoreInSteps(bytes));
+  }
+
+  /** Like {@link restore}. The last step replaces the state. */
+  *restoreInSteps(bytes: Uint8Array): Steps<void> {
+    this.#state = yield* restoreState(bytes);
     this.#view = new StateView(this.#state);
     this.#digest.reset(this.#state);
     this.#ring.reset(this.#state.logIndex);

@@ -2,7 +2,7 @@ import type { Clock } from '@skep/kernel';
 
 import type { RaftHandle } from '../driver/raft-handle.ts';
 import { catchUp } from '../state/catch-up.ts';
-import type { Replica } from '../state/replica.ts';
+import { encodeImage, type Replica } from '../state/replica.ts';
 import { encryptBackup } from './format/backup-file.ts';
 
 /** An encrypted copy of the cluster state. */
@@ -34,5 +34,6 @@ export async function createBackup(
     createdAtMs: clock.nowMs(),
     ...(history === undefined ? {} : { history }),
   };
-  return { rev, file: await encryptBackup(replica.store.snapshot(), metadata, passphrase) };
+  const state = await encodeImage(replica.store.capture().parts());
+  return { rev, file: await encryptBackup(state, metadata, passphrase) };
 }

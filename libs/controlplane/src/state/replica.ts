@@ -281,7 +281,7 @@ export class Replica {
 }
 
 /** Encodes a snapshot, yielding to the event loop after each part. */
-async function encodeImage(parts: Iterable<Uint8Array>): Promise<Uint8Array> {
+export async function encodeImage(parts: Iterable<Uint8Array>): Promise<Uint8Array> {
   const encoded: Uint8Array[] = [];
   for (const part of parts) {
     encoded.push(part);

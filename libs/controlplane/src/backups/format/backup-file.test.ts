@@ -19,7 +19,7 @@ test('decrypts a backup with its passphrase and returns its header', async () =>
 });
 
 test('includes the history in a form that versions without history support skip', async () => {
-  const history = randomBytes(300_000);
+  const history = randomBytes(5_000_000);
   const file = await encryptBackup(state, { ...metadata, history }, PASSPHRASE);
   const opened = await openBackup(file, PASSPHRASE);
   expect(Buffer.from(opened.data).equals(state)).toBe(true);

@@ -1,4 +1,5 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes, scrypt } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { zstdCompress, zstdDecompress, type ZstdOptions } from 'node:zlib';
 
@@ -13,6 +14,8 @@ const compress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdCompress);
 const decompress = promisify<Uint8Array, ZstdOptions, Buffer>(zstdDecompress);
 /** The zstd output chunk size. With Node's default of 16 KiB, 16 MiB take a second. */
 const ZSTD_OPTIONS = { chunkSize: 1024 * 1024 };
+/** Encryption yields to the event loop after this many bytes. */
+const SLICE_BYTES = 4 * 1024 * 1024;
 
 const MAGIC = Buffer.from('SKEPBACKUP');
 /** File format versions. A newer version is rejected. */
@@ -159,16 +162,24 @@ export async function encryptBackup(
   cipher.setAAD(head);
   const length = Buffer.alloc(LENGTH_BYTES);
   length.writeUInt32BE(head.length);
-  const body = Buffer.concat([
-    MAGIC,
-    length,
-    head,
-    cipher.update(await compress(data, ZSTD_OPTIONS)),
-    ...(history === undefined ? [] : [cipher.update(encodeHistoryFrame(history))]),
-    cipher.final(),
-    cipher.getAuthTag(),
-  ]);
-  return Buffer.concat([body, sha256(body)]);
+  const chunks: Buffer[] = [];
+  const checksum = createHash('sha256');
+  const append = (chunk: Buffer): void => {
+    chunks.push(chunk);
+    checksum.update(chunk);
+  };
+  [MAGIC, length, head].forEach(append);
+  const compressed = await compress(data, ZSTD_OPTIONS);
+  for (const plain of history === undefined ? [compressed] : [compressed, encodeHistoryFrame(history)]) {
+    for (let offset = 0; offset < plain.length; offset += SLICE_BYTES) {
+      if (offset > 0) {
+        await setImmediate();
+      }
+      append(cipher.update(plain.subarray(offset, offset + SLICE_BYTES)));
+    }
+  }
+  [cipher.final(), cipher.getAuthTag()].forEach(append);
+  return Buffer.concat([...chunks, checksum.digest()]);
 }
 
 /**

@@ -1,4 +1,6 @@
-import { defined } from '@skep/kernel';
+import { setImmediate } from 'node:timers/promises';
+
+import { defined, runStepsInSlices } from '@skep/kernel';
 import { KINDS, Store } from '@skep/store';
 
 import { openBackup } from './backup-file.ts';
@@ -20,7 +22,7 @@ export interface BackupContents {
 export async function inspectBackup(file: Uint8Array, passphrase: string): Promise<BackupContents> {
   const { header, data, history } = await openBackup(file, passphrase);
   const store = new Store();
-  store.restore(data);
+  await runStepsInSlices(store.restoreInSteps(data), 1, setImmediate);
   const tx = store.view();
   const counts = KINDS.map((kind): [string, number] => [kind, tx.count(kind)]);
   return defined({
