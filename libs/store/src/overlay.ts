@@ -42,7 +42,7 @@ export class Overlay extends ReadQueries implements WriteTx {
   readonly records: HistoryRecord[] = [];
   readonly retimes: RetimeAction[] = [];
   trimUpTo: number | undefined;
-  readonly #state: StoreState;
+  #state: StoreState;
   readonly #changes = new Map<string, PendingChange>();
   readonly #changesByKind = new Map<Kind, Map<string, PendingChange>>(KINDS.map((kind) => [kind, new Map()]));
   readonly #buckets = newBucketTable();
@@ -189,6 +189,10 @@ export class Overlay extends ReadQueries implements WriteTx {
 
   trimHistory(upToLogIndex: number): void {
     this.trimUpTo = Math.max(this.trimUpTo ?? 0, upToLogIndex);
+  }
+
+  detach(): void {
+    this.#state = this.#state.copyObjects();
   }
 
   /** Stores an object as is. It must already be frozen. */

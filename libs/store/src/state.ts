@@ -45,6 +45,12 @@ export class Buckets {
     }
   }
 
+  copyTo(target: Buckets): void {
+    this.#members.forEach((members, key) =>
+      target.#members.set(key, typeof members === 'string' ? members : new Set(members)),
+    );
+  }
+
   get(key: string): Iterable<string> {
     const members = this.#members.get(key);
     if (members === undefined) {
@@ -95,6 +101,21 @@ export class StoreState {
 
   get(kind: Kind, id: string): AnyObject | undefined {
     return this.tables[kind].get(id);
+  }
+
+  /** Returns a shallow copy of the tables and indexes, without the history and the recent entries. */
+  copyObjects(): StoreState {
+    const copy = new StoreState();
+    const fill = <T>(target: Map<string, T>, source: ReadonlyMap<string, T>): void =>
+      source.forEach((value, key) => target.set(key, value));
+    copy.logIndex = this.logIndex;
+    KINDS.forEach((kind) => fill<AnyObject>(copy.tables[kind], this.tables[kind]));
+    (Object.keys(this.buckets) as BucketName[]).forEach((name) =>
+      this.buckets[name].copyTo(copy.buckets[name]),
+    );
+    fill(copy.claims, this.claims);
+    fill(copy.addressCounts, this.addressCounts);
+    return copy;
   }
 
   /** Inserts or replaces an object, or deletes it if `next` is undefined. */

@@ -307,3 +307,26 @@ describe('history', () => {
     expect(store.historyAfter(2)).toHaveLength(0);
   });
 });
+
+test('a detached transaction sees its own changes, and no later entry', () => {
+  const { store, driver } = setUp();
+  driver.run((tx) => [
+    tx.create('service', aService('s1')),
+    ...['t1', 't2'].map((id, index) => tx.create('task', aTask(id, 's1', { slot: index + 1 }))),
+  ]);
+  const { value: detached } = store.plan(
+    (tx) => {
+      tx.create('task', aTask('own', 's1', { slot: 3 }));
+      tx.detach();
+      return tx;
+    },
+    { nowMs: 1 },
+  );
+  driver.run((tx) => [
+    tx.remove('task', 't1'),
+    tx.remove('service', 's1'),
+    tx.create('task', aTask('t3', 's1')),
+  ]);
+  expect(detached.tasksByService('s1').map(({ id }) => id)).toEqual(['t1', 't2', 'own']);
+  expect([detached.byName('service', 'name-s1')?.id, detached.logIndex]).toEqual(['s1', 1]);
+});

@@ -97,6 +97,8 @@ export interface WriteTx extends ReadTx {
   record(record: HistoryRecord): void;
   /** Drops history records up to a log index, once every manager has projected them. */
   trimHistory(upToLogIndex: number): void;
+  /** Continues on a private copy of the state, so that a dry run stays consistent while later entries are applied. */
+  detach(): void;
 }
 
 type MetaFields = 'version' | 'createdAtMs' | 'updatedAtMs';

@@ -41,6 +41,15 @@ export function enforceHostPermissions<T, X extends ReadTx>(tx: X, role: Role, c
   }
   const before = tx.list('service');
   const value = change(tx);
+  assertHostPermissions(tx, role, before);
+  return value;
+}
+
+/** Runs the check of {@link enforceHostPermissions} on the changes since `before`. */
+export function assertHostPermissions(tx: ReadTx, role: Role, before: readonly Service[]): void {
+  if (role === 'admin') {
+    return;
+  }
   const denials = denialsOf(tx, addedHostAccess(tx, before, role), role).map((finding) => toProblem(finding));
   const [first] = denials;
   if (first !== undefined) {
@@ -50,7 +59,6 @@ export function enforceHostPermissions<T, X extends ReadTx>(tx: X, role: Role, c
       details: { reason: REASON, role },
     });
   }
-  return value;
 }
 
 /** The positions in the compose file that request host access. */

@@ -13,7 +13,7 @@ import {
 import { Mutex } from '@skep/io/concurrency';
 
 import { authorize } from '../access/authorization.ts';
-import { hostFindings, enforceHostPermissions } from '../access/host-permissions.ts';
+import { assertHostPermissions, hostFindings } from '../access/host-permissions.ts';
 import { AgentsModule } from '../agents/agents.module.ts';
 import { Writer } from '../audit/writer.ts';
 import { Duties } from '../core/duties.ts';
@@ -34,7 +34,7 @@ const authorizer: StackAuthorizer<Caller> = {
   assertMayDeploy: (tx, { principal }) => {
     authorize(tx, principal, { access: 'stack.write', nowMs: tx.nowMs });
   },
-  enforceHostPermissions: (tx, { principal }, change) => enforceHostPermissions(tx, principal.role, change),
+  assertHostPermissions: (tx, { principal }, before) => assertHostPermissions(tx, principal.role, before),
   reviewHostAccess: (tx, { principal: { role } }, before, positions) =>
     hostFindings(tx, before, role, positions),
   maskFor: (tx, { principal }) => (isMaskedFor(tx, principal.role) ? withCurrentValues : undefined),

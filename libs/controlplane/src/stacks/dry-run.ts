@@ -1,12 +1,14 @@
 import type { StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan } from '@skep/contract';
-import { isSwarmError, type SwarmError } from '@skep/kernel';
+import { isSwarmError, runStepsInSlices, takeSteps, type Steps, type SwarmError } from '@skep/kernel';
 import type { WriteTx } from '@skep/store';
 import type { ChangesState } from '../state/state-access.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 
 /** The same as for the API's writes. */
 const TIMEOUT_MS = 5_000;
+/** A step handles one object. */
+export const STEPS_PER_SLICE = 64;
 
 /** Aborts a transaction and carries its result. */
 class DryRunResult<T> extends Error {
@@ -37,17 +39,43 @@ export async function dryRun<T>(
   throw new Error('a dry run was committed');
 }
 
+/** Like {@link dryRun}, and yields to the event loop between slices. All steps see the same state. */
+export async function dryRunInSteps<C extends Requester, T>(
+  ports: StackPorts<C>,
+  caller: C,
+  fn: (tx: WriteTx) => Steps<T>,
+): Promise<T> {
+  const finish = await dryRun(ports, caller, (tx): (() => T | Promise<T>) => {
+    const steps = fn(tx);
+    const first = takeSteps(steps, STEPS_PER_SLICE);
+    if (first.done === true) {
+      return () => first.value;
+    }
+    tx.detach();
+    return () => runStepsInSlices(steps, STEPS_PER_SLICE, () => ports.yieldToEventLoop());
+  });
+  return finish();
+}
+
 /** A dry run that also reports new host access. `positions` locates it in the Compose file. */
 export function dryRunWithReview<C extends Requester, T>(
   ports: StackPorts<C>,
   caller: C,
-  fn: (tx: WriteTx) => T,
+  fn: (tx: WriteTx) => Steps<T>,
   positions?: StackSpecs['hostAccessPositions'],
 ): Promise<{ readonly value: T } & Pick<Plan, 'warnings' | 'blockers'>> {
-  return dryRun(ports, caller, (tx) => {
+  return dryRunInSteps(ports, caller, function* (tx) {
     const before = tx.list('service');
-    return { value: fn(tx), ...ports.authorizer.reviewHostAccess(tx, caller, before, positions) };
+    return { value: yield* fn(tx), ...ports.authorizer.reviewHostAccess(tx, caller, before, positions) };
   });
+}
+
+/** Adapts a short transaction to the functions that take steps. */
+export function inOneStep<T>(fn: (tx: WriteTx) => T): (tx: WriteTx) => Steps<T> {
+  return function* (tx) {
+    yield;
+    return fn(tx);
+  };
 }
 
 /** Converts an error of the request to the blockers of a plan. Rethrows errors of the cluster. */

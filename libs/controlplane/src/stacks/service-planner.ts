@@ -5,7 +5,7 @@ import { resolveService } from '@skep/orchestrator/control/resolve';
 import { createService, scaleService, updateService } from '@skep/orchestrator/control/service';
 import type { WriteTx } from '@skep/store';
 
-import { dryRunWithReview, toBlockers } from './dry-run.ts';
+import { dryRunWithReview, inOneStep, toBlockers } from './dry-run.ts';
 import { imageWarnings, type ImageProblems } from './image-warnings.ts';
 import { toPlan, toPlanAction } from './plan-builder.ts';
 import type { Requester, SpecMask, StackPorts } from './stack-ports.ts';
@@ -40,26 +40,30 @@ export class ServicePlanner<C extends Requester> {
         : undefined;
     try {
       const imageProblems = await this.#prepare(request, caller);
-      const { value, warnings, blockers } = await dryRunWithReview(this.#ports, caller, (tx) => {
-        const change = this.#change(
-          tx,
-          mask !== undefined && request.kind === 'service' ? masked(tx, request, mask) : request,
-        );
-        const action = toAction(tx, change);
-        const isForecastWaiting = action.waiting !== undefined;
-        const problems = this.#ports.images.volumes.problems(tx, [{ ...change, isForecastWaiting }]);
-        const networks = request.kind === 'service' ? ignoredNetworkWarnings(tx, change.after.spec) : [];
-        return {
-          action,
-          ...problems,
-          warnings: [
-            ...imageWarnings(imageProblems, [action]),
-            ...problems.warnings,
-            ...networks,
-            ...replicaWarnings(request, change),
-          ],
-        };
-      });
+      const { value, warnings, blockers } = await dryRunWithReview(
+        this.#ports,
+        caller,
+        inOneStep((tx) => {
+          const change = this.#change(
+            tx,
+            mask !== undefined && request.kind === 'service' ? masked(tx, request, mask) : request,
+          );
+          const action = toAction(tx, change);
+          const isForecastWaiting = action.waiting !== undefined;
+          const problems = this.#ports.images.volumes.problems(tx, [{ ...change, isForecastWaiting }]);
+          const networks = request.kind === 'service' ? ignoredNetworkWarnings(tx, change.after.spec) : [];
+          return {
+            action,
+            ...problems,
+            warnings: [
+              ...imageWarnings(imageProblems, [action]),
+              ...problems.warnings,
+              ...networks,
+              ...replicaWarnings(request, change),
+            ],
+          };
+        }),
+      );
       return toPlan({
         baseRev,
         actions: [value.action],

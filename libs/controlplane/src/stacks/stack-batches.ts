@@ -1,11 +1,11 @@
-import { SwarmError, isSwarmError } from '@skep/kernel';
+import { SwarmError, isSwarmError, type Steps } from '@skep/kernel';
 import type { DeployStackInput } from '@skep/orchestrator/control/stacks/stack';
 import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
-import { type WriteTx, ENTRY_BYTES_MAX } from '@skep/store';
+import { type WriteTx, ENTRY_BYTES_MAX, ENTRY_CHANGES_MAX } from '@skep/store';
 
 import { coded, type AuditDetail } from '../audit/audit-detail.ts';
 import { changeParts } from './deploy-history.ts';
-import { dryRun } from './dry-run.ts';
+import { dryRunInSteps } from './dry-run.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 
 /** The initial number of objects per batch. Each may take two writes, and a Raft entry holds 200. */
@@ -15,7 +15,7 @@ interface BatchedChange<T, R> {
   readonly name: string;
   readonly action: 'stack.deploy' | 'stack.remove';
   /** Makes the complete change in a transaction that is discarded. Throws if the change is invalid. */
-  readonly validate: (tx: WriteTx) => T;
+  readonly validate: (tx: WriteTx) => Steps<T>;
   /** Makes the next `limit` changes after those that are `done`. */
   readonly batch: (tx: WriteTx, limit: number, done: readonly StackChange[]) => StackChange[];
   /** Writes the last entry. Gets the result of `validate`. */
@@ -52,9 +52,13 @@ export class StackBatches<C extends Requester> {
     this.#locked.add(name.toLowerCase());
     const done: StackChange[] = [];
     try {
-      const value = await dryRun(this.#ports, caller, (tx) =>
-        this.#ports.authorizer.enforceHostPermissions(tx, caller, change.validate),
-      );
+      const { authorizer } = this.#ports;
+      const value = await dryRunInSteps(this.#ports, caller, function* (tx) {
+        const before = tx.list('service');
+        const validated = yield* change.validate(tx);
+        authorizer.assertHostPermissions(tx, caller, before);
+        return validated;
+      });
       await this.#writeBatches(caller, change, done);
       return await change.finish(value, done);
     } catch (error: unknown) {
@@ -101,6 +105,23 @@ export class StackBatches<C extends Requester> {
       }
     }
   }
+}
+
+/** Runs the steps of a deploy. @throws SwarmError `too_large` as soon as it needs more than one Raft entry. */
+export function* withinOneEntry<T>(steps: Generator<StackChange | undefined, T, undefined>): Steps<T> {
+  for (let changed = 0; changed <= ENTRY_CHANGES_MAX;) {
+    const next = steps.next();
+    if (next.done === true) {
+      return next.value;
+    }
+    changed += next.value === undefined || next.value.op === 'none' ? 0 : 1;
+    yield;
+  }
+  throw new SwarmError(
+    'too_large',
+    `the change affects more than ${String(ENTRY_CHANGES_MAX)} objects, and its file or one of its services is too large for batches; split the stack`,
+    { details: { limit: 'changes' } },
+  );
 }
 
 /** The space in an entry for everything but the object itself. */

@@ -1,12 +1,12 @@
 import { listNames, type StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@skep/contract';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined, isSwarmError, runSteps, type Steps } from '@skep/kernel';
 import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
 import { unknownHostAddresses } from '@skep/orchestrator';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import {
-  deployStack,
   deployStackBatch,
+  deployStackInSteps,
   objectsOfStack,
   type DeployStackInput,
   type StackPayload,
@@ -25,16 +25,21 @@ import {
   summaryOf,
   type Deployed,
 } from './deploy-history.ts';
-import { dryRunWithReview } from './dry-run.ts';
+import { STEPS_PER_SLICE, dryRunInSteps, dryRunWithReview, inOneStep } from './dry-run.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { composeError } from './parse-compose.ts';
 import { toPlan, toPlanAction, type PlannedObject } from './plan-builder.ts';
-import { StackBatches, fitsInBatches } from './stack-batches.ts';
+import { StackBatches, fitsInBatches, withinOneEntry } from './stack-batches.ts';
 import { missingPayloadsOf, stackBlockers, stackError } from './stack-errors.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 import { StackSources, isManaged, type DesiredStack } from './stack-sources.ts';
 import { ignoredNetworkWarnings, orderWarnings, socketWarnings } from './stack-warnings.ts';
-import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from './volume-problems.ts';
+import {
+  assertNoBlockers,
+  volumeProblemsInSteps,
+  type ServiceUpdate,
+  type VolumeProblems,
+} from './volume-problems.ts';
 
 type DeployBody = RequestOf<'deployStack'>['body'];
 type PlanBody = RequestOf<'planStack'>['body'];
@@ -72,6 +77,8 @@ interface DeployRequest<C> {
   /** The earlier revision that a rollback deploys. */
   readonly toRevision: number | undefined;
   readonly caller: C;
+  /** The actions of a recent dry run for unchanged objects, by ID. They are not computed again. */
+  readonly kept?: ReadonlyMap<string | undefined, PlanAction>;
 }
 
 /** Plans, deploys and removes stacks. Use one instance per manager, because it holds the locks of batched changes. */
@@ -162,7 +169,7 @@ export class StackDeployer<C extends Requester> {
     });
     const request = { stack, options, packed, planId: body.planId, follow, toRevision, caller };
     this.#batches.assertUnlocked(name);
-    const { value, rev } = await this.#write(request)
+    const { value, rev } = await this.#writeAtomically(request)
       .catch((error: unknown) => {
         if (!isSwarmError(error, 'too_large')) {
           throw error;
@@ -186,6 +193,20 @@ export class StackDeployer<C extends Requester> {
     };
   }
 
+  /** A write cannot yield to the event loop, so a dry run first does most of the work for a large stack. */
+  async #writeAtomically(request: DeployRequest<C>): Promise<UpdateResult<Outcome>> {
+    const { stack, caller } = request;
+    if (stack.services.length <= STEPS_PER_SLICE) {
+      return this.#write(request);
+    }
+    const outcome = await dryRunInSteps(this.#ports, caller, (tx) =>
+      withinOneEntry(this.#deploy(tx, stack, request)),
+    );
+    await this.#ports.yieldToEventLoop();
+    this.#batches.assertUnlocked(stack.name);
+    return this.#write({ ...request, kept: keptActionsOf(outcome) });
+  }
+
   /** Deploys in one Raft entry. `validated` is the outcome of the complete deploy, if batches have done most of it. */
   #write(request: DeployRequest<C>, validated?: Outcome): Promise<UpdateResult<Outcome>> {
     const { stack, packed, follow, toRevision, caller } = request;
@@ -201,10 +222,11 @@ export class StackDeployer<C extends Requester> {
         },
         (tx) => {
           const git = follow?.(tx.byName('stack', name), tx.nowMs);
-          const deployed = this.#deploy(tx, stack, {
+          const steps = this.#deploy(tx, stack, {
+            ...request,
             options: defined({ ...request.options, git, ...options }),
-            caller,
           });
+          const deployed = runSteps(withinOneEntry(steps));
           assertNoBlockers(deployed.volumes);
           assertPlan(request.planId, deployed.actions);
           recordHistory(tx, { ...deployed, toRevision }, caller);
@@ -238,10 +260,7 @@ export class StackDeployer<C extends Requester> {
         if (!fitsInBatches(tx, this.#input(tx, stack, { options, caller }))) {
           throw tooLarge;
         }
-        const outcome = this.#deploy(tx, stack, { options, caller });
-        assertNoBlockers(outcome.volumes);
-        assertPlan(request.planId, outcome.actions);
-        return outcome;
+        return this.#validate(tx, request);
       },
       batch: (tx, limit, done) => {
         const input = this.#input(tx, stack, { options: after(done), caller });
@@ -252,11 +271,19 @@ export class StackDeployer<C extends Requester> {
         return changes;
       },
       finish: async (outcome, done) => {
-        const result = await this.#write({ ...request, options: after(done), planId: undefined }, outcome);
+        const last = { ...request, options: after(done), planId: undefined, kept: keptActionsOf(outcome) };
+        const result = await this.#write(last, outcome);
         record(result.value.services);
         return { ...result, value: { ...result.value, services: [...services.values()] } };
       },
     });
+  }
+
+  *#validate(tx: WriteTx, request: DeployRequest<C>): Steps<Outcome> {
+    const outcome = yield* this.#deploy(tx, request.stack, request);
+    assertNoBlockers(outcome.volumes);
+    assertPlan(request.planId, outcome.actions);
+    return outcome;
   }
 
   async remove(name: string, caller: C): Promise<ResponseOf<'removeStack'>> {
@@ -278,7 +305,7 @@ export class StackDeployer<C extends Requester> {
       return this.#batches.apply(caller, {
         name,
         action: 'stack.remove',
-        validate: (tx) => removeStack(tx, name),
+        validate: inOneStep((tx) => removeStack(tx, name)),
         batch: (tx, limit) => {
           const changes = removeStackBatch(tx, name, limit);
           recordServiceChanges(tx, { name, revision: 0 }, changes, caller);
@@ -325,24 +352,26 @@ export class StackDeployer<C extends Requester> {
     };
   }
 
-  #deploy(
+  *#deploy(
     tx: WriteTx,
     stack: DesiredStack,
-    { options, caller }: { readonly options: DeployOptions; readonly caller: C },
-  ): Outcome {
+    { options, caller, kept }: Pick<DeployRequest<C>, 'options' | 'caller' | 'kept'>,
+  ): Generator<StackChange | undefined, Outcome, undefined> {
     // The caller may have lost the permission while the file was parsed.
     this.#ports.authorizer.assertMayDeploy(tx, caller);
     const before = snapshotOf(tx, stack.name);
-    const result = deployStack(tx, this.#input(tx, stack, { options, caller }), this.#ports);
-    const actions = result.changes
-      .filter(({ op, id }) => op !== 'remove' || !isOldVersion(before.get(id)))
-      .map((change) =>
-        toPlanAction(tx, {
-          ...change,
-          before: before.get(change.id),
-          after: tx.get(change.kind, change.id),
-        }),
-      );
+    const result = yield* deployStackInSteps(tx, this.#input(tx, stack, { options, caller }), this.#ports);
+    const actions: PlanAction[] = [];
+    for (const change of result.changes) {
+      const { kind, op, id } = change;
+      if (op !== 'remove' || !isOldVersion(before.get(id))) {
+        const known = op === 'none' ? kept?.get(id) : undefined;
+        actions.push(
+          known ?? toPlanAction(tx, { ...change, before: before.get(id), after: tx.get(kind, id) }),
+        );
+        yield;
+      }
+    }
     const waiting = new Set(actions.flatMap((action) => (action.waiting === undefined ? [] : [action.name])));
     const updates = result.changes
       .filter(({ kind }) => kind === 'service')
@@ -351,7 +380,9 @@ export class StackDeployer<C extends Requester> {
         after: op === 'remove' ? undefined : tx.get('service', id),
         isForecastWaiting: waiting.has(name),
       }));
-    const volumes = this.#ports.images.volumes.problems(tx, updates);
+    const volumes = yield* volumeProblemsInSteps(updates, STEPS_PER_SLICE, (group) =>
+      this.#ports.images.volumes.problems(tx, group),
+    );
     const builds = updates.flatMap(({ after }) =>
       after === undefined ? [] : this.#ports.images.outdatedBuild(tx, after.spec),
     );
@@ -368,6 +399,10 @@ export class StackDeployer<C extends Requester> {
       volumes,
     };
   }
+}
+
+function keptActionsOf({ actions }: Outcome): Map<string | undefined, PlanAction> {
+  return new Map(actions.filter(({ op }) => op === 'keep').map((action) => [action.id, action]));
 }
 
 function deployedServices(tx: WriteTx, changes: readonly StackChange[]): DeployedService[] {

@@ -19,8 +19,8 @@ export interface Requester {
 export interface StackAuthorizer<C> {
   /** @throws SwarmError unless the caller has the permission `stack.write` in this state. */
   assertMayDeploy(tx: WriteTx, caller: C): void;
-  /** Runs `change`. @throws SwarmError if it gives a service host access that the caller may not grant. */
-  enforceHostPermissions<T>(tx: WriteTx, caller: C, change: (tx: WriteTx) => T): T;
+  /** @throws SwarmError if a service has gained host access since `before` that the caller may not grant. */
+  assertHostPermissions(tx: ReadTx, caller: C, before: readonly Service[]): void;
   /** Reports the host access that the services in `tx` have gained since `before`. */
   reviewHostAccess(
     tx: ReadTx,
@@ -51,10 +51,7 @@ interface ImageResolver<C> {
 export interface StackPorts<C> extends ChangesState {
   readonly newId: () => string;
   appliedRev(): number;
-  /**
-   * Resumes one caller per iteration of the event loop. The transaction of a large stack is long, and several in a row
-   * would block other requests and heartbeats.
-   */
+  /** Resumes one caller per iteration of the event loop, so that concurrent plans do not block heartbeats. */
   yieldToEventLoop(): Promise<void>;
   readonly compose: Pick<ComposeReader, 'read' | 'clean' | 'export'>;
   readonly history: { stackSource(stackId: string, revision: number): Promise<StackSourceView> };

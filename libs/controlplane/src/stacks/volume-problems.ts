@@ -29,12 +29,35 @@ export function volumeProblems(
       ({ isWaiting }) => isWaiting !== true || isForecastWaiting !== true,
     ),
   );
-  const unique = [...new Map(all.map((each) => [each.message, each])).values()];
+  const unique = uniqueByMessage(all);
   const select = (blockers: boolean): FieldProblem[] =>
     unique
       .filter(({ isBlocker = false }) => isBlocker === blockers)
       .map(({ code, message }) => ({ path: 'task.container.mounts', code, message }));
   return { warnings: select(false), blockers: select(true) };
+}
+
+/** Runs `check` on groups of `size` services, and counts one step for each service. */
+export function* volumeProblemsInSteps(
+  updates: readonly ServiceUpdate[],
+  size: number,
+  check: (group: readonly ServiceUpdate[]) => VolumeProblems,
+): Generator<undefined, VolumeProblems, undefined> {
+  const all: VolumeProblems[] = [];
+  for (let index = 0; index < updates.length; index += 1) {
+    if (index % size === 0) {
+      all.push(check(updates.slice(index, index + size)));
+    }
+    yield;
+  }
+  return {
+    warnings: uniqueByMessage(all.flatMap(({ warnings }) => warnings)),
+    blockers: uniqueByMessage(all.flatMap(({ blockers }) => blockers)),
+  };
+}
+
+function uniqueByMessage<T extends { readonly message: string }>(all: readonly T[]): T[] {
+  return [...new Map(all.map((each) => [each.message, each])).values()];
 }
 
 /** @throws SwarmError `failed_precondition` with every blocker as a field. */

@@ -21,7 +21,7 @@ export function stackPorts(
     history: { stackSource: unused },
     authorizer: {
       assertMayDeploy: () => undefined,
-      enforceHostPermissions: (tx, _caller, change) => change(tx),
+      assertHostPermissions: () => undefined,
       reviewHostAccess: () => NO_PROBLEMS,
       maskFor: () => undefined,
     },

@@ -1,4 +1,4 @@
-import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
+import { SwarmError, defined, isDeepEqual, runSteps } from '@skep/kernel';
 import {
   STACK_LABEL,
   isEncryptedNetwork,
@@ -80,7 +80,20 @@ export interface DeployStackResult {
  * @throws SwarmError the errors of the commands for the individual objects.
  */
 export function deployStack(tx: WriteTx, input: DeployStackInput, env: ControlEnv): DeployStackResult {
-  const changes = [...deployObjects(tx, input, env)];
+  return runSteps(deployStackInSteps(tx, input, env));
+}
+
+/** Like {@link deployStack}, and yields after each object. */
+export function* deployStackInSteps(
+  tx: WriteTx,
+  input: DeployStackInput,
+  env: ControlEnv,
+): Generator<StackChange, DeployStackResult, undefined> {
+  const changes: StackChange[] = [];
+  for (const change of deployObjects(tx, input, env)) {
+    changes.push(change);
+    yield change;
+  }
   // A new version of a secret or config writes two objects.
   const written = 2 * changes.filter(({ op }) => op !== 'none').length;
   stampFileDigests(tx, servicesToDeploy(input), CHANGES_MAX - written);
