@@ -1,3 +1,5 @@
+import { takeSteps, type Steps } from '@skep/kernel';
+
 export type Limiter = <T>(work: () => Promise<T>) => Promise<T>;
 
 /** Returns a semaphore that runs at most `count` functions at a time. The others wait, first in, first out. */
@@ -58,6 +60,21 @@ export class KeyedMutex {
       if (mutex.idle() === tail) {
         this.#mutexes.delete(key);
       }
+    }
+  }
+}
+
+/** Runs all steps in slices of `count`, and awaits `pause` before each slice. */
+export async function runStepsInSlices<T>(
+  steps: Steps<T>,
+  count: number,
+  pause: () => Promise<unknown>,
+): Promise<T> {
+  for (;;) {
+    await pause();
+    const next = takeSteps(steps, count);
+    if (next.done === true) {
+      return next.value;
     }
   }
 }

@@ -14,18 +14,3 @@ export function takeSteps<T>(steps: Steps<T>, count: number): IteratorResult<unk
 export function runSteps<T>(steps: Steps<T>): T {
   return takeSteps(steps, Infinity).value as T;
 }
-
-/** Runs all steps in slices of `count`, and awaits `pause` before each slice. */
-export async function runStepsInSlices<T>(
-  steps: Steps<T>,
-  count: number,
-  pause: () => Promise<unknown>,
-): Promise<T> {
-  for (;;) {
-    await pause();
-    const next = takeSteps(steps, count);
-    if (next.done === true) {
-      return next.value;
-    }
-  }
-}

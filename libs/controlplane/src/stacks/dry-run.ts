@@ -1,6 +1,7 @@
 import type { StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan } from '@skep/contract';
-import { isSwarmError, runStepsInSlices, takeSteps, type Steps, type SwarmError } from '@skep/kernel';
+import { runStepsInSlices } from '@skep/io/concurrency';
+import { isSwarmError, takeSteps, type Steps, type SwarmError } from '@skep/kernel';
 import type { WriteTx } from '@skep/store';
 import type { ChangesState } from '../state/state-access.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';

@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 
-import { defined, runStepsInSlices } from '@skep/kernel';
+import { runStepsInSlices } from '@skep/io/concurrency';
+import { defined } from '@skep/kernel';
 import { KINDS, Store } from '@skep/store';
 
 import { openBackup } from './backup-file.ts';
