@@ -39,7 +39,7 @@ export interface Hold {
 /** All times are monotonic. */
 export interface FailoverInput {
   readonly absences: readonly Absence[];
-  /** The nodes whose heartbeat has not timed out, and how many of them have missed one. */
+  /** The nodes whose heartbeat has not timed out, and how many of them have just missed one. */
   readonly present: { readonly total: number; readonly late: number };
   readonly settings: Pick<FailoverSettings, 'disconnectTimeoutMs' | 'holdTimeoutMs'>;
   readonly hold: Hold | undefined;

@@ -136,6 +136,14 @@ test('a held node fails over 15 s after the others have returned, also under a n
   expect(await leader.pass(2000)).toEqual({ ready: 4, down: 1 });
 });
 
+test('a mass silence that ends during the timeouts holds the slower nodes', async () => {
+  const leader = new Leader(4);
+  await leader.pass(2000);
+  expect(await leader.pass(2000, ids(2, 4))).toEqual({ ready: 4 });
+  leader.connect('n2');
+  expect(await leader.pass(1400)).toEqual({ ready: 2, held: 2 });
+});
+
 test('nodes that failed long ago do not count towards a hold', async () => {
   const leader = new Leader(5);
   await leader.pass(30_000, ids(2, 3));

@@ -36,6 +36,8 @@ export class NodeMonitor {
   readonly #ports: MonitorPorts;
   readonly #sessions: MonitoredSessions;
   readonly #absent = new Map<string, AbsentNode>();
+  /** When each node last missed a heartbeat on an open session. */
+  readonly #lateAtMs = new Map<string, number>();
   #witnesses = new Witnesses();
   #pinged: ReadonlySet<string> = new Set();
   #hold: Hold | undefined;
@@ -71,6 +73,7 @@ export class NodeMonitor {
     this.#stopSweep();
     this.liveness.clear();
     this.#absent.clear();
+    this.#lateAtMs.clear();
     this.#witnesses = new Witnesses();
     this.#hold = undefined;
   }
@@ -104,13 +107,25 @@ export class NodeMonitor {
     this.#witnesses.expire(this.#nowMs - graceMs);
     const absences = ports.view((tx) => this.#absences(tx));
     const late = this.liveness.late(atMs);
+    const lateCount = this.#countRecentlyLate(late, graceMs);
     const open = absences.filter(({ stage }) => stage === 'ready' || stage === 'disconnected');
     this.#ping(new Set([...late, ...open.map(({ nodeId }) => nodeId)]));
     if (absences.every(({ stage }) => stage === 'down')) {
       this.#hold = undefined;
     } else if (!this.#isWriting) {
-      this.#advance(absences, late.length);
+      this.#advance(absences, lateCount);
     }
+  }
+
+  /** Includes the nodes that have just recovered: when a mass silence ends, the slower nodes can still time out. */
+  #countRecentlyLate(late: readonly string[], graceMs: number): number {
+    late.filter((id) => this.#sessions.byNode.has(id)).forEach((id) => this.#lateAtMs.set(id, this.#nowMs));
+    for (const [id, atMs] of this.#lateAtMs) {
+      if (this.#nowMs - atMs > graceMs / 2 || !this.liveness.has(id)) {
+        this.#lateAtMs.delete(id);
+      }
+    }
+    return new Set([...late, ...this.#lateAtMs.keys()]).size;
   }
 
   /** Also forgets the nodes that have returned or were removed. */
