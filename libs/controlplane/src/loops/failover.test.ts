@@ -8,6 +8,7 @@ import {
   type TaskState,
 } from '@skep/model';
 import {
+  createService,
   removeService,
   restartService,
   scaleService,
@@ -142,6 +143,30 @@ describe('a node that returns', () => {
     const replacements = run.serving();
     run.revive();
     expect(run.containers()).toEqual(replacements);
+  });
+
+  test('gets its task back from a leader whose clock is behind', () => {
+    const { cluster, lose, revive, containers, taskId } = start();
+    cluster.jumpClock(-MINUTE_MS);
+    lose();
+    expect(containers()).toHaveLength(2);
+    revive();
+    expect(containers()).toEqual([taskId]);
+  });
+
+  test('does not trade a starting replacement for a task that has not started', () => {
+    const cluster = setUp();
+    cluster.stepMs = 10_000;
+    const { id } = cluster.run((tx) => createService(tx, aSpec('app', 1), cluster));
+    cluster.pass(5000);
+    const { nodeId = '' } = cluster.tasks(id)[0]!;
+    cluster.killNode(nodeId, 0);
+    cluster.pass(6000);
+    const replacementId = cluster.tasks(id)[0]!.id;
+    cluster.reviveNode(nodeId);
+    cluster.pass(MINUTE_MS);
+    expect(cluster.running(id).map((task) => task.id)).toEqual([replacementId]);
+    expect(cluster.store.view().list('task').filter(isLostTask)).toEqual([]);
   });
 
   test('leaves the replacement alone after a reboot', () => {

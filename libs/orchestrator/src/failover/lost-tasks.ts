@@ -57,7 +57,7 @@ function planSlot(tx: ReadTx, input: LostInput, plan: TaskPlan): void {
   const { service, tasks } = input;
   for (const task of tasks.filter(isLostTask).sort(byNewest).reverse()) {
     const node = tx.get('node', task.nodeId ?? '');
-    const rivals = tasks.filter((other) => other !== task && (isActive(other) || byNewest(other, task) < 0));
+    const rivals = tasks.filter((other) => other !== task && (isActive(other) || isSuccessor(other, task)));
     const verdict = node === undefined ? 'stop' : verdictOf(tx, { task, node, rivals }, input);
     if (verdict === 'adopt' && node !== undefined) {
       adopt({ task, node, rivals }, plan);
@@ -110,13 +110,14 @@ function verdictAfterReturn(
   }
   const serving = rivals.filter(isServing);
   if (serving.length === 0) {
-    return 'adopt';
+    // If both are still on their way, the first one that runs stays.
+    return !isRunning(task) && rivals.some(isStarting) ? 'wait' : 'adopt';
   }
   const isPreferred =
     sinceMs < windowEndMs &&
     isRunning(task) &&
     isTaskCurrent(service, task) &&
-    serving.every((other) => byNewest(other, task) < 0) &&
+    serving.every((other) => isSuccessor(other, task)) &&
     unfitCauseOf(node, constraintsOf(service.spec.task.placement)) === undefined;
   if (!isPreferred) {
     return 'stop';
@@ -125,6 +126,13 @@ function verdictAfterReturn(
 }
 
 const isServing = (task: Task): boolean => isActive(task) && isRunning(task);
+
+const isStarting = (task: Task): boolean =>
+  task.desiredState === 'running' && compareTaskStates(task.status.state, 'assigned') >= 0 && isAlive(task);
+
+/** A replacement is created at the time of the loss. It looks older than the lost task if the leader's clock is behind. */
+const isSuccessor = (other: Task, lost: Task): boolean =>
+  other.createdAtMs === lost.lostAtMs || byNewest(other, lost) < 0;
 
 /** Whether the task would have been stopped on a healthy node too, or an older manager could not handle it. */
 function isObsolete(task: Task, { service, eviction, canKeepLost }: LostInput): boolean {
@@ -147,7 +155,7 @@ function isSuperseded({ task, rivals }: Contest, service: Service): boolean {
   return rivals.some(
     (other) =>
       hasSucceeded(service, other) ||
-      (ownsData && byNewest(other, task) < 0 && (other.nodeId ?? task.nodeId) !== task.nodeId),
+      (ownsData && isSuccessor(other, task) && (other.nodeId ?? task.nodeId) !== task.nodeId),
   );
 }
 
