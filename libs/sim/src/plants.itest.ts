@@ -101,7 +101,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   ignorePeers: ['combined', 1, 'anytime_reachableNodeKeepsTasks'],
   skipHold: ['combined', 4, 'anytime_massSilenceIsHeld'],
   replaceSingleWriter: ['combined', 1, 'anytime_atMostOneRuns'],
-  reportOnlyChanges: ['combined', 1, 'eventually_viewMatchesEngines'],
+  reportOnlyChanges: ['combined', 2, 'eventually_viewMatchesEngines'],
 };
 
 describe('detects the planted bug', () => {

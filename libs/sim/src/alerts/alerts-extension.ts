@@ -45,7 +45,6 @@ export class AlertsExtension implements WorldExtension {
   /** Failed attempts by message ID. */
   readonly #failures = new Map<string, number>();
   #termCount = 0;
-  #logIndex = 0;
   #volumeCount = 0;
 
   constructor(context: ExtensionContext) {
@@ -193,11 +192,7 @@ export class AlertsExtension implements WorldExtension {
     }
   }
 
-  onApplied(tx: ReadTx, { logIndex, history }: AppliedEntry): void {
-    if (logIndex <= this.#logIndex) {
-      return;
-    }
-    this.#logIndex = logIndex;
+  onApplied(tx: ReadTx, { history }: AppliedEntry): void {
     const { world, random } = this.#context;
     const events = history.flatMap(({ record }) => (record.type === 'event' ? record : []));
     sentTitles(events).forEach((title) => this.#receiver.onRecorded(title));

@@ -116,8 +116,15 @@ export class Interruptions {
         return { ...isolate(group), isOneWay: random.chance(0.2) };
       case 'controlCut':
         return { ...isolate(group), isControlOnly: true };
-      case 'leaderLinkCut':
-        return isolate([leader.number], group);
+      case 'leaderLinkCut': {
+        // A leader that keeps one follower stays in office, so a wide cut calls for a handover.
+        const follower = hosts.find((host) => host !== leader && host.role === 'manager');
+        const isWide = follower !== undefined && group.length > hosts.length / 2;
+        return isolate(
+          [leader.number],
+          isWide ? numbers.filter((number) => number !== follower.number) : group,
+        );
+      }
       case 'isolatedLeader':
         return isolate([leader.number]);
       case 'isolatedManagers':
