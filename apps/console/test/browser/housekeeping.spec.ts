@@ -26,6 +26,13 @@ test('stops and starts a stack, and changes an alert threshold', async ({
   expect(await axeViolations(page)).toEqual([]);
   await page.keyboard.press('Enter');
   await expect(page.getByText('85%')).toBeVisible();
+
+  await page.getByRole('button', { name: 'Edit reservation' }).click();
+  await page.getByLabel('Memory per node').fill('much');
+  await expect(page.getByLabel('Memory per node')).toHaveAttribute('aria-invalid', 'true');
+  await page.getByLabel('Memory per node').fill('768m');
+  await page.keyboard.press('Enter');
+  await expect(page.getByText(/768\sMiB/)).toBeVisible();
   expect(faults).toEqual([]);
 });
 
