@@ -282,7 +282,7 @@ function normalizeModes(folder) {
 function units() {
   const folder = join(ROOT, 'packaging/systemd');
   const names = existsSync(folder)
-    ? readdirSync(folder).filter((name) => /\.(service|socket|timer)$/.test(name))
+    ? readdirSync(folder).filter((name) => /\.(service|slice|socket|timer)$/.test(name))
     : [];
   return unitNames(Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')])));
 }

@@ -22,7 +22,9 @@ import { formatUsage } from './config/help.ts';
 import { hidePasswordsInCommandLine } from './config/hide-passwords.ts';
 import { findMissingOnHost, withInstalledPaths } from './config/installed.ts';
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
+import { disableCoreDumps } from './process/core-dumps.ts';
 import { limitFreeMemory } from './process/native-memory.ts';
+import { prioritizeAgent } from './supervise/host/process-priority.ts';
 import { readPidFile, recordProcess, writePidFile } from './supervise/host/process-record.ts';
 import { takeHostService } from './supervise/systemd/host-service.ts';
 import { isHostShuttingDown } from './supervise/systemd/host-shutdown.ts';
@@ -100,6 +102,8 @@ async function run(config: AgentConfig): Promise<void> {
     log.fatal({ err: error }, 'swarmd failed');
     process.exit(INVARIANT_EXIT_CODE);
   });
+  disableCoreDumps();
+  prioritizeAgent(log);
   trustSystemCas();
   limitFreeMemory();
   void startMemoryTrimming(processTimers, log);

@@ -103,6 +103,7 @@ export class Swarmd {
     const { dataRoot, runRoot, usernsRemap } = this.#config;
     const paths = agentPaths(this.#config);
     createRootDirectories(this.#config);
+    this.#cgroup = new ServiceCgroup(this.#host.setUpCgroup(this.#config.cgroupParent, this.#log), this.#log);
     await this.#disk.start();
     const idMap = usernsRemap === undefined ? undefined : readUserRemapping(usernsRemap);
     const { service } = this.#host;
@@ -248,12 +249,10 @@ export class Swarmd {
 
   /** Moves container monitors out of the service's cgroup, which systemd kills when the service stops. */
   #evacuateServiceCgroup(engine: Engine): void {
-    const cgroup = new ServiceCgroup(this.#host.cgroupMoves(this.#config.cgroupParent), this.#log);
-    this.#cgroup = cgroup;
-    void cgroup.clear();
+    void this.#cgroup?.clear();
     engine.events.subscribe(({ kind, action }) => {
       if (kind === 'container' && action === 'start') {
-        cgroup.scheduleMove();
+        this.#cgroup?.scheduleMove();
       }
     });
   }

@@ -1,4 +1,12 @@
-import { existsSync, globSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmdirSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 
 import { errnoOf, readTextIfPresent } from '@skep/io/fs';
@@ -17,10 +25,19 @@ function hierarchies(): string[] {
 
 /** Removes a cgroup and its descendants in all hierarchies. Skips groups that still contain processes. */
 export function removeCgroup(group: string): void {
+  remainingCgroups(group).forEach(removeTree);
+}
+
+/** Creates a top-level cgroup with a multiple of the default CPU weight. */
+export function createWeightedCgroup(group: string, factor: number): void {
   for (const root of hierarchies()) {
-    const path = join(root, group);
-    if (existsSync(path)) {
-      removeTree(path);
+    const isV2 = /\bcpu\b/.test(readTextIfPresent(join(root, 'cgroup.subtree_control')) ?? '');
+    if (isV2 || existsSync(join(root, 'cpu.shares'))) {
+      mkdirSync(join(root, group), { recursive: true });
+      writeFileSync(
+        join(root, group, isV2 ? 'cpu.weight' : 'cpu.shares'),
+        String(factor * (isV2 ? 100 : 1024)),
+      );
     }
   }
 }
@@ -59,10 +76,10 @@ function killTree(path: string): void {
     .forEach((pid) => process.kill(pid, 'SIGKILL'));
 }
 
-/** Returns the paths at which a cgroup still exists. */
+/** Returns the paths at which a cgroup still exists, or the sibling that swarmd creates for itself. */
 export function remainingCgroups(group: string): string[] {
   return hierarchies()
-    .map((root) => join(root, group))
+    .flatMap((root) => [join(root, group), join(root, `${group}-system`)])
     .filter((path) => existsSync(path));
 }
 

@@ -1,20 +1,10 @@
 import { spawn } from 'node:child_process';
-import {
-  closeSync,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { setPriority } from 'node:os';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
 
-import { readTextIfPresent } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-import { removeCgroup } from './cgroups.ts';
+import { createWeightedCgroup, removeCgroup } from './cgroups.ts';
 import { run } from './command.ts';
 import { HostClock } from './host-clock.ts';
 import { isListening } from './local-api.ts';
@@ -47,6 +37,8 @@ const INIT_SCRIPT = [
 ].join('\n');
 
 const LOG_TAIL_LINES = 6;
+/** A lab stands for several machines, so its daemons and containers together get the CPU share of several programs. */
+const LAB_CPU_WEIGHT = 4;
 
 export interface HostCommands {
   /** Command line of swarmd for this host. */
@@ -86,6 +78,7 @@ export class Host {
       rmSync(this.paths.runRoot, { recursive: true, force: true });
       mkdirSync(this.paths.runRoot, { recursive: true });
       mkdirSync(this.paths.dataRoot, { recursive: true });
+      createWeightedCgroup(dirname(this.paths.cgroup), LAB_CPU_WEIGHT);
       this.#init = await this.#startInit();
     }
     await this.startAgent();
@@ -191,27 +184,6 @@ export class Host {
       .filter((pid) => innerPid(pid) === inner)
       .map(recordProcess)
       .find(isAlive);
-  }
-
-  /**
-   * Sets the nice value of the Raft thread, if the host runs a manager. Lab hosts share their CPUs, so on a saturated
-   * machine the thread can wait for an entire election timeout, which causes a failover.
-   */
-  setRaftNice(nice: number): void {
-    const { manager } = this;
-    if (manager === undefined) {
-      return;
-    }
-    const proc = `/proc/${String(manager.pid)}`;
-    for (const thread of readdirSync(`${proc}/task`)) {
-      if (readTextIfPresent(`${proc}/task/${thread}/comm`) === 'raft\n') {
-        setPriority(Number(thread), nice);
-      }
-    }
-    // With autogroups, a thread's value counts only within its session. See sched(7).
-    if (existsSync(`${proc}/autogroup`)) {
-      writeFileSync(`${proc}/autogroup`, String(nice));
-    }
   }
 
   async killAgent(): Promise<void> {

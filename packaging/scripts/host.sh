@@ -171,9 +171,9 @@ remove_mounts() {
   done
 }
 
-# Removes the containers' cgroups, which must be empty. cgroup v1 has one hierarchy per controller.
+# Removes the cgroups of the containers and daemons, which must be empty. cgroup v1 has one hierarchy per controller.
 remove_cgroups() {
-  for group in /sys/fs/cgroup/skep /sys/fs/cgroup/*/skep; do
+  for group in /sys/fs/cgroup/skep /sys/fs/cgroup/*/skep /sys/fs/cgroup/skep-system /sys/fs/cgroup/*/skep-system; do
     [ ! -d "$group" ] || find "$group" -depth -type d -exec rmdir {} \; 2>/dev/null || true
   done
 }

@@ -8,7 +8,7 @@ import { must, waitUntil } from '@skep/lab';
 import { LabFixture } from './lab-fixture.ts';
 
 /** Tests resource usage of hosts and tasks, and scheduled backups. The tests run in order and share state. */
-const fixture = new LabFixture({ hosts: 3, managers: 3, isReusable: true, needsStableLeader: true });
+const fixture = new LabFixture({ hosts: 3, managers: 3, isReusable: true });
 vi.setConfig({ testTimeout: 200_000 });
 const WAIT = { timeoutMs: 60_000, everyMs: 200 };
 /** Fills a volume as a database would, with a specific owner and mode, and then spins the CPU. */

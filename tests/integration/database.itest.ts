@@ -17,7 +17,6 @@ const fixture = new LabFixture({
   hosts: 3,
   managers: isFirstTier() ? 1 : 3,
   isReusable: true,
-  needsStableLeader: true,
 });
 vi.setConfig({ testTimeout: testSize({ gate: 200_000, soak: 900_000 }) });
 

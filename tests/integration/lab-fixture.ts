@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { commandWords, isFirstTier, testSize } from '@skep/kernel/testing';
-import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect } from 'vitest';
 
 import {
   LAB_NAME,
@@ -29,8 +29,6 @@ const FAST_START = '--min-semi-space-size=32';
 const { FORCE_COLOR: _colours, ...environment } = process.env;
 const NO_COLOR_ENV = { ...environment, NO_COLOR: '1' };
 
-const STABLE_LEADER_NICE = -15;
-
 export interface LabFixtureOptions {
   readonly hosts: number;
   readonly managers: number;
@@ -44,8 +42,6 @@ export interface LabFixtureOptions {
   readonly readsHistory?: boolean;
   /** The tests leave every host running and in its role, so the next file of the job can use the lab. */
   readonly isReusable?: boolean;
-  /** An unplanned failover would break a test. The Raft threads then have priority over the other jobs. */
-  readonly needsStableLeader?: boolean;
 }
 
 /**
@@ -64,7 +60,6 @@ export class LabFixture {
     hasClocks = false,
     readsHistory = !isFirstTier(),
     isReusable = false,
-    needsStableLeader = false,
   }: LabFixtureOptions) {
     const options = {
       hosts,
@@ -80,14 +75,6 @@ export class LabFixture {
       this.#lab = await acquireLab(options, LAB_NAME);
       this.#report = await this.#lab.status();
     }, 180_000);
-    const setRaftNice = (nice: number): void => {
-      if (needsStableLeader) {
-        this.lab.hosts.forEach((host) => host.setRaftNice(nice));
-      }
-    };
-    beforeAll(() => setRaftNice(STABLE_LEADER_NICE));
-    // The previous test may have restarted a manager.
-    beforeEach(() => setRaftNice(STABLE_LEADER_NICE));
     afterEach(async ({ task }) => {
       const hasFailed = task.result?.state === 'fail';
       hasPassed = hasPassed !== false && !hasFailed;
@@ -104,7 +91,6 @@ export class LabFixture {
     });
     afterAll(async () => {
       if (isReusable && hasPassed === true && hasNextFile(file)) {
-        setRaftNice(0);
         await releaseLab(this.lab, options);
         return;
       }

@@ -11,7 +11,7 @@ import { mustCall, run } from '@skep/lab';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** Tests `swarm run` through the follower h2. The service's volume is on the worker h4. */
-const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true, needsStableLeader: true });
+const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
 const WAIT_MS = 30_000;
 const apiSocket = (): string => fixture.lab.host('h2').paths.apiSocket;
 const swarmRun = (words: string, ...args: string[]) => fixture.swarm('h2', `run ${words}`, ...args);

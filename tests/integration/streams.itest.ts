@@ -14,7 +14,7 @@ import { STREAM_CASES, type StreamCommand } from './stream-cases.ts';
  * Tests every stream that accepts input, through the real clients. The task runs on the worker h4, and h1 is the
  * leader.
  */
-const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true, needsStableLeader: true });
+const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
 const { folder } = fixture;
 const caFile = join(folder, 'ca.pem');
 const LINE = '€'.repeat(100_000);

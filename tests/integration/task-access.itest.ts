@@ -22,7 +22,7 @@ import { mustCall, run } from '@skep/lab';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** Tests `swarm port-forward` and `swarm cp` through the follower h2. The task is on the worker h4. */
-const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true, needsStableLeader: true });
+const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
 const { folder } = fixture;
 const WAIT_MS = 30_000;
 const at = (path: string): string => join(folder, path);

@@ -23,7 +23,10 @@ export function onNewHost(script: string, folder: string): string[] {
 
 /** Removes the cgroups that a throwaway host left on the machine, as soon as its processes have exited. */
 export async function removeCgroups(...names: readonly string[]): Promise<void> {
-  const groups = names.map((name) => `/sys/fs/cgroup/${name} /sys/fs/cgroup/*/${name}`).join(' ');
+  const groups = names
+    .flatMap((name) => [name, `${name}-system`])
+    .map((name) => `/sys/fs/cgroup/${name} /sys/fs/cgroup/*/${name}`)
+    .join(' ');
   const script = `find ${groups} -depth -type d -exec rmdir {} +; ls -d ${groups}`;
   const isGone = async (): Promise<boolean> => (await run(['sh', '-c', script])).stdout === '';
   await waitUntil('the cgroups are removed', isGone, { timeoutMs: 60_000 });

@@ -60,7 +60,7 @@ echo "links: $(ip -o link show | grep -c ': sk')"
 echo "tables: $(nft list tables | grep -c skep)"
 echo "rules: $(ip rule show | grep -vcE 'lookup (local|main|default)')"
 echo "blackholes: $(ip route show type blackhole | xargs)"
-echo "cgroups: $(ls -d /sys/fs/cgroup/skep /sys/fs/cgroup/*/skep 2>/dev/null | wc -l)"
+echo "cgroups: $(ls -d /sys/fs/cgroup/skep /sys/fs/cgroup/*/skep /sys/fs/cgroup/skep-system /sys/fs/cgroup/*/skep-system 2>/dev/null | wc -l)"
 echo "programs: $(ls -d /usr/lib/skep /usr/bin/swarm 2>/dev/null | wc -l)"
 echo "data: $([ -d /var/lib/skep/node ] && echo kept || echo gone)"
 

@@ -214,6 +214,8 @@ const SUITES: readonly Suite[] = [
     // It then has 30 hosts.
     inSoak: { load: 'exclusive' },
   },
+  // It saturates the machine's CPUs and disk.
+  { ...IN_LAB, step: 'cluster', load: 'exclusive', paths: itests('tests/integration', 'saturation') },
   { ...IN_LAB, step: 'compatibility', paths: ['tests/compatibility'] },
   {
     ...IN_LAB,

@@ -51,6 +51,7 @@ const UNITS = `## systemd units
 | \`skep.service\` | Runs \`swarmd\`. \`systemctl status skep\` shows its state and what it is waiting for. \`journalctl -u skep\` shows its log. |
 | \`skep.socket\` | Holds \`/run/skep/docker.sock\` and \`/run/skep/skep.sock\` open, so clients that connect while \`swarmd\` restarts wait for it. |
 | \`skep-manager.service\` | Runs the manager and its PostgreSQL server as an unprivileged user. \`swarmd\` starts and stops this unit. Do not enable it. |
+| \`skep.slice\` | Contains both services, and gives them [priority over containers](../operations/nodes.md#priority-over-containers). |
 
 - Stopping, restarting or killing \`skep.service\` does not stop containers or the manager.
 - A client that connects to a socket starts \`swarmd\` again. To prevent that, run \`systemctl stop skep.socket skep.service\`.

@@ -12,6 +12,7 @@ import { defined } from '@skep/kernel';
 import { commandWords } from '@skep/kernel/testing';
 import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 
+import { destroyCgroups } from '@skep/lab/cgroups';
 import { findDocker } from '@skep/lab/clients';
 
 /** The bundle from `npm run build`. It starts more than twice as fast as the sources. */
@@ -339,6 +340,7 @@ export class SwarmdFixture {
     const released = new Promise((resolve) => this.#holder.once('close', resolve));
     this.#holder.stdin?.end();
     await released;
+    await destroyCgroups([`${this.#cgroup}-system`, `${this.#cgroup}/monitors`]);
     for (const hierarchy of ['', ...readdirSync('/sys/fs/cgroup')]) {
       const path = join('/sys/fs/cgroup', hierarchy, this.#cgroup);
       if (existsSync(path)) {

@@ -210,9 +210,7 @@ export class BenchHost {
     }
     for (const hierarchy of ['', ...readdirSync('/sys/fs/cgroup')]) {
       const path = join('/sys/fs/cgroup', hierarchy, basename(this.#root));
-      if (existsSync(path)) {
-        removeCgroup(path);
-      }
+      [path, `${path}-system`].filter((each) => existsSync(each)).forEach(removeCgroup);
     }
     await this.run(['umount', '--recursive', join(this.#root, 'run')]);
     await rm(this.#root, { recursive: true, force: true });

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -278,6 +279,7 @@ export class ExecManager implements ExecApi {
         defined({
           config: exec.config,
           container: spec.process,
+          ownOomScoreAdj: Number(readFileSync('/proc/self/oom_score_adj', 'utf8')),
           users: needsUsers ? readUserDatabase(root) : { passwd: '', group: '' },
           availableCapabilities: this.#context.availableCapabilities,
           consoleSize: size,

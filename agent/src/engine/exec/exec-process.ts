@@ -3,7 +3,7 @@ import { defined, fail, ok, type Result } from '@skep/kernel';
 import type { ExecConfig } from '../api/exec-api.ts';
 import type { OciProcess } from '../runtime/oci-types.ts';
 import { ALL_CAPABILITIES } from '../spec/capabilities.ts';
-import { processUser } from '../spec/oci-spec.ts';
+import { oomScoreAdjOf, processUser } from '../spec/oci-spec.ts';
 import { mergeEnvironment } from '../state/effective-config.ts';
 import { resolveUser, type ResolvedUser, type UserDatabase } from '../state/user-lookup.ts';
 
@@ -15,6 +15,8 @@ export interface ExecProcessInput {
   readonly groupAdd?: readonly string[];
   /** The container or its image sets HOME. */
   readonly keepsHome?: boolean;
+  /** swarmd's oom_score_adj. It may be lower than when the container started. */
+  readonly ownOomScoreAdj: number;
   readonly users: UserDatabase;
   readonly availableCapabilities: readonly string[];
   readonly consoleSize?: { readonly rows: number; readonly columns: number };
@@ -43,7 +45,7 @@ export function buildExecProcess(input: ExecProcessInput): Result<OciProcess> {
       cwd: isSet(config.workingDir) ? config.workingDir : container.cwd,
       capabilities: isPrivileged ? allCapabilities(input.availableCapabilities) : container.capabilities,
       rlimits: container.rlimits,
-      oomScoreAdj: container.oomScoreAdj,
+      oomScoreAdj: oomScoreAdjOf(container.oomScoreAdj ?? 0, input.ownOomScoreAdj),
       noNewPrivileges: isPrivileged ? false : container.noNewPrivileges,
       apparmorProfile:
         isPrivileged && container.apparmorProfile !== undefined ? 'unconfined' : container.apparmorProfile,

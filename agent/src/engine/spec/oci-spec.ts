@@ -291,7 +291,7 @@ function domainSysctl({ config, namespaces, idMap }: OciSpecInput): Readonly<Rec
 }
 
 /** Omits the value unless it is needed, because some hosts forbid writing it. */
-function oomScoreAdjOf(requested: number, inherited: number): number | undefined {
+export function oomScoreAdjOf(requested: number, inherited: number): number | undefined {
   return requested === 0 && inherited >= 0 ? undefined : requested;
 }
 

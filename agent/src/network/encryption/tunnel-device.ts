@@ -5,6 +5,7 @@ import { basename, dirname } from 'node:path';
 import { pollUntil } from '@skep/io/timers';
 import { SwarmError, defined, requireIp, sha256Hex } from '@skep/kernel';
 
+import { withoutCoreDumps } from '../../process/core-dumps.ts';
 import { findOnPath, reapLater, startProgram, tryWait } from '../../process/posix-spawn.ts';
 import { ENVIRONMENT, runChild } from '../kernel/child.ts';
 import { deviceIndexOf, openSocket } from '../kernel/libc.ts';
@@ -186,9 +187,10 @@ export class TunnelDevice {
   }
 
   async #startUserspace(): Promise<void> {
+    const [command, ...commandArgs] = withoutCoreDumps([USERSPACE, '--foreground', this.#name]);
     const pid = startProgram({
-      command: USERSPACE,
-      args: ['--foreground', this.#name],
+      command,
+      args: commandArgs,
       environment: ENVIRONMENT,
       directory: '/',
       isSessionLeader: true,
@@ -231,7 +233,8 @@ export class TunnelDevice {
 
 /** Returns the output. @throws SwarmError `unavailable` with the program's message, without any key that it quotes. */
 async function run(command: string, args: readonly string[], input?: string): Promise<string> {
-  const { exitCode, stdout, stderr } = await runChild(defined({ command, args, input }));
+  const [shell, ...shellArgs] = withoutCoreDumps([command, ...args]);
+  const { exitCode, stdout, stderr } = await runChild(defined({ command: shell, args: shellArgs, input }));
   if (exitCode !== 0) {
     const message = stderr.trim().replaceAll(/[A-Za-z0-9+/]{43}=/g, '(key)');
     throw new SwarmError('unavailable', `${command} ${args[0] ?? ''} failed: ${message.slice(0, 300)}`);

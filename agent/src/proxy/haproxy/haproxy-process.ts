@@ -5,6 +5,7 @@ import { runChecked, spawn } from '@skep/io/process';
 import { pollUntil } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 
+import { withoutCoreDumps } from '../../process/core-dumps.ts';
 import { readFileOrEmpty } from '../../process/optional-files.ts';
 import { findOnPath } from '../../process/posix-spawn.ts';
 import {
@@ -100,9 +101,7 @@ export class HaproxyProcess {
           '--',
           'prlimit',
           `--nofile=${String(openFilesLimit())}`,
-          // The service's limit is inherited, and a core dump would write the private keys to disk.
-          '--core=0',
-          program,
+          ...withoutCoreDumps([program]),
           '-W',
           '-S',
           `unix@${MASTER_SOCKET}`,

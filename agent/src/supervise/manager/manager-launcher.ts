@@ -19,6 +19,7 @@ import { runChecked, spawn } from '@skep/io/process';
 import { pollUntil } from '@skep/io/timers';
 import { SwarmError, shellQuote } from '@skep/kernel';
 
+import { withoutCoreDumps } from '../../process/core-dumps.ts';
 import { readFileOrEmpty } from '../../process/optional-files.ts';
 import { SEMI_SPACE_FLAG } from '../heap/heap-flags.ts';
 import { recordProcess, type ProcessRecord } from '../host/process-record.ts';
@@ -79,7 +80,7 @@ export class DetachedLauncher implements ManagerLauncher {
       'unshare',
       [
         ...['--mount', '--propagation', 'private', 'sh', '-c', script, 'skep-manager', root, mountPoint],
-        ...[within(process.execPath), within(program), ...flags(within)],
+        ...withoutCoreDumps([within(process.execPath), within(program), ...flags(within)]),
       ],
       {
         stdio: ['ignore', log, log],

@@ -10,6 +10,7 @@ import { SwarmError, backoffMs } from '@skep/kernel';
 
 import type { AgentConfig } from '../../config.ts';
 import { listenFor } from '../address/address.ts';
+import { prioritizeManager } from '../host/process-priority.ts';
 import { isProcessAlive, readPidFile, writePidFile, type ProcessRecord } from '../host/process-record.ts';
 import type { ServiceUser } from '../host/service-user.ts';
 import { findInaccessibleDirectory } from './directory-access.ts';
@@ -252,7 +253,9 @@ export class ManagerProcess {
         { pid, adopted: adopted !== undefined },
         adopted === undefined ? 'manager started' : 'adopted the running manager',
       );
+      let isPrioritized = false;
       while (isProcessAlive(this.#record) && (this.isSupervised || !adopted)) {
+        isPrioritized ||= prioritizeManager(pid, this.#options.log);
         await delay(WATCH_MS);
         if (!this.isSupervised) {
           break;

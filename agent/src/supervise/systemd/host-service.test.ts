@@ -22,5 +22,4 @@ test('disables the systemd features without systemd', () => {
   const host = takeHostService({ SKEP_MANAGER_UNIT: 'skep-manager.service' }, 7);
   expect(host.managerUnit).toBeUndefined();
   expect(host.service.isEnabled).toBe(false);
-  expect(host.cgroupMoves('/skep')).toEqual([]);
 });

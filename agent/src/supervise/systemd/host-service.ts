@@ -1,19 +1,22 @@
 import { readFileSync } from 'node:fs';
 
+import type { Logger } from 'pino';
+
 import { observeCgroups } from '../../engine/runtime/cgroup-host.ts';
 import { SystemdNotifier, isMainProcess } from './notifier.ts';
 import { planCgroupMoves, type CgroupMove } from './service-cgroup.ts';
 import { getActivatedSockets } from './socket-activation.ts';
+import { enterSystemCgroup, planSystemCgroup } from './system-cgroup.ts';
 
-/** The systemd features available to swarmd. All are empty if systemd did not start it. */
+/** The systemd features available to swarmd. They are empty or emulated if systemd did not start it. */
 export interface HostService {
   readonly service: SystemdNotifier;
   /** Descriptors of the activated sockets, by path. */
   readonly sockets: ReadonlyMap<string, number>;
   /** The manager's unit. If undefined, swarmd spawns the manager itself. */
   readonly managerUnit: string | undefined;
-  /** Returns the cgroup moves for processes that must outlive the service. */
-  readonly cgroupMoves: (cgroupParent: string) => readonly CgroupMove[];
+  /** Enters the system cgroup, unless swarmd is a service. Returns the moves for processes that must not share its cgroup. */
+  readonly setUpCgroup: (cgroupParent: string, log: Pick<Logger, 'warn'>) => readonly CgroupMove[];
 }
 
 /**
@@ -32,10 +35,14 @@ export function takeHostService(environment: Record<string, string | undefined>,
     service: SystemdNotifier.of(environment, pid),
     sockets: getActivatedSockets(environment, pid),
     managerUnit: isService ? environment['SKEP_MANAGER_UNIT'] : undefined,
-    cgroupMoves: (cgroupParent) =>
-      isService
-        ? planCgroupMoves(observeCgroups(), readFileSync('/proc/self/cgroup', 'utf8'), cgroupParent)
-        : [],
+    setUpCgroup: (cgroupParent, log) => {
+      const [cgroups, membership] = [observeCgroups(), readFileSync('/proc/self/cgroup', 'utf8')];
+      return isService
+        ? planCgroupMoves(cgroups, membership, cgroupParent)
+        : planSystemCgroup(cgroups, membership, cgroupParent).filter(({ from }) =>
+            enterSystemCgroup(from, log),
+          );
+    },
   };
   for (const name of SYSTEMD_VARIABLES) {
     Reflect.deleteProperty(environment, name);

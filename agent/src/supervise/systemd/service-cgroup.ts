@@ -13,9 +13,9 @@ import { parseMemberships, type CgroupHost } from '../../engine/runtime/cgroup-h
  * The target cgroup, under the container cgroup parent. It must stay a leaf: on cgroup v2 only leaves can hold
  * processes.
  */
-const MONITOR_CGROUP = 'monitors';
+export const MONITOR_CGROUP = 'monitors';
 const MONITOR = 'conmon';
-/** At boot, it starts with the networks, before anything can move it. */
+/** A swarmd that was killed may not have moved it. */
 const TUNNEL = 'wireguard-go';
 /** Debounce delay. Containers often start together, and moving many processes costs about as much as moving one. */
 const DEBOUNCE_MS = 200;
@@ -65,8 +65,8 @@ export function selectMonitors(
 }
 
 /**
- * Moves container monitors out of swarmd's service cgroup, which systemd kills on stop. A move blocks process creation
- * on the host for milliseconds, so it runs after a container start, not during it.
+ * Moves container monitors out of swarmd's service cgroup, which has priority and which systemd kills on stop. A move
+ * blocks process creation on the host for milliseconds, so it runs after a container start, not during it.
  */
 export class ServiceCgroup {
   readonly #moves: readonly CgroupMove[];

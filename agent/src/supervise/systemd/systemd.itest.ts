@@ -8,6 +8,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { getPriority, hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -129,6 +130,50 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
     );
     await until('the leader', async () => (await docker('node', 'ls')).includes('Leader'));
     expect(await journalOf('skep')).toContain('manager stopped for an upgrade');
+  });
+
+  test('gives the daemons priority, which containers do not inherit', async () => {
+    await ensureCluster();
+    const read = (path: string): string => readFileSync(path, 'utf8').trim();
+    const settings = (group: string): string[] =>
+      ['cpu.weight', 'io.weight', 'memory.low'].map((file) => read(`/sys/fs/cgroup/${group}/${file}`));
+    expect(settings('skep.slice')).toEqual(['500', 'default 500', String(512 * 1024 ** 2)]);
+    expect(settings('skep')).toEqual(['100', 'default 100', '0']);
+    for (const unit of ['skep.service', 'skep-manager.service']) {
+      const pid = await property(unit, 'MainPID');
+      expect(read(`/proc/${pid}/cgroup`)).toBe(`0::/skep.slice/${unit}`);
+      expect(read(`/sys/fs/cgroup/skep.slice/${unit}/memory.low`)).toBe('max');
+      expect(read(`/proc/${pid}/oom_score_adj`)).toBe('-500');
+      await until(`the priority of ${unit}`, () => getPriority(Number(pid)) === -5);
+    }
+    const manager = `/proc/${await property('skep-manager', 'MainPID')}`;
+    const raft = readdirSync(`${manager}/task`).find((id) => read(`${manager}/task/${id}/comm`) === 'raft');
+    expect(getPriority(Number(raft))).toBe(-15);
+    expect(read(`${manager}/coredump_filter`)).toBe('00000010');
+
+    const probe = ['sh', '-c', 'ulimit -c; cat /proc/self/oom_score_adj; cut -d" " -f19 /proc/self/stat'];
+    expect(await docker('run', '--rm', 'busybox', ...probe)).toBe('unlimited\n0\n0');
+    expect(await docker('exec', 'lasting', ...probe)).toBe('unlimited\n0\n0');
+  });
+
+  test('keeps the daemons running when a container exhausts the memory', async () => {
+    // Protects a workstation that runs systemd: only the machines of `npm run vm` may run out of memory.
+    expect(hostname()).toBe('skep-vm');
+    await ensureCluster();
+    const daemons = (): Promise<string[]> =>
+      Promise.all(['skep', 'skep-manager'].map((unit) => property(unit, 'MainPID')));
+    const before = await daemons();
+    // Each process is smaller than a daemon, so only the OOM score protects the daemons. dd blocks with a full buffer.
+    const hog = [
+      'until grep -q "^oom_kill [1-9]" /sys/fs/cgroup/memory.events',
+      'do (dd if=/dev/zero bs=48M count=1 | sleep 1000000 &); sleep 0.5; done',
+    ].join('; ');
+    await docker('run', '-d', '--name', 'hog', 'busybox', 'sh', '-c', hog);
+    onTestFinished(async () => void (await docker('rm', '-f', 'hog')));
+    expect(await docker('wait', 'hog')).toBe('0');
+    expect(await daemons()).toEqual(before);
+    expect(readFileSync('/sys/fs/cgroup/skep.slice/memory.events', 'utf8')).toMatch(/^oom_kill 0$/m);
+    await until('the ready node', async () => /Ready.*Leader/.test(await docker('node', 'ls')));
   });
 
   test('restarts a hung swarmd through the watchdog', async () => {

@@ -24,3 +24,9 @@ export const waitpid = bind('int waitpid(int pid, _Out_ int *status, int options
 export const prlimit = bind('int prlimit(int pid, int resource, const void *limit, void *previous)');
 export const pidfdOpen = bindSyscall(434, 'int pid, unsigned int flags');
 export const pidfdGetfd = bindSyscall(438, 'int pidfd, int fd, unsigned int flags');
+export const prctl = bind(
+  'int prctl(int option, unsigned long a, unsigned long b, unsigned long c, unsigned long d)',
+);
+export const schedSetscheduler = bind(
+  'int sched_setscheduler(int thread, int policy, const void *parameters)',
+);

@@ -1,0 +1,70 @@
+import { readdirSync, writeFileSync } from 'node:fs';
+import { getPriority, setPriority } from 'node:os';
+
+import type { Logger } from 'pino';
+
+import { errnoName } from '@skep/io/libc/errno';
+import { schedSetscheduler } from '@skep/io/libc/process';
+import { errorMessage } from '@skep/kernel';
+
+import { readFileOrEmpty } from '../../process/optional-files.ts';
+
+/** Nice values rank the threads within a cgroup: Raft, then the event loops with the heartbeats, then bulk work. */
+const RAFT_NICE = -15;
+const EVENT_LOOP_NICE = -5;
+/** The same value as in the systemd units. */
+const OOM_SCORE_ADJ = -500;
+const OOM_SCORE_FILE = '/proc/self/oom_score_adj';
+/** With the normal scheduling policy, which is 0. */
+const SCHED_RESET_ON_FORK = 0x4000_0000;
+
+type Log = Pick<Logger, 'info'>;
+
+/** Raises the priority of swarmd's event loop, and lowers the OOM score that the manager inherits too. */
+export function prioritizeAgent(log: Log): void {
+  prioritizeThread(process.pid, EVENT_LOOP_NICE, log);
+  try {
+    if (Number(readFileOrEmpty(OOM_SCORE_FILE)) === 0) {
+      writeFileSync(OOM_SCORE_FILE, String(OOM_SCORE_ADJ));
+    }
+  } catch (error) {
+    log.info({ reason: errorMessage(error) }, 'cannot lower the OOM score; this requires CAP_SYS_RESOURCE');
+  }
+}
+
+/** Raises the priority of a manager, which lacks the privilege to do so. Returns false until its Raft thread exists. */
+export function prioritizeManager(pid: number, log: Log): boolean {
+  const raft = findThread(pid, 'raft');
+  if (raft !== undefined) {
+    prioritizeThread(pid, EVENT_LOOP_NICE, log);
+    prioritizeThread(raft, RAFT_NICE, log);
+  }
+  return raft !== undefined;
+}
+
+function findThread(pid: number, name: string): number | undefined {
+  const tasks = `/proc/${String(pid)}/task`;
+  try {
+    return readdirSync(tasks)
+      .map(Number)
+      .find((id) => readFileOrEmpty(`${tasks}/${String(id)}/comm`).trim() === name);
+  } catch {
+    // The process has exited.
+    return undefined;
+  }
+}
+
+/** The processes and threads that this thread creates start with nice 0, so containers inherit nothing. */
+function prioritizeThread(thread: number, nice: number, log: Log): void {
+  try {
+    if (schedSetscheduler(thread, SCHED_RESET_ON_FORK, Buffer.alloc(4)) < 0) {
+      throw new Error(errnoName());
+    }
+    setPriority(thread, Math.min(nice, getPriority(thread)));
+  } catch (error) {
+    log.info(
+      { thread, reason: errorMessage(error) },
+      'cannot raise the CPU priority; this requires CAP_SYS_NICE',
+    );
+  }
+}
