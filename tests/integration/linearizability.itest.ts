@@ -59,7 +59,8 @@ async function injectFault(
       break;
     case 'pause':
       host.pause();
-      await delay(holdMs);
+      // Followers wait 1.5 s longer for a stalled leader, and it must wake up deposed.
+      await delay(holdMs + 1500);
       host.resume();
       break;
     case 'partition':

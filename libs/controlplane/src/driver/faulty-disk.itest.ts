@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { prepareWorkerModule } from '@skep/io/worker-module';
@@ -6,6 +6,7 @@ import { until } from '@skep/kernel/testing';
 import { afterEach, describe, expect, test } from 'vitest';
 
 import { TestGroup, type TestMember } from '../testing/test-group.ts';
+import { TICK_MS } from './thread/raft-timing.ts';
 
 let group: TestGroup | undefined;
 afterEach(async () => {
@@ -17,7 +18,7 @@ const TIMEOUT = { timeoutMs: 20_000 };
 const threadUrl = prepareWorkerModule('./testing/faulty-disk-thread', import.meta.url);
 
 /** Injects a disk fault into a member. See testing/faulty-disk-thread.ts. */
-function setDisk(member: TestMember, fault: 'full' | 'ok' | number): void {
+function setDisk(member: TestMember, fault: 'full' | 'ok' | 'metadata' | `stall ${number}` | number): void {
   const file = join(group?.folder ?? '', `${member.nodeId}.disk`);
   if (fault === 'ok') {
     rmSync(file, { force: true });
@@ -86,4 +87,65 @@ describe('a leader with a faulty disk', { timeout: 60_000 }, () => {
     await inFlight;
     expect(only.applied).toEqual(['before', 'kept', 'after']);
   });
+});
+
+describe('there is no election', { timeout: 90_000 }, () => {
+  async function expectSameTerm(
+    fault: (leader: TestMember, all: TestMember[]) => Promise<unknown>,
+  ): Promise<void> {
+    group = await TestGroup.create({ threadUrl, tickMs: TICK_MS, snapshotIntervalEntries: 10 });
+    await group.grow(3);
+    const leader = await group.leader();
+    const { term } = leader.handle.status();
+    const all = [...group.members.values()];
+    await fault(leader, all);
+    all.forEach((member) => setDisk(member, 'ok'));
+    const { logIndex } = await leader.handle.propose(Buffer.from('after'), TIMEOUT);
+    await until(
+      'all members apply the entry',
+      () => all.every(({ lastIndex }) => lastIndex >= logIndex),
+      20_000,
+    );
+    expect(all.map(({ handle }) => handle.status().term)).toEqual([term, term, term]);
+  }
+
+  async function stall(member: TestMember, durationMs: number): Promise<void> {
+    setDisk(member, `stall ${durationMs}`);
+    await until('the stall ends', () => !existsSync(join(group!.folder, `${member.nodeId}.disk`)), 20_000);
+  }
+
+  test('when the leader stalls for longer than the election timeout', () =>
+    expectSameTerm((leader) => stall(leader, 1_200)));
+
+  test('when all members stall during a write', () =>
+    expectSameTerm(async (leader, all) => {
+      setDisk(leader, 500);
+      const proposed = leader.handle.propose(Buffer.from('x'), TIMEOUT);
+      await until('the write starts', () => all.some((member) => member.applied.includes('x')));
+      await Promise.all([proposed, ...all.map((member) => stall(member, 3_000))]);
+    }));
+
+  test('when all disks are slow', () =>
+    expectSameTerm(async (leader, all) => {
+      all.forEach((member) => setDisk(member, 1_700));
+      await leader.handle.propose(Buffer.from('x'), TIMEOUT);
+      await leader.handle.propose(Buffer.from('y'), TIMEOUT);
+      expect(leader.handle.status().disk).toBe('slow');
+    }));
+
+  test('when the disk is slow during a log rollover, a snapshot and a compaction', () =>
+    expectSameTerm(async (leader) => {
+      setDisk(leader, 'metadata');
+      for (let i = 0; i < 30; i += 1) {
+        await leader.handle.propose(Buffer.alloc(i < 18 ? 512 * 1024 : 1, 'x'), TIMEOUT);
+      }
+      expect(leader.snapshotsTaken).toBeGreaterThan(0);
+    }));
+});
+
+test('a leader that hangs is replaced', { timeout: 60_000 }, async () => {
+  const { leader, others } = await threeOnFaultyDisks();
+  const { term } = leader.handle.status();
+  setDisk(leader, 'stall 6000');
+  expect((await group!.leader(others)).handle.status().term).toBeGreaterThan(term);
 });

@@ -1,10 +1,19 @@
 import { once } from 'node:events';
+import { writeSync } from 'node:fs';
 import { MessageChannel, Worker } from 'node:worker_threads';
 
 import type { Logger } from 'pino';
 
 import { prepareWorkerModule } from '@skep/io/worker-module';
-import { SwarmError, defined, errorMessage, fromErrorRecord, present, type ErrorRecord } from '@skep/kernel';
+import {
+  SwarmError,
+  defined,
+  errorMessage,
+  fromErrorRecord,
+  logFile,
+  present,
+  type ErrorRecord,
+} from '@skep/kernel';
 
 import { BridgedChannels } from '../transport/bridge/bridged-channel.ts';
 import type { TlsMaterial } from '../transport/tls-options.ts';
@@ -50,6 +59,7 @@ export function createRaftHandle(options: { readonly logger: Logger }): RaftHand
 class RaftClient implements RaftHandle {
   readonly channels: BridgedChannels;
   readonly #logger: Logger;
+  readonly #threadLog = logFile((bytes) => writeSync(2, bytes));
   #worker: Worker | undefined;
   #status: RaftStatus | undefined;
   #starting: Deferred<void> | undefined;
@@ -117,6 +127,9 @@ class RaftClient implements RaftHandle {
       case 'started':
         this.#starting?.resolve();
         this.#starting = undefined;
+        break;
+      case 'log':
+        this.#threadLog.write(event.line);
         break;
       case 'failed':
         this.#fail(fromErrorRecord(event.error));

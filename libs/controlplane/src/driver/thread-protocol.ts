@@ -46,6 +46,7 @@ export type ThreadCommand =
 
 export type ThreadEvent =
   | { readonly op: 'started' }
+  | { readonly op: 'log'; readonly line: string }
   | { readonly op: 'failed'; readonly error: ErrorRecord }
   | {
       readonly op: 'committed';

@@ -1,5 +1,5 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
-import { open, rm } from 'node:fs/promises';
+import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 /** Fsyncs a directory, so that file creations, renames and removals in it survive a crash. */
@@ -45,15 +45,14 @@ function writeFully(fd: number, bytes: Uint8Array): void {
   }
 }
 
-/**
- * Like {@link writeFileDurably}, but asynchronous, for large files. `shouldCommit` is checked right before the rename,
- * because the file to replace may have been removed.
- */
-export async function streamFileDurably(
-  path: string,
-  chunks: Iterable<Uint8Array>,
-  shouldCommit: () => boolean = () => true,
-): Promise<void> {
+/** Like {@link syncDirectory}, but does not block the Raft thread, which must keep sending heartbeats. */
+export async function syncDirectoryAsync(path: string): Promise<void> {
+  const directory = await open(path, 'r');
+  await directory.sync().finally(() => directory.close());
+}
+
+/** Like {@link writeFileDurably}, but asynchronous. */
+export async function streamFileDurably(path: string, chunks: Iterable<Uint8Array>): Promise<void> {
   const tempPath = `${path}.tmp`;
   const file = await open(tempPath, 'w', 0o600);
   try {
@@ -67,10 +66,6 @@ export async function streamFileDurably(
     throw error;
   }
   await file.close();
-  if (!shouldCommit()) {
-    await rm(tempPath, { force: true });
-    return;
-  }
-  renameSync(tempPath, path);
-  syncDirectory(dirname(path));
+  await rename(tempPath, path);
+  await syncDirectoryAsync(dirname(path));
 }

@@ -44,10 +44,10 @@ describe('a snapshot directory', () => {
       await snapshots.save(snapshot(i));
     }
     writeFileSync(join(folder, 'snapshots', 'x.snapshot.tmp'), 'half');
-    snapshots.removeOld();
+    await snapshots.removeOld();
     expect(readdirSync(join(folder, 'snapshots'))).toHaveLength(2);
-    expect(snapshots.load({ logIndex: 3, term: 2 }).meta.logIndex).toBe(3);
-    expect(() => snapshots.load({ logIndex: 1, term: 2 })).toThrow('no longer exists');
+    expect((await snapshots.load({ logIndex: 3, term: 2 })).meta.logIndex).toBe(3);
+    await expect(snapshots.load({ logIndex: 1, term: 2 })).rejects.toThrow('no longer exists');
   });
 
   test('rejects corrupt and truncated files with a remedy', async () => {

@@ -1,6 +1,8 @@
-import { readFileSync, readdirSync, rmSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
+import { readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import {
   ByteReader,
@@ -12,7 +14,7 @@ import {
 } from '@skep/raft';
 
 import type { DataKeys } from './data-key.ts';
-import { ensureDirectory, streamFileDurably, syncDirectory } from './durable-file.ts';
+import { ensureDirectory, streamFileDurably, syncDirectoryAsync } from './durable-file.ts';
 import { encodeFrame, frameAt, openFrame, reencryptFrames } from './frame.ts';
 
 const SNAPSHOT_NAME = /^(\d{16})-(\d{16})\.snapshot$/;
@@ -28,7 +30,8 @@ function snapshotName(logIndex: number, term: number): string {
 export class SnapshotStore {
   readonly #folder: string;
   readonly #keys: DataKeys;
-  readonly #saving = new Set<Promise<void>>();
+  /** Serializes file access, so that a removal never hits a file that is being read or written. */
+  readonly #files = new Mutex();
 
   constructor(folder: string, keys: DataKeys) {
     this.#folder = folder;
@@ -40,9 +43,7 @@ export class SnapshotStore {
   async save(snapshot: Snapshot): Promise<void> {
     const { logIndex, term } = snapshot.meta;
     const path = join(this.#folder, snapshotName(logIndex, term));
-    const saving = streamFileDurably(path, this.#frames(snapshot));
-    this.#saving.add(saving);
-    await saving.finally(() => this.#saving.delete(saving));
+    await this.#files.run(() => streamFileDurably(path, this.#frames(snapshot)));
   }
 
   *#frames(snapshot: Snapshot): Generator<Uint8Array> {
@@ -62,44 +63,49 @@ export class SnapshotStore {
    * it may be gone.
    */
   loadNewest(): Snapshot | undefined {
-    const name = this.#names().at(-1);
-    return name === undefined ? undefined : this.#load(join(this.#folder, name));
+    const path = this.#snapshotPaths(readdirSync(this.#folder)).at(-1);
+    return path === undefined ? undefined : this.#load(path, () => readFileSync(path));
   }
 
   /**
    * Loads the snapshot at this index and term.
    * @throws SwarmError `not_found` if it was removed, `data_loss` if it is corrupt.
    */
-  load(meta: Pick<SnapshotMeta, 'logIndex' | 'term'>): Snapshot {
+  load(meta: Pick<SnapshotMeta, 'logIndex' | 'term'>): Promise<Snapshot> {
     const name = snapshotName(meta.logIndex, meta.term);
-    if (!this.#names().includes(name)) {
-      throw new SwarmError('not_found', `snapshot ${name} no longer exists`);
-    }
-    return this.#load(join(this.#folder, name));
+    const path = join(this.#folder, name);
+    return this.#files.run(async () => {
+      if (!(await readdir(this.#folder)).includes(name)) {
+        throw new SwarmError('not_found', `snapshot ${name} no longer exists`);
+      }
+      const file = await readFile(path);
+      return this.#load(path, () => file);
+    });
   }
 
   /** Re-encrypts all snapshots with the current key, replacing each atomically. */
-  async reencrypt(): Promise<void> {
-    // A save that started before the rotation uses both keys.
-    await Promise.allSettled(this.#saving);
-    for (const name of this.#names()) {
-      const path = join(this.#folder, name);
-      const reencrypted = reencryptFrames(this.#keys, 'snapshot', readFileSync(path));
-      if (reencrypted !== undefined) {
-        await streamFileDurably(path, [reencrypted], () => this.#names().includes(name));
+  reencrypt(): Promise<void> {
+    return this.#files.run(async () => {
+      for (const path of this.#snapshotPaths(await readdir(this.#folder))) {
+        const reencrypted = reencryptFrames(this.#keys, 'snapshot', await readFile(path));
+        if (reencrypted !== undefined) {
+          await streamFileDurably(path, [reencrypted]);
+        }
       }
-    }
+    });
   }
 
-  #names(): readonly string[] {
-    return readdirSync(this.#folder)
+  /** Returns the snapshots among the directory's entries, oldest first. */
+  #snapshotPaths(names: readonly string[]): readonly string[] {
+    return names
       .filter((name) => SNAPSHOT_NAME.test(name))
-      .sort();
+      .sort()
+      .map((name) => join(this.#folder, name));
   }
 
-  #load(path: string): Snapshot {
+  #load(path: string, read: () => Buffer): Snapshot {
     try {
-      return this.#decode(readFileSync(path));
+      return this.#decode(read());
     } catch (error) {
       throw new SwarmError(
         'data_loss',
@@ -134,13 +140,15 @@ export class SnapshotStore {
   }
 
   /** Removes temporary files, and all snapshots except the newest and `keepOld` older ones (at least one). */
-  removeOld(keepOld = 0): void {
+  removeOld(keepOld = 0): Promise<void> {
     const retainedCount = Math.max(RETAINED_MIN, keepOld + 1);
-    const stale = readdirSync(this.#folder).filter((name) => name.endsWith('.tmp'));
-    const names = this.#names();
-    for (const name of [...stale, ...names.slice(0, Math.max(0, names.length - retainedCount))]) {
-      rmSync(join(this.#folder, name), { force: true });
-    }
-    syncDirectory(this.#folder);
+    return this.#files.run(async () => {
+      const names = await readdir(this.#folder);
+      const stale = names.filter((name) => name.endsWith('.tmp')).map((name) => join(this.#folder, name));
+      for (const path of [...stale, ...this.#snapshotPaths(names).slice(0, -retainedCount)]) {
+        await rm(path, { force: true });
+      }
+      await syncDirectoryAsync(this.#folder);
+    });
   }
 }

@@ -204,7 +204,7 @@ describe('a power failure', () => {
     const next = before.length - lost + 1;
     const { wal } = await open();
     await wal.write([append([entry(next, 1)])]);
-    wal.removeBefore(next - 1);
+    await wal.removeBefore(next - 1);
     await wal.close();
     const meta = { logIndex: next - 1, term: 1, membership: initialMembership([]) };
     expect(await indexes(meta)).toEqual([next]);
@@ -268,7 +268,7 @@ describe('snapshots and the log', () => {
     await fill(60);
     const { wal } = await open();
     const before = segments().length;
-    wal.removeBefore(45);
+    await wal.removeBefore(45);
     await wal.close();
     expect(segments().length).toBeLessThan(before);
     expect(await indexes({ logIndex: 45, term: 1, membership })).toEqual(range(46, 60));
@@ -277,7 +277,7 @@ describe('snapshots and the log', () => {
   test('rejects a log that starts after the snapshot', async () => {
     await fill(60);
     const { wal } = await open();
-    wal.removeBefore(45);
+    await wal.removeBefore(45);
     await wal.close();
     const { image } = await open();
     expect(() => image.entriesAfter({ logIndex: 3, term: 1, membership })).toThrow(

@@ -1,29 +1,23 @@
-import {
-  closeSync,
-  constants,
-  fdatasync,
-  openSync,
-  readFileSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  write,
-} from 'node:fs';
+import { close, constants, fdatasync, open, readFileSync, readdirSync, write } from 'node:fs';
+import { readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
+import { Mutex } from '@skep/io/concurrency';
 import { assert, present } from '@skep/kernel';
 import { ByteWriter, type HardState } from '@skep/raft';
 
 import type { DataKeys } from './data-key.ts';
-import { ensureDirectory, streamFileDurably, syncDirectory } from './durable-file.ts';
+import { ensureDirectory, streamFileDurably, syncDirectoryAsync } from './durable-file.ts';
 import { encodeFrame, reencryptFrames } from './frame.ts';
 import { assembleLog, type LoadedLog, type Segment } from './log-assembly.ts';
 import type { LogImage } from './log-image.ts';
 import { segmentName, segmentNumberOf } from './segment.ts';
 import { encodeRecords, type LogPosition, type WalRecord } from './wal-record.ts';
 
+const openAsync = promisify(open);
+const closeAsync = promisify(close);
 const writeAsync = promisify(write);
 const fdatasyncAsync = promisify(fdatasync);
 
@@ -63,6 +57,8 @@ export class Wal {
   /** Reused across writes, because allocation costs more than encoding. */
   readonly #writer = new ByteWriter();
   #frameBuffer = Buffer.alloc(0);
+  /** Keeps the re-encryption from recreating a segment that is being removed. */
+  readonly #oldSegments = new Mutex();
   #rolling: Promise<void> | undefined;
   #spare: Promise<void> | undefined;
   /** The size of the torn write that was zeroed when the log was opened. */
@@ -85,7 +81,7 @@ export class Wal {
    */
   static async open(options: WalOptions): Promise<{ readonly wal: Wal; readonly image: LogImage }> {
     ensureDirectory(options.folder);
-    rmSync(join(options.folder, SPARE_NAME), { force: true });
+    await rm(join(options.folder, SPARE_NAME), { force: true });
     const loaded = loadLog(options);
     const wal = new Wal(options, loaded);
     await wal.#openLast(loaded);
@@ -102,7 +98,7 @@ export class Wal {
       await this.#startSegment(1);
       return;
     }
-    this.#fd = openSync(join(this.#folder, segmentName(last.number)), DURABLE);
+    this.#fd = await openAsync(join(this.#folder, segmentName(last.number)), DURABLE);
     this.#offset = loaded.endOffset;
     this.#capacity = loaded.fileBytes;
     if (loaded.tornBytes > 0) {
@@ -190,14 +186,17 @@ export class Wal {
     await this.#rollOver();
     for (const segment of this.#segments.slice(0, -1)) {
       const path = join(this.#folder, segmentName(segment.number));
-      const exists = (): boolean => this.#segments.includes(segment);
-      if (exists()) {
-        const reencrypted = reencryptFrames(this.#keys, 'wal', readFileSync(path));
+      await this.#oldSegments.run(async () => {
+        const reencrypted = this.#segments.includes(segment)
+          ? reencryptFrames(this.#keys, 'wal', await readFile(path))
+          : undefined;
         if (reencrypted !== undefined) {
-          await streamFileDurably(path, [reencrypted], exists);
+          await streamFileDurably(path, [reencrypted]);
         }
-      }
+      });
     }
+    // A segment that is still being removed needs the old key after a crash.
+    await this.#oldSegments.idle();
   }
 
   async #rollOver(): Promise<void> {
@@ -224,11 +223,11 @@ export class Wal {
     // If the preallocation failed, the next write retries it.
     this.#spare = undefined;
     await spare;
-    const fd = openSync(join(this.#folder, SPARE_NAME), DURABLE);
-    renameSync(join(this.#folder, SPARE_NAME), path);
-    syncDirectory(this.#folder);
+    const fd = await openAsync(join(this.#folder, SPARE_NAME), DURABLE);
+    await rename(join(this.#folder, SPARE_NAME), path);
+    await syncDirectoryAsync(this.#folder);
     if (this.#fd >= 0) {
-      closeSync(this.#fd);
+      await closeAsync(this.#fd);
     }
     this.#fd = fd;
     this.#offset = 0;
@@ -255,16 +254,16 @@ export class Wal {
   }
 
   async #preallocate(): Promise<void> {
-    const fd = openSync(join(this.#folder, SPARE_NAME), 'w', 0o600);
+    const fd = await openAsync(join(this.#folder, SPARE_NAME), 'w', 0o600);
     try {
       await fillZeros(fd, 0, this.#segmentBytes);
       await fdatasyncAsync(fd);
     } catch (error) {
       // Remove the partial file, because the disk may be full.
-      rmSync(join(this.#folder, SPARE_NAME), { force: true });
+      await rm(join(this.#folder, SPARE_NAME), { force: true });
       throw error;
     } finally {
-      closeSync(fd);
+      await closeAsync(fd);
     }
   }
 
@@ -272,15 +271,17 @@ export class Wal {
    * Removes the segments that hold only entries up to `logIndex`, which a durable snapshot covers. The segment with
    * that entry is retained, to verify that the log matches the snapshot.
    */
-  removeBefore(logIndex: number): void {
+  async removeBefore(logIndex: number): Promise<void> {
     const firstRetained = this.#segments.findLastIndex((segment) => segment.start.logIndex <= logIndex);
     const removed = this.#segments.splice(0, Math.max(firstRetained, 0));
-    for (const segment of removed) {
-      rmSync(join(this.#folder, segmentName(segment.number)), { force: true });
-    }
-    if (removed.length > 0) {
-      syncDirectory(this.#folder);
-    }
+    await this.#oldSegments.run(async () => {
+      for (const segment of removed) {
+        await rm(join(this.#folder, segmentName(segment.number)), { force: true });
+      }
+      if (removed.length > 0) {
+        await syncDirectoryAsync(this.#folder);
+      }
+    });
   }
 
   get segmentCount(): number {
@@ -288,10 +289,12 @@ export class Wal {
   }
 
   async close(): Promise<void> {
+    await this.#oldSegments.idle();
     await this.#spare?.catch(() => undefined);
     if (this.#fd >= 0) {
-      closeSync(this.#fd);
+      const fd = this.#fd;
       this.#fd = -1;
+      await closeAsync(fd);
     }
   }
 }

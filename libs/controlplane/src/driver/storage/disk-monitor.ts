@@ -17,21 +17,26 @@ export interface DiskMonitorOptions {
 /** A leader with an unhealthy disk retries the leadership transfer after this many ticks. */
 const TRANSFER_RETRY_TICKS = 600;
 
+/** A follower has a faster disk if it has stored an entry this many ticks before the leader. */
+const FASTER_DISK_TICKS = 20;
+
 const LOG_MESSAGES: Readonly<Record<DiskState, string>> = {
   ok: 'the Raft log disk has recovered; this manager can be leader again',
-  slow: 'the Raft log disk is slow; this manager transfers leadership if another manager is up to date',
+  slow: 'the Raft log disk is slow; this manager transfers leadership if another manager has a faster disk',
   full: 'the Raft log disk is full; this manager cannot be leader until space is freed',
 };
 
 /**
  * Moves leadership away from a manager with an unhealthy disk. With a full disk it transfers leadership, steps down if
- * that fails, and does not campaign until a write succeeds. With a slow disk it only attempts the transfer, because a
- * slow leader is better than none.
+ * that fails, and does not campaign until a write succeeds. With a slow disk it only attempts the transfer, and only
+ * if a follower is faster: an election does not help if all disks are saturated, or if the process itself was stalled.
  */
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
   #state: DiskState = 'ok';
   #ticksSinceTransfer = Number.MAX_SAFE_INTEGER;
+  /** The leader's last durable index, and for how long a follower has been ahead of it. */
+  #lag = { match: 0, ticks: 0 };
 
   constructor(options: DiskMonitorOptions) {
     this.#options = options;
@@ -45,9 +50,19 @@ export class DiskMonitor {
     const { health, nowMs } = this.#options;
     this.#ticksSinceTransfer += 1;
     this.#setState(health.stateAt(nowMs()));
-    if (this.#options.node.isLeader && this.#state !== 'ok') {
+    this.#trackLag();
+    const isSlower = this.#state === 'slow' && this.#lag.ticks >= FASTER_DISK_TICKS;
+    if (this.#options.node.isLeader && (isSlower || this.#state === 'full')) {
       this.#yieldLeadership();
     }
+  }
+
+  #trackLag(): void {
+    const { node } = this.#options;
+    const { followers } = node.status();
+    const match = followers.find(({ raftId }) => raftId === node.raftId)?.match ?? 0;
+    const isBehind = match === this.#lag.match && followers.some((follower) => follower.match > match);
+    this.#lag = { match, ticks: isBehind ? this.#lag.ticks + 1 : 0 };
   }
 
   #setState(state: DiskState): void {

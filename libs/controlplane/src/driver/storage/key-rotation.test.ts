@@ -129,7 +129,7 @@ describe('data key rotation', () => {
     await write(wal, 1, 200);
     await snapshots.save({ meta: { ...meta, logIndex: 200 }, data: new Uint8Array(1) });
     rotation.start();
-    wal.removeBefore(200);
+    await wal.removeBefore(200);
     await rotation.settled();
     const remaining = readdirSync(join(dataDir, 'wal')).filter((name) => name.endsWith('.wal'));
     expect(remaining).toHaveLength(wal.segmentCount);

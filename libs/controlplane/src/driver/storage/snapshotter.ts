@@ -68,10 +68,10 @@ export class Snapshotter {
   }
 
   /** Called when a snapshot from the leader is installed and durable. */
-  onInstalled(logIndex: number): void {
+  async onInstalled(logIndex: number): Promise<void> {
     this.#snapshotIndex = Math.max(this.#snapshotIndex, logIndex);
     this.#options.node.releaseSnapshotData();
-    this.#purge();
+    await this.#purge();
   }
 
   /** Handles the application's response. Without data the snapshot failed, and it is requested again later. */
@@ -87,7 +87,7 @@ export class Snapshotter {
           this.#snapshotIndex = logIndex;
           this.#logBytesMax = Math.max(LOG_BYTES, data.length);
           node.compact({ meta, data: EMPTY }, Math.max(0, logIndex - keepEntries), this.#logBytesMax);
-          this.#purge();
+          await this.#purge();
         }
         const durMs = Math.round(performance.now() - startedMs);
         logger.info({ logIndex, sizeBytes: data.length, durMs }, 'saved a snapshot');
@@ -106,8 +106,8 @@ export class Snapshotter {
   }
 
   /** Deletes the WAL segments and snapshots that the newest durable snapshot supersedes. */
-  #purge(): void {
-    this.#options.wal.removeBefore(this.#snapshotIndex);
-    this.#options.snapshots.removeOld(this.#options.keepOldSnapshots);
+  async #purge(): Promise<void> {
+    await this.#options.wal.removeBefore(this.#snapshotIndex);
+    await this.#options.snapshots.removeOld(this.#options.keepOldSnapshots);
   }
 }

@@ -1,10 +1,11 @@
 import type { Logger } from 'pino';
 
 import { SwarmError, toErrorRecord } from '@skep/kernel';
-import type { Entry, Membership, Message, RaftNode, Ready } from '@skep/raft';
+import type { Entry, Member, Membership, Message, RaftNode, Ready } from '@skep/raft';
 
 import { staleTermError } from '../../leadership/leader-errors.ts';
 import type { RaftTransport } from '../../transport/raft/raft-transport.ts';
+import { probeForStall } from '../../transport/raft/stall-probe.ts';
 import type { SnapshotStore } from '../../wal/snapshot-file.ts';
 import type { Wal } from '../../wal/wal.ts';
 import type { DiskState } from '../raft-handle.ts';
@@ -15,6 +16,7 @@ import { Snapshotter } from '../storage/snapshotter.ts';
 import { packEntries, unpackItems, type ThreadCommand, type ThreadEvent } from '../thread-protocol.ts';
 import { ApplyWindow } from './apply-window.ts';
 import { CommitBatcher } from './commit-batcher.ts';
+import { LeaderStall } from './leader-stall.ts';
 import { PendingProposals, lostProposalError } from './pending-proposals.ts';
 import { PendingRequests } from './pending-requests.ts';
 import { COMMIT_BROADCAST_MS } from './raft-timing.ts';
@@ -50,6 +52,10 @@ export class RaftLoop {
   readonly #applyWindow = new ApplyWindow();
   readonly #batcher = new CommitBatcher((entries) => {
     this.#deliver(entries);
+  });
+  readonly #leaderStall = new LeaderStall(() => {
+    const leader = this.#node.isLeader ? undefined : this.#leader;
+    return leader === undefined ? undefined : probeForStall(leader.addr);
   });
   readonly #reads: ReadRequests;
   readonly requests = new PendingRequests();
@@ -97,6 +103,10 @@ export class RaftLoop {
     this.#applyWindow.onApplied(options.snapshotIndex);
   }
 
+  get #leader(): Member | undefined {
+    return this.#node.membership.members.find((item) => item.raftId === this.#node.leaderId);
+  }
+
   get applied(): number {
     return this.#applyWindow.applied;
   }
@@ -124,7 +134,9 @@ export class RaftLoop {
   }
 
   tick(): void {
-    this.#node.tick();
+    if (!this.#leaderStall.tick()) {
+      this.#node.tick();
+    }
     this.#disk.tick();
     this.#ticksWithoutLeadership = this.#node.isLeader ? 0 : this.#ticksWithoutLeadership + 1;
     if (this.#ticksWithoutLeadership > this.#options.electionTicks * 2 && this.#proposals.size > 0) {
@@ -143,6 +155,9 @@ export class RaftLoop {
   step(messages: readonly Message[]): void {
     for (const message of messages) {
       this.#node.step(message);
+      if (message.type === 'heartbeat' && message.from === this.#node.leaderId) {
+        this.#leaderStall.reset();
+      }
     }
     this.schedule();
   }
@@ -191,7 +206,7 @@ export class RaftLoop {
         `${error.message}; the disk of this manager is full, free some space on it`,
       );
     }
-    const leader = this.#node.membership.members.find((item) => item.raftId === this.#node.leaderId);
+    const leader = this.#leader;
     if (error.code !== 'not_leader' || leader === undefined) {
       return error;
     }
@@ -247,6 +262,7 @@ export class RaftLoop {
       this.#onMembership(ready.membership);
     }
     if (ready.softState !== undefined) {
+      this.#leaderStall.reset();
       this.#reads.retry();
       this.#batcher.flush();
     }
@@ -302,7 +318,7 @@ export class RaftLoop {
       // Copied, not transferred: the core may still need it.
       const copy = { logIndex, data: new Uint8Array(data) };
       this.#options.post({ op: 'committed', packed, snapshot: copy, resolved: [] });
-      this.snapshotter.onInstalled(logIndex);
+      this.snapshotter.onInstalled(logIndex).catch(this.#options.onFailure);
     }
     this.#options.transport.send(ready.messagesAfterWrite);
     this.#node.advance();
@@ -312,6 +328,7 @@ export class RaftLoop {
   /** Stops the loop and waits for the write in progress. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#leaderStall.reset();
     clearTimeout(this.#commitTimer);
     this.#batcher.flush();
     await this.#writer.stop();

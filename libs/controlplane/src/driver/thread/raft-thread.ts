@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { fstatSync, writeSync } from 'node:fs';
+import { fstatSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 
 import { pino, type Logger } from 'pino';
 
 import { processTimers } from '@skep/io/timers';
-import { Prng, every, isJournal, journalLine, logFile, present, toErrorRecord } from '@skep/kernel';
+import { Prng, every, isJournal, journalLine, present, toErrorRecord } from '@skep/kernel';
 import { RAFT_CONFIG_DEFAULTS, RaftNode, type Member } from '@skep/raft';
 import { RPC_ENDPOINTS } from '@skep/wire';
 
@@ -131,7 +131,8 @@ class RaftThread {
   /** Opens the storage and the port, joins the group if requested, and starts ticking. */
   static async start(data: ThreadData): Promise<RaftThread> {
     const { options } = data;
-    const output = fstatSync(2).isFile() ? logFile((bytes) => writeSync(2, bytes)) : pino.destination(2);
+    // The main thread writes the lines, because a write can block while the disk is saturated.
+    const output = { write: (line: string) => post({ op: 'log', line }) };
     const journal = { write: (line: string) => output.write(journalLine(line)) };
     const logger = pino(
       { level: data.logLevel, base: { component: 'raft', nodeId: options.nodeId } },
@@ -188,7 +189,7 @@ class RaftThread {
         this.#epochMs = epochMs;
         saveClusterEpoch(this.#options.dataDir, epochMs);
       },
-      loadSnapshot: (meta) => this.#storage.snapshots.load(meta).data,
+      loadSnapshot: async (meta) => (await this.#storage.snapshots.load(meta)).data,
     });
   }
 

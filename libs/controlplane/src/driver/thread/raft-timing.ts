@@ -18,3 +18,8 @@ export const COMMIT_BROADCAST_MS = 5;
  * arrive while it is full share one message, one write and one response.
  */
 export const INFLIGHT_MESSAGES_MAX = 8;
+
+/** A follower probes the leader's port after this many ticks without a heartbeat. */
+export const STALL_PROBE_TICKS = 5;
+/** The longest extension of the election timeout for a leader that is stalled, but has not crashed. */
+export const STALL_GRACE_TICKS = 30;

@@ -104,7 +104,7 @@ async function startPeer(
     onNewEpoch: (newer) => {
       state.epochMs = newer;
     },
-    loadSnapshot: () => new Uint8Array(SNAPSHOT_BYTES),
+    loadSnapshot: () => Promise.resolve(new Uint8Array(SNAPSHOT_BYTES)),
   });
   const peer = { member, server, transport: late.transport, received, unreachable, snapshotsSent, state };
   peers.push(peer);

@@ -41,7 +41,7 @@ export interface RaftTransportOptions {
   readonly epochMs: () => number | undefined;
   /** Called before the delivery of a message from a peer with a newer cluster epoch. */
   readonly onNewEpoch: (epochMs: number) => void;
-  readonly loadSnapshot: (meta: SnapshotMeta) => Uint8Array;
+  readonly loadSnapshot: (meta: SnapshotMeta) => Promise<Uint8Array>;
 }
 
 /** The maximum number of addresses learned from incoming connections. */
@@ -199,7 +199,7 @@ export class RaftTransport {
     const { meta } = message.snapshot;
     const fields = { peer: peer.member.nodeId, logIndex: meta.logIndex };
     try {
-      const data = this.#options.loadSnapshot(meta);
+      const data = await this.#options.loadSnapshot(meta);
       const announced: Message = { ...message, snapshot: { meta, data: new Uint8Array(0) } };
       await link.sendAndFlush(
         encodeRaftFrame({ kind: 'snapshotBegin', message: announced, sizeBytes: data.length }),
