@@ -2,14 +2,13 @@ import { z } from 'zod';
 
 import { AlertThresholds } from './alert-thresholds.ts';
 import { CaRotation, SigningCa } from './cluster-ca.ts';
-import { PORT_TAKEOVER_DELAY_MAX_MS } from './defaults.ts';
 import { DockerListener } from './docker-listener.ts';
 import { FailoverOverrides } from './failover.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
 import { NotificationChannel, NotificationState } from './notification.ts';
-import { PORT_RANGE_FORMAT, parsePortRange } from './port-range.ts';
+import { PORT_RANGE_FORMAT, PORT_TAKEOVER_DELAY_MAX_MS, parsePortRange } from './port-range.ts';
 import { ProxySettings } from './proxy-settings.ts';
 import { RebalanceState } from './rebalance.ts';
 import { LogDriver } from './service.ts';

@@ -18,7 +18,6 @@ export const DYNAMIC_PORT_LAST = 32_767;
 
 /** `Cluster.portTakeoverDelayMs` of a new cluster. */
 export const DEFAULT_PORT_TAKEOVER_DELAY_MS = 120_000;
-export const PORT_TAKEOVER_DELAY_MAX_MS = 3_600_000;
 
 type Complete<T> = { readonly [K in keyof T]-?: Exclude<T[K], undefined> };
 

@@ -5,6 +5,8 @@ export interface PortRange {
   readonly protocol?: string | undefined;
 }
 
+export const PORT_TAKEOVER_DELAY_MAX_MS = 3_600_000;
+
 export const PORT_RANGE_FORMAT =
   'must be a port or a range from 1 to 65535 with an optional protocol, such as 22, 53/udp or 9100-9110/tcp';
 

@@ -3,8 +3,7 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { PORT_TAKEOVER_DELAY_MAX_MS } from '@skep/model/defaults';
-import { parsePortRange } from '@skep/model/port-range';
+import { PORT_TAKEOVER_DELAY_MAX_MS, parsePortRange } from '@skep/model/port-range';
 
 import { useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
