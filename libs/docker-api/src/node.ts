@@ -109,7 +109,7 @@ export function nodeToDocker(node: Node, tls: DockerTlsInfo): DockerNode {
     Description: descriptionToDocker(node, tls),
     Status: {
       State: node.status.state,
-      Message: orOmit(node.status.message),
+      Message: orOmit(statusMessage(node.status)),
       Addr: orOmit(node.status.addr),
     },
     ManagerStatus: node.manager && {
@@ -118,4 +118,12 @@ export function nodeToDocker(node: Node, tls: DockerTlsInfo): DockerNode {
       Addr: orOmit(node.manager.addr),
     },
   });
+}
+
+/** Docker has no field for the state of a failover. */
+function statusMessage({ message, isHeld, isPoweredOff }: Node['status']): string | undefined {
+  if (isPoweredOff === true) {
+    return 'confirmed as powered off';
+  }
+  return isHeld === true ? 'failover is on hold, because most nodes are unreachable' : message;
 }

@@ -112,6 +112,10 @@ describe('nodes', () => {
 
   test('specs round trip', () => {
     expect(nodeSpecFromDocker(nodeToDocker(node, {}).Spec)).toEqual(node.spec);
+    const messageOf = (flags: object) =>
+      nodeToDocker({ ...node, status: { ...node.status, state: 'down', ...flags } }, {}).Status.Message;
+    expect(messageOf({ isHeld: true })).toContain('on hold');
+    expect(messageOf({ isPoweredOff: true })).toContain('powered off');
   });
 
   test('reject an unknown role or availability with Docker’s message', () => {
