@@ -18,7 +18,7 @@ export function HoldBanner({ why }: { readonly why: Why }) {
   const blocked = useBlocked('node.operate');
   const [isOpen, setOpen] = useState(false);
   return (
-    <div className="px-4 pt-4 sm:px-6">
+    <div className="px-4 pb-3 sm:px-6">
       <Banner tone="bad">
         <p className="font-semibold">{why.headline}</p>
         <p className="mb-2 text-muted">{why.next}</p>

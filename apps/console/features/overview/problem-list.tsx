@@ -6,7 +6,11 @@ import { useTranslations } from 'use-intl';
 import { nodeState } from '@skep/reasons';
 
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
-import { useServiceHeadline, useExplainFinding } from '../../components/cluster/use-explanations.ts';
+import {
+  useServiceHeadline,
+  useTaskExplanation,
+  useExplainFinding,
+} from '../../components/cluster/use-explanations.ts';
 import { nodeName } from '../../live/rows.ts';
 import { routes, taskHref } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
@@ -45,6 +49,7 @@ function ProblemCells({ problem }: { readonly problem: AttentionItem }) {
   const t = useTranslations('overview');
   const label = useStateLabel();
   const headline = useServiceHeadline();
+  const explainTask = useTaskExplanation();
   const describe = useExplainFinding();
   switch (problem.kind) {
     case 'quorum':
@@ -99,7 +104,7 @@ function ProblemCells({ problem }: { readonly problem: AttentionItem }) {
       return (
         <Cells
           reason={culprit === undefined ? undefined : headline(problem)}
-          atMs={culprit?.status.atMs}
+          atMs={culprit && explainTask(culprit).sinceMs}
           action={
             culprit === undefined ? (
               <LinkButton href={routes.service({ name: service.spec.name })}>{t('openService')}</LinkButton>

@@ -18,6 +18,8 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
   'sched.platform': ['image', 'nodes'],
   'sched.ipv6': ['nodes'],
   'sched.drained': ['nodes'],
+  'sched.atMostOnce': ['nodes'],
+  'task.held': ['nodes'],
   'sched.plugin': ['storage'],
   'image.notfound': ['image'],
   'image.auth': ['image'],
