@@ -18,6 +18,11 @@ vi.setConfig({ testTimeout: (SATURATION_S + 120) * 1000 });
 
 const read = (path: string): string => readFileSync(path, 'utf8').trim();
 
+function niceOf(pid: number, thread: string): number {
+  const file = globSync(`/proc/${pid}/task/*/comm`).find((each) => read(each) === thread);
+  return getPriority(Number(basename(dirname(file!))));
+}
+
 async function get<T>(path: string): Promise<T> {
   const { apiSocket } = fixture.lab.host('h1').paths;
   const { status, body } = await callSocket(apiSocket, { method: 'GET', path: `/api/v1/${path}` });
@@ -33,8 +38,7 @@ test('the daemons have priority, and containers inherit none of it', async () =>
   }
   const weights = globSync(`/sys/fs/cgroup{,/cpu}${paths.cgroup}-system/cpu.{weight,shares}`).map(read);
   expect(weights).toEqual([expect.stringMatching(/^(500|5120)$/)]);
-  const raft = globSync(`/proc/${manager!.pid}/task/*/comm`).find((file) => read(file) === 'raft');
-  expect(getPriority(Number(basename(dirname(raft!))))).toBe(-15);
+  expect([niceOf(manager!.pid, 'raft'), niceOf(agent!.pid, 'session')]).toEqual([-15, -10]);
   expect(read(`/proc/${manager!.pid}/limits`)).toMatch(/core file size +0 +0/);
 
   await fixture.dockerOk('h1', 'run', '-d', '--name', 'idle', fixture.image, 'sleep', '1000');

@@ -9,7 +9,7 @@ import { errorMessage } from '@skep/kernel';
 
 import { readFileOrEmpty } from '../../process/optional-files.ts';
 
-/** Nice values rank the threads within a cgroup: Raft, then the event loops with the heartbeats, then bulk work. */
+/** Nice values rank the threads within a cgroup: Raft, the session thread, the main threads, and then bulk work. */
 const RAFT_NICE = -15;
 const EVENT_LOOP_NICE = -5;
 /** The same value as in the systemd units. */

@@ -1,4 +1,5 @@
 /* The entry point of the session thread. It relays frames, and never uses the disk, not even for logs. */
+import { setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 
 import { trackRelayedBytes } from '@skep/io/buffer-gc';
@@ -8,6 +9,15 @@ import type { DialRequest, SocketCommand, SocketEvent } from './thread-protocol.
 
 /** The main thread counts as blocked after this many heartbeat intervals without a frame. */
 const BLOCKED_AFTER_INTERVALS = 1.1;
+
+/** Above the main thread. On Linux the value applies only to this thread, which starts no process. */
+const NICE = -10;
+
+try {
+  setPriority(NICE);
+} catch {
+  // CAP_SYS_NICE is missing, which the main thread has logged.
+}
 
 parentPort?.on('message', (request: DialRequest) => {
   try {
