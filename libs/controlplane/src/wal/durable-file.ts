@@ -48,7 +48,11 @@ function writeFully(fd: number, bytes: Uint8Array): void {
 /** Like {@link syncDirectory}, but does not block the Raft thread, which must keep sending heartbeats. */
 export async function syncDirectoryAsync(path: string): Promise<void> {
   const directory = await open(path, 'r');
-  await directory.sync().finally(() => directory.close());
+  try {
+    await directory.sync();
+  } finally {
+    await directory.close();
+  }
 }
 
 /** Like {@link writeFileDurably}, but asynchronous. */
