@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import type { Service, Task } from '@skep/model';
+import type { Service } from '@skep/model';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 
 import { TestStore, aSpec } from '../testing/test-store.ts';
@@ -17,7 +17,7 @@ function setUp(memoryBytes: number) {
   const nodes = NodeSet.fromStore(store.view);
   nodes.syncCluster({ systemReserved: DEFAULT_SYSTEM_RESERVED });
   const service = { id: 's1', spec: aSpec('web') } as Service;
-  const base = demandOf(store.view, service, { spec: service.spec.task } as Task);
+  const base = demandOf(store.view, service, { spec: service.spec.task });
   return { nodes, info: nodes.get('n1')!, demand: (changes: Partial<Demand>) => ({ ...base, ...changes }) };
 }
 
