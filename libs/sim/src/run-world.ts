@@ -15,9 +15,8 @@ import { STACK_EXTENSIONS, drawStacksScenario } from './stacks/stacks-world.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
 import { storageExtensions } from './storage/storage-world.ts';
 import { drawSwarmScenario, type SwarmScenario } from './swarm/swarm-scenario.ts';
-import { SwarmWorld, type SwarmRun } from './swarm/swarm-world.ts';
+import { SwarmWorld, type SwarmRun, type Extensions } from './swarm/swarm-world.ts';
 import { SERVICE_EXTENSIONS } from './swarm/workload.ts';
-import type { Extensions } from './swarm/world-extension.ts';
 
 export type World = keyof typeof PLANTS;
 

@@ -11,7 +11,8 @@ import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
-import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 import { AlertReceiver } from './alert-receiver.ts';
 
 /** A threshold alert fires after 10 simulated seconds and resolves after 2. */

@@ -10,7 +10,8 @@ import { FastTime } from '../core/fast-time.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
-import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 import { plantedPorts } from './autoscale-plants.ts';
 import { REPORT_MS, SimReports, type Load } from './sim-load.ts';
 

@@ -16,8 +16,8 @@ import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import type { SwarmWorld } from '../swarm/swarm-world.ts';
-import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
+import type { SwarmWorld, ExtensionContext, Extensions } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 import { plantedPorts } from './ca-rotation-plants.ts';
 
 /** A root is a line of text, so the trusted roots are a list of lines. */

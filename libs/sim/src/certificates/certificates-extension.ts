@@ -16,7 +16,8 @@ import { FastTime } from '../core/fast-time.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
-import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 import { CertificateChecker } from './certificate-checker.ts';
 import { FakeCa, LIFETIME_MS } from './fake-ca.ts';
 

@@ -6,7 +6,7 @@ import { CertificatesExtension } from '../certificates/certificates-extension.ts
 import { GitOpsExtension } from '../gitops/gitops-extension.ts';
 import { ImageWatchExtension } from '../redeploy/image-watch-extension.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import type { Extensions } from '../swarm/world-extension.ts';
+import type { Extensions } from '../swarm/swarm-world.ts';
 import { UpgradeExtension } from '../upgrades/upgrade-extension.ts';
 import { UsageExtension } from '../usage/usage-extension.ts';
 

@@ -12,8 +12,8 @@ import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import type { SwarmWorld } from '../swarm/swarm-world.ts';
-import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
+import type { SwarmWorld, ExtensionContext, Extensions } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 
 const RUNS_PER_MINUTE = 40;
 const ACTOR = { name: 'user:sim', from: 'sim', via: 'cli' } as const;

@@ -22,10 +22,10 @@ import type { Plant } from '../core/plants.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
+import type { Command } from '../swarm/requests.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import type { SwarmWorld } from '../swarm/swarm-world.ts';
-import type { Command } from '../swarm/workload.ts';
-import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
+import type { SwarmWorld, ExtensionContext, Extensions } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 import { plantedPorts } from './rebalance-plants.ts';
 
 /** A run is shorter than an hour, so the hourly budget applies to all of it. */

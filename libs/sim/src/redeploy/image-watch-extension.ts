@@ -11,7 +11,8 @@ import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import { withDistortedServices } from '../swarm/distorted-services.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
-import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 
 /** The interval of one minute elapses in 3 simulated seconds. */
 const SPEED = 20;

@@ -7,11 +7,11 @@ import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
 import type { Plant } from '../core/plants.ts';
 import type { Problem } from '../swarm/convergence.ts';
+import type { Command } from '../swarm/requests.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import type { SwarmWorld } from '../swarm/swarm-world.ts';
-import type { Command } from '../swarm/workload.ts';
-import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
+import type { SwarmWorld, ExtensionContext, Extensions } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 
 const CRONS = ['*/5 * * * * *', '*/10 * * * * *'] as const;
 const ONCE = { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 } as const;

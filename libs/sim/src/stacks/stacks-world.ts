@@ -13,10 +13,11 @@ import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-s
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
 import type { Plant } from '../core/plants.ts';
+import type { Command } from '../swarm/requests.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
-import type { Command } from '../swarm/workload.ts';
-import type { ExtensionContext, Extensions, WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext, Extensions } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 
 const STACK = 'shop';
 

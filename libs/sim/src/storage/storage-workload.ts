@@ -25,7 +25,7 @@ import type { WriteTx } from '@skep/store';
 
 import type { BackupCopy } from '../checkers/anytime-backups-restore.ts';
 import type { Plant } from '../core/plants.ts';
-import type { Command } from '../swarm/workload.ts';
+import type { Command } from '../swarm/requests.ts';
 
 /** Its replicas mount one name, and each keeps its own copy. Its size is fixed, so that a slot always means one copy. */
 export const POOL = 'pool';

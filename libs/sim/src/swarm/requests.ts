@@ -1,10 +1,13 @@
 import type { UpdateContext } from '@skep/controlplane';
 import { isSwarmError } from '@skep/kernel';
+import type { WriteTx } from '@skep/store';
 
 import type { EventQueue } from '../core/event-queue.ts';
 import type { TraceHash } from '../core/trace-hash.ts';
 import type { SimManager } from './sim-manager.ts';
-import type { Command } from './workload.ts';
+
+/** A user's change to the store. */
+export type Command = (tx: WriteTx) => unknown;
 
 /** The actor and ID of a request. */
 export type UserContext = Pick<UpdateContext<never>, 'actor' | 'requestId'>;

@@ -2,7 +2,7 @@ import { ControllerLoop, LeadershipTakeover, type LeaderDuty, type TakeoverPorts
 
 import { drawLatencyMs } from '../raft/sim-network.ts';
 import type { ManagerParts } from './manager-extension.ts';
-import type { ExtensionContext } from './world-extension.ts';
+import type { ExtensionContext } from './swarm-world.ts';
 
 /** Returns the follower duty that replaces an unfit leader. Its request is delayed, and is lost in a partition. */
 export function takeoverDuty(

@@ -30,7 +30,17 @@ import { SwarmCheckers } from './swarm-checkers.ts';
 import type { SwarmScenario } from './swarm-scenario.ts';
 import { repairAll } from './workload.ts';
 import type { WorldContext } from './world-context.ts';
-import { combine, type CombinedExtension, type Extensions, type WorldExtension } from './world-extension.ts';
+import { combine, type CombinedExtension, type WorldExtension } from './world-extension.ts';
+
+export interface ExtensionContext {
+  readonly world: SwarmWorld;
+  /** A random stream that no other extension uses. */
+  readonly random: Prng;
+  readonly plant: Plant | undefined;
+}
+
+/** The extensions of a world. The key names the extension's random stream. */
+export type Extensions = Readonly<Record<string, (context: ExtensionContext) => WorldExtension>>;
 
 const SETUP_MS = 60_000;
 const DRAIN_TIMEOUT_MS = 20_000;

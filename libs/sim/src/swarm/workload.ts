@@ -11,7 +11,10 @@ import {
   updateService,
 } from '@skep/orchestrator/control/service';
 import type { WriteTx } from '@skep/store';
-import type { ExtensionContext, Extensions, WorldExtension } from './world-extension.ts';
+
+import type { Command } from './requests.ts';
+import type { WorldContext } from './world-context.ts';
+import type { WorldExtension } from './world-extension.ts';
 
 /** Commands also resolve ID prefixes. No ID has capitals, so they never select the service of another extension. */
 const NAMES = ['A', 'B', 'C', 'D'];
@@ -38,10 +41,14 @@ function addressOn(network: string, last: string | undefined): { readonly ipv4Ad
   return last === undefined ? {} : { ipv4Address: subnetOf(network).replace('0/24', last) };
 }
 
-/** A user's change to the store. */
-export type Command = (tx: WriteTx) => unknown;
+interface WorkloadContext {
+  readonly world: WorldContext & { readonly seed: number };
+  readonly random: Prng;
+}
 
-export const SERVICE_EXTENSIONS: Extensions = { users: (context) => new Workload(context) };
+export const SERVICE_EXTENSIONS = {
+  users: (context: WorkloadContext): WorldExtension => new Workload(context),
+};
 
 /** Generates random user commands for services, networks and nodes. */
 class Workload implements WorldExtension {
@@ -50,7 +57,7 @@ class Workload implements WorldExtension {
   readonly #env: { readonly newId: () => string };
   readonly #nodeIds: readonly string[];
 
-  constructor({ world, random }: ExtensionContext) {
+  constructor({ world, random }: WorkloadContext) {
     const ids = new Prng(world.seed).fork('ids');
     this.#random = random;
     this.#addresses = random.fork('addresses');

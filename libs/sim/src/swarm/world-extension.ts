@@ -1,23 +1,11 @@
-import { defined, type Prng } from '@skep/kernel';
+import { defined } from '@skep/kernel';
 import type { NodeDescription } from '@skep/model';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
-import type { Plant } from '../core/plants.ts';
 
 import type { Problem } from './convergence.ts';
 import type { ManagerExtension } from './manager-extension.ts';
+import type { Command } from './requests.ts';
 import type { SimContainer } from './sim-engine.ts';
-import type { SwarmWorld } from './swarm-world.ts';
-import type { Command } from './workload.ts';
-
-export interface ExtensionContext {
-  readonly world: SwarmWorld;
-  /** A random stream that no other extension uses. */
-  readonly random: Prng;
-  readonly plant: Plant | undefined;
-}
-
-/** The extensions of a world. The key names the extension's random stream. */
-export type Extensions = Readonly<Record<string, (context: ExtensionContext) => WorldExtension>>;
 
 /** One feature: its duties, workload and checkers. It outlives the crashes of all managers. A hook may throw a `Violation`. */
 export interface WorldExtension extends ManagerExtension {

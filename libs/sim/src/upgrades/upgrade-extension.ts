@@ -18,7 +18,8 @@ import { drawLatencyMs } from '../raft/sim-network.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
-import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 import { HostUpgrader, type LeaderRequest } from './host-upgrader.ts';
 
 const PACKAGE: UpgradePackage = {

@@ -15,7 +15,8 @@ import { Violation } from '@skep/orchestrator/checkers';
 import { FastTime } from '../core/fast-time.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
-import type { ExtensionContext, WorldExtension } from '../swarm/world-extension.ts';
+import type { ExtensionContext } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
 
 /** The leader samples twice per simulated second, and followers fetch every 1.5 seconds. */
 const SPEED = 20;
