@@ -315,7 +315,7 @@ module.exports = {
           '^libs/orchestrator/src/(checkers/index\\.ts$|control/)',
           '^libs/buildkit/src/patterns/index\\.ts$',
           '^libs/oci/src/(confined|tar|core/reference)\\.ts$',
-          '^libs/wire/src/tree-codec\\.ts$',
+          '^libs/wire/src/(tree-codec|rpc/endpoints)\\.ts$',
           '^libs/(kernel|oci)/src/testing/index\\.ts$',
           '^libs/kernel/src/(backoff|closest|deep-equal|errors|host-port|ip|json|loopback|shell-quote|units)\\.ts$',
           '^libs/io/src/',
