@@ -116,6 +116,13 @@ describe('a node whose agent was restarted', () => {
     expect(leader.state).toBe('ready');
   });
 
+  test('is marked down if its registration is committed, but no session follows', () => {
+    const leader = new Leader();
+    sendHello(leader);
+    leader.advance(20_000);
+    expect(leader.state).toBe('down');
+  });
+
   test('is marked down if it disconnects again before its session starts', async () => {
     const leader = new Leader();
     sendHello(leader).isOpen = false;

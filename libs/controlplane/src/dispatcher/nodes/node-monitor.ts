@@ -5,7 +5,7 @@ import { isInstalling } from '@skep/orchestrator/control/upgrade';
 import { ENTRY_CHANGES_MAX, type ReadTx, type WriteTx } from '@skep/store';
 import { PINGED_PEERS_MAX, type ManagerMessage } from '@skep/wire';
 
-import { NodeLiveness, STALL_MS, type SilentNode } from './node-liveness.ts';
+import { AWAIT_MAX_MS, NodeLiveness, STALL_MS, type SilentNode } from './node-liveness.ts';
 import { advanceNode, advanceNodes } from './node-stages.ts';
 import { gracePeriodMs, reconnectGraceMs, systemContext } from './node-status.ts';
 import type { NodeUpdatePorts } from './node-update-ports.ts';
@@ -134,9 +134,9 @@ export class NodeMonitor {
       const node = tx.get('node', absent.nodeId);
       if (node === undefined || node.sessionEpoch !== absent.epoch) {
         this.#absent.delete(absent.nodeId);
-        // A registration can be committed although its request has failed.
+        // The session of a committed registration may still open, or its request may have timed out.
         if (node !== undefined && !this.liveness.has(node.id)) {
-          this.liveness.track(node.id, this.#sweptAtMs, gracePeriodMs(tx), node.sessionEpoch);
+          this.liveness.track(node.id, this.#sweptAtMs, AWAIT_MAX_MS, node.sessionEpoch);
         }
         return [];
       }
