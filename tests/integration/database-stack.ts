@@ -46,6 +46,13 @@ while :; do
   sleep 0.25
 done`;
 
+const shell = (script: string): string[] => ['/bin/sh', '-c', script.replaceAll('$', '$$$$')];
+
+/** Returns the Compose service of a server that uses the volume `data`. */
+export function databaseService(image: string): object {
+  return { image, command: shell(SERVER), stop_signal: 'SIGINT', volumes: [...HOST_MOUNTS, 'data:/data'] };
+}
+
 export interface DatabaseStack {
   readonly image: string;
   /** Host directory for the file `acknowledged`. */
@@ -61,15 +68,11 @@ export function databaseStack({
   version,
   transactionsPerSecond,
 }: DatabaseStack): string {
-  const shell = (script: string): string[] => ['/bin/sh', '-c', script.replaceAll('$', '$$$$')];
   return JSON.stringify({
     services: {
       db: {
-        image,
-        command: shell(SERVER),
+        ...databaseService(image),
         environment: { VERSION: String(version) },
-        stop_signal: 'SIGINT',
-        volumes: [...HOST_MOUNTS, 'data:/data'],
         deploy: {
           update_config: { order: 'start-first', monitor: '1s' },
           restart_policy: { delay: '500ms' },
