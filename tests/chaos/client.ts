@@ -7,7 +7,7 @@ import { causeOf } from '../integration/traffic/web-request.ts';
 
 /**
  * Load generator. It sends orders to the addresses in its arguments in turn, at a constant rate and without retries, and
- * prints each result as a line of JSON. It numbers the orders itself, because an emptied database would reuse its IDs.
+ * prints the results in the same order, as JSON lines. It numbers the orders, because an emptied database would reuse IDs.
  */
 const ADDRESSES = process.argv.slice(2);
 const INTERVAL_MS = 200;
@@ -38,9 +38,12 @@ async function send(order: number): Promise<string | undefined> {
 }
 
 let count = 0;
+let printed: Promise<unknown> = Promise.resolve();
 setInterval(() => {
   const [order, sentMs] = [count, Date.now()];
   count += 1;
-  void send(order).then((error) => process.stdout.write(`${JSON.stringify({ order, sentMs, error })}\n`));
+  printed = Promise.all([send(order), printed]).then(([error]) =>
+    process.stdout.write(`${JSON.stringify({ order, sentMs, error })}\n`),
+  );
 }, INTERVAL_MS);
 process.stdin.resume().on('end', () => process.exit());

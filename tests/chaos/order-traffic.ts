@@ -10,6 +10,8 @@ import type { OrderResult } from './verdict.ts';
 const CLIENT = fileURLToPath(new URL('client.ts', import.meta.url));
 /** Several for each host. */
 const RECENT_REQUESTS = 15;
+/** A step lasts while a request is pending for this long, so that its timeout is not blamed on the next step. */
+const OVERDUE_MS = 2_000;
 
 /** Runs client.ts in the lab's client namespace, and collects its results. */
 export class OrderTraffic {
@@ -30,7 +32,9 @@ export class OrderTraffic {
   problems(): string[] {
     const recent = this.#results.slice(-RECENT_REQUESTS);
     const errors = recent.flatMap(({ error }) => (error === undefined ? [] : `a request failed: ${error}`));
-    return recent.length < RECENT_REQUESTS ? ['too few requests have ended'] : [...new Set(errors)];
+    const isPending =
+      recent.length < RECENT_REQUESTS || Date.now() - (recent.at(-1)?.sentMs ?? 0) > OVERDUE_MS;
+    return [...new Set(errors), ...(isPending ? ['requests are pending'] : [])];
   }
 
   /** Returns the results since the last call. */
