@@ -23,7 +23,6 @@ const fixture = new LabFixture({
   hosts: HOSTS.length,
   managers: 1,
   readsHistory: false,
-  needsStableLeader: true,
 });
 vi.setConfig({ testTimeout: 400_000, hookTimeout: 400_000 });
 
