@@ -47,9 +47,8 @@ describe('failures', () => {
     const task = await fixture.dockerOk('h1', 'service ps steady --quiet --no-trunc');
     const shell = new ShellClient(fixture.lab.host('h1').paths.apiSocket, `tasks/${task}`);
     await shell.run('exec sleep 4242', /sleep 4242/);
-    // A node that misses three heartbeats loses its tasks, and swarmd can take that long to start on a busy machine.
-    await fixture.dockerOk('h1', 'swarm update --dispatcher-heartbeat 10s');
     await fixture.lab.host('h4').killAgent();
+    await waitUntil('h4 is down', async () => (await fixture.lab.readyNodes()) === 3, WAIT);
     const inner = before.split(' ')[0] ?? '';
     expect((await run(fixture.lab.host('h4').enter(['kill', '-0', inner]))).exitCode).toBe(0);
     await fixture.lab.start('h4');
@@ -61,8 +60,9 @@ describe('failures', () => {
       everyMs: 200,
     });
     await fixture.waitReplicas('h1', 'steady', '1/1');
-    expect((await fixture.dockerOk('h1', 'service', 'ps', 'steady', '--quiet')).split('\n')).toHaveLength(1);
-    await fixture.dockerOk('h1', 'swarm update --dispatcher-heartbeat 1s');
+    const tasks = () => fixture.dockerOk('h1', 'service ps steady --quiet --no-trunc');
+    await waitUntil('the replacement is removed', async () => (await tasks()) === task, WAIT);
+    expect(await pid()).toBe(before);
   });
 
   test('kill-manager: the manager restarts with its state, and an exec session through it resumes', async () => {

@@ -40,6 +40,9 @@ function unlock(host: string, key: string): Promise<CommandResult> {
   return run(['docker', '--host', `unix://${socket}`, 'swarm', 'unlock'], { input: `${key}\n` });
 }
 
+const releasesOnH4 = (): Promise<string> =>
+  fixture.dockerOk('h4', 'ps --format', 'release={{.Label "release"}}');
+
 const swarmState = async (host: string): Promise<string> =>
   (await fixture.docker(host, 'info', '--format', '{{.Swarm.LocalNodeState}}')).stdout.trim();
 
@@ -103,6 +106,9 @@ describe('dead manager', () => {
 
 describe('backup', () => {
   test('is created on any manager, is encrypted and does not overwrite a file', async () => {
+    const create = 'service create --detach --name app --constraint node.hostname==h4 --stop-signal KILL';
+    await fixture.dockerOk('h1', create, fixture.image, 'sleep', '99999');
+    await fixture.waitReplicas('h1', 'app', '1/1');
     const file = join(folder, 'cluster.backup');
     const output = await fixture.swarmOk(
       'h2',
@@ -116,6 +122,8 @@ describe('backup', () => {
     const again = await fixture.swarm('h2', 'backup', file, '--passphrase-file', join(folder, 'passphrase'));
     expect(again.stderr).toMatch(/cannot write /);
     await addConfig('h1', 'after-the-backup');
+    await fixture.dockerOk('h1', 'service update --detach --container-label-add release=2 app');
+    await waitUntil('the update runs', async () => (await releasesOnH4()) === 'release=2', WAIT);
   });
 });
 
@@ -260,6 +268,14 @@ describe('restore', () => {
           'h4 Ready',
         ),
       WAIT,
+    );
+  });
+
+  test('replaces a task that is running in the backup, but has stopped since', async () => {
+    await waitUntil('the restored spec runs', async () => (await releasesOnH4()) === 'release=', WAIT);
+    await fixture.waitReplicas('h1', 'app', '1/1');
+    expect(await fixture.dockerOk('h1', 'service ps app --format {{.CurrentState}}')).toMatch(
+      /^Running .*\nShutdown /,
     );
   });
 });
