@@ -200,7 +200,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
             </>
           )}
           <Fact name={t('onHost')}>
-            <span className="flex flex-wrap gap-x-3">
+            <span className="flex flex-wrap gap-x-3 gap-y-1.5">
               {(['containers', 'volumes', 'images'] as const).map((kind) => (
                 <EntityLink
                   key={kind}
