@@ -2,8 +2,10 @@ import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeSyn
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
+import { syncDirectory } from '@skep/io/fs';
+
 /** Fsyncs a directory, so that file creations, renames and removals in it survive a crash. */
-export function syncDirectory(path: string): void {
+export function syncDirectorySync(path: string): void {
   const fd = openSync(path, 'r');
   try {
     fsyncSync(fd);
@@ -15,7 +17,7 @@ export function syncDirectory(path: string): void {
 /** Durably creates a directory and its parents, with mode 0700. */
 export function ensureDirectory(path: string): void {
   if (mkdirSync(path, { recursive: true, mode: 0o700 }) !== undefined) {
-    syncDirectory(dirname(path));
+    syncDirectorySync(dirname(path));
   }
 }
 
@@ -35,23 +37,13 @@ export function writeFileDurably(path: string, chunks: Iterable<Uint8Array>): vo
   }
   closeSync(fd);
   renameSync(tempPath, path);
-  syncDirectory(dirname(path));
+  syncDirectorySync(dirname(path));
 }
 
 function writeFully(fd: number, bytes: Uint8Array): void {
   let done = 0;
   while (done < bytes.length) {
     done += writeSync(fd, bytes, done, bytes.length - done);
-  }
-}
-
-/** Like {@link syncDirectory}, but does not block the Raft thread, which must keep sending heartbeats. */
-export async function syncDirectoryAsync(path: string): Promise<void> {
-  const directory = await open(path, 'r');
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
   }
 }
 
@@ -71,5 +63,5 @@ export async function streamFileDurably(path: string, chunks: Iterable<Uint8Arra
   }
   await file.close();
   await rename(tempPath, path);
-  await syncDirectoryAsync(dirname(path));
+  await syncDirectory(dirname(path));
 }

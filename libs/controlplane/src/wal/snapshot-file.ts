@@ -3,6 +3,7 @@ import { readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { Mutex } from '@skep/io/concurrency';
+import { syncDirectory } from '@skep/io/fs';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import {
   ByteReader,
@@ -14,7 +15,7 @@ import {
 } from '@skep/raft';
 
 import type { DataKeys } from './data-key.ts';
-import { ensureDirectory, streamFileDurably, syncDirectoryAsync } from './durable-file.ts';
+import { ensureDirectory, streamFileDurably } from './durable-file.ts';
 import { encodeFrame, frameAt, openFrame, reencryptFrames } from './frame.ts';
 
 const SNAPSHOT_NAME = /^(\d{16})-(\d{16})\.snapshot$/;
@@ -148,7 +149,7 @@ export class SnapshotStore {
       for (const path of [...stale, ...this.#snapshotPaths(names).slice(0, -retainedCount)]) {
         await rm(path, { force: true });
       }
-      await syncDirectoryAsync(this.#folder);
+      await syncDirectory(this.#folder);
     });
   }
 }

@@ -5,11 +5,12 @@ import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 import { Mutex } from '@skep/io/concurrency';
+import { syncDirectory } from '@skep/io/fs';
 import { assert, present } from '@skep/kernel';
 import { ByteWriter, type HardState } from '@skep/raft';
 
 import type { DataKeys } from './data-key.ts';
-import { ensureDirectory, streamFileDurably, syncDirectoryAsync } from './durable-file.ts';
+import { ensureDirectory, streamFileDurably } from './durable-file.ts';
 import { encodeFrame, reencryptFrames } from './frame.ts';
 import { assembleLog, type LoadedLog, type Segment } from './log-assembly.ts';
 import type { LogImage } from './log-image.ts';
@@ -225,7 +226,7 @@ export class Wal {
     await spare;
     const fd = await openAsync(join(this.#folder, SPARE_NAME), DURABLE);
     await rename(join(this.#folder, SPARE_NAME), path);
-    await syncDirectoryAsync(this.#folder);
+    await syncDirectory(this.#folder);
     if (this.#fd >= 0) {
       await closeAsync(this.#fd);
     }
@@ -279,7 +280,7 @@ export class Wal {
         await rm(join(this.#folder, segmentName(segment.number)), { force: true });
       }
       if (removed.length > 0) {
-        await syncDirectoryAsync(this.#folder);
+        await syncDirectory(this.#folder);
       }
     });
   }

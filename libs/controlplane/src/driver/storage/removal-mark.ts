@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { RAFT_FILE, type RemovalMark as Mark } from '@skep/wire';
 
-import { syncDirectory, writeFileDurably } from '../../wal/durable-file.ts';
+import { syncDirectorySync, writeFileDurably } from '../../wal/durable-file.ts';
 
 const FILE = RAFT_FILE.removed;
 
@@ -30,6 +30,6 @@ export class RemovalMark {
   /** Removes the marker, when this member deliberately starts a new cluster. */
   clear(): void {
     rmSync(join(this.#folder, FILE), { force: true });
-    syncDirectory(this.#folder);
+    syncDirectorySync(this.#folder);
   }
 }
