@@ -48,7 +48,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     context.onProblem({ kind: 'service', id: serviceId, message: error.message });
   }
   const input = inputOf(tx, service, context);
-  const { tasks, wakeAtMs: lostAtMs } = settleLostTasks(
+  const { tasks, wakeAtMs: settleAtMs } = settleLostTasks(
     tx,
     input,
     () => tx.tasksByService(serviceId),
@@ -72,12 +72,12 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const hasSettled = error === undefined && isSettled(service, plan);
   work.recordServicePass(serviceId, hasSettled ? plan : undefined);
   if (work.rollouts.has(serviceId)) {
-    wakeTimes.set(serviceId, earliest(plan.wakeAtMs, lostAtMs, reapAtMs));
+    wakeTimes.set(serviceId, earliest(plan.wakeAtMs, settleAtMs, reapAtMs));
     wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), plan.rolloutWakeAtMs);
   } else {
     wakeTimes.set(
       serviceId,
-      earliest(plan.wakeAtMs, plan.rolloutWakeAtMs, lostAtMs, reapAtMs, schedule.wakeAtMs),
+      earliest(plan.wakeAtMs, plan.rolloutWakeAtMs, settleAtMs, reapAtMs, schedule.wakeAtMs),
     );
   }
   return plan.hasMore === true && !hasSettled;

@@ -4,6 +4,7 @@ import {
   failoverSettingsOf,
   isLostTask,
   isNodeLocal,
+  isServingTask,
   isStatusStale,
   runsInProgress,
   slotOrNodeOf,
@@ -84,7 +85,7 @@ function verdictOf(tx: ReadTx, contest: Contest, input: LostInput): Verdict {
   }
   if (!isAlive(task)) {
     // A job that has completed in the meantime need not run again.
-    return hasSucceeded(service, task) && !rivals.some(isServing) ? 'adopt' : 'stop';
+    return hasSucceeded(service, task) && !rivals.some(isServingTask) ? 'adopt' : 'stop';
   }
   const windowEndMs = (task.lostAtMs ?? 0) + failoverSettingsOf(tx.cluster()).adoptionWindowMs;
   if (node.status.state === 'ready') {
@@ -108,7 +109,7 @@ function verdictAfterReturn(
   if (isStatusStale(task.status) && !isBackFor(timeoutMs)) {
     return sinceMs + timeoutMs;
   }
-  const serving = rivals.filter(isServing);
+  const serving = rivals.filter(isServingTask);
   if (serving.length === 0) {
     // If both are still on their way, the first one that runs stays.
     return !isRunning(task) && rivals.some(isStarting) ? 'wait' : 'adopt';
@@ -124,8 +125,6 @@ function verdictAfterReturn(
   }
   return isBackFor(STABLE_MS) ? 'adopt' : sinceMs + STABLE_MS;
 }
-
-const isServing = (task: Task): boolean => isActive(task) && isRunning(task);
 
 const isStarting = (task: Task): boolean =>
   task.desiredState === 'running' && compareTaskStates(task.status.state, 'assigned') >= 0 && isAlive(task);

@@ -157,14 +157,15 @@ export class NodeMonitor {
     const targets = this.#ports
       .view((tx) => [...silent].filter((id) => supports(tx.get('node', id), 'peerPings')))
       .slice(0, PINGED_PEERS_MAX);
+    if (targets.length === 0) {
+      return;
+    }
     const candidates = new Map(
       [...this.#sessions.byNode].filter(
         ([id, { level }]) => !silent.has(id) && sessionSupports(level, 'peerPings'),
       ),
     );
-    for (const [id, nodeIds] of targets.length === 0
-      ? []
-      : this.#witnesses.assign(targets, [...candidates.keys()])) {
+    for (const [id, nodeIds] of this.#witnesses.assign(targets, [...candidates.keys()])) {
       candidates.get(id)?.post({ t: 'pingPeers', nodeIds });
     }
   }
