@@ -37,7 +37,7 @@ const INIT_SCRIPT = [
 ].join('\n');
 
 const LOG_TAIL_LINES = 6;
-/** A lab stands for several machines, so its daemons and containers together get the CPU share of several programs. */
+/** A lab simulates several machines, so its daemons and containers together get the CPU share of several programs. */
 const LAB_CPU_WEIGHT = 4;
 
 export interface HostCommands {

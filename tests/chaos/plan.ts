@@ -23,7 +23,7 @@ const SERVICES = ['shop_traefik', 'shop_web', 'shop_worker', 'shop_db', 'shop_re
 /** One operation or fault. */
 export interface Step {
   readonly kind: Kind;
-  /** Host names. In a plan, `leader` and `database` stand for the hosts that have these roles when the step starts. */
+  /** Host names. In a plan, `leader` and `database` refer to the hosts that have these roles when the step starts. */
   readonly hosts: readonly string[];
   /** How long the fault lasts. */
   readonly seconds?: number;

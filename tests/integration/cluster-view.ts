@@ -35,7 +35,7 @@ async function list<T>({ paths }: Host, path: string): Promise<T[]> {
   return (await mustCall(paths.dockerSocket, { method: 'GET', path, timeoutMs: 10_000 })) as T[];
 }
 
-/** Lists what really runs, whatever the managers believe. */
+/** Lists the running containers from the engines, independently of the cluster state. */
 export async function runningContainers(hosts: readonly Host[]): Promise<TaskContainer[]> {
   const lists = hosts.map(async (host) =>
     (await list<ListedContainer>(host, '/containers/json')).map(({ Id, Labels }) => ({

@@ -50,7 +50,7 @@ export async function configuredSsh(units: string, directory: string): Promise<L
     : ports.map((port) => ({ protocol: 'tcp', port }));
 }
 
-/** A host name stands for all addresses. */
+/** A host name is treated as all addresses. */
 function addressesOf(text: string, defaultPorts: readonly number[]): ListenAddress[] {
   const parsed = parseHostPort(text);
   if (!parsed.ok) {

@@ -43,7 +43,7 @@ export class AccessLists {
 
 const listIds = new WeakMap<readonly string[], string>();
 
-/** An ID has 132 bits, so that nobody can craft a list that replaces that of another route. */
+/** An ID has 132 bits, so a crafted list cannot collide with the list of another route. */
 function addList(lists: Map<string, readonly string[]>, list: readonly string[]): string {
   const id = listIds.get(list) ?? hash('sha256', JSON.stringify(list), 'base64url').slice(0, 22);
   listIds.set(list, id);

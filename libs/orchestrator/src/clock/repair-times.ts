@@ -3,7 +3,7 @@ import { KINDS, type Kind, type ObjectOf, type ReadTx, type TimeChange, type Wri
 
 import { DEADLINES, EVENT_TIMES } from './stored-times.ts';
 
-/** Events of this last period can move too, to make room for those from the future. */
+/** Events of up to this age can move back too, so that they stay before the corrected ones. */
 const RECENT_MS = 3_600_000;
 
 type StoredTime = Omit<TimeChange, 'toMs'>;

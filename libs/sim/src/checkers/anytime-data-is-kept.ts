@@ -14,7 +14,7 @@ export interface Writer {
   readonly slot: string;
   /** Whether each slot of its service keeps a separate copy under one name. */
   readonly hasOwnCopy: boolean;
-  /** A one-off task writes beside the slot's own task. */
+  /** A one-off task may write concurrently with the slot's own task. */
   readonly isOneOff: boolean;
 }
 

@@ -77,7 +77,7 @@ export class AnytimeHealthyTaskStays {
     }
   }
 
-  /** Called when an agent tells its engine to stop a running container. */
+  /** Called when an agent stops a running container. */
   onStopping(container: SimContainer): void {
     const tracked = this.#tasks.get(container.taskId);
     if (tracked === undefined || !isHealthy(container)) {
