@@ -276,7 +276,6 @@ export {
   isServingTask,
   isLostTask,
   isStatusStale,
-  NODE_DOWN_REASON,
   isTerminalState,
 } from './task-state.ts';
 export {

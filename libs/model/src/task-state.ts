@@ -59,7 +59,7 @@ export function isLostTask(task: {
 }
 
 /** The leader adds this reason to the status of a task whose node is down. The node's next report replaces the status. */
-export const NODE_DOWN_REASON = 'node.down';
+const NODE_DOWN_REASON = 'node.down';
 
 /** Whether a task's status predates the loss of its node. */
 export function isStatusStale(status: { readonly reason?: { readonly code: string } | undefined }): boolean {

@@ -1,5 +1,4 @@
 import {
-  NODE_DOWN_REASON,
   constraintSubject,
   matchesConstraint,
   type Constraint,
@@ -71,7 +70,7 @@ export function unfitReason(unfit: UnfitCause, node: Node | undefined, service: 
       };
     case 'gone':
     case 'down':
-      return { code: NODE_DOWN_REASON, params: { node: name } };
+      return { code: 'node.down', params: { node: name } };
     case 'drain':
       return { code: 'node.drain', params: { node: name } };
     case 'constraint':

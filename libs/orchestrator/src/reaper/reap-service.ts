@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import { NODE_DOWN_REASON, runsInProgress, type Service, type Task } from '@skep/model';
+import { runsInProgress, type Service, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { runsAtMostOnce } from '../failover/start-gates.ts';
@@ -60,7 +60,7 @@ function markOrphaned(tx: WriteTx, task: Task | undefined): void {
       state: 'orphaned',
       atMs: tx.nowMs,
       message: 'node is down or was removed',
-      reason: { code: NODE_DOWN_REASON, params: { node: task.nodeId ?? '' } },
+      reason: { code: 'node.down', params: { node: task.nodeId ?? '' } },
     });
   }
 }
