@@ -30,6 +30,7 @@ const nfs = { driver: { name: 'local', options: { type: 'nfs', o: 'addr=10.9.0.1
 const NETWORK_VOLUME = { task: { container: { ...container, mounts: [{ ...mount, volume: nfs }] } } };
 const AT_MOST_ONCE = { labels: { [AT_MOST_ONCE_LABEL]: 'true' } };
 const SCHEDULED = { ...JOB, labels: { 'skep.schedule': '0 * * * *' } };
+const OVERLAPPING = { ...JOB, labels: { ...SCHEDULED.labels, 'skep.schedule.concurrency': 'allow' } };
 
 /** Runs a service whose first task is on the node that the test interrupts. */
 function start(changes: Partial<ServiceSpec> = {}, failover: FailoverOverrides = { networkVolumes: false }) {
@@ -83,7 +84,7 @@ describe('a node that returns', () => {
   test.each<[string, Partial<ServiceSpec>]>([
     ['replicas', { mode: { type: 'replicated', replicas: 6 } }],
     ['a job', JOB],
-    ['a scheduled job', { ...JOB, labels: { ...SCHEDULED.labels, 'skep.schedule.concurrency': 'allow' } }],
+    ['a scheduled job', OVERLAPPING],
   ])('gets its replaced tasks back: %s', (_what, changes) => {
     const { lose, revive, serving, containers, taskId, all } = start(changes);
     const before = serving();
@@ -149,6 +150,16 @@ describe('a node that returns', () => {
     const { cluster, lose, revive, containers, taskId } = start();
     cluster.jumpClock(-MINUTE_MS);
     lose();
+    expect(containers()).toHaveLength(2);
+    revive();
+    expect(containers()).toEqual([taskId]);
+  });
+
+  test('keeps the task of a scheduled job if the clock steps back after the loss', () => {
+    const { cluster, lose, revive, containers, taskId } = start(OVERLAPPING);
+    lose(20);
+    cluster.jumpClock(-30_000);
+    cluster.pass(5000);
     expect(containers()).toHaveLength(2);
     revive();
     expect(containers()).toEqual([taskId]);
@@ -245,7 +256,7 @@ test.each([{ state: 'disconnected' }, { state: 'down', isHeld: true }] as const)
   'a node with the status %j keeps its tasks until it fails over',
   (status) => {
     const { lose, serving, all, taskId } = start();
-    lose(MINUTE_MS, status);
+    lose(TWO_DAYS_MS, status);
     expect([serving(), all().length]).toEqual([[taskId], 1]);
     lose();
     expect(serving()).toEqual([expect.not.stringMatching(taskId)]);

@@ -93,7 +93,7 @@ function verdictOf(tx: ReadTx, contest: Contest, input: LostInput): Verdict {
   }
   // A scheduled run cannot end while it has a lost task.
   if (service.schedule !== undefined && !runsAtMostOnce(tx, service)) {
-    return nowMs >= windowEndMs || nowMs < (task.lostAtMs ?? 0) ? 'stop' : windowEndMs;
+    return nowMs >= windowEndMs ? 'stop' : windowEndMs;
   }
   return 'wait';
 }
@@ -103,6 +103,7 @@ function verdictAfterReturn(
   { service, nowMs, windowEndMs }: LostInput & { readonly windowEndMs: number },
 ): Verdict {
   const { sinceMs = nowMs } = node.status;
+  // The time repair ignores up to a minute of skew, which is too long to keep a task without traffic.
   const isBackFor = (durationMs: number): boolean =>
     nowMs >= sinceMs + durationMs || nowMs < sinceMs - durationMs;
   const timeoutMs = REPORT_TIMEOUT_MS[supports(node, 'lostTasks') ? 'current' : 'legacy'];

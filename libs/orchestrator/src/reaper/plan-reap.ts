@@ -1,5 +1,6 @@
 import { TASK_STATE_ORDER, isLostTask, slotOrNodeOf, type Node, type Task } from '@skep/model';
 
+import { failoverStageOf } from '../failover/plan-failover.ts';
 import { byNewest, isActive, isAlive, isRetired } from '../tasks/slot.ts';
 
 /** Tasks are marked as orphaned after their node has been down this long, as in Swarm. */
@@ -118,7 +119,7 @@ function isOrphan(task: Task, input: ReapInput): boolean {
   if (host === undefined || host.status.isPoweredOff === true) {
     return true;
   }
-  const downSinceMs = host.status.state === 'down' ? host.status.sinceMs : undefined;
+  const downSinceMs = failoverStageOf(host) === 'down' ? host.status.sinceMs : undefined;
   return downSinceMs !== undefined && input.nowMs - downSinceMs >= ORPHAN_AFTER_MS && !isAwaited(task, input);
 }
 

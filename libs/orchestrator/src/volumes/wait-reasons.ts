@@ -6,6 +6,7 @@ import type { Explanation } from '../scheduler/explain.ts';
 /** Whether the node of a copy can run a task, and why not. */
 export type CopyNodeState = 'ready' | 'paused' | 'drained' | 'down' | 'removed';
 
+/** A disconnected node still serves its copy, so it counts as ready. */
 export function copyNodeState(tx: ReadTx, { nodeId }: Pick<Volume, 'nodeId'>): CopyNodeState {
   const node = tx.get('node', nodeId);
   if (node === undefined) {
