@@ -36,3 +36,14 @@ test('an older node cannot become a manager while a service has the label', () =
   assertCanBecomeManager(store.view, 'new', level);
   expect(() => assertCanBecomeManager(store.view, 'old', level - 1)).toThrow('at-most-once services');
 });
+
+test('an older node cannot become a manager while the writer of a network volume must wait for its node', () => {
+  const store = new TestStore();
+  const promote = () => assertCanBecomeManager(store.view, 'old', levelOf('lostTasks') - 1);
+  const driver = { name: 'local', options: { type: 'nfs', o: 'addr=10.9.0.1', device: ':/data' } };
+  const mounts = [{ type: 'volume', source: 'data', target: '/data', volume: { driver } } as const];
+  create(store, { labels: {}, task: { container: { image: 'db', mounts } } });
+  expect(promote).not.toThrow();
+  store.run((tx) => tx.patch('cluster', tx.cluster()!.id, { failover: { networkVolumes: false } }));
+  expect(promote).toThrow('network volumes without failover');
+});

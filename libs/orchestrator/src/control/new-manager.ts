@@ -3,6 +3,7 @@ import { hasAtMostOnceLabel, isEncryptedNetwork, sessionSupports, type SessionFe
 import type { ReadTx } from '@skep/store';
 
 import { hasIpv6HostAddress } from '../allocator/ports.ts';
+import { isWriterWithoutFailover } from '../failover/start-gates.ts';
 
 interface Requirement {
   readonly subject: string;
@@ -45,6 +46,11 @@ const REQUIREMENTS: readonly Requirement[] = [
     subject: 'at-most-once services',
     feature: 'lostTasks',
     isUsed: (tx) => tx.list('service').some(({ spec }) => hasAtMostOnceLabel(spec)),
+  },
+  {
+    subject: 'network volumes without failover',
+    feature: 'lostTasks',
+    isUsed: (tx) => tx.list('service').some((service) => isWriterWithoutFailover(tx, service)),
   },
 ];
 

@@ -24,10 +24,14 @@ export function runsAtMostOnce(tx: ReadTx, service: Service): boolean {
   return (
     hasAtMostOnceLabel(service.spec) ||
     (service.schedule !== undefined && scheduleSettingsOf(service.spec.labels).concurrency === 'forbid') ||
-    (exclusiveClaims(service).some(({ storage }) => storage === 'network') &&
-      !failoverSettingsOf(tx.cluster()).networkVolumes)
+    isWriterWithoutFailover(tx, service)
   );
 }
+
+/** Whether the service is the single writer of a network volume, and the cluster does not fail such services over. */
+export const isWriterWithoutFailover = (tx: ReadTx, service: Service): boolean =>
+  exclusiveClaims(service).some(({ storage }) => storage === 'network') &&
+  !failoverSettingsOf(tx.cluster()).networkVolumes;
 
 /**
  * Returns a function that explains why a task of the service must not start yet. A task waits for the earlier tasks of its
