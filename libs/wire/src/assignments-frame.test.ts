@@ -46,3 +46,12 @@ test('parts of any size give the update back, after the last one', () => {
     expect(results).toEqual([...Array.from({ length: Math.ceil(length / partBytes) - 1 }), update]);
   }
 });
+
+test('an update is rejected when its parts exceed 1 GiB', () => {
+  const assembler = new AssignmentsAssembler();
+  const part = { t: 'assignmentsPart', data: new Uint8Array(2 ** 20), isLast: false } as const;
+  for (let count = 0; count < 1024; count += 1) {
+    assembler.add(part);
+  }
+  expect(() => assembler.add(part)).toThrow('exceed 1 GiB');
+});

@@ -1,4 +1,4 @@
-import { decodeCbor, encodeCbor } from '@skep/kernel';
+import { SwarmError, decodeCbor, encodeCbor } from '@skep/kernel';
 
 import { Assignments, type AssignmentChange, type AssignmentsPart } from './assignments.ts';
 import { parseMessage } from './frame.ts';
@@ -14,6 +14,8 @@ const KEYS = {
 
 const MAP_OF = 0xa0;
 const ARRAY_OF = 0x80;
+/** Bounds the memory that one update can take on an agent. */
+const UPDATE_BYTES_MAX = 2 ** 30;
 
 /**
  * Encodes an update lazily. Up to `partBytes`, the result is one frame with the same bytes as from `encodeFrame`. A larger
@@ -44,9 +46,14 @@ export function* encodeAssignments(
 /** Joins the parts of updates, so that each is applied atomically. Use one instance per connection. */
 export class AssignmentsAssembler {
   readonly #chunks: Uint8Array[] = [];
+  #bytes = 0;
 
-  /** Returns the update after its last part. @throws SwarmError `invalid_argument` if the update is invalid. */
+  /** Returns the update after its last part. @throws SwarmError `invalid_argument` if the update is invalid or too large. */
   add({ data, isLast }: AssignmentsPart): Assignments | undefined {
+    if (this.#bytes + data.length > UPDATE_BYTES_MAX) {
+      throw new SwarmError('invalid_argument', 'the assignments of this node exceed 1 GiB');
+    }
+    this.#bytes = isLast ? 0 : this.#bytes + data.length;
     this.#chunks.push(data);
     return isLast ? parseMessage(Assignments, decodeCbor(concat(this.#chunks.splice(0)))) : undefined;
   }
