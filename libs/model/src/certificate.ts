@@ -63,3 +63,6 @@ export const Certificate = z.strictObject({
   unusedSinceMs: z.int().optional(),
 });
 export type Certificate = z.infer<typeof Certificate>;
+
+/** Certificates are valid from this long before they are issued, to tolerate clock skew. Docker Swarm uses the same value. */
+export const CERTIFICATE_BACKDATE_MS = 3_600_000;

@@ -39,6 +39,7 @@ export {
   CertificateSource,
   type CertificateFailure,
   type ChallengeRecord,
+  CERTIFICATE_BACKDATE_MS,
 } from './certificate.ts';
 export {
   CERTIFICATE_CONFIG_ID,

@@ -25,14 +25,12 @@ import {
 } from '@peculiar/x509';
 
 import { SwarmError, errorMessage, isFromFuture, sha256Hex } from '@skep/kernel';
-import type { Node, NodeRole } from '@skep/model';
+import { CERTIFICATE_BACKDATE_MS, type Node, type NodeRole } from '@skep/model';
 import { toPem } from '@skep/wire';
 
 const KEY_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256' } as const;
 export const SIGNING = { name: 'ECDSA', hash: 'SHA-256' } as const;
 const RSA_SIGNING = { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' } as const;
-/** Tolerated clock skew of joining nodes. Docker Swarm backdates by the same amount. */
-export const BACKDATE_MS = 3_600_000;
 const ROOT_VALID_MS = 20 * 365 * 86_400_000;
 /** Before the first release. Roots are valid from then, because a root with the date of a wrong clock cannot be repaired. */
 const ROOT_START_MS = Date.UTC(2025, 0, 1);
@@ -114,7 +112,7 @@ export async function createRootCa(nowMs: number, commonName = 'swarm-ca'): Prom
   const certificate = await X509CertificateGenerator.createSelfSigned({
     serialNumber: serialNumber(),
     name: `CN=${commonName}`,
-    notBefore: new Date(Math.min(nowMs - BACKDATE_MS, ROOT_START_MS)),
+    notBefore: new Date(Math.min(nowMs - CERTIFICATE_BACKDATE_MS, ROOT_START_MS)),
     notAfter: new Date(Math.max(nowMs, ROOT_START_MS) + ROOT_VALID_MS),
     keys,
     signingAlgorithm: SIGNING,
@@ -185,7 +183,7 @@ export async function issueNodeCertificate(
     subject: `CN=${request.nodeId}, OU=${ROLE_UNITS[request.role]}, O=${request.clusterId}`,
     // The parsed name keeps the string types of the root's subject.
     issuer: issuer.subjectName,
-    notBefore: new Date(request.nowMs - BACKDATE_MS),
+    notBefore: new Date(request.nowMs - CERTIFICATE_BACKDATE_MS),
     notAfter: new Date(expiresAtMs),
     publicKey,
     signingKey,
@@ -226,7 +224,7 @@ export function mayRenewExpired(
   if (certificate === undefined || certificate.fingerprint === `sha256:${sha256Hex(raw)}`) {
     return true;
   }
-  if (isFromFuture(certificate.issuedAtMs - BACKDATE_MS, nowMs)) {
+  if (isFromFuture(certificate.issuedAtMs - CERTIFICATE_BACKDATE_MS, nowMs)) {
     return false;
   }
   const { state, sinceMs = Number.POSITIVE_INFINITY } = status;
@@ -237,7 +235,7 @@ export function mayRenewExpired(
   // A session outlasts the correction of a clock, so a node that is ready may be repeating its request.
   return validFromDate.getTime() > nowMs
     ? nowMs < handoverMs
-    : validFromDate.getTime() + BACKDATE_MS >= Math.floor(certificate.issuedAtMs / 1000) * 1000;
+    : validFromDate.getTime() + CERTIFICATE_BACKDATE_MS >= Math.floor(certificate.issuedAtMs / 1000) * 1000;
 }
 
 function subjectField(subject: string, field: string): string {

@@ -3,12 +3,12 @@ import { X509Certificate } from 'node:crypto';
 import { isErrno } from '@skep/io/fs';
 import { readBody, sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage, escapeLine, sha256Hex, tryParseJson } from '@skep/kernel';
+import { CERTIFICATE_BACKDATE_MS } from '@skep/model';
 import { isIssuedBy } from '@skep/wire';
 import { z } from 'zod';
 
 import { lookUpStorage } from '../transport/metadata-address.ts';
 import {
-  BACKDATE_MS,
   ROLE_UNITS,
   parseCsr,
   subjectNames,
@@ -148,7 +148,7 @@ function toIssued(certificate: X509Certificate, nowMs: number): IssuedCertificat
   return {
     certificatePem: certificate.toString(),
     // `mayRenewExpired` derives the time of issue from the start of the validity period.
-    issuedAtMs: Math.min(nowMs, certificate.validFromDate.getTime() + BACKDATE_MS),
+    issuedAtMs: Math.min(nowMs, certificate.validFromDate.getTime() + CERTIFICATE_BACKDATE_MS),
     expiresAtMs: certificate.validToDate.getTime(),
     fingerprint: `sha256:${sha256Hex(certificate.raw)}`,
   };

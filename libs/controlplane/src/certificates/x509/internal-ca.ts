@@ -17,17 +17,10 @@ import {
   type JsonGeneralName,
 } from '@peculiar/x509';
 
-import type { CertificateBundle } from '@skep/model';
+import { CERTIFICATE_BACKDATE_MS, type CertificateBundle } from '@skep/model';
 import { toPem } from '@skep/wire';
 
-import {
-  BACKDATE_MS,
-  SIGNING,
-  createRootCa,
-  importPrivateKey,
-  serialNumber,
-  type RootCa,
-} from '../../ca/authority.ts';
+import { SIGNING, createRootCa, importPrivateKey, serialNumber, type RootCa } from '../../ca/authority.ts';
 import { createKey } from './keys.ts';
 import { bundleOf } from './read-bundle.ts';
 
@@ -75,7 +68,7 @@ export async function issueLeaf(root: RootCa, leaf: Leaf): Promise<string> {
       ...(leaf.unit === undefined ? [] : [{ OU: [leaf.unit] }]),
     ]),
     issuer: signer.issuer,
-    notBefore: new Date(leaf.nowMs - BACKDATE_MS),
+    notBefore: new Date(leaf.nowMs - CERTIFICATE_BACKDATE_MS),
     notAfter: new Date(leaf.expiresAtMs),
     publicKey: new PublicKey(leaf.publicKey.export({ format: 'der', type: 'spki' })),
     signingKey: signer.signingKey,
