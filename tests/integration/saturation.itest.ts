@@ -12,7 +12,7 @@ import { callSocket, waitUntil } from '@skep/lab';
 import { LabFixture } from './lab-fixture.ts';
 
 /** Tests that containers cannot starve the control plane. */
-const fixture = new LabFixture({ hosts: 3, managers: 3, readsHistory: false });
+const fixture = new LabFixture({ hosts: testSize({ gate: 5, soak: 30 }), managers: 3, readsHistory: false });
 const SATURATION_S = testSize({ gate: 20, soak: 600 });
 vi.setConfig({ testTimeout: (SATURATION_S + 120) * 1000 });
 
@@ -97,6 +97,7 @@ test('saturated CPUs and disks cause no election, and no node is marked as down'
     '(while dd if=/dev/zero of=/data/file bs=1M count=64 conv=fsync; do :; done) &',
     `sleep ${SATURATION_S}; [ -s /data/file ]`,
   ].join('\n');
+  // All hosts share the CPUs and the disk of one machine.
   const hogs = ['h1', 'h2', 'h3'].flatMap((host) =>
     Object.entries({ cpu: script, disk: writer }).map(([name, command]) => ({ host, name, command })),
   );
