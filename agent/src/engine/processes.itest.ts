@@ -52,6 +52,14 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
     await fixture.remove(id);
   });
 
+  test('an exec has the OOM score of its container, not that of the engine', async () => {
+    const id = await fixture.start({ ...sleeper, resources: { oomScoreAdj: 700 } });
+    const { execs } = fixture.engine;
+    await execs.startDetached(await execs.create(id, { cmd: ['sleep', '600'] }));
+    expect(await fixture.inside(id, 'exec cat /proc/[0-9]*/oom_score_adj')).toBe('700\n'.repeat(3));
+    await fixture.remove(id);
+  });
+
   test('each OOM kill of a child is reported at once, also by a new engine, and a later exit is not blamed', async () => {
     const script = `for step in 1 2; do until test -e /$step; do sleep 0.05; done; ${EXCEED_MEMORY}; done; until test -e /3; do sleep 0.05; done`;
     const id = await fixture.start({ ...sleeper, cmd: ['sh', '-c', script], resources: MEMORY });

@@ -225,7 +225,7 @@ export class ExecManager implements ExecApi {
         containerId: exec.containerId,
         execId: exec.id,
         directory: this.#directory(exec),
-        process: JSON.stringify(await this.#buildProcess(exec, container, options.size)),
+        process: await this.#buildProcess(exec, container, options.size),
         processPath:
           secretVariablesOf(container.record).length === 0
             ? undefined

@@ -6,6 +6,7 @@ import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
 import { openPipe, reapLater, startProgram } from '../../process/posix-spawn.ts';
+import { withOomScore } from './oom-score.ts';
 import type { RuntimeFeatures } from './program-versions.ts';
 
 const START_TIMEOUT_MS = 60_000;
@@ -162,13 +163,14 @@ function conmonArguments(request: ConmonRequest): string[] {
  * Returns conmon's arguments for calling the runtime. runc gets a log file, which keeps its warnings out of the
  * container's output while its errors still reach conmon. With a log file, crun would not report errors to conmon.
  */
-export function runtimeArguments(runtime: OciRuntime, directory: string): string[] {
-  const runtimeArgs = [
+export function runtimeArguments(runtime: OciRuntime, directory: string, oomScoreAdj?: number): string[] {
+  const [program, ...args] = withOomScore(oomScoreAdj, [
+    runtime.program.path,
     '--root',
     runtime.stateRoot,
     ...(runtime.name === 'runc' ? ['--log', `${directory}/runtime.log`] : []),
-  ];
-  return ['-r', runtime.program.path, ...runtimeArgs.flatMap((argument) => ['--runtime-arg', argument])];
+  ]);
+  return ['-r', program, ...args.flatMap((argument) => ['--runtime-arg', argument])];
 }
 
 /** Reads one line of JSON from one of conmon's pipes. */

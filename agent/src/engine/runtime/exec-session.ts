@@ -10,6 +10,8 @@ import type { StartedExec } from '../api/exec-api.ts';
 import { openAttachSocket } from './attach-socket.ts';
 import { readConmonResponse, runtimeArguments, type OciRuntime } from './conmon.ts';
 import { ExitWatcher } from './exit-watcher.ts';
+import type { OciProcess } from './oci-types.ts';
+import { withOomScore } from './oom-score.ts';
 import { ENDS_WITH_ENGINE } from './orphaned-processes.ts';
 
 const SYNC_FD = 3;
@@ -24,8 +26,7 @@ export interface ExecRequest {
   readonly execId: string;
   /** The exec's private directory. */
   readonly directory: string;
-  /** JSON of the OCI process. */
-  readonly process: string;
+  readonly process: OciProcess;
   /** The file for `process`, if it must not be in `directory`. It is removed together with the directory. */
   readonly processPath?: string | undefined;
   readonly wantsStdin: boolean;
@@ -44,7 +45,7 @@ export interface RunningExec extends StartedExec {
 async function prepareDirectory(request: ExecRequest): Promise<string> {
   await mkdir(join(request.directory, 'exits'), { recursive: true, mode: 0o700 });
   const path = request.processPath ?? join(request.directory, 'process.json');
-  await writeFile(path, request.process, { mode: 0o600 });
+  await writeFile(path, JSON.stringify(request.process), { mode: 0o600 });
   if (request.endsWithEngine) {
     await writeFile(join(request.directory, ENDS_WITH_ENGINE), '');
   }
@@ -66,12 +67,15 @@ export async function runPipedExec(request: ExecRequest): Promise<RunningExec> {
   const processPath = await prepareDirectory(request);
   const logPath = join(request.directory, 'runtime.log');
   const pidPath = join(request.directory, 'pid');
-  const args = ['--root', request.runtime.stateRoot, '--log', logPath, '--log-format', 'text'];
-  const child = spawn(
+  const [program, ...args] = withOomScore(request.process.oomScoreAdj, [
     request.runtime.program.path,
-    [...args, 'exec', '--process', processPath, '--pid-file', pidPath, request.containerId],
-    { stdio: [request.wantsStdin ? 'pipe' : 'ignore', 'pipe', 'pipe'], detached: true },
-  );
+    ...['--root', request.runtime.stateRoot, '--log', logPath, '--log-format', 'text'],
+    ...['exec', '--process', processPath, '--pid-file', pidPath, request.containerId],
+  ]);
+  const child = spawn(program, args, {
+    stdio: [request.wantsStdin ? 'pipe' : 'ignore', 'pipe', 'pipe'],
+    detached: true,
+  });
   const { stdin, stdout, stderr } = child as unknown as {
     stdin: Writable | null;
     stdout: Readable;
@@ -170,7 +174,7 @@ function conmonExecArguments(request: ExecRequest, processPath: string, attach: 
   const { directory, runtime } = request;
   return [
     ...['--api-version', '1', '-c', request.containerId, '-u', request.execId, '-n', request.containerId],
-    ...['-b', directory, ...runtimeArguments(runtime, directory)],
+    ...['-b', directory, ...runtimeArguments(runtime, directory, request.process.oomScoreAdj)],
     ...['-p', join(directory, 'pid'), '-P', join(directory, 'conmon.pid')],
     ...['--exit-dir', join(directory, 'exits'), '--persist-dir', directory, '--full-attach', '--no-sync-log'],
     ...['--log-level', 'error', '-l', 'none', '-e', '--exec-process-spec', processPath],

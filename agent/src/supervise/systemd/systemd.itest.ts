@@ -3,12 +3,13 @@ import {
   appendFileSync,
   existsSync,
   mkdirSync,
+  mkdtempSync,
   readFileSync,
   readdirSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { getPriority, hostname } from 'node:os';
+import { getPriority, hostname, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -154,6 +155,12 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
     const probe = ['sh', '-c', 'ulimit -c; cat /proc/self/oom_score_adj; cut -d" " -f19 /proc/self/stat'];
     expect(await docker('run', '--rm', 'busybox', ...probe)).toBe('unlimited\n0\n0');
     expect(await docker('exec', 'lasting', ...probe)).toBe('unlimited\n0\n0');
+    expect(await docker('exec', '-t', 'lasting', 'cat', '/proc/self/oom_score_adj')).toBe('0');
+    const context = mkdtempSync(join(tmpdir(), 'skep-priority-'));
+    onTestFinished(() => rmSync(context, { recursive: true }));
+    writeFileSync(join(context, 'Dockerfile'), 'FROM busybox\nRUN cat /proc/self/oom_score_adj > /score');
+    await docker('build', '--tag=priority', context);
+    expect(await docker('run', '--rm', 'priority', 'cat', '/score')).toBe('0');
   });
 
   test('keeps the daemons running when a container exhausts the memory', async () => {
@@ -163,6 +170,8 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
     const daemons = (): Promise<string[]> =>
       Promise.all(['skep', 'skep-manager'].map((unit) => property(unit, 'MainPID')));
     const before = await daemons();
+    // The test runner is the largest process, so the kernel would kill it first.
+    [process.pid, process.ppid].forEach((pid) => writeFileSync(`/proc/${pid}/oom_score_adj`, '-1000'));
     // Each process is smaller than a daemon, so only the OOM score protects the daemons. dd blocks with a full buffer.
     const hog = [
       'until grep -q "^oom_kill [1-9]" /sys/fs/cgroup/memory.events',

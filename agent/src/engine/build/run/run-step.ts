@@ -10,6 +10,7 @@ import { requireMountPoints } from '../../container/rootfs/init-layer.ts';
 import { proxyEnvironment } from '../../dockerfile/build-arguments.ts';
 import type { RunOperation } from '../../dockerfile/build-plan.ts';
 import { removeCgroups } from '../../runtime/cgroup-host.ts';
+import { withOomScore } from '../../runtime/oom-score.ts';
 import { mergeEnvironment } from '../../state/effective-config.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
 import { resolveUser } from '../../state/user-lookup.ts';
@@ -73,7 +74,8 @@ export async function runCommand(
   const stubs = prepareMountStubs(rootfs, targets);
   // The sealed copy of the runtime is a link into this process, which the new PID namespace cannot see.
   const program = context.programs[runtime.name === 'runc' ? 'runc' : 'crun']?.path ?? runtime.name;
-  const argv = [program, '--root', `${bundle}/state`, 'run', '--bundle', bundle, id];
+  const args = ['--root', `${bundle}/state`, 'run', '--bundle', bundle, id];
+  const argv = withOomScore(spec.process.oomScoreAdj, [program, ...args]);
   const exitCode = await withLocks(build, prepared.locks, async () => {
     try {
       return await runRuntimeProcess({ argv, networkPath: network.namespacePath, user, output, signal });

@@ -7,6 +7,7 @@ import { toHostOwner } from '@skep/oci';
 import { startConmon, type ConmonRequest, type WaitingConmon } from '../../runtime/conmon.ts';
 import { processStartTicks, startContainer } from '../../runtime/oci-runtime.ts';
 import type { OciSpec } from '../../runtime/oci-types.ts';
+import { setOomScore } from '../../runtime/oom-score.ts';
 import { unmount } from '../../runtime/system-calls.ts';
 import {
   secretVariablesOf,
@@ -71,6 +72,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
     detachRootfs(pid, context, record);
     unmount(paths.userNamespace);
     unmountImages(paths.bundle);
+    setOomScore(spec.process.oomScoreAdj, pid);
     requireFilter(spec, { pid, runtime: record.runtime });
     if (record.idMap !== undefined && record.config.tty !== true) {
       chownStdio(pid, toHostOwner(record.idMap, spec.process.user));
