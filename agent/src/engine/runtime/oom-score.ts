@@ -23,7 +23,7 @@ export function setOomScore(score: number | undefined, pid: number): void {
     writeFileSync(`/proc/${String(pid)}/oom_score_adj`, String(score));
   } catch (error) {
     // The start reports a process that has already exited.
-    if (!isErrno(error, 'ENOENT', 'ESRCH')) {
+    if (!isErrno(error, 'ENOENT') && !isErrno(error, 'ESRCH')) {
       throw error;
     }
   }
