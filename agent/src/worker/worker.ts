@@ -157,6 +157,7 @@ export class Worker {
           task: this.#oneOffTasks.restored(task),
           status: stored?.status ?? task.status,
           container: container === undefined ? NO_CONTAINER : observe(container),
+          isRestored: true,
         }),
       );
     }

@@ -48,6 +48,8 @@ export interface TaskSnapshot {
   readonly task: Task;
   /** False after the task was unassigned. Its container is then removed. */
   readonly isAssigned: boolean;
+  /** The assignment is from the disk. The task must not start, because it may have been replaced while the node was off. */
+  readonly isRestored?: boolean;
   /** The status that this node last reported. */
   readonly status: TaskStatus;
   readonly container: ObservedContainer;
@@ -159,7 +161,7 @@ function stepStarting(snapshot: TaskSnapshot): TaskStep {
   const { container } = snapshot;
   switch (container.kind) {
     case 'created':
-      return { kind: 'start' };
+      return snapshot.isRestored === true ? WAIT : { kind: 'start' };
     case 'running':
       return stepPostStart(snapshot, container.health) ?? runningStep(snapshot, container.health);
     case 'exited':

@@ -213,6 +213,22 @@ describe('TaskRunner', () => {
     await until(() => host.reports.includes('running'));
   });
 
+  test('starts a task from the disk only when the leader has assigned it again', async () => {
+    const host = new FakeHost();
+    const task = newTask('running');
+    const runner = new TaskRunner(host.ports, {
+      task,
+      status: task.status,
+      container: { kind: 'none' },
+      isRestored: true,
+    });
+    runner.reconcile();
+    await until(() => host.reports.includes('starting'));
+    expect(host.calls).not.toContain('start');
+    runner.assign(task);
+    await until(() => host.reports.includes('running'));
+  });
+
   test('stops the container on shutdown, and removes it when unassigned', async () => {
     const host = new FakeHost();
     const runner = run(host, newTask('running'));

@@ -99,6 +99,7 @@ export class TaskRunner {
   #status: TaskStatus;
   #container: ObservedContainer;
   #isAssigned = true;
+  #isRestored: boolean;
   #isStopping = false;
   #isStarting = false;
   #isPrepared = false;
@@ -112,7 +113,7 @@ export class TaskRunner {
 
   constructor(
     ports: RunnerPorts,
-    options: { readonly task: Task; readonly status: TaskStatus; readonly container: ObservedContainer },
+    options: Pick<TaskSnapshot, 'task' | 'status' | 'container' | 'isRestored'>,
   ) {
     this.#ports = ports;
     this.#starts = startSlotsOf(options.task, ports);
@@ -120,6 +121,7 @@ export class TaskRunner {
     this.#task = options.task;
     this.#status = options.status;
     this.#container = options.container;
+    this.#isRestored = options.isRestored ?? false;
     this.#log = ports.log.child(
       defined({
         taskId: options.task.id,
@@ -155,6 +157,7 @@ export class TaskRunner {
   assign(task: Task): void {
     this.#task = task;
     this.#isAssigned = true;
+    this.#isRestored = false;
     this.reconcile();
   }
 
@@ -207,6 +210,7 @@ export class TaskRunner {
     return {
       task: this.#task,
       isAssigned: this.#isAssigned,
+      isRestored: this.#isRestored,
       status: this.#status,
       container: this.#container,
       isStopping: this.#isStopping,
