@@ -180,6 +180,24 @@ describe('a node that returns', () => {
     expect(cluster.store.view().list('task').filter(isLostTask)).toEqual([]);
   });
 
+  test('does not trade a lost replacement for a task that has not started', () => {
+    const cluster = setUp();
+    cluster.stepMs = 10_000;
+    const { id } = cluster.run((tx) => createService(tx, aSpec('app', 1), cluster));
+    cluster.pass(5000);
+    const { nodeId = '' } = cluster.tasks(id)[0]!;
+    cluster.killNode(nodeId, 0);
+    cluster.until(() => cluster.running(id).length > 0, 5 * MINUTE_MS);
+    const replacement = cluster.running(id)[0]!;
+    ['n1', 'n2', 'n3'].forEach((each) => cluster.killNode(each, 0));
+    cluster.pass(1000);
+    cluster.reviveNode(nodeId);
+    cluster.pass(15_000);
+    cluster.reviveNode(replacement.nodeId!);
+    cluster.pass(5 * MINUTE_MS);
+    expect(cluster.running(id).map((task) => task.id)).toEqual([replacement.id]);
+  });
+
   test('leaves the replacement alone after a reboot', () => {
     const { lose, revive, serving, all } = start();
     lose();

@@ -112,8 +112,7 @@ function verdictAfterReturn(
   }
   const serving = rivals.filter(isServingTask);
   if (serving.length === 0) {
-    // If both are still on their way, the first one that runs stays.
-    return !isRunning(task) && rivals.some(isStarting) ? 'wait' : 'adopt';
+    return isRunning(task) ? 'adopt' : verdictBeforeRunning(task, rivals);
   }
   const isPreferred =
     sinceMs < windowEndMs &&
@@ -126,6 +125,20 @@ function verdictAfterReturn(
   }
   return isBackFor(STABLE_MS) ? 'adopt' : sinceMs + STABLE_MS;
 }
+
+/** If both are still on their way, the first one that runs stays. */
+function verdictBeforeRunning(task: Task, rivals: readonly Task[]): Verdict {
+  if (rivals.some(isStarting)) {
+    return 'wait';
+  }
+  // An adoption would remove a lost replacement, which may be the only task that runs.
+  if (rivals.some((other) => isLostTask(other) && isAlive(other))) {
+    return hasStarted(task) ? 'wait' : 'stop';
+  }
+  return 'adopt';
+}
+
+const hasStarted = (task: Task): boolean => compareTaskStates(task.status.state, 'starting') >= 0;
 
 const isStarting = (task: Task): boolean =>
   task.desiredState === 'running' && compareTaskStates(task.status.state, 'assigned') >= 0 && isAlive(task);
@@ -166,8 +179,7 @@ function adopt({ task, node, rivals }: Contest, plan: TaskPlan): void {
     plan.stop.push({ taskId: rival.id, desiredState: 'remove', ...reason });
   }
   // A task that has not started waits again for its dependencies, its predecessor and its restart delay.
-  const hasStarted = compareTaskStates(task.status.state, 'starting') >= 0;
-  (plan.adopt ??= []).push({ taskId: task.id, desiredState: hasStarted ? 'running' : 'ready' });
+  (plan.adopt ??= []).push({ taskId: task.id, desiredState: hasStarted(task) ? 'running' : 'ready' });
   plan.events.push({
     action: 'task.adopted',
     severity: 'info',
