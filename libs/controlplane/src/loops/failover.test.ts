@@ -198,6 +198,21 @@ describe('a node that returns', () => {
     expect(cluster.running(id).map((task) => task.id)).toEqual([replacement.id]);
   });
 
+  test('does not trade a starting replacement for a task that the update would stop', () => {
+    const { cluster, lose, spec, id, nodeId, containers } = start();
+    lose();
+    cluster.stepMs = 10_000;
+    cluster.run((tx) => updateService(tx, { service: 'app', spec: withImage(spec, 'good:2') }));
+    cluster.until(
+      () => cluster.tasks(id)[0]?.desiredState === 'running' && cluster.running(id).length === 0,
+      MINUTE_MS,
+    );
+    const replacementId = cluster.tasks(id)[0]!.id;
+    cluster.reviveNode(nodeId);
+    cluster.pass(5 * MINUTE_MS);
+    expect(containers()).toEqual([replacementId]);
+  });
+
   test('leaves the replacement alone after a reboot', () => {
     const { lose, revive, serving, all } = start();
     lose();

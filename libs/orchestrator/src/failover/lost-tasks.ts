@@ -112,7 +112,7 @@ function verdictAfterReturn(
   }
   const serving = rivals.filter(isServingTask);
   if (serving.length === 0) {
-    return isRunning(task) ? 'adopt' : verdictBeforeRunning(task, rivals);
+    return verdictWhileNoneServes(task, rivals, service);
   }
   const isPreferred =
     sinceMs < windowEndMs &&
@@ -126,8 +126,13 @@ function verdictAfterReturn(
   return isBackFor(STABLE_MS) ? 'adopt' : sinceMs + STABLE_MS;
 }
 
-/** If both are still on their way, the first one that runs stays. */
-function verdictBeforeRunning(task: Task, rivals: readonly Task[]): Verdict {
+function verdictWhileNoneServes(task: Task, rivals: readonly Task[], service: Service): Verdict {
+  if (isRunning(task)) {
+    // The update would replace an outdated task again, right after its adoption.
+    const isUpdating = rivals.some((other) => isStarting(other) && isTaskCurrent(service, other));
+    return isUpdating && !isTaskCurrent(service, task) ? 'wait' : 'adopt';
+  }
+  // If both are still on their way, the first one that runs stays.
   if (rivals.some(isStarting)) {
     return 'wait';
   }
