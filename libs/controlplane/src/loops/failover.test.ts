@@ -155,6 +155,19 @@ describe('a node that returns', () => {
     expect(containers()).toEqual([taskId]);
   });
 
+  test('keeps a writer that was created after its predecessor, but at an earlier clock time', () => {
+    const { cluster, id, nodeId, containers } = start(NETWORK_VOLUME);
+    cluster.jumpClock(-30_000);
+    cluster.patchNode(nodeId, { availability: 'drain' });
+    cluster.pass(5000);
+    const writer = cluster.running(id)[0]!;
+    cluster.killNode(writer.nodeId!, 0);
+    cluster.pass(5000);
+    cluster.reviveNode(writer.nodeId!);
+    cluster.pass(MINUTE_MS);
+    expect(containers()).toEqual([writer.id]);
+  });
+
   test('keeps the task of a scheduled job if the clock steps back after the loss', () => {
     const { cluster, lose, revive, containers, taskId } = start(OVERLAPPING);
     lose(20);

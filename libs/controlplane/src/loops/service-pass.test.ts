@@ -68,8 +68,8 @@ describe('a converged service', () => {
   test('reconciles only one slot when a task ends', () => {
     end(7);
     expect(work.services.size).toBe(0);
-    // The reconciler reads the slot's one task. The reaper and the scheduler also read its replacement.
-    expect(countTaskReads()).toBe(5);
+    // The reconciler and the check of the order read the slot's one task. The reaper and the scheduler also read its replacement.
+    expect(countTaskReads()).toBe(6);
     expect(work.hasServices).toBe(false);
   });
 

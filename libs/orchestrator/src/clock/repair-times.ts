@@ -1,6 +1,8 @@
 import { isFromFuture } from '@skep/kernel';
+import type { Task } from '@skep/model';
 import { KINDS, type Kind, type ObjectOf, type ReadTx, type TimeChange, type WriteTx } from '@skep/store';
 
+import { canRepairTimes } from '../nodes/manager-level.ts';
 import { DEADLINES, EVENT_TIMES } from './stored-times.ts';
 
 /** Events of up to this age can move back too, so that they stay before the corrected ones. */
@@ -24,7 +26,37 @@ export function hasFutureTimes(tx: ReadTx, nowMs: number): boolean {
  * timeout that they started therefore starts again. Returns the number of changed objects.
  */
 export function repairFutureTimes(tx: WriteTx): number {
-  const found = findEvents(tx, (atMs) => atMs > tx.nowMs - RECENT_MS);
+  return moveIntoPast(
+    tx,
+    findEvents(tx, (atMs) => atMs > tx.nowMs - RECENT_MS),
+  );
+}
+
+/**
+ * Call it before a task is created. Creation times order the tasks of a slot, so even a small step back of the clock would
+ * make the new task look older than its predecessors.
+ */
+export function keepSlotOrder(
+  tx: WriteTx,
+  { serviceId, slot, nodeId = '' }: Pick<Task, 'serviceId' | 'slot' | 'nodeId'>,
+): void {
+  const tasks =
+    slot === 0
+      ? tx.tasksByNode(nodeId).filter((task) => task.serviceId === serviceId)
+      : tx.tasksBySlot(serviceId, slot);
+  if (tasks.some(({ createdAtMs }) => createdAtMs > tx.nowMs) && canRepairTimes(tx)) {
+    moveIntoPast(
+      tx,
+      tasks.map((object) => ({
+        kind: 'task',
+        object,
+        times: [{ path: ['createdAtMs'], fromMs: object.createdAtMs }],
+      })),
+    );
+  }
+}
+
+function moveIntoPast(tx: WriteTx, found: ObjectTimes[]): number {
   const moved = moveBefore(
     found.flatMap(({ times }) => times.map(({ fromMs }) => fromMs)),
     tx.nowMs,

@@ -148,9 +148,7 @@ const hasStarted = (task: Task): boolean => compareTaskStates(task.status.state,
 const isStarting = (task: Task): boolean =>
   task.desiredState === 'running' && compareTaskStates(task.status.state, 'assigned') >= 0 && isAlive(task);
 
-/** A replacement is created at the time of the loss. It looks older than the lost task if the leader's clock is behind. */
-const isSuccessor = (other: Task, lost: Task): boolean =>
-  other.createdAtMs === lost.lostAtMs || byNewest(other, lost) < 0;
+const isSuccessor = (other: Task, lost: Task): boolean => byNewest(other, lost) < 0;
 
 /** Whether the task would have been stopped on a healthy node too, or an older manager could not handle it. */
 function isObsolete(task: Task, { service, eviction, canKeepLost }: LostInput): boolean {

@@ -11,6 +11,7 @@ import {
 } from '@skep/model';
 import type { NewObject, WriteTx } from '@skep/store';
 
+import { keepSlotOrder } from '../clock/repair-times.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
@@ -74,9 +75,11 @@ export function applyTaskPlan(tx: WriteTx, service: Service, plan: TaskPlan, new
   }
   const current = applyUpdate(tx, service, plan);
   plan.events.forEach((event) => recordEvent(tx, service, event));
-  return plan.create.map((planned) =>
-    tx.create('task', newTask(current, planned, { id: newId(), nowMs: tx.nowMs })),
-  );
+  return plan.create.map((planned) => {
+    const task = newTask(current, planned, { id: newId(), nowMs: tx.nowMs });
+    keepSlotOrder(tx, task);
+    return tx.create('task', task);
+  });
 }
 
 function stopTask(tx: WriteTx, { taskId, desiredState, reason, isInterrupted, isLost }: StopTask): void {
