@@ -226,6 +226,17 @@ describe('a node that returns', () => {
     expect(containers()).toEqual([replacementId]);
   });
 
+  test('does not trade a starting replacement for a task that a drain would stop', () => {
+    const { cluster, lose, id, nodeId, containers } = start();
+    cluster.stepMs = 10_000;
+    lose();
+    const replacementId = cluster.tasks(id)[0]!.id;
+    cluster.patchNode(nodeId, { availability: 'drain' });
+    cluster.reviveNode(nodeId);
+    cluster.pass(5 * MINUTE_MS);
+    expect(containers()).toEqual([replacementId]);
+  });
+
   test('leaves the replacement alone after a reboot', () => {
     const { lose, revive, serving, all } = start();
     lose();

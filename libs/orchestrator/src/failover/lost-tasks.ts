@@ -112,36 +112,37 @@ function verdictAfterReturn(
   }
   const serving = rivals.filter(isServingTask);
   if (serving.length === 0) {
-    return verdictWhileNoneServes(task, rivals, service);
+    return verdictWhileNoneServes({ task, node, rivals }, service);
   }
   const isPreferred =
     sinceMs < windowEndMs &&
     isRunning(task) &&
-    isTaskCurrent(service, task) &&
-    serving.every((other) => isSuccessor(other, task)) &&
-    unfitCauseOf(node, constraintsOf(service.spec.task.placement)) === undefined;
+    canStay(task, node, service) &&
+    serving.every((other) => isSuccessor(other, task));
   if (!isPreferred) {
     return 'stop';
   }
   return isBackFor(STABLE_MS) ? 'adopt' : sinceMs + STABLE_MS;
 }
 
-function verdictWhileNoneServes(task: Task, rivals: readonly Task[], service: Service): Verdict {
-  if (isRunning(task)) {
-    // The update would replace an outdated task again, right after its adoption.
-    const isUpdating = rivals.some((other) => isStarting(other) && isTaskCurrent(service, other));
-    return isUpdating && !isTaskCurrent(service, task) ? 'wait' : 'adopt';
+function verdictWhileNoneServes({ task, node, rivals }: Contest, service: Service): Verdict {
+  if (isRunning(task) && canStay(task, node, service)) {
+    return 'adopt';
   }
-  // If both are still on their way, the first one that runs stays.
   if (rivals.some(isStarting)) {
     return 'wait';
   }
   // An adoption would remove a lost replacement, which may be the only task that runs.
-  if (rivals.some((other) => isLostTask(other) && isAlive(other))) {
+  if (!isRunning(task) && rivals.some((other) => isLostTask(other) && isAlive(other))) {
     return hasStarted(task) ? 'wait' : 'stop';
   }
   return 'adopt';
 }
+
+/** Whether an adoption would last. An update, a drain or a constraint would replace the task again at once. */
+const canStay = (task: Task, node: Node, service: Service): boolean =>
+  isTaskCurrent(service, task) &&
+  unfitCauseOf(node, constraintsOf(service.spec.task.placement)) === undefined;
 
 const hasStarted = (task: Task): boolean => compareTaskStates(task.status.state, 'starting') >= 0;
 
