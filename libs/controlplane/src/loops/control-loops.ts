@@ -168,14 +168,18 @@ export class ControlLoops {
       this.#schedulePass();
       return;
     }
-    // Rate-limits retries of unschedulable tasks, even if something else triggered this pass.
-    const isRetryDue = work.isRetryDue;
-    work.isRetryDue &&= nowMs >= this.#retryAtMs;
-    const isRetrying = work.isRetryDue;
     const term = this.#term;
     this.#isPassRunning = true;
     this.#ports.change(
       (tx) => {
+        // The pass may have waited for another placement.
+        if (term !== this.#term) {
+          return;
+        }
+        // Rate-limits retries of unschedulable tasks, even if something else triggered this pass.
+        const isRetryDue = work.isRetryDue;
+        work.isRetryDue &&= nowMs >= this.#retryAtMs;
+        const isRetrying = work.isRetryDue;
         const result = this.#reconcile(tx);
         work.finishPass(result);
         work.hasNewNetworks = false;

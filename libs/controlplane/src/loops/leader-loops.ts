@@ -38,7 +38,7 @@ export function leaderLoops(ports: LoopPorts, timers: Timers = processTimers): L
         hasConflict ||= applied.requestId === requestId && applied.error !== undefined;
       });
       ports
-        .updateInBatches({ actor: ACTOR, requestId }, fn)
+        .updateInBatches({ actor: ACTOR, requestId, placesTasks: true }, fn)
         .then(
           () => !hasConflict,
           (error: unknown) => {

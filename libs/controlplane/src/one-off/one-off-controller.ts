@@ -115,6 +115,7 @@ export class OneOffController implements Controller {
       {
         actor,
         requestId,
+        placesTasks: true,
         audit: (created) => ({
           action: 'service.run',
           target: targetOf(created),

@@ -1,4 +1,4 @@
-import { Mutex } from '@skep/io/concurrency';
+import { Mutex, limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
 import type { HistoryRecord } from '@skep/model';
@@ -70,6 +70,7 @@ export class Replica {
   readonly #pending = new Map<string, PendingEntry>();
   #waiters: Waiter[] = [];
   readonly #retries = new Mutex();
+  readonly #placements = limitConcurrency(1);
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
@@ -103,6 +104,9 @@ export class Replica {
 
   /** Plans a change, proposes it, and resolves when it is applied locally. See `ChangesState.update`. */
   async update<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
+    if (context.placesTasks === true) {
+      return this.#placements(() => this.update({ ...context, placesTasks: false }, fn));
+    }
     const deadlineMs = this.#options.clock.monotonicMs() + (context.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     const first = await this.#attempt(context, fn, deadlineMs);
     if (first.result !== undefined) {
@@ -153,6 +157,9 @@ export class Replica {
    * Entries that conflict are dropped, and the caller's next pass sees that.
    */
   async updateInBatches<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
+    if (context.placesTasks === true) {
+      return this.#placements(() => this.updateInBatches({ ...context, placesTasks: false }, fn));
+    }
     const planned = this.plan(context, fn);
     const entries = toEntries(planned, { newId: this.#options.newId, requestId: context.requestId });
     const applied = await Promise.all(

@@ -21,6 +21,11 @@ export interface UpdateContext<T> {
   readonly events?: readonly EventDraft[] | ((value: T) => readonly EventDraft[]);
   /** How long to wait for a quorum. Defaults to 10 s. */
   readonly timeoutMs?: number;
+  /**
+   * Such updates run one at a time. No precondition detects that two of them take the same capacity, or bind a new volume to
+   * different nodes.
+   */
+  readonly placesTasks?: boolean;
 }
 
 export interface UpdateResult<T> {
@@ -37,8 +42,9 @@ export interface ReadsState {
 export interface ChangesState extends ReadsState {
   /**
    * Runs `fn` on the leader's latest state, commits its writes in one Raft entry, and resolves when they are applied
-   * locally. `fn` runs immediately, and again after a conflict, so it must have no side effects outside `tx`. If it
-   * throws, nothing is written. If leadership is lost and the outcome is unknown, the error is `unavailable`.
+   * locally. `fn` runs immediately unless it places tasks, and again after a conflict, so it must have no side effects
+   * outside `tx`. If it throws, nothing is written.
+   * If leadership is lost and the outcome is unknown, the error is `unavailable`.
    * @throws SwarmError `not_leader` (details.leaderAddr, details.leaderApiUrl), `unavailable` without a quorum.
    */
   update<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>>;
