@@ -81,9 +81,9 @@ test('a task cannot take the system reservation until it is turned off', async (
 test('saturated CPUs and disks cause no election, and no node is marked as down', async () => {
   const state = async (): Promise<unknown> => ({
     term: (await get<RaftView>('cluster/raft')).term,
-    // A node that was down between two requests has a new version.
-    nodes: (await get<{ items: NodeView[] }>('nodes')).items.map(({ version, status }) => [
-      version,
+    // A node that was down between two requests has been ready for a shorter time.
+    nodes: (await get<{ items: NodeView[] }>('nodes')).items.map(({ status }) => [
+      status.sinceMs,
       status.state,
     ]),
   });
@@ -106,6 +106,7 @@ test('saturated CPUs and disks cause no election, and no node is marked as down'
     await fixture.dockerOk(host, 'run', '-d', ...flags, fixture.image, 'sh', '-c', command);
   }
   const before = await state();
+  expect(before).toMatchObject({ nodes: fixture.lab.hosts.map(() => [expect.any(Number), 'ready']) });
   await Promise.all(hogs.map(({ host, name }) => fixture.dockerOk(host, 'exec', name, 'touch', '/start')));
 
   const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
