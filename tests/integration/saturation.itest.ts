@@ -106,7 +106,9 @@ test('saturated CPUs and disks cause no election, and no node is marked as down'
     await fixture.dockerOk(host, 'run', '-d', ...flags, fixture.image, 'sh', '-c', command);
   }
   const before = await state();
-  expect(before).toMatchObject({ nodes: fixture.lab.hosts.map(() => [expect.any(Number), 'ready']) });
+  expect(before).toMatchObject({
+    nodes: fixture.lab.hosts.map((): unknown => [expect.any(Number), 'ready']),
+  });
   await Promise.all(hogs.map(({ host, name }) => fixture.dockerOk(host, 'exec', name, 'touch', '/start')));
 
   const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;

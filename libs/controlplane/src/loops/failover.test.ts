@@ -80,6 +80,17 @@ function start(changes: Partial<ServiceSpec> = {}, failover: FailoverOverrides =
   };
 }
 
+/** Interrupts the node of a task that has not started. Each step of a task takes 10 s. */
+function loseBeforeStart() {
+  const cluster = setUp();
+  cluster.stepMs = 10_000;
+  const { id } = cluster.run((tx) => createService(tx, aSpec('app', 1), cluster));
+  cluster.pass(5000);
+  const { nodeId = '' } = cluster.tasks(id)[0]!;
+  cluster.killNode(nodeId, 0);
+  return { cluster, id, nodeId };
+}
+
 describe('a node that returns', () => {
   test.each<[string, Partial<ServiceSpec>]>([
     ['replicas', { mode: { type: 'replicated', replicas: 6 } }],
@@ -179,12 +190,7 @@ describe('a node that returns', () => {
   });
 
   test('does not trade a starting replacement for a task that has not started', () => {
-    const cluster = setUp();
-    cluster.stepMs = 10_000;
-    const { id } = cluster.run((tx) => createService(tx, aSpec('app', 1), cluster));
-    cluster.pass(5000);
-    const { nodeId = '' } = cluster.tasks(id)[0]!;
-    cluster.killNode(nodeId, 0);
+    const { cluster, id, nodeId } = loseBeforeStart();
     cluster.pass(6000);
     const replacementId = cluster.tasks(id)[0]!.id;
     cluster.reviveNode(nodeId);
@@ -194,12 +200,7 @@ describe('a node that returns', () => {
   });
 
   test('does not trade a lost replacement for a task that has not started', () => {
-    const cluster = setUp();
-    cluster.stepMs = 10_000;
-    const { id } = cluster.run((tx) => createService(tx, aSpec('app', 1), cluster));
-    cluster.pass(5000);
-    const { nodeId = '' } = cluster.tasks(id)[0]!;
-    cluster.killNode(nodeId, 0);
+    const { cluster, id, nodeId } = loseBeforeStart();
     cluster.until(() => cluster.running(id).length > 0, 5 * MINUTE_MS);
     const replacement = cluster.running(id)[0]!;
     ['n1', 'n2', 'n3'].forEach((each) => cluster.killNode(each, 0));
