@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -15,6 +14,7 @@ import { conflict, requireRunning } from '../container/process/control.ts';
 import { startFailureExitCode } from '../container/process/runtime-errors.ts';
 import { runConmonExec, runPipedExec, type RunningExec } from '../runtime/exec-session.ts';
 import type { OciProcess, OciSpec } from '../runtime/oci-types.ts';
+import { readOwnOomScore } from '../runtime/oom-score.ts';
 import { statInRoot } from '../runtime/system-calls.ts';
 import { publishContainerEvent } from '../state/container-events.ts';
 import { secretVariablesOf, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
@@ -279,7 +279,7 @@ export class ExecManager implements ExecApi {
         defined({
           config: exec.config,
           container: spec.process,
-          ownOomScoreAdj: Number(readFileSync('/proc/self/oom_score_adj', 'utf8')),
+          ownOomScoreAdj: readOwnOomScore(),
           users: needsUsers ? readUserDatabase(root) : { passwd: '', group: '' },
           availableCapabilities: this.#context.availableCapabilities,
           consoleSize: size,

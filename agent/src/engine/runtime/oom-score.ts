@@ -2,11 +2,15 @@
  * Applies the OOM score adjustment where crun does not: in an exec, and before 1.9 if it is 0. The process would
  * otherwise inherit the protection of swarmd or conmon.
  */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 
 import { isErrno } from '@skep/io/fs';
 
 export type CommandLine = readonly [program: string, ...args: string[]];
+
+export function readOwnOomScore(): number {
+  return Number(readFileSync('/proc/self/oom_score_adj', 'utf8'));
+}
 
 /** Wraps a command so that it starts with the score. It uses a shell, because util-linux before 2.33 has no `choom`. */
 export function withOomScore(score: number | undefined, command: CommandLine): CommandLine {

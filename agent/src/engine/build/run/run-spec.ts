@@ -1,11 +1,10 @@
-import { readFileSync } from 'node:fs';
-
 import { defined, unwrap } from '@skep/kernel';
 
 import type { BuildResources } from '../../api/build-api.ts';
 import { prepareProfile } from '../../container/config/apparmor-options.ts';
 import type { RunOperation } from '../../dockerfile/build-plan.ts';
 import type { OciMount, OciSpec } from '../../runtime/oci-types.ts';
+import { readOwnOomScore } from '../../runtime/oom-score.ts';
 import { buildOciSpec } from '../../spec/oci-spec.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
 import type { ResolvedUser } from '../../state/user-lookup.ts';
@@ -80,7 +79,7 @@ export function runSpec(context: EngineContext, container: RunContainer): OciSpe
       disks: [],
       initPath: undefined,
       availableCapabilities: context.availableCapabilities,
-      ownOomScoreAdj: Number(readFileSync('/proc/self/oom_score_adj', 'utf8')),
+      ownOomScoreAdj: readOwnOomScore(),
       architecture: context.architecture,
       seccompIsAvailable: context.seccompIsAvailable,
       appArmorProfile: prepareProfile(context),

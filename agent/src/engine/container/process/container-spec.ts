@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { release } from 'node:os';
 
 import { SwarmError, defined, unwrap } from '@skep/kernel';
@@ -7,6 +6,7 @@ import type { ContainerConfig, GpuRequest } from '../../api/container-config.ts'
 import type { OciRuntime } from '../../runtime/conmon.ts';
 import { readProcFile } from '../../runtime/oci-runtime.ts';
 import type { OciMount, OciSpec } from '../../runtime/oci-types.ts';
+import { readOwnOomScore } from '../../runtime/oom-score.ts';
 import { readInRoot } from '../../runtime/system-calls.ts';
 import { readCdiFiles } from '../../spec/cdi-files.ts';
 import { chooseGpus, mergeDeviceEdits, type DeviceEdits } from '../../spec/cdi.ts';
@@ -72,7 +72,7 @@ export function makeSpec(
         disks: resolveDisks(config.resources?.blockIoLimits ?? []),
         initPath: initProgram && INIT_TARGET,
         availableCapabilities: context.availableCapabilities,
-        ownOomScoreAdj: Number(readFileSync('/proc/self/oom_score_adj', 'utf8')),
+        ownOomScoreAdj: readOwnOomScore(),
         architecture: context.architecture,
         kernelRelease: release(),
         seccompIsAvailable: context.seccompIsAvailable,
