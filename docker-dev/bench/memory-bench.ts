@@ -50,7 +50,7 @@ async function measureHosts(lab: Lab): Promise<Row[]> {
   }
   log(`${String(tasks)} tasks run on each host`);
   await delay(SETTLE_MS);
-  const goals = scale === 1 ? { worker: { goalMb: 80 }, manager: { goalMb: 220 } } : undefined;
+  const goals = scale === 1 ? { worker: { goalMb: 75 }, manager: { goalMb: 190 } } : undefined;
   const rows: Row[] = [
     { what: `worker, ${String(tasks)} idle tasks`, ...goals?.worker, programs: hostMemory(lab.host(WORKER)) },
     { what: `manager, ${String(tasks)} idle tasks`, ...goals?.manager, programs: hostMemory(lab.host('h1')) },
