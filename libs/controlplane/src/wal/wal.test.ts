@@ -1,4 +1,12 @@
-import { mkdtempSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -297,4 +305,15 @@ describe('snapshots and the log', () => {
     await wal.close();
     expect(await indexes({ logIndex: 500, term: 2, membership })).toEqual([501]);
   });
+});
+
+test('a write can be retried after it waited for a key rotation that found the disk full', async () => {
+  const { wal } = await open();
+  symlinkSync('/dev/full', join(folder, 'wal', 'spare.tmp'));
+  const records = [append([entry(1, 1)])];
+  const failure = { status: 'rejected', reason: { code: 'ENOSPC' } };
+  expect(await Promise.allSettled([wal.reencrypt(), wal.write(records)])).toMatchObject([failure, failure]);
+  await wal.write(records);
+  await wal.close();
+  expect(await indexes()).toEqual([1]);
 });

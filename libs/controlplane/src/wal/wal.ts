@@ -119,11 +119,11 @@ export class Wal {
     assert(!this.#isWriting, 'a write to the log is already under way');
     assert(records.length > 0, 'an empty write makes nothing durable');
     this.#isWriting = true;
-    // A rollover may be in progress between two writes.
-    if (this.#rolling !== undefined) {
-      await this.#rolling;
-    }
     try {
+      // A rollover may be in progress between two writes.
+      if (this.#rolling !== undefined) {
+        await this.#rolling;
+      }
       if (this.#offset === 0) {
         await this.#writeStart();
       }
