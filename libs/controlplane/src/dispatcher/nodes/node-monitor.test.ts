@@ -136,6 +136,22 @@ test('a held node fails over 15 s after the others have returned, also under a n
   expect(await leader.pass(2000)).toEqual({ ready: 4, down: 1 });
 });
 
+test('a held node that has just returned still counts when a slower node times out', async () => {
+  const leader = new Leader(4);
+  await leader.pass(2000);
+  expect(await leader.pass(2600, ids(2, 4))).toEqual({ ready: 3, held: 1 });
+  leader.connect('n2');
+  expect(await leader.pass(800)).toEqual({ ready: 2, held: 2 });
+});
+
+test('the return of nodes that have failed over does not delay the failover of another', async () => {
+  const leader = new Leader(5);
+  await leader.pass(30_000, ids(2, 3));
+  await leader.pass(2000, ['n4']);
+  ids(2, 3).forEach((id) => leader.connect(id));
+  expect(await leader.pass(1200)).toEqual({ ready: 4, down: 1 });
+});
+
 test('a mass silence that ends during the timeouts holds the slower nodes', async () => {
   const leader = new Leader(4);
   await leader.pass(2000);

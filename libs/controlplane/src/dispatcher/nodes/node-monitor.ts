@@ -117,15 +117,15 @@ export class NodeMonitor {
     }
   }
 
-  /** Includes the nodes that have just recovered: when a mass silence ends, the slower nodes can still time out. */
+  /** Includes the nodes that have just recovered or returned: when a mass silence ends, the slower nodes can still time out. */
   #countRecentlyLate(late: readonly string[], graceMs: number): number {
     late.filter((id) => this.#sessions.byNode.has(id)).forEach((id) => this.#lateAtMs.set(id, this.#nowMs));
     for (const [id, atMs] of this.#lateAtMs) {
-      if (this.#nowMs - atMs > graceMs / 2 || !this.liveness.has(id)) {
+      if (this.#nowMs - atMs > graceMs / 2) {
         this.#lateAtMs.delete(id);
       }
     }
-    return new Set([...late, ...this.#lateAtMs.keys()]).size;
+    return new Set([...late, ...this.#lateAtMs.keys().filter((id) => this.liveness.has(id))]).size;
   }
 
   /** Also forgets the nodes that have returned or were removed. */
