@@ -8,6 +8,8 @@ import { RequestedStops } from './requested-stops.ts';
 interface TrackedTask {
   task: Task;
   container?: SimContainer;
+  /** The position of its container in the order of all starts. */
+  startOrder?: number;
   /** Set once the control plane has decided to stop the task for good. */
   verdict?: Violation | 'justified' | undefined;
 }
@@ -16,6 +18,8 @@ const isHealthy = (container: SimContainer | undefined): boolean =>
   container?.state === 'running' && (container.health ?? 'healthy') === 'healthy';
 const isKept = (task: Task | undefined): boolean =>
   task !== undefined && (compareTaskStates(task.desiredState, 'running') <= 0 || isLostTask(task));
+const hasStartedBefore = (a: TrackedTask, b: TrackedTask): boolean =>
+  (a.startOrder ?? 0) < (b.startOrder ?? 0);
 const slotOf = (task: Task): string => `${task.serviceId}/${slotOrNodeOf(task)}/${String(task.jobIteration)}`;
 const describe = (task: Task): string =>
   `task ${task.id} (${task.serviceName}.${String(task.slot)} on ${task.nodeId ?? ''})`;
@@ -33,6 +37,7 @@ export class AnytimeHealthyTaskStays {
   readonly #tasks = new Map<string, TrackedTask>();
   readonly #requested = new RequestedStops();
   readonly #areAbsencesShort: boolean;
+  #starts = 0;
 
   /** @param areAbsencesShort whether every node returns within the adoption window */
   constructor(areAbsencesShort: boolean) {
@@ -47,6 +52,8 @@ export class AnytimeHealthyTaskStays {
     const tracked = this.#tasks.get(container.taskId);
     if (tracked !== undefined && container.state === 'running') {
       tracked.container = container;
+      this.#starts += 1;
+      tracked.startOrder ??= this.#starts;
     }
   }
 
@@ -108,8 +115,11 @@ export class AnytimeHealthyTaskStays {
         `${describe(task)} was stopped, although no user asked for it and no replacement served`,
       );
     }
-    // A task that was never reported as running has had no traffic.
-    const isOriginal = task.status.state === 'running' && slot.indexOf(tracked) < slot.indexOf(substitute);
+    // A task that was never reported as running, or that started after its replacement, has had no traffic.
+    const isOriginal =
+      task.status.state === 'running' &&
+      slot.indexOf(tracked) < slot.indexOf(substitute) &&
+      hasStartedBefore(tracked, substitute);
     const isMoved = slot.some((each) => each.task.replaces === task.id);
     return this.#areAbsencesShort && isOriginal && !isMoved && substitute.task.status.state !== 'complete'
       ? new Violation(
