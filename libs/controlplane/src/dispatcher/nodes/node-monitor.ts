@@ -125,7 +125,7 @@ export class NodeMonitor {
         this.#lateAtMs.delete(id);
       }
     }
-    return new Set([...late, ...this.#lateAtMs.keys().filter((id) => this.liveness.has(id))]).size;
+    return new Set([...late, ...this.#lateAtMs.keys()].filter((id) => this.liveness.has(id))).size;
   }
 
   /** Also forgets the nodes that have returned or were removed. */
