@@ -172,6 +172,18 @@ export const UpdateStatus = z.strictObject({
    * and is reported as a rollback. A leader up to 0.2.0 drops the field.
    */
   isRevisionRollback: z.literal(true).optional(),
+  /** Why the update was paused or rolled back. It outlasts the failed task. */
+  failure: z
+    .strictObject({
+      cause: z.enum(['task', 'deadline', 'preStart']),
+      message: z.string(),
+      taskId: z.string().optional(),
+    })
+    .optional(),
+  /** Present while a cause that may heal, such as a missing image, is retried. The update then continues by itself. */
+  retryUntilMs: z.int().optional(),
+  /** When the update was last resumed. Its deadline counts from then. */
+  resumedAtMs: z.int().optional(),
 });
 export type UpdateStatus = z.infer<typeof UpdateStatus>;
 
@@ -188,6 +200,10 @@ export const DependencyWait = z.strictObject({
 });
 export type DependencyWait = z.infer<typeof DependencyWait>;
 
+/** A revision of a service whose tasks have served. */
+export const GoodRevision = z.strictObject({ spec: ServiceSpec, specVersion: z.int().nonnegative() });
+export type GoodRevision = z.infer<typeof GoodRevision>;
+
 /** Who stopped a stack, and when. Each of its services stores this, outside the spec. */
 const StopRecord = z.strictObject({ by: z.string(), sinceMs: z.int() });
 
@@ -199,6 +215,12 @@ export const Service = z.strictObject({
   specVersion: z.int().nonnegative(),
   previousSpec: ServiceSpec.optional(),
   previousSpecVersion: z.int().nonnegative().optional(),
+  /** Present if `previousSpec` never served, because its tasks failed or because it was replaced before they ran. */
+  previousOutcome: z.enum(['failed', 'untried']).optional(),
+  /** Present until `spec` has proved itself. Slots that are not updated yet restart with it, and a rollback restores it. */
+  lastGood: GoodRevision.optional(),
+  /** Present once `spec` has proved itself: the good revision before it, which a rollback restores. */
+  priorGood: GoodRevision.optional(),
   endpoint: ServiceEndpoint.optional(),
   updateStatus: UpdateStatus.optional(),
   waitingFor: DependencyWait.optional(),
