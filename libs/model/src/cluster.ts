@@ -92,6 +92,15 @@ export const Cluster = z.strictObject({
    * and 0.2.0, where it means `json-file` without a size limit.
    */
   logDriver: LogDriver.optional(),
+  /**
+   * Whether a new task with a domain or a published TCP port is ready only once that port accepts connections. This and the next
+   * two release defaults are true in new clusters. They are absent in clusters created before 0.4.0, where that means false.
+   */
+  portReadiness: z.boolean().optional(),
+  /** Whether the default update order is `start-first` for a service with a domain and no exclusive resource. */
+  startFirst: z.boolean().optional(),
+  /** Whether all tasks of a revision run the same image digest. */
+  pinDigests: z.boolean().optional(),
   /** Whether new overlay networks without the option `encrypted` are encrypted. Existing networks never change. */
   encryptNetworks: z.boolean().optional(),
   /** The age at which a node replaces its WireGuard key. Absent until it is changed; see `DEFAULT_NETWORK_KEY_INTERVAL_MS`. */

@@ -118,6 +118,8 @@ export const VERSION_GATES = {
   systemReserved: { manager: 8 },
   /** `Cluster.reservedPorts` and `Cluster.portTakeoverDelayMs`. */
   storedReservedPorts: { manager: 8 },
+  /** `Cluster.portReadiness`, `Cluster.startFirst` and `Cluster.pinDigests`. */
+  releaseDefaults: { manager: 8 },
   /** `Service.lastGood`, and the fields of `UpdateStatus` for failures and retries. */
   goodRevisions: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;

@@ -60,9 +60,10 @@ export function requireCluster(tx: ReadTx): Cluster {
 }
 
 type LogFields = Pick<Cluster, 'logDriver' | 'logRetention'>;
+type ReleaseDefaults = Pick<Cluster, 'portReadiness' | 'startFirst' | 'pinDigests'>;
 
 /** Optional settings that are absent keep their values. */
-export interface UpdateClusterInput extends LogFields, PortFields {
+export interface UpdateClusterInput extends LogFields, PortFields, ReleaseDefaults {
   readonly spec: ClusterSpec;
   readonly deployerRights?: readonly HostPermission[] | undefined;
   readonly volumeFailover?: boolean | undefined;
@@ -112,6 +113,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     ...alertSettings(tx, input),
     ...failoverSettings(tx, input),
     ...reservationSetting(tx, input),
+    ...releaseDefaults(tx, input),
     ...(input.caForceRotate === undefined ? {} : { caForceRotate: input.caForceRotate }),
     ...(volumeFailover === undefined ? {} : { volumeFailover }),
     ...(maskSensitiveValues === undefined ? {} : { maskSensitiveValues }),
@@ -184,6 +186,16 @@ function reservationSetting(
     assertManagersSupport(tx, 'systemReserved', 'system reservations');
   }
   return defined({ systemReserved });
+}
+
+function releaseDefaults(
+  tx: ReadTx,
+  { portReadiness, startFirst, pinDigests }: ReleaseDefaults,
+): ReleaseDefaults {
+  if ((portReadiness ?? startFirst ?? pinDigests) !== undefined) {
+    assertManagersSupport(tx, 'releaseDefaults', 'release defaults');
+  }
+  return defined({ portReadiness, startFirst, pinDigests });
 }
 
 function logSettings(tx: ReadTx, { logDriver, logRetention }: LogFields): LogFields {

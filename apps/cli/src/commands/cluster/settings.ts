@@ -27,6 +27,9 @@ interface SettingsOptions {
   readonly logRetentionSize?: string;
   readonly maskSensitiveValues?: string;
   readonly publishIpv6?: string;
+  readonly portReadiness?: string;
+  readonly startFirst?: string;
+  readonly pinDigests?: string;
   readonly reservedPorts?: string;
   readonly portTakeoverDelay?: string;
   readonly restrictLoopback?: string;
@@ -44,9 +47,8 @@ const NS_PER_MS = 1_000_000;
 
 /** Registers `swarm update`. */
 export function registerSettings(program: Command): void {
-  addEncryptionOptions(
-    addAlertOptions(addReservationOptions(addFailoverOptions(addPortOptions(program.command('update'))))),
-  )
+  const command = addReleaseOptions(addPortOptions(program.command('update')));
+  addEncryptionOptions(addAlertOptions(addReservationOptions(addFailoverOptions(command))))
     .description('update the cluster settings')
     .examples(
       'swarm update --dispatcher-heartbeat 5s',
@@ -156,6 +158,19 @@ function addPortOptions(command: Command): Command {
     );
 }
 
+function addReleaseOptions(command: Command): Command {
+  return command
+    .option(
+      '--port-readiness <true|false>',
+      'send traffic to a new task only once its port accepts connections',
+    )
+    .option(
+      '--start-first <true|false>',
+      'update services with a domain and no exclusive resource start-first by default',
+    )
+    .option('--pin-digests <true|false>', 'run the same image digest in all tasks of a revision');
+}
+
 function addEncryptionOptions(command: Command): Command {
   return command
     .option('--encrypt-networks <true|false>', 'encrypt new overlay networks by default (initially false)')
@@ -243,6 +258,9 @@ export function settingsPatch(
     orchestration:
       taskHistoryLimit === undefined ? undefined : { taskHistoryRetentionLimit: Number(taskHistoryLimit) },
     publishIpv6: parseBoolean(options.publishIpv6),
+    portReadiness: parseBoolean(options.portReadiness),
+    startFirst: parseBoolean(options.startFirst),
+    pinDigests: parseBoolean(options.pinDigests),
     reservedPorts: parseReservedPorts(options.reservedPorts),
     portTakeoverDelayMs: parseMilliseconds('--port-takeover-delay', options.portTakeoverDelay),
     restrictLoopback: parseBoolean(options.restrictLoopback),

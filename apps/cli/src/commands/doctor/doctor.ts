@@ -30,6 +30,7 @@ import { checkIpv6Ports } from './ipv6.ts';
 import { checkLogLimit } from './logs.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
 import { checkPortTakeover } from './port-takeover.ts';
+import { checkReleaseDefaults } from './release-defaults.ts';
 import { checkSystemReserved } from './system-reserved.ts';
 import { checkVolumes } from './volumes.ts';
 
@@ -103,6 +104,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   ipv6: checkIpv6Ports,
   reservations: checkSystemReserved,
   ports: checkPortTakeover,
+  releases: checkReleaseDefaults,
   logs: checkLogLimit,
   history: async ({ client }) => {
     const { deps } = await client.call('getHealth', {});
