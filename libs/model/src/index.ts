@@ -268,6 +268,7 @@ export {
 } from './start-order.ts';
 export { stopSettingsOf, withStopSettings } from './stop-settings.ts';
 export { OneOffOptions, originServiceIdOf } from './one-off.ts';
+export { PreStartAttempt, PreStartRun, blockingPreStart } from './pre-start-run.ts';
 export { slotOrNodeOf, taskNameOf } from './task-name.ts';
 export { expandTemplate, payloadTemplate, type TemplateContext } from './task-template.ts';
 export {

@@ -6,6 +6,7 @@ import { Counter64 } from './counter.ts';
 import { HostAddress } from './host-address.ts';
 import { DurationNs, Labels, Uint64, changedFromShape, objectMetaShape } from './meta.ts';
 import { ObjectName } from './name.ts';
+import { PreStartRun } from './pre-start-run.ts';
 import { RedeployState } from './redeploy.ts';
 import { ResourceRequirements } from './resources.ts';
 import { ScheduleState } from './schedule.ts';
@@ -224,6 +225,8 @@ export const Service = z.strictObject({
   endpoint: ServiceEndpoint.optional(),
   updateStatus: UpdateStatus.optional(),
   waitingFor: DependencyWait.optional(),
+  /** The latest run of the `pre_start` steps. */
+  preStart: PreStartRun.optional(),
   redeploy: RedeployState.optional(),
   lastAutoscale: AutoscaleDecision.optional(),
   /** Present while the service has a redeploy webhook. It changes with the secret. */
