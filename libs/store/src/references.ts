@@ -1,5 +1,11 @@
 import { SwarmError } from '@skep/kernel';
-import { isPredefinedNetwork, type Attachment, type Service, type ServiceSpec } from '@skep/model';
+import {
+  isPredefinedNetwork,
+  retainedSpecs,
+  type Attachment,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
 
 import { KIND_TITLES, titleOf, type Kind } from './objects.ts';
 import type { PendingChange } from './overlay.ts';
@@ -88,9 +94,9 @@ function assertServiceReferences(tx: ReadTx, base: Service | undefined, next: Se
     return;
   }
   for (const kind of REFERENCED_KINDS) {
-    // A rollback must never be rejected, so references that either earlier spec had are not checked.
-    const previous = [base?.spec, base?.previousSpec].flatMap((spec) =>
-      spec === undefined ? [] : referencesOfSpec(spec, kind),
+    // A rollback must never be rejected, so references that an earlier spec had are not checked.
+    const previous = (base === undefined ? [] : retainedSpecs(base)).flatMap((spec) =>
+      referencesOfSpec(spec, kind),
     );
     const missing = referencesOf(next, kind).find(
       (id) => !previous.includes(id) && isRemoved(tx.get(kind, id)),

@@ -1,5 +1,5 @@
 import { allPages, type ServiceView } from '@skep/contract';
-import { imagesOf } from '@skep/model';
+import { imagesOf, liveSpecs, retainedSpecs } from '@skep/model';
 import { familiarReference, parseReferenceParts } from '@skep/oci';
 
 import type { ImageDetails } from '../../engine/api/image-api.ts';
@@ -39,13 +39,13 @@ async function listServices({ node, swarm }: DockerApiContext): Promise<readonly
 }
 
 function userOf(image: ImageDetails, services: readonly ServiceView[] | undefined): string | undefined {
-  const isUsedBy = (spec: ServiceView['spec'] | undefined): boolean =>
-    spec !== undefined && imagesOf(spec.task.container).some((name) => isReferenceTo(image, name));
-  const current = services?.find(({ spec }) => isUsedBy(spec));
+  const isUsedBy = (spec: ServiceView['spec']): boolean =>
+    imagesOf(spec.task.container).some((name) => isReferenceTo(image, name));
+  const current = services?.find((service) => liveSpecs(service).some(isUsedBy));
   if (current !== undefined) {
     return `service ${current.spec.name} needs`;
   }
-  const previous = services?.find(({ previousSpec }) => isUsedBy(previousSpec));
+  const previous = services?.find((service) => retainedSpecs(service).some(isUsedBy));
   if (previous !== undefined) {
     return `a rollback of service ${previous.spec.name} needs`;
   }

@@ -1,4 +1,4 @@
-import { imagesOf } from '@skep/model';
+import { imagesOf, retainedSpecs } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import type { NodeImage } from '@skep/wire';
 
@@ -15,7 +15,7 @@ export interface NeededImages {
 
 /** `readCopy` decodes a stored stack revision. */
 export function neededImages(tx: ReadTx, readCopy: (packed: string) => string): NeededImages {
-  const specs = tx.list('service').flatMap(({ spec, previousSpec }) => [spec, previousSpec ?? spec]);
+  const specs = tx.list('service').flatMap(retainedSpecs);
   const references = specs
     .flatMap(({ task }) => imagesOf(task.container))
     .map((image) => parseImageName(image));

@@ -4,6 +4,7 @@ import {
   isEncryptedNetwork,
   isPredefinedNetwork,
   overlayOptionProblem,
+  liveSpecs,
   type Network,
   type NetworkSpec,
   type Service,
@@ -17,6 +18,7 @@ import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { containersOn } from './attachment.ts';
 import { invalidField, type ControlEnv } from './env.ts';
 import { resolveNetwork } from './resolve.ts';
+import { assertNotInLastGood } from './retained-objects.ts';
 
 /**
  * Creates an overlay network. The allocator assigns its VNI and subnet afterwards.
@@ -77,7 +79,9 @@ function withEncryption(tx: ReadTx, spec: NetworkSpec): NetworkSpec {
 export function removeNetwork(tx: WriteTx, ref: string): Network {
   const network = resolveNetwork(tx, ref);
   if (network.spec.ingress === true) {
-    const user = tx.list('service').find((service) => isLive(service) && needsIngress(service.spec));
+    const user = tx
+      .list('service')
+      .find((service) => isLive(service) && liveSpecs(service).some(needsIngress));
     if (user !== undefined) {
       throw new SwarmError(
         'failed_precondition',
@@ -92,6 +96,7 @@ export function removeNetwork(tx: WriteTx, ref: string): Network {
       details: { serviceId: user.id, serviceName: user.spec.name },
     });
   }
+  assertNotInLastGood(tx, 'network', network);
   const containers = containersOn(tx, network.id);
   if (containers !== undefined) {
     throw new SwarmError(

@@ -31,14 +31,6 @@ export function retirePayload(tx: WriteTx, kind: PayloadKind, payload: Secret | 
   tx.update(kind, { ...payload, spec });
 }
 
-/** Whether a previous spec or a live task still references a secret or config. */
-export function isStillReferenced(tx: ReadTx, kind: PayloadKind, id: string): boolean {
-  return (
-    tx.list('service').some(({ previousSpec }) => previousSpec && hasPayload(previousSpec.task, kind, id)) ||
-    liveTasksUsing(tx, kind, id).length > 0
-  );
-}
-
 /**
  * Returns a one-off task or a task of a scheduled job that needs a secret or config to start. An update of the service
  * does not replace these tasks, so they would wait for a removed object until they time out.
@@ -52,7 +44,7 @@ export function startingRunUsing(tx: ReadTx, kind: PayloadKind, id: string): Tas
   });
 }
 
-function liveTasksUsing(tx: ReadTx, kind: PayloadKind, id: string): Task[] {
+export function liveTasksUsing(tx: ReadTx, kind: PayloadKind, id: string): Task[] {
   return tx.list('task').filter((task) => isAlive(task) && hasPayload(task.spec, kind, id));
 }
 

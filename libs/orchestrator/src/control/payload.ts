@@ -13,6 +13,7 @@ import { servicesReferencing, type WriteTx } from '@skep/store';
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';
 import { startingRunUsing, type PayloadKind } from './payload-versions.ts';
 import { resolvePayload } from './resolve.ts';
+import { assertNotInLastGood } from './retained-objects.ts';
 
 const BYTES_MAX = { secret: SECRET_BYTES_MAX, config: CONFIG_BYTES_MAX } as const;
 
@@ -71,6 +72,7 @@ export function removePayload(tx: WriteTx, kind: PayloadKind, ref: string): Secr
       { details: { services: names } },
     );
   }
+  assertNotInLastGood(tx, kind, payload);
   const task = startingRunUsing(tx, kind, payload.id);
   if (task !== undefined) {
     throw new SwarmError(

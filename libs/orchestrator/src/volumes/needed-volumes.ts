@@ -1,4 +1,4 @@
-import { isAnonymousVolumeName, volumeIdOf, type Volume } from '@skep/model';
+import { isAnonymousVolumeName, volumeIdOf, retainedSpecs, type Volume } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { VolumeIndex } from './volume-index.ts';
@@ -47,7 +47,7 @@ function mountedSources(tx: ReadTx): string[] {
   const sources = tx
     .list('service')
     .filter(({ pendingDelete }) => pendingDelete !== true)
-    .flatMap(({ spec, previousSpec = spec }) => [spec, previousSpec])
+    .flatMap(retainedSpecs)
     .flatMap(({ task }) => task.container.mounts ?? [])
     .flatMap(({ type, source }) => (type === 'volume' && source !== undefined ? source : []));
   return [...new Set(sources)];

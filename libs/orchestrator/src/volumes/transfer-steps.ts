@@ -2,11 +2,13 @@ import { backoffMs } from '@skep/kernel';
 import {
   isTransferActive,
   volumeIdOf,
+  retainedSpecs,
   type EventRecord,
   type Node,
   type TransferPhase,
   type Volume,
   type VolumeTransfer,
+  type ServiceSpec,
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -202,10 +204,17 @@ function moveBindings(tx: WriteTx, transfer: VolumeTransfer, name: string): void
 /** A constraint that names the old node would keep a service from following its data, also after a rollback. */
 export function repinServices(tx: WriteTx, source: Volume, to: Node): void {
   for (const service of new VolumeIndex(tx).boundServices(source)) {
-    const spec = repinned(service.spec, source, to);
-    const previous = service.previousSpec && { previousSpec: repinned(service.previousSpec, source, to) };
-    if (spec !== service.spec) {
-      tx.update('service', { ...service, ...previous, spec, changedFrom: service.version });
+    const repin = (spec: ServiceSpec): ServiceSpec => repinned(spec, source, to);
+    const { previousSpec, lastGood, priorGood } = service;
+    if (retainedSpecs(service).some((spec) => repin(spec) !== spec)) {
+      tx.update('service', {
+        ...service,
+        ...(previousSpec && { previousSpec: repin(previousSpec) }),
+        ...(lastGood && { lastGood: { ...lastGood, spec: repin(lastGood.spec) } }),
+        ...(priorGood && { priorGood: { ...priorGood, spec: repin(priorGood.spec) } }),
+        spec: repin(service.spec),
+        changedFrom: service.version,
+      });
     }
   }
 }

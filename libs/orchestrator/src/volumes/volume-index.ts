@@ -2,6 +2,7 @@ import { defined, isDeepEqual } from '@skep/kernel';
 import {
   isTransferActive,
   volumeIdOf,
+  liveSpecs,
   type Service,
   type Volume,
   type VolumeClaim,
@@ -74,9 +75,12 @@ export class VolumeIndex {
     if (this.#services === undefined) {
       this.#services = new Map();
       for (const service of this.tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true)) {
-        for (const claim of serviceClaims(service)) {
+        const good = service.lastGood === undefined ? [] : serviceClaims({ ...service, ...service.lastGood });
+        for (const claim of [...serviceClaims(service), ...good]) {
           const services = this.#services.get(claim.name) ?? [];
-          services.push(service);
+          if (services.at(-1) !== service) {
+            services.push(service);
+          }
           this.#services.set(claim.name, services);
         }
       }
@@ -96,9 +100,11 @@ export class VolumeIndex {
     return [...found];
   }
 
-  /** Whether a slot mounts a copy under the current spec of its service. */
+  /** Whether a slot mounts a copy under the current or the last good spec of its service. */
   mounts(service: Service, slot: number, copy: Volume): boolean {
-    const claims = claimsOf(service, { spec: service.spec.task, slot }, this.#identity(copy));
+    const claims = liveSpecs(service).flatMap((spec) =>
+      claimsOf({ ...service, spec }, { spec: spec.task, slot }, this.#identity(copy)),
+    );
     return claims.some(({ name }) => name === copy.name);
   }
 

@@ -1,6 +1,6 @@
 import { neededImages } from '@skep/controlplane';
 import { unpackTexts } from '@skep/controlplane/stacks';
-import { imagesOf } from '@skep/model';
+import { imagesOf, liveSpecs, retainedSpecs } from '@skep/model';
 import { describeSchedule } from '@skep/orchestrator/control/schedule';
 import type { ReadTx } from '@skep/store';
 import type { HostImage } from '@skep/wire';
@@ -10,16 +10,16 @@ import { lookupNames, namesOf } from './image-names.ts';
 /** Returns what needs an image that no registry has, such as `service web`; undefined when it may be removed. */
 export type ImageNeed = (image: HostImage) => string | undefined;
 
-/** Counts services without tasks, their previous specs, and the kept revisions of stacks. */
+/** Counts services without tasks, their earlier revisions, and the kept revisions of stacks. */
 export function imageNeeds(tx: ReadTx): ImageNeed {
   const services = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
   const users = new Map<string, string>();
-  for (const { spec, previousSpec = spec } of services) {
-    for (const name of imagesOf(previousSpec.task.container).flatMap(lookupNames)) {
+  for (const spec of services.flatMap(retainedSpecs)) {
+    for (const name of imagesOf(spec.task.container).flatMap(lookupNames)) {
       users.set(name, `a rollback of service ${spec.name}`);
     }
   }
-  for (const { spec } of services) {
+  for (const spec of services.flatMap(liveSpecs)) {
     for (const name of imagesOf(spec.task.container).flatMap(lookupNames)) {
       users.set(name, `service ${spec.name}`);
     }

@@ -3,7 +3,7 @@ import { Controller, Inject } from '@nestjs/common';
 import type { MissingNode, Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
-import { imagesOf, supports, volumeIdOf } from '@skep/model';
+import { imagesOf, supports, volumeIdOf, liveSpecs } from '@skep/model';
 import { volumeNeeds } from '@skep/orchestrator';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
@@ -113,7 +113,10 @@ export class PruneController {
       volumeNeed: this.hosts.view(volumeNeeds),
       historyTaskIds: this.hosts.view(historyTaskIds),
       serviceImages: this.hosts.view((tx) =>
-        tx.list('service').flatMap(({ spec }) => imagesOf(spec.task.container)),
+        tx
+          .list('service')
+          .flatMap(liveSpecs)
+          .flatMap(({ task }) => imagesOf(task.container)),
       ),
     };
   }

@@ -19,8 +19,9 @@ import { ENTRY_CHANGES_MAX, servicesReferencing, type ReadTx, type WriteTx } fro
 import { assertAccessEntries, countAccessEntries } from '../../routes/access-entries.ts';
 import type { ControlEnv } from '../env.ts';
 import { createNetwork, removeNetwork } from '../network.ts';
-import { originalNameOf, isStillReferenced, retirePayload } from '../payload-versions.ts';
+import { originalNameOf, liveTasksUsing, retirePayload } from '../payload-versions.ts';
 import { createPayload, removePayload } from '../payload.ts';
+import { objectIdsOf, retainedObjectIds } from '../retained-objects.ts';
 import { assertStackDomains } from '../service-routes.ts';
 import { removeService } from '../service.ts';
 import { copiesOf } from './stack-copies.ts';
@@ -170,12 +171,8 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
 /** Returns the objects that the services use. One with the stack's label can be `external` in the Compose file. */
 function usedIds(tx: ReadTx, { services }: DeployStackInput): string[] {
   return services.flatMap(({ name }) => {
-    const { networks = [], container } = tx.byName('service', name)?.spec.task ?? {};
-    return [
-      ...networks.map(({ target }) => target),
-      ...(container?.secrets ?? []).map(({ secretId }) => secretId),
-      ...(container?.configs ?? []).map(({ configId }) => configId),
-    ];
+    const service = tx.byName('service', name);
+    return service === undefined ? [] : objectIdsOf(service.spec);
   });
 }
 
@@ -297,7 +294,7 @@ export function objectsOfStack(
 }
 
 /**
- * Removes the stack's objects that are not in `keptIds`. Keeps the secrets and configs that a rollback needs, unless
+ * Removes the stack's objects that are not in `keptIds`. Keeps those that a rollback needs, unless
  * `isRemoval`.
  */
 function* prune(
@@ -319,6 +316,7 @@ function* prune(
     }
   }
   yield* remove('service', owned.services);
+  const retained = isRemoval ? new Set() : retainedObjectIds(tx);
   const isRemovable =
     (kind: 'secret' | 'config') =>
     (payload: Secret | Config): boolean => {
@@ -328,11 +326,16 @@ function* prune(
       }
       const isInUse = servicesReferencing(tx, kind, payload.id).length > 0;
       // Removing a current version that is in use fails below, with an error that names the service.
-      return isInUse ? originalNameOf(payload) === undefined : !isStillReferenced(tx, kind, payload.id);
+      return isInUse
+        ? originalNameOf(payload) === undefined
+        : !retained.has(payload.id) && liveTasksUsing(tx, kind, payload.id).length === 0;
     };
   yield* remove('secret', owned.secrets.filter(isRemovable('secret')));
   yield* remove('config', owned.configs.filter(isRemovable('config')));
-  yield* remove('network', owned.networks);
+  yield* remove(
+    'network',
+    owned.networks.filter(({ id }) => !retained.has(id)),
+  );
 }
 
 const REMOVERS: Readonly<Record<StackChange['kind'], (tx: WriteTx, id: string) => unknown>> = {
