@@ -303,12 +303,15 @@ describe('output', () => {
       actions: plan.actions.map((action) => ({
         ...action,
         changes: [...action.changes],
+        effects: [{ code: 'autoscale.off', params: {}, message: 'Autoscaling will be turned off.' }],
         drift: 'drift' in action ? [...action.drift] : [],
       })),
       warnings: [],
       blockers: [...plan.blockers],
     });
-    expect(text).toContain('~ update service web\n    mode.replicas: 1 → 3');
+    expect(text).toContain(
+      '~ update service web\n    Autoscaling will be turned off.\n    mode.replicas: 1 → 3',
+    );
     expect(text).not.toContain('keep network front');
     expect(text).toMatch(
       /to revert it\):\n {4}front image: …r+\/api:1.19.0" \(Compose file: …r+\/api:1.18.0"\)\n/,

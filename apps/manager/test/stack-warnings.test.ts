@@ -140,3 +140,38 @@ test('warns that the network none is ignored with an overlay network', async () 
   const message = 'isolated: the network none is ignored; to use it, remove the overlay network back';
   expect((await admin.call('createService', { body: spec })).warnings).toEqual([message]);
 });
+
+test('a plan and a deploy name all missing secrets, configs and networks, each once', async () => {
+  await admin.call('createSecret', { body: { name: 'present', data: 'eA==' } });
+  const source = `services:
+  a: {image: a, secrets: [p, present], configs: [c, own], networks: [default, n]}
+  b: {image: a, secrets: [p, q], network_mode: host}
+secrets: {p: {external: true}, q: {external: true}, present: {external: true}, unused: {external: true}}
+configs: {c: {external: true, name: real}, own: {content: x}}
+networks: {n: {external: true}}`;
+  const expected = [
+    { line: 2, message: 'shop_a: network n not found; create it with "swarm network create n"' },
+    { line: 2, message: 'shop_a, shop_b: secret not found: p; create it with "swarm secret create p FILE"' },
+    { line: 2, message: 'shop_a: config not found: real; create it with "swarm config create real FILE"' },
+    { line: 3, message: 'shop_b: secret not found: q; create it with "swarm secret create q FILE"' },
+  ];
+  const { blockers, missingPayloads } = await plan(source);
+  expect(blockers).toMatchObject(expected);
+  expect(missingPayloads?.map(({ name }) => name)).toEqual(['p', 'real', 'q']);
+  await expect(admin.call('deployStack', { params: { stack: 'shop' }, body: { source } })).rejects.toThrow(
+    expected.map(({ line, message }) => `${message} (line ${String(line)})`).join('\n'),
+  );
+});
+
+test('the plan of a new service lists its routes', async () => {
+  const { actions } = await plan(
+    'services: {a: {image: a, deploy: {labels: {skep.domain: a.test, skep.domain.port: "8000"}}}}',
+  );
+  expect(actions.flatMap(({ effects = [] }) => effects)).toEqual([
+    {
+      code: 'route.on',
+      params: { domain: 'a.test', port: '8000' },
+      message: 'Domain a.test will be routed to port 8000.',
+    },
+  ]);
+});

@@ -1,6 +1,7 @@
 import { autoscaleEn } from './autoscale-en.ts';
 import { certificatesEn } from './certificates-en.ts';
 import { domainsEn } from './domains-en.ts';
+import { effectsEn } from './effects-en.ts';
 import { failoverEn } from './failover-en.ts';
 import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
@@ -12,6 +13,7 @@ import { USAGE_EN } from './usage-en.ts';
  * for a variant with more or less detail.
  */
 export const en = {
+  effects: effectsEn,
   problems: {
     ...failoverEn.problems,
     ...autoscaleEn.problems,

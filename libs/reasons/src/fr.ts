@@ -1,6 +1,7 @@
 import { autoscaleFr } from './autoscale-fr.ts';
 import { certificatesFr } from './certificates-fr.ts';
 import { domainsFr } from './domains-fr.ts';
+import { effectsFr } from './effects-fr.ts';
 import { failoverFr } from './failover-fr.ts';
 import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
@@ -8,6 +9,7 @@ import type { Texts } from './texts.ts';
 import { USAGE_FR } from './usage-fr.ts';
 
 export const fr: Texts = {
+  effects: effectsFr,
   problems: {
     ...failoverFr.problems,
     ...autoscaleFr.problems,

@@ -9,6 +9,7 @@ const { en, fr } = LANGUAGES;
 const parts = [
   'problems',
   'next',
+  'effects',
   'lacks',
   'events',
   'details',

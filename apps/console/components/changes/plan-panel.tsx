@@ -5,7 +5,9 @@ import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
+import { fill } from '@skep/reasons';
 
+import { useReasonTexts } from '../../i18n/provider.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { ChangeLine } from './change-line.tsx';
 import { DriftTable } from './drift-table.tsx';
@@ -65,8 +67,23 @@ function ActionLine({ action, isOnlyService }: ActionLineProps) {
           </span>
         </p>
       )}
+      {action.effects?.map((effect) => (
+        <EffectLine key={effect.message} {...effect} />
+      ))}
       <Changes changes={action.changes} />
     </li>
+  );
+}
+
+/** Describes a change of a label-driven feature. Turning one off is easy to miss, so it is marked as a warning. */
+function EffectLine({ code, params, message }: NonNullable<PlanAction['effects']>[number]) {
+  const texts: Readonly<Record<string, string>> = useReasonTexts().effects;
+  const template = texts[code];
+  return (
+    <p className="mt-1 ml-5 flex gap-2">
+      {code.endsWith('.off') ? <StateGlyph glyph="attention" family="warn" className="mt-1" /> : null}
+      <span className="min-w-0 break-words">{(template && fill(template, params)) ?? message}</span>
+    </p>
   );
 }
 

@@ -25,6 +25,15 @@ export const PlanAction = z.strictObject({
    * `after` is the file's value, which `reset` restores.
    */
   drift: z.array(FieldChange).optional(),
+  /**
+   * The features that a service's labels turn on, change or turn off, such as a route or autoscaling. `code` is
+   * `FEATURE.on`, `FEATURE.changed` or `FEATURE.off`, and `message` is in English.
+   */
+  effects: z
+    .array(
+      z.strictObject({ code: z.string(), params: z.record(z.string(), z.string()), message: z.string() }),
+    )
+    .optional(),
   /** Tasks that this action starts, replaces or stops. */
   tasksStarted: z.int().nonnegative(),
   tasksRestarted: z.int().nonnegative(),

@@ -8,6 +8,7 @@ import type { StackChange } from '@skep/orchestrator/control/stacks/stack-servic
 import type { WriteTx } from '@skep/store';
 
 import { fieldChanges } from '../audit/diff.ts';
+import { planEffects } from './plan-effects.ts';
 import { readableSpec } from './readable-spec.ts';
 
 /** An object of a stack before or after a change. */
@@ -28,9 +29,13 @@ export function toPlanAction(tx: WriteTx, change: ObjectChange): PlanAction {
     change.desired === undefined
       ? []
       : fieldChanges(current, readableSpec(tx, change.desired)).filter(isSignificant);
-  const tasks =
+  const impact =
     kind === 'service'
-      ? taskImpact(tx, before as Service | undefined, change.op === 'remove' ? undefined : (after as Service))
+      ? serviceImpact(
+          tx,
+          before as Service | undefined,
+          change.op === 'remove' ? undefined : (after as Service),
+        )
       : NO_TASKS;
   return {
     kind,
@@ -39,7 +44,7 @@ export function toPlanAction(tx: WriteTx, change: ObjectChange): PlanAction {
     ...(before === undefined ? {} : { id }),
     changes: change.op === 'create' || change.op === 'replace' ? [] : changes,
     ...(drift.length === 0 ? {} : { drift }),
-    ...tasks,
+    ...impact,
   };
 }
 
@@ -68,18 +73,20 @@ function toReadable(tx: WriteTx, object: PlannedObject | undefined): unknown {
   return object === undefined || !('task' in object.spec) ? object?.spec : readableSpec(tx, object.spec);
 }
 
-type TaskImpact = Pick<PlanAction, 'tasksStarted' | 'tasksRestarted' | 'tasksStopped' | 'waiting'>;
+type Impact = Pick<PlanAction, 'tasksStarted' | 'tasksRestarted' | 'tasksStopped' | 'waiting' | 'effects'>;
 
-const NO_TASKS: TaskImpact = { tasksStarted: 0, tasksRestarted: 0, tasksStopped: 0 };
+const NO_TASKS: Impact = { tasksStarted: 0, tasksRestarted: 0, tasksStopped: 0 };
 
 /** Free resources and volume locations, shared by the services of one plan, so that each is placed before the next. */
 const placements = new WeakMap<WriteTx, { readonly nodes: NodeSet; readonly index: VolumeIndex }>();
 
-function taskImpact(tx: WriteTx, before: Service | undefined, after: Service | undefined): TaskImpact {
+function serviceImpact(tx: WriteTx, before: Service | undefined, after: Service | undefined): Impact {
   const placement = placements.get(tx) ?? { nodes: NodeSet.fromStore(tx), index: new VolumeIndex(tx) };
   placements.set(tx, placement);
   const { started, restarted, stopped, waiting } = forecastTasks(tx, before, after, placement);
+  const effects = before === after ? [] : planEffects(before?.spec, after?.spec);
   return defined({
+    effects: effects.length === 0 ? undefined : effects,
     tasksStarted: started,
     tasksRestarted: restarted,
     tasksStopped: stopped,

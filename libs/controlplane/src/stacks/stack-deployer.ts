@@ -30,7 +30,7 @@ import { imageWarnings } from './image-warnings.ts';
 import { composeError } from './parse-compose.ts';
 import { toPlan, toPlanAction, type PlannedObject } from './plan-builder.ts';
 import { StackBatches, fitsInBatches, withinOneEntry } from './stack-batches.ts';
-import { missingPayloadsOf, stackBlockers, stackError } from './stack-errors.ts';
+import { stackBlockers, stackError } from './stack-errors.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 import { StackSources, isManaged, type DesiredStack } from './stack-sources.ts';
 import { ignoredNetworkWarnings, orderWarnings, socketWarnings } from './stack-warnings.ts';
@@ -132,8 +132,7 @@ export class StackDeployer<C extends Requester> {
       return toPlan({
         ...base,
         actions: [],
-        blockers: stackBlockers(error, stack),
-        missingPayloads: missingPayloadsOf(error),
+        ...this.#ports.view((tx) => stackBlockers(tx, error, stack)),
       });
     }
   }
@@ -177,7 +176,7 @@ export class StackDeployer<C extends Requester> {
         return this.#writeInBatches(request, error);
       })
       .catch((error: unknown) => {
-        throw stackError(error, stack);
+        throw this.#ports.view((tx) => stackError(tx, error, stack));
       });
     const messages = orderWarnings(allWarnings, value.volumes.warnings).map(formatProblem);
     return {

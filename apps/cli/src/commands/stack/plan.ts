@@ -52,10 +52,11 @@ export function renderPlan(
   ].join('\n');
 }
 
-function renderAction({ op, kind, name, changes }: PlanAction): string[] {
+function renderAction({ op, kind, name, changes, effects = [] }: PlanAction): string[] {
   const shown = op === 'update' ? changes : [];
   return [
     `${SIGNS[op]} ${op} ${kind} ${name}`,
+    ...effects.map(({ message }) => `    ${message}`),
     ...shown.map((change) => `    ${change.path}: ${formatValues(change).join(' → ')}`),
   ];
 }

@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+
+import type { Labels, ServiceSpec } from '@skep/model';
+
+import { planEffects } from './plan-effects.ts';
+
+const specOf = (labels: Labels): ServiceSpec => ({
+  name: 'web',
+  labels: Object.fromEntries(Object.entries(labels).map(([key, value]) => [`skep.${key}`, value])),
+  mode: { type: 'replicated', replicas: 1 },
+  task: { container: { image: 'web' } },
+});
+
+const SITE = { domain: 'a.test', 'domain.port': '8000' };
+const PRIVATE = { ...SITE, 'domain.allow': '10.0.0.0/8' };
+const SCALED = { 'autoscale.max': '5', 'autoscale.cpu': '0.5' };
+
+test.each<[Labels, Labels, string[]]>([
+  [SITE, { ...SITE, domain: 'a.test, b.test/api' }, ['Domain b.test/api will be routed to port 8000.']],
+  [SITE, { ...SITE, 'domain.port': '3000' }, ['The route of a.test will change, and use port 3000.']],
+  [SITE, { 'domain-x': 'a.test', 'domain-x.port': '8000' }, []],
+  [SITE, { ...SITE, 'domain.redirect-from': 'www.a.test' }, ['Domain www.a.test will redirect to a.test.']],
+  [PRIVATE, SITE, ['Domain a.test will accept clients from any address.']],
+  [PRIVATE, {}, ['Domain a.test will no longer be routed to this service.']],
+  [SCALED, {}, ['Autoscaling will be turned off.']],
+  [SCALED, { ...SCALED, 'autoscale.min': '1' }, []],
+  [SCALED, { ...SCALED, 'autoscale.cpu': '1' }, ['The autoscaling policy will change (1 to 5 replicas).']],
+  [{}, { schedule: '0 3 * * *' }, ['The job will run on the schedule 0 3 * * * (UTC).']],
+  [{ schedule: '@daily' }, { schedule: 'manual' }, ['The job will run only on request.']],
+  [{ 'image.watch': '5m' }, { 'image.watch': 'off' }, ['The image watch will be turned off.']],
+  [
+    { 'backup.before': 'dump' },
+    { 'backup.before': '' },
+    ['The command before each backup will no longer run.'],
+  ],
+])('%j to %j', (before, after, messages) => {
+  expect(planEffects(specOf(before), specOf(after)).map(({ message }) => message)).toEqual(messages);
+});
+
+test('a backup command is not revealed', () => {
+  expect(planEffects(undefined, specOf({ 'backup.after': 'login -psecret' }))).toEqual([
+    { code: 'afterBackup.on', params: {}, message: 'A command will run after each backup.' },
+  ]);
+});

@@ -1,0 +1,122 @@
+import type { PlanAction } from '@skep/contract';
+import { isDeepEqual } from '@skep/kernel';
+import { IMAGE_WATCH_LABEL, routesOf, type Route, type ServiceSpec } from '@skep/model';
+import { parseAutoscale } from '@skep/model/autoscale-labels';
+import { MANUAL_SCHEDULE, SCHEDULE_DEFAULTS, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
+import { fill } from '@skep/reasons';
+import { en } from '@skep/reasons/en';
+
+type Effect = NonNullable<PlanAction['effects']>[number];
+type EffectCode = keyof typeof en.effects;
+
+/** A feature that a service's labels turn on. */
+interface Feature {
+  /** Identifies it across revisions. */
+  readonly key: string;
+  readonly kind: EffectCode extends `${infer Kind}.${string}` ? Kind : never;
+  readonly params: Effect['params'];
+  /** Further settings. They are compared but not shown, because they can be long or sensitive. */
+  readonly settings?: unknown;
+  /** The key of the feature that it belongs to, and whose removal implies its own. */
+  readonly parent?: string;
+}
+
+/** Describes the label-driven features that a change of a service turns off, turns on or changes. */
+export function planEffects(before: ServiceSpec | undefined, after: ServiceSpec | undefined): Effect[] {
+  const [old, next] = [featuresOf(before), featuresOf(after)];
+  const removed = [...old.values()].filter(
+    ({ key, parent }) => !next.has(key) && (parent === undefined || next.has(parent)),
+  );
+  const changed = [...next.values()].filter((feature) => !isDeepEqual(feature, old.get(feature.key)));
+  return [
+    ...removed.map(({ kind, params }) => toEffect(`${kind}.off`, params)),
+    ...changed.map(({ key, kind, params }) =>
+      toEffect(`${kind}.${old.get(key)?.kind === kind ? 'changed' : 'on'}`, params),
+    ),
+  ];
+}
+
+function toEffect(code: EffectCode, params: Effect['params']): Effect {
+  return { code, params, message: fill(en.effects[code], params) ?? code };
+}
+
+function featuresOf(spec: ServiceSpec | undefined): ReadonlyMap<string, Feature> {
+  const features =
+    spec === undefined
+      ? []
+      : [
+          ...routesOf(spec).flatMap(routeFeatures),
+          ...autoscaling(spec),
+          ...schedule(spec),
+          ...imageWatch(spec),
+          ...backupHooks(spec),
+        ];
+  return new Map(features.map((feature) => [feature.key, feature]));
+}
+
+function routeFeatures({
+  name: _name,
+  domains,
+  redirectFrom,
+  port,
+  basicAuth,
+  allow,
+  ...settings
+}: Route): Feature[] {
+  const names = domains.map(({ host, path }) => (path === '/' ? host : host + path));
+  const served = names.flatMap((domain): Feature[] => {
+    const key = `route ${domain}`;
+    const guard = (kind: 'basicAuth' | 'allowList', value: string | readonly string[] = ''): Feature[] =>
+      value.length === 0
+        ? []
+        : [{ key: `${kind} ${domain}`, kind, params: { domain }, settings: value, parent: key }];
+    return [
+      { key, kind: 'route', params: { domain, port: String(port) }, settings },
+      ...guard('basicAuth', basicAuth),
+      ...guard('allowList', allow),
+    ];
+  });
+  const target = domains[0]?.host ?? '';
+  return [
+    ...served,
+    ...redirectFrom.map((domain): Feature => ({
+      key: `route ${domain}`,
+      kind: 'redirect',
+      params: { domain, target },
+    })),
+  ];
+}
+
+function autoscaling(spec: ServiceSpec): Feature[] {
+  const parsed = parseAutoscale(spec);
+  if (parsed.type !== 'on') {
+    return [];
+  }
+  const { min, max, ...settings } = parsed.policy;
+  return [{ key: 'autoscale', kind: 'autoscale', params: { min: String(min), max: String(max) }, settings }];
+}
+
+function schedule({ labels = {} }: ServiceSpec): Feature[] {
+  const cron = labels[SCHEDULE_LABELS.cron]?.trim() ?? '';
+  const timeZone = labels[SCHEDULE_LABELS.timeZone] ?? SCHEDULE_DEFAULTS.timeZone;
+  const settings = [
+    labels[SCHEDULE_LABELS.concurrency] ?? SCHEDULE_DEFAULTS.concurrency,
+    labels[SCHEDULE_LABELS.deadline] ?? SCHEDULE_DEFAULTS.deadline,
+    labels[SCHEDULE_LABELS.timeout],
+  ];
+  const kind = cron === MANUAL_SCHEDULE ? 'manualJob' : 'schedule';
+  return cron === '' ? [] : [{ key: 'schedule', kind, params: { cron, timeZone }, settings }];
+}
+
+function imageWatch({ labels = {} }: ServiceSpec): Feature[] {
+  const interval = labels[IMAGE_WATCH_LABEL] ?? 'off';
+  return interval === 'off' ? [] : [{ key: 'imageWatch', kind: 'imageWatch', params: { interval } }];
+}
+
+function backupHooks({ labels = {} }: ServiceSpec): Feature[] {
+  return (['before', 'after'] as const).flatMap((when): Feature[] => {
+    const command = labels[`skep.backup.${when}`]?.trim() ?? '';
+    const kind = `${when}Backup` as const;
+    return command === '' ? [] : [{ key: kind, kind, params: {}, settings: command }];
+  });
+}
