@@ -15,6 +15,7 @@ export const TOPIC_PERMISSIONS: Readonly<Record<StreamTopic, Permission>> = {
   networks: 'network.read',
   secrets: 'secret.read',
   configs: 'config.read',
+  deployments: 'service.read',
 };
 
 export type Topic = StreamTopic;

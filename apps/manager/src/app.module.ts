@@ -13,6 +13,7 @@ import { BackupsModule } from './http/backups/backups.module.ts';
 import { BuildsModule } from './http/builds/builds.module.ts';
 import { CertificatesModule } from './http/certificates/certificates.module.ts';
 import { ClusterModule } from './http/cluster/cluster.module.ts';
+import { DeploymentsModule } from './http/deployments/deployments.module.ts';
 import { DockerModule } from './http/docker/docker.module.ts';
 import { DomainsModule } from './http/domains/domains.module.ts';
 import { HostsModule } from './http/hosts/hosts.module.ts';
@@ -47,6 +48,7 @@ import { WebSocketModule } from './ws/ws.module.ts';
     BuildsModule,
     CertificatesModule,
     ClusterModule,
+    DeploymentsModule,
     DockerModule,
     DomainsModule,
     HistoryModule,

@@ -8,6 +8,7 @@ import { caEndpoints } from './endpoints/ca.ts';
 import { certificateEndpoints } from './endpoints/certificates.ts';
 import { clusterEndpoints } from './endpoints/cluster.ts';
 import { containerEndpoints } from './endpoints/containers.ts';
+import { deploymentEndpoints } from './endpoints/deployments.ts';
 import { dockerListenerEndpoints } from './endpoints/docker-listener.ts';
 import { domainEndpoints } from './endpoints/domains.ts';
 import { imageEndpoints } from './endpoints/images.ts';
@@ -44,6 +45,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof serviceEndpoints &
   typeof redeployEndpoints &
   typeof scheduleEndpoints &
+  typeof deploymentEndpoints &
   typeof autoscaleEndpoints &
   typeof rebalanceEndpoints &
   typeof domainEndpoints &
@@ -83,6 +85,7 @@ export const ENDPOINTS: Endpoints = {
   ...serviceEndpoints,
   ...redeployEndpoints,
   ...scheduleEndpoints,
+  ...deploymentEndpoints,
   ...autoscaleEndpoints,
   ...rebalanceEndpoints,
   ...domainEndpoints,

@@ -189,3 +189,4 @@ export {
   type DockerServerSettings,
 } from './docker-gate.ts';
 export { type DockerCertificateView, type DockerListenerView } from './endpoints/docker-listener.ts';
+export type { DeploymentSummary, DeploymentView } from './schemas/deployment-view.ts';

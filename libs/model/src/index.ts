@@ -125,6 +125,14 @@ export {
   effectiveUpdateConfig,
 } from './defaults.ts';
 export {
+  Deployment,
+  DeploymentChange,
+  DeploymentFailure,
+  DeploymentPhase,
+  DeploymentState,
+  type PendingService,
+} from './deployment.ts';
+export {
   Actor,
   AuditDetailPart,
   AuditRecord,

@@ -116,6 +116,7 @@ export const VERSION_GATES = {
   /** The store action `retime`. */
   timeRepair: { manager: 8 },
   systemReserved: { manager: 8 },
+  deployments: { manager: 8 },
   /** `Cluster.reservedPorts` and `Cluster.portTakeoverDelayMs`. */
   storedReservedPorts: { manager: 8 },
   /** `Cluster.portReadiness`, `Cluster.startFirst` and `Cluster.pinDigests`. */

@@ -77,6 +77,8 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   container: text('a container', 'un conteneur'),
   containerLogs: text('container logs', 'les logs d’un conteneur'),
   containers: text('containers', 'les conteneurs'),
+  deployment: text('a deployment', 'un déploiement'),
+  deployments: text('deployments', 'les déploiements'),
   dockerCa: text('the CA of the Docker API', 'la CA de l’API Docker'),
   dockerCertificate: text('a Docker client certificate', 'un certificat client Docker'),
   dockerCertificates: text('Docker client certificates', 'les certificats clients Docker'),

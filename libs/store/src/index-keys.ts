@@ -6,6 +6,7 @@ import {
   routesOf,
   slotOrNodeOf,
   type Attachment,
+  type Deployment,
   type Network,
   type NetworkAttachment,
   type Service,
@@ -16,6 +17,7 @@ import { isNamed, nameOf, type Kind, type ObjectOf } from './objects.ts';
 
 /** The non-unique indexes of each kind. Other kinds are few enough to scan. */
 export interface BucketsOf {
+  readonly deployment: 'target';
   readonly task: 'service' | 'node' | 'slot';
   readonly service: 'hostPort' | 'domain' | 'stoppedStack';
 }
@@ -28,11 +30,16 @@ export interface BucketKey {
 }
 
 export const slotKey = (serviceId: string, slot: number): string => `${serviceId}/${String(slot)}`;
+export const targetKey = (kind: Deployment['kind'], name: string): string => `${kind}/${name.toLowerCase()}`;
 
 /** Returns an object's secondary index keys. */
 export function bucketKeysOf(kind: Kind, object: ObjectOf[Kind]): readonly BucketKey[] {
   if (kind === 'service') {
     return serviceBucketKeys(object as Service);
+  }
+  if (kind === 'deployment') {
+    const deployment = object as Deployment;
+    return [{ bucket: 'target', key: targetKey(deployment.kind, deployment.name) }];
   }
   if (kind !== 'task') {
     return [];

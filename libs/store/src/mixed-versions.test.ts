@@ -98,6 +98,7 @@ test('marks the kinds that older managers do not know as ignorable', () => {
     'certificateConfig',
     'serviceWebhook',
     'jobRun',
+    'deployment',
   ]);
 });
 

@@ -7,6 +7,7 @@ import type {
   CertificateConfig,
   Cluster,
   Config,
+  Deployment,
   JobRunRecord,
   Login,
   Network,
@@ -47,6 +48,7 @@ export interface ObjectOf {
   certificateConfig: CertificateConfig;
   serviceWebhook: ServiceWebhook;
   jobRun: JobRunRecord;
+  deployment: Deployment;
 }
 
 export type Kind = keyof ObjectOf;
@@ -75,6 +77,7 @@ export const KINDS = [
   'certificateConfig',
   'serviceWebhook',
   'jobRun',
+  'deployment',
 ] as const satisfies readonly Kind[];
 
 /**
@@ -100,6 +103,7 @@ const MERGED: ReadonlySet<string> = new Set<Kind>([
   'volumeTransfer',
   'certificate',
   'certificateConfig',
+  'deployment',
 ]);
 
 export function isIgnorable(kind: string): boolean {
@@ -155,6 +159,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   certificateConfig: 'certificate settings',
   serviceWebhook: 'webhook',
   jobRun: 'job run',
+  deployment: 'deployment',
 };
 
 /** Returns an object's name for messages, or its ID if it has none. */

@@ -1,4 +1,4 @@
-import type { Cluster, Service, Task } from '@skep/model';
+import type { Cluster, Deployment, Service, Task } from '@skep/model';
 
 import {
   INGRESS_CLAIM,
@@ -7,6 +7,7 @@ import {
   portClaim,
   sha256Claim,
   slotKey,
+  targetKey,
   vniClaim,
   type BucketsOf,
 } from './index-keys.ts';
@@ -77,6 +78,10 @@ export abstract class ReadQueries implements ReadTx {
 
   stoppedServices(stack: string): Service[] {
     return this.objectsIn('service', 'stoppedStack', stack);
+  }
+
+  deploymentsByTarget(kind: Deployment['kind'], name: string): Deployment[] {
+    return this.objectsIn('deployment', 'target', targetKey(kind, name));
   }
 
   ingressNetwork(): ObjectOf['network'] | undefined {

@@ -1,4 +1,4 @@
-import type { Cluster, HistoryRecord, Service, Task, TaskStatus } from '@skep/model';
+import type { Cluster, Deployment, HistoryRecord, Service, Task, TaskStatus } from '@skep/model';
 
 import type { Kind, NamedKind, ObjectOf } from './objects.ts';
 import type { TimeChange } from './retime.ts';
@@ -37,6 +37,7 @@ export interface ReadTx {
   servicesByDomain(host: string): Service[];
   /** Returns the stopped services of a stack, except those that are pending deletion. */
   stoppedServices(stack: string): Service[];
+  deploymentsByTarget(kind: Deployment['kind'], name: string): Deployment[];
   apiTokenBySha256(sha256: string): ObjectOf['apiToken'] | undefined;
   sessionBySha256(sha256: string): ObjectOf['session'] | undefined;
   /** Returns the live task, service or attachment that holds an address, given without prefix length. */

@@ -8,6 +8,7 @@ import {
 } from '@skep/contract';
 import type { Kind, ObjectOf, StoreEvent } from '@skep/store';
 
+import { toDeploymentSummary } from '../views/deployment-view.ts';
 import { toClusterView, toPayloadView, toStackRow } from '../views/views.ts';
 
 type Row = Readonly<Record<string, unknown>>;
@@ -22,6 +23,7 @@ export const KIND_OF_TOPIC = {
   networks: 'network',
   secrets: 'secret',
   configs: 'config',
+  deployments: 'deployment',
 } as const satisfies Readonly<Record<StreamTopic, Kind>>;
 
 const TOPIC_OF_KIND = new Map<Kind, StreamTopic>(
@@ -33,6 +35,7 @@ const TO_ROW = {
   node: (object: ObjectOf['node']): StreamRows['nodes'] => object,
   service: (object: ObjectOf['service']): StreamRows['services'] => object,
   task: toTaskRow,
+  deployment: toDeploymentSummary,
   stack: (object: ObjectOf['stack']): StreamRows['stacks'] => toStackRow(object),
   network: (object: ObjectOf['network']): StreamRows['networks'] => object,
   secret: (object: ObjectOf['secret']): StreamRows['secrets'] => toPayloadView(object),

@@ -60,6 +60,7 @@ const StackGitDeployed = z.object({
   /** The changes of the deploy. Absent if there was nothing to deploy. */
   plan: Plan.optional(),
   services: StackDeployed.shape.services,
+  deploymentId: StackDeployed.shape.deploymentId,
   webhook: WebhookCreated.optional(),
 });
 export type StackGitDeployed = z.infer<typeof StackGitDeployed>;

@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { GitCommit, StackGit } from '@skep/model';
 
+import { DeploymentSummary } from './deployment-view.ts';
 import { renamedFrom } from './renamed-fields.ts';
 
 const shape = StackGit.shape;
@@ -36,6 +37,8 @@ export const StackGitView = z.strictObject({
   prune: z.boolean(),
   build: shape.build,
   runningSync: RunningSync.optional(),
+  /** The latest deployment from Git. `commit` and `deployedAtMs` show what was stored, not whether it runs. */
+  deployment: DeploymentSummary.optional(),
   /** The user who set up the sync. Deploys run with that user's permissions. */
   setBy: z.string(),
   setAtMs: shape.setAtMs,

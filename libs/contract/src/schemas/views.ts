@@ -23,6 +23,7 @@ import {
   User,
 } from '@skep/model';
 
+import { DeploymentSummary } from './deployment-view.ts';
 import { PERMISSIONS } from './permission.ts';
 import { renamedFrom } from './renamed-fields.ts';
 import { StackGitSummary } from './stack-git-view.ts';
@@ -187,6 +188,8 @@ const SlotCounts = z.strictObject({ healthy: z.int().nonnegative(), desired: z.i
 /** A service with its task counts. */
 export const ServiceView = z.strictObject({
   ...Service.shape,
+  /** Only in the response to a change: the deployment that it started. */
+  deploymentId: z.string().optional(),
   tasks: TaskCounts,
   /** Absent in the response to a change, and up to 0.2.0. */
   slots: SlotCounts.optional(),
@@ -233,6 +236,8 @@ export const StackView = z.strictObject({
   ...Stack.omit({ source: true, variables: true, copies: true, git: true, deployedAtMs: true }).shape,
   /** Present if the stack has Git sync. */
   git: StackGitSummary.optional(),
+  /** The latest deployment of the stack, or a later one of one of its services. */
+  deployment: DeploymentSummary.optional(),
   hasSource: z.boolean(),
   services: z.int().nonnegative(),
   /** Present while the stack is stopped. It is below `services` if a stop or start was interrupted. */

@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import type { Network, Node, Service, Stack, Task } from '@skep/model';
 
+import type { DeploymentSummary } from '../schemas/deployment-view.ts';
 import type { Permission } from '../schemas/permission.ts';
 import type { StackGitSummary } from '../schemas/stack-git-view.ts';
 import type { ClusterView, ConfigView, DependencyState, ManagerView, SecretView } from '../schemas/views.ts';
@@ -24,6 +25,7 @@ export const STREAM_TOPICS = [
   'networks',
   'secrets',
   'configs',
+  'deployments',
 ] as const;
 export type StreamTopic = (typeof STREAM_TOPICS)[number];
 
@@ -37,6 +39,7 @@ export const TOPIC_PERMISSIONS: Readonly<Record<StreamTopic, Permission>> = {
   networks: 'network.read',
   secrets: 'secret.read',
   configs: 'config.read',
+  deployments: 'service.read',
 };
 
 /** A task on the stream, with its image instead of its spec. */
@@ -59,6 +62,7 @@ export interface StreamRows {
   readonly networks: Network;
   readonly secrets: SecretView;
   readonly configs: ConfigView;
+  readonly deployments: DeploymentSummary;
 }
 
 const Scope = z.union([

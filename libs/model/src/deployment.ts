@@ -1,0 +1,103 @@
+import { z } from 'zod';
+
+import { Actor } from './history.ts';
+import { objectMetaShape } from './meta.ts';
+import { GitCommit } from './stack-git.ts';
+
+/**
+ * `failed` can still become `live` if a retry succeeds, or `rolledBack`. `live` becomes `superseded` when a later
+ * deployment is live.
+ */
+export const DeploymentState = z.enum(['inProgress', 'live', 'failed', 'rolledBack', 'superseded']);
+export type DeploymentState = z.infer<typeof DeploymentState>;
+
+const PhaseName = z.enum(['build', 'migration', 'rollout']);
+
+export const DeploymentPhase = z.strictObject({
+  name: PhaseName,
+  state: z.enum(['running', 'complete', 'failed', 'cancelled']),
+  startedAtMs: z.int(),
+  endedAtMs: z.int().optional(),
+  /** The builds whose logs belong to the phase. */
+  buildIds: z.array(z.string()).optional(),
+  /** The tasks whose logs belong to the phase: the runs of a migration, or the tasks that failed a rollout. */
+  taskIds: z.array(z.string()).optional(),
+});
+export type DeploymentPhase = z.infer<typeof DeploymentPhase>;
+
+export const DeploymentFailure = z.strictObject({
+  /** Absent if the deploy was rejected, for example because of an invalid file. */
+  phase: PhaseName.optional(),
+  message: z.string(),
+  /** The name of the service that failed. */
+  service: z.string().optional(),
+  taskId: z.string().optional(),
+  /** Present while the cause is retried. */
+  retryUntilMs: z.int().optional(),
+});
+export type DeploymentFailure = z.infer<typeof DeploymentFailure>;
+
+/** What a deployment did to one object. `keep` is an unchanged service whose earlier change is not live yet. */
+export const DeploymentChange = z.strictObject({
+  kind: z.enum(['service', 'network', 'secret', 'config']),
+  op: z.enum(['create', 'update', 'replace', 'remove', 'keep']),
+  name: z.string(),
+  /** Only fields that cannot hold a secret have values. */
+  fields: z
+    .array(z.strictObject({ path: z.string(), before: z.string().optional(), after: z.string().optional() }))
+    .optional(),
+  omittedFields: z.int().positive().optional(),
+  serviceId: z.string().optional(),
+  /** The revision in the service's history. */
+  revision: z.int().optional(),
+  /** The result for this service. */
+  state: DeploymentState.optional(),
+});
+export type DeploymentChange = z.infer<typeof DeploymentChange>;
+
+/** A service whose result is not final. */
+const PendingService = z.strictObject({
+  id: z.string(),
+  specVersion: z.int(),
+  hasFailed: z.literal(true).optional(),
+});
+export type PendingService = z.infer<typeof PendingService>;
+
+/** One release of a stack or of a single service, with its result. */
+export const Deployment = z.strictObject({
+  ...objectMetaShape,
+  kind: z.enum(['stack', 'service']),
+  /** The name of the stack or service. */
+  name: z.string(),
+  /** The ID of the stack or service. Absent if a first deploy from Git has not created its stack. */
+  targetId: z.string().optional(),
+  /** The stack itself, or that of the service. */
+  stack: z.string().optional(),
+  /** Orders deployments independently of clocks. It increases, with gaps. */
+  sequence: z.int(),
+  /** The resulting revision of the stack or service. Absent until the change is stored, as during a build. */
+  revision: z.int().optional(),
+  trigger: z.enum(['manual', 'git', 'webhook', 'imageWatch', 'rotation', 'restart', 'rollback']),
+  /** `user:ada` or `token:ci`, as in the audit log. */
+  by: z.string(),
+  via: Actor.shape.via,
+  commit: GitCommit.optional(),
+  message: z.string().optional(),
+  state: DeploymentState,
+  /** When it became live. It remains after the deployment is superseded. */
+  liveAtMs: z.int().optional(),
+  /** When it got its result. Absent while it is in progress. */
+  endedAtMs: z.int().optional(),
+  failure: DeploymentFailure.optional(),
+  /** The number of its services with each result. */
+  counts: z.partialRecord(DeploymentState, z.int()),
+  /** The phases that have started. In a stack, they can overlap. */
+  phases: z.array(DeploymentPhase),
+  changes: z.array(DeploymentChange),
+  omittedChanges: z.int().positive().optional(),
+  /** The latest results of its services, oldest first. */
+  log: z.array(z.strictObject({ atMs: z.int(), phase: PhaseName, message: z.string() })),
+  /** Present from the stored change until the result is final. No API returns it. */
+  pending: z.array(PendingService).optional(),
+});
+export type Deployment = z.infer<typeof Deployment>;
