@@ -2,6 +2,11 @@
 export const rolloutsEn = {
   problems: {
     'run.retrying': 'Failed to start {rejections} times in {t}; retrying after {d}.',
+    'stack.services': 'Issues in {count} of {total} services.',
+    'stack.failed': 'The last deployment failed: {message}',
+    'stack.rolledBack': 'The last deployment was rolled back: {message}',
+    'stack.syncFailed': 'Git sync is failing: {message}',
+    'stack.incomplete': 'The last deploy has stored only a part of its changes.',
     'service.pullFailed': 'Image pull failed, {healthy} of {desired} running.',
     'service.startFailed': 'Tasks failed to start, {healthy} of {desired} running.',
     'service.rollbackPausedBy': 'Rollback paused by {rollbackBy}.',
@@ -9,6 +14,11 @@ export const rolloutsEn = {
   next: {
     'service.rollbackPausedBy': 'Resume the rollback.',
     'run.retrying': 'Check the error of the previous task.',
+    'stack.services': 'Follow the next step of each service.',
+    'stack.failed': 'Fix the cause and deploy again, or roll back.',
+    'stack.rolledBack': 'Fix the cause, then deploy again.',
+    'stack.syncFailed': 'Fix the cause, then sync again.',
+    'stack.incomplete': 'If it was interrupted, deploy the same file again.',
     'run.loopNoCode': 'Check the error of the previous task.',
     'service.pullFailed': 'Check the image name and the registry credentials.',
     'service.startFailed': 'Check the service’s tasks.',

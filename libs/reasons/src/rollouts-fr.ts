@@ -2,6 +2,11 @@
 export const rolloutsFr = {
   problems: {
     'run.retrying': '{rejections} échecs de démarrage en {t} ; nouvelle tentative après {d}.',
+    'stack.services': 'Services présentant un problème : {count} sur {total}.',
+    'stack.failed': 'Le dernier déploiement a échoué : {message}',
+    'stack.rolledBack': 'Le dernier déploiement a été annulé par un rollback : {message}',
+    'stack.syncFailed': 'La synchronisation Git échoue : {message}',
+    'stack.incomplete': 'Le dernier déploiement n’a enregistré qu’une partie de ses modifications.',
     'service.pullFailed': 'Échec du téléchargement de l’image, {healthy} sur {desired} en exécution.',
     'service.startFailed': 'Échec du démarrage des tâches, {healthy} sur {desired} en exécution.',
     'service.rollbackPausedBy': 'Rollback suspendu par {rollbackBy}.',
@@ -9,6 +14,11 @@ export const rolloutsFr = {
   next: {
     'service.rollbackPausedBy': 'Reprenez le rollback.',
     'run.retrying': 'Consultez l’erreur de la tâche précédente.',
+    'stack.services': 'Suivez l’étape indiquée pour chaque service.',
+    'stack.failed': 'Corrigez la cause et redéployez, ou lancez un rollback.',
+    'stack.rolledBack': 'Corrigez la cause, puis redéployez.',
+    'stack.syncFailed': 'Corrigez la cause, puis relancez la synchronisation.',
+    'stack.incomplete': 'S’il a été interrompu, redéployez le même fichier.',
     'run.loopNoCode': 'Consultez l’erreur de la tâche précédente.',
     'service.pullFailed': 'Vérifiez le nom de l’image et les identifiants du registre.',
     'service.startFailed': 'Examinez les tâches du service.',

@@ -2,7 +2,7 @@ import type { ExplainView } from '@skep/contract';
 import { formatDurationMs } from '@skep/kernel';
 import { exitMeaning, groupByLacks, type Reader, type Why } from '@skep/reasons';
 
-/** The result of `swarm why` for a service, task or node. */
+/** The result of `swarm why` for a service, stack, task or node. */
 export interface Report {
   readonly name: string;
   /** Absent if no failure was found. */
@@ -23,6 +23,8 @@ export interface Report {
   readonly lines?: readonly string[];
   /** Per-node scheduling reasons of a pending task. */
   readonly placement?: ExplainView['placement'];
+  /** The reports of a stack's services. */
+  readonly services?: readonly Report[];
 }
 
 type Row = readonly [label: string, value: string | undefined];
@@ -33,6 +35,13 @@ const NAMES_MAX = 4;
 
 /** Renders a report as text. */
 export function renderReport(report: Report, reader: Reader, nowMs: number): string {
+  const noted = (report.services ?? []).filter(hasRemark);
+  return [report, ...noted].map((each) => renderObject(each, reader, nowMs)).join('\n\n');
+}
+
+const hasRemark = ({ why, state, unchecked }: Report): boolean => (why ?? state ?? unchecked) !== undefined;
+
+function renderObject(report: Report, reader: Reader, nowMs: number): string {
   const { name, why, exitCode, error, lines = [], placement } = report;
   const { labels } = reader.texts;
   if (why === undefined) {
@@ -62,10 +71,10 @@ export function renderReport(report: Report, reader: Reader, nowMs: number): str
 }
 
 function withoutFailure(
-  { name, state, unchecked = [], autoscaling, hint }: Report,
+  { name, state, unchecked = [], autoscaling, hint, services = [] }: Report,
   { texts: { labels } }: Reader,
 ): string {
-  const running = unchecked.length === 0 ? labels.noIssues : labels.noFailure;
+  const running = unchecked.length === 0 && !services.some(hasRemark) ? labels.noIssues : labels.noFailure;
   const headline = state === undefined ? running : labels.notRunning.replace('{state}', state);
   const notes = [hint, autoscaling, ...unchecked].filter((line) => line !== undefined);
   return [`${name}${labels.colon}${headline}`, ...notes.map((line) => `  ${line}`)].join('\n');

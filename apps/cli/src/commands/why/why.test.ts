@@ -117,6 +117,7 @@ const unissued = {
 };
 
 let labels = {};
+let stack: object | undefined;
 let domains: object[] = [];
 let nodes = [node];
 let webTask = failed;
@@ -128,6 +129,7 @@ let requestedLanguage: string | undefined;
 
 beforeEach(() => {
   printed = '';
+  stack = undefined;
   canExplain = true;
   [labels, domains] = [{}, []];
   [nodes, webTask, hasQuorum] = [[node], failed, true];
@@ -155,6 +157,10 @@ function respond(path: string): unknown {
       return nodes[0];
     case '/services/web':
       return { ...service, spec: { ...service.spec, labels }, tasks: { running: 0, desired: 1 } };
+    case '/services':
+      return page(path.includes('stack=shop') ? [respond(`${API_PREFIX}/services/web`)] : []);
+    case '/stacks/shop':
+      return stack;
     case '/domains':
       return page(domains);
     case '/certificates':
@@ -284,7 +290,7 @@ describe('swarm why', () => {
     expect(text).not.toContain('Reasons by node');
   });
   test('names the object that was not found', async () => {
-    await expect(swarm('why', 'nobody')).rejects.toThrow(/no service, task or node named "nobody"/);
+    await expect(swarm('why', 'nobody')).rejects.toThrow(/no service, stack, task or node named "nobody"/);
   });
 });
 
@@ -307,4 +313,58 @@ test('times older than a day include the date', () => {
   const { time } = terminalReader(nowMs, { LANG: 'en_US.UTF-8' });
   expect(time(nowMs - 60_000)).toMatch(/^\d\d:\d\d$/);
   expect(time(nowMs - 3 * 86_400_000)).toMatch(/Jan \d, 2026/);
+});
+
+describe('swarm why STACK', () => {
+  const shop = {
+    ...meta,
+    id: 'stack',
+    name: 'shop',
+    revision: 2,
+    deployedBy: 'ada',
+    hasSource: true,
+    services: 1,
+    tasks: { running: 1, desired: 1 },
+  };
+  const deployment = {
+    ...meta,
+    id: 'd2',
+    kind: 'stack',
+    name: 'shop',
+    sequence: 2,
+    trigger: 'manual',
+    by: 'ada',
+    via: 'cli',
+    counts: {},
+    phases: [],
+    serviceIds: [],
+  };
+
+  test('explains each failing service, also in a stack that exists only as labels', async () => {
+    expect(await swarm('why', 'shop')).toMatch(
+      /^shop: Issues in 1 of 1 services\..*\n\nweb: Down.*loading the cat/s,
+    );
+  });
+
+  test.each([
+    [{}, /^shop: No issues found\.\n$/],
+    [{ deployment: { ...deployment, state: 'inProgress' } }, /state: deploying/],
+    [
+      { deployment: { ...deployment, state: 'failed', failure: { service: 'web', message: 'no image' } } },
+      /^shop: The last deployment failed: web: no image/,
+    ],
+    [
+      {
+        git: {
+          address: 'x',
+          commit: { id: 'a'.repeat(40), subject: '' },
+          error: { code: 'x', message: 'no branch', sinceMs: 1 },
+        },
+      },
+      /^shop: Git sync is failing: no branch/,
+    ],
+  ])('reports the state of a stack whose services are healthy (%#)', async (fields, expected) => {
+    [webTask, nodes, stack] = [running, [peer('node-1')], { ...shop, ...fields }];
+    expect(await swarm('why', 'shop')).toMatch(expected);
+  });
 });

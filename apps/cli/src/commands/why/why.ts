@@ -36,6 +36,7 @@ import { findTask } from '../task/find-task.ts';
 import { autoscaleStatusOf } from './autoscale-status.ts';
 import { renderReport, type Report } from './report.ts';
 import { domainRouteProblems, serviceRouteProblems } from './route-problems.ts';
+import { findStack, stackFindings, type FoundStack } from './stack-findings.ts';
 
 const LOG_LINES = 20;
 const DATA_PATH_FINDINGS_MAX = 8;
@@ -61,12 +62,18 @@ interface Diagnosis {
   readonly scaling?: Finding | undefined;
 }
 
+interface Context {
+  readonly nodes: readonly Node[];
+  readonly nowMs: number;
+  readonly reader: Reader;
+}
+
 /** Registers `swarm why`, which prints the console's diagnosis with the last log lines. */
 export function registerWhy(program: Command): void {
   program
     .command('why <name>')
-    .description('diagnose a service, task, node or domain, and suggest a fix')
-    .examples('swarm why web', 'swarm why web.1', 'swarm why --format json worker-2')
+    .description('diagnose a service, stack, task, node or domain, and suggest a fix')
+    .examples('swarm why web', 'swarm why shop', 'swarm why web.1', 'swarm why --format json worker-2')
     .option(
       '--format <format>',
       "output format: text, json, or a Go template such as '{{.why.headline}}'",
@@ -76,13 +83,26 @@ export function registerWhy(program: Command): void {
       const nowMs = Date.now();
       const reader = terminalReader(nowMs);
       const nodes = (await connection.client.call('listNodes', {})).items;
-      const diagnosis = withDataPath(await diagnose(connection, args[0] ?? '', { nodes, nowMs }), nodes);
-      const autoscaling = diagnosis.scaling && explainFinding(diagnosis.scaling, reader).headline;
-      const report = defined<Report>({
-        ...(await buildReport(connection, diagnosis, nodes, reader)),
-        autoscaling,
-        hint: diagnosis.hint,
-      });
+      const name = args[0] ?? '';
+      const context = { nodes, nowMs, reader };
+      const service = await connection.client
+        .call('getService', { params: { service: name } })
+        .catch(ignoreNotFound);
+      // The name of a stack ranks below those of services and nodes, and above ID prefixes.
+      const isTaken =
+        service?.spec.name === name ||
+        nodes.some((node) => [node.spec.name, node.description?.hostname].includes(name));
+      const stack = isTaken ? undefined : await findStack(connection.client, name);
+      const report =
+        stack === undefined
+          ? await toReport(
+              connection,
+              await (service === undefined
+                ? diagnose(connection, name, context)
+                : diagnoseService(connection, service, context)),
+              context,
+            )
+          : await stackReport(connection, name, stack, context);
       if (options.format === 'text') {
         print(renderReport(report, reader, nowMs));
       } else {
@@ -91,18 +111,49 @@ export function registerWhy(program: Command): void {
     });
 }
 
-/** Diagnoses the service, task, node or domain with this name, in that order. */
-async function diagnose(
+async function toReport(
+  connection: Connection,
+  found: Diagnosis,
+  { nodes, reader }: Context,
+): Promise<Report> {
+  const diagnosis = withDataPath(found, nodes);
+  return defined<Report>({
+    ...(await buildReport(connection, diagnosis, nodes, reader)),
+    autoscaling: diagnosis.scaling && explainFinding(diagnosis.scaling, reader).headline,
+    hint: diagnosis.hint,
+  });
+}
+
+/** Diagnoses a stack and each of its services. */
+async function stackReport(
   connection: Connection,
   name: string,
-  { nodes, nowMs }: { readonly nodes: readonly Node[]; readonly nowMs: number },
-): Promise<Diagnosis> {
-  const service = await connection.client
-    .call('getService', { params: { service: name } })
-    .catch(ignoreNotFound);
-  if (service !== undefined) {
-    return diagnoseService(connection, service, { nodes, nowMs });
+  { stack, services }: FoundStack,
+  context: Context,
+): Promise<Report> {
+  const reports: Report[] = [];
+  for (const service of services) {
+    reports.push(await toReport(connection, await diagnoseService(connection, service, context), context));
   }
+  const failing = reports.filter(({ why }) => why !== undefined).length;
+  const params = { self: name, count: String(failing), total: String(reports.length) };
+  const [why, ...others] = [
+    ...(stack === undefined ? [] : stackFindings(stack)),
+    ...(failing === 0 ? [] : [{ code: 'stack.services', params }]),
+  ].map((finding) => explainFinding(finding, context.reader));
+  const isStopped = services.some(({ stopped }) => stopped !== undefined);
+  const isDeploying = stack?.deployment?.state === 'inProgress';
+  return defined({
+    name,
+    why,
+    others: others.length === 0 ? undefined : others,
+    state: why !== undefined ? undefined : isStopped ? 'stopped' : isDeploying ? 'deploying' : undefined,
+    services: reports,
+  });
+}
+
+/** Diagnoses the task, node or domain with this name, in that order. */
+async function diagnose(connection: Connection, name: string, { nodes, nowMs }: Context): Promise<Diagnosis> {
   const task = await findTask(connection, name, { isRunning: false }).catch(ignoreNotFound);
   if (task !== undefined) {
     const nodeOf = (id?: string): Node | undefined => nodes.find((node) => node.id === id);
@@ -120,7 +171,7 @@ async function diagnose(
     }
     throw new SwarmError(
       'not_found',
-      `no service, task or node named "${name}"; see "swarm service ls", "swarm ps" and "swarm node ls"`,
+      `no service, stack, task or node named "${name}"; see "swarm service ls", "swarm stack ls", "swarm ps" and "swarm node ls"`,
     );
   }
   const cluster =
@@ -136,7 +187,7 @@ async function diagnose(
 async function diagnoseService(
   { client }: Connection,
   service: Service,
-  { nodes, nowMs }: { readonly nodes: readonly Node[]; readonly nowMs: number },
+  { nodes, nowMs }: Context,
 ): Promise<Diagnosis> {
   if (service.stopped !== undefined) {
     const hint = formatStopped(service);
