@@ -1,4 +1,4 @@
-import type { Service, ServiceSpec } from './service.ts';
+import type { Service, ServiceSpec, GoodRevision } from './service.ts';
 import type { Task } from './task.ts';
 
 type Revisions = Pick<Service, 'spec' | 'previousSpec' | 'lastGood' | 'priorGood'>;
@@ -20,4 +20,26 @@ export function serviceOfTask(service: Service, task: Partial<Pick<Task, 'specVe
   return lastGood !== undefined && task.specVersion !== undefined && task.specVersion <= lastGood.specVersion
     ? { ...service, ...lastGood }
     : service;
+}
+
+export interface RetainedRevision extends GoodRevision {
+  readonly role: 'current' | 'good' | 'previous';
+}
+
+/**
+ * Returns the revisions that the cluster state holds, newest first. They need no history database. Specs that differ
+ * only by an in-place change have one version, and count once.
+ */
+export function retainedRevisions(service: Service): RetainedRevision[] {
+  const { spec, specVersion, previousSpec, previousSpecVersion = 0, lastGood, priorGood } = service;
+  const all: (RetainedRevision | undefined)[] = [
+    { spec, specVersion, role: 'current' },
+    lastGood && { ...lastGood, role: 'good' },
+    priorGood && { ...priorGood, role: 'good' },
+    previousSpec && { spec: previousSpec, specVersion: previousSpecVersion, role: 'previous' },
+  ];
+  return all
+    .filter((each) => each !== undefined)
+    .sort((a, b) => b.specVersion - a.specVersion)
+    .filter((each, index, sorted) => each.specVersion !== sorted[index - 1]?.specVersion);
 }

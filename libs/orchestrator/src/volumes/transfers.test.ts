@@ -114,6 +114,15 @@ describe('a move', () => {
     ).toEqual(['a/data', 'a/wal']);
   });
 
+  test('changes the node constraint of a good revision too', () => {
+    const cluster = withDatabase();
+    const { id, spec } = cluster.view.byName('service', 'db')!;
+    cluster.run((tx) => tx.patch('service', id, { priorGood: { spec, specVersion: 0 } }));
+    drive(cluster, move(cluster));
+    const { placement } = cluster.view.get('service', id)!.priorGood!.spec.task;
+    expect(placement?.constraints).toEqual(['node.hostname == host-b']);
+  });
+
   test('is rejected when a service could not run on the target', () => {
     const cluster = new VolumeCluster();
     cluster.deploy(withMounts('db', [mount('data')], {}, ['node.id != b']));

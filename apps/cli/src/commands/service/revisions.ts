@@ -1,5 +1,6 @@
 import type { ServiceRevisionView } from '@skep/contract';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+import { retainedRevisions, type Service } from '@skep/model';
 import { principalName } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -16,13 +17,16 @@ interface RollbackOptions extends WaitFlags {
 export function registerRevisions(service: Command): void {
   service
     .command('history <service>')
-    .description('list the revisions of a service, newest first (requires the history database)')
+    .description('list the revisions of a service, newest first')
     .examples('swarm service history web')
     .listOptions('revision IDs')
     .handle<ListOptions>(async ({ connection, options, args }) => {
-      const { items } = await connection.client.call('listServiceRevisions', {
-        params: { service: args[0] ?? '' },
-      });
+      const params = { service: args[0] ?? '' };
+      const items = await readHistory(connection, params.service);
+      if (items === undefined) {
+        printRetained(await connection.client.call('getService', { params }), options);
+        return;
+      }
       const nowMs = Date.now();
       printList(
         {
@@ -71,12 +75,40 @@ export function registerRevisions(service: Command): void {
     });
 }
 
-async function findRevision({ client }: Connection, service: string, requested: number): Promise<number> {
-  const { items } = await client.call('listServiceRevisions', {
-    params: { service },
-    query: { limit: 1000 },
-  });
-  return resolveRevision(items, requested);
+/** Returns undefined, with a warning, if the history database is unavailable. */
+async function readHistory(
+  { client }: Connection,
+  service: string,
+  query: { readonly limit?: number } = {},
+): Promise<readonly ServiceRevisionView[] | undefined> {
+  try {
+    return (await client.call('listServiceRevisions', { params: { service }, query })).items;
+  } catch (error: unknown) {
+    if (!isSwarmError(error, 'unavailable')) {
+      throw error;
+    }
+    noteWarnings([`only the revisions in the cluster state are available: ${error.message}`]);
+    return undefined;
+  }
+}
+
+function printRetained(service: Service, options: ListOptions): void {
+  printList(
+    {
+      items: retainedRevisions(service).map(({ specVersion, ...rest }) => ({
+        revision: specVersion,
+        ...rest,
+      })),
+      header: ['REVISION ID', 'IMAGE', 'STATUS'],
+      row: ({ revision, spec, role }) => [String(revision), spec.task.container.image, role],
+      id: ({ revision }) => String(revision),
+    },
+    options,
+  );
+}
+
+async function findRevision(connection: Connection, service: string, requested: number): Promise<number> {
+  return resolveRevision((await readHistory(connection, service, { limit: 1000 })) ?? [], requested);
 }
 
 /**

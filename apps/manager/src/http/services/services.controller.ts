@@ -2,6 +2,8 @@ import { Controller, Inject, type StreamableFile } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, ServiceView } from '@skep/contract';
 import { coded } from '@skep/controlplane/audit';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+import { retainedRevisions, type Service, type ServiceSpec } from '@skep/model';
 import type { Reader } from '@skep/reasons';
 
 import { Localized } from '../../core/localized.decorator.ts';
@@ -112,13 +114,32 @@ export class ServicesController {
       return this.services.rollback({ ...target, image: previous?.task.container.image }, caller);
     }
     const spec = await this.rollbackImages.pinned(service, {
-      spec: await this.history.serviceSpec(service.id, body.revision),
+      spec: await this.#specOf(service, body.revision),
       specVersion: body.revision,
     });
     return this.services.replace(
       { ...target, toSpec: () => spec, isRollback: true, detail: coded('toRevision', String(body.revision)) },
       caller,
     );
+  }
+
+  /** The history comes first, because a retained spec includes the in-place changes of later revisions. */
+  async #specOf(service: Service, revision: number): Promise<ServiceSpec> {
+    try {
+      return await this.history.serviceSpec(service.id, revision);
+    } catch (error: unknown) {
+      const retained = retainedRevisions(service);
+      const found = retained.find(({ specVersion }) => specVersion === revision);
+      if (found !== undefined) {
+        return found.spec;
+      }
+      if (!isSwarmError(error, 'unavailable')) {
+        throw error;
+      }
+      const ids = retained.map(({ specVersion }) => specVersion).join(', ');
+      const message = `${error.message}; without it, use one of these revision IDs: ${ids}`;
+      throw new SwarmError('unavailable', message, { cause: error, details: error.details });
+    }
   }
 
   @Handles('restartService')
