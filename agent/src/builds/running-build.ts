@@ -126,6 +126,8 @@ export class RunningBuild {
       ...(await toEngineRequest(options, this.#channel.input, scratch)),
       ...defined<Partial<BuildRequest>>({
         cacheScope,
+        deployedImages: this.#job.deployedImages,
+        rejectsLfsPointers: this.#job.commit !== undefined,
         blockedNetworks: nodeAddresses && [...nodeAddresses, ...containerSubnets()],
       }),
       credentials: (registry, repository) => this.#credentialsFor(registry, repository),

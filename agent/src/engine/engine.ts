@@ -166,6 +166,7 @@ export class Engine implements EngineApi {
     this.images = new ImageManager(context, registries, { exchange, containers });
     this.builds = new ImageBuilds({
       context,
+      exchange,
       images: this.images,
       registries,
       cacheBytesMax: options.buildCacheBytesMax ?? BUILD_CACHE_BYTES_DEFAULT,

@@ -19,8 +19,13 @@ export {
   type StackResult,
   type StackSpecs,
 } from './parse-stack.ts';
-export { buildOptionsOf } from './builds/build-options.ts';
-export { formatBuiltImages, parseBuiltImages, type BuiltImages } from './builds/built-images.ts';
+export { asRebuild, buildOptionsOf } from './builds/build-options.ts';
+export {
+  deployedImagesOf,
+  formatBuiltImages,
+  parseBuiltImages,
+  type BuiltImages,
+} from './builds/built-images.ts';
 export type { BuildRecipe, StackBuild } from './builds/builds.ts';
 export { FILE_LABEL } from './specs/bundled-files.ts';
 export type { StackNetwork } from './specs/networks.ts';

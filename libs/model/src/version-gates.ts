@@ -65,6 +65,8 @@ export const VERSION_GATES = {
   reservedPorts: { session: 10 },
   /** The assignment `users`, which routes share. */
   userLists: { session: 10 },
+  /** `BuildJob.deployedImages`. */
+  buildReuse: { session: 10 },
   /** The message `assignmentsPart`. */
   assignmentParts: { session: 10 },
 

@@ -25,6 +25,8 @@ export const BuildJob = z.strictObject({
   /** `stack:<name>` or `user:<id>`. A later job of the same owner can replace the tags that this one assigns. */
   tagOwner: z.string(),
   restrictions: BuildRestrictions,
+  /** The images that the stack runs under the tags of this build. Only for agents with the gate `buildReuse`. */
+  deployedImages: z.array(z.string()).optional(),
 });
 export type BuildJob = z.infer<typeof BuildJob>;
 

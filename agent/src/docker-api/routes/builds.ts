@@ -152,6 +152,10 @@ function readRequest(exchange: Exchange): BuildRequest {
       .flatMap((hosts) => hosts.split(',').filter((host) => host !== '')),
     noCache: exchange.flag('nocache'),
     cacheFrom: parseStringList(text('cachefrom'), 'cachefrom'),
+    // Only `swarm stack deploy` sends it.
+    deployedImages: exchange.query.has('deployed')
+      ? parseStringList(text('deployed'), 'deployed')
+      : undefined,
     pull: exchange.flag('pull'),
     resources: resourcesOf(exchange),
     credentials: (registry) => {

@@ -68,6 +68,13 @@ export interface BuildRequest {
   readonly allowsHostNetwork?: boolean;
   /** Local or remote images whose steps count as cached. */
   readonly cacheFrom?: readonly string[];
+  /**
+   * Set for the build of a stack: the images that it runs, as `name@digest`. One that has the same inputs is the result,
+   * and no step runs.
+   */
+  readonly deployedImages?: readonly string[];
+  /** Fail if a step reads a Git LFS pointer from a context or a repository. */
+  readonly rejectsLfsPointers?: boolean;
   /** Pull base images even if they exist locally. */
   readonly pull?: boolean;
   readonly platform?: string;

@@ -5,6 +5,7 @@ import { registerImage, renderImageConfig, type StoredImage } from '@skep/oci';
 import type { BuildPlan } from '../dockerfile/build-plan.ts';
 import { writeInlineCache } from './cache/inline-cache.ts';
 import type { Layer } from './cache/step-result.ts';
+import type { DeployedImages } from './deployed-images.ts';
 import type { Build } from './session/build.ts';
 import { diffIdsOf, formatTime, type Snapshot } from './session/snapshot.ts';
 import { archiveLayer, unpackLayers } from './solver/execute-step.ts';
@@ -20,6 +21,7 @@ export async function exportImage(
   build: Build,
   { target: { config }, epochMs }: BuildPlan,
   snapshot: Snapshot,
+  deployed: DeployedImages | undefined,
 ): Promise<ExportedImage> {
   const { request, context, workspace } = build;
   const isRewritten = epochMs !== undefined && request.rewritesTimestamps === true;
@@ -46,9 +48,9 @@ export async function exportImage(
       history: [...snapshot.baseHistory, ...addedHistory],
     },
     // The keys depend on the original layers, so they would make the image irreproducible.
-    isRewritten ? {} : writeInlineCache(results),
+    isRewritten ? {} : { ...writeInlineCache(results), ...deployed?.configFields },
   );
-  const existing = context.images.find(`sha256:${hash('sha256', text)}`);
+  const existing = deployed?.findByConfig(text) ?? context.images.find(`sha256:${hash('sha256', text)}`);
   const files = { configBytes: Buffer.from(text), layers, references: [] };
   const image = existing ?? (await registerImage(context.images, files, (digest) => workspace.pin(digest)));
   workspace.pin(image.id);

@@ -42,7 +42,7 @@ const FREE_SHARE_MIN = 0.05;
 /** The entries of the builds directory. Any other is the step cache of release 0.2.0 or earlier. */
 const ENTRIES = { work: 'work', mounts: 'mounts', steps: 'steps.json' };
 
-export interface ImageBuildsOptions extends Pick<Builder, 'context' | 'images' | 'registries'> {
+export interface ImageBuildsOptions extends Pick<Builder, 'context' | 'images' | 'exchange' | 'registries'> {
   readonly cacheBytesMax: number;
 }
 

@@ -118,6 +118,8 @@ export interface BuildPlan {
   readonly stageCount: number;
   /** `SOURCE_DATE_EPOCH`. */
   readonly epochMs: number | undefined;
+  /** The arguments that these stages declare, each with the values of the build and of the global scope. */
+  readonly stageArgs: readonly (readonly [string, string | undefined, string | undefined])[];
   /** Build arguments that no ARG instruction declares. */
   readonly unusedArgs: readonly string[];
 }

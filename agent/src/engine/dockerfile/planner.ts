@@ -91,13 +91,14 @@ export async function planBuild(dockerfile: Dockerfile, options: PlanOptions): P
     await planner.stage(other);
   }
   const planned = [...planner.planned.values()];
-  const used = [...globals.keys(), ...planned.flatMap(({ state }) => state.argNames)];
+  const declared = planned.flatMap(({ state }) => state.argNames);
   return {
     stages: new Map(planned.map((each) => [each.stage.index, each.stage])),
     target: platform === undefined ? stage : { ...stage, config: withPlatform(stage.config, platform) },
     stageCount: dockerfile.stages.length,
     epochMs: parseEpochMs(buildArgs.get('SOURCE_DATE_EPOCH') ?? globals.get('SOURCE_DATE_EPOCH')),
-    unusedArgs: unusedArguments(dockerfile, buildArgs, used),
+    stageArgs: declared.map((name) => [name, buildArgs.get(name), globals.get(name)]),
+    unusedArgs: unusedArguments(dockerfile, buildArgs, [...globals.keys(), ...declared]),
   };
 }
 

@@ -1,5 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 
+import { deployedImagesOf } from '@skep/compose';
 import type { BuildEvent, BuildView, MissingNode } from '@skep/contract';
 import { getHelperCredentials } from '@skep/controlplane';
 import { coded, detailFields } from '@skep/controlplane/audit';
@@ -13,6 +14,7 @@ import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, every, toErrorRecord, type Clock } from '@skep/kernel';
 import { BUILD_TIMEOUT_MS, supports, type BuildOptions, type RegistryCredentials } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
+import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
 import type { BuildJob } from '@skep/wire';
 
 import { buildPermissionsOf } from '../access/build-permissions.ts';
@@ -184,6 +186,10 @@ export class BuildsService {
           timeoutMs,
           tagOwner,
           restrictions,
+          deployedImages:
+            stack !== undefined && supports(node, 'buildReuse')
+              ? deployedImagesOf(objectsOfStack(tx, stack).services, options?.tags ?? [])
+              : undefined,
         }),
       };
     });

@@ -15,3 +15,8 @@ export function buildOptionsOf({ images, tags, recipe }: StackBuild): BuildOptio
     ulimits: [...recipe.ulimits],
   });
 }
+
+/** Returns the build for `--rebuild`, which pulls its base images and runs every step. */
+export function asRebuild(build: StackBuild): StackBuild {
+  return { ...build, recipe: { ...build.recipe, pull: true, noCache: true } };
+}

@@ -1,3 +1,5 @@
+import { liveSpecs, type Service } from '@skep/model';
+
 import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';
 import { STACK_IMAGES } from '../text/builtin-variables.ts';
 import { imageOf, isImageName } from './image-name.ts';
@@ -9,6 +11,15 @@ export type BuiltImages = ReadonlyMap<string, string>;
 export function parseBuiltImages(text: string): BuiltImages {
   const references = text.split(/\s+/).filter((word) => word.includes('@') && isImageName(word));
   return new Map(references.map((reference) => [reference.slice(0, reference.indexOf('@')), reference]));
+}
+
+/** Returns the digest references with one of these names that services run or are updated to. A build may keep one. */
+export function deployedImagesOf(
+  services: readonly Pick<Service, 'spec' | 'lastGood'>[],
+  names: readonly string[],
+): string[] {
+  const images = new Set(services.flatMap(liveSpecs).map(({ task }) => task.container.image));
+  return [...images].filter((image) => names.some((name) => image.startsWith(`${name}@`)));
 }
 
 /** Sorts the images, so that the same set does not count as a change. */

@@ -10,6 +10,7 @@ import { ConfinedWorker } from '@skep/oci/confined';
 import { copyFiles } from './copy-files.ts';
 import { digestFiles } from './digest-files.ts';
 import type { FileJob } from './file-job.ts';
+import { findLfsPointer } from './find-lfs-pointer.ts';
 import { packLayer } from './pack-layer.ts';
 import { statOf } from './root-path.ts';
 import { matchPaths } from './select-files.ts';
@@ -49,6 +50,8 @@ async function perform(job: FileJob): Promise<unknown> {
       return matchPaths({ ...job, root: '' });
     case 'digest':
       return finish(digestFiles({ ...job, root: '' }));
+    case 'findLfsPointer':
+      return finish(findLfsPointer({ ...job, root: '' }));
     case 'remove':
       job.paths.toReversed().forEach((path) => rmSync(rawPath(`/${path}`), { recursive: true, force: true }));
       return null;

@@ -23,6 +23,7 @@ export interface FileJobs {
   /** Expands wildcards. */
   match: [SelectedFiles, readonly string[]];
   digest: [SelectedFiles, string];
+  findLfsPointer: [SelectedFiles, string | null];
   copy: [SelectedFiles & { readonly to: CopyTarget }, null];
   /** Deletes the files that the patterns exclude. */
   filter: [{ readonly root: string; readonly patterns: readonly string[] }, null];

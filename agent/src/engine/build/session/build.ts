@@ -3,6 +3,7 @@ import type { RegistryConfig } from '@skep/oci';
 
 import type { BuildRequest } from '../../api/build-api.ts';
 import type { ImageApi } from '../../api/image-api.ts';
+import type { ClusterImages } from '../../api/shared-images.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
 import type { CacheMounts } from '../cache/cache-mounts.ts';
 import type { ContextCopies } from '../cache/context-copies.ts';
@@ -15,6 +16,7 @@ import type { Workspace } from './workspace.ts';
 export interface Builder {
   readonly context: EngineContext;
   readonly images: ImageApi;
+  readonly exchange: { readonly cluster: ClusterImages | undefined };
   readonly registries: RegistryConfig;
   readonly files: FilePool;
   readonly steps: StepCache;

@@ -47,10 +47,10 @@ interface Outcome {
 
 /** Runs the steps of a plan that are not cached. Independent stages run in parallel. */
 export class Solver {
+  readonly inputs: StepInputs;
   readonly #build: Build;
   readonly #plan: BuildPlan;
   readonly #sources: SolverSources;
-  readonly #inputs: StepInputs;
   readonly #keys: StepKeys;
   readonly #stages = new Map<number, Promise<Snapshot>>();
   readonly #limit = limitConcurrency(Math.max(4, availableParallelism()));
@@ -59,8 +59,8 @@ export class Solver {
     this.#build = build;
     this.#plan = plan;
     this.#sources = sources;
-    this.#inputs = new StepInputs(build, { ...sources, snapshot: (source) => this.#snapshot(source) });
-    this.#keys = new StepKeys(plan, build.request, (input) => this.#inputs.contentKey(input));
+    this.inputs = new StepInputs(build, { ...sources, snapshot: (source) => this.#snapshot(source) });
+    this.#keys = new StepKeys(plan, build.request, (input) => this.inputs.contentKey(input));
   }
 
   /** Returns or throws only after all stages have stopped. */
@@ -158,7 +158,7 @@ export class Solver {
       }
       const inputs: OpenedInput[] = [];
       for (const input of step.inputs) {
-        inputs.push(await this.#inputs.open(input));
+        inputs.push(await this.inputs.open(input));
       }
       const layer = await this.#limit(() =>
         executeStep(this.#build, operation, parent.layers, { inputs, network, output, noCache }),

@@ -14,6 +14,7 @@ import {
   type StoredImage,
 } from '@skep/oci';
 
+import { isOnlyOnNodes } from '../../image/shared-image.ts';
 import type { Build } from '../session/build.ts';
 import { layersOf } from '../session/snapshot.ts';
 
@@ -30,7 +31,7 @@ export async function resolveBaseImage(
   // Without a platform, Docker's classic builder accepts any local image.
   const required = request.onOutput === undefined ? expected : platform;
   const foreign = local === undefined || isFor(required, local) ? undefined : local;
-  const isUsable = local !== undefined && (isId || (request.pull !== true && foreign === undefined));
+  const isUsable = local !== undefined && (isId || (!mustPull(build, name, local) && foreign === undefined));
   const image = isUsable ? local : await pull(build, name, { platform: expected, foreign });
   workspace.pin(image.id);
   workspace.pinLayers(layersOf(image));
@@ -41,6 +42,14 @@ export async function resolveBaseImage(
     );
   }
   return image;
+}
+
+/** The rebuild of a stack applies to all of its images, so it must not pull a base that was built in the cluster. */
+function mustPull({ context, request }: Build, name: string, local: StoredImage): boolean {
+  const { pull: isRequested = false, noCache = false, deployedImages } = request;
+  return isRequested && noCache && deployedImages !== undefined
+    ? !isOnlyOnNodes(unwrap(parseReference(name)), context.images.registryNamesOf(local.id))
+    : isRequested;
 }
 
 function isHost(platform: Platform): boolean {

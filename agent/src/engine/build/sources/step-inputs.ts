@@ -1,6 +1,8 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { SwarmError } from '@skep/kernel';
+
 import type { Input, Selection, Source } from '../../dockerfile/build-plan.ts';
 import { cacheKey } from '../cache/cache-key.ts';
 import type { SelectedFiles } from '../files/file-job.ts';
@@ -53,6 +55,9 @@ export class StepInputs {
   /** Identifies the files of an input, wherever they come from. */
   contentKey(input: Input): Promise<string> {
     return memoized(this.#keys, cacheKey(input), async () => {
+      if (this.#build.request.rejectsLfsPointers === true) {
+        await this.#rejectLfsPointers(input);
+      }
       switch (input.kind) {
         case 'heredoc':
           return cacheKey(input);
@@ -64,6 +69,18 @@ export class StepInputs {
           return this.#digest(input);
       }
     });
+  }
+
+  async #rejectLfsPointers(input: Input): Promise<void> {
+    const { files, signal } = this.#build;
+    const isFromGit = input.kind === 'git' || (input.kind === 'files' && input.source.kind === 'context');
+    const path = isFromGit ? await files.run('findLfsPointer', await this.open(input), signal) : null;
+    if (path !== null) {
+      throw new SwarmError(
+        'failed_precondition',
+        `${path.slice(1)} is stored in Git LFS, which Git sync does not fetch; exclude the file with .dockerignore or COPY --exclude, commit it without LFS, or build the image in CI`,
+      );
+    }
   }
 
   async #digest(input: Extract<Input, { kind: 'files' }>): Promise<string> {

@@ -18,6 +18,7 @@ function stackBuildQuery(
   { images, tags, recipe }: StackBuild,
   context: Pick<BuildContext, 'remote' | 'dockerfile'>,
   resources: { readonly session?: string | undefined; readonly contexts: ReadonlyMap<string, string> },
+  deployed: readonly string[],
 ): string {
   const { args, labels, target, platform, network, cacheFrom, extraHosts, noCache, pull } = recipe;
   const flags = defined({
@@ -35,6 +36,7 @@ function stackBuildQuery(
     buildContext: [...resources.contexts].map(([name, source]) => `${name}=${source}`),
   });
   const query = new URLSearchParams(buildQuery(flags, context));
+  query.set('deployed', JSON.stringify(deployed));
   if (recipe.shmBytes !== undefined) {
     query.set('shmsize', String(recipe.shmBytes));
   }
@@ -48,17 +50,23 @@ function stackBuildQuery(
 const pairs = (values: Readonly<Record<string, string>>): string[] =>
   Object.entries(values).map(([name, value]) => `${name}=${value}`);
 
-/** Runs one build of a Compose file on the local engine, and yields its output. */
+/** Runs one build of a Compose file on the local engine, and yields its output. It may keep an image of `deployed`. */
 export async function* sendBuild(
   connection: Connection,
   build: StackBuild,
   folder: string,
+  deployed: readonly string[],
 ): AsyncGenerator<BuildLine, void, undefined> {
   const resources = sessionResources(build.recipe, folder);
   const session = await openBuildSession(connection, resources);
   try {
     const context = await openBuild(build, folder);
-    const query = stackBuildQuery(build, context, { session: session?.id, contexts: resources.contexts });
+    const query = stackBuildQuery(
+      build,
+      context,
+      { session: session?.id, contexts: resources.contexts },
+      deployed,
+    );
     yield* (await connection.engineStream(`/build?${query}`, context.archive)) as AsyncIterable<BuildLine>;
   } finally {
     session?.close();

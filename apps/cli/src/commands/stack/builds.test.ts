@@ -115,6 +115,7 @@ describe('a deploy', () => {
     const query = new URLSearchParams(first.slice('/build?'.length));
     expect(Object.fromEntries(query)).toEqual({
       t: 'shop:new',
+      deployed: '[]',
       target: 'dev',
       platform: 'linux/amd64',
       networkmode: 'none',

@@ -1,11 +1,12 @@
 import {
   STACK_IMAGES,
+  deployedImagesOf,
   formatBuiltImages,
   parseBuiltImages,
   type BuiltImages,
   type StackBuild,
 } from '@skep/compose';
-import type { BodyOf } from '@skep/contract';
+import type { BodyOf, ServiceView } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -76,12 +77,16 @@ async function buildThroughManager(
 }
 
 async function buildOnHost({ connection, stack, input }: Deploy, isQuiet: boolean): Promise<BuiltImages> {
-  const present = await deployedImages(connection, stack);
+  const services = await servicesOf(connection, stack);
+  const present = deployedImages(services);
   const find = localImageFinder(connection);
   const built = new Map<string, string>();
   for (const build of input.builds) {
     const id = await showBuild(build, isQuiet, (onOutput) =>
-      readImageId(sendBuild(connection, build, input.folder), onOutput),
+      readImageId(
+        sendBuild(connection, build, input.folder, deployedImagesOf(services, build.images)),
+        onOutput,
+      ),
     );
     const image = await find(id);
     for (const name of build.images) {
@@ -104,7 +109,7 @@ export async function withExistingImages({ connection, stack, input }: Deploy): 
   if (names.size === 0) {
     return textOf(input);
   }
-  const present = await deployedImages(connection, stack);
+  const present = deployedImages(await servicesOf(connection, stack));
   const find =
     connection.target.kind === 'socket' ? localImageFinder(connection) : () => Promise.resolve(undefined);
   const found = new Map<string, string>();
@@ -163,10 +168,13 @@ async function preflight({ connection, stack, input }: Deploy, planOptions: obje
   }
 }
 
-/** Returns the digest references that the stack's services run, by image name. */
-async function deployedImages({ client }: Connection, stack: string): Promise<BuiltImages> {
-  const { items } = await client.call('listServices', { query: { stack } });
-  return parseBuiltImages(items.map(({ spec }) => spec.task.container.image).join(' '));
+async function servicesOf({ client }: Connection, stack: string): Promise<readonly ServiceView[]> {
+  return (await client.call('listServices', { query: { stack } })).items;
+}
+
+/** Returns the digest references that services run, by image name. */
+function deployedImages(services: readonly ServiceView[]): BuiltImages {
+  return parseBuiltImages(services.map(({ spec }) => spec.task.container.image).join(' '));
 }
 
 interface InspectedImage {
