@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { commandWords } from '@skep/kernel/testing';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 
-import type { BuildView, StackGitView } from '@skep/contract';
+import type { BuildView, ServiceView, StackGitView } from '@skep/contract';
 import { GitServer } from '@skep/controlplane/testing';
 import { mustCall, run, waitUntil, type CommandResult } from '@skep/lab';
 
@@ -339,6 +339,51 @@ test('a stack from Git builds each commit with its submodules, and a failed or c
   );
   expect(await api('GET', '/stacks/site/source')).toEqual(deployed);
 });
+
+test('unchanged inputs keep their image on another node and without the cache, until a rebuild', async () => {
+  const git = await new GitServer().start(await listenInLab(fixture.lab, fixture.report.client.ip));
+  onTestFinished(() => git.stop());
+  git.commit({
+    'compose.yaml': `services:
+  db: { image: '${nameOf('db')}', build: ., hostname: '\${A:-a}\${B:-b}', deploy: { replicas: 0 } }`,
+    Dockerfile: `FROM ${fixture.image}\nCOPY src /src\nRUN head -c 8 /dev/urandom >/random`,
+    'src/app': '1',
+  });
+  const container = async () => ((await api('GET', '/services/same_db')) as ServiceView).spec.task.container;
+  const deploy = `stack deploy --detach --git ${git.address()} same`;
+  await swarmOk(`${deploy} --build-node h2 --poll-interval 1h -e A=1 -e B=2`);
+  const { image } = await container();
+  git.commit({ 'README.md': 'Read me' });
+  expect(await swarmOk(`${deploy} --build-node h1 -e A=5`)).toContain('its inputs are unchanged');
+  expect(await container()).toMatchObject({ image, hostname: '52' });
+  expect(await api('GET', '/stacks/same/git')).toMatchObject({ git: { pollIntervalMs: 3_600_000 } });
+  await fixture.dockerOk('h1', 'builder prune --all --force');
+  await fixture.swarmOk('h1', `stack deploy --detach -c ${git.dir}/shop.git/compose.yaml same`);
+  expect(await container()).toMatchObject({ image });
+  await swarmOk('stack git --env-rm B same');
+  expect(await container()).toMatchObject({ image, hostname: '5b' });
+
+  await swarmOk('stack git --rebuild same');
+  const rebuilt = (await container()).image;
+  expect(rebuilt).not.toBe(image);
+  await fixture.dockerOk('h1', 'rmi --force', (await builds())[0]!.images[0]!.id);
+  expect(await swarmOk('stack git --build-node h2 same')).toContain(`${rebuilt} cannot be reused`);
+  expect((await container()).image).not.toBe(rebuilt);
+  await api('DELETE', '/services/same_db');
+  expect((await swarmAs('ann', 'stack git --sync same')).stdout).toContain(
+    'same_db: the service was removed',
+  );
+
+  const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${'a'.repeat(64)}\nsize 12345\n`;
+  git.addSubmodule('shop', {
+    path: 'src/lib',
+    url: '../lib.git',
+    commit: git.commit({ model: pointer }, 'Add', 'lib'),
+  });
+  expect((await swarmAs('ann', 'stack git --sync same')).stderr).toContain(
+    'src/lib/model is stored in Git LFS',
+  );
+}, 180_000);
 
 test('the commands of the CI page run with a copy of the CLI', async () => {
   const project = directoryWith({

@@ -260,3 +260,62 @@ test('a plan warns that images are not built only if builds are off', async () =
   built.commit({ 'compose.yaml': 'services: { web: { build: ., command: "${UNSET:?}" } }' });
   expect(await outcomeOf({})).toEqual([1, []]);
 });
+
+/** Commits files to a repository named after a new stack, and returns the request that deploys it. */
+function newStack(stack: string, files: Record<string, string>) {
+  server.login = undefined;
+  server.commit(files, 'First', stack);
+  return { params: { stack }, body: { address: server.address(stack) } };
+}
+
+test('variableChanges keeps the other variables, and variables replaces them', async () => {
+  const { params, body } = newStack('vars', {
+    'compose.yaml': 'services: { web: { image: "web:${A:-a}${B:-b}${C:-c}" } }',
+  });
+  const image = () => cluster.first.view((tx) => tx.byName('service', 'vars_web')?.spec.task.container.image);
+  const change = (variableChanges: Record<string, string | null>) =>
+    admin.call('updateStackGit', { params, body: { variableChanges } });
+  await admin.call('deployStackGit', { params, body: { ...body, variables: { A: '1', B: '2', C: '3' } } });
+  await Promise.all([change({ A: '4' }), change({ B: null })]);
+  expect(image()).toBe('web:4b3');
+  const repeated = { params, body: { ...body, variableChanges: { B: '5' } } };
+  expect(JSON.stringify(await admin.call('planStackGit', repeated))).toContain('web:453');
+  await admin.call('deployStackGit', repeated);
+  expect(image()).toBe('web:453');
+  await admin.call('updateStackGit', { params, body: { variables: { A: '6' } } });
+  expect(image()).toBe('web:6bc');
+  await admin.call('deployStackGit', { params, body });
+  expect(image()).toBe('web:abc');
+});
+
+test('a sync without a new commit reports drift, and a reset reverts it', async () => {
+  const { params, body } = newStack('drift', {
+    'compose.yaml': 'services: { db: { image: db }, web: { image: web } }',
+  });
+  const drift = async () => (await admin.call('syncStackGit', { params })).drift;
+  await admin.call('deployStackGit', { params, body });
+  await admin.call('removeService', { params: { service: 'drift_db' } });
+  await admin.call('scaleService', { params: { service: 'drift_web' }, body: { replicas: 3 } });
+  expect(await drift()).toMatchObject([
+    { name: 'drift_db', op: 'create' },
+    { name: 'drift_web', drift: [{ path: 'mode.replicas' }] },
+  ]);
+  await admin.call('syncStackGit', { params, body: { reset: true } });
+  expect(await drift()).toBeUndefined();
+  await expect(admin.call('syncStackGit', { params, body: { rebuild: true } })).rejects.toThrow(
+    'its builds are off',
+  );
+});
+
+test.each([
+  ['volumes: ["./data:/data:ro"]', ''],
+  ['volumes: ["./data/large:/large:ro"]', ''],
+  ['configs: [large]', 'configs: { large: { file: data/large } }'],
+  ['secrets: [large]', 'secrets: { large: { file: data/large } }'],
+])('rejects a Git LFS pointer in %s', async (use, definition) => {
+  const request = newStack('lfs', {
+    'compose.yaml': `services: { web: { image: web, ${use} } }\n${definition}`,
+    'data/large': `version https://git-lfs.github.com/spec/v1\noid sha256:${'a'.repeat(64)}\nsize 12345\n`,
+  });
+  await expect(admin.call('deployStackGit', request)).rejects.toThrow('data/large is stored in Git LFS');
+});

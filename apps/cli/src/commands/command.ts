@@ -104,6 +104,7 @@ interface CommandContext<O> {
 }
 
 /** Option parser for a repeatable flag. */
-export function collect(value: string, previous: readonly string[] | undefined): string[] {
-  return [...(previous ?? []), value];
+export function collect(value: string, previous: readonly string[] | false | undefined): string[] {
+  // A `--no-` flag leaves false.
+  return previous === false ? [value] : [...(previous ?? []), value];
 }

@@ -30,8 +30,10 @@ const settingsShape = {
   secret: PayloadName.optional(),
   /** If absent, the repository is not polled. */
   pollIntervalMs: renamedFrom('everyMs', z.int().min(MINUTE_MS).max(WEEK_MS).optional()),
-  /** Values for `${NAME}` interpolation. They are stored and cannot be read back. */
+  /** Values for `${NAME}` interpolation. They replace all stored ones, and cannot be read back. */
   variables: Variables.optional(),
+  /** Sets these variables and keeps the other stored ones; `null` removes one. With `variables`, it applies to those. */
+  variableChanges: z.record(Variables.keyType, Variables.valueType.nullable()).optional(),
   /** Whether to remove services that are not in the files. Default true. */
   prune: z.boolean().optional(),
   /**
@@ -55,10 +57,15 @@ export const WebhookCreated = z.strictObject({
 /** Whether to revert drift since the last deploy. Default false. */
 const reset = z.boolean().optional();
 
+/** Whether to pull the base images and build all images again, even if their inputs are unchanged. Default false. */
+const rebuild = z.boolean().optional();
+
 const StackGitDeployed = z.object({
   ...changed(StackGitView).shape,
   /** The changes of the deploy. Absent if there was nothing to deploy. */
   plan: Plan.optional(),
+  /** If a sync had nothing to deploy: the objects that were changed (`drift`) or removed (`op` is `create`) by hand. */
+  drift: Plan.shape.actions.optional(),
   services: StackDeployed.shape.services,
   deploymentId: StackDeployed.shape.deploymentId,
   webhook: WebhookCreated.optional(),
@@ -74,7 +81,7 @@ const syncStackGit = endpoint({
   summary: 'Sync a stack with its Git repository. Deploys a new commit, or replaces a manual deploy',
   access: 'stack.write',
   params: StackParams,
-  body: z.strictObject({ reset }).optional(),
+  body: z.strictObject({ reset, rebuild }).optional(),
   response: StackGitDeployed,
 });
 
@@ -102,6 +109,7 @@ export const stackGitEndpoints = {
       /** `true` creates a webhook if there is none, and `false` removes it. Unchanged if absent. */
       webhook: z.boolean().optional(),
       reset,
+      rebuild,
     }),
     response: StackGitDeployed,
     example: {
@@ -137,6 +145,7 @@ export const stackGitEndpoints = {
       secret: settingsShape.secret.nullable(),
       pollIntervalMs: settingsShape.pollIntervalMs.nullable(),
       variables: settingsShape.variables.nullable(),
+      variableChanges: settingsShape.variableChanges,
       prune: settingsShape.prune,
       build: settingsShape.build,
       /** `true` generates a new secret, and `false` removes the webhook. */

@@ -47,6 +47,7 @@ export class BuildingSync<C extends Requester> {
       request.settings === undefined &&
       own.request.settings === undefined &&
       (request.reset !== true || own.request.reset === true) &&
+      (request.rebuild !== true || own.request.rebuild === true) &&
       fetched.commit.id === own.fetched.commit.id &&
       stored?.git?.setAtMs === own.stored?.git?.setAtMs
     );

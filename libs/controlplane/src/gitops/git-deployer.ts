@@ -1,4 +1,11 @@
-import { STACK_IMAGES, folderOf, formatBuiltImages, parseBuiltImages, type BuiltImages } from '@skep/compose';
+import {
+  STACK_IMAGES,
+  asRebuild,
+  folderOf,
+  formatBuiltImages,
+  parseBuiltImages,
+  type BuiltImages,
+} from '@skep/compose';
 import type { BodyOf, Plan } from '@skep/contract';
 import { SwarmError, assert, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { GitCommit, Stack, StackGit } from '@skep/model';
@@ -35,6 +42,8 @@ export interface GitDeployRequest<C> {
   readonly isPoll?: boolean;
   /** Reverts manual changes. */
   readonly reset?: boolean | undefined;
+  /** Builds all images again, with new base images. */
+  readonly rebuild?: boolean | undefined;
 }
 
 /** A fetched commit that is ready to be built and deployed. */
@@ -133,7 +142,13 @@ export class GitDeployer<C extends Requester> {
     if (fetched.stack.problem !== undefined) {
       throw fetched.stack.problem;
     }
-    const prepared = { request, stored, settings: effective, fetched, plans: planBuilds(fetched) };
+    const prepared = {
+      request,
+      stored,
+      settings: effective,
+      fetched,
+      plans: planBuilds(fetched, request.rebuild),
+    };
     if (prepared.plans.length > 0) {
       const { blockers } = await this.#ports.stacks.plan(
         name,
@@ -243,8 +258,8 @@ function isReplaced(before: Stack | undefined, current: Stack | undefined): bool
 
 const commitIdOf = (stack: Stack | undefined): string | undefined => stack?.git?.commit.id;
 
-function planBuilds({ stack: { builds, paths } }: FetchedStack): GitBuildPlan[] {
-  return builds.map((build) => planGitBuild(build, folderOf(paths[0] ?? '')));
+function planBuilds({ stack: { builds, paths } }: FetchedStack, rebuild = false): GitBuildPlan[] {
+  return builds.map((build) => planGitBuild(rebuild ? asRebuild(build) : build, folderOf(paths[0] ?? '')));
 }
 
 function placeholderImages(plans: readonly GitBuildPlan[]): BuiltImages {

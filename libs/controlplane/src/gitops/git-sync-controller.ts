@@ -1,7 +1,8 @@
-import type { Plan } from '@skep/contract';
+import type { Plan, PlanAction } from '@skep/contract';
 import { withTimeout } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
+import { requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
 import type { Controller, Term } from '../leadership/controller.ts';
 import type { DeployResult } from '../stacks/stack-deployer.ts';
@@ -79,28 +80,51 @@ export class GitSyncController<C extends Requester> implements Controller {
     return this.#deployer.plan(...args);
   }
 
+  /** Returns the objects that were changed or removed by hand since the last deploy. */
+  async drift({ name, caller }: GitDeployRequest<C>): Promise<PlanAction[]> {
+    const { revision } = this.#ports.view((tx) => requireStackGit(tx, name));
+    const { actions } = await this.#ports.stacks.plan(name, { revision }, caller);
+    return actions.filter(({ op, drift = [] }) => op === 'create' || drift.length > 0);
+  }
+
   /**
    * Deploys the head commit. Returns undefined if it is already deployed.
    * @throws SwarmError `unavailable` with `details.syncId` if the commit has builds. The sync then continues.
    */
   deploy(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
-    const { name, timeoutMs, settings } = request;
-    return this.withLock(name, timeoutMs, async () => {
-      // New settings may fail without a poll of the stored ones, so they do not satisfy a webhook.
-      if (settings === undefined) {
-        this.#setState(name, { isRequested: false });
+    return this.withLock(request.name, request.timeoutMs, () => this.#deployLocked(request));
+  }
+
+  /** Like {@link deploy}, with changed settings. It reads them under the lock, so that no concurrent change is lost. */
+  deployChange(
+    request: GitDeployRequest<C>,
+    change: (git: StackGit) => StackGit,
+  ): Promise<DeployResult | undefined> {
+    const { name, timeoutMs } = request;
+    return this.withLock(name, timeoutMs, () =>
+      this.#deployLocked({
+        ...request,
+        settings: change(this.#ports.view((tx) => requireStackGit(tx, name))),
+      }),
+    );
+  }
+
+  async #deployLocked(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
+    const { name, settings } = request;
+    // New settings may fail without a poll of the stored ones, so they do not satisfy a webhook.
+    if (settings === undefined) {
+      this.#setState(name, { isRequested: false });
+    }
+    try {
+      const deployed = await this.#sync(request);
+      this.#setState(name, { polledAtMs: this.#ports.clock.nowMs(), failures: 0 });
+      return deployed;
+    } catch (error) {
+      if (!isStillRunning(error)) {
+        await this.#onFailure(request, error);
       }
-      try {
-        const deployed = await this.#sync(request);
-        this.#setState(name, { polledAtMs: this.#ports.clock.nowMs(), failures: 0 });
-        return deployed;
-      } catch (error) {
-        if (!isStillRunning(error)) {
-          await this.#onFailure(request, error);
-        }
-        throw error;
-      }
-    });
+      throw error;
+    }
   }
 
   /** Returns the latest sync of a stack that has built images in this term, or is building them. */

@@ -9,3 +9,4 @@ export { invalidField } from './invalid-field.ts';
 export { INITIAL_POLL_STATE, nextPollMs, type PollState } from './poll-schedule.ts';
 export { readStackText } from './stack-files.ts';
 export { TemplateCatalog, type TemplateCatalogPorts } from './template-catalog.ts';
+export { patchSettings, requestedVariables } from './git-settings.ts';

@@ -14,6 +14,7 @@ import type { FieldProblem } from '@skep/contract';
 import { SwarmError, decodeText, unwrap } from '@skep/kernel';
 
 import { composeError, type ParsedCompose, type ComposeText } from '../stacks/parse-compose.ts';
+import { requireContent } from './git-lfs.ts';
 import { checkPath } from './git-names.ts';
 import type { GitEntry } from './git/cat-file.ts';
 import type { ListedFile } from './git/git-repository.ts';
@@ -126,7 +127,7 @@ async function findTexts(
       const fields = [{ path: 'paths', code: 'not_found', message: 'does not exist' }];
       throw new SwarmError('not_found', message, { fields });
     }
-    return { name: found, text: unwrap(decodeText(entry.data, found)) };
+    return { name: found, text: unwrap(decodeText(requireContent(found, entry.data), found)) };
   });
   return { texts, entries };
 }
@@ -140,7 +141,7 @@ function readEnvFile(
   entry: GitEntry | undefined,
   { name, variables = {} }: StackTextOptions,
 ): ReturnType<typeof parseEnvFile> {
-  const text = entry?.type === 'file' ? unwrap(decodeText(entry.data, '.env')) : '';
+  const text = entry?.type === 'file' ? unwrap(decodeText(requireContent('.env', entry.data), '.env')) : '';
   return parseEnvFile(text, {
     valueOf: (key) => variables[key],
     fallback: (key) => (key === 'COMPOSE_PROJECT_NAME' ? name : undefined),
@@ -183,7 +184,7 @@ async function readAll(
   for (const { path, place } of files) {
     const entry = entries.get(place);
     if (entry?.type === 'file') {
-      found.push([path, Buffer.from(entry.data).toString('base64')]);
+      found.push([path, Buffer.from(requireContent(place, entry.data)).toString('base64')]);
     }
   }
   return found;

@@ -1,10 +1,9 @@
-import type { StackGitDeployed } from '@skep/contract';
+import type { StackGitDeployed, StackGitView } from '@skep/contract';
 import { sleep } from '@skep/io/timers';
 import { ERROR_CODES, SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { StackGitBuild } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
-import { ignoreNotFound } from '../../connection/errors.ts';
 import { parseBuildTimeout } from '../../flags/build.ts';
 import { note, shortId } from '../../terminal/output.ts';
 import { outputWriter, readBuildEvents } from '../build/build-events.ts';
@@ -16,6 +15,18 @@ export interface BuildFlags {
   /** False for `--no-build-node`. */
   readonly buildNode?: string | false;
   readonly buildTimeout?: string;
+  readonly rebuild?: boolean;
+}
+
+export const REBUILD_HELP =
+  'pull the base images and build all images again, even if their inputs are unchanged';
+
+/** Returns undefined without the flag, because older managers do not know the field. */
+export function parseRebuild({ build, rebuild }: BuildFlags): true | undefined {
+  if (rebuild === true && build === false) {
+    throw new SwarmError('invalid_argument', '--rebuild cannot be used with --no-build');
+  }
+  return rebuild === true ? true : undefined;
 }
 
 /** Applies the flags to the current build setting of a stack. Returns null for no builds, and undefined without flags. */
@@ -47,15 +58,12 @@ export function parseBuildSetting(
  * any other builds. If the managers are too old for the setting and no flag asks for builds, it is sent again without.
  */
 export async function withBuildSetting<T>(
-  { client }: Connection,
-  { stack, flags }: { readonly stack: string; readonly flags: BuildFlags },
+  git: StackGitView | undefined,
+  flags: BuildFlags,
   send: (setting: { build?: StackGitBuild | null }) => Promise<T>,
 ): Promise<T> {
-  const { git } = (await client.call('getStackGit', { params: { stack } }).catch(ignoreNotFound)) ?? {
-    git: null,
-  };
   const requested = parseBuildSetting(flags, git?.build);
-  const build = requested === undefined && git === null ? {} : requested;
+  const build = requested === undefined && git === undefined ? {} : requested;
   try {
     return await send(build === undefined ? {} : { build });
   } catch (error: unknown) {

@@ -2,11 +2,13 @@ import { describeUnset, parseEnvFile } from '@skep/compose';
 import type { BodyOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/kernel';
 
+import type { Connection } from '../../connection/connection.ts';
 import { ago, note, print, printJson, shortId } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
-import { followSync, parseBuildSetting, type BuildFlags } from './git-builds.ts';
+import { REBUILD_HELP, followSync, parseBuildSetting, parseRebuild, type BuildFlags } from './git-builds.ts';
+import { assertStoredVariables, explainOldManager, storedGit } from './git-settings.ts';
 import { variablesFromFlags, readText, type FileOptions } from './input.ts';
-import { renderPlan } from './plan.ts';
+import { renderDrift, renderPlan } from './plan.ts';
 
 /** The flags that locate a stack's Compose files in a Git repository. */
 export interface GitOptions {
@@ -18,10 +20,15 @@ export interface GitOptions {
   readonly webhook?: boolean;
 }
 
-interface ChangeOptions extends Omit<GitOptions, 'pollInterval' | 'gitSecret'>, BuildFlags {
+interface ChangeOptions
+  extends Pick<GitOptions, 'webhook'>, Pick<FileOptions, 'env' | 'envFile'>, BuildFlags {
   /** False for `--no-poll-interval`. */
   readonly pollInterval?: string | false;
   readonly gitSecret?: string | false;
+  readonly ref?: string | false;
+  readonly path?: readonly string[] | false;
+  readonly envRm?: readonly string[];
+  readonly prune?: boolean;
   readonly sync?: boolean;
   readonly reset?: boolean;
   readonly stop?: boolean;
@@ -110,11 +117,12 @@ export function parseSyncOptions({
   });
 }
 
-export function printDeployed({ item, plan, webhook }: StackGitDeployed): void {
+export function printDeployed({ item, plan, drift, webhook }: StackGitDeployed): void {
   if (plan !== undefined) {
     print(renderPlan(plan));
   }
   print(`commit ${commitOf(item)}`);
+  renderDrift(drift ?? []).forEach((line) => print(line));
   if (webhook !== undefined) {
     print(`webhook: ${webhook.url}\nsecret:  ${webhook.secret}`);
     note(
@@ -130,10 +138,18 @@ export function registerGit(stack: Command): void {
     .examples('swarm stack git shop', 'swarm stack git --sync shop', 'swarm stack git --stop shop')
     .option('--sync', 'check the repository now and deploy new commits')
     .option('--reset', 'sync now and revert drift')
+    .option('--rebuild', `sync now, ${REBUILD_HELP}`)
     .option('--poll-interval <duration>', 'check for new commits at this interval, such as 5m')
     .option('--no-poll-interval', 'disable polling')
     .option('--ref <name>', 'set the branch, tag or commit')
+    .option('--no-ref', 'use the default branch')
     .option('--path <path>', 'set the Compose files in the repository (repeatable)', collect)
+    .option('--no-path', 'use the default Compose files')
+    .option('-e, --env <name=value>', 'set a variable and keep the others (repeatable)', collect)
+    .option('--env-file <path>', 'set the variables of a file and keep the others (repeatable)', collect)
+    .option('--env-rm <name>', 'remove a variable (repeatable)', collect)
+    .option('--prune', 'remove services that are no longer in the Compose file')
+    .option('--no-prune', 'keep services that are no longer in the Compose file')
     .option('--git-secret <name>', 'set the secret that contains the Git credentials')
     .option('--no-git-secret', 'access the repository without credentials')
     .option('--webhook', 'create a webhook, or rotate the secret of the existing webhook')
@@ -149,10 +165,8 @@ export function registerGit(stack: Command): void {
     .handle<ChangeOptions>(async ({ connection, options, args }) => {
       const { client } = connection;
       const params = { stack: args[0] ?? '' };
-      const changes = parseGitChanges(options);
-      if (parseBuildSetting(options, undefined) !== undefined) {
-        changes.build = parseBuildSetting(options, (await client.call('getStackGit', { params })).git?.build);
-      }
+      const rebuild = parseRebuild(options);
+      const changes = await resolveChanges(connection, params.stack, options);
       if (options.stop === true) {
         await client.call('removeStackGit', { params });
         print(`Git sync stopped for ${params.stack}. The stack is unchanged.`);
@@ -160,13 +174,19 @@ export function registerGit(stack: Command): void {
       }
       if (Object.keys(changes).length > 0) {
         printDeployed(
-          await followSync(connection, params, client.call('updateStackGit', { params, body: changes })),
+          await followSync(
+            connection,
+            params,
+            client.call('updateStackGit', { params, body: changes }).catch(explainOldManager),
+          ),
         );
       }
       const { sync, reset } = options;
-      if (sync === true || reset === true) {
+      if (sync === true || reset === true || rebuild === true) {
         // Not syncStackGit: managers of 0.2.0 do not have it.
-        const response = client.call('lookAtStackGit', { params, body: defined({ reset }) });
+        const response = client
+          .call('lookAtStackGit', { params, body: defined({ reset, rebuild }) })
+          .catch(explainOldManager);
         printDeployed(await followSync(connection, params, response));
       } else if (Object.keys(changes).length === 0) {
         const { git } = await client.call('getStackGit', { params });
@@ -179,13 +199,34 @@ export function registerGit(stack: Command): void {
     });
 }
 
+/** Returns the patch for the flags, including those that depend on the stored settings. */
+async function resolveChanges(
+  connection: Connection,
+  stack: string,
+  options: ChangeOptions,
+): Promise<Changes> {
+  const changes = parseGitChanges(options);
+  if (parseBuildSetting(options, undefined) === undefined && options.envRm === undefined) {
+    return changes;
+  }
+  const stored = await storedGit(connection, stack);
+  if (stored !== undefined) {
+    assertStoredVariables(options.envRm ?? [], stored);
+  }
+  return defined({ ...changes, build: parseBuildSetting(options, stored?.build) });
+}
+
 function noSyncMessage(stack: string): string {
   return `Stack ${stack} has no Git sync. To set it up, run "swarm stack deploy --git URL ${stack}".`;
 }
 
 /** Converts the flags of `swarm stack git` to a patch. */
 export function parseGitChanges(options: ChangeOptions): Changes {
-  const { pollInterval, ref, path, gitSecret, webhook, forgetHostKey } = options;
+  const { pollInterval, ref, path, gitSecret, webhook, forgetHostKey, prune, envRm = [] } = options;
+  const variableChanges = {
+    ...Object.fromEntries(envRm.map((name) => [name, null])),
+    ...explicitVariables(options),
+  };
   return defined({
     pollIntervalMs:
       pollInterval === undefined
@@ -193,8 +234,10 @@ export function parseGitChanges(options: ChangeOptions): Changes {
         : pollInterval === false
           ? null
           : parsePollInterval(pollInterval),
-    ref,
-    paths: path === undefined ? undefined : [...path],
+    ref: ref === false ? null : ref,
+    paths: path === false ? null : path && [...path],
+    variableChanges: Object.keys(variableChanges).length === 0 ? undefined : variableChanges,
+    prune,
     secret: gitSecret === false ? null : gitSecret,
     webhook,
     forgetHostKey,

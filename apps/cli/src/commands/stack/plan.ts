@@ -46,7 +46,7 @@ export function renderPlan(
       : [
           `tasks: ${String(tasksStarted)} started, ${String(tasksRestarted)} restarted, ${String(tasksStopped)} stopped`,
         ]),
-    ...renderDrift(plan.actions),
+    ...renderDrift(plan.actions.filter(({ op }) => op !== 'create')),
     ...mergeServices(warnings).map((message) => `warning: ${message}`),
     ...mergeServices(plan.blockers.map(located)).map((message) => `blocked: ${message}`),
   ].join('\n');
@@ -61,12 +61,15 @@ function renderAction({ op, kind, name, changes, effects = [] }: PlanAction): st
   ];
 }
 
-function renderDrift(actions: readonly PlanAction[]): string[] {
-  const lines = actions.flatMap(({ name, drift = [] }) =>
-    drift.map((change) => {
-      const [running, inFile] = formatValues(change);
-      return `    ${name} ${change.path}: ${running} (Compose file: ${inFile})`;
-    }),
+/** Renders manual changes. An object that would be created is reported as removed. */
+export function renderDrift(actions: readonly PlanAction[]): string[] {
+  const lines = actions.flatMap(({ op, kind, name, drift = [] }) =>
+    op === 'create'
+      ? [`    ${name}: the ${kind} was removed`]
+      : drift.map((change) => {
+          const [running, inFile] = formatValues(change);
+          return `    ${name} ${change.path}: ${running} (Compose file: ${inFile})`;
+        }),
   );
   return lines.length === 0
     ? []

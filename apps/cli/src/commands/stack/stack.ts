@@ -1,3 +1,4 @@
+import { asRebuild } from '@skep/compose';
 import type { Plan, ServiceView, StackRevisionView, StackView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
@@ -13,7 +14,8 @@ import { registerLogs } from '../task/logs.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
 import { noteRemainingVolumes } from '../volume/placements.ts';
 import { printPlannedBuilds, withBuiltImages, withExistingImages } from './builds.ts';
-import { followSync, withBuildSetting } from './git-builds.ts';
+import { REBUILD_HELP, followSync, parseRebuild, withBuildSetting } from './git-builds.ts';
+import { explainOldManager, storedGit, withStoredSource } from './git-settings.ts';
 import {
   addGitOptions,
   addSyncOptions,
@@ -37,6 +39,7 @@ interface DeployOptions extends PlanOptions, WaitFlags {
   readonly message?: string;
   readonly buildNode?: string;
   readonly buildTimeout?: string;
+  readonly rebuild?: boolean;
 }
 
 const REVISIONS_MAX = 100;
@@ -146,11 +149,12 @@ function registerDeployAndPlan(stack: Command): void {
       const template = await readTemplate(connection, name, options);
       const gitSource = parseGitSource(options);
       if (gitSource !== undefined) {
-        const body = { ...gitSource, ...planOptions(options) };
+        const stored = await storedGit(connection, name);
+        const body = withStoredSource({ ...gitSource, ...planOptions(options) }, stored);
         printPlan(
-          await withBuildSetting(connection, { stack: name, flags: options }, (setting) =>
+          await withBuildSetting(stored, options, (setting) =>
             connection.client.call('planStackGit', { params, body: { ...body, ...setting } }),
-          ),
+          ).catch(explainOldManager),
         );
         return;
       }
@@ -175,6 +179,7 @@ function registerDeployAndPlan(stack: Command): void {
       'node to build on (default: this host, or the default build node with --git or a remote manager)',
     )
     .option('--build-timeout <duration>', 'time limit of each build through a manager (default: 1h)')
+    .option('--rebuild', REBUILD_HELP)
     .option('-m, --message <text>', 'deploy message for the stack history')
     .waitOptions('for the services to converge')
     .handle<DeployOptions>(async ({ connection, options, args }) => {
@@ -182,8 +187,10 @@ function registerDeployAndPlan(stack: Command): void {
       const template = await readTemplate(connection, name, options);
       const gitSource = parseGitSource(options);
       const wait = { stack: name, flags: options };
+      const rebuild = parseRebuild(options);
       if (gitSource === undefined) {
-        const input = inputOf(name, options, template);
+        const read = inputOf(name, options, template);
+        const input = rebuild === true ? { ...read, builds: read.builds.map(asRebuild) } : read;
         const timeoutMs = parseBuildTimeout('--build-timeout', options.buildTimeout);
         const deploy = { connection, stack: name, input, placement: { node: options.buildNode, timeoutMs } };
         const text = await withBuiltImages(deploy, planOptions(options), options.quiet === true);
@@ -197,13 +204,18 @@ function registerDeployAndPlan(stack: Command): void {
         template?.generatedPasswords.forEach(note);
         await waitForDeploy(connection, wait, deployed);
       } else {
-        const body = { ...gitSource, ...planOptions(options), ...parseSyncOptions(options) };
-        const response = withBuildSetting(connection, wait, (setting) =>
+        const stored = await storedGit(connection, name);
+        const body = {
+          ...withStoredSource({ ...gitSource, ...planOptions(options) }, stored),
+          ...defined({ pollIntervalMs: stored?.pollIntervalMs, rebuild }),
+          ...parseSyncOptions(options),
+        };
+        const response = withBuildSetting(stored, options, (setting) =>
           connection.client.call('deployStackGit', {
             params: { stack: name },
             body: { ...body, ...setting },
           }),
-        );
+        ).catch(explainOldManager);
         const deployed = await followSync(connection, { stack: name, isQuiet: options.quiet }, response);
         printDeployed(deployed);
         await waitForDeploy(connection, wait, deployed);

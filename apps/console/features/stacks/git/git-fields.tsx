@@ -25,6 +25,7 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
   const change = (part: Partial<GitForm>) => {
     onChange({ ...form, ...part });
   };
+  const { removedVariables: removed = [] } = form;
   // Include an interval that was set through the CLI.
   const intervals = [...new Set([...POLL_INTERVALS_MS, form.pollIntervalMs])].sort((a, b) => a - b);
   return (
@@ -52,6 +53,20 @@ export function GitFields({ form, onChange, errors, storedVariables }: GitFields
         value={form.variables}
         onChange={(text) => change({ variables: text })}
       />
+      <div className="flex flex-wrap gap-x-6 gap-y-2 wrap-anywhere empty:hidden">
+        {storedVariables.map((name) => (
+          <Checkbox
+            key={name}
+            label={t('removeVariable', { name })}
+            checked={removed.includes(name)}
+            onChange={(isRemoved) =>
+              change({
+                removedVariables: isRemoved ? [...removed, name] : removed.filter((other) => other !== name),
+              })
+            }
+          />
+        ))}
+      </div>
       <SelectField
         label={t('pollInterval')}
         className="max-w-72"

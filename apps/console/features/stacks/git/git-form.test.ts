@@ -6,7 +6,6 @@ import {
   gitFormOf,
   redactGitDraft,
   hasInvalidTimeout,
-  keepsStoredVariables,
   toDeployBody,
   toPatch,
   toPlanBody,
@@ -64,7 +63,7 @@ test('an update sends only changed fields, and null for cleared ones', () => {
   });
   expect(toPatch({ ...form, ref: 'v2', variables: 'TAG=2' }, VIEW)).toEqual({
     ref: 'v2',
-    variables: { TAG: '2' },
+    variableChanges: { TAG: '2' },
   });
 });
 
@@ -109,11 +108,12 @@ test.each([
   expect(hasInvalidTimeout({ ...gitFormOf(VIEW), buildTimeout })).toBe(false);
 });
 
-test('stored variables are kept unless the user enters others', () => {
-  const form = gitFormOf(VIEW);
-  expect(keepsStoredVariables(form, VIEW)).toBe(true);
-  expect(keepsStoredVariables({ ...form, variables: 'TAG=2' }, VIEW)).toBe(false);
-  expect(keepsStoredVariables(form, { ...VIEW, variables: [] })).toBe(false);
+test('the plan and the update change single variables', () => {
+  const form = { ...gitFormOf(VIEW), variables: 'A=2', removedVariables: ['TAG'] };
+  const variableChanges = { A: '2', TAG: null };
+  expect(toPatch(form, VIEW)).toEqual({ variableChanges });
+  expect(toPlanBody(form, VIEW)).toEqual({ ...toPlanBody(gitFormOf(VIEW), VIEW), variableChanges });
+  expect(toPlanBody(gitFormOf(VIEW), VIEW).variableChanges).toEqual({});
 });
 
 test.each([

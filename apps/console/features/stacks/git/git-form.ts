@@ -16,6 +16,8 @@ export interface GitForm {
   readonly pollIntervalMs: number;
   /** `NAME=value`, one per line. */
   readonly variables: string;
+  /** Names of the stored variables to remove. */
+  readonly removedVariables?: readonly string[];
   readonly isPruning: boolean;
   readonly isBuilding: boolean;
   /** A node ID or name. Empty means the default build node. */
@@ -93,7 +95,7 @@ function toBuild(node: string | undefined, timeoutMs: number | undefined): Build
 }
 
 /** Returns the fields that determine what is deployed. The manager deploys when one of them changes. */
-export function sourceOf(form: GitForm): BodyOf<'planStackGit'> {
+function sourceOf(form: GitForm): BodyOf<'planStackGit'> {
   const [ref, secret, paths] = [form.ref.trim(), form.secret, linesOf(form.paths)];
   const variables = valuesOf(form.variables);
   return {
@@ -107,14 +109,21 @@ export function sourceOf(form: GitForm): BodyOf<'planStackGit'> {
   };
 }
 
-/** A plan without `build` uses the stored setting, so turning builds off needs `null`. */
-export function toPlanBody(form: GitForm, base: StackGitView | undefined): BodyOf<'planStackGit'> {
-  return { ...(base?.build === undefined ? {} : { build: null }), ...sourceOf(form) };
+function variableChangesOf({ variables, removedVariables = [] }: GitForm): Record<string, string | null> {
+  return { ...Object.fromEntries(removedVariables.map((name) => [name, null])), ...valuesOf(variables) };
 }
 
-/** Whether the deploy uses stored variables. The plan lacks them, because they cannot be read back. */
-export function keepsStoredVariables(form: GitForm, base: StackGitView | undefined): boolean {
-  return base !== undefined && base.variables.length > 0 && sourceOf(form).variables === undefined;
+/** A plan without `build` uses the stored setting, so turning builds off needs `null`. */
+export function toPlanBody(form: GitForm, base: StackGitView | undefined): BodyOf<'planStackGit'> {
+  if (base === undefined) {
+    return sourceOf(form);
+  }
+  const { variables: _entered, ...source } = sourceOf(form);
+  return {
+    ...(base.build === undefined ? {} : { build: null }),
+    ...source,
+    variableChanges: variableChangesOf(form),
+  };
 }
 
 export function toDeployBody(form: GitForm): BodyOf<'deployStackGit'> {
@@ -137,6 +146,7 @@ function buildPatch(form: GitForm, before: GitForm, current: Build | undefined):
  */
 export function toPatch(form: GitForm, base: StackGitView, current = base): BodyOf<'updateStackGit'> {
   const [before, after] = [toDeployBody(gitFormOf(base)), toDeployBody(form)];
+  const variableChanges = variableChangesOf(form);
   const change = <K extends 'ref' | 'paths' | 'secret' | 'pollIntervalMs'>(key: K) =>
     isDeepEqual(before[key], after[key]) ? {} : { [key]: after[key] ?? null };
   return {
@@ -145,7 +155,7 @@ export function toPatch(form: GitForm, base: StackGitView, current = base): Body
     ...change('paths'),
     ...change('secret'),
     ...change('pollIntervalMs'),
-    ...(after.variables === undefined ? {} : { variables: after.variables }),
+    ...(Object.keys(variableChanges).length === 0 ? {} : { variableChanges }),
     ...(base.prune === form.isPruning ? {} : { prune: form.isPruning }),
     ...buildPatch(form, gitFormOf(base), current.build),
   };

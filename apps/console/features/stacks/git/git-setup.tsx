@@ -25,9 +25,7 @@ import { GitFields } from './git-fields.tsx';
 import {
   gitFormOf,
   hasInvalidTimeout,
-  keepsStoredVariables,
   redactGitDraft,
-  sourceOf,
   toDeployBody,
   toPatch,
   toPlanBody,
@@ -50,27 +48,22 @@ interface GitSetupProps {
 function useGitPlan(name: string, form: GitForm, base: StackGitView | undefined) {
   const t = useTranslations('stackGit');
   const [requestedSource, setRequestedSource] = useState<string>();
-  const source = JSON.stringify([name, sourceOf(form)]);
-  const isSameSource = base !== undefined && source === JSON.stringify([name, sourceOf(gitFormOf(base))]);
+  const source = JSON.stringify([name, toPlanBody(form, base)]);
+  const isSameSource =
+    base !== undefined && source === JSON.stringify([name, toPlanBody(gitFormOf(base), base)]);
   const query = useQuery<Plan>(requestedSource, (signal) =>
     call('planStackGit', { params: { stack: name }, body: toPlanBody(form, base), signal }),
   );
   const planned = requestedSource === source ? currentData(query) : undefined;
-  const isPartial = keepsStoredVariables(form, base);
   const invalid =
     (name === '' ? t('nameMissing') : undefined) ??
     (form.address.trim() === '' ? t('addressMissing') : undefined) ??
     (hasInvalidTimeout(form) ? t('invalidTimeout') : undefined);
   const unplanned =
-    planned === undefined
-      ? t('planFirst')
-      : planned.blockers.length > 0 && !isPartial
-        ? t('planFailed')
-        : undefined;
+    planned === undefined ? t('planFirst') : planned.blockers.length > 0 ? t('planFailed') : undefined;
   return {
     planned,
     isSameSource,
-    isPartial,
     invalid,
     blocked: invalid ?? (isSameSource ? undefined : unplanned),
     isLoading: query.isLoading,
@@ -201,10 +194,7 @@ function GitPlan({ plan }: { readonly plan: ReturnType<typeof useGitPlan> }) {
           {plan.isLoading ? t('reading') : t(plan.isSameSource ? 'sameSource' : 'planText')}
         </p>
       ) : (
-        <>
-          {plan.isPartial ? <Banner tone="warn">{t('partialPlan')}</Banner> : null}
-          <PlanPanel plan={plan.planned} />
-        </>
+        <PlanPanel plan={plan.planned} />
       )}
       <InlineProblem error={plan.error} />
     </div>

@@ -98,7 +98,9 @@ function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps)
     setSelected('');
     await follow(response).finally(onReload);
   };
-  const syncMutation = useMutation(() => sync(call('syncStackGit', { params })));
+  const syncMutation = useMutation((rebuild?: true) =>
+    sync(call('syncStackGit', { params, ...(rebuild && { body: { rebuild } }) })),
+  );
   const trustMutation = useMutation(() =>
     sync(call('updateStackGit', { params, body: { forgetHostKey: true } })),
   );
@@ -138,6 +140,9 @@ function GitSyncDetails({ name, view, onChange, onReload }: GitSyncDetailsProps)
             <Button blocked={blocked} onClick={onChange}>
               {t('edit')}
             </Button>
+            {view.build === undefined ? null : (
+              <RebuildButton name={name} onConfirm={() => void syncMutation.run(true)} />
+            )}
             <StopButton name={name} onStopped={onReload} />
           </div>
         </Panel>
@@ -181,6 +186,27 @@ function StopButton({ name, onStopped }: { readonly name: string; readonly onSto
         {t('stop')}
       </Button>
       {stopping.dialog}
+    </>
+  );
+}
+
+function RebuildButton({ name, onConfirm }: { readonly name: string; readonly onConfirm: () => void }) {
+  const t = useTranslations('stackGit');
+  const blocked = useBlocked('stack.write');
+  const rebuilding = useConfirmation(() => ({
+    title: t('rebuildTitle', { name }),
+    text: t('rebuildText'),
+    command: `swarm stack git --rebuild ${name}`,
+    confirm: t('rebuild'),
+    // The tab shows the builds, so the dialog does not wait for them.
+    act: () => Promise.resolve().then(onConfirm),
+  }));
+  return (
+    <>
+      <Button blocked={blocked} onClick={() => rebuilding.open()}>
+        {t('rebuild')}
+      </Button>
+      {rebuilding.dialog}
     </>
   );
 }

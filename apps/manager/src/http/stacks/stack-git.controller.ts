@@ -2,7 +2,13 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { Plan, RequestOf, ResponseOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { INITIAL_POLL_STATE, type GitSettings, type GitSyncController } from '@skep/controlplane/gitops';
+import {
+  INITIAL_POLL_STATE,
+  patchSettings,
+  requestedVariables,
+  type GitSettings,
+  type GitSyncController,
+} from '@skep/controlplane/gitops';
 import type { DeployResult } from '@skep/controlplane/stacks';
 import { SwarmError, defined, toErrorRecord, type Clock, type RandomBytes } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
@@ -43,11 +49,16 @@ export class StackGitController {
     @Input() { params: { stack: name }, body }: RequestOf<'planStackGit'>,
     @From() caller: Caller,
   ): Promise<Plan> {
-    return this.#controller().plan(defined({ ...body, build: this.#buildSetting(name, body.build) }), {
-      name,
-      caller,
-      timeoutMs: LIMIT_MS,
-    });
+    const stored = this.controlPlane.view((tx) => tx.byName('stack', name)?.git);
+    const variables = requestedVariables(body, stored?.variables);
+    return this.#controller().plan(
+      defined({ ...body, variables, build: this.#buildSetting(name, body.build) }),
+      {
+        name,
+        caller,
+        timeoutMs: LIMIT_MS,
+      },
+    );
   }
 
   /** Deploys from a repository and keeps the stack in sync with it. An existing webhook keeps its secret. */
@@ -56,13 +67,14 @@ export class StackGitController {
     @Input() { params: { stack: name }, body }: RequestOf<'deployStackGit'>,
     @From() caller: Caller,
   ): Promise<StackGitDeployed> {
-    const { prune, webhook, reset, pollIntervalMs, ...source } = body;
+    const { prune, webhook, reset, rebuild, pollIntervalMs, ...source } = body;
     const previous = this.controlPlane.view((tx) => tx.byName('stack', name)?.git);
     const isSameServer = previous?.address === body.address;
     const webhookSecret =
       webhook === false ? undefined : (previous?.webhookSecret ?? this.#newSecret(webhook));
     const settings = defined<GitSettings>({
       ...source,
+      variables: requestedVariables(body, previous?.variables),
       everyMs: pollIntervalMs,
       build: this.#buildSetting(name, body.build),
       hostKeys: isSameServer ? previous.hostKeys : undefined,
@@ -70,7 +82,15 @@ export class StackGitController {
       webhookSecret,
       ...this.#setBy(caller),
     });
-    const deployed = await this.#controller().deploy({ name, caller, timeoutMs: LIMIT_MS, settings, reset });
+    checkRebuild(name, rebuild, settings.build);
+    const deployed = await this.#controller().deploy({
+      name,
+      caller,
+      timeoutMs: LIMIT_MS,
+      settings,
+      reset,
+      rebuild,
+    });
     return this.#toResponse(
       name,
       deployed,
@@ -87,31 +107,24 @@ export class StackGitController {
     @Input() { params: { stack: name }, body }: RequestOf<'updateStackGit'>,
     @From() caller: Caller,
   ): Promise<StackGitDeployed> {
-    const previous = this.controlPlane.view((tx) => requireStackGit(tx, name));
-    const { prune, webhook, forgetHostKey, pollIntervalMs, ...sourceChanges } = body;
-    const webhookSecret =
-      webhook === false ? undefined : (this.#newSecret(webhook) ?? previous.webhookSecret);
-    const changes = {
-      ...Object.fromEntries(Object.entries(sourceChanges).map(([key, value]) => [key, value ?? undefined])),
-      ...(pollIntervalMs === undefined ? {} : { everyMs: pollIntervalMs ?? undefined }),
-      ...(prune === undefined ? {} : { isPruneOff: prune ? undefined : true }),
-      ...(forgetHostKey === true || (body.address ?? previous.address) !== previous.address
-        ? { hostKeys: undefined }
-        : {}),
-      webhookSecret,
-      ...this.#setBy(caller),
-    };
-    const newSecret = webhook === true ? webhookSecret : undefined;
-    if (Object.keys(sourceChanges).length > 0 || prune !== undefined || forgetHostKey === true) {
-      const settings = defined<GitSettings>({ ...previous, ...changes });
-      const deployed = await this.#controller().deploy({ name, caller, timeoutMs: LIMIT_MS, settings });
+    const { webhook, ...patch } = body;
+    const newSecret = this.#newSecret(webhook);
+    const change = (git: StackGit): StackGit =>
+      defined<StackGit>({
+        ...patchSettings(git, patch),
+        webhookSecret: webhook === undefined ? git.webhookSecret : newSecret,
+        ...this.#setBy(caller),
+      });
+    const { forgetHostKey, pollIntervalMs: _interval, ...source } = patch;
+    if (Object.keys(source).length > 0 || forgetHostKey === true) {
+      const deployed = await this.#controller().deployChange({ name, caller, timeoutMs: LIMIT_MS }, change);
       return this.#toResponse(name, deployed, newSecret);
     }
     const { rev } = await this.#controller().withLock(name, LIMIT_MS, () =>
       this.writer.write(
         caller,
         { action: 'stackGit.update', target: { kind: 'stack', name }, detail: Object.keys(body).join(', ') },
-        (tx) => changeStackGit(tx, name, (git) => defined<StackGit>({ ...git, ...changes })),
+        (tx) => changeStackGit(tx, name, change),
       ),
     );
     return this.#toResponse(name, { rev }, newSecret);
@@ -123,12 +136,17 @@ export class StackGitController {
     @Input() { params: { stack: name }, body }: RequestOf<'syncStackGit'>,
     @From() caller: Caller,
   ): Promise<StackGitDeployed> {
-    const reset = body?.reset;
-    const { revision } = this.controlPlane.view((tx) => requireStackGit(tx, name));
+    const { reset, rebuild } = body ?? {};
+    const { revision, build } = this.controlPlane.view((tx) => requireStackGit(tx, name));
+    checkRebuild(name, rebuild, build);
     const isForced =
-      reset === true || this.controlPlane.view((tx) => resolveStack(tx, name)).revision !== revision;
-    const request = { name, caller, timeoutMs: LIMIT_MS, isForced, reset };
-    return this.#toResponse(name, await this.#controller().deploy(request));
+      reset === true ||
+      rebuild === true ||
+      this.controlPlane.view((tx) => resolveStack(tx, name)).revision !== revision;
+    const request = { name, caller, timeoutMs: LIMIT_MS, isForced, reset, rebuild };
+    const deployed = await this.#controller().deploy(request);
+    const drift = deployed === undefined ? await this.#controller().drift(request) : [];
+    return { ...this.#toResponse(name, deployed), ...(drift.length === 0 ? {} : { drift }) };
   }
 
   @Handles('getStackGitSync')
@@ -237,5 +255,14 @@ export class StackGitController {
           ? undefined
           : { path, url: `${this.controlPlane.view((tx) => publicUrl(tx, this.config))}${path}`, secret },
     });
+  }
+}
+
+function checkRebuild(name: string, rebuild: boolean | undefined, build: StackGit['build']): void {
+  if (rebuild === true && build === undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `cannot rebuild stack ${name}, because its builds are off; turn them on with --build`,
+    );
   }
 }

@@ -9,6 +9,7 @@ import { SwarmError, decodeText, errorMessage, formatBytes, isSwarmError, unwrap
 import type { BuildOptions } from '@skep/model';
 
 import type { GitBuildPlan } from '../build-plan.ts';
+import { requireContent } from '../git-lfs.ts';
 import { isSameServer, submoduleAddress, type Submodule } from '../submodules.ts';
 import { GitRepository, type GitContext, type GitSource } from './git-repository.ts';
 
@@ -105,7 +106,7 @@ export class GitContexts {
     if (entry?.type !== 'file') {
       throw new SwarmError('not_found', `the repository has no file ${path}`);
     }
-    return entry.data;
+    return requireContent(path, entry.data);
   }
 
   async #archive(checkout: Checkout, directory: string, { file, prefix }: ArchiveTarget): Promise<void> {
