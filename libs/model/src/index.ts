@@ -260,6 +260,7 @@ export {
   ServiceMode,
   ServiceSpec,
   TaskSpec,
+  GoodRevision,
   UpdateConfig,
   UpdateState,
   UpdateStatus,

@@ -1,4 +1,4 @@
-import type { Service, ServiceSpec, GoodRevision } from './service.ts';
+import type { GoodRevision, Service, ServiceSpec } from './service.ts';
 import type { Task } from './task.ts';
 
 type Revisions = Pick<Service, 'spec' | 'previousSpec' | 'lastGood' | 'priorGood'>;
@@ -43,3 +43,33 @@ export function retainedRevisions(service: Service): RetainedRevision[] {
     .sort((a, b) => b.specVersion - a.specVersion)
     .filter((each, index, sorted) => each.specVersion !== sorted[index - 1]?.specVersion);
 }
+
+type History = Pick<
+  Service,
+  'specVersion' | 'previousSpec' | 'previousSpecVersion' | 'isPreviousUnserved' | 'lastGood' | 'priorGood'
+>;
+
+/**
+ * Returns the revision that a rollback restores: the newest earlier one that served. Scaling is not a revision here,
+ * except with `previous`, which prefers the spec before the last change, as Docker does.
+ */
+export function rollbackTarget(service: History, to: 'good' | 'previous' = 'good'): GoodRevision | undefined {
+  const { lastGood, priorGood, previousSpec: spec, previousSpecVersion: specVersion = 0 } = service;
+  const good = lastGood?.specVersion === service.specVersion ? undefined : (lastGood ?? priorGood);
+  const previous =
+    spec === undefined || service.isPreviousUnserved === true ? undefined : { spec, specVersion };
+  return to === 'previous' ? (previous ?? good) : (good ?? previous);
+}
+
+type Updated = Pick<Service, 'updateStatus'>;
+
+/** Whether an update or a rollback is in progress, and not paused. */
+export const isUpdating = ({ updateStatus }: Updated): boolean =>
+  updateStatus?.state === 'updating' || updateStatus?.state === 'rollback_started';
+
+/** Whether an update or a rollback is paused, by a user or by a failure. */
+export const isUpdatePaused = ({ updateStatus }: Updated): boolean =>
+  updateStatus?.state === 'paused' || updateStatus?.state === 'rollback_paused';
+
+export const isUpdateUnfinished = (service: Updated): boolean =>
+  isUpdating(service) || isUpdatePaused(service);

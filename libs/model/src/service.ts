@@ -217,7 +217,7 @@ export const Service = z.strictObject({
   previousSpec: ServiceSpec.optional(),
   previousSpecVersion: z.int().nonnegative().optional(),
   /** Present if `previousSpec` never served, because its tasks failed or because it was replaced before they ran. */
-  previousOutcome: z.enum(['failed', 'untried']).optional(),
+  isPreviousUnserved: z.literal(true).optional(),
   /** Present until `spec` has proved itself. Slots that are not updated yet restart with it, and a rollback restores it. */
   lastGood: GoodRevision.optional(),
   /** Present once `spec` has proved itself: the good revision before it, which a rollback restores. */

@@ -78,12 +78,13 @@ export {
 } from './reconciler/reconcile-incremental.ts';
 export { reconcileService } from './reconciler/reconcile-service.ts';
 export { hasRunningDependents } from './reconciler/reconcile-stopped.ts';
-export { recordWait, blockingDependency } from './reconciler/start-order.ts';
+export { recordWait, blockingDependency, dependencyHold } from './reconciler/start-order.ts';
 export type { PendingScaleUp, ReconcileInput, TaskPlan } from './reconciler/task-plan.ts';
 export { runSchedule } from './schedules/run-schedule.ts';
 export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
 export { isActive } from './tasks/slot.ts';
+export { recoverLastGood } from './tasks/good-revision.ts';
 export { isTaskCurrent } from './tasks/spec-change.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
 export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';

@@ -219,10 +219,12 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
   const ref = exchange.param('id');
   const response = await onManager(context, { kind: 'service', ref }, async (swarm) => {
     const service = { params: { service: ref }, query: { version } };
-    if (rollback === 'previous') {
-      return swarm.call('rollbackService', { ...service, body: {} });
-    }
     const stored = await swarm.call('getService', { params: { service: ref } });
+    if (rollback === 'previous') {
+      // An older leader rejects the field, but records no good revisions either.
+      const hasChoice = (stored.lastGood ?? stored.priorGood) !== undefined;
+      return swarm.call('rollbackService', { ...service, body: hasChoice ? { previous: true } : {} });
+    }
     const sent = await withNetworkIds(context, swarm, serviceSpecFromDocker(body));
     const spec = carryOverNativeFields(sent, stored.spec);
     const query = isManualScale(body.Labels, sent) ? { version, scale: true } : { version };

@@ -164,11 +164,17 @@ export const serviceEndpoints = {
     method: 'POST',
     path: '/services/:service/rollback',
     tag: 'services',
-    summary: 'Roll back a service to its previous spec or to a revision',
+    summary: 'Roll back a service to the last revision that served, or to a given one',
     access: 'service.operate',
     params: ServiceParams,
     query: VersionQuery,
-    body: z.strictObject({ revision: z.int().nonnegative().optional() }).optional(),
+    body: z
+      .strictObject({
+        revision: z.int().nonnegative().optional(),
+        /** Prefer the spec before the last change, even if that change only scaled the service, as Docker does. */
+        previous: z.boolean().optional(),
+      })
+      .optional(),
     response: changed(ServiceView),
     example: {},
   }),

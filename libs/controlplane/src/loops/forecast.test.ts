@@ -51,10 +51,10 @@ test.each<[name: string, present: Current, wanted: Desired, waiting: number]>([
   ],
   ['fewer tasks leave room for larger ones', { replicas: 4, gib: 2 }, { replicas: 2, gib: 4 }, 0],
   [
-    'tasks that may stay nowhere wait, all of them',
+    'constraints that no node matches block the first replacement',
     { replicas: 3, gib: 1 },
     { replicas: 3, gib: 1, constraints: ['node.labels.gpu==1'] },
-    3,
+    1,
   ],
 ])('forecasts the number of pending tasks: %s', (_name, current, desired, waiting) => {
   const cluster = new MiniCluster();

@@ -129,7 +129,7 @@ describe('rolling updates', () => {
       /^update paused due to failure or early termination of task [a-z0-9]{25}$/,
     );
     cluster.pass(60_000);
-    expect(image(cluster, id).filter((name) => name === 'good:1')).toHaveLength(3);
+    expect(image(cluster, id).filter((name) => name === 'good:1')).toHaveLength(4);
     update(cluster, id, 'good:2');
     cluster.until(() => service(cluster, id)?.updateStatus?.state === 'completed');
     expect(image(cluster, id)).toEqual(['good:2', 'good:2', 'good:2', 'good:2']);
@@ -220,7 +220,11 @@ describe('rolling updates', () => {
     cluster.until(() => cluster.running(id).length === 4);
     update(cluster, id, 'bad', { maxFailurePerMille: 500 });
     cluster.until(() => service(cluster, id)?.updateStatus?.state === 'paused');
-    expect(cluster.tasks(id).filter((task) => task.spec.container.image === 'bad')).toHaveLength(3);
+    const failed = cluster.store
+      .view()
+      .tasksByService(id)
+      .filter(({ status }) => status.state === 'failed');
+    expect(new Set(failed.map(({ slot }) => slot)).size).toBe(3);
   });
 
   test('records an automatic rollback as a revision', () => {
@@ -449,7 +453,7 @@ describe('rolling updates', () => {
     expect(cluster.tasks(id)[0]?.id).toBe(first?.id);
   });
 
-  test('applies a lower limit of replicas per node to running tasks', () => {
+  test('applies a lower limit of replicas per node to the tasks that can move', () => {
     const cluster = setUp(1);
     const task = { container: { image: 'good:1' } };
     const id = deploy(cluster, aSpec('web', 3, { task }));
@@ -465,7 +469,7 @@ describe('rolling updates', () => {
         .running(id)
         .map(({ nodeId }) => nodeId)
         .sort(),
-    ).toEqual(['n1', 'n2']);
+    ).toEqual(['n1', 'n1', 'n2']);
     const waiting = cluster.tasks(id).find(({ status }) => status.state === 'pending');
     expect(waiting?.status.reason).toEqual({ code: 'sched.maxreplicas', params: { n: '1' } });
   });

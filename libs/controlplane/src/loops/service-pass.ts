@@ -19,6 +19,8 @@ import {
   recordWait,
   runSchedule,
   blockingDependency,
+  dependencyHold,
+  recoverLastGood,
   type VolumeIndex,
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
@@ -43,7 +45,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   if (schedule.mustCommit) {
     return true;
   }
-  const { service, error } = allocateService(tx, stored, context.allocator);
+  const { service, error } = allocateService(tx, recoverLastGood(tx, stored), context.allocator);
   if (error !== undefined) {
     context.onProblem({ kind: 'service', id: serviceId, message: error.message });
   }
@@ -56,10 +58,12 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   );
   const wait = blockingDependency(tx, service, tx.nowMs);
   recordWait(tx, service, wait);
+  const hold = wait && dependencyHold(wait);
   const plan = reconcileService({
     ...input,
     tasks,
-    blockedBy: wait?.service,
+    service: tx.get('service', serviceId) ?? service,
+    hold,
     hasRunningDependents: () => hasRunningDependents(tx, service, tx.nowMs),
     nodes: () => tx.list('node'),
     createMax: context.createMax - context.created.length,
@@ -69,7 +73,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const isIdle = plan.create.length + plan.stop.length + plan.start.length === 0;
   const reapAtMs = reapTasks(tx, isIdle ? tasks : tx.tasksByService(serviceId), current);
   removeServiceIfEmpty(tx, current);
-  const hasSettled = error === undefined && isSettled(service, plan);
+  const hasSettled = error === undefined && hold === undefined && isSettled(service, plan);
   work.recordServicePass(serviceId, hasSettled ? plan : undefined);
   if (work.rollouts.has(serviceId)) {
     wakeTimes.set(serviceId, earliest(plan.wakeAtMs, settleAtMs, reapAtMs));
@@ -156,6 +160,13 @@ function inputOf(tx: WriteTx, service: Service, context: ServiceContext): Omit<R
     eviction: (task) => evictionOf(context.volumes, service, task),
     canOverlap: () => canStoreRolloutState(tx),
     canKeepLost: () => (canKeepLost ??= canDeferFailover(tx)),
+    isOnlyAddressWaiter: () =>
+      [...context.work.waiting]
+        .flatMap((id) => tx.get('task', id) ?? [])
+        .every(
+          (task) =>
+            task.status.state !== 'new' || (task.serviceId === service.id && task.desiredState === 'ready'),
+        ),
     startBlocker: startGate(tx, service),
     node: (id) => tx.get('node', id),
     nowMs: tx.nowMs,

@@ -36,7 +36,7 @@ function affectsService(before: Task | undefined, after: Task | undefined): bool
     before.desiredState !== after.desiredState ||
     before.nodeId !== after.nodeId ||
     before.lostAtMs !== undefined ||
-    (was !== is && (is === 'running' || isTerminalState(is)))
+    (was !== is && (is === after.desiredState || is === 'running' || isTerminalState(is)))
   );
 }
 

@@ -247,11 +247,23 @@ test('pending tasks stop a scale-up, and are removed when the load falls', () =>
   expect(fixture.run(60)).toEqual(['4>2']);
 });
 
-test('waits for an update, and is paused at 0 replicas', () => {
+test('scales the last good revision while an update cannot start', () => {
+  const fixture = under(3);
+  const { cluster, service } = fixture;
+  const task = { ...service.spec.task, placement: { constraints: ['node.id==gone'] } };
+  cluster.run((tx) => updateService(tx, { service: 'web', spec: { ...service.spec, task } }));
+  expect([fixture.run(300), fixture.service.updateStatus?.state]).toEqual([['4>8', '8>10'], 'paused']);
+});
+
+test('waits for an update whose tasks serve, and is paused at 0 replicas', () => {
   const fixture = under(3);
   const { cluster, service } = fixture;
   const spec = { ...service.spec, task: { container: { image: 'b' } } };
   cluster.run((tx) => updateService(tx, { service: 'web', spec }));
+  const [task] = cluster.view.tasksByService(service.id);
+  cluster.run((tx) =>
+    tx.patch('task', task!.id, { spec: spec.task, specVersion: fixture.service.specVersion }),
+  );
   expect([fixture.run(300), fixture.status.state]).toEqual([[], 'updating']);
   cluster.run((tx) => scaleService(tx, { service: 'web', replicas: 0 }));
   cluster.settle();

@@ -1,18 +1,20 @@
 import { defined, isDeepEqual } from '@skep/kernel';
-import type {
-  AutoscaleDecision,
-  AutoscaleMetricStatus,
-  AutoscalePolicy,
-  AutoscaleStatus,
-  AutoscaleTarget,
-  Service,
+import {
+  isUpdatePaused,
+  isUpdating,
+  type AutoscaleDecision,
+  type AutoscaleMetricStatus,
+  type AutoscalePolicy,
+  type AutoscaleStatus,
+  type AutoscaleTarget,
+  type Service,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { canAutoscale } from '../nodes/manager-level.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
 import { autoscaleSettingOf, clampReplicas, replicasIn } from '../tasks/autoscale-policy.ts';
-import { observe, replicasOf, type AutoscaleSamples, type Observation } from './observe.ts';
+import { observe, replicasOf, type Replicas, type AutoscaleSamples, type Observation } from './observe.ts';
 import { continueHistory, stabilize, withRecommendation, type AutoscaleHistory } from './stabilize.ts';
 
 /** Usage within this fraction of the target changes nothing. */
@@ -85,7 +87,7 @@ function evaluatePolicy(
     toReading(target, observe(context, service, replicas, target.metric), from),
   );
   const metrics = readings.map(toMetricStatus);
-  const hold = holdOf(tx, service);
+  const hold = holdOf(tx, service, replicas);
   if (hold !== undefined) {
     return { outcome: { state: hold, metrics }, history: withRecommendation(before, from, monotonicMs) };
   }
@@ -112,15 +114,19 @@ function evaluatePolicy(
 }
 
 /** Returns the state of a service whose count must not change, whatever its metrics are. */
-function holdOf(tx: ReadTx, { spec, updateStatus, stopped }: Service): string | undefined {
+function holdOf(tx: ReadTx, service: Service, { serving }: Replicas): string | undefined {
+  const { spec, specVersion, lastGood, stopped } = service;
   if (replicasIn(spec) === 0 || stopped !== undefined) {
     return 'paused';
   }
-  const state = updateStatus?.state;
-  if (state === 'updating' || state === 'rollback_started') {
+  // New tasks distort the metrics. Until one serves, the last good revision scales as usual.
+  if (
+    isUpdating(service) &&
+    (lastGood === undefined || serving.some((task) => task.specVersion === specVersion))
+  ) {
     return 'updating';
   }
-  if (state === 'paused' || state === 'rollback_paused') {
+  if (isUpdatePaused(service) && lastGood === undefined) {
     return 'updatePaused';
   }
   return canAutoscale(tx) ? undefined : 'unsupported';

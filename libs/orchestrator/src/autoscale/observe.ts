@@ -66,7 +66,10 @@ export interface Replicas {
 }
 
 export function replicasOf(tx: ReadTx, service: Service): Replicas {
-  const tasks = tx.tasksByService(service.id).filter(isActive);
+  const active = tx.tasksByService(service.id).filter(isActive);
+  // The replacement of a task that serves is not a missing replica.
+  const served = new Set(active.filter(isServingTask).map(({ slot }) => slot));
+  const tasks = active.filter((task) => isServingTask(task) || !served.has(task.slot));
   const serving = tasks.filter(isServingTask);
   const pending = tasks.filter(({ status }) => status.state === 'pending').length;
   const count = replicasIn(service.spec);

@@ -21,6 +21,7 @@ export const EVENT_TIMES: Readonly<Partial<Record<Kind, readonly string[]>>> = {
     'resumedAtMs',
     'updateStatus.startedAtMs',
     'updateStatus.completedAtMs',
+    'updateStatus.resumedAtMs',
     'schedule.runs.*.startedAtMs',
     'schedule.runs.*.endedAtMs',
   ],
@@ -44,6 +45,7 @@ export const EVENT_TIMES: Readonly<Partial<Record<Kind, readonly string[]>>> = {
 
 /** Maps each deadline to the event from which it was computed. It moves with that event. */
 export const DEADLINES: Readonly<Partial<Record<Kind, Readonly<Record<string, string>>>>> = {
+  service: { 'updateStatus.retryUntilMs': 'updatedAtMs' },
   task: { startAfterMs: 'createdAtMs' },
   user: { 'link.expiresAtMs': 'updatedAtMs' },
   session: { endsAtMs: 'createdAtMs', expiresAtMs: 'updatedAtMs' },

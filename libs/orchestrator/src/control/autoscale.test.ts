@@ -60,7 +60,11 @@ describe('the replica count', () => {
     update(file('app:2'));
     autoscale(5);
     const updateStatus = { state: 'rollback_started', startedAtMs: 0, message: '' } as const;
-    const plan = { ...emptyPlan(), updateStatus, isRollingBack: true };
+    const plan = {
+      ...emptyPlan(),
+      updateStatus,
+      rollbackTo: { spec: current().previousSpec!, specVersion: 1 },
+    };
     store.run((tx) => applyTaskPlan(tx, current(), plan, store.newId));
     expect([count(), current().spec.task.container.image]).toEqual([5, 'app:1']);
   });

@@ -56,6 +56,7 @@ test.each<[UpdateState, UpdateState, string]>([
     state: running,
     startedAtMs: 7,
     message: `${operation} resumed by ada`,
+    resumedAtMs: current().updatedAtMs,
   });
   expect(current().specVersion).toBe(specVersion);
 });

@@ -1,7 +1,8 @@
-import { SwarmError } from '@skep/kernel';
-import { hasExited, type Service, type UpdateState } from '@skep/model';
+import { SwarmError, defined } from '@skep/kernel';
+import { hasExited, isUpdatePaused, isUpdating, type Service, type UpdateState } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { following } from '../tasks/good-revision.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { assertVersion, changedFromOf } from './env.ts';
 import { resolveService } from './resolve.ts';
@@ -15,6 +16,9 @@ export interface RolloutInput extends ServiceTarget {
 const PAUSED: Partial<Record<UpdateState, UpdateState>> = {
   updating: 'paused',
   rollback_started: 'rollback_paused',
+  // A user's pause ends the retries of a failed update.
+  paused: 'paused',
+  rollback_paused: 'rollback_paused',
 };
 
 const RESUMED: Partial<Record<UpdateState, UpdateState>> = {
@@ -30,8 +34,7 @@ const RESUMED: Partial<Record<UpdateState, UpdateState>> = {
 export function pauseRollout(tx: WriteTx, input: RolloutInput): Service {
   const service = resolveService(tx, input.service);
   assertVersion(service, input.version);
-  const state = service.updateStatus?.state;
-  return state !== undefined && RESUMED[state] !== undefined
+  return isUpdatePaused(service) && service.updateStatus?.retryUntilMs === undefined
     ? service
     : transition(tx, service, {
         states: PAUSED,
@@ -49,14 +52,17 @@ export function pauseRollout(tx: WriteTx, input: RolloutInput): Service {
 export function resumeRollout(tx: WriteTx, input: RolloutInput): Service {
   const service = resolveService(tx, input.service);
   assertVersion(service, input.version);
-  const state = service.updateStatus?.state;
-  if (state !== undefined && PAUSED[state] !== undefined) {
+  if (isUpdating(service)) {
     return service;
   }
   const specVersion = hasFailures(tx, service) ? nextSpecVersion(tx, service) : service.specVersion;
   return transition(
     tx,
-    { ...service, specVersion },
+    defined({
+      ...service,
+      specVersion,
+      lastGood: following(service.lastGood, { spec: service.spec, specVersion }),
+    }),
     { states: RESUMED, verb: 'resumed', by: input.by, errorSuffix: 'has no paused update' },
   );
 }
@@ -80,11 +86,11 @@ function transition(tx: WriteTx, service: Service, { states, verb, by, errorSuff
     throw new SwarmError('failed_precondition', `service ${service.spec.name} ${errorSuffix}`);
   }
   const subject = state.startsWith('rollback') || status.isRevisionRollback === true ? 'rollback' : 'update';
-  const { pausedBy: _earlier, ...rest } = status;
-  const actor = RESUMED[state] === undefined ? {} : { pausedBy: by };
+  const { pausedBy: _earlier, retryUntilMs: _ended, failure, ...rest } = status;
+  const details = verb === 'resumed' ? { resumedAtMs: tx.nowMs } : defined({ pausedBy: by, failure });
   return tx.update('service', {
     ...service,
     changedFrom: changedFromOf(service),
-    updateStatus: { ...rest, state, message: `${subject} ${verb} by ${by}`, ...actor },
+    updateStatus: { ...rest, state, message: `${subject} ${verb} by ${by}`, ...details },
   });
 }

@@ -35,6 +35,7 @@ import { assertSchedule } from './schedule-labels.ts';
 import { assertSecretVariables } from './secret-variables.ts';
 import { assertRoutes } from './service-routes.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
+import { assertUpdateDeadline } from './update-deadline-label.ts';
 
 /**
  * Validates a service spec beyond its schema, and resolves its references: networks to IDs, secrets and configs to ID
@@ -93,6 +94,7 @@ function assertLabels(
   assertMeshLabels(spec);
   assertPeerDiscovery(tx, spec);
   assertAtMostOnce(tx, spec, stored?.spec);
+  assertUpdateDeadline(spec, stored?.spec);
   assertBooleanLabel(REBALANCE_LABEL, spec, stored?.spec);
 }
 

@@ -1,9 +1,23 @@
-import { SwarmError } from '@skep/kernel';
-import { FILE_DIGEST_LABEL, nextCount, type Service, type ServiceSpec, type UpdateStatus } from '@skep/model';
+import { SwarmError, defined } from '@skep/kernel';
+import {
+  FILE_DIGEST_LABEL,
+  isUpdatePaused,
+  isUpdateUnfinished,
+  nextCount,
+  retainedSpecs,
+  rollbackTarget,
+  type Service,
+  type ServiceSpec,
+  type UpdateStatus,
+} from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { matchesPlacement } from '../nodes/node-fitness.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
+import { hasSamePlacement, revisionFields, servingRevision } from '../tasks/good-revision.ts';
+import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
+import { isActive, slotsByNumber } from '../tasks/slot.ts';
 import { specChange } from '../tasks/spec-change.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { withManualReplicas } from './autoscale.ts';
@@ -94,23 +108,28 @@ function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec, isRollbac
   const change = specChange(service.spec, spec);
   const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
   const isNewRun = isJob(spec) && change !== 'in-place';
-  const isRollout = !isJob(spec) && (change === 'replace' || (change === 'none' && isRetryable(service)));
-  const status = isRollout
-    ? startedStatus(tx.nowMs, isRollback)
-    : isJob(spec)
-      ? undefined
-      : unfinishedStatus(service);
-  pruneServiceCredentials(tx, service.id, [spec, service.spec]);
-  return tx.update('service', {
-    ...rest,
-    changedFrom: service.version,
-    spec,
-    previousSpec: service.spec,
-    previousSpecVersion: service.specVersion,
-    specVersion: isRollout || isNewRun ? nextSpecVersion(tx, service) : service.specVersion,
-    ...jobFields(tx, service, spec, isNewRun),
-    ...(status === undefined ? {} : { updateStatus: status }),
-  });
+  const isRollout =
+    !isJob(spec) &&
+    (change === 'none' ? isRetryable(service) : change === 'replace' || displacesTasks(tx, service, spec));
+  // An in-place change preserves a running or paused rollout.
+  const unfinished = isUpdateUnfinished(service) && !isJob(spec) ? service.updateStatus : undefined;
+  const specVersion = isRollout || isNewRun ? nextSpecVersion(tx, service) : service.specVersion;
+  const updated = tx.update(
+    'service',
+    defined({
+      ...rest,
+      ...revisionFields(tx, service, { spec, specVersion }),
+      changedFrom: service.version,
+      spec,
+      previousSpec: service.spec,
+      previousSpecVersion: service.specVersion,
+      specVersion,
+      ...jobFields(tx, service, spec, isNewRun),
+      updateStatus: isRollout ? startedStatus(tx.nowMs, isRollback) : unfinished,
+    }),
+  );
+  pruneServiceCredentials(tx, service.id, retainedSpecs(updated));
+  return updated;
 }
 
 /** A change never starts a run of a scheduled job. Its next task gets the new spec. */
@@ -124,21 +143,26 @@ function jobFields(
   return isNewRun && field.schedule === undefined ? { jobIteration: (service.jobIteration ?? 0) + 1 } : field;
 }
 
-function isPaused(service: Service): boolean {
-  return service.updateStatus?.state === 'paused' || service.updateStatus?.state === 'rollback_paused';
-}
-
 /** Whether deploying the same spec again starts a new rollout. A rolled-back dependency blocks only older rollouts. */
 export function isRetryable(service: Service): boolean {
-  return isPaused(service) || service.waitingFor?.failure?.cause === 'rolledBack';
+  return isUpdatePaused(service) || service.waitingFor?.failure?.cause === 'rolledBack';
 }
 
-/** Returns the status of a running or paused rollout, which an in-place change preserves. */
-function unfinishedStatus(service: Service): UpdateStatus | undefined {
-  const state = service.updateStatus?.state;
-  return isPaused(service) || state === 'updating' || state === 'rollback_started'
-    ? service.updateStatus
-    : undefined;
+/** Whether new placement rules exclude tasks that serve, or replace rules that are still being rolled out. */
+function displacesTasks(tx: WriteTx, service: Service, spec: ServiceSpec): boolean {
+  if (hasSamePlacement(service.spec, spec)) {
+    return false;
+  }
+  if (isUpdateUnfinished(service)) {
+    return true;
+  }
+  const tasks = tx.tasksByService(service.id).filter(isActive);
+  const isDisplacing =
+    tasks
+      .flatMap(({ nodeId = '' }) => tx.get('node', nodeId) ?? [])
+      .some((node) => !matchesPlacement(node, spec.task)) ||
+    tasksOverNodeLimit({ ...service, spec }, slotsByNumber(tasks)).size > 0;
+  return isDisplacing && servingRevision(tx, service) !== undefined;
 }
 
 export interface ServiceTarget {
@@ -147,22 +171,28 @@ export interface ServiceTarget {
 }
 
 export interface RollbackInput extends ServiceTarget {
+  /** See `rollbackTarget`. */
+  readonly to?: 'good' | 'previous' | undefined;
   /** The previous image, pinned to the digest that ran, because its tag may have moved since. */
   readonly image?: string | undefined;
 }
 
 /**
- * Restores the previous spec, using the rollback policy. A second rollback undoes the first. A job without a schedule starts a new run.
+ * Restores the last revision that served, using the rollback policy. A job without a schedule starts a new run.
  * @throws SwarmError `failed_precondition` "service web does not have a previous spec".
  */
 export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   const service = resolveService(tx, input.service);
   assertVersion(service, input.version);
-  const { previousSpec } = service;
-  if (previousSpec === undefined) {
-    throw new SwarmError('failed_precondition', `service ${input.service} does not have a previous spec`);
+  const target = rollbackTarget(service, input.to);
+  if (target === undefined) {
+    const remedy = service.previousSpec === undefined ? '' : ' that has run; deploy a corrected spec instead';
+    throw new SwarmError(
+      'failed_precondition',
+      `service ${input.service} does not have a previous spec${remedy}`,
+    );
   }
-  const before = withAutoscaledReplicas(withPinnedImage(previousSpec, input.image), service.spec);
+  const before = withAutoscaledReplicas(withPinnedImage(target.spec, input.image), service.spec);
   const spec = resolveServiceSpec(tx, withFileDigestOf(service.spec, before), service.id);
   assertDomainsFree(tx, spec, { ownId: service.id });
   assertAccessLists(tx, spec, { ownId: service.id });
@@ -173,16 +203,21 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
     startedAtMs: tx.nowMs,
     message: 'manually requested rollback',
   } as const;
-  return tx.update('service', {
-    ...rest,
-    ...rollbackRecord(tx, service, spec),
-    changedFrom: service.version,
-    spec,
-    specVersion: nextSpecVersion(tx, service),
-    previousSpec: service.spec,
-    previousSpecVersion: service.specVersion,
-    ...(isJob(spec) ? jobFields(tx, service, spec, true) : { updateStatus }),
-  });
+  const specVersion = nextSpecVersion(tx, service);
+  return tx.update(
+    'service',
+    defined({
+      ...rest,
+      ...revisionFields(tx, service, { spec, specVersion }),
+      ...rollbackRecord(tx, service, spec),
+      changedFrom: service.version,
+      spec,
+      specVersion,
+      previousSpec: service.spec,
+      previousSpecVersion: service.specVersion,
+      ...(isJob(spec) ? jobFields(tx, service, spec, true) : { updateStatus }),
+    }),
+  );
 }
 
 /** Pins the digest only if the image name matches, because another update may have raced with the request. */

@@ -18,6 +18,7 @@ import type { ReadTx } from '@skep/store';
 import { unfitCauseOf, unfitReason } from '../nodes/node-fitness.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
 import { emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from '../reconciler/task-plan.ts';
+import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { hasSucceeded } from '../tasks/restart-policy.ts';
 import { byNewest, isActive, isAlive, isRunning, slotName } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
@@ -140,9 +141,13 @@ function verdictWhileNoneServes({ task, node, rivals }: Contest, service: Servic
 }
 
 /** Whether an adoption would last. An update, a drain or a constraint would replace the task again at once. */
-const canStay = (task: Task, node: Node, service: Service): boolean =>
-  isTaskCurrent(service, task) &&
-  unfitCauseOf(node, constraintsOf(service.spec.task.placement)) === undefined;
+function canStay(task: Task, node: Node, service: Service): boolean {
+  const revision = (hasReleaseFailed(service) ? fallbackOf(service) : undefined) ?? service;
+  return (
+    isTaskCurrent(revision, task) &&
+    unfitCauseOf(node, constraintsOf(revision.spec.task.placement)) === undefined
+  );
+}
 
 const hasStarted = (task: Task): boolean => compareTaskStates(task.status.state, 'starting') >= 0;
 

@@ -60,13 +60,15 @@ export function forecastGlobal(
     }
     const isNextPlaced = tryPlace(nodeId);
     stuck += isNextPlaced ? 0 : 1;
-    restarted += isNextPlaced || order === 'stop-first' ? 1 : 0;
+    restarted += isNextPlaced ? 1 : 0;
   }
   const waiting = added.length - started + stuck;
   return {
     started,
     restarted,
-    stopped: existing.length - staying.length,
+    // Tasks leave their nodes only when the service runs elsewhere.
+    stopped:
+      staying.length + started === 0 && after.lastGood !== undefined ? 0 : existing.length - staying.length,
     ...(waiting === 0 ? {} : { waiting: { tasks: waiting, because } }),
   };
 }

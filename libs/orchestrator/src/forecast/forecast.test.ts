@@ -81,9 +81,11 @@ test('restarts only tasks with a different spec', () => {
   expect(forecast(storeWith(spec(3), [{}, {}, {}]), spec(3, 'web:2'))).toMatchObject({ restarted: 3 });
 });
 
-test('restarts tasks on nodes that a new constraint excludes', () => {
+test('restarts tasks on nodes that a new constraint excludes, if another node matches', () => {
   const store = storeWith(spec(2), [{}, {}]);
-  expect(forecast(store, spec(2, 'web:1', ['node.labels.gpu==1']))).toMatchObject({ restarted: 2 });
+  expect(forecast(store, spec(2, 'web:1', ['node.labels.gpu==1']))).toMatchObject({ restarted: 0 });
+  store.addNode('n2');
+  expect(forecast(store, spec(2, 'web:1', ['node.id==n2']))).toMatchObject({ restarted: 2 });
 });
 
 test('reschedules tasks over a lowered per-node limit, or counts them as waiting', () => {
@@ -95,9 +97,9 @@ test('reschedules tasks over a lowered per-node limit, or counts them as waiting
   const because = 'no suitable node (max replicas per node limit exceed)';
   expect(forecast(store, limited)).toEqual({
     started: 0,
-    restarted: 2,
+    restarted: 0,
     stopped: 0,
-    waiting: { tasks: 2, because },
+    waiting: { tasks: 1, because },
   });
   store.addNode('n2');
   store.addNode('n3');

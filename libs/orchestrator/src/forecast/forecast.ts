@@ -81,7 +81,6 @@ function forecastChange(
     currentSlots,
     addedSlots,
     old,
-    misplaced,
   });
   return {
     started: addedSlots - unplaced.filter((taskId) => taskId.startsWith(ADDED_PREFIX)).length,
@@ -116,25 +115,14 @@ interface SimulatedUpdate {
   readonly addedSlots: number;
   /** Tasks that will be replaced. */
   readonly old: readonly Task[];
-  /** IDs of the tasks that must leave their nodes. They stop at once, regardless of the update policy. */
-  readonly misplaced: ReadonlySet<string>;
 }
 
 /**
- * Simulates the update batch by batch. With stop-first, an old task frees its resources before its replacement is
- * placed. With start-first, it frees them afterwards. An unschedulable replacement blocks later batches; an
+ * Simulates the update batch by batch. With stop-first, a replacement may use the resources of its old
+ * task. With start-first, they are freed afterwards. An unschedulable replacement blocks later batches; an
  * unschedulable task in an added slot does not.
  */
-function simulateUpdate({
-  nowMs,
-  nodes,
-  index,
-  service,
-  currentSlots,
-  addedSlots,
-  old,
-  misplaced,
-}: SimulatedUpdate): {
+function simulateUpdate({ nowMs, nodes, index, service, currentSlots, addedSlots, old }: SimulatedUpdate): {
   readonly unplaced: readonly string[];
   readonly because: string;
   /** Old tasks that keep running because the update is blocked. */
@@ -167,11 +155,7 @@ function simulateUpdate({
       .forEach(({ id }) => nodes.unplace(id));
   };
   let unplaced = place(added);
-  const first = old.filter(({ id }) => misplaced.has(id));
-  if (first.length > 0) {
-    replace(first, true);
-  }
-  let remaining = old.filter(({ id }) => !misplaced.has(id));
+  let remaining = old;
   let capacity = parallelism;
   const batchSizeMin = Math.ceil(remaining.length / BATCHES_MAX);
   while (remaining.length > 0 && (parallelism === 0 || capacity > 0)) {
@@ -180,10 +164,7 @@ function simulateUpdate({
     remaining = remaining.slice(count);
     capacity = parallelism - unplaced.filter((id) => id.startsWith(REPLACEMENT_PREFIX)).length;
   }
-  const isHeld = (id: string): boolean =>
-    order === 'start-first' &&
-    id.startsWith(REPLACEMENT_PREFIX) &&
-    !misplaced.has(id.slice(REPLACEMENT_PREFIX.length));
+  const isHeld = (id: string): boolean => id.startsWith(REPLACEMENT_PREFIX);
   return { unplaced, because, untouched: remaining.length + unplaced.filter(isHeld).length };
 }
 

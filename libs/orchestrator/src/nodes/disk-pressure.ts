@@ -1,4 +1,4 @@
-import { compareTaskStates, conditionOf, type Node, type Task } from '@skep/model';
+import { conditionOf, type Node, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { byNewest, isRunning, isActive } from '../tasks/slot.ts';
@@ -6,27 +6,9 @@ import { byNewest, isRunning, isActive } from '../tasks/slot.ts';
 export const hasDiskPressure = (node: Node | undefined): boolean =>
   conditionOf(node, 'diskPressure') !== undefined;
 
-/** Whether a task runs on a node under disk pressure. A stop-first update keeps it until its replacement has a node. */
+/** Whether a task runs on a node under disk pressure. */
 export function isOnFullDisk(task: Task, node: (id: string) => Node | undefined): boolean {
   return isRunning(task) && task.nodeId !== undefined && hasDiskPressure(node(task.nodeId));
-}
-
-/** Returns the old task that a stop-first update kept and can now stop. `active` holds the active tasks of one slot. */
-export function releasedTask(
-  active: readonly Task[],
-  slot: { readonly isCurrent: (task: Task) => boolean; readonly node: (id: string) => Node | undefined },
-): Task | undefined {
-  if (active.length < 2) {
-    return undefined;
-  }
-  const next = active.find((task) => slot.isCurrent(task) && task.desiredState === 'ready');
-  const old = active.find((task) => !slot.isCurrent(task));
-  if (next === undefined || old === undefined) {
-    return undefined;
-  }
-  return compareTaskStates(next.status.state, 'assigned') >= 0 || !isOnFullDisk(old, slot.node)
-    ? old
-    : undefined;
 }
 
 /**

@@ -23,11 +23,17 @@ export const canRebalance = (tx: ReadTx): boolean => managersWithout(tx, 'rebala
 export const canRepairTimes = (tx: ReadTx): boolean => managersWithout(tx, 'timeRepair').length === 0;
 
 /** Whether all managers know lost tasks and held nodes. A manager that is still joining must not end an adoption. */
-export const canDeferFailover = (tx: ReadTx): boolean =>
+export const canDeferFailover = (tx: ReadTx): boolean => allManagersSupport(tx, 'failover');
+
+/** Whether all managers maintain `Service.lastGood`. */
+export const canStoreGoodRevisions = (tx: ReadTx): boolean => allManagersSupport(tx, 'goodRevisions');
+
+/** A manager that is still joining counts if its agent is recent enough. */
+const allManagersSupport = (tx: ReadTx, feature: 'failover' | 'goodRevisions'): boolean =>
   tx
     .list('node')
     .every(
-      (node) => !isManagerWithout(node, 'failover') || (isLevelPending(node) && supports(node, 'lostTasks')),
+      (node) => !isManagerWithout(node, feature) || (isLevelPending(node) && supports(node, 'lostTasks')),
     );
 
 /** Features that an agent gained in the same release as its manager. */
@@ -36,6 +42,7 @@ const AGENT_FEATURES: Partial<Record<ManagerFeature, SessionFeature>> = {
   storedIpv6: 'ipv6',
   dockerListener: 'remoteDockerClients',
   failover: 'lostTasks',
+  goodRevisions: 'lostTasks',
 };
 
 /** A promoted node reports no manager level until it has joined the Raft group, so the level of its agent counts. */

@@ -1,11 +1,13 @@
 import {
   constraintSubject,
+  constraintsOf,
   matchesConstraint,
   type Constraint,
   type ConstraintSubject,
   type Node,
   type Service,
   type TaskReason,
+  type TaskSpec,
 } from '@skep/model';
 
 /** Compiles a constraint for use on many nodes. Equivalent to `matchesConstraint`, with a fast path for labels. */
@@ -31,6 +33,10 @@ export const LABEL_PREFIXES = [
   ['node.labels.', 'labels'],
   ['engine.labels.', 'engineLabels'],
 ] as const;
+
+/** Whether a node matches the placement constraints of a task spec. */
+export const matchesPlacement = (node: Node, { placement }: TaskSpec): boolean =>
+  constraintsOf(placement).every((constraint) => matchesConstraint(constraint, constraintSubject(node)));
 
 /** Why a node can no longer run a task that is assigned to it. */
 export type UnfitCause = 'gone' | 'down' | 'drain' | 'constraint' | 'crowded';

@@ -1,4 +1,4 @@
-import type { Service, Task, TaskReason, Volume } from '@skep/model';
+import { serviceOfTask, type Service, type Task, type TaskReason, type Volume } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { demandOf } from '../scheduler/demand.ts';
@@ -17,7 +17,7 @@ export interface NodeFit {
   readonly freeMemoryBytes: number;
 }
 
-type FitTask = SlotSpec & Pick<Task, 'nodeId'>;
+type FitTask = SlotSpec & Partial<Pick<Task, 'nodeId' | 'specVersion'>>;
 
 /**
  * Evaluates every filter on every node, whereas the scheduler stops at a node's first failed filter. Reads all tasks,
@@ -25,7 +25,7 @@ type FitTask = SlotSpec & Pick<Task, 'nodeId'>;
  */
 export function fitsOf(tx: ReadTx, service: Service, task: FitTask): NodeFit[] {
   const nodes = NodeSet.fromStore(tx);
-  const demand = nodes.withAddressHolders(demandOf(tx, service, task));
+  const demand = nodes.withAddressHolders(demandOf(tx, serviceOfTask(service, task), task));
   const filters = FILTERS.filter((filter) => filter.appliesTo(demand));
   const locations = locationsOf(tx, service, task);
   return [...nodes.all()].map((info) => ({

@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
-import type { Service, Task, TaskReason, Volume } from '@skep/model';
+import { serviceOfTask, type Service, type Task, type TaskReason, type Volume } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { placementGate } from '../failover/start-gates.ts';
@@ -13,6 +13,7 @@ import { isRunning, isActive } from '../tasks/slot.ts';
 import { claimsOf } from '../volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
+import { alternatesOf, stopsFirst } from './alternates.ts';
 import { withServiceName } from './fit.ts';
 
 /** Tasks with the same service and spec version, and therefore the same scheduling requirements. */
@@ -33,7 +34,7 @@ export function groupTasks(tx: ReadTx, tasks: Iterable<Task>): TaskGroup[] {
     }
     const service = tx.get('service', task.serviceId);
     if (service !== undefined) {
-      groups.set(key, { service, tasks: [task] });
+      groups.set(key, { service: serviceOfTask(service, task), tasks: [task] });
     }
   }
   return [...groups.values()].map((group) => ({ ...group, tasks: replacementsFirst(tx, group.tasks) }));
@@ -83,11 +84,50 @@ function placeGroup(tx: WriteTx, nodes: NodeSet, group: TaskGroup, index: Volume
     return 0;
   }
   const demand = demandOf(tx, group.service, first);
-  if (claimsOf(group.service, first).length > 0) {
-    const context = { index, nodes, service: group.service, demand, nowMs: tx.nowMs };
-    return group.tasks.filter((task) => !scheduleWithVolumes(tx, context, task)).length;
-  }
-  const unassigned = group.tasks.filter(({ nodeId }) => nodeId === undefined);
+  const alternates = alternatesOf(tx, group.service.id, group.tasks);
+  const inPlace = <T>(task: Task, place: () => T): T =>
+    nodes.ignoring(alternates.get(task.id) ?? [], 'all', place);
+  // With a per-node limit, a task may take only the share of its own slot.
+  const uncounted = demand.maxReplicasPerNode === 0 ? [...new Set([...alternates.values()].flat())] : [];
+  return nodes.ignoring(uncounted, 'count', () => {
+    if (claimsOf(group.service, first).length > 0) {
+      const context = { index, nodes, service: group.service, demand, nowMs: tx.nowMs };
+      return group.tasks.filter((task) => !inPlace(task, () => scheduleWithVolumes(tx, context, task)))
+        .length;
+    }
+    // Tasks that need nothing of an alternate are placed as one batch, which is faster.
+    const isSingle = ({ id }: Task): boolean => alternates.has(id) && occupiesCapacity(demand);
+    const results = [
+      ...group.tasks
+        .filter(isSingle)
+        .flatMap((task) => inPlace(task, () => placeBatch(tx, nodes, demand, [task]))),
+      ...placeBatch(
+        tx,
+        nodes,
+        demand,
+        group.tasks.filter((task) => !isSingle(task)),
+      ),
+    ];
+    results.forEach((result) => writeResult(tx, result));
+    return results.reduce((count, { unplaced }) => count + unplaced.length, 0);
+  });
+}
+
+const occupiesCapacity = ({
+  nanoCpus,
+  memoryBytes,
+  generic,
+  hostPorts,
+  maxReplicasPerNode,
+}: Demand): boolean => nanoCpus + memoryBytes + generic.length + hostPorts.length + maxReplicasPerNode > 0;
+
+function placeBatch(
+  tx: WriteTx,
+  nodes: NodeSet,
+  demand: Demand,
+  tasks: readonly Task[],
+): readonly GroupResult[] {
+  const unassigned = tasks.filter(({ nodeId }) => nodeId === undefined);
   const results: GroupResult[] = [];
   if (unassigned.length > 0) {
     const ids = unassigned.map(({ id }) => id);
@@ -95,19 +135,14 @@ function placeGroup(tx: WriteTx, nodes: NodeSet, group: TaskGroup, index: Volume
       ...colocateWithReplaced(tx, nodes, { demand, result: scheduleGroup(nodes, demand, ids, tx.nowMs) }),
     );
   }
-  for (const { id, nodeId, replaces } of group.tasks) {
+  for (const { id, nodeId, replaces } of tasks) {
     if (nodeId !== undefined) {
       // A global service has one task per node, so the per-node limit does not apply.
       const maxReplicasPerNode = replaces === undefined ? 0 : demand.maxReplicasPerNode;
       results.push(schedulePreassigned(nodes, { ...demand, maxReplicasPerNode }, { id, nodeId }));
     }
   }
-  let unplacedCount = 0;
-  for (const result of results.flatMap((each) => withRestarts(tx, nodes, { demand, result: each }))) {
-    writeResult(tx, result);
-    unplacedCount += result.unplaced.length;
-  }
-  return unplacedCount;
+  return results.flatMap((result) => withRestarts(tx, nodes, { demand, result }));
 }
 
 /** Each slot has its own bindings, so these tasks are placed one by one. Returns whether the task got a node. */
@@ -149,7 +184,7 @@ function recordFailover(
 }
 
 /**
- * Places a start-first replacement on the node of the task that it replaces, ignoring the per-node limit. Otherwise the
+ * Places a start-first replacement on the node of the task that it replaces, one over the per-node limit. Otherwise the
  * update could deadlock: the new task waits for capacity, and the old task waits for the new one.
  */
 function colocateWithReplaced(
@@ -165,7 +200,11 @@ function colocateWithReplaced(
     const attempt =
       nodeId === undefined
         ? undefined
-        : schedulePreassigned(nodes, { ...demand, maxReplicasPerNode: 0 }, { id, nodeId });
+        : schedulePreassigned(
+            nodes,
+            { ...demand, maxReplicasPerNode: demand.maxReplicasPerNode + 1 },
+            { id, nodeId },
+          );
     return attempt === undefined || attempt.unplaced.length > 0 ? [] : [attempt];
   });
   const placed = new Set(colocated.flatMap((attempt) => attempt.placed.map(({ taskId }) => taskId)));
@@ -197,9 +236,9 @@ function withRestarts(
   ];
 }
 
-/** Returns the running task that `task` replaces in its slot. */
+/** Returns the running task beside which `task` starts in its slot. */
 function predecessorOf(tx: WriteTx, task: Task | undefined): Task | undefined {
-  return task === undefined
+  return task === undefined || (task.desiredState === 'ready' && stopsFirst(tx, task.serviceId))
     ? undefined
     : tx
         .tasksBySlot(task.serviceId, task.slot)

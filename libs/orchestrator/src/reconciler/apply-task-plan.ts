@@ -1,10 +1,11 @@
-import { defined } from '@skep/kernel';
+import { defined, isDeepEqual } from '@skep/kernel';
 import {
   compareTaskStates,
   isLostTask,
   isStatusStale,
   type Actor,
   type NetworkAttachmentConfig,
+  type PortConfig,
   type Service,
   type ServiceSpec,
   type Task,
@@ -13,16 +14,30 @@ import type { NewObject, WriteTx } from '@skep/store';
 
 import { keepSlotOrder } from '../clock/repair-times.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
+import { fallbackOf, following, provenFields } from '../tasks/good-revision.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import type { NewTask, PlannedEvent, StopTask, TaskPlan } from './task-plan.ts';
 
+/** Returns the ports of a revision, with the numbers that the allocator chose. */
+function portsOf({ endpoint, lastGood }: Service, spec: ServiceSpec): PortConfig[] | undefined {
+  if (lastGood === undefined) {
+    return endpoint?.ports ?? spec.endpoint?.ports;
+  }
+  const allocated = (port: PortConfig): PortConfig | undefined =>
+    endpoint?.ports.find((each) => isDeepEqual(each, { ...port, publishedPort: each.publishedPort }));
+  return spec.endpoint?.ports?.map((port) =>
+    port.publishMode === 'ingress' && (port.publishedPort ?? 0) === 0 ? (allocated(port) ?? port) : port,
+  );
+}
+
 export function newTask(
-  service: Service,
+  owner: Service,
   planned: NewTask,
   context: { id: string; nowMs: number },
 ): NewObject<Task> {
-  const ports = service.endpoint?.ports ?? service.spec.endpoint?.ports;
+  const service = (planned.isLastGood === true ? fallbackOf(owner) : undefined) ?? owner;
+  const ports = portsOf(owner, service.spec);
   return {
     id: context.id,
     serviceId: service.id,
@@ -104,18 +119,19 @@ function stopTask(tx: WriteTx, { taskId, desiredState, reason, isInterrupted, is
 /** The actor of an automatic rollback. */
 const SYSTEM_ACTOR: Actor = { name: 'system', from: 'leader', via: 'system' };
 
-/** Writes the update status. A rollback also restores the previous spec and records it as a new revision. */
+/** Writes the update status. A rollback also restores a spec and records it as a new revision. */
 function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
-  if (plan.updateStatus === undefined) {
-    return service;
-  }
   const when = { specVersion: service.specVersion };
-  if (plan.isRollingBack !== true || service.previousSpec === undefined) {
-    return tx.patch('service', service.id, { updateStatus: plan.updateStatus }, { when });
+  const proven = plan.isProven === true ? provenFields(service) : undefined;
+  if (plan.updateStatus === undefined) {
+    return proven === undefined ? service : tx.patch('service', service.id, proven, { when });
+  }
+  if (plan.rollbackTo === undefined) {
+    return tx.patch('service', service.id, { ...proven, updateStatus: plan.updateStatus }, { when });
   }
   const previousSpec = withFreeAddresses(
     tx,
-    withAutoscaledReplicas(service.previousSpec, service.spec),
+    withAutoscaledReplicas(plan.rollbackTo.spec, service.spec),
     service.id,
   );
   const specVersion = nextSpecVersion(tx, service);
@@ -136,6 +152,8 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
       updateStatus: plan.updateStatus,
       spec: previousSpec,
       specVersion,
+      lastGood: following(service.lastGood, { spec: previousSpec, specVersion }),
+      isPreviousUnserved: undefined,
       previousSpec: undefined,
       // The failed spec is dropped, but its version still identifies its tasks.
       previousSpecVersion: service.specVersion,

@@ -1,9 +1,11 @@
 import { CRASH_LOOP_COUNT_MIN, hasExited, type Task } from '@skep/model';
 
+import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { isReplaceable } from '../tasks/restart-policy.ts';
 import { isRunning, isActive, type Slot } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
+import { isLastGoodTask, isUpToDate } from './task-fitness.ts';
 import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 /** How long a drain or a move waits for a replacement to run, in addition to the start period of its health check. */
@@ -12,24 +14,47 @@ const HANDOVER_TIMEOUT_MS = 300_000;
 /** The scheduler's decision on a pending task does not trigger a reconcile pass, so it is polled. */
 const POLL_MS = 500;
 
+export interface Handover {
+  readonly serving: Task;
+  readonly replacement: Task | undefined;
+  /** The replacement is of the last good revision. */
+  readonly isLastGood: boolean;
+}
+
 /**
  * Returns the task that keeps serving on a drained node until its replacement runs (update order `start-first`). A
  * drain must finish, so the task is stopped when the replacement is unschedulable, keeps failing or times out.
  */
-export function handoverTask(slot: Slot, input: ReconcileInput, plan: TaskPlan): Task | undefined {
+export function handoverOf(slot: Slot, input: ReconcileInput, plan: TaskPlan): Handover | undefined {
   const { service } = input;
   const active = slot.tasks.filter(isActive);
   const serving = active.find((task) => isRunning(task) && isOnDrainedNode(task, input));
-  if (serving === undefined || !startsFirst(serving, input)) {
+  if (serving === undefined) {
     return undefined;
   }
-  const [replacement, surplus] = active.filter((task) => task !== serving);
-  if (replacement === undefined) {
-    const [latest = serving] = slot.tasks;
-    return hasExited(latest) && isTaskCurrent(service, latest) ? undefined : serving;
+  const fallback = hasReleaseFailed(service) || !isUpToDate(serving, input) ? fallbackOf(service) : undefined;
+  const isOfRevision = (task: Task): boolean =>
+    fallback === undefined ? isTaskCurrent(service, task) : isLastGoodTask(service, task);
+  const others = active.filter((task) => task !== serving);
+  const [replacement, surplus] = others.filter(isOfRevision);
+  // A release that has not started in this slot may continue to try, beside the handover.
+  const mayContinue = (task: Task): boolean =>
+    fallback !== undefined &&
+    !isRunning(task) &&
+    (rolloutPolicy(service).order === 'start-first' || task.status.state !== 'ready');
+  if (
+    !startsFirst(serving, { ...input, service: fallback ?? service }) ||
+    surplus !== undefined ||
+    !others.every((task) => isOfRevision(task) || mayContinue(task))
+  ) {
+    return undefined;
   }
-  const isAwaited = surplus === undefined && isTaskCurrent(service, replacement);
-  return isAwaited && isProgressing(replacement, input, plan) ? serving : undefined;
+  const [latest = serving] = slot.tasks;
+  const isAwaited =
+    replacement === undefined
+      ? !(hasExited(latest) && isOfRevision(latest))
+      : isProgressing(replacement, input, plan);
+  return isAwaited ? { serving, replacement, isLastGood: fallback !== undefined } : undefined;
 }
 
 /**

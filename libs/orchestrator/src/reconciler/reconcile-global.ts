@@ -1,28 +1,23 @@
-import {
-  constraintSubject,
-  constraintsOf,
-  isLostTask,
-  matchesConstraint,
-  type Node,
-  type Service,
-} from '@skep/model';
+import { isLostTask, type Node, type Service } from '@skep/model';
 
-import { slotsByNode, stoppingTasks, type Slot } from '../tasks/slot.ts';
+import { matchesPlacement } from '../nodes/node-fitness.ts';
+import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
+import { slotsByNode, stoppingTasks, type Slot, type SlotFacts } from '../tasks/slot.ts';
 import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
+import { rolloutOf } from './rollout.ts';
+import { fillsWithLastGood } from './slot-revisions.ts';
 import { startReadyTasks } from './start-ready.ts';
 import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { planUpdate } from './update-plan.ts';
 
 /** Returns the ready, active nodes that match a global service's constraints, sorted by ID. */
 export function eligibleNodes(service: Service, nodes: readonly Node[]): Node[] {
-  const constraints = constraintsOf(service.spec.task.placement);
   return nodes
     .filter(
       (node) =>
         node.status.state === 'ready' &&
         node.spec.availability === 'active' &&
-        (constraints.length === 0 ||
-          constraints.every((constraint) => matchesConstraint(constraint, constraintSubject(node)))),
+        matchesPlacement(node, service.spec.task),
     )
     .sort((a, b) => (a.id < b.id ? -1 : 1));
 }
@@ -38,13 +33,23 @@ export function fillNodes(
 ): void {
   const { plan, slots, filled } = context;
   const adopting = new Set(slots.filter(({ tasks }) => tasks.some(isLostTask)).map(({ key }) => key));
-  const empty = eligibleNodes(input.service, input.nodes).filter(
+  const { service, nodes } = input;
+  const fallback = fillsWithLastGood(input) ? fallbackOf(service) : undefined;
+  const forLastGood = new Set(fallback === undefined ? [] : eligibleNodes(fallback, nodes));
+  const forCurrent = hasReleaseFailed(service) ? [] : eligibleNodes(service, nodes);
+  const empty = [...new Set([...forLastGood, ...forCurrent])].filter(
     ({ id }) => !filled.has(id) && !adopting.has(id),
   );
-  for (const { id } of empty.slice(0, input.createMax)) {
+  for (const node of empty.slice(0, input.createMax)) {
+    const { id } = node;
     const slot = slots.find(({ key }) => key === id);
     const hasToWait = slot !== undefined && stoppingTasks(slot, input.node).length > 0;
-    plan.create.push({ slot: 0, nodeId: id, desiredState: hasToWait ? 'ready' : 'running' });
+    plan.create.push({
+      slot: 0,
+      nodeId: id,
+      desiredState: hasToWait ? 'ready' : 'running',
+      isLastGood: forLastGood.has(node),
+    });
   }
   if (empty.length > input.createMax) {
     plan.hasMore = true;
@@ -68,9 +73,11 @@ export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readon
   for (const { facts } of occupied) {
     startReadyTasks(facts, input, plan);
   }
-  if (input.blockedBy === undefined) {
-    const facts = occupied.map((result) => result.facts);
-    planUpdate(input.service, facts, { nowMs: input.nowMs, plan, createMax: input.createMax });
-  }
+  const canBeUpdated = ({ slot }: SlotFacts): boolean => {
+    const node = input.service.lastGood && input.node(slot.key);
+    return node === undefined || matchesPlacement(node, input.service.spec.task);
+  };
+  const facts = occupied.map((result) => result.facts).filter(canBeUpdated);
+  planUpdate(facts, { ...rolloutOf(input, plan), hasLeavingTasks: facts.length < occupied.length });
   return plan;
 }

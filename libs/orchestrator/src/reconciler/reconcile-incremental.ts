@@ -2,10 +2,11 @@ import { startAfterOf, type Service } from '@skep/model';
 
 import { isGone, slotsByNumber, stoppingTasks, type SlotFacts } from '../tasks/slot.ts';
 import { reconcileSlot } from './reconcile-slot.ts';
+import { rolloutOf, type Rollout } from './rollout.ts';
 import { progressOf, type SlotProgress } from './slot-progress.ts';
 import { startReadyTasks } from './start-ready.ts';
 import { emptyPlan, wakeAt, type PendingScaleUp, type IncrementalInput, type TaskPlan } from './task-plan.ts';
-import { advanceRollout, planUpdate, rolloutOf, type Rollout } from './update-plan.ts';
+import { advanceRollout, needsAllSlots, planUpdate } from './update-plan.ts';
 
 /**
  * Whether a service can be reconciled slot by slot once this full plan is applied. That requires that only a scale-up
@@ -19,6 +20,7 @@ export function isSettled(service: Service, plan: TaskPlan): boolean {
     service.stopped === undefined &&
     (plan.hasMore !== true || canGrow) &&
     plan.updateStatus === undefined &&
+    !needsAllSlots(service) &&
     (task.placement?.maxReplicasPerNode ?? 0) === 0 &&
     startAfterOf(labels).length === 0
   );
@@ -43,9 +45,8 @@ export function reconcileSlots(
   slots: Iterable<number>,
   progress?: RolloutProgress,
 ): IncrementalPlan | undefined {
-  const { service, nowMs } = input;
   const plan = emptyPlan();
-  const rollout = rolloutOf(service, { nowMs, plan, createMax: input.createMax });
+  const rollout = rolloutOf(input, plan);
   const wakes = new Map<number, number | undefined>();
   for (const number of slots) {
     plan.wakeAtMs = undefined;
@@ -93,8 +94,8 @@ function reconcileSlotNumber(
 
 /** Stops the tasks that a paused rollout has replaced. Returns false if a rollout has to start. */
 function planWithoutRollout(facts: SlotFacts, rollout: Rollout): boolean {
-  const { service, plan } = rollout;
-  planUpdate(service, [facts], rollout);
+  const { plan } = rollout;
+  planUpdate([facts], rollout);
   if (plan.rolloutWakeAtMs !== undefined) {
     wakeAt(plan, plan.rolloutWakeAtMs);
     plan.rolloutWakeAtMs = undefined;

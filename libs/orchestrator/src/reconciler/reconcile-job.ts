@@ -64,7 +64,7 @@ export function reconcileReplicatedJob(input: ReconcileInput): TaskPlan {
     if (result.isOccupied || hasCompleted(slot)) {
       taken.add(slot.slot);
     }
-    if (result.created !== undefined || result.facts.current.length + result.facts.outdated.length > 0) {
+    if (result.created.length + result.facts.current.length + result.facts.outdated.length > 0) {
       active += 1;
     }
   }

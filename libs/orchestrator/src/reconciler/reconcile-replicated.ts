@@ -1,10 +1,11 @@
 import { isNodeLocal, type Service, type Task } from '@skep/model';
 
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
-import { wasInterrupted } from '../tasks/restart-policy.ts';
 import { isRunning, slotsByNumber, stoppingTasks, type Slot } from '../tasks/slot.ts';
 import { serviceClaims } from '../volumes/claims.ts';
 import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
+import { rolloutOf } from './rollout.ts';
+import { fillsWithLastGood } from './slot-revisions.ts';
 import { startReadyTasks } from './start-ready.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { planUpdate } from './update-plan.ts';
@@ -37,9 +38,7 @@ export function reconcileReplicated(base: ReconcileInput): TaskPlan {
   for (const slot of facts) {
     startReadyTasks(slot, input, plan);
   }
-  if (input.blockedBy === undefined) {
-    planUpdate(input.service, facts, { nowMs: input.nowMs, plan, createMax: input.createMax });
-  }
+  planUpdate(facts, rolloutOf(input, plan));
   return plan;
 }
 
@@ -56,7 +55,7 @@ interface ScaleUp {
 }
 
 /**
- * Plans tasks in the slots that a stack stop has emptied, then in the lowest free ones. A new task waits if an old one is
+ * Plans tasks in the slots that a stack stop or a failed release has emptied, then in the lowest free ones. A new task waits if an old one is
  * still stopping in its slot.
  */
 function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
@@ -64,26 +63,24 @@ function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
   const stopping = new Set(
     vacant.filter((slot) => stoppingTasks(slot, input.node).some(isShutDown)).map(({ slot }) => slot),
   );
+  const revision = fillsWithLastGood(input) ? { isLastGood: true } : {};
   const batchSize = Math.min(count, input.createMax);
-  const interrupted = vacant.filter(
-    ({ tasks: [latest] }) =>
-      latest !== undefined && isShutDown(latest) && wasInterrupted(input.service, latest),
-  );
-  for (const { slot } of interrupted.slice(0, batchSize)) {
+  const emptied = vacant.filter(({ tasks: [latest] }) => latest !== undefined && isShutDown(latest));
+  for (const { slot } of emptied.slice(0, batchSize)) {
     taken.add(slot);
-    plan.create.push({ slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
+    plan.create.push({ ...revision, slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
   }
   let slot = 0;
-  for (let created = interrupted.length; created < batchSize; created += 1) {
+  for (let created = emptied.length; created < batchSize; created += 1) {
     do {
       slot += 1;
     } while (taken.has(slot));
     taken.add(slot);
-    plan.create.push({ slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
+    plan.create.push({ ...revision, slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
   }
   if (batchSize < count) {
     plan.hasMore = true;
-    if (interrupted.length <= batchSize) {
+    if (emptied.length <= batchSize && revision.isLastGood !== true) {
       plan.growth = { afterSlot: slot, count: count - batchSize };
     }
   }
@@ -117,7 +114,7 @@ function scaleDown(service: Service, slots: readonly SlotResult[], plan: TaskPla
     );
   const surplus = new Set(ranked.slice(replicas).map(({ upkeep }) => upkeep.facts.slot));
   const created = new Set(
-    slots.filter(({ facts }) => surplus.has(facts.slot)).map((upkeep) => upkeep.created),
+    slots.filter(({ facts }) => surplus.has(facts.slot)).flatMap((upkeep) => upkeep.created),
   );
   plan.create.splice(0, plan.create.length, ...plan.create.filter((task) => !created.has(task)));
   const leaving = [...surplus].slice(-STOP_MAX);

@@ -2,11 +2,11 @@ import { assertNever } from '@skep/kernel';
 import type { Node } from '@skep/model';
 
 import { isGone } from '../tasks/slot.ts';
+import { holdBack } from './hold.ts';
 import { reconcileGlobal } from './reconcile-global.ts';
 import { reconcileGlobalJob, reconcileReplicatedJob, reconcileScheduledJob } from './reconcile-job.ts';
 import { reconcileReplicated } from './reconcile-replicated.ts';
 import { reconcileStopped } from './reconcile-stopped.ts';
-import { holdBack } from './start-order.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 /** Computes the plan for a service of any mode. For a service that is pending deletion, the plan removes all tasks. */
@@ -26,8 +26,8 @@ export function reconcileService(base: ReconcileInput & { readonly nodes: () => 
     return reconcileStopped(input);
   }
   const plan = service.schedule === undefined ? reconcileMode(input) : reconcileScheduledJob(input);
-  if (input.blockedBy !== undefined) {
-    holdBack(plan, input);
+  if (input.hold !== undefined) {
+    holdBack(plan, input.hold, input);
   }
   return plan;
 }

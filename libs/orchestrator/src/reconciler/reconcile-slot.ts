@@ -1,38 +1,28 @@
-import { defined, formatDurationMs } from '@skep/kernel';
-import {
-  CRASH_LOOP_COUNT_MIN,
-  constraintsOf,
-  type CrashLoop,
-  type Service,
-  type Task,
-  type TaskReason,
-} from '@skep/model';
+import { serviceOfTask, type Task } from '@skep/model';
 
-import { isOnFullDisk, releasedTask } from '../nodes/disk-pressure.ts';
-import { unfitCauseOf, unfitReason, type UnfitCause } from '../nodes/node-fitness.ts';
+import { isOnFullDisk } from '../nodes/disk-pressure.ts';
+import { hasReleaseFailed } from '../tasks/good-revision.ts';
 import { decideRestart, isReplaceable, wasInterrupted } from '../tasks/restart-policy.ts';
 import {
-  byNewest,
   isAlive,
   isNodeReachable,
   isRetired,
   isRunning,
   isActive,
-  slotFacts,
-  slotName,
   stoppingTasks,
   type Slot,
   type SlotFacts,
 } from '../tasks/slot.ts';
-import { isTaskCurrent } from '../tasks/spec-change.ts';
-import { handoverTask, movingTask } from './drain-handover.ts';
-import { rolloutPolicy } from './rollout-policy.ts';
-import { wakeAt, type NewTask, type PlannedEvent, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+import { handoverOf, movingTask, type Handover } from './drain-handover.ts';
+import { keptTasks, nextTasks, type Pair } from './slot-revisions.ts';
+import { positionOf, replaceEvicted, replaceTerminated } from './successor.ts';
+import { evictionCauseOf, isLastGoodTask, isUpToDate } from './task-fitness.ts';
+import { wakeAt, type NewTask, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 export interface SlotResult {
   readonly facts: SlotFacts;
-  /** The task that this plan creates in the slot. */
-  readonly created: NewTask | undefined;
+  /** The tasks that this plan creates in the slot. */
+  readonly created: readonly NewTask[];
   /** The slot has or will get a task, or is permanently finished. */
   readonly isOccupied: boolean;
 }
@@ -47,34 +37,83 @@ export function reconcileSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan)
     const result = steadyResult(slot);
     return { ...result, facts: { ...result.facts, current: [moving] } };
   }
-  const serving = handoverTask(slot, input, plan);
-  return serving === undefined ? reconcileTasks(slot, input, plan) : handOver(slot, serving, input, plan);
+  const handover = handoverOf(slot, input, plan);
+  const result =
+    handover === undefined ? reconcileTasks(slot, input, plan) : handOver(slot, handover, input, plan);
+  plan.create.push(...result.created);
+  return result;
 }
 
 /** Starts the replacement of a task on a drained node. That task keeps running, and rollouts do not count it. */
-function handOver(slot: Slot, serving: Task, input: ReconcileInput, plan: TaskPlan): SlotResult {
+function handOver(slot: Slot, handover: Handover, input: ReconcileInput, plan: TaskPlan): SlotResult {
+  const { serving, replacement, isLastGood } = handover;
   const others = { ...slot, tasks: slot.tasks.filter((task) => task !== serving) };
-  const scratchPlan = { ...plan, create: [] };
-  const { facts, created: retry } = reconcileTasks(others, input, scratchPlan);
-  plan.wakeAtMs = scratchPlan.wakeAtMs;
-  const next = others.tasks.some(isActive)
-    ? retry
-    : afterStopping({ ...positionOf(slot), desiredState: 'running' }, facts.stopping);
-  const created = next === undefined ? undefined : { ...next, generation: (serving.generation ?? 0) + 1 };
-  if (created !== undefined) {
-    plan.create.push(created);
-  }
+  const { facts, created: retries } = reconcileTasks(others, input, plan);
+  const first = afterStopping({ ...positionOf(slot), desiredState: 'running', isLastGood }, facts.stopping);
+  const isFirst = replacement === undefined && !retries.some((task) => task.isLastGood === true);
+  const created = [...retries, ...(isFirst ? [first] : [])].map((task) => ({
+    ...task,
+    generation: (serving.generation ?? 0) + 1,
+  }));
   return {
-    facts: { ...facts, slot, hasSuccessor: created !== undefined, isFinished: false },
+    facts: { ...facts, slot, ...creationFacts(created), isFinished: false },
     created,
     isOccupied: true,
   };
 }
 
+function creationFacts(created: readonly NewTask[]): Pick<SlotFacts, 'hasSuccessor' | 'isFallingBack'> {
+  return {
+    hasSuccessor: created.some(({ isLastGood }) => isLastGood !== true),
+    isFallingBack: created.some(({ isLastGood }) => isLastGood === true),
+  };
+}
+
+/** Plans the stops of a slot. The caller adds the new tasks to the plan. */
 function reconcileTasks(slot: Slot, input: ReconcileInput, plan: TaskPlan): SlotResult {
-  const { service } = input;
+  const { active, successors } = retireTasks(slot, input, plan);
+  const pair = keptTasks(active, input);
+  const { current, outdated } = pair;
+  const kept = [current, outdated].filter((task) => task !== undefined);
+  for (const task of active.filter((each) => !kept.includes(each))) {
+    plan.stop.push({
+      taskId: task.id,
+      desiredState: 'shutdown',
+      isReplaced: isRunning(task) && !isUpToDate(task, input),
+    });
+  }
+  const stopping = [...stoppingTasks(slot, input.node), ...leavingTasks(slot, kept, input)];
+  // A task that was withdrawn before it ran leaves its slot to another one.
+  const refill: NewTask | undefined =
+    kept.length === 0 && active.length > 0 ? { ...positionOf(slot), desiredState: 'running' } : undefined;
+  const created = nextTasks(pair, { ...successors, outdated: successors.outdated ?? refill }, input).map(
+    (task) => afterStopping(task, stopping),
+  );
+  const isEmpty = kept.length + created.length === 0;
+  const facts = {
+    slot,
+    current: kept.filter((task) => task === current),
+    outdated: kept.filter((task) => task === outdated),
+    stopping,
+    ...creationFacts(created),
+    isFinished: isEmpty && isSlotFinished(slot, input),
+    isUnconfirmed: current?.nodeId !== undefined && !isNodeReachable(input.node(current.nodeId)),
+    isOnFullDisk: outdated !== undefined && isOnFullDisk(outdated, input.node),
+  };
+  return { facts, created, isOccupied: !isEmpty || facts.isFinished };
+}
+
+/** Shuts down the terminated and evicted tasks of a slot. Returns the remaining tasks, and the possible successors. */
+function retireTasks(
+  slot: Slot,
+  input: ReconcileInput,
+  plan: TaskPlan,
+): { readonly active: readonly Task[]; readonly successors: Pair<NewTask> } {
   const active: Task[] = [];
-  const successors: { readonly task: NewTask; readonly isOfCurrent: boolean }[] = [];
+  const successors: Record<keyof Pair<NewTask>, NewTask | undefined> = {
+    current: undefined,
+    outdated: undefined,
+  };
   for (const task of slot.tasks.filter(isActive)) {
     const unfit = isAlive(task) ? evictionCauseOf(task, input) : undefined;
     if (isAlive(task) ? unfit === undefined : isInRestartDelay(task, input, plan)) {
@@ -85,49 +124,10 @@ function reconcileTasks(slot: Slot, input: ReconcileInput, plan: TaskPlan): Slot
       unfit === undefined
         ? replaceTerminated(slot, task, input, plan)
         : replaceEvicted(slot, task, { input, plan, unfit });
-    if (successor !== undefined) {
-      successors.push({ task: successor, isOfCurrent: isTaskCurrent(service, task) });
-    }
+    const isOld = isLastGoodTask(input.service, task) || !isUpToDate(task, input);
+    successors[isOld ? 'outdated' : 'current'] ??= successor;
   }
-  const kept = withoutReleased(withoutSurplus(active, service), input);
-  const surplus = active.filter((task) => !kept.includes(task));
-  surplus.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
-  const stopping = [...stoppingTasks(slot, input.node), ...leavingTasks(slot, kept, input)];
-  // While an old task is still active, only a new task is replaced, and only with start-first.
-  const mayOverlap = rolloutPolicy(service).order === 'start-first';
-  const isReplaced = kept.some((task) => isTaskCurrent(service, task));
-  const successor = isReplaced
-    ? undefined
-    : successors.find(({ isOfCurrent }) => kept.length === 0 || (isOfCurrent && mayOverlap))?.task;
-  const created = successor === undefined ? undefined : afterStopping(successor, stopping);
-  if (created !== undefined) {
-    plan.create.push(created);
-  }
-  const isFinished = kept.length === 0 && created === undefined && isSlotFinished(slot, input);
-  const facts = slotFacts(slot, {
-    service,
-    desired: kept,
-    stopping,
-    isFinished,
-    hasSuccessor: created !== undefined,
-  });
-  return {
-    facts: withDiskPressure(facts, input),
-    created,
-    isOccupied: kept.length > 0 || created !== undefined || isFinished,
-  };
-}
-
-function withDiskPressure(facts: SlotFacts, { node }: ReconcileInput): SlotFacts {
-  return facts.outdated.some((task) => isOnFullDisk(task, node)) ? { ...facts, isOnFullDisk: true } : facts;
-}
-
-function withoutReleased(active: readonly Task[], { service, node }: ReconcileInput): readonly Task[] {
-  const released =
-    rolloutPolicy(service).order === 'start-first'
-      ? undefined
-      : releasedTask(active, { isCurrent: (task) => isTaskCurrent(service, task), node });
-  return released === undefined ? active : active.filter((task) => task !== released);
+  return { active, successors };
 }
 
 /** Fast path: the slot has one live task of the current version, plus history. This holds for most slots. */
@@ -137,33 +137,22 @@ function isSteady({ tasks }: Slot, input: ReconcileInput): boolean {
     task !== undefined &&
     task.desiredState === 'running' &&
     task.specVersion === input.service.specVersion &&
-    isAlive(task) &&
+    (isRunning(task) || (isAlive(task) && !hasReleaseFailed(input.service))) &&
     tasks.every((other) => other === task || isRetired(other)) &&
     evictionCauseOf(task, input) === undefined
   );
 }
 
-const NONE: readonly Task[] = [];
+const NONE: readonly never[] = [];
 
 function steadyResult(slot: Slot): SlotResult {
   const current = slot.tasks.length === 1 ? slot.tasks : slot.tasks.slice(0, 1);
   const facts = { slot, current, outdated: NONE, stopping: NONE };
   return {
     facts: { ...facts, hasSuccessor: false, isFinished: false },
-    created: undefined,
+    created: NONE,
     isOccupied: true,
   };
-}
-
-/** Keeps at most one current and one outdated task per slot. Prefers running tasks, then older ones. */
-function withoutSurplus(active: readonly Task[], service: Service): readonly Task[] {
-  if (active.length < 2) {
-    return active;
-  }
-  const ranked = [...active].sort((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || byNewest(b, a));
-  const current = ranked.find((task) => isTaskCurrent(service, task));
-  const outdated = ranked.find((task) => !isTaskCurrent(service, task));
-  return [current, outdated].filter((task) => task !== undefined);
 }
 
 /**
@@ -197,160 +186,20 @@ function afterStopping(created: NewTask, stopping: readonly Task[]): NewTask {
     : created;
 }
 
-/** Why a task is evicted: a cause on its node, or a reason that concerns a volume. */
-type Eviction = UnfitCause | TaskReason;
-
-function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | undefined {
-  if (task.nodeId === undefined) {
-    return undefined;
-  }
-  // A disconnected node cannot report a start, so such a task would never get traffic.
-  if (!isRunning(task) && input.node(task.nodeId)?.status.state === 'disconnected') {
-    return 'down';
-  }
-  const isCrowded = input.overNodeLimit?.has(task.id) === true;
-  return cachedUnfitCause(task.nodeId, input) ?? (isCrowded ? 'crowded' : input.eviction?.(task));
-}
-
-/** Caches the result per node, because many tasks share a node. */
-function cachedUnfitCause(
-  nodeId: string,
-  { service, node, fitnessCache }: ReconcileInput,
-): UnfitCause | undefined {
-  const cached = fitnessCache?.get(nodeId);
-  if (cached !== undefined) {
-    return cached === 'fit' ? undefined : cached;
-  }
-  const unfit = unfitCauseOf(node(nodeId), constraintsOf(service.spec.task.placement));
-  fitnessCache?.set(nodeId, unfit ?? 'fit');
-  return unfit;
-}
-
-function positionOf(slot: Slot): Pick<NewTask, 'slot' | 'nodeId'> {
-  return slot.nodeId === undefined ? { slot: slot.slot } : { slot: 0, nodeId: slot.nodeId };
-}
-
-function replaceTerminated(
-  slot: Slot,
-  task: Task,
-  input: ReconcileInput,
-  plan: TaskPlan,
-): NewTask | undefined {
-  const { service, nowMs } = input;
-  const decision = decideRestart(service, task, nowMs);
-  recordFailure(task, plan);
-  if (decision.action === 'give-up') {
-    const reason = { code: 'run.maxattempts', params: { n: String(decision.attempts) } };
-    plan.stop.push({ taskId: task.id, desiredState: 'shutdown', reason });
-    plan.events.push({
-      action: 'task.gave-up',
-      severity: 'error',
-      taskId: task.id,
-      message: `${service.spec.name}: stopped restarting after ${String(decision.attempts)} attempts`,
-      attributes: { n: String(decision.attempts) },
-    });
-    return undefined;
-  }
-  plan.stop.push({ taskId: task.id, desiredState: 'shutdown' });
-  if (decision.action === 'leave') {
-    return undefined;
-  }
-  if (decision.loop.count === CRASH_LOOP_COUNT_MIN) {
-    plan.events.push(loopEvent(task, decision.loop));
-  }
-  return {
-    ...positionOf(slot),
-    restarts: decision.restarts,
-    loop: decision.loop,
-    ...(decision.reason === undefined ? {} : { reason: decision.reason }),
-    ...(decision.delayMs > 0
-      ? { desiredState: 'ready', startAfterMs: nowMs + decision.delayMs }
-      : { desiredState: 'running' }),
-  };
-}
-
-/** Recorded once per crash loop, even if every exit code is 0, which no other event reports. */
-function loopEvent(task: Task, { count, sinceMs, lastMs, exitCode }: CrashLoop): PlannedEvent {
-  const code = exitCode === undefined ? '' : ` (last exit code ${String(exitCode)})`;
-  const within = formatDurationMs(lastMs - sinceMs);
-  const isRejected = task.status.state === 'rejected';
-  const times = `${String(count)} times in ${within}`;
-  const outcome = isRejected ? `failed to start ${times}; retrying` : `exited ${times}${code}; restarting`;
-  return {
-    action: 'task.looping',
-    severity: 'error',
-    taskId: task.id,
-    message: `${slotName(task)}: ${outcome}`,
-    attributes: {
-      service: task.serviceName,
-      slot: String(task.slot),
-      count: String(count),
-      within,
-      ...(isRejected ? { rejected: 'true' } : {}),
-    },
-  };
-}
-
-function recordFailure(task: Task, plan: TaskPlan): void {
-  if (task.status.state === 'failed' || task.status.state === 'rejected') {
-    plan.events.push({
-      action: `task.${task.status.state}`,
-      severity: 'warning',
-      taskId: task.id,
-      message: `${slotName(task)}: ${task.status.err ?? task.status.message}`,
-      attributes: {
-        service: task.serviceName,
-        slot: String(task.slot),
-        ...(task.nodeId === undefined ? {} : { node: task.nodeId }),
-        ...reasonAttributes(task.status.reason),
-      },
-    });
-  }
-}
-
-/** Flattens a reason into event attributes, so that clients can localize the event. */
-function reasonAttributes(reason: TaskReason | undefined): Record<string, string> {
-  const params = Object.entries(reason?.params ?? {}).map(
-    ([name, value]) => [`reason.${name}`, value] as const,
-  );
-  return reason === undefined ? {} : { reason: reason.code, ...Object.fromEntries(params) };
-}
-
-/** Replaces an evicted task. The replacement has no restart delay and does not count as a restart. */
-function replaceEvicted(
-  slot: Slot,
-  task: Task,
-  context: { readonly input: ReconcileInput; readonly plan: TaskPlan; readonly unfit: Eviction },
-): NewTask | undefined {
-  const { input, plan, unfit } = context;
-  const node = task.nodeId === undefined ? undefined : input.node(task.nodeId);
-  const isReachable = unfit !== 'gone' && unfit !== 'down';
-  const isForVolume = typeof unfit !== 'string';
-  const reason = isForVolume ? unfit : unfitReason(unfit, node, input.service);
-  const isLost = unfit === 'down' && input.canKeepLost?.() === true;
-  plan.stop.push({ taskId: task.id, desiredState: 'shutdown', reason, ...(isLost ? { isLost } : {}) });
-  // A task of a global service is not rescheduled on another node.
-  if (!isForVolume && (slot.nodeId !== undefined || !isReplaceable(input.service))) {
-    return undefined;
-  }
-  return defined({
-    ...positionOf(slot),
-    desiredState: isReachable ? 'ready' : 'running',
-    restarts: task.restarts,
-    loop: task.loop,
-  });
-}
-
 /** Whether the newest task has stopped and the restart policy does not replace it. */
 function isSlotFinished(slot: Slot, { service, nowMs }: ReconcileInput): boolean {
   const latest = slot.tasks.find(({ desiredState }) => desiredState !== 'remove');
   if (latest === undefined || wasInterrupted(service, latest)) {
     return false;
   }
-  if (isAlive(latest)) {
-    return !isReplaceable(service);
+  // The restart policy of a failed release does not keep the last good revision out of its slot.
+  if (hasReleaseFailed(service) && !isLastGoodTask(service, latest)) {
+    return false;
   }
-  return decideRestart(service, latest, nowMs).action !== 'restart';
+  if (isAlive(latest)) {
+    return !isReplaceable(serviceOfTask(service, latest));
+  }
+  return decideRestart(serviceOfTask(service, latest), latest, nowMs).action !== 'restart';
 }
 
 /** How long a replacement waits for its predecessor to stop, in addition to the stop grace period. */

@@ -1,14 +1,21 @@
-import { hasExited, type Service, type Task } from '@skep/model';
+import { compareTaskStates, hasExited, type GoodRevision, type Service, type Task } from '@skep/model';
 
-import { hasSucceeded } from '../tasks/restart-policy.ts';
-import { isAlive, isRunning, isActive, type SlotFacts } from '../tasks/slot.ts';
+import { hasSucceeded, mayHeal } from '../tasks/restart-policy.ts';
+import { byNewest, isAlive, isRunning, isActive, type SlotFacts } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { ownDeadlineMs } from '../tasks/update-deadline.ts';
 import type { RolloutPolicy } from './rollout-policy.ts';
+
+/** How often a slot is tried before a failure that may pass ends a rollback, or causes one. */
+const ATTEMPTS = 3;
 
 export interface RolloutView {
   readonly service: Service;
   readonly policy: RolloutPolicy;
   readonly nowMs: number;
+  readonly isRollback: boolean;
+  /** The revision that a failure restores. Absent if a failure pauses the rollout. */
+  readonly rollbackTo: GoodRevision | undefined;
 }
 
 export interface SlotProgress {
@@ -19,10 +26,12 @@ export interface SlotProgress {
    */
   readonly phase: 'dirty' | 'moving' | 'done';
   /** When the first new task started or terminated. */
-  readonly doneAtMs?: number;
-  readonly failedTask?: Task;
+  readonly doneAtMs?: number | undefined;
+  readonly failedTask?: Task | undefined;
+  /** Since when the new task is retried, if that does not count as a failure yet. */
+  readonly failingSinceMs?: number | undefined;
   /** When the old task can stop. Absent if there is no old task, or no new task is running. */
-  readonly stopOldAtMs?: number;
+  readonly stopOldAtMs?: number | undefined;
 }
 
 export function progressOf(facts: SlotFacts, rollout: RolloutView): SlotProgress {
@@ -37,29 +46,72 @@ function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: R
   const { service } = rollout;
   const hasCurrent = facts.current.length > 0 || facts.hasSuccessor;
   const needsReplacement = facts.outdated.length > 0 || isFinishedOutdated(facts, service);
-  // A new task that exited without a replacement has exhausted the restart policy. Another one would fail too.
-  if (!hasCurrent && needsReplacement && !newTasks.some(hasExited)) {
+  const failures = newTasks.filter((task) => isFailure(task, rollout));
+  const failedTask = failures.find((task) => !isForgiven(task, facts, rollout));
+  // A new task that failed without a replacement has exhausted the restart policy. Another one would fail too.
+  if (
+    !hasCurrent &&
+    needsReplacement &&
+    failedTask === undefined &&
+    !newTasks.some((task) => hasSucceeded(service, task))
+  ) {
     return { facts, phase: 'dirty' };
   }
-  const doneTimes = newTasks
-    .map((task, index) => doneTime(task, hasCurrent, newTasks[index - 1]))
+  const doneTimes = (
+    failedTask === undefined ? newTasks.filter((task) => !failures.includes(task)) : newTasks
+  )
+    .map((task, index, tasks) => doneTime(task, hasCurrent, tasks[index - 1]))
     .filter((time) => time !== undefined);
-  const failedTask = newTasks.find((task) => isFailure(task, rollout));
   const stopOldAtMs = releaseTime(facts, newTasks, rollout);
-  const hasOutcome =
-    doneTimes.length > 0 || facts.current.some(isRunning) || (newTasks.length === 0 && !facts.hasSuccessor);
   const isDone =
     failedTask !== undefined ||
-    isAddition(facts, service) ||
-    (hasOutcome && canStopOld(facts, stopOldAtMs, rollout.nowMs));
+    (isAddition(facts, service) && failures.length === 0) ||
+    ((doneTimes.length > 0 || needsNoTask(facts, newTasks)) && canStopOld(facts, stopOldAtMs, rollout.nowMs));
   return {
     facts,
     phase: isDone ? 'done' : 'moving',
-    ...(doneTimes.length > 0 ? { doneAtMs: Math.min(...doneTimes) } : {}),
-    ...(failedTask === undefined ? {} : { failedTask }),
-    ...(stopOldAtMs === undefined ? {} : { stopOldAtMs }),
+    doneAtMs: doneTimes.length > 0 ? Math.min(...doneTimes) : undefined,
+    failedTask,
+    failingSinceMs: facts.current.find((task) => !isPrepared(task))?.loop?.sinceMs,
+    stopOldAtMs,
   };
 }
+
+/** Whether a slot already runs the current spec, or stays as it is. */
+const needsNoTask = ({ current, hasSuccessor }: SlotFacts, newTasks: readonly Task[]): boolean =>
+  current.some(isRunning) || (newTasks.length === 0 && !hasSuccessor);
+
+/** Whether a task's node has accepted it, and it has not terminated. */
+export const isPrepared = (task: Task): boolean =>
+  isAlive(task) && compareTaskStates(task.status.state, 'ready') >= 0;
+
+/** Whether a failed task does not count, because a retry has succeeded or may still succeed. */
+function isForgiven(task: Task, facts: SlotFacts, { service, isRollback, rollbackTo }: RolloutView): boolean {
+  if (
+    mayHeal(task) &&
+    facts.slot.tasks.some((other) => byNewest(other, task) < 0 && hasPassedPrepare(other, task))
+  ) {
+    return true;
+  }
+  if (facts.current.length === 0 && !facts.hasSuccessor) {
+    return false;
+  }
+  const hasAttemptsLeft = (task.loop?.count ?? 0) + 1 < ATTEMPTS;
+  if (isRollback || service.updateStatus?.isRevisionRollback === true) {
+    return hasAttemptsLeft;
+  }
+  return (
+    rollbackTo !== undefined &&
+    mayHeal(task) &&
+    (hasAttemptsLeft || ownDeadlineMs(service.spec) !== undefined)
+  );
+}
+
+const hasPassedPrepare = (retry: Task, rejected: Task): boolean =>
+  retry.specVersion === rejected.specVersion &&
+  (isPrepared(retry) ||
+    (hasExited(retry) && retry.status.state !== 'rejected') ||
+    retry.startedAtMs !== undefined);
 
 /** Fast path: the slot has exactly one new task, which is running. This holds for most slots of a large service. */
 function hasOnlyNewTask({ current, outdated }: SlotFacts, newTasks: readonly Task[]): boolean {
@@ -90,7 +142,7 @@ function releaseTime(
   newTasks: readonly Task[],
   { service, policy }: RolloutView,
 ): number | undefined {
-  return facts.outdated.length === 0
+  return facts.outdated.length === 0 || facts.isUnconfirmed === true
     ? undefined
     : (takeoverTime(facts, policy) ?? newTasks.find((task) => hasSucceeded(service, task))?.endedAtMs);
 }
@@ -113,8 +165,14 @@ function takeoverTime({ current, outdated }: SlotFacts, policy: RolloutPolicy): 
   return Math.min(...started) + (policy.order === 'start-first' ? policy.monitorNs / 1e6 : 0);
 }
 
-function canStopOld({ outdated }: SlotFacts, stopOldAtMs: number | undefined, nowMs: number): boolean {
-  return outdated.length === 0 || (stopOldAtMs !== undefined && stopOldAtMs <= nowMs);
+function canStopOld(
+  { outdated, isFallingBack }: SlotFacts,
+  stopOldAtMs: number | undefined,
+  nowMs: number,
+): boolean {
+  return (
+    (outdated.length === 0 && isFallingBack !== true) || (stopOldAtMs !== undefined && stopOldAtMs <= nowMs)
+  );
 }
 
 /** Whether a new task of the slot has run for the monitor period. */

@@ -4,6 +4,8 @@ import {
   crashLoopOf,
   hasExited,
   isLostTask,
+  isUpdatePaused,
+  isUpdateUnfinished,
   runsInProgress,
   startAfterOf,
   type DependencyWait,
@@ -18,10 +20,7 @@ import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
 import { isAlive, isRunning, isActive, slotsByNode, slotsByNumber } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { isGlobal } from '../volumes/claims.ts';
-import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
-
-/** How often a waiting service polls its dependencies. */
-const POLL_MS = 500;
+import type { Hold } from './task-plan.ts';
 
 /** Limits the search for a failure in a chain. Services closer to the failure still find it. */
 const VISITED_MAX = 64;
@@ -110,7 +109,8 @@ const predatesStop = ({ resumedAtMs = 0 }: Service, task: Task): boolean =>
   task.isInterrupted === true || (!isActive(task) && task.createdAtMs < resumedAtMs);
 
 const hasRollbackSince = ({ updateStatus }: Service, sinceMs = 0): boolean =>
-  updateStatus?.state.startsWith('rollback') === true && updateStatus.startedAtMs >= sinceMs;
+  (updateStatus?.state.startsWith('rollback') === true || updateStatus?.isRevisionRollback === true) &&
+  updateStatus.startedAtMs >= sinceMs;
 
 const isBetweenRuns = ({ schedule }: Service): boolean =>
   schedule !== undefined && runsInProgress(schedule).length === 0;
@@ -124,9 +124,15 @@ function hasStarted(service: Service, task: Task): boolean {
   ) {
     return task.startedAtMs !== undefined || task.status.state === 'complete';
   }
-  // Reverting to the spec that is still running replaces nothing.
+  // Reverting to the spec that still runs replaces nothing, and its restarts do not wait either.
+  const hasRun =
+    !isUpdateUnfinished(service) && !hasSucceeded(service, task) && task.startedAtMs !== undefined;
   return (
-    service.jobIteration === undefined && isActive(task) && isRunning(task) && isTaskCurrent(service, task)
+    service.jobIteration === undefined &&
+    (hasRun ||
+      service.lastGood?.specVersion === service.specVersion ||
+      (isActive(task) && isRunning(task))) &&
+    isTaskCurrent(service, task)
   );
 }
 
@@ -214,7 +220,7 @@ function directFailure(
   if (holds((attempts) => attempts.some(({ status }) => status.reason?.code === 'run.health'))) {
     return 'unhealthy';
   }
-  const isPaused = service.updateStatus?.state.endsWith('paused') === true;
+  const isPaused = isUpdatePaused(service);
   if (holds((attempts) => hasGivenUp(service, attempts) || (isPaused && attempts.some(hasExited)))) {
     return 'failed';
   }
@@ -246,16 +252,7 @@ export function recordWait(tx: WriteTx, service: Service, wait: DependencyWait |
   }
 }
 
-/** Changes a plan so that it creates and prepares tasks but starts none. */
-export function holdBack(plan: TaskPlan, { tasks, blockedBy = '', nowMs }: ReconcileInput): void {
-  const reason = { code: 'sched.after', params: { service: blockedBy } };
-  const held = plan.create.map((task) => ({ ...task, desiredState: 'ready' as const, reason }));
-  plan.create.splice(0, plan.create.length, ...held);
-  plan.start.splice(0);
-  for (const { id, desiredState, status } of tasks) {
-    if (desiredState === 'ready' && status.state === 'ready' && status.reason === undefined) {
-      plan.explain.push({ taskId: id, reason });
-    }
-  }
-  wakeAt(plan, nowMs + POLL_MS);
-}
+export const dependencyHold = ({ service }: DependencyWait): Hold => ({
+  reason: { code: 'sched.after', params: { service } },
+  subject: service,
+});

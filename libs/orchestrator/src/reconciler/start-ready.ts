@@ -22,15 +22,16 @@ export function startReadyTasks(
   if (!facts.current.some(isWaiting) && !facts.outdated.some(isWaiting)) {
     return;
   }
-  const isHeld = facts.isOnFullDisk === true && rolloutPolicy(service).order !== 'start-first';
-  for (const task of isHeld ? [] : [...facts.current, ...facts.outdated].filter(isWaiting)) {
+  const hasOld = facts.outdated.length > 0 || facts.isFallingBack === true;
+  const isBehindOld = hasOld && rolloutPolicy(service).order === 'stop-first';
+  for (const task of [...facts.current, ...facts.outdated].filter(isWaiting)) {
     const startAfterMs = task.startAfterMs ?? 0;
     if (startAfterMs > nowMs) {
       wakeAt(plan, startAfterMs);
       continue;
     }
     const timeoutMs = effectiveStopGraceNs(service.spec.task.container) / 1e6 + STOP_WAIT_EXTRA_MS;
-    // A predecessor on a full disk is stopped long after its replacement was created.
+    // A predecessor is stopped only after its replacement was prepared, which can take long.
     const stopTimes = facts.stopping.map((old) => (isActive(old) ? nowMs : old.updatedAtMs));
     const deadlineMs = Math.max(task.createdAtMs, startAfterMs, ...stopTimes) + timeoutMs;
     if (facts.stopping.length > 0 && nowMs < deadlineMs) {
@@ -38,11 +39,11 @@ export function startReadyTasks(
       continue;
     }
     const reason = startBlocker?.(task);
-    if (reason === undefined) {
-      plan.start.push(task.id);
-    } else {
+    if (reason !== undefined) {
       plan.explain.push({ taskId: task.id, reason });
       wakeAt(plan, nowMs + BLOCKER_POLL_MS);
+    } else if (!isBehindOld || facts.outdated.includes(task)) {
+      plan.start.push(task.id);
     }
   }
 }

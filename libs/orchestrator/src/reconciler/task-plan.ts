@@ -1,4 +1,4 @@
-import type { CrashLoop, Node, Service, Task, TaskReason, UpdateStatus } from '@skep/model';
+import type { CrashLoop, GoodRevision, Node, Service, Task, TaskReason, UpdateStatus } from '@skep/model';
 
 import type { UnfitCause } from '../nodes/node-fitness.ts';
 import type { SlotProgress } from './slot-progress.ts';
@@ -10,6 +10,8 @@ export interface NewTask {
   readonly nodeId?: string;
   /** A `ready` task is prepared, and starts once {@link TaskPlan.start} lists it. */
   readonly desiredState: 'running' | 'ready';
+  /** The task gets the last good revision instead of the current one. */
+  readonly isLastGood?: boolean;
   readonly startAfterMs?: number;
   readonly restarts?: NonNullable<Task['restarts']>;
   readonly loop?: CrashLoop;
@@ -27,6 +29,8 @@ export interface StopTask {
   readonly desiredState: 'shutdown' | 'remove';
   /** See `Task.isInterrupted`. */
   readonly isInterrupted?: boolean;
+  /** The task stops because its replacement is ready. It stays if the update fails in the same pass. */
+  readonly isReplaced?: boolean;
   /** The stop is provisional; see `Task.lostAtMs`. A later stop without this flag makes it final. */
   readonly isLost?: boolean;
   /** Added to the status that the agent last reported. */
@@ -58,8 +62,10 @@ export interface TaskPlan {
   /** Lost tasks that become active again. */
   adopt?: { readonly taskId: string; readonly desiredState: NewTask['desiredState'] }[];
   updateStatus?: UpdateStatus;
-  /** Restores the previous spec. */
-  isRollingBack?: boolean;
+  /** The revision that an automatic rollback restores. */
+  rollbackTo?: GoodRevision | undefined;
+  /** The current revision has proved itself. */
+  isProven?: boolean;
   /** When the next pass is due, even if nothing changes. */
   wakeAtMs?: number | undefined;
   /** When the rollout's next step is due. That step needs only {@link progress}, not a full pass. */
@@ -90,6 +96,16 @@ export function wakeRollout(plan: TaskPlan, atMs: number): void {
   plan.rolloutWakeAtMs = Math.min(plan.rolloutWakeAtMs ?? Number.POSITIVE_INFINITY, atMs);
 }
 
+/** What the current revision waits for. Until then, none of its tasks starts, and no old task is replaced. */
+export interface Hold {
+  /** The reason that waiting tasks show. */
+  readonly reason: TaskReason;
+  /** Completes "waiting for", in the message of a missed deadline. */
+  readonly subject?: string;
+  /** Set when the wait has failed, which triggers the update's failure action. */
+  readonly failure?: UpdateStatus['failure'];
+}
+
 export interface ReconcileInput {
   readonly service: Service;
   /** All tasks of the service, in any order. */
@@ -102,8 +118,9 @@ export interface ReconcileInput {
   /** Cache of each node's fitness, valid for one pass. */
   readonly fitnessCache?: Map<string, UnfitCause | 'fit'>;
   readonly nowMs: number;
-  /** The dependency that blocks the service. While it is set, no task is started or replaced. */
-  readonly blockedBy?: string | undefined;
+  readonly hold?: Hold | undefined;
+  /** Whether an IP address that is released now would go to a replacement of this service. */
+  readonly isOnlyAddressWaiter?: () => boolean;
   /** For a stopped service: whether it must keep its tasks, because services that depend on it still run. */
   readonly hasRunningDependents?: () => boolean;
   /** Whether a draining task may overlap with its replacement, which older managers cannot store. */

@@ -1,17 +1,15 @@
-import type { Service, UpdateState, UpdateStatus } from '@skep/model';
+import { defined } from '@skep/kernel';
+import { isUpdatePaused, isUpdateUnfinished, isUpdating, type Service } from '@skep/model';
 
+import { hasSucceeded } from '../tasks/restart-policy.ts';
 import { isRunning, type Slot, type SlotFacts } from '../tasks/slot.ts';
-import { isRollback, rolloutPolicy, type RolloutPolicy } from './rollout-policy.ts';
-import { hasPassedMonitor, progressOf, type RolloutView, type SlotProgress } from './slot-progress.ts';
-import { wakeRollout, type NewTask, type TaskPlan } from './task-plan.ts';
-
-export interface Rollout extends RolloutView {
-  readonly startedAtMs: number;
-  readonly isRollback: boolean;
-  readonly plan: TaskPlan;
-  /** Maximum number of tasks created in one pass. */
-  readonly createMax: number;
-}
+import { DEFAULT_DEADLINE_MS } from '../tasks/update-deadline.ts';
+import type { RolloutPolicy } from './rollout-policy.ts';
+import { eventAttributes, operationOf, revisionRollbackField, type Rollout } from './rollout.ts';
+import { hasPassedMonitor, progressOf, type SlotProgress } from './slot-progress.ts';
+import { positionOf } from './successor.ts';
+import { wakeRollout, type Hold, type TaskPlan } from './task-plan.ts';
+import { applyFailureAction, failAtDeadline, failRollout, settleRetries } from './update-failure.ts';
 
 /**
  * Plans one step of a rolling update. All state is derived from the tasks, so a new leader resumes the update.
@@ -20,33 +18,70 @@ export interface Rollout extends RolloutView {
  * the old task stays until the new one has run for `monitor`. The update completes when all slots are done and the last
  * has been monitored.
  */
-export function planUpdate(
-  service: Service,
-  slots: readonly SlotFacts[],
-  context: Pick<Rollout, 'nowMs' | 'plan' | 'createMax'>,
-): void {
-  const { nowMs, plan } = context;
-  const rollout = rolloutOf(service, context);
-  const state = service.updateStatus?.state;
-  const isInProgress = state === 'updating' || state === 'rollback_started';
+export function planUpdate(slots: readonly SlotFacts[], rollout: Rollout): void {
+  const { service, hold, nowMs, plan } = rollout;
+  if (hold !== undefined) {
+    awaitHold(hold, rollout);
+    return;
+  }
   const isOld = ({ outdated, isFinished }: SlotFacts): boolean => outdated.length > 0 || isFinished;
-  if (!isInProgress && !slots.some(isOld)) {
+  if (!isUpdating(service) && !needsAllSlots(service) && !slots.some(isOld)) {
     return;
   }
   const progress = slots.map((facts) => progressOf(facts, rollout));
-  if (isInProgress) {
+  if (isUpdating(service)) {
     plan.progress = progress;
     advanceRollout(progress, rollout);
     return;
   }
   stopReplaced(progress, rollout);
   const dirty = progress.filter(({ phase }) => phase === 'dirty');
-  if (state === 'paused' || state === 'rollback_paused' || dirty.length === 0) {
+  if (isUpdatePaused(service)) {
+    settleRetries(progress, rollout);
+  } else if (dirty.length === 0) {
+    checkProof(progress, rollout);
+  } else {
+    plan.updateStatus = { state: 'updating', startedAtMs: nowMs, message: 'update in progress' };
+    plan.hasMore = true;
+  }
+}
+
+/** Whether a service that is not being updated awaits a decision that depends on all its slots: a retry or a proof. */
+export const needsAllSlots = (service: Service): boolean =>
+  service.updateStatus?.retryUntilMs !== undefined ||
+  (service.lastGood !== undefined && !isUpdateUnfinished(service));
+
+function awaitHold({ failure, subject = 'a migration' }: Hold, rollout: Rollout): void {
+  if (!isUpdating(rollout.service)) {
     return;
   }
-  plan.updateStatus = { state: 'updating', startedAtMs: nowMs, message: 'update in progress' };
-  if (!applyFailureAction(progress, rollout)) {
-    replaceNext(dirty, progress, rollout);
+  if (failure === undefined) {
+    failAtDeadline({ defaultMs: DEFAULT_DEADLINE_MS.long, why: `waiting for ${subject}` }, [], rollout);
+  } else {
+    failRollout({ failure }, [], rollout);
+  }
+}
+
+/** The current revision has proved itself when no old task is left, and a new one has passed its monitor period. */
+function checkProof(progress: readonly SlotProgress[], rollout: Rollout): void {
+  const { service, policy, plan, nowMs } = rollout;
+  const hasOld = ({ facts, stopOldAtMs = Infinity }: SlotProgress): boolean =>
+    facts.isFallingBack === true || (facts.outdated.length > 0 && stopOldAtMs > nowMs);
+  if (service.lastGood === undefined || progress.some(hasOld)) {
+    return;
+  }
+  for (const { facts } of progress) {
+    const [latest] = facts.slot.tasks;
+    if (
+      hasPassedMonitor(facts, rollout) ||
+      (latest?.specVersion === service.specVersion && hasSucceeded(service, latest))
+    ) {
+      plan.isProven = true;
+      return;
+    }
+    facts.current
+      .filter(isRunning)
+      .forEach(({ startedAtMs = 0 }) => wakeRollout(plan, startedAtMs + policy.monitorNs / 1e6));
   }
 }
 
@@ -63,16 +98,6 @@ export function advanceRollout(progress: readonly SlotProgress[], rollout: Rollo
   }
 }
 
-export function rolloutOf(service: Service, context: Pick<Rollout, 'nowMs' | 'plan' | 'createMax'>): Rollout {
-  return {
-    ...context,
-    service,
-    policy: rolloutPolicy(service),
-    startedAtMs: service.updateStatus?.startedAtMs ?? context.nowMs,
-    isRollback: isRollback(service),
-  };
-}
-
 /** Stops old tasks whose replacement has taken over, and tasks that a rollback makes redundant. */
 function stopReplaced(progress: readonly SlotProgress[], { nowMs, plan }: Rollout): void {
   for (const { facts, stopOldAtMs } of progress) {
@@ -83,87 +108,10 @@ function stopReplaced(progress: readonly SlotProgress[], { nowMs, plan }: Rollou
       wakeRollout(plan, stopOldAtMs);
       continue;
     }
-    facts.outdated.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
+    facts.outdated.forEach(({ id }) =>
+      plan.stop.push({ taskId: id, desiredState: 'shutdown', isReplaced: true }),
+    );
   }
-}
-
-/** Pauses or rolls back if too many slots failed. Returns true if it did. */
-function applyFailureAction(progress: readonly SlotProgress[], rollout: Rollout): boolean {
-  const { policy, service, plan, nowMs, startedAtMs } = rollout;
-  const isRollingBack = rollout.isRollback;
-  const failed = progress.flatMap(({ failedTask }) => failedTask ?? []);
-  const [task] = failed;
-  if (
-    task === undefined ||
-    policy.failureAction === 'continue' ||
-    failed.length * 1000 <= policy.maxFailurePerMille * progress.length
-  ) {
-    return false;
-  }
-  const cause = `due to failure or early termination of task ${task.id}`;
-  const attributes = eventAttributes(failed.length, progress, rollout);
-  if (policy.failureAction === 'rollback' && !isRollingBack && service.previousSpec !== undefined) {
-    rollBack(plan);
-    plan.updateStatus = {
-      state: 'rollback_started',
-      startedAtMs: nowMs,
-      message: `update rolled back ${cause}`,
-    };
-    plan.events.push({
-      action: 'rollout.rolled-back',
-      severity: 'error',
-      message: plan.updateStatus.message,
-      attributes,
-    });
-    return true;
-  }
-  const state: UpdateState = isRollingBack ? 'rollback_paused' : 'paused';
-  plan.updateStatus = {
-    ...revisionRollbackField(service),
-    state,
-    startedAtMs,
-    message: `${operationOf(rollout)} paused ${cause}`,
-  };
-  plan.events.push({
-    action: 'rollout.paused',
-    severity: 'error',
-    message: plan.updateStatus.message,
-    attributes,
-  });
-  return true;
-}
-
-/** The mark of a rollback to a revision lasts until that rollout ends. */
-function revisionRollbackField({ updateStatus }: Service): Pick<UpdateStatus, 'isRevisionRollback'> {
-  return updateStatus?.isRevisionRollback === true && updateStatus.state === 'updating'
-    ? { isRevisionRollback: true }
-    : {};
-}
-
-function operationOf(rollout: Rollout): 'rollback' | 'update' {
-  return rollout.isRollback || revisionRollbackField(rollout.service).isRevisionRollback === true
-    ? 'rollback'
-    : 'update';
-}
-
-function eventAttributes(
-  failed: number,
-  progress: readonly SlotProgress[],
-  rollout: Rollout,
-): Record<string, string> {
-  return {
-    failed: String(failed),
-    total: String(progress.length),
-    ...(operationOf(rollout) === 'rollback' ? { rollback: 'true' } : {}),
-  };
-}
-
-/** Switches to the previous spec and discards the planned creates and starts. The next pass replans immediately. */
-function rollBack(plan: TaskPlan): void {
-  plan.isRollingBack = true;
-  plan.create.splice(0);
-  plan.start.splice(0);
-  plan.hasMore = true;
 }
 
 function replaceNext(
@@ -208,24 +156,11 @@ function compareSlots(a: Slot, b: Slot): number {
   return a.slot - b.slot || (a.key < b.key ? -1 : 1);
 }
 
-function replaceSlot(
-  { slot, outdated, stopping, isOnFullDisk }: SlotFacts,
-  policy: RolloutPolicy,
-  plan: TaskPlan,
-): void {
-  const position: Pick<NewTask, 'slot' | 'nodeId'> =
-    slot.nodeId === undefined ? { slot: slot.slot } : { slot: 0, nodeId: slot.nodeId };
-  if (policy.order === 'start-first') {
-    // Surge by one task at most: wait for tasks that are still stopping from an earlier change.
-    plan.create.push({ ...position, desiredState: stopping.length > 0 ? 'ready' : 'running' });
-    return;
-  }
-  // On a full disk, `reconcileSlot` stops the old task once the new one has a node.
-  if (isOnFullDisk !== true) {
-    outdated.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
-  }
-  const hasToWait = stopping.length > 0 || outdated.some(({ nodeId }) => nodeId !== undefined);
-  plan.create.push({ ...position, desiredState: hasToWait ? 'ready' : 'running' });
+/** Creates the replacement. With stop-first, `keptTasks` stops the old task once its node has prepared the new one. */
+function replaceSlot({ slot, outdated, stopping }: SlotFacts, policy: RolloutPolicy, plan: TaskPlan): void {
+  // Surge by one task at most: wait for tasks that are still stopping from an earlier change.
+  const hasToWait = stopping.length > 0 || (policy.order === 'stop-first' && outdated.length > 0);
+  plan.create.push({ ...positionOf(slot), desiredState: hasToWait ? 'ready' : 'running' });
 }
 
 function completeAfterMonitor(progress: readonly SlotProgress[], rollout: Rollout): void {
@@ -240,6 +175,12 @@ function completeAfterMonitor(progress: readonly SlotProgress[], rollout: Rollou
     wakeRollout(plan, monitorEndMs);
     return;
   }
+  checkProof(progress, rollout);
+  if (rollout.hasLeavingTasks === true && plan.isProven !== true) {
+    const why = 'no task runs on a node that matches the new constraints';
+    failAtDeadline({ defaultMs: DEFAULT_DEADLINE_MS.short, why }, progress, rollout);
+    return;
+  }
   const failing = progress.filter(
     ({ failedTask, facts }) => failedTask !== undefined && !hasPassedMonitor(facts, rollout),
   );
@@ -249,14 +190,15 @@ function completeAfterMonitor(progress: readonly SlotProgress[], rollout: Rollou
     failing.length === 0
       ? `${operation} completed`
       : `${operation} completed; new tasks failed in ${String(failing.length)} of ${String(progress.length)} places`;
-  plan.updateStatus = {
+  plan.updateStatus = defined({
     ...revisionRollbackField(rollout.service),
     state: rollout.isRollback ? 'rollback_completed' : 'completed',
     startedAtMs,
     completedAtMs: nowMs,
+    failure: rollout.service.updateStatus?.failure,
     message,
-    ...(failing.length === 0 ? {} : { failedSlots: failing.length }),
-  };
+    failedSlots: failing.length === 0 ? undefined : failing.length,
+  });
   plan.events.push({
     action: 'rollout.completed',
     severity: failing.length === 0 ? 'info' : 'warning',

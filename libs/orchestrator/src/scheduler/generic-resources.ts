@@ -4,6 +4,8 @@ import type { GenericResource } from '@skep/model';
 export class GenericPool {
   readonly #counts = new Map<string, number>();
   readonly #names = new Map<string, Set<string>>();
+  /** Holds of named units that were not free. A task shares its units with the prepared task that replaces it. */
+  readonly #sharedHolds: string[] = [];
 
   constructor(resources: readonly GenericResource[] | undefined) {
     resources?.forEach((resource) => this.release([resource]));
@@ -43,8 +45,8 @@ export class GenericPool {
     for (const { kind, value } of resources ?? []) {
       if (typeof value === 'number') {
         this.#counts.set(kind, (this.#counts.get(kind) ?? 0) - value);
-      } else {
-        this.#names.get(kind)?.delete(value);
+      } else if (this.#names.get(kind)?.delete(value) !== true) {
+        this.#sharedHolds.push(`${kind}=${value}`);
       }
     }
   }
@@ -53,6 +55,8 @@ export class GenericPool {
     for (const { kind, value } of resources ?? []) {
       if (typeof value === 'number') {
         this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + value);
+      } else if (this.#sharedHolds.includes(`${kind}=${value}`)) {
+        this.#sharedHolds.splice(this.#sharedHolds.indexOf(`${kind}=${value}`), 1);
       } else {
         const names = this.#names.get(kind) ?? new Set();
         this.#names.set(kind, names.add(value));

@@ -23,6 +23,7 @@ interface Reservation {
 }
 
 const NO_GENERIC: readonly GenericResource[] = [];
+const NO_USAGE: Usage = { nanoCpus: 0, memoryBytes: 0, hostPorts: [] };
 
 /**
  * The scheduler's cache of all nodes and their free resources. It is updated incrementally, so that a decision need not
@@ -131,6 +132,20 @@ export class NodeSet {
   /** Releases the reservation of an uncommitted placement. */
   unplace(taskId: string): void {
     this.#set(taskId, this.#reservations.get(taskId), undefined);
+  }
+
+  /** Runs `fn` as if the tasks did not count for spreading and per-node limits, or held nothing at all. */
+  ignoring<T>(taskIds: readonly string[], what: 'count' | 'all', fn: () => T): T {
+    const saved = taskIds.map((id) => [id, this.#reservations.get(id)] as const);
+    for (const [id, held] of saved) {
+      const usage = what === 'all' ? { usage: NO_USAGE, generic: NO_GENERIC } : {};
+      this.#set(id, held, held && { ...held, ...usage, isCounted: false });
+    }
+    try {
+      return fn();
+    } finally {
+      saved.forEach(([id, held]) => this.#set(id, this.#reservations.get(id), held));
+    }
   }
 
   #set(id: string, before: Reservation | undefined, after: Reservation | undefined): void {

@@ -95,3 +95,11 @@ function restartsInWindow(policy: Policy, task: Task, nowMs: number): NonNullabl
 export function isReplaceable(service: Service): boolean {
   return effectiveRestartPolicy(service.spec.task.restart).condition !== 'none';
 }
+
+/** Whether a node has rejected a task for a cause that may pass without a change of the spec. */
+export function mayHeal({ status }: Task): boolean {
+  return (
+    status.state === 'rejected' &&
+    /^(image\.|start\.(mount|plugin|port|log)$)/.test(status.reason?.code ?? '')
+  );
+}

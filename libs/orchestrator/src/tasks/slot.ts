@@ -1,6 +1,4 @@
-import { compareTaskStates, isTerminalState, type Node, type Service, type Task } from '@skep/model';
-
-import { isTaskCurrent } from './spec-change.ts';
+import { compareTaskStates, isTerminalState, type Node, type Task } from '@skep/model';
 
 /** The tasks of one replica: a numbered slot of a replicated service, or one node of a global service. */
 export interface Slot {
@@ -79,8 +77,12 @@ export interface SlotFacts {
   readonly outdated: readonly Task[];
   /** Live tasks on reachable nodes that this plan or an earlier one has stopped. */
   readonly stopping: readonly Task[];
-  /** The plan creates a task in this slot. */
+  /** The plan creates a task of the current revision in this slot. */
   readonly hasSuccessor: boolean;
+  /** The plan creates a task of the last good revision in this slot. */
+  readonly isFallingBack?: boolean;
+  /** The node of the current task cannot be reached, so that task cannot take over. */
+  readonly isUnconfirmed?: boolean;
   /** The last task has terminated and the restart policy does not replace it. */
   readonly isFinished: boolean;
   /** The outdated task runs on a node under disk pressure, where its replacement cannot go. */
@@ -98,24 +100,4 @@ export function stoppingTasks(slot: Slot, node: (id: string) => Node | undefined
     (task) =>
       !isActive(task) && isAlive(task) && task.nodeId !== undefined && isNodeReachable(node(task.nodeId)),
   );
-}
-
-export function slotFacts(
-  slot: Slot,
-  input: {
-    readonly service: Service;
-    readonly desired: readonly Task[];
-    readonly stopping: readonly Task[];
-    readonly hasSuccessor: boolean;
-    readonly isFinished: boolean;
-  },
-): SlotFacts {
-  return {
-    slot,
-    current: input.desired.filter((task) => isTaskCurrent(input.service, task)),
-    outdated: input.desired.filter((task) => !isTaskCurrent(input.service, task)),
-    stopping: input.stopping,
-    hasSuccessor: input.hasSuccessor,
-    isFinished: input.isFinished,
-  };
 }

@@ -5,7 +5,7 @@ import { groupTasks, scheduleTasks } from '../placement/schedule-tasks.ts';
 import { reapService } from '../reaper/reap-service.ts';
 import { applyTaskPlan } from '../reconciler/apply-task-plan.ts';
 import { reconcileService } from '../reconciler/reconcile-service.ts';
-import { blockingDependency } from '../reconciler/start-order.ts';
+import { blockingDependency, dependencyHold } from '../reconciler/start-order.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { isAlive, isActive } from '../tasks/slot.ts';
 import { evictionOf } from '../volumes/holds.ts';
@@ -50,10 +50,11 @@ export class FakeCluster extends TestStore {
   #runLoops(tx: WriteTx): void {
     for (const service of tx.list('service')) {
       const tasks = tx.tasksByService(service.id);
+      const wait = blockingDependency(tx, service, tx.nowMs);
       const plan = reconcileService({
         service,
         tasks,
-        blockedBy: blockingDependency(tx, service, tx.nowMs)?.service,
+        hold: wait && dependencyHold(wait),
         eviction: (task) => evictionOf(new VolumeIndex(tx), service, task),
         node: (id) => tx.get('node', id),
         nodes: () => tx.list('node'),

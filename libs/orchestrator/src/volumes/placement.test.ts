@@ -74,7 +74,8 @@ describe('a slot returns to its volume', () => {
     cluster.deploy(withMounts('db', [mount('data')], {}, ['node.id == a']));
     const spec = withMounts('db', [mount('data')], {}, ['node.id == b']);
     cluster.change((tx) => updateService(tx, { service: 'db', spec }));
-    expect(cluster.reasonOf('db')).toEqual({
+    expect(cluster.nodesOf('db')).toEqual(['a']);
+    expect(cluster.view.list('task').find(({ nodeId }) => nodeId === undefined)?.status.reason).toEqual({
       code: 'sched.volumeNodeUnfit',
       params: { volume: 'data', node: 'host-a', cause: 'scheduling constraints not satisfied' },
     });

@@ -111,7 +111,14 @@ export class ServicesController {
     if (body?.revision === undefined) {
       const { previousSpec: spec, previousSpecVersion: specVersion = 0 } = service;
       const previous = spec && (await this.rollbackImages.pinned(service, { spec, specVersion }));
-      return this.services.rollback({ ...target, image: previous?.task.container.image }, caller);
+      return this.services.rollback(
+        {
+          ...target,
+          image: previous?.task.container.image,
+          to: body?.previous === true ? 'previous' : 'good',
+        },
+        caller,
+      );
     }
     const spec = await this.rollbackImages.pinned(service, {
       spec: await this.#specOf(service, body.revision),

@@ -176,10 +176,13 @@ export class ServicesService {
   }
 
   /** `image` is the image of the previous spec, pinned to the digest that ran. */
-  rollback(target: Target & { readonly image: string | undefined }, caller: Caller): Promise<Changed> {
+  rollback(
+    target: Target & { readonly image: string | undefined; readonly to: 'good' | 'previous' },
+    caller: Caller,
+  ): Promise<Changed> {
     return this.#change(ROLLBACK, caller, (tx) => {
       const before = resolveService(tx, target.ref);
-      const input = { service: before.id, image: target.image, version: target.query.version };
+      const input = { service: before.id, image: target.image, to: target.to, version: target.query.version };
       return { before, after: rollbackService(tx, input) };
     });
   }

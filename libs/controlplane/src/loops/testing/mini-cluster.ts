@@ -28,6 +28,8 @@ export interface ImageBehaviour {
   readonly endsAs?: 'failed' | 'rejected' | 'complete';
   /** How long the task runs before it ends. If absent, it ends without running. */
   readonly runsMs?: number;
+  /** The reason code of a rejection. */
+  readonly reason?: string;
 }
 
 /**
@@ -239,11 +241,13 @@ export class MiniCluster {
       if (task.nodeId === undefined || this.#silent.has(task.nodeId)) {
         return;
       }
+      const code = next.state === 'rejected' ? this.images.get(task.spec.container.image)?.reason : undefined;
       this.run((tx) =>
         tx.setTaskStatus(task.id, {
           state: next.state,
           atMs: this.nowMs,
           message: next.state,
+          ...(code === undefined ? {} : { reason: { code } }),
           ...(next.state === 'failed' || next.state === 'rejected' ? { err: 'task: non-zero exit (1)' } : {}),
         }),
       );

@@ -1,0 +1,339 @@
+import { describe, expect, test } from 'vitest';
+
+import { rollbackTarget, type ServiceSpec, type TaskSpec } from '@skep/model';
+import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
+import {
+  createService,
+  rollbackService,
+  scaleService,
+  updateService,
+  withImage,
+} from '@skep/orchestrator/control/service';
+
+import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
+
+const MINUTE = 60_000;
+const GIB = 1024 ** 3;
+const ORDERS = ['stop-first', 'start-first'] as const;
+const NOWHERE = { placement: { constraints: ['node.id==gone'] } };
+const AFTER_JOB = { labels: { 'skep.after': 'migrate:completed' } };
+
+/** Starts the service `web` with two replicas of `good:1`, and a job `migrate` that has completed. */
+function setUp(changes: Partial<ServiceSpec> = {}, nodeCount = 3) {
+  const cluster = new MiniCluster();
+  for (let i = 1; i <= nodeCount; i += 1) {
+    cluster.addNode(`n${String(i)}`);
+  }
+  cluster.images.set('crash', { endsAs: 'failed', runsMs: 1000 });
+  cluster.images.set('fail', { endsAs: 'failed' });
+  cluster.images.set('done', { endsAs: 'complete' });
+  cluster.images.set('rejected', { endsAs: 'rejected' });
+  cluster.images.set('missing', { endsAs: 'rejected', reason: 'image.notfound' });
+  const job = aSpec('migrate', 1, {
+    mode: { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
+    task: { container: { image: 'done' }, restart: { condition: 'none' } },
+  });
+  const first = aSpec('web', 2, changes);
+  cluster.run((tx) => createService(tx, job, cluster));
+  const { id } = cluster.run((tx) => createService(tx, first, cluster));
+  cluster.pass(10_000);
+  const act = (change: Parameters<MiniCluster['run']>[0], waitMs = MINUTE) => {
+    cluster.run(change);
+    cluster.pass(waitMs);
+  };
+  const service = () => cluster.store.view().get('service', id)!;
+  return {
+    cluster,
+    act,
+    service,
+    status: () => service().updateStatus,
+    ids: () => cluster.running(id).map((task) => task.id),
+    nodes: () =>
+      cluster
+        .running(id)
+        .map((task) => task.nodeId!)
+        .sort(),
+    images: () => cluster.running(id).map((task) => task.spec.container.image),
+    migrate: (image: string) =>
+      act((tx) => updateService(tx, { service: 'migrate', spec: withImage(job, image) }), 0),
+    release: (image: string, task: Partial<TaskSpec> = {}, waitMs = MINUTE) =>
+      act(
+        (tx) =>
+          updateService(tx, {
+            service: id,
+            spec: withImage({ ...first, task: { ...first.task, ...task } }, image),
+          }),
+        waitMs,
+      ),
+    scale: (replicas: number) => act((tx) => scaleService(tx, { service: id, replicas })),
+    rollBack: (to?: 'previous') => act((tx) => rollbackService(tx, { service: id, to })),
+    crashAll: () =>
+      act(
+        (tx) =>
+          cluster
+            .running(id)
+            .forEach((task) => tx.setTaskStatus(task.id, { state: 'failed', atMs: 0, message: '' })),
+        10_000,
+      ),
+  };
+}
+
+type Web = ReturnType<typeof setUp>;
+
+const afterMigration = (image: string) => (web: Web) => {
+  web.migrate(image);
+  web.release('good:2');
+};
+
+const NEVER_READY: [string, (web: Web) => void][] = [
+  ['a missing image', (web) => web.release('missing')],
+  ['a rejected spec', (web) => web.release('rejected', { restart: { condition: 'none' } })],
+  ['a constraint that no node matches', (web) => web.release('good:1', NOWHERE)],
+  ['such a constraint and a new image', (web) => web.release('good:2', NOWHERE)],
+  [
+    'a reservation that no node has',
+    (web) => web.release('good:2', { resources: { reservations: { memoryBytes: 99 * GIB } } }),
+  ],
+  ['a failed migration', afterMigration('fail')],
+  ['a migration that hangs', afterMigration('endless')],
+];
+const BAD: typeof NEVER_READY = [
+  ...NEVER_READY,
+  ['a crash', (web) => web.release('crash')],
+  ['a failed start without restarts', (web) => web.release('fail', { restart: { condition: 'none' } })],
+];
+const good = (count: number, tag = 1) => Array.from({ length: count }, () => `good:${String(tag)}`);
+
+describe.each(ORDERS)('a %s release', (order) => {
+  const changes = { update: { order }, ...AFTER_JOB };
+
+  test.each(order === 'start-first' ? BAD : NEVER_READY)(
+    'with %s stops no task, and ends paused',
+    (_name, release) => {
+      const web = setUp(changes);
+      const before = web.ids();
+      release(web);
+      web.cluster.pass(61 * MINUTE);
+      expect(web.cluster.tasks(web.service().id).map(({ id }) => id)).toEqual(before);
+      expect(web.status()).toMatchObject({ state: 'paused', failure: {} });
+      expect(web.status()?.retryUntilMs).toBeUndefined();
+    },
+  );
+
+  test.each(BAD)('with %s leaves the good revision restarting, moving and scaling', (_name, release) => {
+    const web = setUp(changes);
+    release(web);
+    web.crashAll();
+    expect(web.images()).toEqual(good(2));
+    web.scale(4);
+    expect(web.images()).toEqual(good(4));
+    web.cluster.patchNode('n1', { availability: 'drain' });
+    web.cluster.killNode('n2');
+    web.cluster.pass(MINUTE);
+    expect([web.images(), new Set(web.nodes())]).toEqual([good(4), new Set(['n3'])]);
+    const before = web.ids();
+    web.rollBack();
+    expect([web.ids(), web.status()?.state, web.service().lastGood]).toEqual([
+      before,
+      'rollback_completed',
+      undefined,
+    ]);
+    expect(() => web.rollBack('previous')).toThrow('does not have a previous spec that has run');
+    web.scale(1);
+    web.crashAll();
+    expect(web.images()).toEqual(good(1));
+  });
+
+  test.each(BAD)('of a global service with %s leaves the good revision on every node', (_name, release) => {
+    const web = setUp({ ...changes, mode: { type: 'global' } });
+    release(web);
+    web.crashAll();
+    web.cluster.addNode('n4');
+    web.cluster.pass(61 * MINUTE);
+    expect([web.images(), web.status()?.state]).toEqual([good(4), 'paused']);
+  });
+
+  test.each(BAD)('after one with %s goes live', (_name, release) => {
+    const web = setUp(changes);
+    release(web);
+    web.migrate('done');
+    web.release('good:3');
+    expect([web.images(), web.status()?.state]).toEqual([good(2, 3), 'completed']);
+    web.rollBack('previous');
+    expect(web.images()).toEqual(good(2));
+  });
+
+  test('is rolled back past a release that never ran', () => {
+    const web = setUp({ ...AFTER_JOB, update: { order, failureAction: 'rollback' } });
+    afterMigration('fail')(web);
+    web.migrate('done');
+    web.release('crash');
+    expect([web.images(), web.status()?.state]).toEqual([good(2), 'rollback_completed']);
+    expect(web.status()?.failure?.message).toMatch(/^web\.\d: task: non-zero exit/);
+  });
+
+  test.each([
+    ['pause', {}, 'paused'],
+    ['rollback', { 'skep.update.deadline': '5m' }, 'updating'],
+  ] as const)(
+    'with the failure action %s goes live when its image is pushed',
+    (failureAction, labels, state) => {
+      const web = setUp({ labels, update: { order, failureAction } });
+      web.release('missing', { restart: { condition: 'none' } });
+      expect(web.status()?.state).toBe(state);
+      web.cluster.images.delete('missing');
+      web.cluster.pass(MINUTE);
+      expect([web.images(), web.status()?.state, web.status()?.failure]).toEqual([
+        ['missing', 'missing'],
+        'completed',
+        undefined,
+      ]);
+    },
+  );
+
+  test.each([{}, { 'skep.update.deadline': '30s' }])(
+    'whose image stays missing is rolled back, with the labels %o',
+    (labels) => {
+      const web = setUp({ labels, update: { order, failureAction: 'rollback' } });
+      const before = web.ids();
+      web.release('missing');
+      expect([web.ids(), web.status()?.state]).toEqual([before, 'rollback_completed']);
+    },
+  );
+
+  test.each([
+    ['constraint', { constraints: ['node.id!=n1'] }, ['n2', 'n3'], 1],
+    ['per-node limit', { maxReplicasPerNode: 1 }, ['n1', expect.not.stringMatching('n1')], 1],
+  ])('with a new %s moves one task at a time', (_name, placement, nodes, floor) => {
+    const web = setUp(changes, 1);
+    ['n2', 'n3'].forEach((id) => web.cluster.addNode(id));
+    web.cluster.check = () => expect(web.ids().length).toBeGreaterThanOrEqual(floor);
+    web.release('good:1', { placement });
+    expect([web.nodes(), web.status()?.state]).toEqual([nodes, 'completed']);
+  });
+});
+
+test.each(BAD)(
+  'a drain after a start-first release with %s takes no replica out of service',
+  (_name, release) => {
+    const web = setUp({ update: { order: 'start-first' }, ...AFTER_JOB }, 1);
+    web.cluster.addNode('n2');
+    release(web);
+    web.cluster.check = () => expect(web.ids().length).toBeGreaterThanOrEqual(2);
+    web.cluster.patchNode('n1', { availability: 'drain' });
+    web.cluster.pass(MINUTE);
+    expect([web.images(), web.nodes()]).toEqual([good(2), ['n2', 'n2']]);
+  },
+);
+
+test.each<[string, Partial<ServiceSpec>]>([
+  [
+    'memory',
+    { task: { container: { image: 'good:1' }, resources: { reservations: { memoryBytes: 6 * GIB } } } },
+  ],
+  [
+    'host port',
+    { endpoint: { ports: [{ protocol: 'tcp', targetPort: 80, publishedPort: 8080, publishMode: 'host' }] } },
+  ],
+  ['per-node share', { task: { container: { image: 'good:1' }, placement: { maxReplicasPerNode: 1 } } }],
+])('a stop-first replacement is prepared on the %s of its old task', (_name, changes) => {
+  const web = setUp({ ...changes, update: { parallelism: 0 } }, 2);
+  const before = web.ids();
+  web.release('missing');
+  expect(web.ids()).toEqual(before);
+  web.release('good:2');
+  expect([web.images(), web.nodes()]).toEqual([good(2, 2), ['n1', 'n2']]);
+});
+
+test('a global service leaves its nodes only when it runs on a new one', () => {
+  const only = (node: string) => ({ placement: { constraints: [`node.id==${node}`] } });
+  const web = setUp({ mode: { type: 'global' }, task: { container: { image: 'good:1' }, ...only('n1') } });
+  web.cluster.check = () => expect(web.ids()).not.toEqual([]);
+  web.release('crash', only('n2'));
+  expect(web.nodes()).toEqual(['n1']);
+  web.release('good:1', only('n2'));
+  expect([web.nodes(), web.status()?.state]).toEqual([['n2'], 'completed']);
+});
+
+test('an update fails at its deadline with the reason, and a resume starts a new one', () => {
+  const web = setUp({ labels: { 'skep.update.deadline': '90s' } });
+  web.release('good:2', NOWHERE);
+  expect(web.status()?.state).toBe('updating');
+  web.cluster.pass(MINUTE);
+  expect(web.status()?.message).toMatch(
+    /^update paused: no progress for 1m ?30s: web.1 is pending: no suitable node/,
+  );
+  web.act((tx) => resumeRollout(tx, { service: 'web', by: 'ana' }));
+  web.cluster.addNode('gone');
+  web.cluster.pass(MINUTE);
+  expect([web.images(), web.status()?.state]).toEqual([good(2, 2), 'completed']);
+  expect(() => setUp({ labels: { 'skep.update.deadline': 'soon' } })).toThrow('"soon" is not a duration');
+});
+
+test("a user's pause ends the retries", () => {
+  const web = setUp();
+  web.release('missing');
+  web.act((tx) => pauseRollout(tx, { service: 'web', by: 'ana' }));
+  web.cluster.images.delete('missing');
+  web.cluster.pass(MINUTE);
+  expect([web.images(), web.status()?.pausedBy]).toEqual([good(2), 'ana']);
+});
+
+describe('a rollback', () => {
+  test.each([
+    [undefined, good(3)],
+    ['previous', good(2, 2)],
+  ] as const)('to %s after a release and a scaling', (to, images) => {
+    const web = setUp();
+    web.release('good:2');
+    web.scale(3);
+    web.rollBack(to);
+    expect(web.images()).toEqual(images);
+  });
+
+  test('continues after one failed task, and a second one undoes it', () => {
+    const web = setUp();
+    web.release('good:2');
+    web.act((tx) => rollbackService(tx, { service: 'web' }), 1000);
+    web.crashAll();
+    web.cluster.pass(MINUTE);
+    expect([web.images(), web.status()?.state]).toEqual([good(2), 'rollback_completed']);
+    web.rollBack();
+    expect(web.images()).toEqual(good(2, 2));
+  });
+
+  test('to a revision that no longer starts keeps the newer one', () => {
+    const web = setUp();
+    web.release('good:2');
+    web.cluster.images.set('good:1', { endsAs: 'failed' });
+    web.rollBack();
+    expect([web.images(), web.status()?.state]).toEqual([good(2, 2), 'rollback_paused']);
+  });
+
+  test('never returns to a first revision that failed', () => {
+    const web = setUp({ task: { container: { image: 'crash' } } });
+    web.release('good:2');
+    expect(rollbackTarget(web.service())).toBeUndefined();
+  });
+});
+
+test('an update that an older manager has left blocked gets its last good revision', () => {
+  const web = setUp(AFTER_JOB);
+  afterMigration('fail')(web);
+  web.scale(3);
+  web.act((tx) =>
+    tx.patch('service', web.service().id, { lastGood: undefined, isPreviousUnserved: undefined }),
+  );
+  web.crashAll();
+  expect(web.images()).toEqual(good(3));
+});
+
+test('a failed one-shot does not fall back to the run before it', () => {
+  const web = setUp({ task: { container: { image: 'done' }, restart: { condition: 'none' } } });
+  web.release('fail');
+  const images = web.cluster.store
+    .view()
+    .tasksByService(web.service().id)
+    .map(({ spec }) => spec.container.image);
+  expect(images.sort()).toEqual(['done', 'done', 'fail']);
+});

@@ -1,0 +1,138 @@
+import { isDeepEqual } from '@skep/kernel';
+import { isUpdateUnfinished, isUpdating, type Service, type Task } from '@skep/model';
+
+import { replicasIn } from '../tasks/autoscale-policy.ts';
+import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
+import { byNewest, isActive, isAlive, isNodeReachable, isRunning } from '../tasks/slot.ts';
+import { rolloutPolicy } from './rollout-policy.ts';
+import { isLastGoodTask, isUpToDate } from './task-fitness.ts';
+import type { NewTask, ReconcileInput } from './task-plan.ts';
+
+/** What a slot holds during a rollout: at most one task of the current revision, and one of an earlier revision. */
+export interface Pair<T> {
+  readonly current: T | undefined;
+  readonly outdated: T | undefined;
+}
+
+/** Selects the tasks that a slot keeps from its active ones. The others are stopped. */
+export function keptTasks(active: readonly Task[], input: ReconcileInput): Pair<Task> {
+  const { service } = input;
+  const rank = (task: Task): number =>
+    4 * Number(isRunning(task)) +
+    2 * Number(isLastGoodTask(service, task)) +
+    Number(task.nodeId !== undefined);
+  const ranked = active.toSorted((a, b) => rank(b) - rank(a) || byNewest(b, a));
+  const outdated = ranked.find((task) => !isUpToDate(task, input) && !isSuperseded(task, service));
+  const current = ranked.find((task) => isUpToDate(task, input));
+  if (current === undefined || isWithdrawn(current, outdated, service)) {
+    return { current: undefined, outdated };
+  }
+  const isReplaced =
+    outdated !== undefined &&
+    rolloutPolicy(service).order === 'stop-first' &&
+    (isReadyToStart(current, input) || lacksOnlyAddress(current, outdated, input));
+  return { current, outdated: isReplaced ? undefined : outdated };
+}
+
+/** Whether an outdated task has not started and must not: its revision never proved itself, or was rolled back. */
+function isSuperseded(task: Task, service: Service): boolean {
+  const isUnstarted = service.lastGood === undefined ? task.desiredState === 'ready' : !isRunning(task);
+  return isUnstarted && service.jobIteration === undefined && !isLastGoodTask(service, task);
+}
+
+/** Whether the release has failed and is not retried. */
+const isAbandoned = (service: Service): boolean =>
+  hasReleaseFailed(service) && service.updateStatus?.retryUntilMs === undefined;
+
+/** A failed release keeps only the tasks that serve in place of an old one. */
+function isWithdrawn(task: Task, outdated: Task | undefined, service: Service): boolean {
+  const hasTakenOver = isRunning(task) && (outdated === undefined || !isRunning(outdated));
+  return isAbandoned(service) && !hasTakenOver && !isLastGoodTask(service, task);
+}
+
+/** Whether a task's node has prepared it, and only the old task of its slot keeps it from starting. */
+function isReadyToStart(task: Task, { node, hold, nowMs, startBlocker }: ReconcileInput): boolean {
+  return (
+    task.status.state === 'ready' &&
+    hold === undefined &&
+    (task.startAfterMs ?? 0) <= nowMs &&
+    isNodeReachable(node(task.nodeId ?? '')) &&
+    startBlocker?.(task) === undefined
+  );
+}
+
+/** In a full subnet, a replacement cannot be prepared until it gets the address of the old task. */
+function lacksOnlyAddress(task: Task, old: Task, { hold, isOnlyAddressWaiter }: ReconcileInput): boolean {
+  return (
+    task.status.reason?.code === 'sched.network' &&
+    hold === undefined &&
+    isDeepEqual(task.spec.networks, old.spec.networks) &&
+    isDeepEqual(task.endpointPorts, old.endpointPorts) &&
+    isOnlyAddressWaiter?.() === true
+  );
+}
+
+/**
+ * Returns the tasks to create in a slot. `successors` are those that the restart policy or an eviction calls for. An old
+ * task is followed by one of the last good revision until a new task takes over.
+ */
+export function nextTasks(kept: Pair<Task>, successors: Pair<NewTask>, input: ReconcileInput): NewTask[] {
+  const { service } = input;
+  const isStopFirst = rolloutPolicy(service).order === 'stop-first';
+  const isTakenOver =
+    kept.current !== undefined &&
+    (isStopFirst
+      ? (kept.current.desiredState === 'running' && isAlive(kept.current)) ||
+        isReadyToStart(kept.current, input)
+      : isRunning(kept.current));
+  const needsOld = fallbackOf(service) !== undefined && kept.outdated === undefined && !isTakenOver;
+  const old = needsOld ? (successors.outdated ?? afterFailure(successors.current, service)) : undefined;
+  const hasOld = kept.outdated !== undefined || old !== undefined;
+  const next =
+    kept.current !== undefined || isAbandoned(service)
+      ? undefined
+      : (successors.current ?? (hasOld ? undefined : successors.outdated));
+  return [
+    ...(old === undefined ? [] : [{ ...old, isLastGood: true }]),
+    ...(next === undefined
+      ? []
+      : [hasOld && isStopFirst ? { ...next, desiredState: 'ready' as const } : next]),
+  ];
+}
+
+/** The last good revision does not inherit the restart delay and the counts of a failed release. */
+function afterFailure(successor: NewTask | undefined, service: Service): NewTask | undefined {
+  if (successor === undefined || !hasReleaseFailed(service)) {
+    return undefined;
+  }
+  const { slot, nodeId } = successor;
+  return { slot, desiredState: 'running', ...(nodeId === undefined ? {} : { nodeId }) };
+}
+
+/** Whether the update that is being rolled out has raised the replica count itself. */
+export function hasAddedSlots(service: Service): boolean {
+  const { spec, previousSpec = spec, lastAutoscale, updateStatus } = service;
+  const isAutoscaled = (lastAutoscale?.atMs ?? -1) >= (updateStatus?.startedAtMs ?? 0);
+  return replicasIn(spec) > replicasIn(previousSpec) && !isAutoscaled;
+}
+
+/** Whether empty slots get the last good revision. They get the current one once a task of it has passed its monitor period. */
+export function fillsWithLastGood(input: ReconcileInput): boolean {
+  const { service, tasks, hold, nowMs } = input;
+  if (fallbackOf(service) === undefined || !isUpdateUnfinished(service)) {
+    return false;
+  }
+  if (hasReleaseFailed(service) || !isUpdating(service)) {
+    return true;
+  }
+  const monitoredMs = nowMs - rolloutPolicy(service).monitorNs / 1e6;
+  const hasPassed = (task: Task): boolean =>
+    task.specVersion === service.specVersion && isRunning(task) && (task.startedAtMs ?? 0) <= monitoredMs;
+  const isPartOfUpdate =
+    hold === undefined && service.previousSpecVersion !== service.specVersion && hasAddedSlots(service);
+  return (
+    !isPartOfUpdate &&
+    !tasks.some(hasPassed) &&
+    tasks.some((task) => isActive(task) && !isUpToDate(task, input))
+  );
+}

@@ -1,0 +1,167 @@
+import { defined, formatDurationMs } from '@skep/kernel';
+import { compareTaskStates, type Task, type UpdateStatus } from '@skep/model';
+
+import { fallbackOf } from '../tasks/good-revision.ts';
+import { mayHeal } from '../tasks/restart-policy.ts';
+import { isRunning, slotName } from '../tasks/slot.ts';
+import { DEFAULT_DEADLINE_MS, ownDeadlineMs } from '../tasks/update-deadline.ts';
+import { eventAttributes, operationOf, revisionRollbackField, type Rollout } from './rollout.ts';
+import { isPrepared, type SlotProgress } from './slot-progress.ts';
+import { wakeRollout } from './task-plan.ts';
+
+type Failure = NonNullable<UpdateStatus['failure']>;
+
+const MESSAGE_CHARS_MAX = 500;
+
+/** Docker's defaults for a health check. */
+const HEALTH_CHECK = { intervalNs: 30e9, retries: 3 } as const;
+
+/** Pauses or rolls back if too many slots have failed, or if one makes no progress. Returns true if it did. */
+export function applyFailureAction(progress: readonly SlotProgress[], rollout: Rollout): boolean {
+  const { policy, service, nowMs } = rollout;
+  const failed = progress.flatMap(({ failedTask }) => failedTask ?? []);
+  const task = failed.find((each) => !mayHeal(each)) ?? failed[0];
+  if (task === undefined || isTolerated(progress, rollout)) {
+    return progress.some((slot) => slot.phase === 'moving' && failIfStalled(slot, progress, rollout));
+  }
+  const { err, state } = task.status;
+  const failure = { cause: 'task', taskId: task.id, message: `${slotName(task)}: ${err ?? state}` } as const;
+  const retryUntilMs = mayHeal(task)
+    ? nowMs + (ownDeadlineMs(service.spec) ?? DEFAULT_DEADLINE_MS.short)
+    : undefined;
+  failRollout({ failure, retryUntilMs }, progress, rollout);
+  return true;
+}
+
+function isTolerated(progress: readonly SlotProgress[], { policy }: Rollout): boolean {
+  const failed = progress.filter(({ failedTask }) => failedTask !== undefined).length;
+  return policy.failureAction === 'continue' || failed * 1000 <= policy.maxFailurePerMille * progress.length;
+}
+
+function failIfStalled(slot: SlotProgress, progress: readonly SlotProgress[], rollout: Rollout): boolean {
+  const { current, stopping } = slot.facts;
+  const [task] = current;
+  if (task === undefined || isRunning(task) || (task.status.state === 'ready' && stopping.length > 0)) {
+    return false;
+  }
+  const { state, err, message } = task.status;
+  const lastChangeMs = compareTaskStates(state, 'ready') < 0 ? task.createdAtMs : task.updatedAtMs;
+  const stall = {
+    sinceMs: slot.failingSinceMs ?? lastChangeMs,
+    defaultMs: defaultDeadlineMs(task),
+    why: `${slotName(task)} is ${state}${(err ?? message) === state ? '' : `: ${err ?? message}`}`,
+    taskId: task.id,
+  };
+  return failAtDeadline(stall, progress, rollout);
+}
+
+/** A health check decides by itself when a start has failed, so the deadline does not cut it short. */
+function defaultDeadlineMs({ status, spec }: Task): number {
+  const { healthcheck } = spec.container;
+  if (status.state !== 'starting' || healthcheck === undefined) {
+    return DEFAULT_DEADLINE_MS[status.state === 'preparing' ? 'long' : 'short'];
+  }
+  const {
+    startPeriodNs = 0,
+    intervalNs = HEALTH_CHECK.intervalNs,
+    retries = HEALTH_CHECK.retries,
+  } = healthcheck;
+  return DEFAULT_DEADLINE_MS.short + Math.ceil((startPeriodNs + intervalNs * retries) / 1e6);
+}
+
+/** Something that a rollout has been waiting for. */
+interface Stall {
+  readonly sinceMs?: number;
+  readonly defaultMs: number;
+  readonly why: string;
+  readonly taskId?: string;
+}
+
+/** Fails the rollout if it has waited until its deadline. Returns true if it did. */
+export function failAtDeadline(stall: Stall, progress: readonly SlotProgress[], rollout: Rollout): boolean {
+  const { service, startedAtMs, nowMs, plan } = rollout;
+  const { sinceMs = 0, defaultMs, why, taskId } = stall;
+  const limitMs = ownDeadlineMs(service.spec) ?? defaultMs;
+  const resumedAtMs = Math.max(service.resumedAtMs ?? 0, service.updateStatus?.resumedAtMs ?? 0);
+  const deadlineMs = Math.max(sinceMs, startedAtMs, resumedAtMs) + limitMs;
+  if (nowMs < deadlineMs) {
+    wakeRollout(plan, deadlineMs);
+    return false;
+  }
+  const message = `no progress for ${formatDurationMs(limitMs)}: ${why}`;
+  failRollout({ failure: defined({ cause: 'deadline', message, taskId }) }, progress, rollout);
+  return true;
+}
+
+/** Rolls back if the policy asks for it and a revision has served. Otherwise pauses. */
+export function failRollout(
+  outcome: { readonly failure: Failure; readonly retryUntilMs?: number | undefined },
+  progress: readonly SlotProgress[],
+  rollout: Rollout,
+): void {
+  const { service, plan, nowMs, startedAtMs, rollbackTo } = rollout;
+  const failure = { ...outcome.failure, message: outcome.failure.message.slice(0, MESSAGE_CHARS_MAX) };
+  // Docker clients know the first wording.
+  const cause =
+    failure.cause === 'task'
+      ? ` due to failure or early termination of task ${failure.taskId ?? ''}`
+      : `: ${failure.message}`;
+  const status: UpdateStatus =
+    rollbackTo === undefined
+      ? defined({
+          ...revisionRollbackField(service),
+          state: rollout.isRollback ? 'rollback_paused' : 'paused',
+          startedAtMs,
+          message: `${operationOf(rollout)} paused${cause}`,
+          failure,
+          retryUntilMs: outcome.retryUntilMs,
+        })
+      : { state: 'rollback_started', startedAtMs: nowMs, message: `update rolled back${cause}`, failure };
+  plan.updateStatus = status;
+  plan.rollbackTo = rollbackTo;
+  plan.events.push({
+    action: rollbackTo === undefined ? 'rollout.paused' : 'rollout.rolled-back',
+    severity: 'error',
+    message: status.message,
+    attributes: eventAttributes(progress.filter(({ failedTask }) => failedTask).length, progress, rollout),
+  });
+  if (rollbackTo !== undefined || (fallbackOf(service) !== undefined && status.retryUntilMs === undefined)) {
+    discardRelease(rollout);
+  }
+}
+
+/** Drops the steps that the failed release would have taken. The next pass replans immediately. */
+function discardRelease({ plan }: Rollout): void {
+  const stops = plan.stop.filter(({ isReplaced }) => isReplaced !== true);
+  plan.stop.splice(0, plan.stop.length, ...stops);
+  plan.create.splice(0, plan.create.length, ...plan.create.filter(({ isLastGood }) => isLastGood));
+  plan.start.splice(0);
+  plan.hasMore = true;
+}
+
+/** Resumes a paused rollout once its tasks can be prepared, or ends its retries. */
+export function settleRetries(progress: readonly SlotProgress[], rollout: Rollout): void {
+  const { service, plan, nowMs } = rollout;
+  if (service.updateStatus?.retryUntilMs === undefined) {
+    return;
+  }
+  const { retryUntilMs, ...paused } = service.updateStatus;
+  const hasHealed = (task: Task): boolean => task.loop !== undefined && isPrepared(task);
+  if (progress.some(({ failedTask }) => failedTask !== undefined && !mayHeal(failedTask))) {
+    applyFailureAction(progress, rollout);
+  } else if (isTolerated(progress, rollout) && progress.some(({ facts }) => facts.current.some(hasHealed))) {
+    const message = `${operationOf(rollout)} resumed after a retry`;
+    const { failure: _healed, ...rest } = paused;
+    plan.updateStatus = {
+      ...rest,
+      state: rollout.isRollback ? 'rollback_started' : 'updating',
+      message,
+      resumedAtMs: nowMs,
+    };
+  }
+  if (nowMs < retryUntilMs) {
+    wakeRollout(plan, retryUntilMs);
+  } else {
+    plan.updateStatus ??= paused;
+  }
+}
