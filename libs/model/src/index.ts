@@ -265,7 +265,13 @@ export {
   UpdateState,
   UpdateStatus,
 } from './service.ts';
-export * from './service-revisions.ts';
+export {
+  liveSpecs,
+  retainedSpecs,
+  serviceOfTask,
+  retainedRevisions,
+  rollbackTarget,
+} from './service-revisions.ts';
 export { FILE_DIGEST_LABEL, Stack, StackSnapshot } from './stack.ts';
 export { GitCommit, StackGit, StackGitBuild, StackGitOwner } from './stack-git.ts';
 export {
