@@ -266,6 +266,9 @@ export {
   UpdateStatus,
 } from './service.ts';
 export {
+  isUpdating,
+  isUpdatePaused,
+  isUpdateUnfinished,
   liveSpecs,
   retainedSpecs,
   serviceOfTask,
