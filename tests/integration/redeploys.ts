@@ -18,6 +18,7 @@ export interface PrivateRegistry {
 
 interface ServiceState {
   readonly spec: { readonly task: { readonly container: { readonly image: string } } };
+  readonly imageDigests?: readonly { readonly digest: string }[];
   readonly updateStatus?: { readonly state: string };
   readonly redeploy?: { readonly watchedImage?: string; readonly watchError?: { readonly message: string } };
 }
@@ -74,8 +75,9 @@ export function describeRedeploys(fixture: LabFixture, registry: PrivateRegistry
     waitUntil(
       `${name} has the digest ${digest} and the state ${state}`,
       async () => {
-        const { spec, updateStatus } = await inspect(name);
-        return spec.task.container.image === `${imageOf(name)}@${digest}` && updateStatus?.state === state;
+        const { spec, updateStatus, imageDigests } = await inspect(name);
+        const current = spec.task.container.image.split('@')[1] ?? imageDigests?.[0]?.digest;
+        return current === digest && updateStatus?.state === state;
       },
       WAIT,
     );

@@ -278,8 +278,8 @@ export class Worker {
           containerId,
         );
       },
-      report: (taskId, status) => {
-        this.#reporter.report(taskId, status);
+      report: (taskId, status, options) => {
+        this.#reporter.report(taskId, status, options);
         this.#oneOffTasks.changed(taskId);
       },
       onRemoved: (taskId) => {
@@ -326,7 +326,7 @@ export class Worker {
         this.#options.volumes?.connected(welcome.level ?? 0);
         this.#options.dataPath?.connected(welcome.level ?? 0, this.#send);
         this.#options.retainedLogs?.connected(welcome.level ?? 0, this.#send);
-        this.#reporter.connected();
+        this.#reporter.connected(welcome.level);
         this.#streams.connected(welcome.level ?? 0);
         this.#options.images?.connected(welcome.level ?? 0);
       },

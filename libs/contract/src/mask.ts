@@ -67,7 +67,7 @@ function maskString(text: string, key: string, parent: string): string {
   if (parent === 'labels') {
     return SENSITIVE_LABELS.has(key) ? MASKED_VALUE : text;
   }
-  if (key === 'optionsDigest' || (/(?:^|\.)cmd$/.test(key) && /\s/.test(text))) {
+  if (key === 'optionsDigest' || key === 'specHash' || (/(?:^|\.)cmd$/.test(key) && /\s/.test(text))) {
     return MASKED_VALUE;
   }
   return MESSAGE_FIELDS.has(key) || parent === 'params' || parent === 'attributes' ? maskMessage(text) : text;

@@ -205,6 +205,15 @@ export type DependencyWait = z.infer<typeof DependencyWait>;
 export const GoodRevision = z.strictObject({ spec: ServiceSpec, specVersion: z.int().nonnegative() });
 export type GoodRevision = z.infer<typeof GoodRevision>;
 
+/** The digest that the tag of a revision resolved to. It is stored outside the spec, which stays as the client wrote it. */
+const RevisionDigest = z.strictObject({
+  /** Identifies the task spec, apart from the settings that change in place. */
+  specHash: z.string(),
+  digest: z.string(),
+  /** The version of the service when a node reported the digest. Absent if a rollback supplied it. */
+  specVersion: z.int().nonnegative().optional(),
+});
+
 /** Who stopped a stack, and when. Each of its services stores this, outside the spec. */
 const StopRecord = z.strictObject({ by: z.string(), sinceMs: z.int() });
 
@@ -222,6 +231,8 @@ export const Service = z.strictObject({
   lastGood: GoodRevision.optional(),
   /** Present once `spec` has proved itself: the good revision before it, which a rollback restores. */
   priorGood: GoodRevision.optional(),
+  /** The digests of the recent revisions whose image has only a tag, newest first. */
+  imageDigests: z.array(RevisionDigest).optional(),
   endpoint: ServiceEndpoint.optional(),
   updateStatus: UpdateStatus.optional(),
   waitingFor: DependencyWait.optional(),

@@ -69,6 +69,8 @@ export const VERSION_GATES = {
   buildReuse: { session: 10 },
   /** The message `assignmentsPart`. */
   assignmentParts: { session: 10 },
+  /** `WireTask.digestRequest`, and `imageDigest` in status reports. */
+  digestReports: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -125,6 +127,7 @@ export const VERSION_GATES = {
   releaseDefaults: { manager: 8 },
   /** `Service.lastGood`, and the fields of `UpdateStatus` for failures and retries. */
   goodRevisions: { manager: 8 },
+  imageDigests: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

@@ -132,3 +132,4 @@ export {
   type Hold,
 } from './failover/plan-failover.ts';
 export { startGate } from './failover/start-gates.ts';
+export { imageDigestOf, imageOfTask, recordImageDigest } from './tasks/image-digests.ts';

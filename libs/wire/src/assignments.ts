@@ -12,6 +12,19 @@ import {
 } from './network-state.ts';
 import { WireCertificate, WireProxy, WireRoutes, WireUsers } from './proxy.ts';
 
+const WireTask = Task.extend({
+  /** The task's revision has no digest yet, so the node reports the one that it finds. */
+  digestRequest: z
+    .strictObject({
+      /** The node reports it before it creates the container, and waits until the image of the task has a digest. */
+      mustWait: z.boolean(),
+      /** The digest of the same tag in an earlier revision. It applies if the registry is unavailable. */
+      fallback: z.string().optional(),
+    })
+    .optional(),
+});
+export type WireTask = z.infer<typeof WireTask>;
+
 /** The content of a secret or config, sent to a node whose tasks use it. Never logged. */
 export const WirePayload = z.strictObject({
   id: z.string(),
@@ -45,7 +58,7 @@ export type AssignmentKind = (typeof ASSIGNMENT_KINDS)[number];
 
 /** Adds or updates (`put`) or removes one object in a node's assignment set. */
 export const AssignmentChange = z.union([
-  put('task', Task),
+  put('task', WireTask),
   put('secret', WirePayload),
   put('config', WirePayload),
   put('network', WireNetwork),

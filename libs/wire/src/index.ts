@@ -5,6 +5,7 @@ export {
   Assignments,
   WirePayload,
   type AssignmentKind,
+  type WireTask,
 } from './assignments.ts';
 export {
   PROXY_ASSIGNMENT_ID,

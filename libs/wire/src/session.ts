@@ -176,7 +176,19 @@ export const AgentMessage = z.discriminatedUnion('t', [
     t: z.literal('status'),
     /** Echoed in `statusAck`. The agent retains a status until it is acknowledged as committed. */
     batch: z.int().positive(),
-    updates: z.array(z.strictObject({ taskId: z.string(), status: TaskStatus })).max(10_000),
+    updates: z
+      .array(
+        z.strictObject({
+          taskId: z.string(),
+          status: TaskStatus,
+          /** The registry digest of the task's image, if its reference has only a tag. */
+          imageDigest: z
+            .string()
+            .regex(/^sha256:[0-9a-f]{64}$/)
+            .optional(),
+        }),
+      )
+      .max(10_000),
   }),
   z.strictObject({ t: z.literal('description'), description: NodeDescription }),
   z.strictObject({ t: z.literal('resync') }),

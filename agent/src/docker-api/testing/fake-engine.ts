@@ -79,6 +79,10 @@ export class FakeImages implements ImageApi {
     return { digest: `sha256:${'d'.repeat(64)}`, sizeBytes: 528 };
   }
 
+  repoDigest(): undefined {
+    return undefined;
+  }
+
   async registryDigest(reference: string): Promise<string> {
     return (await this.resolveDigest(reference)).digest;
   }

@@ -149,6 +149,11 @@ export interface ImageApi {
    */
   registryDigest(reference: string, options?: PullOptions): Promise<string>;
   /**
+   * Returns the digest under which the registry of `reference` has a local image: that of the index, if there is one.
+   * `imageId` defaults to the image that has the reference now.
+   */
+  repoDigest(reference: string, imageId?: string): string | undefined;
+  /**
    * Resolves a reference to a digest without pulling, as `docker service create` does to pin an image. With
    * `isForAllNodes`, also resolves images that exist only on nodes.
    */

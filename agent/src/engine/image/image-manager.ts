@@ -56,6 +56,7 @@ import { addImageLayer } from './image-layer.ts';
 import { planRemoval } from './image-removal.ts';
 import { toImageDetails, toImageSummary } from './image-views.ts';
 import { platformsOf, registryVolumes } from './remote-config.ts';
+import { repoDigest } from './repo-digest.ts';
 import { withDownload } from './url-source.ts';
 
 const SAVED_IMAGES_MAX = 10_000;
@@ -144,6 +145,10 @@ export class ImageManager implements ImageApi {
         (await client.findDigest(target, options.signal)) ??
         (await client.getManifest(target, options.signal)).digest,
     );
+  }
+
+  repoDigest(reference: string, imageId?: string): string | undefined {
+    return repoDigest(this.#context.images, reference, imageId);
   }
 
   async resolveDigest(

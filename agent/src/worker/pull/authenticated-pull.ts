@@ -2,7 +2,7 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { imageRepositoryOf } from '@skep/model';
 import type { PullCredentials, RpcRequest } from '@skep/wire';
 
-import type { ImageApi, PullResult } from '../../engine/api/image-api.ts';
+import type { PullOptions, PullResult } from '../../engine/api/image-api.ts';
 import { isAuthError } from './try-credentials.ts';
 
 /** Returns the next credentials for a pull, or undefined if none are left. */
@@ -16,8 +16,8 @@ export interface NeededImage {
   readonly serviceName: string;
 }
 
-export interface AuthenticatedPullPorts {
-  pull: ImageApi['pull'];
+export interface AuthenticatedPullPorts<T = PullResult> {
+  readonly pull: (reference: string, options?: PullOptions) => Promise<T>;
   readonly getCredentials: GetPullCredentials;
 }
 
@@ -29,16 +29,16 @@ type CredentialsResult = { readonly login: PullCredentials | undefined } | { rea
  * because it usually succeeds.
  * @throws SwarmError from the pull. An authentication error includes the command that fixes it.
  */
-export async function pullAuthenticated(
-  { pull, getCredentials }: AuthenticatedPullPorts,
+export async function pullAuthenticated<T>(
+  { pull, getCredentials }: AuthenticatedPullPorts<T>,
   image: NeededImage,
   isLocal: boolean,
-): Promise<PullResult> {
+): Promise<T> {
   const { reference, taskId } = image;
   const refused: string[] = [];
   let denial: SwarmError | undefined;
   /** Returns undefined if the registry denies access. */
-  const pullAs = async (login?: PullCredentials): Promise<PullResult | undefined> => {
+  const pullAs = async (login?: PullCredentials): Promise<T | undefined> => {
     try {
       return await pull(reference, login === undefined ? {} : { credentials: defined(login.credentials) });
     } catch (error) {

@@ -19,7 +19,7 @@ function aPuller(): { readonly puller: ImagePuller; readonly pulledAs: (string |
         : Promise.reject(new SwarmError('unauthenticated', 'no'));
     },
   };
-  const puller = new ImagePuller(images, {
+  const puller = new ImagePuller(images as ImageApi, {
     log: pino({ level: 'silent' }),
     nowMs: () => 0,
     getCredentials: ({ taskId, refused }) =>
@@ -50,7 +50,7 @@ test("uses the cluster's image source, except for a local image with a digest", 
     has: (reference) => Promise.resolve(reference.startsWith('here')),
     pull: () => Promise.reject(new SwarmError('not_found', 'in no registry')),
   };
-  const puller = new ImagePuller(images, {
+  const puller = new ImagePuller(images as ImageApi, {
     log: pino({ level: 'silent' }),
     nowMs: () => 0,
     obtain: (image) => {
@@ -62,4 +62,26 @@ test("uses the cluster's image source, except for a local image with a digest", 
     await puller.ensure({ reference, taskId: 't', serviceName: 's' });
   }
   expect(obtained).toEqual(['built@sha256:2', 'here:latest']);
+});
+
+const DOWN = new SwarmError('unavailable', 'connection refused');
+const DENIED = new SwarmError('unauthenticated', 'denied');
+
+test.each([
+  ['the registry, although the local tag is older', 'local', 'remote', 'last', 'remote'],
+  ['the last revision, during an outage', 'local', DOWN, 'last', 'last'],
+  ['the local tag, during an outage without an earlier revision', 'local', DOWN, undefined, 'local'],
+  ['the local tag, which a user pulled with other credentials', 'local', DENIED, 'last', 'local'],
+  ['nothing, for a local build', undefined, 'remote', 'last', undefined],
+])('a tag resolves to the digest of %s', async (_title, local, remote, fallback, expected) => {
+  const images = {
+    has: () => Promise.resolve(true),
+    pull: () => Promise.reject(DOWN),
+    repoDigest: () => local,
+    registryDigest: () => (typeof remote === 'string' ? Promise.resolve(remote) : Promise.reject(remote)),
+  };
+  const puller = new ImagePuller(images, { log: pino({ level: 'silent' }), nowMs: () => 0 });
+  expect(await puller.resolve({ reference: 'app:1', taskId: 't1', serviceName: 'web' }, fallback)).toBe(
+    expected,
+  );
 });

@@ -1,6 +1,6 @@
 import { processTimers } from '@skep/io/timers';
 import type { Timers } from '@skep/kernel';
-import type { TaskStatus } from '@skep/model';
+import { sessionSupports, type TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
 import type { WorkerStore } from '../state/worker-store.ts';
@@ -16,6 +16,19 @@ const UPDATES_MAX = 2_000;
 
 type StatusMessage = Extract<AgentMessage, { t: 'status' }>;
 
+export interface ReportOptions {
+  readonly imageDigest?: string | undefined;
+  /** The status is sent immediately, whatever its state. */
+  readonly isUrgent?: boolean;
+}
+
+interface Report extends ReportOptions {
+  readonly taskId: string;
+  readonly status: TaskStatus;
+}
+
+const isUrgent = (report: Report): boolean => report.isUrgent === true || URGENT.has(report.status.state);
+
 /** Persists statuses until they are acknowledged. */
 export type StatusStore = Pick<WorkerStore, 'saveStatuses' | 'markAcked'>;
 
@@ -26,10 +39,11 @@ export type StatusStore = Pick<WorkerStore, 'saveStatuses' | 'markAcked'>;
 export class StatusReporter {
   readonly #store: StatusStore;
   readonly #send: (message: StatusMessage) => boolean;
-  readonly #pending = new Map<string, TaskStatus>();
-  #inFlight: { readonly batch: number; readonly updates: StatusMessage['updates'] } | undefined;
+  readonly #pending = new Map<string, Report>();
+  #inFlight: { readonly batch: number; readonly updates: readonly Report[] } | undefined;
   #batch = 0;
   #isConnected = false;
+  #sendsDigests = false;
   readonly #timers: Timers;
   #cancelHeld: (() => void) | undefined;
   /** Whether the delay for intermediate states has elapsed. */
@@ -44,12 +58,13 @@ export class StatusReporter {
 
   /** Queues the statuses that an earlier swarmd left unacknowledged. */
   restore(statuses: ReadonlyMap<string, TaskStatus>): void {
-    statuses.forEach((status, taskId) => this.#pending.set(taskId, status));
+    statuses.forEach((status, taskId) => this.#pending.set(taskId, { taskId, status }));
   }
 
-  report(taskId: string, status: TaskStatus): void {
-    this.#pending.set(taskId, status);
-    if (URGENT.has(status.state)) {
+  report(taskId: string, status: TaskStatus, options: ReportOptions = {}): void {
+    const report = { ...options, taskId, status };
+    this.#pending.set(taskId, report);
+    if (isUrgent(report)) {
       this.#cancelUrgent ??= this.#timers.after(0, () => {
         this.#cancelUrgent = undefined;
         this.#flush();
@@ -68,7 +83,8 @@ export class StatusReporter {
     this.#pending.delete(taskId);
   }
 
-  connected(): void {
+  connected(leaderLevel = 0): void {
+    this.#sendsDigests = sessionSupports(leaderLevel, 'digestReports');
     this.#isConnected = true;
     this.#isHeldDue = true;
     this.#flush();
@@ -79,9 +95,9 @@ export class StatusReporter {
     this.#isConnected = false;
     const lost = this.#inFlight;
     this.#inFlight = undefined;
-    for (const { taskId, status } of lost?.updates ?? []) {
-      if (!this.#pending.has(taskId)) {
-        this.#pending.set(taskId, status);
+    for (const report of lost?.updates ?? []) {
+      if (!this.#pending.has(report.taskId)) {
+        this.#pending.set(report.taskId, report);
       }
     }
   }
@@ -103,24 +119,24 @@ export class StatusReporter {
     this.#cancelUrgent?.();
     this.#cancelHeld = undefined;
     this.#cancelUrgent = undefined;
-    this.#persist([...this.#pending].map(([taskId, status]) => ({ taskId, status })));
+    this.#persist([...this.#pending.values()]);
   }
 
-  #persist(updates: readonly { readonly taskId: string; readonly status: TaskStatus }[]): void {
+  #persist(updates: readonly Report[]): void {
     if (updates.length > 0) {
       this.#store.saveStatuses(updates);
     }
   }
 
   /** Returns the next batch: all pending statuses if the delay has elapsed, otherwise only urgent ones. */
-  #due(): StatusMessage['updates'] {
-    const due: { taskId: string; status: TaskStatus }[] = [];
-    for (const [taskId, status] of this.#pending) {
+  #due(): Report[] {
+    const due: Report[] = [];
+    for (const report of this.#pending.values()) {
       if (due.length === UPDATES_MAX) {
         return due;
       }
-      if (this.#isHeldDue || URGENT.has(status.state)) {
-        due.push({ taskId, status });
+      if (this.#isHeldDue || isUrgent(report)) {
+        due.push(report);
       }
     }
     this.#isHeldDue = false;
@@ -129,7 +145,7 @@ export class StatusReporter {
 
   #flush(): void {
     if (!this.#isConnected) {
-      this.#persist([...this.#pending].map(([taskId, status]) => ({ taskId, status })));
+      this.#persist([...this.#pending.values()]);
       return;
     }
     if (this.#inFlight !== undefined) {
@@ -143,6 +159,14 @@ export class StatusReporter {
     this.#persist(updates);
     this.#batch += 1;
     this.#inFlight = { batch: this.#batch, updates };
-    this.#send({ t: 'status', batch: this.#batch, updates });
+    this.#send({
+      t: 'status',
+      batch: this.#batch,
+      updates: updates.map(({ taskId, status, imageDigest }) =>
+        this.#sendsDigests && imageDigest !== undefined
+          ? { taskId, status, imageDigest }
+          : { taskId, status },
+      ),
+    });
   }
 }

@@ -65,7 +65,10 @@ export class WorkerStore {
 
   /** Writes an assignment update in one transaction. */
   save(changes: readonly AssignmentChange[], options: { readonly isComplete: boolean }): void {
-    const writes = changes.filter(({ kind }) => PERSISTED_KINDS.has(kind)).map(assignmentWrite);
+    const writes = changes
+      .filter(({ kind }) => PERSISTED_KINDS.has(kind))
+      .map(withoutDigestRequest)
+      .map(assignmentWrite);
     this.#database.write(options.isComplete ? [deleteAll('assignment'), ...writes] : writes);
   }
 
@@ -133,4 +136,13 @@ function assignmentWrite(change: AssignmentChange): StateWrite {
         values: [kind, id, encodeCbor(change.value)],
       }
     : { key, sql: 'DELETE FROM assignment WHERE kind = ? AND id = ?', values: [kind, id] };
+}
+
+/** After a downgrade, swarmd would drop a task with this field. The next session repeats the request. */
+function withoutDigestRequest(change: AssignmentChange): AssignmentChange {
+  if (change.op !== 'put' || change.kind !== 'task') {
+    return change;
+  }
+  const { digestRequest: _request, ...value } = change.value;
+  return { ...change, value };
 }

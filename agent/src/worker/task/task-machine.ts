@@ -274,6 +274,10 @@ export function nextStep(snapshot: TaskSnapshot): TaskStep {
     case 'accepted':
       return report(snapshot, { state: 'preparing', message: 'preparing' });
     case 'preparing':
+      // A stored assignment may lack the digest of its revision.
+      if (snapshot.isRestored === true) {
+        return WAIT;
+      }
       return container.kind === 'none'
         ? { kind: 'prepare' }
         : report(snapshot, { state: 'ready', message: 'prepared' });

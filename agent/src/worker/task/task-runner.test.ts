@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { SwarmError, type Timers } from '@skep/kernel';
 import type { ContainerHooks, Task, TaskState, TaskStatus } from '@skep/model';
+import type { WireTask } from '@skep/wire';
 
 import type {
   ContainerApi,
@@ -28,6 +29,8 @@ class FakeHost {
   readonly calls: string[] = [];
   readonly reports: string[] = [];
   readonly statuses: TaskStatus[] = [];
+  readonly digests: (string | undefined)[] = [];
+  image = '';
   hasImage = true;
   pullError: SwarmError | undefined;
   /** Each start fails with the next of these. */
@@ -46,7 +49,8 @@ class FakeHost {
 
   get ports(): RunnerPorts {
     const containers: Partial<ContainerApi> = {
-      create: ({ name }) => {
+      create: ({ name, image }) => {
+        this.image = image;
         this.calls.push(`create ${name ?? ''}`);
         return Promise.resolve({ id: 'c1', warnings: [] });
       },
@@ -95,6 +99,8 @@ class FakeHost {
         } as unknown as ContainerDetails),
     };
     const images: Partial<ImageApi> = {
+      repoDigest: () => 'sha256:local',
+      registryDigest: () => Promise.resolve('sha256:remote'),
       has: () => Promise.resolve(this.hasImage),
       pull: () => {
         this.calls.push('pull');
@@ -124,7 +130,8 @@ class FakeHost {
       payloads: () => ({ secrets: new Map(), configs: new Map() }),
       networkReady: () => Promise.resolve(),
       withdrawn: () => Promise.resolve(),
-      report: (_taskId, status) => {
+      report: (_taskId, status, { imageDigest }) => {
+        this.digests.push(imageDigest);
         this.reports.push(status.state);
         this.statuses.push(status);
       },
@@ -158,7 +165,7 @@ function newTask(desiredState: TaskState, image = 'busybox@sha256:1'): Task {
 
 function run(
   host: FakeHost,
-  task: Task,
+  task: WireTask,
   container: ObservedContainer = { kind: 'none' },
   status = task.status,
 ): TaskRunner {
@@ -168,6 +175,32 @@ function run(
 }
 
 describe('TaskRunner', () => {
+  test('proposes a digest, and runs the one that the leader assigns', async () => {
+    const host = new FakeHost();
+    const runner = run(host, { ...newTask('running', 'app:1'), digestRequest: { mustWait: true } });
+    onTestFinished(() => runner.close());
+    await until(() => host.digests.includes('sha256:remote'));
+    expect(host.calls).toEqual(['pull']);
+    runner.assign(newTask('running', 'app:1@sha256:other'));
+    await until(() => host.reports.includes('running'));
+    expect([host.image, host.digests.at(-1)]).toEqual(['app:1@sha256:other', undefined]);
+  });
+
+  test('reports the digest of a container that an earlier version started', async () => {
+    const host = new FakeHost();
+    const task = { ...newTask('running', 'app:1'), digestRequest: { mustWait: false } };
+    const runner = run(
+      host,
+      task,
+      { kind: 'running', id: 'c1', pid: 42, health: 'none' },
+      { ...task.status, state: 'running' },
+    );
+    onTestFinished(() => runner.close());
+    runner.correctStatus({ isComplete: false });
+    await until(() => host.digests.length > 0);
+    expect([host.digests, host.calls]).toEqual([['sha256:local'], []]);
+  });
+
   test('reports each state from assignment to exit', async () => {
     const host = new FakeHost();
     run(host, newTask('running'));
@@ -223,8 +256,8 @@ describe('TaskRunner', () => {
       isRestored: true,
     });
     runner.reconcile();
-    await until(() => host.reports.includes('starting'));
-    expect(host.calls).not.toContain('start');
+    await until(() => host.reports.includes('preparing'));
+    expect(host.calls).toEqual([]);
     runner.assign(task);
     await until(() => host.reports.includes('running'));
   });

@@ -2,24 +2,19 @@ import type { Logger } from 'pino';
 
 import type { Limiter } from '@skep/io/concurrency';
 import { SwarmError, assertNever, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import {
-  imagesOf,
-  isTerminalState,
-  specificAddress,
-  type PortConfig,
-  type Task,
-  type TaskStatus,
-} from '@skep/model';
+import { isTerminalState, specificAddress, type PortConfig, type Task, type TaskStatus } from '@skep/model';
 
 import type { ContainerApi, HealthState } from '../../engine/api/container-api.ts';
 import type { PublishedPort } from '../../engine/api/network-provider.ts';
 import type { ImagePuller } from '../pull/image-puller.ts';
+import type { ReportOptions } from '../report/status-reporter.ts';
 import { correctedStatus } from './corrected-status.ts';
 import { exited, observe } from './observe-container.ts';
 import { startSlotsOf } from './start-slots.ts';
 import { toContainerConfig } from './task-container.ts';
 import { injectedFilesOf, type TaskNode, type Payloads } from './task-files.ts';
 import { TaskHooks, type HookPorts } from './task-hooks.ts';
+import { TaskImages } from './task-images.ts';
 import {
   failedStatus,
   nextStep,
@@ -28,7 +23,6 @@ import {
   type TaskSnapshot,
   type TaskStep,
 } from './task-machine.ts';
-import { withImage } from './task-reason.ts';
 import type { VolumeWriters } from './volume-writers.ts';
 
 /** Retry interval while a secret or config has not arrived. */
@@ -53,7 +47,7 @@ export interface RunnerPorts extends HookPorts {
   networkReady(): Promise<void>;
   /** Resolves when the other nodes no longer send traffic to a stopping task. */
   withdrawn(task: Task, containerId: string): Promise<void>;
-  report(taskId: string, status: TaskStatus): void;
+  report(taskId: string, status: TaskStatus, options: ReportOptions): void;
   onRemoved(taskId: string): void;
 }
 
@@ -106,6 +100,7 @@ export class TaskRunner {
   #portRetries = 0;
   #health: HealthState | undefined;
   readonly #hooks: TaskHooks;
+  readonly #images: TaskImages;
   #isRunning = false;
   #isDirty = false;
   #isClosed = false;
@@ -130,6 +125,7 @@ export class TaskRunner {
       }),
     );
     this.#hooks = new TaskHooks({ ...ports, nowMs: () => ports.nowMs(), log: this.#log }, options.status);
+    this.#images = new TaskImages(ports, { task: () => this.#task, report: () => this.#reportDigest() });
     if (options.container.kind === 'running') {
       this.#watch(options.container.id);
     }
@@ -166,6 +162,9 @@ export class TaskRunner {
     const status = correctedStatus(this.#status, this.#task.status, assignment);
     if (status !== undefined) {
       this.#report(status);
+    }
+    if (this.#container.kind === 'running') {
+      void this.#images.reportRunning(this.#container.id);
     }
   }
 
@@ -204,6 +203,7 @@ export class TaskRunner {
   close(): void {
     this.#isClosed = true;
     this.#cancelRetry();
+    this.#images.close();
   }
 
   #snapshot(): TaskSnapshot {
@@ -271,7 +271,22 @@ export class TaskRunner {
   #report(status: TaskStatus): void {
     this.#log.debug({ from: this.#status.state, to: status.state, err: status.err }, 'task state changed');
     this.#status = status;
-    this.#ports.report(this.id, status);
+    const imageDigest = this.#images.digest;
+    // The node waits for the result of a proposed digest, and an update for a prepared task.
+    const isUrgent =
+      status.state === 'preparing' ? imageDigest !== undefined : status.state === this.#task.desiredState;
+    this.#ports.report(this.id, status, { imageDigest, isUrgent });
+  }
+
+  #reportDigest(): boolean {
+    const status = this.#status;
+    const isLive = !this.#isClosed && !this.#isObsolete() && !isTerminalState(status.state);
+    if (isLive) {
+      this.#report(
+        status.state === 'preparing' ? { ...status, message: 'resolving the image digest' } : status,
+      );
+    }
+    return isLive;
   }
 
   #reportWait(wait: Pick<TaskStatus, 'message' | 'reason'>): void {
@@ -280,10 +295,9 @@ export class TaskRunner {
     }
   }
 
-  async #try(step: 'prepare' | 'start', action: () => Promise<void>): Promise<boolean> {
+  async #try(step: 'prepare' | 'start', action: () => Promise<unknown>): Promise<boolean> {
     try {
-      await action();
-      return true;
+      return (await action()) !== 'wait';
     } catch (error) {
       if (step === 'prepare' && isSwarmError(error, 'unavailable') && error.details['isPayload'] === true) {
         this.#retryAfter(PAYLOAD_RETRY_MS);
@@ -315,22 +329,18 @@ export class TaskRunner {
     }
   }
 
-  async #prepare(): Promise<void> {
+  async #prepare(): Promise<'wait' | undefined> {
     injectedFilesOf(this.#task, this.#ports.node(), this.#ports.payloads());
-    const { id: taskId, serviceName, spec } = this.#task;
-    for (const reference of imagesOf(spec.container)) {
-      try {
-        await this.#ports.puller.ensure({ reference, taskId, serviceName });
-      } catch (error) {
-        throw withImage(error, reference);
-      }
+    if (!(await this.#images.pull())) {
+      return 'wait';
     }
     if (this.#isObsolete()) {
-      return;
+      return undefined;
     }
     const config = toContainerConfig(this.#task, this.#ports.node(), this.#ports.payloads());
     const { id } = await this.#starts(() => this.#ports.containers.create(config));
     this.#container = { kind: 'created', id };
+    return undefined;
   }
 
   /** Sets up the container while its predecessor stops. Errors are reported when they recur during the start. */
@@ -407,6 +417,7 @@ export class TaskRunner {
   async #recordStart(id: string): Promise<void> {
     const details = await this.#ports.containers.inspect(id);
     this.#container = observe(details);
+    this.#images.observe(details);
     const hostPorts = hostPortsOf(this.#task, details.ports);
     if (hostPorts.length > 0) {
       this.#status = { ...this.#status, hostPorts };

@@ -112,7 +112,7 @@ export class CredentialService {
       const task = tx.get('task', taskId);
       const isNeeded =
         task?.nodeId === nodeId &&
-        imagesOf(task.spec.container).includes(image) &&
+        imagesOf(task.spec.container).some((own) => image === own || image.startsWith(`${own}@sha256:`)) &&
         !isTerminalState(task.status.state) &&
         compareTaskStates(task.desiredState, 'running') <= 0;
       if (!isNeeded) {

@@ -76,8 +76,8 @@ const CAUSES = {
  * @throws SwarmError `version_conflict` if the service has changed since the plan.
  */
 export function commitRedeploy(tx: WriteTx, plan: RedeployPlan, actor: Actor): Service {
-  const { trigger, service, image, decision } = plan;
-  const updated = redeployService(tx, requireUnchanged(tx, service), { ...decision, image });
+  const { trigger, service, image } = plan;
+  const updated = redeployService(tx, requireUnchanged(tx, service), image);
   recordRevision(tx, updated, { actor }, CAUSES[trigger].message);
   return updated;
 }

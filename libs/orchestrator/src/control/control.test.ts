@@ -313,20 +313,6 @@ describe('services', () => {
     expect(forward.spec.mode).toEqual({ type: 'replicated', replicas: 4 });
   });
 
-  test('rollback pins the digest of the previous image and ignores other images', () => {
-    const store = new TestStore();
-    const { id } = store.run((tx) => createService(tx, aSpec('web'), store));
-    const before = store.view.get('service', id)!.spec;
-    const { container } = before.task;
-    const newer = { ...before, task: { ...before.task, container: { ...container, image: 'other:2' } } };
-    const back = (image: string): string | undefined => {
-      store.run((tx) => updateService(tx, { service: id, spec: newer }));
-      return store.run((tx) => rollbackService(tx, { service: id, image })).spec.task.container.image;
-    };
-    expect(back(`${container.image}@sha256:ab`)).toBe(`${container.image}@sha256:ab`);
-    expect(back('third:1@sha256:cd')).toBe(`${container.image}@sha256:ab`);
-  });
-
   test('rejects scaling a global service, and restarts it with forceUpdate', () => {
     const store = new TestStore();
     store.run((tx) => createService(tx, aSpec('agent', { mode: { type: 'global' } }), store));

@@ -9,6 +9,7 @@ import {
 } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { restoreImageDigest } from '../tasks/image-digests.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { decideRedeploy, isBusy, redeployService, setRedeployState, type RedeployFacts } from './redeploy.ts';
 import { createWebhook, rotateWebhook } from './service-webhook.ts';
@@ -38,8 +39,8 @@ function addOldManager(): void {
 
 describe('when the tag refers to the digest "new"', () => {
   type Case = Partial<Pick<RedeployFacts, 'trigger' | 'running'>> & RedeployState & { readonly from: string };
-  const stale = { isCurrent: false, previousDigest: 'old' };
-  const pinsOld = { type: 'update', rollbackImage: 'app:1@old' };
+  const stale = { isCurrent: false };
+  const update = { type: 'update' };
 
   test.each<[string, Case, object]>([
     ['updates from another digest', { from: 'app:1@old' }, { type: 'update' }],
@@ -50,12 +51,8 @@ describe('when the tag refers to the digest "new"', () => {
       { type: 'unchanged' },
     ],
     ['keeps tasks that run it', { from: 'app:1', running: { isCurrent: true } }, { type: 'unchanged' }],
-    ['pins the rollback to what the tasks run', { from: 'app:1', running: stale }, pinsOld],
-    [
-      'pins the rollback to the last digest without tasks',
-      { from: 'app:1', watchedImage: 'app:1@old' },
-      pinsOld,
-    ],
+    ['updates tasks that run another digest', { from: 'app:1', running: stale }, update],
+    ['updates from the last digest without tasks', { from: 'app:1', watchedImage: 'app:1@old' }, update],
     ['the watch only records it without tasks', { from: 'app:1' }, { type: 'unchanged' }],
     [
       'the watch ignores its record of another tag',
@@ -116,9 +113,10 @@ test('a job is busy until its tasks have ended', () => {
 
 test('a rollback restores the pinned image and records the digest, until a second rollback undoes it', () => {
   create(specOf('app:1'));
-  store.run((tx) => redeployService(tx, current(), { image: 'app:1@new', rollbackImage: 'app:1@old' }));
+  store.run((tx) => restoreImageDigest(tx, current(), 'old'));
+  store.run((tx) => redeployService(tx, current(), 'app:1@new'));
   store.run((tx) => rollbackService(tx, { service: 'web' }));
-  expect(current()).toMatchObject({ spec: specOf('app:1@old'), redeploy: { rolledBackDigests: ['new'] } });
+  expect(current()).toMatchObject({ spec: specOf('app:1'), redeploy: { rolledBackDigests: ['new'] } });
   store.run((tx) => rollbackService(tx, { service: 'web' }));
   expect(current().redeploy).toEqual({ rolledBackDigests: ['old'] });
 });

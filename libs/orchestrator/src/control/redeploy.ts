@@ -9,8 +9,6 @@ import { updateService, withImage } from './service.ts';
 export interface RunningImages {
   /** All of them run the digest that the tag refers to now. */
   readonly isCurrent: boolean;
-  /** The most common other digest, if it is known. */
-  readonly previousDigest?: string | undefined;
 }
 
 export interface RedeployFacts {
@@ -22,11 +20,9 @@ export interface RedeployFacts {
   readonly running?: RunningImages | undefined;
 }
 
-export type RedeployDecision =
-  | { readonly type: 'unchanged' }
-  | { readonly type: 'rolledBack' }
-  /** `rollbackImage` pins the previous spec. Without it, a rollback would resolve the tag to the new image. */
-  | { readonly type: 'update'; readonly rollbackImage?: string };
+export interface RedeployDecision {
+  readonly type: 'unchanged' | 'rolledBack' | 'update';
+}
 
 /** Decides whether a service is updated to the image that its tag refers to. */
 export function decideRedeploy(facts: RedeployFacts): RedeployDecision {
@@ -47,18 +43,13 @@ export function decideRedeploy(facts: RedeployFacts): RedeployDecision {
 }
 
 /** Without a digest in the spec, the current image is known only from the tasks or from the last check. */
-function decideUnpinned({ trigger, service, image, running }: RedeployFacts): RedeployDecision {
+function decideUnpinned({ trigger, service, running }: RedeployFacts): RedeployDecision {
   const tag = taggedNameOf(service.spec.task.container.image) ?? '';
   const { watchedImage = '' } = service.redeploy ?? {};
   const watchedDigest = watchedImage.startsWith(`${tag}@`) ? pinnedDigestOf(watchedImage) : undefined;
   // With nothing to compare, the first check only records the digest. An update would run a completed job again.
-  if (trigger === 'watch' && running === undefined && watchedDigest === undefined) {
-    return { type: 'unchanged' };
-  }
-  const previous = running?.previousDigest ?? watchedDigest;
-  return previous === undefined || previous === pinnedDigestOf(image)
-    ? { type: 'update' }
-    : { type: 'update', rollbackImage: `${tag}@${previous}` };
+  const isFirstCheck = trigger === 'watch' && running === undefined && watchedDigest === undefined;
+  return { type: isFirstCheck ? 'unchanged' : 'update' };
 }
 
 /**
@@ -92,15 +83,8 @@ export function requireUnchanged(tx: ReadTx, seen: Service): Service {
 }
 
 /** Starts a rolling update to `image`, with the update policy of the service. */
-export function redeployService(
-  tx: WriteTx,
-  { id, spec }: Service,
-  { image, rollbackImage }: { readonly image: string; readonly rollbackImage?: string },
-): Service {
-  const updated = updateService(tx, { service: id, spec: withImage(spec, image) });
-  return rollbackImage === undefined
-    ? updated
-    : tx.update('service', { ...updated, previousSpec: withImage(spec, rollbackImage) });
+export function redeployService(tx: WriteTx, { id, spec }: Service, image: string): Service {
+  return updateService(tx, { service: id, spec: withImage(spec, image) });
 }
 
 /** Returns the state with some fields changed, or undefined if no field is left. */

@@ -15,6 +15,7 @@ import type { WriteTx } from '@skep/store';
 import { matchesPlacement } from '../nodes/node-fitness.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { hasSamePlacement, revisionFields, servingRevision } from '../tasks/good-revision.ts';
+import { digestsForRelease } from '../tasks/image-digests.ts';
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
 import { isActive, slotsByNumber } from '../tasks/slot.ts';
@@ -125,6 +126,7 @@ function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec, isRollbac
       previousSpecVersion: service.specVersion,
       specVersion,
       ...jobFields(tx, service, spec, isNewRun),
+      ...((isRollout || isNewRun) && !isRollback ? digestsForRelease(tx, service, spec) : {}),
       updateStatus: isRollout ? startedStatus(tx.nowMs, isRollback) : unfinished,
     }),
   );
@@ -173,8 +175,6 @@ export interface ServiceTarget {
 export interface RollbackInput extends ServiceTarget {
   /** See `rollbackTarget`. */
   readonly to?: 'good' | 'previous' | undefined;
-  /** The previous image, pinned to the digest that ran, because its tag may have moved since. */
-  readonly image?: string | undefined;
 }
 
 /**
@@ -192,7 +192,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
       `service ${input.service} does not have a previous spec${remedy}`,
     );
   }
-  const before = withAutoscaledReplicas(withPinnedImage(target.spec, input.image), service.spec);
+  const before = withAutoscaledReplicas(target.spec, service.spec);
   const spec = resolveServiceSpec(tx, withFileDigestOf(service.spec, before), service.id);
   assertDomainsFree(tx, spec, { ownId: service.id });
   assertAccessLists(tx, spec, { ownId: service.id });
@@ -218,11 +218,6 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
       ...(isJob(spec) ? jobFields(tx, service, spec, true) : { updateStatus }),
     }),
   );
-}
-
-/** Pins the digest only if the image name matches, because another update may have raced with the request. */
-function withPinnedImage(spec: ServiceSpec, image: string | undefined): ServiceSpec {
-  return image?.startsWith(`${spec.task.container.image}@`) === true ? withImage(spec, image) : spec;
 }
 
 /** Returns the same spec object if it already has this image. */

@@ -7,6 +7,9 @@ import { nameOfNode } from './node-name.ts';
 /** Whether all managers can store `Service.waitingFor` and `Task.generation`. */
 export const canStoreRolloutState = (tx: ReadTx): boolean => managersWithout(tx, 'rolloutState').length === 0;
 
+/** Whether all managers maintain `Service.imageDigests`. */
+export const canStoreDigests = (tx: ReadTx): boolean => managersWithout(tx, 'imageDigests').length === 0;
+
 /** Whether all managers know certificates. */
 export const canStoreCertificates = (tx: ReadTx): boolean => managersWithout(tx, 'domains').length === 0;
 

@@ -1,7 +1,8 @@
-import { pinnedDigestOf, type Service, type ServiceSpec } from '@skep/model';
+import type { Service, ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { canRedeploy } from '../nodes/manager-level.ts';
+import { imageDigestOf } from './image-digests.ts';
 
 const DIGESTS_MAX = 20;
 
@@ -14,8 +15,8 @@ export function rollbackRecord(
   service: Service,
   restored: ServiceSpec,
 ): Pick<Service, 'redeploy'> {
-  const from = pinnedDigestOf(service.spec.task.container.image);
-  const to = pinnedDigestOf(restored.task.container.image);
+  const from = imageDigestOf(service);
+  const to = imageDigestOf(service, restored);
   if (from === undefined || from === to || !canRedeploy(tx)) {
     return {};
   }

@@ -25,7 +25,7 @@ export type SpecChange =
  * Returns the part of a task spec that is immutable once the container exists. The restart policy, placement and stop
  * settings are read from the service, and the VIP belongs to the service.
  */
-function immutablePart(spec: TaskSpec): object {
+export function immutablePart(spec: TaskSpec): object {
   const { restart: _restart, placement: _placement, networks, ...fixed } = canonicalTaskSpec(spec);
   return {
     ...fixed,

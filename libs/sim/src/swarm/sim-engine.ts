@@ -121,6 +121,7 @@ export class SimEngine {
       list: () => call(() => this.#list()),
     };
     const images: Partial<EngineApi['images']> = {
+      repoDigest: () => undefined,
       has: (reference) => call(() => this.#images.has(reference), 1),
       pull: (reference) => call(() => this.#pull(reference)),
     };

@@ -8,7 +8,7 @@ import type { RunningImages } from '@skep/orchestrator/control/redeploy';
 
 import { HostsService, unavailableReason } from '../../agents/hosts.service.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { digestOf, isRunByAll } from '../services/image-tag.ts';
+import { isRunByAll } from '../services/image-tag.ts';
 import { RESOLVE_MS, resolverNodeOf } from '../services/image-updater.ts';
 
 /** Resolves tags for redeploys, with the image inventories and the registry clients of the nodes. */
@@ -70,9 +70,8 @@ export class TagResolver implements RedeployImages {
       throw new SwarmError('unavailable', `failed to list the images of node ${node}: ${reason}`);
     }
     const images = responses.flatMap(({ response }) => response);
-    const others = images.filter(({ digests }) => !digests.some((each) => each.endsWith(`@${digest}`)));
     const taskIds = tasks.map(({ taskId }) => taskId);
-    return { isCurrent: isRunByAll(images, digest, taskIds), previousDigest: digestOf(others, taskIds) };
+    return { isCurrent: isRunByAll(images, digest, taskIds) };
   }
 }
 

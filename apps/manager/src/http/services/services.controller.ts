@@ -11,7 +11,6 @@ import { HistoryReader } from '../../history/history-reader.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { ImageUpdater } from './image-updater.ts';
-import { RollbackImages } from './rollback-images.ts';
 import { ServiceComposeService } from './service-compose.service.ts';
 import { ServicesService } from './services.service.ts';
 
@@ -21,7 +20,6 @@ export class ServicesController {
     @Inject(ServicesService) private readonly services: ServicesService,
     @Inject(HistoryReader) private readonly history: HistoryReader,
     @Inject(ImageUpdater) private readonly imageUpdater: ImageUpdater,
-    @Inject(RollbackImages) private readonly rollbackImages: RollbackImages,
     @Inject(ServiceComposeService) private readonly compose: ServiceComposeService,
   ) {}
 
@@ -109,21 +107,9 @@ export class ServicesController {
     const target = { ref: params.service, query };
     const service = this.services.get(params.service);
     if (body?.revision === undefined) {
-      const { previousSpec: spec, previousSpecVersion: specVersion = 0 } = service;
-      const previous = spec && (await this.rollbackImages.pinned(service, { spec, specVersion }));
-      return this.services.rollback(
-        {
-          ...target,
-          image: previous?.task.container.image,
-          to: body?.previous === true ? 'previous' : 'good',
-        },
-        caller,
-      );
+      return this.services.rollback({ ...target, to: body?.previous === true ? 'previous' : 'good' }, caller);
     }
-    const spec = await this.rollbackImages.pinned(service, {
-      spec: await this.#specOf(service, body.revision),
-      specVersion: body.revision,
-    });
+    const spec = await this.#specOf(service, body.revision);
     return this.services.replace(
       { ...target, toSpec: () => spec, isRollback: true, detail: coded('toRevision', String(body.revision)) },
       caller,

@@ -4,7 +4,6 @@ import { AgentsModule } from '../../agents/agents.module.ts';
 import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
 import { ImageUpdater } from './image-updater.ts';
-import { RollbackImages } from './rollback-images.ts';
 import { SchedulesController } from './schedules.controller.ts';
 import { ServiceComposeService } from './service-compose.service.ts';
 import { ServiceViewCache } from './service-views.ts';
@@ -14,7 +13,7 @@ import { ServicesService } from './services.service.ts';
 @Module({
   imports: [AgentsModule, HistoryModule, PlanningModule],
   controllers: [SchedulesController, ServicesController],
-  providers: [ImageUpdater, RollbackImages, ServiceComposeService, ServiceViewCache, ServicesService],
+  providers: [ImageUpdater, ServiceComposeService, ServiceViewCache, ServicesService],
   exports: [ServiceViewCache],
 })
 export class ServicesModule {}

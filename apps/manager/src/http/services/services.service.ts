@@ -15,6 +15,7 @@ import {
 import { assertNoBlockers, ignoredNetworkWarnings } from '@skep/controlplane/stacks';
 import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
 import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
+import { imageDigestOf } from '@skep/orchestrator';
 import { ignoredReplicasWarnings } from '@skep/orchestrator/control/autoscale';
 import { setServiceCredentials } from '@skep/orchestrator/control/credentials';
 import { resolveService } from '@skep/orchestrator/control/resolve';
@@ -136,7 +137,9 @@ export class ServicesService {
     const command = defined<Command>({ ...(change.isRollback === true ? ROLLBACK : UPDATE), detail });
     return this.#change(command, caller, (tx) => {
       const before = resolveService(tx, change.ref);
-      const spec = this.pins.pinned(tx, change.toSpec(before.spec), before.spec);
+      const written = change.toSpec(before.spec);
+      const hasDigest = change.isRollback === true && imageDigestOf(before, written) !== undefined;
+      const spec = hasDigest ? written : this.pins.pinned(tx, written, before.spec);
       const after = updateService(tx, {
         service: before.id,
         spec,
@@ -175,14 +178,10 @@ export class ServicesService {
     });
   }
 
-  /** `image` is the image of the previous spec, pinned to the digest that ran. */
-  rollback(
-    target: Target & { readonly image: string | undefined; readonly to: 'good' | 'previous' },
-    caller: Caller,
-  ): Promise<Changed> {
+  rollback(target: Target & { readonly to: 'good' | 'previous' }, caller: Caller): Promise<Changed> {
     return this.#change(ROLLBACK, caller, (tx) => {
       const before = resolveService(tx, target.ref);
-      const input = { service: before.id, image: target.image, to: target.to, version: target.query.version };
+      const input = { service: before.id, to: target.to, version: target.query.version };
       return { before, after: rollbackService(tx, input) };
     });
   }

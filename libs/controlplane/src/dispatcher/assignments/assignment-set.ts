@@ -17,6 +17,7 @@ import {
   type AssignmentKind,
   type WireNetwork,
   type WirePayload,
+  type WireTask,
 } from '@skep/wire';
 
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
@@ -24,6 +25,7 @@ import type { DesiredObject } from './change-cache.ts';
 import { portSettingsOf } from './port-settings.ts';
 import { PROXY_KINDS, desiredProxyObject, proxyIdsOf, runsProxy } from './proxy-assignments.ts';
 import { SentPeers } from './sent-peers.ts';
+import { withRevisionDigest } from './task-image.ts';
 import {
   EVERYWHERE,
   basicAuthSecretIdsOf,
@@ -106,10 +108,10 @@ function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
 }
 
 /** Excludes `status`, which the agent reports itself. Only control plane decisions, and a stale status, cause a resend. */
-function taskFingerprint(task: Task): string {
+function taskFingerprint(task: WireTask): string {
   const networks = task.networks.map(({ networkId, addresses }) => `${networkId}=${addresses.join(',')}`);
   const ending = JSON.stringify(stopSettingsOf(task.spec.container));
-  return `${task.desiredState}|${isStatusStale(task.status) ? '?' : ''}|${String(task.specVersion)}|${String(task.startAfterMs ?? 0)}|${ending}|${networks.join(';')}`;
+  return `${task.desiredState}|${isStatusStale(task.status) ? '?' : ''}|${String(task.specVersion)}|${String(task.startAfterMs ?? 0)}|${ending}|${String(task.digestRequest?.mustWait ?? task.spec.container.image)}|${networks.join(';')}`;
 }
 
 /**
@@ -438,7 +440,7 @@ export class AssignmentSet {
     if (task?.nodeId !== this.nodeId || !isAssigned(task)) {
       return undefined;
     }
-    const value = toWireTask(task, {
+    const value = toWireTask(withRevisionDigest(view, task, this.#sessionLevel), {
       service: view.services.get(task.serviceId),
       sessionLevel: this.#sessionLevel,
     });

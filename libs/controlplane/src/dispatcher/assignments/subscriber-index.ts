@@ -117,8 +117,8 @@ export class SubscriberIndex<L extends Subscriber> {
   }
 
   /**
-   * A service affects the nodes on its networks. Its ingress ports and domains affect all nodes, and its stop settings the nodes of
-   * its tasks.
+   * A service affects the nodes on its networks. Its ingress ports and domains affect all nodes, and its stop settings and
+   * digests the nodes of its tasks.
    */
   #ofService(
     tx: TasksOfServices,
@@ -133,7 +133,7 @@ export class SubscriberIndex<L extends Subscriber> {
     const [was, is] = [before, after].map(
       (service) => service && stopSettingsOf(service.spec.task.container),
     );
-    if (!isDeepEqual(was, is)) {
+    if (!isDeepEqual(was, is) || !isDeepEqual(before?.imageDigests, after?.imageDigests)) {
       tx.tasksByService(id).forEach(({ nodeId }) => {
         this.#addNode(affected, nodeId);
       });
@@ -196,6 +196,8 @@ function affectsAssignments(before: Task | undefined, after: Task | undefined): 
     before.networks !== after.networks ||
     isAssigned(before) !== isAssigned(after) ||
     isLive(before) !== isLive(after) ||
+    // A one-off task may wait for a digest, and changes of its service do not reach it.
+    (after.oneOff !== undefined && after.status.state === 'preparing') ||
     (after.networks.length > 0 && isEndpointChanged(before, after))
   );
 }

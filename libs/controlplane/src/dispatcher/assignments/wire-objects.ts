@@ -25,7 +25,7 @@ import {
 } from '@skep/model';
 import { basicAuthSecretIdOf } from '@skep/orchestrator';
 import { addressOf } from '@skep/store';
-import type { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
+import type { WireEndpoint, WireNetwork, WirePeer, WireService, WireTask } from '@skep/wire';
 
 /** Whether a task is sent to its agent: from its assignment until it is removed. */
 export function isAssigned(task: Task): boolean {
@@ -161,9 +161,9 @@ export function toWireService(
 
 /** Converts a task for an agent with the given session level, with the service's current stop settings. */
 export function toWireTask(
-  stored: Task,
+  stored: WireTask,
   { service, sessionLevel }: { readonly service: Service | undefined; readonly sessionLevel: number },
-): Task {
+): WireTask {
   const task = withoutManagerFields(stored);
   const { container, networks } = task.spec;
   const ended =
@@ -179,7 +179,7 @@ export function toWireTask(
 }
 
 /** A lost task gets the desired state `ready`, with which an agent of any version neither stops nor starts a container. */
-function withoutManagerFields(stored: Task): Task {
+function withoutManagerFields(stored: WireTask): WireTask {
   const {
     loop: _loop,
     generation: _generation,

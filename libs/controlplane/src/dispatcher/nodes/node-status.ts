@@ -1,4 +1,5 @@
 import type { TaskStatus } from '@skep/model';
+import { recordImageDigest } from '@skep/orchestrator';
 import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -41,9 +42,14 @@ export function applyReports(tx: WriteTx, reports: readonly PendingReport[]): vo
     if (tx.get('node', nodeId)?.sessionEpoch !== epoch) {
       continue;
     }
-    for (const { taskId, status } of updates) {
-      if (tx.get('task', taskId)?.nodeId === nodeId) {
-        tx.setTaskStatus(taskId, truncateStatus(status));
+    for (const { taskId, status, imageDigest } of updates) {
+      const task = tx.get('task', taskId);
+      if (task?.nodeId !== nodeId) {
+        continue;
+      }
+      tx.setTaskStatus(taskId, truncateStatus(status));
+      if (imageDigest !== undefined) {
+        recordImageDigest(tx, task, { digest: imageDigest, state: status.state });
       }
     }
   }

@@ -12,7 +12,11 @@ export interface PendingReport {
   readonly nodeId: string;
   /** The session epoch. Reports from an older session are dropped when they are applied. */
   readonly epoch: number;
-  readonly updates: readonly { readonly taskId: string; readonly status: TaskStatus }[];
+  readonly updates: readonly {
+    readonly taskId: string;
+    readonly status: TaskStatus;
+    readonly imageDigest?: string | undefined;
+  }[];
   /** Called when the entry is committed or has failed. */
   readonly done: (error?: unknown) => void;
 }

@@ -1,0 +1,18 @@
+import { originServiceIdOf, sessionSupports, type Task } from '@skep/model';
+import { imageOfTask } from '@skep/orchestrator';
+import type { WireTask } from '@skep/wire';
+
+import type { AssignmentView } from './assignment-view.ts';
+
+/** Adds the digest of a task's revision to its image, which agents of every version understand, or requests the digest. */
+export function withRevisionDigest(view: AssignmentView, task: Task, sessionLevel: number): WireTask {
+  const service = view.services.get(originServiceIdOf(task));
+  const { image, digestRequest } = imageOfTask(service, task, view.cluster());
+  if (digestRequest !== undefined && sessionSupports(sessionLevel, 'digestReports')) {
+    return { ...task, digestRequest };
+  }
+  const { spec } = task;
+  return image === spec.container.image
+    ? task
+    : { ...task, spec: { ...spec, container: { ...spec.container, image } } };
+}

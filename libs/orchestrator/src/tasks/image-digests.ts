@@ -1,0 +1,160 @@
+import { defined, encodeCbor, sha256Hex } from '@skep/kernel';
+import {
+  compareTaskStates,
+  isTerminalState,
+  originServiceIdOf,
+  pinnedDigestOf,
+  retainedSpecs,
+  serviceOfTask,
+  type Cluster,
+  type Service,
+  type ServiceSpec,
+  type Task,
+  type TaskSpec,
+} from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { canStoreDigests } from '../nodes/manager-level.ts';
+import { immutablePart } from './spec-change.ts';
+
+type RevisionDigest = NonNullable<Service['imageDigests']>[number];
+type Settings = Pick<Cluster, 'pinDigests'> | undefined;
+
+/** The number of revisions that keep their digest, in addition to the retained specs. */
+const RECENT_MAX = 10;
+const HASH_LENGTH = 16;
+
+/** Thousands of tasks can share one spec object. */
+const hashes = new WeakMap<TaskSpec, string>();
+
+/**
+ * Digests are keyed by content, so whatever restores a spec also restores its digest. Tasks that an update keeps have
+ * the same hash as those that it creates. A static VIP and the placement do not count.
+ */
+function specHashOf(spec: TaskSpec): string {
+  const hash = hashes.get(spec) ?? sha256Hex(encodeCbor(immutablePart(spec))).slice(0, HASH_LENGTH);
+  hashes.set(spec, hash);
+  return hash;
+}
+
+function entryOf({ imageDigests }: Service, spec: TaskSpec): RevisionDigest | undefined {
+  return imageDigests?.find(({ specHash }) => specHash === specHashOf(spec));
+}
+
+/** Returns the digest of a revision: the one in its image reference, or else the one that its tag resolved to. */
+export function imageDigestOf(service: Service, { task }: ServiceSpec = service.spec): string | undefined {
+  return pinnedDigestOf(task.container.image) ?? entryOf(service, task)?.digest;
+}
+
+/** Returns the spec whose digest a task shares. Undefined if it has its own digest, or is a one-off task with another image. */
+function revisionSpecOf(service: Service, task: Task): TaskSpec | undefined {
+  const { image } = task.spec.container;
+  const spec = task.oneOff === undefined ? task.spec : serviceOfTask(service, task).spec.task;
+  return pinnedDigestOf(image) === undefined && spec.container.image === image ? spec : undefined;
+}
+
+/** Without `pinDigests`, the current revision follows its tag until an update or a rollback supersedes it. */
+function isPinned(service: Service, entry: RevisionDigest, cluster: Settings): boolean {
+  return (
+    cluster?.pinDigests === true ||
+    entry.specVersion !== service.specVersion ||
+    entry.specHash !== specHashOf(service.spec.task)
+  );
+}
+
+/** Returns the image that a task must run, and what its node must do if the revision has no digest yet. */
+export function imageOfTask(
+  service: Service | undefined,
+  task: Task,
+  cluster: Settings,
+): {
+  readonly image: string;
+  readonly digestRequest?: { readonly mustWait: boolean; readonly fallback?: string };
+} {
+  const { image } = task.spec.container;
+  const spec = service && revisionSpecOf(service, task);
+  if (service === undefined || spec === undefined) {
+    return { image };
+  }
+  const entry = entryOf(service, spec);
+  if (entry === undefined) {
+    const fallback = retainedSpecs(service)
+      .filter((other) => other.task.container.image === image)
+      .map((other) => imageDigestOf(service, other))
+      .find((digest) => digest !== undefined);
+    return { image, digestRequest: defined({ mustWait: cluster?.pinDigests === true, fallback }) };
+  }
+  return { image: isPinned(service, entry, cluster) ? `${image}@${entry.digest}` : image };
+}
+
+/**
+ * Records the digest that a node reported with a new status of `task`. The first report of a revision wins. A revision
+ * that follows its tag has the digest of the task that started last.
+ */
+export function recordImageDigest(
+  tx: WriteTx,
+  task: Task,
+  { digest, state }: { readonly digest: string; readonly state: Task['status']['state'] },
+): void {
+  const service = tx.get('service', originServiceIdOf(task));
+  const spec = service && revisionSpecOf(service, task);
+  if (service === undefined || spec === undefined || compareTaskStates(task.desiredState, 'running') > 0) {
+    return;
+  }
+  const entry = entryOf(service, spec);
+  const hasStarted = task.oneOff === undefined && state === 'running' && task.status.state !== 'running';
+  // A node that proposes a digest waits for the result, so it is stored even while a manager's version is unknown.
+  const isDue =
+    entry === undefined
+      ? state === 'preparing' || canStoreDigests(tx)
+      : hasStarted && entry.digest !== digest && !isPinned(service, entry, tx.cluster());
+  if (isDue) {
+    storeEntry(tx, service, { specHash: specHashOf(spec), digest, specVersion: service.specVersion });
+  }
+}
+
+/** Pins the current spec of a service to the digest that it ran earlier. Call it in the transaction of the rollback. */
+export function restoreImageDigest(tx: WriteTx, service: Service, digest: string): void {
+  const { task } = service.spec;
+  if (pinnedDigestOf(task.container.image) === undefined && canStoreDigests(tx)) {
+    storeEntry(tx, service, { specHash: specHashOf(task), digest });
+  }
+}
+
+function storeEntry(tx: WriteTx, service: Service, entry: RevisionDigest): void {
+  const retained = new Set(retainedSpecs(service).map(({ task }) => specHashOf(task)));
+  const others = (service.imageDigests ?? []).filter(({ specHash }) => specHash !== entry.specHash);
+  const imageDigests = [entry, ...others].filter(
+    ({ specHash }, index) => index < RECENT_MAX || retained.has(specHash),
+  );
+  tx.patch('service', service.id, { imageDigests });
+}
+
+/**
+ * Returns the digests for a new release of `spec`, which resolves its tag again. The digest stays if the last good
+ * revision has the same containers, or if the release keeps one.
+ */
+export function digestsForRelease(
+  tx: ReadTx,
+  service: Service,
+  spec: ServiceSpec,
+): Pick<Service, 'imageDigests'> {
+  const entry = entryOf(service, spec.task);
+  if (entry === undefined) {
+    return {};
+  }
+  const isSame = (other: TaskSpec): boolean => specHashOf(other) === entry.specHash;
+  const isInUse =
+    service.jobIteration === undefined &&
+    (isSame((service.lastGood ?? service).spec.task) ||
+      tx.tasksByService(service.id).some((task) => hasContainer(task) && isSame(task.spec)));
+  return isInUse ? {} : { imageDigests: (service.imageDigests ?? []).filter((each) => each !== entry) };
+}
+
+function hasContainer({ desiredState, status: { state } }: Task): boolean {
+  return (
+    compareTaskStates(desiredState, 'running') <= 0 &&
+    compareTaskStates(state, 'ready') >= 0 &&
+    !isTerminalState(state)
+  );
+}

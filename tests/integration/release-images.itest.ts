@@ -1,0 +1,87 @@
+import { expect, test, vi } from 'vitest';
+
+import { waitUntil } from '@skep/lab';
+
+import { LabFixture } from './lab-fixture.ts';
+
+const fixture = new LabFixture({ hosts: 2, managers: 1, readsHistory: false });
+vi.setConfig({ testTimeout: 120_000 });
+
+const WAIT = { timeoutMs: 40_000, everyMs: 200 };
+const FAST = '--stop-grace-period 100ms --restart-delay 200ms --update-monitor 1s --rollback-monitor 100ms';
+const COMMAND = ['sh', '-c', '[ "$VERSION" != broken ] && exec sleep 1000'];
+
+const imageOf = (name: string, tag = '1'): string =>
+  `${fixture.image.split('/')[0] ?? ''}/team/${name}:${tag}`;
+
+async function build(host: string, image: string, version: string): Promise<void> {
+  const id = await fixture.dockerOk(host, 'create', '--env', `VERSION=${version}`, fixture.image, 'true');
+  await fixture.dockerOk(host, 'commit', id, image);
+  await fixture.dockerOk(host, 'rm', id);
+}
+
+/** Moves a tag in the registry, without the knowledge of the nodes. */
+async function push(image: string, version: string): Promise<void> {
+  const staged = imageOf('staged', version);
+  await build('h2', staged, version);
+  await fixture.dockerOk('h2', 'push', staged);
+  await fixture.dockerOk('h2', 'image', 'rm', staged);
+  const flags = ['--src-tls-verify=false', '--dest-tls-verify=false'];
+  const copied = await fixture.client('skopeo', 'copy', ...flags, `docker://${staged}`, `docker://${image}`);
+  expect(copied, copied.stderr).toMatchObject({ exitCode: 0 });
+}
+
+const create = (name: string, flags: string): Promise<string> =>
+  fixture.swarmOk('h1', `service create --name ${name} ${FAST} ${flags}`, imageOf(name), ...COMMAND);
+
+async function versionsOf(name: string): Promise<string> {
+  const versions: string[] = [];
+  for (const host of ['h1', 'h2']) {
+    const ids = await fixture.dockerOk(host, `ps -q --filter name=${name}`);
+    for (const id of ids.split('\n').filter(Boolean)) {
+      versions.push(/VERSION=(\w+)/.exec((await fixture.docker(host, 'inspect', id)).stdout)?.[1] ?? '');
+    }
+  }
+  return versions.sort().join(' ');
+}
+
+const waitFor = (name: string, versions: string): Promise<unknown> =>
+  waitUntil(`${name} runs ${versions}`, async () => (await versionsOf(name)) === versions, WAIT);
+
+const inspect = (name: string, field: string): Promise<string> =>
+  fixture.dockerOk('h1', `service inspect --format {{${field}}} ${name}`);
+
+test('a revision keeps one digest, also if its tag is pushed after the deploy', async () => {
+  await create('late', '--detach');
+  await push(imageOf('late'), 'a');
+  await waitFor('late', 'a');
+  await push(imageOf('late'), 'b');
+  await fixture.swarmOk('h1', 'service scale late=3');
+  expect(await versionsOf('late')).toBe('a a a');
+  expect(await fixture.swarmOk('h1', 'run late env')).toContain('VERSION=a');
+
+  await fixture.swarmOk('h1', 'service restart late');
+  await waitFor('late', 'b b b');
+  await fixture.swarmOk('h1', 'service rollback late');
+  await waitFor('late', 'a a a');
+  expect(await inspect('late', '.Spec.TaskTemplate.ContainerSpec.Image')).toBe(imageOf('late'));
+});
+
+test('a one-off task can be the first to resolve the tag', async () => {
+  await push(imageOf('idle'), 'c');
+  await create('idle', '--replicas 0');
+  expect(await fixture.swarmOk('h1', 'run idle env')).toContain('VERSION=c');
+});
+
+test('without pinning, an automatic rollback still restores the digest that ran', async () => {
+  await fixture.swarmOk('h1', 'update --pin-digests=false');
+  await push(imageOf('auto'), 'good');
+  await create('auto', '--update-failure-action rollback --constraint node.hostname==h1');
+  await push(imageOf('auto'), 'broken');
+  await fixture.dockerOk('h1', 'pull', imageOf('auto'));
+  await fixture.swarm('h1', 'service restart auto');
+  const isBack = async (): Promise<boolean> =>
+    (await inspect('auto', '.UpdateStatus.State')) === 'rollback_completed';
+  await waitUntil('the rollback completes', isBack, WAIT);
+  expect(await versionsOf('auto')).toBe('good');
+});
