@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { rollbackTarget, type ServiceSpec, type TaskSpec } from '@skep/model';
+import { createNetwork } from '@skep/orchestrator/control/network';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
   createService,
@@ -243,6 +244,42 @@ test.each<[string, Partial<ServiceSpec>]>([
   expect(web.ids()).toEqual(before);
   web.release('good:2');
   expect([web.images(), web.nodes()]).toEqual([good(2, 2), ['n1', 'n2']]);
+});
+
+test.each([1, 2])(
+  'a stop-first release that crashes after a second never takes the last replica, %i at a time',
+  (parallelism) => {
+    const web = setUp({ mode: { type: 'replicated', replicas: 4 }, update: { parallelism } });
+    web.cluster.check = () => expect(web.images()).toContain('good:1');
+    web.release('crash');
+    expect(web.images()).toEqual(good(4));
+  },
+);
+
+test('a stop-first replacement gets the named device of its old task, and no other task does', () => {
+  const resources = { reservations: { generic: [{ kind: 'gpu', value: 1 }] } };
+  const task = { container: { image: 'good:1' }, resources };
+  const web = setUp({ mode: { type: 'replicated', replicas: 1 }, task }, 1);
+  web.act((tx) => {
+    const description = tx.get('node', 'n1')!.description!;
+    const generic = [{ kind: 'gpu', value: 'A' }];
+    tx.patch('node', 'n1', {
+      description: { ...description, resources: { ...description.resources, generic } },
+    });
+  });
+  const other = web.cluster.run((tx) => createService(tx, aSpec('other', 1, { task }), web.cluster));
+  web.release('good:2');
+  expect([web.images(), web.cluster.running(other.id)]).toEqual([good(1, 2), []]);
+});
+
+test('a stop-first replacement gets the address of its old task in a full subnet', () => {
+  const web = setUp({ mode: { type: 'replicated', replicas: 4 } });
+  const spec = { name: 'tiny', driver: 'overlay', ipam: { configs: [{ subnet: '10.9.0.0/29' }] } };
+  const networks = [{ target: web.cluster.run((tx) => createNetwork(tx, spec, web.cluster)).id }];
+  web.release('good:2', { networks });
+  expect(web.cluster.store.view().countAddresses(networks[0]!.target)).toBe(5);
+  web.release('good:3', { networks });
+  expect(web.images()).toEqual(good(4, 3));
 });
 
 test('a global service leaves its nodes only when it runs on a new one', () => {

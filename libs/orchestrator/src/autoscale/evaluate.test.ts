@@ -252,7 +252,7 @@ test('scales the last good revision while an update cannot start', () => {
   const { cluster, service } = fixture;
   const task = { ...service.spec.task, placement: { constraints: ['node.id==gone'] } };
   cluster.run((tx) => updateService(tx, { service: 'web', spec: { ...service.spec, task } }));
-  expect([fixture.run(300), fixture.service.updateStatus?.state]).toEqual([['4>8', '8>10'], 'paused']);
+  expect([fixture.run(300), fixture.service.updateStatus?.state]).toEqual([['4>8', '8>10'], 'updating']);
 });
 
 test('waits for an update whose tasks serve, and is paused at 0 replicas', () => {

@@ -72,10 +72,13 @@ function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: R
     phase: isDone ? 'done' : 'moving',
     doneAtMs: doneTimes.length > 0 ? Math.min(...doneTimes) : undefined,
     failedTask,
-    failingSinceMs: facts.current.find((task) => !isPrepared(task))?.loop?.sinceMs,
+    failingSinceMs: failingSince(facts),
     stopOldAtMs,
   };
 }
+
+const failingSince = ({ current }: SlotFacts): number | undefined =>
+  current.find((task) => !isPrepared(task))?.loop?.sinceMs;
 
 /** Whether a slot already runs the current spec, or stays as it is. */
 const needsNoTask = ({ current, hasSuccessor }: SlotFacts, newTasks: readonly Task[]): boolean =>

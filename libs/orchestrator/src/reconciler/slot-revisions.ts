@@ -79,13 +79,8 @@ function lacksOnlyAddress(task: Task, old: Task, { hold, isOnlyAddressWaiter }: 
 export function nextTasks(kept: Pair<Task>, successors: Pair<NewTask>, input: ReconcileInput): NewTask[] {
   const { service } = input;
   const isStopFirst = rolloutPolicy(service).order === 'stop-first';
-  const isTakenOver =
-    kept.current !== undefined &&
-    (isStopFirst
-      ? (kept.current.desiredState === 'running' && isAlive(kept.current)) ||
-        isReadyToStart(kept.current, input)
-      : isRunning(kept.current));
-  const needsOld = fallbackOf(service) !== undefined && kept.outdated === undefined && !isTakenOver;
+  const needsOld =
+    fallbackOf(service) !== undefined && kept.outdated === undefined && !takesOver(kept.current, input);
   const old = needsOld ? (successors.outdated ?? afterFailure(successors.current, service)) : undefined;
   const hasOld = kept.outdated !== undefined || old !== undefined;
   const next =
@@ -100,6 +95,16 @@ export function nextTasks(kept: Pair<Task>, successors: Pair<NewTask>, input: Re
   ];
 }
 
+/** Whether a new task makes it pointless to restart the old one, or leaves no way to. */
+function takesOver(task: Task | undefined, input: ReconcileInput): boolean {
+  if (task === undefined || !isAlive(task)) {
+    return false;
+  }
+  return rolloutPolicy(input.service).order === 'stop-first'
+    ? task.desiredState === 'running' || isReadyToStart(task, input)
+    : isRunning(task);
+}
+
 /** The last good revision does not inherit the restart delay and the counts of a failed release. */
 function afterFailure(successor: NewTask | undefined, service: Service): NewTask | undefined {
   if (successor === undefined || !hasReleaseFailed(service)) {
@@ -110,7 +115,7 @@ function afterFailure(successor: NewTask | undefined, service: Service): NewTask
 }
 
 /** Whether the update that is being rolled out has raised the replica count itself. */
-export function hasAddedSlots(service: Service): boolean {
+function hasAddedSlots(service: Service): boolean {
   const { spec, previousSpec = spec, lastAutoscale, updateStatus } = service;
   const isAutoscaled = (lastAutoscale?.atMs ?? -1) >= (updateStatus?.startedAtMs ?? 0);
   return replicasIn(spec) > replicasIn(previousSpec) && !isAutoscaled;

@@ -40,7 +40,7 @@ function cachedUnfitCause(
 }
 
 /** Whether a task follows the placement rules of an earlier revision, and not those that are being rolled out. */
-export function isDisplaced(task: Task, { service, node, overNodeLimit }: ReconcileInput): boolean {
+function isDisplaced(task: Task, { service, node, overNodeLimit }: ReconcileInput): boolean {
   const { lastGood, spec, specVersion } = service;
   if (lastGood === undefined || task.specVersion === specVersion) {
     return false;

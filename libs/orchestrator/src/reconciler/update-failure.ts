@@ -18,7 +18,7 @@ const HEALTH_CHECK = { intervalNs: 30e9, retries: 3 } as const;
 
 /** Pauses or rolls back if too many slots have failed, or if one makes no progress. Returns true if it did. */
 export function applyFailureAction(progress: readonly SlotProgress[], rollout: Rollout): boolean {
-  const { policy, service, nowMs } = rollout;
+  const { service, nowMs } = rollout;
   const failed = progress.flatMap(({ failedTask }) => failedTask ?? []);
   const task = failed.find((each) => !mayHeal(each)) ?? failed[0];
   if (task === undefined || isTolerated(progress, rollout)) {

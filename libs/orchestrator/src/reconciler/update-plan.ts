@@ -1,6 +1,7 @@
 import { defined } from '@skep/kernel';
 import { isUpdatePaused, isUpdateUnfinished, isUpdating, type Service } from '@skep/model';
 
+import { fallbackOf } from '../tasks/good-revision.ts';
 import { hasSucceeded } from '../tasks/restart-policy.ts';
 import { isRunning, type Slot, type SlotFacts } from '../tasks/slot.ts';
 import { DEFAULT_DEADLINE_MS } from '../tasks/update-deadline.ts';
@@ -117,8 +118,9 @@ function stopReplaced(progress: readonly SlotProgress[], { nowMs, plan }: Rollou
 function replaceNext(
   dirty: readonly SlotProgress[],
   progress: readonly SlotProgress[],
-  { policy, nowMs, plan, createMax }: Rollout,
+  rollout: Rollout,
 ): void {
+  const { policy, nowMs, plan, createMax } = rollout;
   if (dirty.length === 0) {
     return;
   }
@@ -133,7 +135,8 @@ function replaceNext(
       wakeRollout(plan, doneAtMs + delayMs);
     }
   }
-  const capacity = policy.parallelism === 0 ? dirty.length : Math.max(0, policy.parallelism - busy);
+  const free = policy.parallelism === 0 ? dirty.length : Math.max(0, policy.parallelism - busy);
+  const capacity = free >= dirty.length && keepsLastTask(progress, rollout) ? dirty.length - 1 : free;
   const batchSize = Math.max(0, Math.min(capacity, createMax - plan.create.length));
   if (batchSize < Math.min(capacity, dirty.length)) {
     wakeRollout(plan, nowMs);
@@ -141,6 +144,35 @@ function replaceNext(
   replacementOrder(dirty)
     .slice(0, batchSize)
     .forEach((facts) => replaceSlot(facts, policy, plan));
+}
+
+/**
+ * Whether the last old task must wait until a new one has passed its monitor period. With stop-first, a release that
+ * crashes after a second would otherwise replace every task before its first failure.
+ */
+function keepsLastTask(progress: readonly SlotProgress[], rollout: Rollout): boolean {
+  const { policy, service, plan } = rollout;
+  const isGuarded =
+    policy.order === 'stop-first' &&
+    policy.parallelism > 0 &&
+    policy.failureAction !== 'continue' &&
+    operationOf(rollout) === 'update' &&
+    fallbackOf(service) !== undefined;
+  if (
+    !isGuarded ||
+    !progress.some(({ phase, facts }) => phase === 'dirty' && facts.outdated.some(isRunning))
+  ) {
+    return false;
+  }
+  const startedMs = progress
+    .flatMap(({ facts }) => facts.current.filter(isRunning))
+    .reduce((first, { startedAtMs = 0 }) => Math.min(first, startedAtMs), Infinity);
+  const passedMs = startedMs + policy.monitorNs / 1e6;
+  if (passedMs === Infinity || passedMs <= rollout.nowMs) {
+    return false;
+  }
+  wakeRollout(plan, passedMs);
+  return true;
 }
 
 /** Orders slots without a running task first, and slots that may have to wait for disk space last. */
