@@ -49,20 +49,23 @@ export function describeEvent(event: EventFacts, reader: Reader): string | undef
 }
 
 /** Returns the message key. Some actions have several messages. */
-function variantOf(action: string, { severity, attributes }: EventFacts): string {
+function variantOf(action: string, { severity, attributes = {} }: EventFacts): string {
+  if (['rollout.paused', 'rollout.rolled-back'].includes(action) && attributes['cause'] !== undefined) {
+    return `${action}.cause`;
+  }
   if (action === 'rollout.completed' && severity !== 'info') {
     return 'rollout.incomplete';
   }
-  if (action === 'task.looping' && attributes?.['rejected'] === 'true') {
+  if (action === 'task.looping' && attributes['rejected'] === 'true') {
     return 'task.retrying';
   }
-  if (action === 'service.autoscaled' && attributes?.['metric'] !== undefined) {
+  if (action === 'service.autoscaled' && attributes['metric'] !== undefined) {
     return `${action}.${attributes['metric']}`;
   }
   if (action.startsWith('volume.') && severity === 'info') {
     return action.replace(/-failed$/, '-cancelled');
   }
-  return action === 'rollout.paused' && attributes?.['by'] !== undefined ? 'rollout.pausedBy' : action;
+  return action === 'rollout.paused' && attributes['by'] !== undefined ? 'rollout.pausedBy' : action;
 }
 
 function reasonOf(attributes: Readonly<Record<string, string>>, reader: Reader): string | undefined {

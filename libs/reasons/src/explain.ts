@@ -10,6 +10,8 @@ export interface Finding {
   readonly expiryMs?: number | undefined;
   /** The underlying cause. */
   readonly cause?: Finding | undefined;
+  /** Further facts, which follow the causes in the headline. */
+  readonly notes?: readonly Finding[];
 }
 
 /** A user's locale: the texts of their language, and a time formatter. */
@@ -77,6 +79,12 @@ const TRANSLATED_PARAMS = ['res', 'why'] as const;
 
 /** Renders a finding and its chain of causes in the reader's language. */
 export function explainFinding(finding: Finding, reader: Reader): Why {
+  const why = explainWithCauses(finding, reader);
+  const notes = (finding.notes ?? []).map((note) => explainFinding(note, reader).headline);
+  return { ...why, headline: [why.headline, ...notes].join(' ') };
+}
+
+function explainWithCauses(finding: Finding, reader: Reader): Why {
   const { code, cause } = finding;
   const outer = explainWithoutCause(finding, reader);
   if (cause === undefined) {

@@ -5,6 +5,8 @@ import { nodeName, type NodeFacts, type NodeLookup, type ServiceFacts, type Task
 import { isWaitingForPredecessor, livenessFinding, unreachableTaskCode } from './failover.ts';
 import { isLegacyPlainExit } from './legacy-status.ts';
 import { faultTolerance } from './managers.ts';
+import { recordedCause, rolloutNotes } from './rollout-findings.ts';
+import { isAboutRollout } from './rollout-state.ts';
 import {
   isAwaitingHealthCheck,
   isWaitingForLostVolume,
@@ -162,12 +164,22 @@ export function serviceProblem(
   summary: ServiceSummary,
   nodeOf: NodeLookup,
 ): Finding | undefined {
+  const problem = stateProblem(service, summary, nodeOf);
+  const notes = problem === undefined ? [] : rolloutNotes(service, summary, nodeOf);
+  return problem === undefined || notes.length === 0 ? problem : { ...problem, notes };
+}
+
+function stateProblem(
+  service: ServiceFacts,
+  summary: ServiceSummary,
+  nodeOf: NodeLookup,
+): Finding | undefined {
   const { family, label, params } = summary.state;
   if (label === 'service.waiting' || label === 'service.blocked') {
     return dependencyFinding(service);
   }
   const culprit = summary.culprit ?? summary.checking;
-  const cause = withHealthCheck(causeFinding({ culprit, loop: summary.loop }, nodeOf), service);
+  const cause = serviceCause(service, { ...summary, culprit }, nodeOf);
   const isUnhealthy = family === 'bad' || family === 'warn';
   if (!isUnhealthy && (family === 'ok' || family === 'off' || cause === undefined)) {
     return undefined;
@@ -189,6 +201,15 @@ export function serviceProblem(
     sinceMs: cause?.sinceMs ?? lastChangeMs(service),
     cause,
   };
+}
+
+function serviceCause(
+  service: ServiceFacts,
+  summary: ServiceSummary,
+  nodeOf: NodeLookup,
+): Finding | undefined {
+  const recorded = isAboutRollout(summary.state) ? recordedCause(service, summary.culprit) : undefined;
+  return recorded ?? withHealthCheck(causeFinding(summary, nodeOf), service);
 }
 
 function lastChangeMs({ schedule, updateStatus, updatedAtMs }: ServiceFacts): number {

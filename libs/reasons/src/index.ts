@@ -1,5 +1,14 @@
 export { dependencyFinding } from './findings.ts';
-export { failedSlots, isOfCurrentRun } from './service-state.ts';
+export { outageFinding, recordedCause, rolloutNotes } from './rollout-findings.ts';
+export {
+  failedSlots,
+  isAutomaticRollback,
+  isOnVersion,
+  isRollbackRollout,
+  pausedBy,
+  rolloutState,
+} from './rollout-state.ts';
+export { isOfCurrentRun } from './service-state.ts';
 export { crashLoopOf } from '@skep/model/crash-loop';
 
 export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedService } from './attention.ts';
@@ -37,17 +46,8 @@ export {
 export { holdFinding, isHeldNode, livenessFinding } from './failover.ts';
 export { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
 export { exitMeaning, explainFinding, type Finding, type Reader, type Why } from './explain.ts';
-export {
-  isAutomaticRollback,
-  isOnVersion,
-  isRollbackRollout,
-  isWaitingForLostVolume,
-  pausedBy,
-  rolloutState,
-  summarise,
-  type ServiceSummary,
-} from './service-state.ts';
-export { hasFailed, isRejected, loopOf, mayComplete, type CrashLoop } from './slot-health.ts';
+export { isWaitingForLostVolume, summarise, type ServiceSummary } from './service-state.ts';
+export { hasFailed, isPrepared, isRejected, loopOf, mayComplete, type CrashLoop } from './slot-health.ts';
 export { countSlots, countTasks, expectedTasks } from './task-counts.ts';
 export { slotKeyOf, slotsOf, type Slot } from './slots.ts';
 export { fill, type Texts } from './texts.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { isLegacyPlainExit } from './legacy-status.ts';
-import { pausedBy } from './service-state.ts';
+import { pausedBy } from './rollout-state.ts';
 
 const paused = { state: 'paused', startedAtMs: 1 } as const;
 

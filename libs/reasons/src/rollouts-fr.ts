@@ -7,6 +7,10 @@ export const rolloutsFr = {
     'stack.rolledBack': 'Le dernier déploiement a été annulé par un rollback : {message}',
     'stack.syncFailed': 'La synchronisation Git échoue : {message}',
     'stack.incomplete': 'Le dernier déploiement n’a enregistré qu’une partie de ses modifications.',
+    'update.cause': 'Cause : {message}.',
+    'update.retrying':
+      'Nouvelles tentatives jusqu’à {expiry} ; la mise à jour reprend dès que la cause est corrigée.',
+    'update.lastGood': 'La dernière révision valide reste en service (tâches : {count} sur {desired}).',
     'service.pullFailed': 'Échec du téléchargement de l’image, {healthy} sur {desired} en exécution.',
     'service.startFailed': 'Échec du démarrage des tâches, {healthy} sur {desired} en exécution.',
     'service.rollbackPausedBy': 'Rollback suspendu par {rollbackBy}.',
@@ -19,6 +23,9 @@ export const rolloutsFr = {
     'stack.rolledBack': 'Corrigez la cause, puis redéployez.',
     'stack.syncFailed': 'Corrigez la cause, puis relancez la synchronisation.',
     'stack.incomplete': 'S’il a été interrompu, redéployez le même fichier.',
+    'update.cause': 'Corrigez la cause, puis relancez la mise à jour.',
+    'update.retrying': 'Corrigez la cause.',
+    'update.lastGood': 'Aucune action n’est nécessaire.',
     'run.loopNoCode': 'Consultez l’erreur de la tâche précédente.',
     'service.pullFailed': 'Vérifiez le nom de l’image et les identifiants du registre.',
     'service.startFailed': 'Examinez les tâches du service.',
@@ -30,6 +37,9 @@ export const rolloutsFr = {
       'Mise à jour de {name} terminée, mais de nouvelles tâches ont échoué (slots : {failed} sur {total}).',
     'rollout.paused':
       'Mise à jour de {name} suspendue : de nouvelles tâches ont échoué (slots : {failed} sur {total}).',
+    'rollout.paused.cause': 'Mise à jour de {name} suspendue : {cause}',
+    'rollout.paused.cause.rollback': 'Rollback de {name} suspendu : {cause}',
+    'rollout.rolled-back.cause': 'Rollback de {name} : {cause}',
     'rollout.pausedBy': '{by} a suspendu la mise à jour de {name}.',
     'rollout.resumed': '{by} a repris la mise à jour de {name}.',
     'rollout.rolled-back':

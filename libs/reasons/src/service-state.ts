@@ -1,10 +1,16 @@
-import type { UpdateState } from '@skep/model';
 import { runsInProgress } from '@skep/model/schedule-labels';
 
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { isWaitingForDownNode, isWaitingForPredecessor } from './failover.ts';
-import { legacyFailedSlots, legacyPausedBy } from './legacy-status.ts';
-import { principalName } from './principal-name.ts';
+import {
+  failedRolloutTask,
+  isAboutRollout,
+  isAutomaticRollback,
+  isOnVersion,
+  pausedBy,
+  rolloutFailure,
+  rolloutState,
+} from './rollout-state.ts';
 import { scheduleState } from './schedule-state.ts';
 import {
   failureOf,
@@ -71,29 +77,6 @@ export function desiredCount(service: ServiceFacts, slots: readonly Slot[]): num
     case 'global':
     case 'global-job':
       return shownSlots(service, slots).length;
-  }
-}
-
-/**
- * Whether a task is on its service's current version. A task that an update does not replace keeps its older spec
- * version. So after a completed rollout all tasks count, and during a rollback all but those of the version being left.
- * An update that is resumed after failures gets a new version, and the tasks that it already replaced keep the one in
- * between.
- */
-export function isOnVersion(service: ServiceFacts, task: TaskFacts): boolean {
-  const { updateStatus, specVersion, previousSpecVersion } = service;
-  switch (updateStatus?.state) {
-    case 'completed':
-    case 'rollback_completed':
-      return true;
-    case 'rollback_started':
-    case 'rollback_paused':
-      return task.specVersion !== previousSpecVersion;
-    case 'updating':
-    case 'paused':
-      return task.specVersion === specVersion || task.specVersion > (previousSpecVersion ?? specVersion);
-    case undefined:
-      return task.specVersion === specVersion;
   }
 }
 
@@ -181,45 +164,6 @@ interface SlotCounts {
   readonly givenUp: number;
 }
 
-/** The number of slots whose new task failed in a completed rollout. */
-export function failedSlots({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): number {
-  return updateStatus?.failedSlots ?? legacyFailedSlots(updateStatus?.message ?? '');
-}
-
-/** Returns who paused a service's update. Returns undefined if it is not paused, or paused after failures. */
-export function pausedBy({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): string | undefined {
-  const { state, message = '', pausedBy: actor = legacyPausedBy(message) } = updateStatus ?? {};
-  return (state === 'paused' || state === 'rollback_paused') && actor !== undefined
-    ? principalName(actor)
-    : undefined;
-}
-
-const ROLLBACK_STATES: Partial<Record<UpdateState, UpdateState>> = {
-  updating: 'rollback_started',
-  paused: 'rollback_paused',
-  completed: 'rollback_completed',
-};
-
-/** Returns the state to report for a rollout. A rollback to a revision is stored as an update, whose policy it follows. */
-export function rolloutState({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): UpdateState | undefined {
-  return updateStatus?.isRevisionRollback === true
-    ? (ROLLBACK_STATES[updateStatus.state] ?? updateStatus.state)
-    : updateStatus?.state;
-}
-
-/** Whether a service's latest rollout is a rollback of any kind, in progress or completed. */
-export function isRollbackRollout(service: Pick<ServiceFacts, 'updateStatus'>): boolean {
-  return rolloutState(service)?.startsWith('rollback') === true;
-}
-
-/** Whether the managers rolled back after a failed update. Only an automatic rollback drops the previous spec. */
-export function isAutomaticRollback({
-  updateStatus,
-  previousSpec,
-}: Pick<ServiceFacts, 'updateStatus' | 'previousSpec'>): boolean {
-  return updateStatus?.state.startsWith('rollback') === true && previousSpec === undefined;
-}
-
 /** `task` is the last attempt of a slot that is being retried. */
 function failingLabelOf(task: TaskFacts | undefined): string | undefined {
   if (!isRejected(task)) {
@@ -228,16 +172,17 @@ function failingLabelOf(task: TaskFacts | undefined): string | undefined {
   return reasonCodeOf(task).startsWith('image.') ? 'service.pullFailed' : 'service.startFailed';
 }
 
-function pausedState(service: ServiceFacts, by: string): ViewState {
+function pausedState(service: ServiceFacts, by: string, family: Family): ViewState {
   const isRollback = rolloutState(service) === 'rollback_paused';
-  return view('warn', 'paused', 'service.paused', isRollback ? { by, rollbackBy: by } : { by });
+  return view(family, 'paused', 'service.paused', isRollback ? { by, rollbackBy: by } : { by });
 }
 
 function updateState(service: ServiceFacts, facts: SlotCounts, updated: number): ViewState | undefined {
   const counts = { done: updated, total: facts.desired };
   const by = pausedBy(service);
+  const pausedFamily = facts.desired > 0 && facts.healthy === 0 && !facts.isInGrace ? 'bad' : 'warn';
   if (by !== undefined) {
-    return pausedState(service, by);
+    return pausedState(service, by, pausedFamily);
   }
   if (service.updateStatus?.state === 'updating' && (facts.looping > 0 || facts.isBlocked)) {
     return undefined;
@@ -248,7 +193,7 @@ function updateState(service: ServiceFacts, facts: SlotCounts, updated: number):
     case 'rollback_started':
       return view(isAutomaticRollback(service) ? 'warn' : 'go', 'rolled-back', 'service.rollingBack', counts);
     case 'paused':
-      return view('warn', 'paused', 'service.paused');
+      return view(pausedFamily, 'paused', 'service.paused');
     case 'rollback_paused':
       return view('bad', 'paused', 'service.rollbackPaused');
     case 'rollback_completed':
@@ -268,6 +213,9 @@ function dependencyState(service: ServiceFacts, facts: SlotCounts): ViewState | 
   const isDown = facts.healthy === 0;
   if (failure !== undefined) {
     return view(isDown ? 'bad' : 'warn', 'paused', 'service.blocked', { service: failure.service });
+  }
+  if (rolloutFailure(service)?.cause === 'deadline' && updateStatus?.state === 'paused') {
+    return undefined;
   }
   const params = { service: waitingFor.service };
   return facts.healthy < facts.desired && !facts.isInGrace
@@ -479,6 +427,7 @@ export function summarise(
             ...held,
             waiting.map(latestOf).find((task) => isWaitingForPort(task) || isWaitingForPredecessor(task)),
             ...(isOneShot ? givenUp : []),
+            isAboutRollout(state) ? failedRolloutTask(service, tasks) : undefined,
           ].find((task) => task !== undefined) ??
           abandonedTask(all, desired, isOneShot) ??
           (state.family === 'go' ? undefined : checking)),

@@ -58,12 +58,15 @@ export const isRejected = (task: Pick<TaskFacts, 'status'> | undefined): boolean
 
 const PREPARED: ReadonlySet<string> = new Set(['ready', 'starting', 'running']);
 
+/** Whether the node has accepted a task, with its image and mounts, and the task has not ended. */
+export const isPrepared = ({ status }: Pick<TaskFacts, 'status'>): boolean => PREPARED.has(status.state);
+
 /** Returns the rejected task that keeps a slot from starting, until a retry gets past the preparation. */
 export function rejectedTaskOf({ current, history: [last] }: Slot): TaskFacts | undefined {
   if (current === undefined || isRejected(current)) {
     return current;
   }
-  const isRetrying = !isEnded(current) && !isUnplaced(current) && !PREPARED.has(current.status.state);
+  const isRetrying = !isEnded(current) && !isUnplaced(current) && !isPrepared(current);
   return isRetrying && isRejected(last) && last?.specVersion === current.specVersion ? last : undefined;
 }
 
@@ -80,7 +83,7 @@ export function loopOf({ current, history }: Slot, nowMs: number): SlotLoop | un
     return undefined;
   }
   const task = [current, ...history].find((each) => isEnded(each)) ?? current;
-  return isRejected(task) && PREPARED.has(current.status.state) ? undefined : { loop, task };
+  return isRejected(task) && isPrepared(current) ? undefined : { loop, task };
 }
 
 interface Looping {

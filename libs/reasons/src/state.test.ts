@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { problemsOf, verdictOf } from './attention.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
 import { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
-import { isOnVersion, START_GRACE_MS, summarise } from './service-state.ts';
+import { isOnVersion } from './rollout-state.ts';
+import { START_GRACE_MS, summarise } from './service-state.ts';
 import { slotsOf } from './slots.ts';
 import { nodeState, stackState, occupiesNode, taskState, taskStateAt } from './view-state.ts';
 

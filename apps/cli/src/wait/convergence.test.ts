@@ -131,7 +131,10 @@ describe('convergence', () => {
     const paused = aService({ updateStatus: updateStatusOf('paused') });
     expect([evaluate(aService(), [rejected, retry]), evaluate(paused, [rejected])]).toMatchObject([
       { state: 'failed', reason: 'web.1: Image web:typo was not found in docker.io.' },
-      { state: 'failed', reason: 'Update paused. web.1: Image web:typo was not found in docker.io.' },
+      {
+        state: 'failed',
+        reason: 'Update paused. web.1: Image web:typo was not found in docker.io. Down, 0 of 1 running.',
+      },
     ]);
   });
 
@@ -226,6 +229,28 @@ describe('convergence of tasks that run to completion', () => {
     };
     expect(evaluate(view, [aTask('complete', ended(0)), aTask('preparing', { slot: 2 })], view).state).toBe(
       'waiting',
+    );
+  });
+});
+
+describe('an update beside the last good revision', () => {
+  const serving = { tasks: { running: 1, desired: 1 }, lastGood: { spec: aService().spec, specVersion: 4 } };
+  const old = aTask('running', { id: 'old', specVersion: 4 });
+
+  test('shows that the replacement is being prepared', () => {
+    const view = aService({ ...serving, updateStatus: updateStatusOf('updating') });
+    const tasks = [old, aTask('preparing', { desiredState: 'ready', createdAtMs: 1 })];
+    expect(evaluate(view, tasks).text).toBe('1/1 running, updating, preparing 1 new task');
+  });
+
+  test('fails with the recorded cause, the retries and what serves', () => {
+    const failure = { cause: 'task', message: 'web.1: no image' } as const;
+    const updateStatus = { ...updateStatusOf('paused'), failure, retryUntilMs: NOW + 60_000 };
+    expect(evaluate(aService({ ...serving, updateStatus }), [old])).toHaveProperty(
+      'reason',
+      expect.stringMatching(
+        /^Update paused\. Cause: web.1: no image\. Retrying until .* keeps serving \(1 of 1/,
+      ),
     );
   });
 });

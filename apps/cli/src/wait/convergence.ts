@@ -1,13 +1,17 @@
 import type { ServiceView } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { ErrorCode } from '@skep/kernel';
-import { CRASH_LOOP_COUNT_FAILED, type Task } from '@skep/model';
+import { CRASH_LOOP_COUNT_FAILED, isUpdating, type Task } from '@skep/model';
 import {
   dependencyFinding,
   isOfCurrentRun,
   mayComplete,
   pausedBy,
+  recordedCause,
+  rolloutNotes,
   rolloutState,
+  summarise,
+  taskFacts,
   explainFinding,
 } from '@skep/reasons';
 
@@ -64,7 +68,7 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
     tasks: observed.tasks.filter((task) => isOfCurrentRun(observed.view, task)),
   };
   const { view, tasks, nowMs, context } = snapshot;
-  const text = formatProgress(view);
+  const text = formatProgress(view) + formatPreparing(snapshot);
   const fail = (code: ErrorCode, reason: string, problem?: SlotProblem): Convergence =>
     defined({
       state: 'failed',
@@ -81,7 +85,7 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
   }
   const problem = findCrashLoops(tasks, nowMs)[0] ?? findFirstProblem(tasks);
   const cause = findUpdateFailure(tasks, target.specVersion) ?? problem;
-  const changed = evaluateUpdate(target, view, { cause, context });
+  const changed = evaluateUpdate(target, snapshot, cause);
   if (changed !== undefined) {
     return changed === 'waiting' ? waiting(text, cause) : fail(changed.code, changed.reason, cause);
   }
@@ -90,7 +94,7 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
     const { headline } = explainFinding(dependency, context.reader);
     return dependency.cause === undefined
       ? waiting(`${text}  (${headline})`, problem)
-      : { state: 'waiting', text, blocked: headline };
+      : { state: 'waiting', text, blocked: [headline, ...notesOf(snapshot)].join(' ') };
   }
   return evaluateTasks(snapshot, text, problem);
 }
@@ -136,14 +140,20 @@ function waiting(text: string, problem: SlotProblem | undefined): Convergence {
 /** Detects a change that was superseded, paused or rolled back. */
 function evaluateUpdate(
   target: ServiceTarget,
-  view: ServiceView,
-  { cause, context }: { readonly cause: SlotProblem | undefined; readonly context: MessageContext },
+  snapshot: ServiceSnapshot,
+  cause: SlotProblem | undefined,
 ): { readonly code: ErrorCode; readonly reason: string } | 'waiting' | undefined {
+  const { view, context } = snapshot;
   const state = view.updateStatus?.state;
   const by = pausedBy(view);
   const stopped = (code: string) => {
-    const { headline } = explainFinding({ code, params: { self: view.spec.name, by } }, context.reader);
-    const reason = cause === undefined ? headline : `${headline} ${formatProblem(cause, context)}`;
+    const recorded = recordedCause(view, cause?.task);
+    const { headline } = explainFinding(
+      { code, params: { self: view.spec.name, by }, cause: recorded },
+      context.reader,
+    );
+    const observed = cause === undefined || recorded !== undefined ? [] : [formatProblem(cause, context)];
+    const reason = [headline, ...observed, ...notesOf(snapshot)].join(' ');
     return { code: 'failed_precondition', reason } as const;
   };
   const isReplaced = view.specVersion > target.specVersion;
@@ -162,6 +172,27 @@ function evaluateUpdate(
   return isReplaced || JSON.stringify(view.spec.mode) !== JSON.stringify(target.spec.mode)
     ? { code: 'version_conflict', reason: 'superseded by another update' }
     : undefined;
+}
+
+function notesOf({ view, tasks, nowMs, context }: ServiceSnapshot): string[] {
+  const { reader, nodeOf = () => undefined } = context;
+  const summary = summarise(view, tasks.map(taskFacts), nodeOf, nowMs);
+  return rolloutNotes(view, summary, nodeOf).map((note) => explainFinding(note, reader).headline);
+}
+
+/** The old tasks still run while their replacements are prepared, so the task counts show no progress. */
+function formatPreparing({ view, tasks }: ServiceSnapshot): string {
+  const count = tasks.filter(
+    ({ specVersion, desiredState, status, loop }) =>
+      // Retries are left out, because a changing text counts as progress.
+      specVersion === view.specVersion &&
+      desiredState === 'ready' &&
+      status.state === 'preparing' &&
+      loop === undefined,
+  ).length;
+  return count === 0 || !isUpdating(view)
+    ? ''
+    : `, preparing ${String(count)} new task${count === 1 ? '' : 's'}`;
 }
 
 /** A job is done when all its tasks have completed, and a service when exactly the desired tasks are running. */

@@ -7,14 +7,18 @@ import {
 } from '@skep/model';
 import {
   autoscaleFinding,
+  causeFinding,
   certificateProblem,
   conditionFindings,
+  dependencyFinding,
   isAutomaticRollback,
   isAutoscaleProblem,
   isHeldNode,
   isWaitingForLostVolume,
   nodeName,
+  outageFinding,
   pausedBy,
+  recordedCause,
   rolloutState,
   problemsOf,
   serviceProblem,
@@ -88,14 +92,14 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
     ['failover', FAILOVER_SUBJECT],
     ...readings.map(({ key, subject }) => [key, subject] as const),
   ]);
-  const current = problems.flatMap((each) => problemCondition(each, summaries, (id) => byId.get(id)) ?? []);
-  const currentKeys = new Set(current.map(({ key }) => key));
+  const nodeOf: NodeLookup = (id) => byId.get(id);
+  const outages = services.flatMap((each) => outageCondition(each, nodeOf) ?? []);
+  const others = problems.flatMap((each) => problemCondition(each, summaries, nodeOf) ?? []);
+  const current = new Map([...others, ...outages].map((each) => [each.key, each]));
   return {
     conditions: [
-      ...current,
-      ...services
-        .flatMap((each) => unreportedRun(each, facts) ?? [])
-        .filter(({ key }) => !currentKeys.has(key)),
+      ...current.values(),
+      ...services.flatMap((each) => unreportedRun(each, facts) ?? []).filter(({ key }) => !current.has(key)),
       ...autoscalers.flatMap((status) => autoscaleCondition(status, summaries.get(status.id)) ?? []),
       ...services.flatMap(({ service }) => rolloutEvent(service, facts.nowMs) ?? []),
       ...services.flatMap(({ service }) => missedRunEvent(service, facts.nowMs) ?? []),
@@ -150,7 +154,11 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
 }
 
 /** Whether the service is unhealthy or updating. Its alert does not resolve until the outcome is known. */
-function isUnsettled({ summary: { state } }: SummarisedService): boolean {
+function isUnsettled({ summary: { state, isJob, healthy, desired } }: SummarisedService): boolean {
+  if (state.glyph === 'paused' && !isJob) {
+    // The rollout has its own alert.
+    return healthy < desired;
+  }
   // A job that runs often is in progress at most evaluations.
   return (
     !['ok', 'off'].includes(state.family) &&
@@ -214,6 +222,21 @@ function problemCondition(
           };
     }
   }
+}
+
+/** A rollout that is held has its own alert, or none. That must not hide an outage of the tasks. */
+function outageCondition({ service, summary }: SummarisedService, nodeOf: NodeLookup): Condition | undefined {
+  const finding = outageFinding(service, summary);
+  return (
+    finding && {
+      ...serviceSubject(service),
+      key: `service:${service.id}`,
+      kind: 'service',
+      severity: summary.healthy === 0 ? 'error' : 'warning',
+      finding: { ...finding, cause: causeFinding(summary, nodeOf) ?? dependencyFinding(service) },
+      holdMs: SERVICE_HOLD_MS[finding.code] ?? DEGRADED_HOLD_MS,
+    }
+  );
 }
 
 /** Disk pressure continues the alert about a disk that fills up, so it has the same key. */
@@ -317,7 +340,12 @@ function rolloutEvent(service: ServiceFacts, nowMs: number): Condition | undefin
   const isAutomatic = isAutomaticRollback(service) && state !== 'rollback_paused';
   if (isAutomatic || state === 'rollback_completed') {
     const key = `${EVENT_PREFIX}back:${service.id}:${String(startedAtMs)}`;
-    const finding = { code: 'service.rolledBack', params, sinceMs: startedAtMs };
+    const finding = {
+      code: 'service.rolledBack',
+      params,
+      sinceMs: startedAtMs,
+      cause: recordedCause(service),
+    };
     return { ...common, key, severity: isAutomatic ? 'error' : 'info', finding };
   }
   return state === 'completed'

@@ -1,9 +1,10 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 
 import type { AutoscaleStatus } from '@skep/model';
 import { setNotified } from '@skep/orchestrator/control/notification';
+import { pauseRollout } from '@skep/orchestrator/control/rollout';
 import { runNow } from '@skep/orchestrator/control/schedule';
-import { scaleService } from '@skep/orchestrator/control/service';
+import { scaleService, updateService } from '@skep/orchestrator/control/service';
 
 import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
 import { deploy, setUp } from '../loops/testing/cluster-helpers.ts';
@@ -87,4 +88,39 @@ test('the memory alert of a service resolves when it has no task left', () => {
   expect(titles(11)).toEqual([expect.stringContaining('100% of its memory limit')]);
   cluster.run((tx) => scaleService(tx, { service: id, replicas: 0 }));
   expect(titles(3)).toEqual(['Memory usage of web is back to normal']);
+});
+
+describe('a release that does not proceed', () => {
+  function release(how: 'blocked' | 'failed' | 'pausedByUser') {
+    const cluster = setUp(1);
+    const id = deploy(cluster, aSpec('web', 1));
+    cluster.images.set('bad', { endsAs: 'failed' });
+    const task = { container: { image: 'bad' } };
+    const mode = { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 } as const;
+    deploy(cluster, { name: 'migrate', mode, task: { ...task, restart: { condition: 'none' } } });
+    const titles = monitor(cluster);
+    titles(1);
+    const labels: Record<string, string> = how === 'blocked' ? { 'skep.after': 'migrate:completed' } : {};
+    cluster.run((tx) => {
+      updateService(tx, { service: id, spec: aSpec('web', 1, { task, labels }) });
+      return how === 'pausedByUser' && pauseRollout(tx, { service: id, by: 'user:ada' });
+    });
+    return { cluster, titles };
+  }
+
+  test.each(['blocked', 'failed'] as const)('raises one alert when it is %s', (how) => {
+    expect(release(how).titles(10)).toEqual([expect.stringMatching(/^web: (Blocked|Update paused)/)]);
+  });
+
+  test.each(['blocked', 'failed', 'pausedByUser'] as const)(
+    'does not hide a later outage when it is %s',
+    (how) => {
+      const { cluster, titles } = release(how);
+      titles(10);
+      cluster.killNode('n1');
+      expect(titles(2)).toContainEqual(expect.stringContaining('web: Down, 0 of 1 running.'));
+      cluster.addNode('n2');
+      expect(titles(5)).toEqual(['web is healthy again']);
+    },
+  );
 });

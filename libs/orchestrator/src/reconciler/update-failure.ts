@@ -123,7 +123,10 @@ export function failRollout(
     action: rollbackTo === undefined ? 'rollout.paused' : 'rollout.rolled-back',
     severity: 'error',
     message: status.message,
-    attributes: eventAttributes(progress.filter(({ failedTask }) => failedTask).length, progress, rollout),
+    attributes: {
+      ...eventAttributes(progress.filter(({ failedTask }) => failedTask).length, progress, rollout),
+      ...(failure.cause === 'task' ? {} : { cause: failure.message }),
+    },
   });
   if (rollbackTo !== undefined || (fallbackOf(service) !== undefined && status.retryUntilMs === undefined)) {
     discardRelease(rollout);
