@@ -166,6 +166,7 @@ const folderLayers = {
     'builds',
     'certificates',
     'cluster',
+    'deployments',
     'docker',
     'domains',
     'hosts',

@@ -59,6 +59,12 @@ export type DeploymentChange = z.infer<typeof DeploymentChange>;
 const PendingService = z.strictObject({
   id: z.string(),
   specVersion: z.int(),
+  /** A digest of the task spec. A retry keeps it, but gets a new spec version. */
+  digest: z.string(),
+  /** Another service depends on its completion. */
+  isMigration: z.literal(true).optional(),
+  /** Its `pre_start` run belongs to an earlier deployment. */
+  hasMigrated: z.literal(true).optional(),
   hasFailed: z.literal(true).optional(),
 });
 export type PendingService = z.infer<typeof PendingService>;

@@ -43,6 +43,7 @@ export { forecastTasks } from './forecast/forecast.ts';
 export {
   canDeferFailover,
   canRedeploy,
+  canRecordDeployments,
   canRepairTimes,
   canStoreRolloutState,
 } from './nodes/manager-level.ts';

@@ -30,6 +30,9 @@ export const rolloutsEn = {
     'service.startFailed': 'Check the service’s tasks.',
   },
   events: {
+    'deployment.live': 'Deployment of {name} is live.',
+    'deployment.failed': 'Deployment of {name} failed: {why}',
+    'deployment.rolledBack': 'Deployment of {name} was rolled back.',
     'rollout.blocked': 'Deployment of {name} blocked: dependency {dependency} failed.',
     'rollout.completed': 'Update of {name} completed.',
     'rollout.incomplete': 'Update of {name} completed, but new tasks failed in {failed} of {total} slots.',

@@ -31,6 +31,9 @@ export const rolloutsFr = {
     'service.startFailed': 'Examinez les tâches du service.',
   },
   events: {
+    'deployment.live': 'Le déploiement de {name} est en service.',
+    'deployment.failed': 'Le déploiement de {name} a échoué : {why}',
+    'deployment.rolledBack': 'Le déploiement de {name} a été annulé par un rollback.',
     'rollout.blocked': 'Déploiement de {name} bloqué : la dépendance {dependency} a échoué.',
     'rollout.completed': 'Mise à jour de {name} terminée.',
     'rollout.incomplete':

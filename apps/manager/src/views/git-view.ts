@@ -3,7 +3,9 @@ import { createHash } from 'node:crypto';
 import { API_PREFIX, type RunningSync, type StackGitSummary, type StackGitView } from '@skep/contract';
 import { nextPollMs, type PollState } from '@skep/controlplane/gitops';
 import { defined } from '@skep/kernel';
-import type { Stack, StackGit } from '@skep/model';
+import type { Deployment, Stack, StackGit } from '@skep/model';
+
+import { toDeploymentSummary } from './deployment-view.ts';
 
 /** Returns the Git settings that every reader of the stack may see. */
 export function toGitSummary({ address, ref, commit, error }: StackGit): StackGitSummary {
@@ -21,7 +23,13 @@ export function toGitView(
     memory,
     nowMs,
     runningSync,
-  }: { readonly memory: PollState; readonly nowMs: number; readonly runningSync?: RunningSync | undefined },
+    deployment,
+  }: {
+    readonly deployment?: Deployment | undefined;
+    readonly memory: PollState;
+    readonly nowMs: number;
+    readonly runningSync?: RunningSync | undefined;
+  },
 ): StackGitView {
   const nextMs = nextPollMs(git, memory);
   return defined({
@@ -34,6 +42,7 @@ export function toGitView(
     prune: git.isPruneOff !== true,
     build: git.build,
     runningSync,
+    deployment: deployment && toDeploymentSummary(deployment),
     setBy: git.owner.name,
     setAtMs: git.setAtMs,
     deployedAtMs: git.deployedAtMs,

@@ -41,6 +41,8 @@ export const RedeployResult = z.object({
   image: z.string(),
   /** The state of the service's last update, if it had one. */
   updateState: UpdateState.optional(),
+  /** The deployment that the call started. */
+  deploymentId: z.string().optional(),
 });
 export type RedeployResult = z.infer<typeof RedeployResult>;
 

@@ -65,15 +65,41 @@ export function summarize(changes: readonly FieldChange[]): AuditDetailPart[] {
   return changes.length === 0 ? coded('none') : coded('text', changes.map(summarizeOne).join(', '));
 }
 
-function summarizeOne({ path, before, after }: FieldChange): string {
-  const isSafe = SAFE_PATHS.test(path) && !isRecord(before) && !isRecord(after);
-  return isSafe ? `${path} ${toText(before)} -> ${toText(after)}` : path;
+/** Whether the values of a change cannot contain a secret. */
+export function isSafeChange({ path, before, after }: FieldChange): boolean {
+  return SAFE_PATHS.test(path) && !isRecord(before) && !isRecord(after);
 }
 
-function toText(value: unknown): string {
+function summarizeOne(change: FieldChange): string {
+  const { path, before, after } = change;
+  return isSafeChange(change) ? `${path} ${toText(before)} -> ${toText(after)}` : path;
+}
+
+export function toText(value: unknown): string {
   return value === undefined ? 'unset' : typeof value === 'string' ? value : JSON.stringify(value);
 }
 
 function isObjectList(value: unknown): value is unknown[] {
   return Array.isArray(value) && value.some(isRecord);
+}
+
+/** Docker clients send these defaults explicitly when they update a service. */
+const DEFAULTS: Readonly<Record<string, unknown>> = {
+  'endpoint.mode': 'vip',
+  'task.restart.condition': 'any',
+  'task.restart.maxAttempts': 0,
+  'update.failureAction': 'pause',
+  'update.maxFailurePerMille': 0,
+  'update.order': 'stop-first',
+  'update.parallelism': 1,
+};
+
+export const isSignificant = ({ path, before, after }: FieldChange): boolean =>
+  !isDefault(path, before) || !isDefault(path, after);
+
+function isDefault(path: string, value: unknown): boolean {
+  if (typeof value === 'object' && value !== null) {
+    return Object.entries(value).every(([key, item]) => isDefault(`${path}.${key}`, item));
+  }
+  return value === undefined || value === DEFAULTS[path.replace(/^rollback\./, 'update.')];
 }

@@ -11,6 +11,7 @@ import { SwarmError, assert, defined, errorMessage, isSwarmError } from '@skep/k
 import type { GitCommit, Stack, StackGit } from '@skep/model';
 import { assertGitBuildsSupported, changeStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
+import type { GitAttempt } from '../deployments/git-attempt.ts';
 import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';
 import { FOLLOWS_GIT, type DeployResult } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
@@ -23,7 +24,7 @@ const ERROR_LENGTH_MAX = 2000;
 const TRANSIENT_CODES: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'cancelled', 'internal']);
 
 /** Errors of the cluster, not of the repository. They are retried but not recorded on the stack. */
-const isTransient = ({ code, details }: SwarmError): boolean =>
+export const isTransient = ({ code, details }: SwarmError): boolean =>
   TRANSIENT_CODES.has(code) || details['retryAfterSeconds'] !== undefined;
 
 /** The Git sync settings of a stack, without the state of its last deploy. */
@@ -40,6 +41,7 @@ export interface GitDeployRequest<C> {
   readonly isForced?: boolean;
   /** The manager started it, on a schedule or after a webhook. */
   readonly isPoll?: boolean;
+  readonly attempt?: GitAttempt;
   /** Reverts manual changes. */
   readonly reset?: boolean | undefined;
   /** Builds all images again, with new base images. */
@@ -132,6 +134,7 @@ export class GitDeployer<C extends Requester> {
       purpose: request.isPoll === true ? 'poll' : 'deploy',
       timeoutMs,
       deployedCommit,
+      attempt: request.attempt,
       parse: this.#parser(effective),
       signal: this.#signal,
     });
@@ -171,7 +174,11 @@ export class GitDeployer<C extends Requester> {
     const { request, settings, fetched } = prepared;
     const { name, caller } = request;
     const { id, subject } = fetched.commit;
-    const body = { ...deployBodyOf(prepared, images), message: `commit ${id.slice(0, 7)}: ${subject}` };
+    const body = {
+      ...deployBodyOf(prepared, images),
+      message: `commit ${id.slice(0, 7)}: ${subject}`,
+      deploymentId: request.attempt?.id,
+    };
     const deployed = await this.#ports.stacks.deploy(name, body, caller, (current, nowMs) => {
       // Another leader may have deployed a newer commit since this term ended.
       this.#signal.throwIfAborted();

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import type { BuildEvent, BuildView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { globalTimers } from '@skep/kernel/testing';
-import type { Stack, StackGit } from '@skep/model';
+import type { Deployment, Stack, StackGit } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
@@ -34,6 +34,7 @@ const GIT: StackGit = {
 class Fixture {
   readonly stacks = new Map<string, Stack>();
   readonly deployed: string[] = [];
+  readonly deployments = new Map<string, Deployment>();
   head = 'a';
   /** Runs between the fetch and the write. */
   readonly parse = vi.fn(
@@ -87,6 +88,9 @@ class Fixture {
       list: (kind: string) => (kind === 'stack' ? [...this.stacks.values()] : []),
       byName: (_: string, name: string) => this.stacks.get(name),
       get: () => undefined,
+      logIndex: 0,
+      deploymentsByTarget: () => [...this.deployments.values()],
+      create: (_: string, deployment: Deployment) => this.deployments.set(deployment.id, deployment),
       update: (_: string, stack: Stack) => this.stacks.set(stack.name, stack),
     };
     const file = { type: 'file', size: 0, data: Buffer.from('services: { web: { build: . } }') } as const;
@@ -126,7 +130,7 @@ class Fixture {
           pack: ({ options }) => this.fetchContext().then(() => ({ options, input: Readable.from([]) })),
         }),
       runBuild: (request) => this.#build(request),
-      newId: () => 'sync',
+      newId: () => `id${String(this.find.mock.calls.length)}`,
       callerFor: () => CALLER,
       addressCheck: () => undefined,
       audit: {

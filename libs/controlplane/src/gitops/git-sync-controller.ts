@@ -1,15 +1,16 @@
 import type { Plan, PlanAction } from '@skep/contract';
 import { withTimeout } from '@skep/io/timers';
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
 import { requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
+import { GitAttempt } from '../deployments/git-attempt.ts';
 import type { Controller, Term } from '../leadership/controller.ts';
 import type { DeployResult } from '../stacks/stack-deployer.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import { BuildingSync, isStillRunning } from './building-sync.ts';
 import { buildCommit, isFinalBuildError } from './commit-builder.ts';
-import { GitDeployer, conflictOf, type GitDeployRequest } from './git-deployer.ts';
+import { GitDeployer, conflictOf, isTransient, type GitDeployRequest } from './git-deployer.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
 import { INITIAL_POLL_STATE, duePolls, type PollState } from './poll-schedule.ts';
 
@@ -115,11 +116,15 @@ export class GitSyncController<C extends Requester> implements Controller {
     if (settings === undefined) {
       this.#setState(name, { isRequested: false });
     }
+    const attempt = new GitAttempt(this.#ports, name, request.caller.actor, this.#abort.signal);
     try {
-      const deployed = await this.#sync(request);
+      const deployed = await this.#sync({ ...request, attempt });
       this.#setState(name, { polledAtMs: this.#ports.clock.nowMs(), failures: 0 });
       return deployed;
     } catch (error) {
+      if (isSwarmError(error) && !isTransient(error)) {
+        await attempt.fail(error);
+      }
       if (!isStillRunning(error)) {
         await this.#onFailure(request, error);
       }
@@ -175,12 +180,17 @@ export class GitSyncController<C extends Requester> implements Controller {
     const { request, settings, fetched, plans } = prepared;
     const { name } = request;
     const signal = AbortSignal.any([abort.signal, this.#abort.signal]);
+    request.attempt?.startBuilds(request.isPoll === true);
     try {
       const builds = { name, fetched, plans, build: settings.build ?? {}, owner: settings.owner };
       const images = await buildCommit(this.#ports, builds, {
         signal,
-        onStarted: (id) => void buildIds.push(id),
+        onStarted: (id) => {
+          buildIds.push(id);
+          request.attempt?.setBuilds(buildIds);
+        },
       });
+      await request.attempt?.completeBuilds();
       const deployed = await this.withLock(name, POLL_TIMEOUT_MS, () =>
         this.#deployer.deploy(prepared, images, signal),
       );
@@ -188,6 +198,7 @@ export class GitSyncController<C extends Requester> implements Controller {
       sync.outcome = { deployed, atMs: clock.nowMs() };
       log.info({ stack: name, revision: deployed.stack.revision }, 'stack deployed from git');
     } catch (error) {
+      await request.attempt?.fail(error);
       if (!signal.aborted) {
         await this.#onFailure(request, error);
       }

@@ -1,6 +1,7 @@
 import { unwrap } from '@skep/kernel';
 import type { GitCommit, StackGit, StackGitOwner } from '@skep/model';
 
+import type { GitAttempt } from '../deployments/git-attempt.ts';
 import type { ParsedCompose, ComposeText } from '../stacks/parse-compose.ts';
 import type { Requester } from '../stacks/stack-ports.ts';
 import { FetchTimeout } from './fetch-timeout.ts';
@@ -31,6 +32,7 @@ export interface ReadOptions<C> {
   readonly timeoutMs: number;
   /** The ID of the deployed commit, which is not fetched again. */
   readonly deployedCommit?: string | undefined;
+  readonly attempt?: GitAttempt | undefined;
   readonly parse: (text: ComposeText) => Promise<ParsedCompose>;
 }
 
@@ -65,7 +67,7 @@ export class StackFetcher<C extends Requester> {
   async #fetch(
     name: string,
     { place: location, source }: { readonly place: GitLocation; readonly source: GitSource },
-    { timeoutMs, deployedCommit, parse, signal }: ReadOptions<C>,
+    { timeoutMs, deployedCommit, parse, signal, attempt }: ReadOptions<C>,
   ): Promise<FetchedStack | undefined> {
     const timeout = new FetchTimeout(this.#ports, timeoutMs, source.address.host);
     try {
@@ -78,6 +80,9 @@ export class StackFetcher<C extends Requester> {
             return undefined;
           }
           const commit = await repository.fetch(found);
+          if (attempt !== undefined) {
+            attempt.commit = commit;
+          }
           const stack = await readStackText(
             { name, paths: location.paths, variables: location.variables },
             {

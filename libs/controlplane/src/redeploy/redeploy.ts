@@ -12,6 +12,7 @@ import type { WriteTx } from '@skep/store';
 
 import { coded } from '../audit/audit-detail.ts';
 import { changeEvent, recordRevision } from '../audit/service-change.ts';
+import { recordServiceDeployment } from '../deployments/record.ts';
 import type { AuditDraft, EventDraft } from '../state/state-access.ts';
 
 type Trigger = RedeployFacts['trigger'];
@@ -67,18 +68,20 @@ export async function planRedeploy(
 }
 
 const CAUSES = {
-  webhook: { message: 'redeploy webhook', code: 'byWebhook' },
-  watch: { message: 'image watch', code: 'byWatch' },
+  webhook: { message: 'redeploy webhook', code: 'byWebhook', trigger: 'webhook' },
+  watch: { message: 'image watch', code: 'byWatch', trigger: 'imageWatch' },
 } as const;
 
 /**
- * Starts the update of a plan, and records the revision with its cause.
+ * Starts the update of a plan, and records the revision and the deployment with its cause.
  * @throws SwarmError `version_conflict` if the service has changed since the plan.
  */
-export function commitRedeploy(tx: WriteTx, plan: RedeployPlan, actor: Actor): Service {
+export function commitRedeploy(tx: WriteTx, plan: RedeployPlan, actor: Actor, deploymentId: string): Service {
   const { trigger, service, image } = plan;
   const updated = redeployService(tx, requireUnchanged(tx, service), image);
   recordRevision(tx, updated, { actor }, CAUSES[trigger].message);
+  const origin = { id: deploymentId, actor, trigger: CAUSES[trigger].trigger };
+  recordServiceDeployment(tx, { before: service, after: updated }, origin);
   return updated;
 }
 

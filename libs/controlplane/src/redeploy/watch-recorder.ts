@@ -51,7 +51,7 @@ export class WatchRecorder {
       if (isBusy(tx, current) || watchSettingOf(current).type !== 'on') {
         throw new SwarmError('version_conflict', `service ${service.spec.name} changed during the check`);
       }
-      setRedeployState(tx, commitRedeploy(tx, plan, context.actor), changes);
+      setRedeployState(tx, commitRedeploy(tx, plan, context.actor, this.#ports.newId()), changes);
     });
   }
 

@@ -7,7 +7,7 @@ import { NodeSet, VolumeIndex, forecastTasks } from '@skep/orchestrator';
 import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
 
-import { fieldChanges } from '../audit/diff.ts';
+import { fieldChanges, isSignificant } from '../audit/diff.ts';
 import { planEffects } from './plan-effects.ts';
 import { readableSpec } from './readable-spec.ts';
 
@@ -46,27 +46,6 @@ export function toPlanAction(tx: WriteTx, change: ObjectChange): PlanAction {
     ...(drift.length === 0 ? {} : { drift }),
     ...impact,
   };
-}
-
-/** Docker clients send these defaults explicitly when they update a service. */
-const DEFAULTS: Readonly<Record<string, unknown>> = {
-  'endpoint.mode': 'vip',
-  'task.restart.condition': 'any',
-  'task.restart.maxAttempts': 0,
-  'update.failureAction': 'pause',
-  'update.maxFailurePerMille': 0,
-  'update.order': 'stop-first',
-  'update.parallelism': 1,
-};
-
-const isSignificant = ({ path, before, after }: FieldChange): boolean =>
-  !isDefault(path, before) || !isDefault(path, after);
-
-function isDefault(path: string, value: unknown): boolean {
-  if (typeof value === 'object' && value !== null) {
-    return Object.entries(value).every(([key, item]) => isDefault(`${path}.${key}`, item));
-  }
-  return value === undefined || value === DEFAULTS[path.replace(/^rollback\./, 'update.')];
 }
 
 function toReadable(tx: WriteTx, object: PlannedObject | undefined): unknown {

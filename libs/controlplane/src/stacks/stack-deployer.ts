@@ -16,6 +16,7 @@ import {
 import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
 
+import { recordStackDeployment, type StackRelease } from '../deployments/record.ts';
 import type { UpdateResult } from '../state/state-access.ts';
 import {
   deployEvent,
@@ -41,7 +42,10 @@ import {
   type VolumeProblems,
 } from './volume-problems.ts';
 
-type DeployBody = RequestOf<'deployStack'>['body'];
+type DeployBody = RequestOf<'deployStack'>['body'] & {
+  /** Continues the deployment that built the images. */
+  readonly deploymentId?: string | undefined;
+};
 type PlanBody = RequestOf<'planStack'>['body'];
 
 type DeployOptions = Pick<
@@ -66,9 +70,11 @@ interface Outcome extends Deployed {
   /** Warnings about conditions of the cluster that may prevent tasks from starting. */
   readonly warnings: readonly FieldProblem[];
   readonly volumes: VolumeProblems;
+  readonly deploymentId?: string | undefined;
 }
 
-interface DeployRequest<C> {
+interface DeployRequest<C> extends Pick<StackRelease, 'batched' | 'isResumed'> {
+  readonly deploymentId: string;
   readonly stack: DesiredStack;
   readonly options: DeployOptions;
   readonly packed: string | undefined;
@@ -166,7 +172,19 @@ export class StackDeployer<C extends Requester> {
       isRollback: toRevision !== undefined,
       message,
     });
-    const request = { stack, options, packed, planId: body.planId, follow, toRevision, caller };
+    const deploymentId = body.deploymentId ?? this.#ports.newId();
+    const isResumed = this.#ports.view((tx) => tx.byName('stack', name)?.incompleteDeploy) !== undefined;
+    const request = {
+      stack,
+      options,
+      deploymentId,
+      isResumed,
+      packed,
+      planId: body.planId,
+      follow,
+      toRevision,
+      caller,
+    };
     this.#batches.assertUnlocked(name);
     const { value, rev } = await this.#writeAtomically(request)
       .catch((error: unknown) => {
@@ -182,6 +200,7 @@ export class StackDeployer<C extends Requester> {
     return {
       rev,
       stack: value.stack,
+      deploymentId: value.deploymentId,
       services: [...value.services],
       plan: toPlan({
         baseRev,
@@ -210,7 +229,7 @@ export class StackDeployer<C extends Requester> {
   #write(request: DeployRequest<C>, validated?: Outcome): Promise<UpdateResult<Outcome>> {
     const { stack, packed, follow, toRevision, caller } = request;
     const { name } = stack;
-    const write = (options: DeployOptions) =>
+    const write = (options: DeployOptions, isRecorded = true) =>
       this.#ports.writer.write<Outcome>(
         caller,
         {
@@ -229,13 +248,16 @@ export class StackDeployer<C extends Requester> {
           assertNoBlockers(deployed.volumes);
           assertPlan(request.planId, deployed.actions);
           recordHistory(tx, { ...deployed, toRevision }, caller);
-          return { ...(validated ?? deployed), stack: deployed.stack, services: deployed.services };
+          const outcome = { ...(validated ?? deployed), stack: deployed.stack, services: deployed.services };
+          return isRecorded ? withDeployment(tx, request, outcome) : outcome;
         },
       );
-    return write(defined({ packed })).catch((error: unknown) => {
-      // A deploy that is just small enough omits the copy that a rollback to it would need.
-      if (packed !== undefined && isSwarmError(error, 'too_large') && error.details['limit'] !== 'changes') {
-        return write({});
+    return write(defined({ packed })).catch(async (error: unknown) => {
+      // A deploy that is just small enough omits the copy that a rollback to it would need, and is recorded afterwards.
+      if (isSwarmError(error, 'too_large') && error.details['limit'] !== 'changes') {
+        const { value } = await write({}, false);
+        const context = { actor: caller.actor, requestId: this.#ports.newId() };
+        return this.#ports.update<Outcome>(context, (tx) => withDeployment(tx, request, value));
       }
       throw error;
     });
@@ -271,7 +293,7 @@ export class StackDeployer<C extends Requester> {
       },
       finish: async (outcome, done) => {
         const last = { ...request, options: after(done), planId: undefined, kept: keptActionsOf(outcome) };
-        const result = await this.#write(last, outcome);
+        const result = await this.#write({ ...last, batched: services }, outcome);
         record(result.value.services);
         return { ...result, value: { ...result.value, services: [...services.values()] } };
       },
@@ -398,6 +420,17 @@ export class StackDeployer<C extends Requester> {
       volumes,
     };
   }
+}
+
+function withDeployment(tx: WriteTx, request: DeployRequest<Requester>, outcome: Outcome): Outcome {
+  const { deploymentId: id, batched, isResumed, follow, toRevision, caller } = request;
+  const { git, message } = outcome.stack;
+  const cause =
+    follow === undefined
+      ? ({ trigger: toRevision === undefined ? 'manual' : 'rollback', message } as const)
+      : ({ trigger: 'git', commit: git?.commit } as const);
+  const origin = { ...cause, id, actor: caller.actor };
+  return { ...outcome, deploymentId: recordStackDeployment(tx, { ...outcome, batched, isResumed }, origin) };
 }
 
 function keptActionsOf({ actions }: Outcome): Map<string | undefined, PlanAction> {

@@ -22,6 +22,15 @@ export const canAutoscale = (tx: ReadTx): boolean => managersWithout(tx, 'autosc
 /** Whether all managers can continue a rebalance. */
 export const canRebalance = (tx: ReadTx): boolean => managersWithout(tx, 'rebalancing').length === 0;
 
+/** Whether all managers can continue a deployment. One that is still joining counts with the level of its agent. */
+export const canRecordDeployments = (tx: ReadTx): boolean =>
+  tx
+    .list('node')
+    .every(
+      (node) =>
+        !isManagerWithout(node, 'deployments') || (isLevelPending(node) && supports(node, 'lostTasks')),
+    );
+
 /** Whether all managers apply the store action `retime`. */
 export const canRepairTimes = (tx: ReadTx): boolean => managersWithout(tx, 'timeRepair').length === 0;
 

@@ -3,6 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { ConfigDataView, RequestOf, ResponseOf, SecretView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { changeEvent, coded, recordRevision } from '@skep/controlplane/audit';
+import { recordServiceDeployment } from '@skep/controlplane/deployments';
 import { defined } from '@skep/kernel';
 import { createPayload, removePayload, updatePayload } from '@skep/orchestrator/control/payload';
 import type { PayloadKind } from '@skep/orchestrator/control/payload-versions';
@@ -12,6 +13,7 @@ import {
   servicesOnOldVersions,
   type RotatedPayload,
 } from '@skep/orchestrator/control/rotate-payload';
+import type { WriteTx } from '@skep/store';
 
 import { assertAccess } from '../../access/authorization.ts';
 import { specTarget } from '../../audit/targets.ts';
@@ -21,6 +23,9 @@ import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { isInStack, specFacts, toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toPayloadView, toServiceView } from '../../views/views.ts';
+
+/** A rotation for more services may fill its Raft entry, so their deployments follow in further entries. */
+const DEPLOYMENTS_PER_ENTRY = 64;
 
 const AUDIT_ACTIONS = {
   secret: { create: 'secret.create', update: 'secret.update', remove: 'secret.remove' },
@@ -100,6 +105,20 @@ export class PayloadsService {
       assertAccess(caller.principal, 'service.write');
     }
     const data = decode(body.data);
+    const deploymentIds = new Map<string, string | undefined>();
+    const record = (tx: WriteTx, { payload, services: updated }: RotatedPayload, first: number): void => {
+      const origin = {
+        actor: caller.actor,
+        trigger: 'rotation',
+        message: `new version of ${kind} ${payload.spec.name}`,
+      } as const;
+      for (const change of updated.slice(first, first + DEPLOYMENTS_PER_ENTRY)) {
+        deploymentIds.set(
+          change.after.id,
+          recordServiceDeployment(tx, change, { ...origin, id: this.ids.newId() }),
+        );
+      }
+    };
     const { value, rev } = await this.writer.write<RotatedPayload>(
       caller,
       {
@@ -117,14 +136,24 @@ export class PayloadsService {
         rotated.services.forEach(({ after }) => {
           recordRevision(tx, after, caller);
         });
+        if (rotated.services.length <= DEPLOYMENTS_PER_ENTRY) {
+          record(tx, rotated, 0);
+        }
         return rotated;
       },
     );
+    for (let first = deploymentIds.size; first < value.services.length; first += DEPLOYMENTS_PER_ENTRY) {
+      await this.controlPlane.update({ actor: caller.actor, requestId: this.ids.newId() }, (tx) =>
+        record(tx, value, first),
+      );
+    }
     return this.controlPlane.view((tx) => ({
       rev,
       services: value.services.flatMap(({ after }) => {
         const service = tx.get('service', after.id);
-        return service === undefined ? [] : [toServiceView(tx, service)];
+        return service === undefined
+          ? []
+          : [defined({ ...toServiceView(tx, service), deploymentId: deploymentIds.get(after.id) })];
       }),
       outdatedServices: servicesOnOldVersions(tx, kind, value.payload).map(({ id, spec }) => ({
         id,

@@ -11,6 +11,7 @@ import type { ReadTx } from '@skep/store';
 import { authorize } from '../../access/authorization.ts';
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer } from '../../audit/writer.ts';
+import { Ids } from '../../core/ids.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { RateLimiter } from '../../request/rate-limiter.ts';
 import type { Caller } from '../../request/request-context.ts';
@@ -43,6 +44,7 @@ export class WebhookDeployer {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(AuditLog) private readonly audit: AuditLog,
+    @Inject(Ids) private readonly ids: Ids,
     @Inject(TagResolver) private readonly images: TagResolver,
   ) {}
 
@@ -100,11 +102,13 @@ export class WebhookDeployer {
       }
       throw new SwarmError('failed_precondition', message);
     }
+    const id = this.ids.newId();
     const { value } = await this.writer.write<Service>(caller, redeployChange(plan, caller.actor), (tx) => {
       this.#authorize(tx, call, caller);
-      return commitRedeploy(tx, plan, caller.actor);
+      return commitRedeploy(tx, plan, caller.actor, id);
     });
-    return resultOf('updated', value, `the update to ${image} has started`);
+    const deploymentId = this.controlPlane.view((tx) => tx.get('deployment', id)?.id);
+    return defined({ ...resultOf('updated', value, `the update to ${image} has started`), deploymentId });
   }
 
   /** Returns the service. @throws SwarmError `permission_denied` if the secret was replaced, or its owner may no longer deploy. */

@@ -12,6 +12,7 @@ import {
   type AuditDetail,
   type ServiceChange,
 } from '@skep/controlplane/audit';
+import { recordServiceDeployment } from '@skep/controlplane/deployments';
 import { assertNoBlockers, ignoredNetworkWarnings } from '@skep/controlplane/stacks';
 import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
 import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
@@ -59,11 +60,12 @@ interface Replaced {
 interface Command {
   readonly action: string;
   readonly change: ServiceChange;
+  readonly trigger?: 'restart' | 'rollback';
   readonly detail?: AuditDetail;
 }
 
 const UPDATE: Command = { action: 'service.update', change: 'updated' };
-const ROLLBACK: Command = { action: 'service.rollback', change: 'rolled back' };
+const ROLLBACK: Command = { action: 'service.rollback', change: 'rolled back', trigger: 'rollback' };
 
 type Changed = ResponseOf<'putService'>;
 
@@ -189,10 +191,14 @@ export class ServicesService {
   async restart(target: Target, caller: Caller): Promise<Changed> {
     const { spec } = this.controlPlane.view((tx) => resolveService(tx, target.ref));
     await this.pins.volumes.prepare([spec], 'write');
-    return this.#change({ action: 'service.restart', change: 'updated' }, caller, (tx) => {
-      const before = resolveService(tx, target.ref);
-      return { before, after: restartService(tx, { service: before.id, version: target.query.version }) };
-    });
+    return this.#change(
+      { action: 'service.restart', change: 'updated', trigger: 'restart' },
+      caller,
+      (tx) => {
+        const before = resolveService(tx, target.ref);
+        return { before, after: restartService(tx, { service: before.id, version: target.query.version }) };
+      },
+    );
   }
 
   /** Pauses or resumes a rollout. The spec does not change, so no revision is recorded. */
@@ -237,7 +243,9 @@ export class ServicesService {
 
   async #change(command: Command, caller: Caller, fn: (tx: WriteTx) => Replaced): Promise<Changed> {
     const target = specTarget('service');
-    const { value, rev } = await this.writer.write<Replaced & { readonly warnings: string[] }>(
+    const { value, rev } = await this.writer.write<
+      Replaced & { readonly warnings: string[]; readonly deploymentId: string | undefined }
+    >(
       caller,
       {
         action: command.action,
@@ -250,18 +258,23 @@ export class ServicesService {
         const problems = this.pins.volumes.problems(tx, [replaced]);
         assertNoBlockers(problems);
         recordRevision(tx, replaced.after, caller);
+        const deploymentId = recordServiceDeployment(tx, replaced, {
+          id: this.ids.newId(),
+          actor: caller.actor,
+          trigger: command.trigger ?? 'manual',
+        });
         const builds = isAboutImage(command, replaced)
           ? this.pins.outdatedBuild(tx, replaced.after.spec)
           : [];
         const networks =
           command.action === 'service.scale' ? [] : ignoredNetworkWarnings(tx, replaced.after.spec);
         const messages = [...problems.warnings, ...networks, ...builds].map(({ message }) => message);
-        return { ...replaced, warnings: [...(replaced.warnings ?? []), ...messages] };
+        return { ...replaced, deploymentId, warnings: [...(replaced.warnings ?? []), ...messages] };
       },
     );
     return {
       rev,
-      item: this.get(value.after.id),
+      item: defined({ ...this.get(value.after.id), deploymentId: value.deploymentId }),
       ...(value.warnings.length === 0 ? {} : { warnings: value.warnings }),
     };
   }

@@ -12,6 +12,7 @@ import {
 import type { DeployResult } from '@skep/controlplane/stacks';
 import { SwarmError, defined, toErrorRecord, type Clock, type RandomBytes } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
+import { currentGitDeployment } from '@skep/orchestrator/control/deployments/find';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { changeStackGit, requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
@@ -207,6 +208,7 @@ export class StackGitController {
     const sync = this.sync.current?.buildingSyncOf(name);
     const context = {
       runningSync: sync?.isRunning === true ? sync.view() : undefined,
+      deployment: this.controlPlane.view((tx) => currentGitDeployment(tx, name)),
       memory: this.sync.current?.stateOf(name) ?? INITIAL_POLL_STATE,
       nowMs: this.clock.nowMs(),
     };
@@ -249,6 +251,7 @@ export class StackGitController {
       item,
       plan: deployed?.plan,
       services: deployed?.services,
+      deploymentId: deployed?.deploymentId,
       warnings: deployed?.warnings,
       webhook:
         secret === undefined

@@ -5,6 +5,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { ServicePlanner, StackDeployer } from '@skep/controlplane/stacks';
 import type { Clock } from '@skep/kernel';
 import type { Service, Stack } from '@skep/model';
+import { currentDeployment } from '@skep/orchestrator/control/deployments/find';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
 import type { ReadTx } from '@skep/store';
@@ -15,6 +16,7 @@ import { HistoryReader } from '../../history/history-reader.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
+import { toDeploymentSummary } from '../../views/deployment-view.ts';
 import { nodesOf } from '../../views/findings.ts';
 import { servicesOfStack, toStackView } from '../../views/views.ts';
 import { ServiceViewCache, subjectOf } from '../services/service-views.ts';
@@ -105,8 +107,10 @@ export class StacksController {
 
   #toView(tx: ReadTx, stack: Stack, services: readonly Service[]): StackView {
     const context = { nodeOf: nodesOf(tx), nowMs: this.clock.nowMs() };
-    return toStackView(stack, services, (service) =>
+    const view = toStackView(stack, services, (service) =>
       this.serviceViews.counts(subjectOf(tx, service), context),
     );
+    const deployment = currentDeployment(tx, stack.name, services);
+    return deployment === undefined ? view : { ...view, deployment: toDeploymentSummary(deployment) };
   }
 }

@@ -26,6 +26,19 @@ export function deploymentsOfService(tx: ReadTx, { id, spec }: Service): Deploym
     .sort(newestFirst);
 }
 
+/** A commit that was never stored matters only while it is built, or while Git sync reports an error. */
+function relevantDeployments(tx: ReadTx, name: string): Deployment[] {
+  const hasError = tx.byName('stack', name)?.git?.error !== undefined;
+  return deploymentsOf(tx, { kind: 'stack', name }).filter(
+    ({ revision, state }) =>
+      revision !== undefined || state === 'inProgress' || (state === 'failed' && hasError),
+  );
+}
+
+export function currentGitDeployment(tx: ReadTx, stack: string): Deployment | undefined {
+  return relevantDeployments(tx, stack).find(({ trigger }) => trigger === 'git');
+}
+
 /**
  * Returns the deployment that describes a stack now: its latest one, or a later one of a service. The docker CLI
  * deploys each service separately, so among those a failure comes first, and then one that is in progress.
@@ -35,7 +48,10 @@ export function currentDeployment(
   stack: string,
   services: readonly Service[],
 ): Deployment | undefined {
-  const [own] = deploymentsOf(tx, { kind: 'stack', name: stack });
+  const [latest, previous] = relevantDeployments(tx, stack);
+  // The success of an automatic rollback must not hide the failure that caused it.
+  const isUndo = latest?.trigger === 'rollback' && latest.by === 'system' && latest.state !== 'failed';
+  const own = isUndo ? (previous ?? latest) : latest;
   const later = services
     .flatMap(({ spec }) => deploymentsOf(tx, { kind: 'service', name: spec.name })[0] ?? [])
     .filter(({ sequence }) => sequence > (own?.sequence ?? 0))
@@ -60,7 +76,10 @@ export function resolveDeployment(tx: ReadTx, ref: string): Deployment {
   }
   const service = tx.byName('service', ref);
   const members = tx.list('service').filter(({ spec }) => spec.labels?.[STACK_LABEL] === ref);
-  const named = currentDeployment(tx, ref, members) ?? (service && deploymentsOfService(tx, service)[0]);
+  const [latest] = deploymentsOf(tx, { kind: 'stack', name: ref });
+  const ofStack =
+    latest !== undefined && latest.revision === undefined ? latest : currentDeployment(tx, ref, members);
+  const named = ofStack ?? (service && deploymentsOfService(tx, service)[0]);
   if (named === undefined && (service !== undefined || members.length > 0)) {
     throw new SwarmError('not_found', `${ref} has no recorded deployment; its next change will create one`);
   }

@@ -193,7 +193,7 @@ function payloadIds(changes: readonly StackChange[]): Readonly<Record<string, st
 }
 
 /** One change is reserved for the stack object. */
-const CHANGES_MAX = ENTRY_CHANGES_MAX - 1;
+const CHANGES_MAX = ENTRY_CHANGES_MAX - 2;
 
 function deployNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): StackChange {
   const existing = tx.byName('network', spec.name);

@@ -1,0 +1,203 @@
+import { defined } from '@skep/kernel';
+import type {
+  Deployment,
+  DeploymentChange,
+  DeploymentFailure,
+  DeploymentPhase,
+  DeploymentState,
+  PendingService,
+} from '@skep/model';
+
+import { CHANGES_MAX, truncate } from './changes.ts';
+import type { ServiceOutcome } from './service-outcome.ts';
+
+const LOG_LINES_MAX = 50;
+const TASK_IDS_MAX = 20;
+/** The room for failed services that are not among the listed changes. */
+const EXTRA_FAILURES_MAX = 20;
+
+/** A deployment has the first of these states that one of its services has. */
+const PRECEDENCE = ['failed', 'rolledBack', 'inProgress', 'superseded'] as const;
+
+interface Step {
+  readonly service: PendingService;
+  readonly outcome: ServiceOutcome;
+  readonly from: DeploymentState;
+  readonly to: DeploymentState;
+  readonly isFinal: boolean;
+}
+
+/** Returns a deployment with the current outcomes of its pending services. Repeating it changes nothing. */
+export function advanceDeployment(
+  deployment: Deployment,
+  outcomeOf: (service: PendingService) => ServiceOutcome,
+  nowMs: number,
+): Deployment {
+  const steps = (deployment.pending ?? []).map((service) => stepOf(service, outcomeOf(service)));
+  const changed = steps.filter(({ from, to }) => from !== to);
+  const counts = countsAfter(deployment, changed);
+  const state = PRECEDENCE.find((each) => counts[each] !== undefined) ?? 'live';
+  const failure = state === 'failed' || state === 'rolledBack' ? failureOf(deployment, steps) : undefined;
+  const pending = steps
+    .filter(({ isFinal }) => !isFinal)
+    .map(({ service, to }) =>
+      defined<PendingService>({ ...service, hasFailed: to === 'failed' || undefined }),
+    );
+  const endedAtMs = state === 'live' ? nowMs : (deployment.endedAtMs ?? nowMs);
+  const context = { steps, failure, nowMs };
+  return defined<Deployment>({
+    ...deployment,
+    ...changesAfter(deployment, changed),
+    state,
+    counts,
+    failure,
+    pending: pending.length === 0 ? undefined : pending,
+    liveAtMs: state === 'live' ? nowMs : undefined,
+    endedAtMs: state === 'inProgress' ? undefined : endedAtMs,
+    phases: [
+      deployment.phases.find(({ name }) => name === 'build'),
+      phaseAfter(deployment, 'migration', context),
+      phaseAfter(deployment, 'rollout', context),
+    ].filter((phase) => phase !== undefined),
+    log: [...deployment.log, ...changed.flatMap((step) => logLine(step, nowMs))].slice(-LOG_LINES_MAX),
+  });
+}
+
+/** A failure lasts through the short runs of a crash loop, and is not forgotten when the service is replaced. */
+function stepOf(service: PendingService, outcome: ServiceOutcome): Step {
+  const { state, isRollingOut } = outcome;
+  const from = service.hasFailed === true ? 'failed' : 'inProgress';
+  const isUndecided = state === 'superseded' || (state === 'inProgress' && isRollingOut !== true);
+  const to = from === 'failed' && isUndecided ? 'failed' : state;
+  return { service, outcome, from, to, isFinal: state !== 'inProgress' && state !== 'failed' };
+}
+
+function countsAfter(deployment: Deployment, changed: readonly Step[]): Deployment['counts'] {
+  const counts = { ...deployment.counts };
+  for (const { from, to } of changed) {
+    counts[from] = (counts[from] ?? 0) - 1;
+    counts[to] = (counts[to] ?? 0) + 1;
+  }
+  return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
+}
+
+/** Keeps the first cause, so that a crash loop writes nothing. It gives way if it heals, or was only a consequence. */
+function failureOf({ failure }: Deployment, steps: readonly Step[]): DeploymentFailure | undefined {
+  const failing = steps.map(({ outcome }) => outcome).filter((outcome) => outcome.failure !== undefined);
+  const root = failing.find(({ phase }) => phase !== undefined);
+  const best = (root ?? failing[0])?.failure;
+  if (failure === undefined) {
+    return best;
+  }
+  const { to, outcome } = steps.find((step) => step.outcome.name === failure.service) ?? {};
+  const isConsequence = root !== undefined && outcome?.failure !== undefined && outcome.phase === undefined;
+  if (to === 'live' || to === 'inProgress' || isConsequence) {
+    return best ?? failure;
+  }
+  return defined({ ...failure, retryUntilMs: outcome?.failure?.retryUntilMs });
+}
+
+function changesAfter(
+  deployment: Deployment,
+  changed: readonly Step[],
+): { changes: DeploymentChange[]; omittedChanges: number | undefined } {
+  const states = new Map<string | undefined, DeploymentState>(
+    changed.map(({ service, to }) => [service.id, to]),
+  );
+  const listed = deployment.changes.map((change) =>
+    defined<DeploymentChange>({ ...change, state: states.get(change.serviceId) ?? change.state }),
+  );
+  const ids = new Set(listed.map(({ serviceId }) => serviceId));
+  const added = changed
+    .filter(({ service, outcome }) => outcome.failure !== undefined && !ids.has(service.id))
+    .slice(0, CHANGES_MAX + EXTRA_FAILURES_MAX - listed.length)
+    .map(({ service: { id }, outcome: { name = id }, to }): DeploymentChange => ({
+      kind: 'service',
+      op: 'update',
+      name,
+      serviceId: id,
+      state: to,
+    }));
+  return {
+    changes: [...listed, ...added],
+    omittedChanges: (deployment.omittedChanges ?? 0) - added.length || undefined,
+  };
+}
+
+interface PhaseContext {
+  readonly steps: readonly Step[];
+  readonly failure: DeploymentFailure | undefined;
+  readonly nowMs: number;
+}
+
+function phaseAfter(
+  { phases }: Deployment,
+  name: 'migration' | 'rollout',
+  context: PhaseContext,
+): DeploymentPhase | undefined {
+  const { steps, nowMs } = context;
+  const before = phases.find((phase) => phase.name === name);
+  const inPhase = steps.filter(({ outcome }) => outcome.phase === name);
+  const runs = name === 'migration' ? steps.flatMap(({ outcome }) => outcome.migration ?? []) : [];
+  // A migration that is done without a run was skipped, as in a rollback.
+  const hasStarted = runs.length > 0 || inPhase.some(({ to }) => name === 'rollout' || to !== 'live');
+  if (before === undefined && !hasStarted) {
+    return undefined;
+  }
+  const state = phaseState(name, before, context);
+  const failedTasks = inPhase.flatMap(({ from, to, outcome }) =>
+    from === to ? [] : (outcome.failure?.taskId ?? []),
+  );
+  const taskIds = new Set([
+    ...(before?.taskIds ?? []),
+    ...failedTasks,
+    ...runs.flatMap((run) => run.taskIds),
+  ]);
+  const endedAtMs = state === before?.state ? before.endedAtMs : nowMs;
+  return defined<DeploymentPhase>({
+    name,
+    state,
+    startedAtMs: before?.startedAtMs ?? Math.min(nowMs, ...runs.map(({ startedAtMs }) => startedAtMs)),
+    endedAtMs: state === 'running' ? undefined : endedAtMs,
+    taskIds: taskIds.size === 0 ? undefined : [...taskIds].slice(0, TASK_IDS_MAX),
+  });
+}
+
+function phaseState(
+  name: 'migration' | 'rollout',
+  before: DeploymentPhase | undefined,
+  { steps, failure }: PhaseContext,
+): DeploymentPhase['state'] {
+  if (failure?.phase === name) {
+    return 'failed';
+  }
+  // The rollout of a stack includes the services that still wait for their migration.
+  const unfinished = steps.filter(
+    ({ to, outcome, isFinal }) =>
+      to !== 'live' &&
+      (name === 'rollout' ||
+        outcome.phase === name ||
+        (isFinal && outcome.phase === undefined && before?.state === 'running')),
+  );
+  if (unfinished.some(({ to }) => to === 'inProgress')) {
+    return 'running';
+  }
+  return unfinished.length > 0 ? 'cancelled' : 'complete';
+}
+
+const RESULTS: Readonly<Record<DeploymentState, string>> = {
+  inProgress: 'retrying',
+  live: 'live',
+  failed: 'failed',
+  rolledBack: 'rolled back',
+  superseded: 'superseded',
+};
+
+function logLine(
+  { outcome: { name, phase = 'rollout', failure }, from, to }: Step,
+  atMs: number,
+): Deployment['log'] {
+  const result = to === 'live' && phase === 'migration' ? 'complete' : RESULTS[to];
+  const cause = failure === undefined || from === 'failed' ? '' : `: ${truncate(failure.message)}`;
+  return name === undefined ? [] : [{ atMs, phase, message: `${name}: ${result}${cause}` }];
+}

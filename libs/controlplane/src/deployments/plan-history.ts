@@ -1,0 +1,81 @@
+import { isDeepEqual } from '@skep/kernel';
+import type { Deployment, PendingService } from '@skep/model';
+
+import { advanceDeployment } from './advance.ts';
+import type { ServiceOutcome } from './service-outcome.ts';
+
+const RETAINED = { stack: 20, service: 10 } as const;
+/** The retention of a failed first deploy from Git, whose stack does not exist. */
+const WITHOUT_TARGET_MS = 86_400_000;
+
+export interface HistoryInput {
+  /** The deployments with one stack or service name, newest first. */
+  readonly deployments: readonly Deployment[];
+  /** The object that has the name now. */
+  readonly targetId: string | undefined;
+  /** The sequence of the last live deployment of the service's stack that changed the service. */
+  readonly replacedAt?: number | undefined;
+  /** The deployments whose builds ended with the term of an earlier leader. */
+  readonly interrupted: ReadonlySet<string>;
+  readonly outcomeOf: (deployment: Deployment, service: PendingService) => ServiceOutcome;
+  readonly nowMs: number;
+}
+
+export interface HistoryPlan {
+  readonly update: readonly Deployment[];
+  readonly remove: readonly Deployment[];
+}
+
+/** Decides the results and the retention of the deployments of one stack or service. */
+export function planHistory(input: HistoryInput): HistoryPlan {
+  const { deployments, targetId, replacedAt = 0, nowMs } = input;
+  const ofRemoved = deployments.find((each) => each.targetId !== undefined && each.targetId !== targetId);
+  const update: Deployment[] = [];
+  const remove: Deployment[] = [];
+  let successor: Deployment | undefined;
+  let hasLive = false;
+  for (const [index, stored] of deployments.entries()) {
+    let next = resultOf(stored, successor, input);
+    if (next.state === 'live' && (hasLive || next.sequence < replacedAt)) {
+      next = { ...next, state: 'superseded' };
+    }
+    const isCurrent = next.state === 'live' || next.state === 'inProgress' || next.pending !== undefined;
+    const isExpired =
+      index >= RETAINED[stored.kind] ||
+      (targetId === undefined && Math.abs(nowMs - stored.updatedAtMs) > WITHOUT_TARGET_MS);
+    if (stored.sequence <= (ofRemoved?.sequence ?? 0) || (isExpired && !isCurrent)) {
+      remove.push(stored);
+    } else if (!isDeepEqual(next, stored)) {
+      update.push(next);
+    }
+    hasLive ||= next.liveAtMs !== undefined;
+    successor = next.revision === undefined ? successor : next;
+  }
+  return { update, remove };
+}
+
+function resultOf(
+  deployment: Deployment,
+  successor: Deployment | undefined,
+  { interrupted, outcomeOf, nowMs }: HistoryInput,
+): Deployment {
+  if (deployment.pending !== undefined) {
+    const state = successor?.trigger === 'rollback' ? 'rolledBack' : 'superseded';
+    return advanceDeployment(
+      deployment,
+      (service) => (successor === undefined ? outcomeOf(deployment, service) : { state }),
+      nowMs,
+    );
+  }
+  if (deployment.state !== 'inProgress' || !interrupted.has(deployment.id)) {
+    return deployment;
+  }
+  const message = 'the leader changed during the build; the next sync or deploy builds the commit again';
+  return {
+    ...deployment,
+    state: 'failed',
+    endedAtMs: nowMs,
+    failure: { phase: 'build', message },
+    phases: deployment.phases.map((phase) => ({ ...phase, state: 'cancelled', endedAtMs: nowMs })),
+  };
+}
