@@ -183,6 +183,9 @@ test('deploys a stack that it builds on one node to all nodes, and a failed buil
   const failed = await swarmAs('ann', `stack deploy -c ${project}/compose.yaml shop`);
   expect(failed.exitCode).not.toBe(0);
   expect(failed.stderr).toMatch(/^no space$.*failed to build web, so nothing was deployed/ms);
+  expect((await swarmAs('bob', 'deployment logs site')).stdout).toMatch(
+    /^==> build: failed.*^no space$.*^==> result: failed/ms,
+  );
   expect(await api('GET', '/stacks/shop/source')).toEqual(before);
 });
 

@@ -9,6 +9,7 @@ import { Command } from './commands/command.ts';
 import { registerCompletion } from './commands/completion.ts';
 import { registerContext } from './commands/context.ts';
 import { registerCp } from './commands/cp/cp.ts';
+import { registerDeployment } from './commands/deployment.ts';
 import { registerDocker } from './commands/docker/docker.ts';
 import { registerDomain } from './commands/domain.ts';
 import { registerEngine } from './commands/engine/engine.ts';
@@ -66,6 +67,7 @@ export function createProgram(): Command {
   registerService(program);
   registerSchedule(program);
   registerStack(program);
+  registerDeployment(program);
   registerTemplate(program);
   registerTask(program);
   registerPayload(program, 'secret');

@@ -55,7 +55,11 @@ test('a stack of more than 200 objects is planned, deployed, changed and removed
   const { plan } = await deploy(sourceOf(), planId);
   expect(plan.planId).toBe(planId);
   const { item } = await deploy(sourceOf({ value: '2' }));
-  expect(item).toMatchObject({ revision: 2, services: SERVICES });
+  expect(item).toMatchObject({
+    revision: 2,
+    services: SERVICES,
+    deployment: { revision: 2, counts: { inProgress: SERVICES } },
+  });
   expect(containers().map(({ env }) => env)).toEqual(Array(SERVICES).fill(['V=2']));
   const revisions = cluster.first
     .historyAfter(0, 100_000)

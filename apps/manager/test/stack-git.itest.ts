@@ -197,6 +197,9 @@ test('reports an invalid commit once and recovers with the next valid one', asyn
   expect((await gitStatus()).error?.message).toMatch(/^deploy\/compose\.yaml:2:\d+: /);
   await expect(admin.call('lookAtStackGit', { params })).rejects.toThrow(/^deploy\/compose\.yaml:2/);
   expect([failures(), imageOf()]).toEqual([1, 'web:2']);
+  const failed = await admin.call('listDeployments', { query: { ...params, state: 'failed' } });
+  expect(failed.items).toMatchObject([{ trigger: 'git', commit: { subject: 'Break the shop' }, phases: [] }]);
+  expect((await gitStatus()).deployment?.failure?.message).toMatch(/^deploy\/compose\.yaml:2/);
   server.commit({ 'deploy/compose.yaml': COMPOSE, 'deploy/.env': 'TAG=3\n' }, 'Mend it');
   await callWebhook({ authorization: `Bearer ${webhook.secret}` });
   await until('the good commit is deployed', () => imageOf() === 'web:3', WAIT_MS);

@@ -451,6 +451,8 @@ export const en = {
     certificate: '{count} certificates need attention',
     disk: '{count} disks are almost full',
     updated: '{count} updates completed',
+    'deployment.failure': '{count} deployments failed',
+    'deployment.undone': '{count} deployments were rolled back',
     rolledBack: '{count} updates were rolled back',
     'volume.failover': '{count} volume failovers: services started without their data',
     'volume.removed': '{count} volumes used by services were removed',

@@ -460,6 +460,8 @@ export const fr: Texts = {
     certificate: '{count} certificats nécessitent votre attention',
     disk: '{count} disques sont presque pleins',
     updated: '{count} mises à jour terminées',
+    'deployment.failure': '{count} déploiements ont échoué',
+    'deployment.undone': '{count} déploiements annulés par un rollback',
     rolledBack: '{count} mises à jour annulées par un rollback',
     'volume.failover': '{count} basculements de volume : des services ont démarré sans leurs données',
     'volume.removed': '{count} volumes utilisés par des services ont été supprimés',

@@ -144,7 +144,7 @@ describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
   test('has no message for a code that is never reported', () => {
     const reported = new Set([...reports.map(({ code }) => code), ...conditionKinds()]);
     const derivedCodes =
-      /^(?:service|stack|update|cluster|manager|task|certificate|domain|proxy|autoscale|usage)\.|^run\.(?:loop|left|done)|^node\.(?:unknown|drained|paused|disconnected|held|poweredOff)|^volume\.(?:failover|removed|\w+-failed)/;
+      /^(?:service|deployment|stack|update|cluster|manager|task|certificate|domain|proxy|autoscale|usage)\.|^run\.(?:loop|left|done)|^node\.(?:unknown|drained|paused|disconnected|held|poweredOff)|^volume\.(?:failover|removed|\w+-failed)/;
     const codes = Object.keys(problems).map(
       (key) =>
         Object.entries(VARIANTS).find(([, keys]) => (keys as readonly string[]).includes(key))?.[0] ?? key,

@@ -1,6 +1,8 @@
 /** The English texts about rollouts, rollbacks and tasks that fail to start. */
 export const rolloutsEn = {
   problems: {
+    'deployment.failure': 'Deployment failed: {why}',
+    'deployment.undone': 'Deployment failed and was rolled back: {why}',
     'run.retrying': 'Failed to start {rejections} times in {t}; retrying after {d}.',
     'stack.services': 'Issues in {count} of {total} services.',
     'stack.failed': 'The last deployment failed: {message}',
@@ -15,6 +17,8 @@ export const rolloutsEn = {
     'service.rollbackPausedBy': 'Rollback paused by {rollbackBy}.',
   },
   next: {
+    'deployment.failure': 'Fix the cause, then deploy again.',
+    'deployment.undone': 'Fix the cause, then deploy again.',
     'service.rollbackPausedBy': 'Resume the rollback.',
     'run.retrying': 'Check the error of the previous task.',
     'stack.services': 'Follow the next step of each service.',

@@ -1,6 +1,8 @@
 /** The French texts about rollouts, rollbacks and tasks that fail to start. */
 export const rolloutsFr = {
   problems: {
+    'deployment.failure': 'Le déploiement a échoué : {why}',
+    'deployment.undone': 'Le déploiement a échoué et a été annulé par un rollback : {why}',
     'run.retrying': '{rejections} échecs de démarrage en {t} ; nouvelle tentative après {d}.',
     'stack.services': 'Services présentant un problème : {count} sur {total}.',
     'stack.failed': 'Le dernier déploiement a échoué : {message}',
@@ -16,6 +18,8 @@ export const rolloutsFr = {
     'service.rollbackPausedBy': 'Rollback suspendu par {rollbackBy}.',
   },
   next: {
+    'deployment.failure': 'Corrigez la cause, puis relancez le déploiement.',
+    'deployment.undone': 'Corrigez la cause, puis relancez le déploiement.',
     'service.rollbackPausedBy': 'Reprenez le rollback.',
     'run.retrying': 'Consultez l’erreur de la tâche précédente.',
     'stack.services': 'Suivez l’étape indiquée pour chaque service.',

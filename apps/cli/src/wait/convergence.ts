@@ -30,7 +30,7 @@ import {
 /** The service as the change returned it, which is the state to wait for. */
 export type ServiceTarget = Pick<
   ServiceView,
-  'id' | 'spec' | 'specVersion' | 'updateStatus' | 'schedule' | 'stopped'
+  'id' | 'spec' | 'specVersion' | 'updateStatus' | 'schedule' | 'stopped' | 'deploymentId'
 >;
 
 export interface ServiceSnapshot {

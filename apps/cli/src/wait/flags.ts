@@ -1,5 +1,5 @@
 import { isSwarmError } from '@skep/kernel';
-import { portConflictFindings, explainFinding } from '@skep/reasons';
+import { pausedBy, portConflictFindings, explainFinding } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { parseMilliseconds } from '../flags/parse.ts';
@@ -7,6 +7,7 @@ import { terminalReader } from '../terminal/locale.ts';
 import { noteWarnings } from '../terminal/output.ts';
 import { converge } from './converge.ts';
 import type { ServiceTarget } from './convergence.ts';
+import { waitForDeployments } from './deployment.ts';
 import { noteDomains } from './domain-notes.ts';
 
 /** The flags of every command that waits for its result. */
@@ -21,14 +22,19 @@ export function timeoutMs({ timeout }: WaitFlags): number | undefined {
   return parseMilliseconds('--timeout', timeout);
 }
 
-/** Waits for the changed services to converge, unless `--detach` is set. */
+/** Waits for the changed services to converge and for the results of their deployments, unless `--detach` is set. */
 export async function waitForConvergence(
   connection: Connection,
   services: readonly ServiceTarget[],
   flags: WaitFlags,
 ): Promise<void> {
   if (flags.detach !== true) {
-    await converge(connection, services, { isQuiet: flags.quiet === true, limitMs: timeoutMs(flags) });
+    const options = { isQuiet: flags.quiet === true, limitMs: timeoutMs(flags) };
+    // A deployment gets no result while a user holds one of its services.
+    const isHeld = services.some((service) => (service.stopped ?? pausedBy(service)) !== undefined);
+    const ids = [...new Set(services.flatMap(({ deploymentId }) => deploymentId ?? []))];
+    const progress = converge(connection, services, options);
+    await (isHeld || ids.length === 0 ? progress : waitForDeployments(connection, ids, progress, options));
     await warnOnPortConflicts(connection, services);
     await noteDomains(connection, services, flags.quiet === true);
   }

@@ -1,11 +1,18 @@
-import { LINEARIZABLE, allPages, type ServiceView, type StackDeployed } from '@skep/contract';
+import {
+  LINEARIZABLE,
+  allPages,
+  type ServiceView,
+  type StackDeployed,
+  type StackGitDeployed,
+} from '@skep/contract';
 
 import type { Connection } from '../connection/connection.ts';
 import type { ServiceTarget } from './convergence.ts';
+import { deploymentError } from './deployment.ts';
 import { waitForConvergence, type WaitFlags } from './flags.ts';
 
 /** The response to a deploy from a file or from Git. */
-export interface DeployResponse extends Pick<StackDeployed, 'services'> {
+export interface DeployResponse extends Pick<StackDeployed, 'services' | 'deploymentId'> {
   readonly item: { readonly deployedAtMs: number } | { readonly updatedAtMs: number };
 }
 
@@ -22,8 +29,30 @@ export async function waitForDeploy(
   response: DeployResponse,
 ): Promise<void> {
   const services = flags.detach === true ? [] : await servicesOf(connection, stack);
-  const targets = services.map((service) => asDeployed(service, response));
+  const targets = services.map((service) => ({
+    ...asDeployed(service, response),
+    deploymentId: response.deploymentId,
+  }));
   await waitForConvergence(connection, targets, flags);
+}
+
+/** Waits for the deployment of a sync. If there was no new commit, reports that of the current one. */
+export async function waitForSync(
+  connection: Connection,
+  wait: { readonly stack: string; readonly flags: WaitFlags },
+  response: StackGitDeployed,
+): Promise<void> {
+  const { deployment } = response.item;
+  if (response.plan !== undefined) {
+    await waitForDeploy(connection, wait, response);
+  } else if (deployment?.state === 'inProgress') {
+    await waitForDeploy(connection, wait, { ...response, deploymentId: deployment.id });
+  } else if (deployment?.failure !== undefined && wait.flags.detach !== true) {
+    const error = deploymentError(deployment);
+    if (error !== undefined) {
+      throw error;
+    }
+  }
 }
 
 /** Returns a service as the deploy stored it. Its update can pause or roll back before the services are listed. */

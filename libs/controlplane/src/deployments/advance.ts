@@ -13,7 +13,7 @@ import type { ServiceOutcome } from './service-outcome.ts';
 
 const LOG_LINES_MAX = 50;
 const TASK_IDS_MAX = 20;
-/** The room for failed services that are not among the listed changes. */
+/** How many failed services are added to a full list of changes. */
 const EXTRA_FAILURES_MAX = 20;
 
 /** A deployment has the first of these states that one of its services has. */
@@ -94,7 +94,8 @@ function failureOf({ failure }: Deployment, steps: readonly Step[]): DeploymentF
   if (to === 'live' || to === 'inProgress' || isConsequence) {
     return best ?? failure;
   }
-  return defined({ ...failure, retryUntilMs: outcome?.failure?.retryUntilMs });
+  const current = outcome?.failure ?? defined<DeploymentFailure>({ ...failure, retryUntilMs: undefined });
+  return current.retryUntilMs === failure.retryUntilMs ? failure : current;
 }
 
 function changesAfter(
@@ -139,9 +140,7 @@ function phaseAfter(
   const before = phases.find((phase) => phase.name === name);
   const inPhase = steps.filter(({ outcome }) => outcome.phase === name);
   const runs = name === 'migration' ? steps.flatMap(({ outcome }) => outcome.migration ?? []) : [];
-  // A migration that is done without a run was skipped, as in a rollback.
-  const hasStarted = runs.length > 0 || inPhase.some(({ to }) => name === 'rollout' || to !== 'live');
-  if (before === undefined && !hasStarted) {
+  if (before === undefined && !hasStarted(name, context)) {
     return undefined;
   }
   const state = phaseState(name, before, context);
@@ -161,6 +160,17 @@ function phaseAfter(
     endedAtMs: state === 'running' ? undefined : endedAtMs,
     taskIds: taskIds.size === 0 ? undefined : [...taskIds].slice(0, TASK_IDS_MAX),
   });
+}
+
+/** The rollout follows the migration. A migration that is done without a run was skipped, as in a rollback. */
+function hasStarted(name: 'migration' | 'rollout', { steps, failure }: PhaseContext): boolean {
+  const isMigrating = steps.some(
+    ({ service, outcome, isFinal }) =>
+      !isFinal && (service.isMigration === true || outcome.phase === 'migration'),
+  );
+  const isActive = ({ outcome }: Step): boolean =>
+    name === 'migration' ? outcome.migration !== undefined : outcome.phase === name && !isMigrating;
+  return failure?.phase === name || steps.some(isActive);
 }
 
 function phaseState(
@@ -198,6 +208,9 @@ function logLine(
   atMs: number,
 ): Deployment['log'] {
   const result = to === 'live' && phase === 'migration' ? 'complete' : RESULTS[to];
-  const cause = failure === undefined || from === 'failed' ? '' : `: ${truncate(failure.message)}`;
+  const cause =
+    failure === undefined || from === 'failed'
+      ? ''
+      : `: ${truncate(failure.message.replace(`${name ?? ''}: `, ''))}`;
   return name === undefined ? [] : [{ atMs, phase, message: `${name}: ${result}${cause}` }];
 }

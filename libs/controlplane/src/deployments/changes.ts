@@ -8,6 +8,8 @@ export const CHANGES_MAX = 100;
 const FIELDS_PER_OBJECT_MAX = 20;
 const FIELDS_MAX = 100;
 const TEXT_LENGTH_MAX = 200;
+/** This label repeats the image. */
+const IMAGE_LABEL_PATH = 'labels.com.docker.stack.image';
 
 /** A change whose fields may still contain sensitive values. */
 export interface RawChange extends Omit<DeploymentChange, 'fields' | 'omittedFields'> {
@@ -22,7 +24,9 @@ export function truncate(text: string, length = TEXT_LENGTH_MAX): string {
 export function storedChanges(all: readonly RawChange[]): Pick<Deployment, 'changes' | 'omittedChanges'> {
   let remaining = FIELDS_MAX;
   const changes = all.slice(0, CHANGES_MAX).map((change) => {
-    const fields = change.fields.flatMap(withoutSensitiveValues);
+    const fields = change.fields
+      .filter(({ path }) => path !== IMAGE_LABEL_PATH)
+      .flatMap(withoutSensitiveValues);
     const kept = fields.slice(0, Math.min(remaining, FIELDS_PER_OBJECT_MAX));
     remaining -= kept.length;
     return defined<DeploymentChange>({

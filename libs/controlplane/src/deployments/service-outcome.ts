@@ -7,11 +7,14 @@ import {
   blockingPreStart,
   canonicalSpec,
   effectiveUpdateConfig,
+  isUpdatePaused,
+  isUpdating,
   type DeploymentFailure,
   type DeploymentState,
   type PendingService,
   type Service,
 } from '@skep/model';
+import { DEFAULT_DEADLINE_MS, defaultDeadlineMs, ownDeadlineMs } from '@skep/orchestrator';
 import {
   causeFinding,
   dependencyFinding,
@@ -101,7 +104,9 @@ function failed(
     ...cause,
     phase,
     service: spec.name,
-    message: failureMessage(cause.message),
+    message: failureMessage(
+      cause.message.startsWith(`${spec.name}.`) ? cause.message : `${spec.name}: ${cause.message}`,
+    ),
   });
   return { state: 'failed', phase, failure };
 }
@@ -144,7 +149,7 @@ function heldOutcome(pending: PendingService, observation: Observation): Service
   if (service.stopped !== undefined || pausedBy(service) !== undefined) {
     return { state: 'inProgress' };
   }
-  const { state, retryUntilMs } = service.updateStatus ?? {};
+  const { retryUntilMs } = service.updateStatus ?? {};
   const run = blockingPreStart(service);
   if (run?.state === 'failed') {
     const { message = 'pre_start failed', steps } = run;
@@ -154,11 +159,19 @@ function heldOutcome(pending: PendingService, observation: Observation): Service
   if (dependency?.cause !== undefined) {
     return withoutPhase(failed(service, phaseOf(pending), { message: describe(dependency) }));
   }
-  if (state === 'paused' || state === 'rollback_paused') {
+  if (isUpdatePaused(service)) {
     return failedUpdate(pending, service);
   }
   if (dependency !== undefined) {
-    return withoutPhase(untilDeadline(pending, observation, { cause: dependency, progressAtMs: 0 }));
+    return isUpdating(service)
+      ? { state: 'inProgress' }
+      : withoutPhase(
+          untilDeadline(pending, observation, {
+            cause: dependency,
+            progressAtMs: 0,
+            defaultMs: DEFAULT_DEADLINE_MS.long,
+          }),
+        );
   }
   return run && { state: 'inProgress', phase: 'migration', isRollingOut: run.rejections === undefined };
 }
@@ -171,7 +184,7 @@ function rolloutOutcome(pending: PendingService, observation: Observation): Serv
   const { service } = observation;
   const state = service.updateStatus?.state;
   const phase = phaseOf(pending);
-  if (state === 'updating' || state === 'rollback_started') {
+  if (isUpdating(service)) {
     return { state: 'inProgress', phase, isRollingOut: true };
   }
   const hasCompleted = state !== undefined && failedSlots(service) === 0 && phase === 'rollout';
@@ -200,16 +213,24 @@ function taskOutcome(pending: PendingService, observation: Observation): Service
     const message = cause === undefined ? 'new tasks failed' : describe(cause);
     return failed(service, phase, { message, taskId: culprit?.id });
   }
+  const defaultMs = summary.slots
+    .flatMap(({ current }) => current ?? [])
+    .reduce<number>(
+      (longest, { status }) => Math.max(longest, defaultDeadlineMs({ status, spec: service.spec.task })),
+      DEFAULT_DEADLINE_MS.short,
+    );
   return isWorking
     ? { state: 'inProgress', phase }
-    : untilDeadline(pending, observation, { cause, progressAtMs, taskId: culprit?.id });
+    : untilDeadline(pending, observation, { cause, progressAtMs, defaultMs, taskId: culprit?.id });
 }
 
 /** An old task that serves beside a failing replacement does not count. */
-function isServed({ lastGood }: Service, { healthy, desired, slots }: ServiceSummary): boolean {
+function isServed({ lastGood, specVersion }: Service, { healthy, desired, slots }: ServiceSummary): boolean {
+  const oldVersion =
+    lastGood === undefined || lastGood.specVersion === specVersion ? -1 : lastGood.specVersion;
   return (
     healthy >= desired &&
-    slots.every(({ serving }) => serving === undefined || serving.specVersion > (lastGood?.specVersion ?? -1))
+    slots.every(({ serving }) => serving === undefined || serving.specVersion > oldVersion)
   );
 }
 
@@ -233,16 +254,20 @@ function keepsFailing(service: Service, { loop, culprit, slots }: ServiceSummary
   return hasGivenUp || failedSlots(service) > 0 || (loop?.count ?? 0) >= CRASH_LOOP_COUNT_FAILED;
 }
 
+interface Stall {
+  readonly cause: Finding | undefined;
+  readonly progressAtMs: number;
+  readonly defaultMs: number;
+  readonly taskId?: string | undefined;
+}
+
+/** Applies the deadline of an update to a service that has no update status. */
 function untilDeadline(
   pending: PendingService,
   { service, leaderSinceMs, nowMs }: Observation,
-  {
-    cause,
-    progressAtMs,
-    taskId,
-  }: { cause: Finding | undefined; progressAtMs: number; taskId?: string | undefined },
+  { cause, progressAtMs, defaultMs, taskId }: Stall,
 ): ServiceOutcome {
-  const limitMs = service.waitingFor === undefined ? 600_000 : 3_600_000;
+  const limitMs = ownDeadlineMs(service.spec) ?? defaultMs;
   const changesAtMs = Math.max(service.updatedAtMs, leaderSinceMs, progressAtMs) + limitMs;
   const phase = phaseOf(pending);
   if (nowMs < changesAtMs) {

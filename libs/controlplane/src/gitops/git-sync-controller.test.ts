@@ -293,7 +293,7 @@ describe('with builds', () => {
 
   test('a manual sync joins the build of its commit, and replaces that of an older one', async () => {
     const sync = await building();
-    await expect(sync.controller.deploy(request)).rejects.toMatchObject({ details: { syncId: 'sync' } });
+    await expect(sync.controller.deploy(request)).rejects.toMatchObject({ details: { syncId: 'id1' } });
     sync.head = 'c';
     await expect(sync.controller.deploy(request)).rejects.toThrow('are being built');
     await pass(0);
@@ -350,6 +350,33 @@ describe('with builds', () => {
     expect(await recorded()).toEqual(['no route', undefined]);
     sync.find.mockRejectedValue(new SwarmError('failed_precondition', 'refused'));
     expect(await recorded()).toEqual(['refused', undefined]);
+  });
+
+  test('a build is a deployment: a newer commit supersedes it, and its automatic retries share it', async () => {
+    const sync = await building();
+    const records = () =>
+      [...sync.deployments.values()].map(({ commit, state, phases }) => [
+        commit?.id,
+        state,
+        phases[0]?.state,
+      ]);
+    expect(records()).toEqual([['b', 'inProgress', 'running']]);
+    sync.head = 'c';
+    await sync.controller.deploy(request).catch(() => undefined);
+    await pass(0);
+    sync.builds[0]!.finish();
+    sync.builds[1]!.finish('unavailable');
+    await pass(120_000);
+    sync.builds[2]!.finish('no space');
+    await pass(600_000);
+    expect(records()).toEqual([
+      ['b', 'superseded', 'complete'],
+      ['c', 'failed', 'failed'],
+    ]);
+    expect([...sync.deployments.values()][1]?.failure).toEqual({
+      phase: 'build',
+      message: expect.stringContaining('no space') as string,
+    });
   });
 
   test('the removal of the stack cancels the build', async () => {

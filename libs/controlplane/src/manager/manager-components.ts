@@ -57,6 +57,7 @@ import { PackageStore } from '../upgrades/package-store.ts';
 import { UpgradeService } from '../upgrades/upgrade-service.ts';
 import type { TransferController } from '../volumes/transfer-controller.ts';
 import { caRotationDuty } from './ca-rotation-duty.ts';
+import { deploymentDuty } from './deployment-duty.ts';
 import { streamDuties } from './stream-duties.ts';
 import { volumeDuties } from './volume-duties.ts';
 
@@ -175,6 +176,7 @@ export class ManagerComponents {
     this.transfers = volumes.transfers;
     this.leadership = new Leadership([...this.#leaderDuties(ports), volumes.inventory, volumes.transfers]);
     this.leadership.add(oneOffTasks);
+    this.leadership.add(deploymentDuty(ports, this.replica.store, log.child({ component: 'deployments' })));
     this.leadership.add(caRotationDuty(caPorts, this));
     this.#guard = this.#newStateGuard();
   }

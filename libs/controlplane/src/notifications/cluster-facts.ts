@@ -9,6 +9,7 @@ import { certificateExpiryMs } from '../ca/certificate-expiry.ts';
 import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
 import { serviceSummary } from '../state/service-summary.ts';
 import type { ClusterFacts } from './condition-types.ts';
+import { EVENT_MAX_AGE_MS } from './conditions.ts';
 import { usageReadings } from './usage-conditions.ts';
 import { incidentOf, type VolumeEvent } from './volume-events.ts';
 
@@ -25,6 +26,9 @@ export function clusterFacts(
   return {
     nodes: tx.list('node'),
     services: tx.list('service').map((service) => ({ service, summary: serviceSummary(tx, service, nowMs) })),
+    deployments: tx
+      .list('deployment')
+      .filter(({ pending, updatedAtMs }) => pending !== undefined || nowMs - updatedAtMs <= EVENT_MAX_AGE_MS),
     diskOf: (nodeId) => usage.node(nodeId)?.figures,
     readings: usageReadings(tx, usage),
     thresholds: cluster?.alertThresholds,

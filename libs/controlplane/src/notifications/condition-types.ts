@@ -2,6 +2,7 @@ import type {
   AlertThresholds,
   AutoscaleStatus,
   BackupRecord,
+  Deployment,
   FailoverSettings,
   NotificationKind,
   NotificationSeverity,
@@ -57,6 +58,8 @@ interface DiskFacts {
 export interface ClusterFacts {
   readonly nodes: readonly NodeFacts[];
   readonly services: readonly SummarisedService[];
+  /** The deployments that have changed recently, or whose result is not final. */
+  readonly deployments?: readonly Deployment[];
   readonly diskOf: (nodeId: string) => DiskFacts | undefined;
   readonly readings?: readonly UsageReading[];
   readonly thresholds?: AlertThresholds | undefined;

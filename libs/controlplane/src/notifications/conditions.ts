@@ -32,6 +32,7 @@ import {
 } from '@skep/reasons';
 
 import type { ClusterFacts, Condition, Evaluation, Subject, VolumeIncident } from './condition-types.ts';
+import { unreportedFailures, withDeployments } from './deployment-conditions.ts';
 import { dockerConditions, dockerSubject } from './docker-conditions.ts';
 import { exceeds, usageExcess, type UsageReading } from './usage-conditions.ts';
 
@@ -98,10 +99,9 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
   const current = new Map([...others, ...outages].map((each) => [each.key, each]));
   return {
     conditions: [
-      ...current.values(),
+      ...withRollouts([...current.values()], facts),
       ...services.flatMap((each) => unreportedRun(each, facts) ?? []).filter(({ key }) => !current.has(key)),
       ...autoscalers.flatMap((status) => autoscaleCondition(status, summaries.get(status.id)) ?? []),
-      ...services.flatMap(({ service }) => rolloutEvent(service, facts.nowMs) ?? []),
       ...services.flatMap(({ service }) => missedRunEvent(service, facts.nowMs) ?? []),
       ...facts.incidents.map(incidentCondition),
       ...nodes.flatMap(nodeConditions),
@@ -151,6 +151,19 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
       }
     },
   };
+}
+
+/** Adds the one-time events of rollouts and deployments. */
+function withRollouts(
+  current: readonly Condition[],
+  { services, deployments = [], nowMs }: ClusterFacts,
+): Condition[] {
+  const events = services.flatMap(({ service }) => rolloutEvent(service, nowMs) ?? []);
+  const linked = withDeployments([...current, ...events], deployments);
+  const failures = unreportedFailures(linked, deployments)
+    .filter(({ finding }) => Math.abs(nowMs - (finding.sinceMs ?? 0)) <= EVENT_MAX_AGE_MS)
+    .map((failure) => ({ ...failure, key: EVENT_PREFIX + failure.key }));
+  return [...linked, ...failures];
 }
 
 /** Whether the service is unhealthy or updating. Its alert does not resolve until the outcome is known. */

@@ -19,7 +19,12 @@ export interface Message {
   readonly lines: readonly string[];
   readonly next?: string;
   readonly command?: string;
-  readonly objects: readonly { readonly name: string; readonly stack?: string; readonly code?: string }[];
+  readonly objects: readonly {
+    readonly name: string;
+    readonly stack?: string;
+    readonly code?: string;
+    readonly deployment?: string;
+  }[];
 }
 
 export interface Envelope {
@@ -71,7 +76,12 @@ function renderUnescaped(notice: Notice, envelope: Envelope, reader: Reader): Me
   const objects = items
     .slice(0, 100)
     .map(({ name, stack, finding }) =>
-      defined<Message['objects'][number]>({ name, stack, code: finding?.code }),
+      defined<Message['objects'][number]>({
+        name,
+        stack,
+        code: finding?.code,
+        deployment: finding?.params['deployment'],
+      }),
     );
   const [only] = items;
   const common = { ...header, kind, objects };
@@ -126,7 +136,7 @@ function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeT
   // All items of a one-time event have the same code.
   const code = items[0]?.finding?.code ?? '';
   const eventKey =
-    code.startsWith('volume.') || code === 'service.runMissed'
+    /^(?:volume|deployment)\./.test(code) || code === 'service.runMissed'
       ? code
       : code === 'service.rolledBack'
         ? 'rolledBack'

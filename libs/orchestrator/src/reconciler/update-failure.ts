@@ -56,7 +56,7 @@ function failIfStalled(slot: SlotProgress, progress: readonly SlotProgress[], ro
 }
 
 /** A health check decides by itself when a start has failed, so the deadline does not cut it short. */
-function defaultDeadlineMs({ status, spec }: Task): number {
+export function defaultDeadlineMs({ status, spec }: Pick<Task, 'status' | 'spec'>): number {
   const { healthcheck } = spec.container;
   if (status.state !== 'starting' || healthcheck === undefined) {
     return DEFAULT_DEADLINE_MS[status.state === 'preparing' ? 'long' : 'short'];

@@ -3,6 +3,7 @@ import type { Prng } from '@skep/kernel';
 import { AlertsExtension } from '../alerts/alerts-extension.ts';
 import { AutoscaleExtension } from '../autoscale/autoscale-extension.ts';
 import { CertificatesExtension } from '../certificates/certificates-extension.ts';
+import { DeploymentsExtension } from '../deployments/deployments-extension.ts';
 import { GitOpsExtension } from '../gitops/gitops-extension.ts';
 import { ImageWatchExtension } from '../redeploy/image-watch-extension.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
@@ -18,6 +19,7 @@ export const CONTROLLER_EXTENSIONS = {
   'extension imageWatch': (context) => new ImageWatchExtension(context),
   'extension autoscale': (context) => new AutoscaleExtension(context),
   'extension certificates': (context) => new CertificatesExtension(context),
+  'extension deployments': () => new DeploymentsExtension(),
 } satisfies Extensions;
 
 /** A swarm scenario with frequent failovers. Few service changes keep a seed cheap. */

@@ -1,10 +1,12 @@
-import type { ServiceRevisionView } from '@skep/contract';
+import type { DeploymentView, ServiceRevisionView } from '@skep/contract';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { retainedRevisions, type Service } from '@skep/model';
 import { principalName } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
+import { readDeployments } from '../../connection/deployments.ts';
 import { parseCount } from '../../flags/parse.ts';
+import { formatTerm } from '../../terminal/deployment-text.ts';
 import { ago, noteWarnings, print, printList, type ListOptions } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import type { Command } from '../command.ts';
@@ -23,22 +25,24 @@ export function registerRevisions(service: Command): void {
     .handle<ListOptions>(async ({ connection, options, args }) => {
       const params = { service: args[0] ?? '' };
       const items = await readHistory(connection, params.service);
+      const deployments = await readDeployments(connection, params);
       if (items === undefined) {
-        printRetained(await connection.client.call('getService', { params }), options);
+        printRetained(await connection.client.call('getService', { params }), deployments, options);
         return;
       }
       const nowMs = Date.now();
       printList(
         {
-          items,
-          header: ['NUMBER', 'REVISION ID', 'IMAGE', 'BY', 'VIA', 'CREATED', 'MESSAGE'],
-          row: ({ number, revision, spec, actor, atMs, message }) => [
+          items: items.map((item) => withResult(item, deployments)),
+          header: ['NUMBER', 'REVISION ID', 'IMAGE', 'BY', 'VIA', 'CREATED', 'RESULT', 'MESSAGE'],
+          row: ({ number, revision, spec, actor, atMs, result, message }) => [
             number === undefined ? '' : String(number),
             String(revision),
             spec.task.container.image,
             principalName(actor.name),
             actor.via,
             ago(atMs, nowMs),
+            formatTerm(result),
             message ?? '',
           ],
           id: ({ revision }) => String(revision),
@@ -92,15 +96,36 @@ async function readHistory(
   }
 }
 
-function printRetained(service: Service, options: ListOptions): void {
+/** Adds the service's result in the latest deployment of a revision. */
+function withResult<T extends Pick<ServiceRevisionView, 'revision' | 'spec'>>(
+  item: T,
+  deployments: readonly DeploymentView[],
+): T & { readonly result?: string; readonly deploymentId?: string } {
+  let hasNewerLive = false;
+  for (const { id, changes } of deployments) {
+    const { revision, state } =
+      changes.find(({ kind, name }) => kind === 'service' && name === item.spec.name) ?? {};
+    if (revision === item.revision && state !== undefined) {
+      return { ...item, deploymentId: id, result: state === 'live' && hasNewerLive ? 'superseded' : state };
+    }
+    hasNewerLive ||= state === 'live';
+  }
+  return item;
+}
+
+function printRetained(service: Service, deployments: readonly DeploymentView[], options: ListOptions): void {
   printList(
     {
-      items: retainedRevisions(service).map(({ specVersion, ...rest }) => ({
-        revision: specVersion,
-        ...rest,
-      })),
-      header: ['REVISION ID', 'IMAGE', 'STATUS'],
-      row: ({ revision, spec, role }) => [String(revision), spec.task.container.image, role],
+      items: retainedRevisions(service).map(({ specVersion, ...rest }) =>
+        withResult({ revision: specVersion, ...rest }, deployments),
+      ),
+      header: ['REVISION ID', 'IMAGE', 'STATUS', 'RESULT'],
+      row: ({ revision, spec, role, result }) => [
+        String(revision),
+        spec.task.container.image,
+        role,
+        formatTerm(result),
+      ],
       id: ({ revision }) => String(revision),
     },
     options,

@@ -3,7 +3,10 @@ import type { BodyOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
+import { formatMessage, formatResult } from '../../terminal/deployment-text.ts';
 import { ago, note, print, printJson, shortId } from '../../terminal/output.ts';
+import type { WaitFlags } from '../../wait/flags.ts';
+import { waitForDeploy, waitForSync } from '../../wait/stack-deploy.ts';
 import { collect, type Command } from '../command.ts';
 import { REBUILD_HELP, followSync, parseBuildSetting, parseRebuild, type BuildFlags } from './git-builds.ts';
 import { assertStoredVariables, explainOldManager, storedGit } from './git-settings.ts';
@@ -162,7 +165,8 @@ export function registerGit(stack: Command): void {
     .option('--forget-host-key', 'discard the stored SSH host key and trust the current key of the server')
     .option('--stop', 'stop syncing; the stack keeps running')
     .option('--json', 'print the Git sync status as JSON')
-    .handle<ChangeOptions>(async ({ connection, options, args }) => {
+    .waitOptions('for the deployment')
+    .handle<ChangeOptions & WaitFlags>(async ({ connection, options, args }) => {
       const { client } = connection;
       const params = { stack: args[0] ?? '' };
       const rebuild = parseRebuild(options);
@@ -172,14 +176,15 @@ export function registerGit(stack: Command): void {
         print(`Git sync stopped for ${params.stack}. The stack is unchanged.`);
         return;
       }
+      const wait = { ...params, flags: options };
+      const follow = { ...params, isQuiet: options.quiet };
       if (Object.keys(changes).length > 0) {
-        printDeployed(
-          await followSync(
-            connection,
-            params,
-            client.call('updateStackGit', { params, body: changes }).catch(explainOldManager),
-          ),
-        );
+        const response = client.call('updateStackGit', { params, body: changes }).catch(explainOldManager);
+        const updated = await followSync(connection, follow, response);
+        printDeployed(updated);
+        if (updated.plan !== undefined) {
+          await waitForDeploy(connection, wait, updated);
+        }
       }
       const { sync, reset } = options;
       if (sync === true || reset === true || rebuild === true) {
@@ -187,7 +192,9 @@ export function registerGit(stack: Command): void {
         const response = client
           .call('lookAtStackGit', { params, body: defined({ reset, rebuild }) })
           .catch(explainOldManager);
-        printDeployed(await followSync(connection, params, response));
+        const synced = await followSync(connection, follow, response);
+        printDeployed(synced);
+        await waitForSync(connection, wait, synced);
       } else if (Object.keys(changes).length === 0) {
         const { git } = await client.call('getStackGit', { params });
         if (options.json === true) {
@@ -269,7 +276,7 @@ export function describeGit(git: StackGitView, nowMs: number): string {
     ['repository', git.address],
     ['ref', git.ref ?? 'default branch'],
     ['files', git.paths.join(', ')],
-    ['commit', `${commitOf(git)}, deployed ${ago(git.deployedAtMs, nowMs)}`],
+    ...commitLines(git, nowMs),
     [
       'auto-sync',
       [interval, git.webhook && 'on webhook'].filter((trigger) => trigger !== undefined).join(' and ') ||
@@ -293,6 +300,21 @@ export function describeGit(git: StackGitView, nowMs: number): string {
   return lines
     .flatMap(([title, text]) => (text === undefined ? [] : [`${`${title}:`.padEnd(12)}${text}`]))
     .join('\n');
+}
+
+/** A stored commit may not run, so only a manager without deployments reports it as deployed. */
+function commitLines(git: StackGitView, nowMs: number): (readonly [string, string])[] {
+  const { deployment, deployedAtMs } = git;
+  if (deployment === undefined) {
+    return [['commit', `${commitOf(git)}, deployed ${ago(deployedAtMs, nowMs)}`]];
+  }
+  const other = deployment.commit?.id === git.commit.id ? '' : ` of commit ${formatMessage(deployment)}`;
+  // The line of the sync error has the reason why a commit was not stored.
+  const result = formatResult(deployment.revision === undefined ? { state: deployment.state } : deployment);
+  return [
+    ['commit', `${commitOf(git)}, synced ${ago(deployedAtMs, nowMs)}`],
+    ['deployment', `${shortId(deployment.id)}${other}, ${result}`],
+  ];
 }
 
 function buildLines({ build, runningSync }: StackGitView): (readonly [string, string | undefined])[] {

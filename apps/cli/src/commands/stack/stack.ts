@@ -1,8 +1,9 @@
 import { asRebuild } from '@skep/compose';
-import type { Plan, ServiceView, StackRevisionView, StackView } from '@skep/contract';
+import type { Plan, ServiceView, StackView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
 import { parseBuildTimeout } from '../../flags/build.ts';
+import { formatTerm } from '../../terminal/deployment-text.ts';
 import { ago, note, print, printJson, printList, printRaw, type ListOptions } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import { waitForDeploy } from '../../wait/stack-deploy.ts';
@@ -25,6 +26,7 @@ import {
   registerGit,
   type GitOptions,
 } from './git.ts';
+import { registerHistory } from './history.ts';
 import { readInput, type FileOptions, type StackInput } from './input.ts';
 import { printDeferred, renderPlan } from './plan.ts';
 import { registerStopAndStart } from './stop.ts';
@@ -42,14 +44,13 @@ interface DeployOptions extends PlanOptions, WaitFlags {
   readonly rebuild?: boolean;
 }
 
-const REVISIONS_MAX = 100;
-
 export function registerStack(program: Command): void {
   const stack = program.command('stack').description('manage stacks');
   registerDeployAndPlan(stack);
   registerRollback(stack);
   registerStopAndStart(stack);
   registerLists(stack);
+  registerHistory(stack);
   registerRevisions(stack);
   registerGit(stack);
   registerLogs(stack, 'stack');
@@ -304,7 +305,7 @@ function registerLists(stack: Command): void {
       printList<StackView>(
         {
           items,
-          header: ['NAME', 'SERVICES', 'TASKS', 'REVISION', 'DEPLOYED', 'BY'],
+          header: ['NAME', 'SERVICES', 'TASKS', 'REVISION', 'DEPLOYED', 'BY', 'RESULT'],
           row: (item) => [
             item.name,
             String(item.services),
@@ -312,6 +313,7 @@ function registerLists(stack: Command): void {
             String(item.revision),
             ago(item.updatedAtMs, nowMs),
             item.deployedBy,
+            formatTerm(item.deployment?.state),
           ],
           id: ({ name }) => name,
         },
@@ -335,32 +337,6 @@ function registerLists(stack: Command): void {
 }
 
 function registerRevisions(stack: Command): void {
-  stack
-    .command('history <stack>')
-    .description('list the revisions of a stack')
-    .examples('swarm stack history shop')
-    .listOptions('revision numbers')
-    .handle<ListOptions>(async ({ connection, options, args }) => {
-      const { items } = await connection.client.call('listStackRevisions', {
-        params: { stack: args[0] ?? '' },
-        query: { limit: REVISIONS_MAX },
-      });
-      const nowMs = Date.now();
-      printList<StackRevisionView>(
-        {
-          items,
-          header: ['REVISION', 'DEPLOYED', 'BY', 'MESSAGE'],
-          row: ({ revision, deployedAtMs, deployedBy, message }) => [
-            String(revision),
-            ago(deployedAtMs, nowMs),
-            deployedBy,
-            message ?? '',
-          ],
-          id: ({ revision }) => String(revision),
-        },
-        options,
-      );
-    });
   stack
     .command('export <stack>')
     .description('print the current state of a stack as a Compose file')

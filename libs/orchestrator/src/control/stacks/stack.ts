@@ -192,7 +192,7 @@ function payloadIds(changes: readonly StackChange[]): Readonly<Record<string, st
   return Object.fromEntries(present.map(({ kind, name, id }) => [`${kind}/${name}`, id]));
 }
 
-/** One change is reserved for the stack object. */
+/** Two changes are reserved for the stack object and the deployment. */
 const CHANGES_MAX = ENTRY_CHANGES_MAX - 2;
 
 function deployNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): StackChange {

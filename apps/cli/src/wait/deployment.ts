@@ -1,0 +1,94 @@
+import { LINEARIZABLE, type DeploymentView } from '@skep/contract';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+
+import type { Connection } from '../connection/connection.ts';
+import { formatResult, formatTerm } from '../terminal/deployment-text.ts';
+import { noteWarnings, shortId } from '../terminal/output.ts';
+import { ProgressLine } from '../terminal/progress-line.ts';
+import type { ConvergeOptions } from './converge.ts';
+import { pollUntilDone } from './poll.ts';
+
+/** A client can see a failed task before the leader has recorded the result. */
+const RECORD_DELAY_MS = 3000;
+
+type Result = Pick<DeploymentView, 'id' | 'state' | 'liveAtMs' | 'failure'>;
+
+/**
+ * Waits for the results of deployments, which decide the exit code. `progress` is the wait for their tasks: it shows
+ * the progress, explains a failure, and ends a wait that stalls.
+ */
+export async function waitForDeployments(
+  { client }: Pick<Connection, 'client'>,
+  ids: readonly string[],
+  progress: Promise<void>,
+  { isQuiet, limitMs }: ConvergeOptions,
+): Promise<void> {
+  const startedMs = performance.now();
+  const observed = await progress.then(
+    () => undefined,
+    (error: unknown) => {
+      if (
+        isSwarmError(error) &&
+        ['failed_precondition', 'version_conflict', 'deadline_exceeded'].includes(error.code)
+      ) {
+        return error;
+      }
+      throw error;
+    },
+  );
+  const graceMs = observed?.code === 'deadline_exceeded' ? 0 : RECORD_DELAY_MS;
+  const endMs = observed === undefined ? startedMs + (limitMs ?? Infinity) : performance.now() + graceMs;
+  const line = new ProgressLine(!isQuiet);
+  const errors: SwarmError[] = [];
+  for (const id of ids) {
+    const result = await pollUntilDone({
+      check: async () => {
+        const item = await client.call('getDeployment', {
+          params: { deployment: id },
+          headers: LINEARIZABLE,
+        });
+        if (item.state !== 'inProgress' || performance.now() >= endMs) {
+          return item;
+        }
+        if (observed === undefined) {
+          line.show(`deployment ${shortId(id)}: monitoring the new tasks`);
+        }
+        return undefined;
+      },
+      onOutage: ({ message }) => line.show(message),
+      detachHint: `The deployment continues; see "swarm deployment inspect --pretty ${shortId(id)}".`,
+    });
+    line.clear();
+    const error = deploymentError(result, observed);
+    if (error === undefined) {
+      line.end(`deployment ${shortId(id)}: live`);
+    } else {
+      errors.push(error);
+    }
+  }
+  if (errors[0] !== undefined) {
+    throw new SwarmError(
+      errors[0].code,
+      [observed, ...errors].flatMap((error) => error?.message ?? []).join('\n'),
+    );
+  }
+  noteWarnings(observed?.message.split('\n'));
+}
+
+/** Returns the error for a deployment that has not become live. `observed` is what the client has seen of its tasks. */
+export function deploymentError(result: Result, observed?: SwarmError): SwarmError | undefined {
+  const { state, liveAtMs } = result;
+  const id = shortId(result.id);
+  if (liveAtMs !== undefined) {
+    return undefined;
+  }
+  if (state === 'inProgress') {
+    const message = `deployment ${id} is still in progress; see "swarm deployment inspect --pretty ${id}"`;
+    return new SwarmError(observed?.code ?? 'deadline_exceeded', message);
+  }
+  const isExplained = observed?.code === 'failed_precondition' && result.failure?.retryUntilMs === undefined;
+  return new SwarmError(
+    state === 'superseded' ? 'version_conflict' : 'failed_precondition',
+    `deployment ${id}: ${isExplained ? formatTerm(state) : formatResult(result)} (see "swarm deployment logs ${id}")`,
+  );
+}
