@@ -246,3 +246,28 @@ test('keeps the old routes and reports the cause when HAProxy rejects a change',
   await apply({ certificates: [broken] });
   expect([conditions(), (await get()).subject]).toEqual([[], 'broken']);
 });
+
+test('repeats only idempotent requests that a task drops, also in a sticky session', async () => {
+  let hasCrashed = false;
+  const crashing = createServer((req, res) => (hasCrashed ? req.socket.resetAndDestroy() : res.end())).listen(
+    appPort,
+    '127.0.1.9',
+  );
+  onTestFinished(() => void crashing.close());
+  const parts = {
+    settings: { ...base.settings, retriesRequests: true },
+    owners: [app('app', { '.sticky': 'true' }), app('tls', { '.protocol': 'passthrough' })],
+  };
+  await apply({ ...parts, endpoints: [endpoint('app', '127.0.1.9')] });
+  const cookie = String((await get()).headers['set-cookie']).split(';')[0] ?? '';
+  await apply({ ...parts, endpoints: [endpoint('app', '127.0.1.9'), ...base.endpoints] });
+  hasCrashed = true;
+  const statusOf = (method: string, headers = {}) =>
+    fetchVia(httpsPort, 'https://app.test/', { method, headers }).then(({ status }) => status);
+  expect([
+    await statusOf('GET'),
+    await statusOf('GET'),
+    await statusOf('PUT', { cookie }),
+    await statusOf('POST', { cookie }),
+  ]).toEqual([200, 200, 200, 502]);
+});

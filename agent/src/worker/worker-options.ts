@@ -12,7 +12,7 @@ import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NodeImages } from '../images/node-images.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
 import type { connectInNamespace } from '../network/kernel/namespace-connect.ts';
-import { readTcpActivity } from '../network/kernel/tcp-activity.ts';
+import { readTcpActivity, readTcpListeners } from '../network/kernel/tcp-activity.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeProxy } from '../proxy/node-proxy.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
@@ -32,6 +32,7 @@ export interface WorkerRuntime {
   readonly dial: DialManager;
   /** Absent in a simulation, where tasks have no traffic. */
   readonly readTcpActivity?: typeof readTcpActivity;
+  readonly readTcpListeners?: typeof readTcpListeners;
 }
 
 export const processRuntime: WorkerRuntime = {
@@ -40,6 +41,7 @@ export const processRuntime: WorkerRuntime = {
   timers: processTimers,
   dial: (addr, tls, endpoint) => new ThreadSocket(addr, tls, endpoint),
   readTcpActivity,
+  readTcpListeners,
 };
 
 /** The state that a worker persists across restarts. */

@@ -252,10 +252,11 @@ export class Worker {
 
   #newRunnerPorts(): RunnerPorts {
     const { engine, log, parallelStarts, images } = this.#options;
-    const { timers, readTcpActivity } = this.#runtime;
+    const { timers, readTcpActivity, readTcpListeners } = this.#runtime;
     const nowMs = (): number => this.#runtime.nowMs();
     return {
       containers: engine.containers,
+      readTcpListeners,
       execs: engine.execs,
       puller: new ImagePuller(engine.images, {
         log,

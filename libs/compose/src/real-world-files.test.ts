@@ -463,3 +463,13 @@ test('a binary value is rejected, not dropped', () => {
     'error 5:19 the tag !!binary is not supported; write the value as a quoted string',
   ]);
 });
+
+test.each([
+  ['[3000, 3000/tcp, 53/udp]', '3000'],
+  ['[3000, 3001]', undefined],
+  ['[3000-3005]', undefined],
+  ['{ a: b }', undefined],
+])('with a domain, expose: %s gives the default port %s', (expose, port) => {
+  const { stack, messages } = read(web(`expose: ${expose}\ndeploy: { labels: { skep.domain: a.test } }`));
+  expect([messages, stack?.services[0]?.labels?.['skep.expose']]).toEqual([[], port]);
+});

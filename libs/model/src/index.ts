@@ -68,16 +68,41 @@ export {
   proxySettingsOf,
   urlOf,
 } from './proxy-settings.ts';
-export { Route, claimedDomainsOf, routeIdOf, terminatesTls } from './route.ts';
+export {
+  Route,
+  claimedDomainsOf,
+  routeIdOf,
+  terminatesTls,
+  ServedRoute,
+  type DomainHandover,
+} from './route.ts';
 export {
   DOMAIN_LABEL,
   ROUTE_OPTIONS,
   isRouteLabel,
   parseNetwork,
   parseRoutes,
+  hasImplicitPort,
   routeLabelOf,
   routesOf,
 } from './route-labels.ts';
+export {
+  EXPOSE_LABEL,
+  LISTENING_PORTS_MAX,
+  PORT_READINESS_LABEL,
+  declaredPortOf,
+  exposedPortOf,
+  isAwaitingPort,
+  onlyTcpPort,
+  resolveImplicitPort,
+} from './port-readiness.ts';
+export {
+  defaultOrderOf,
+  hasSlotIdentity,
+  updateOrderOf,
+  type OrderSource,
+  type RolloutPhase,
+} from './update-order.ts';
 export { domainClaimsOf, type DomainClaim, type RouteOwner } from './route-table.ts';
 export { Cluster, ClusterSpec } from './cluster.ts';
 export { Config, ConfigSpec, CONFIG_BYTES_MAX } from './config.ts';

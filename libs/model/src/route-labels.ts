@@ -229,12 +229,20 @@ function parseOption(option: string, text: string): Result<Partial<Route>> {
   return invalid(`unknown option; ${suggestion ?? `use ${ROUTE_OPTIONS.join(', ')}`}`);
 }
 
-/** The default is the service's only TCP target port, and otherwise the standard port of the protocol. */
-function defaultPort({ endpoint }: RouteSource, protocol: RouteProtocol): number {
+function onlyTargetPort({ endpoint }: RouteSource): number | undefined {
   const tcp = (endpoint?.ports ?? []).filter((each) => each.protocol === 'tcp');
   const [only, other] = new Set(tcp.map(({ targetPort }) => targetPort));
-  const standard = protocol === 'https' || protocol === 'passthrough' ? 443 : 80;
-  return only === undefined || other !== undefined ? standard : only;
+  return other === undefined ? only : undefined;
+}
+
+/** The default is the service's only TCP target port, and otherwise the standard port of the protocol. */
+function defaultPort(spec: RouteSource, protocol: RouteProtocol): number {
+  return onlyTargetPort(spec) ?? (protocol === 'https' || protocol === 'passthrough' ? 443 : 80);
+}
+
+/** Whether a route has the standard port of its protocol only because the spec names none. */
+export function hasImplicitPort(spec: RouteSource, { name }: Pick<Route, 'name'>): boolean {
+  return spec.labels?.[routeLabelOf(name, 'port')] === undefined && onlyTargetPort(spec) === undefined;
 }
 
 function contradictionIn({ name, domains, redirectFrom, protocol }: Route): ParsedRoutes | undefined {

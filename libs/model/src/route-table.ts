@@ -7,6 +7,8 @@ export interface RouteOwner {
   readonly id: string;
   readonly createdAtMs: number;
   readonly routes: readonly Route[];
+  /** By domain; the default is 0. In a conflict, the lower rank wins. */
+  readonly ranks?: Readonly<Record<string, number>> | undefined;
 }
 
 /** A domain with the route that claims it. */
@@ -25,27 +27,41 @@ function needsEntireHost({ owner, route }: DomainClaim<RouteOwner>): boolean {
 
 /**
  * Lists the domains of all routes. The API rejects
- * conflicts, but two concurrent requests can both pass that check; the older owner then keeps the domain.
+ * conflicts, but two concurrent requests can both pass that check; of equal ranks, the older owner then keeps the domain.
  */
 export function domainClaimsOf<T extends RouteOwner>(owners: Iterable<T>): DomainClaim<T>[] {
   const byDomain = new Map<string, DomainClaim<T>>();
   const byHost = new Map<string, DomainClaim<T>>();
-  const claims: DomainClaim<T>[] = [];
-  const oldestFirst = [...owners].sort((a, b) => a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1));
-  for (const owner of oldestFirst) {
-    for (const route of owner.routes) {
-      claimedDomainsOf(route).forEach((domain, index) => {
-        const claim = { ...domain, owner, route, isRedirect: index >= route.domains.length };
-        const onHost = byHost.get(domain.host);
-        const isExclusive = needsEntireHost(claim) || (onHost !== undefined && needsEntireHost(onHost));
-        const shadowedBy = isExclusive ? onHost : byDomain.get(formatDomain(domain));
-        if (shadowedBy === undefined) {
-          byDomain.set(formatDomain(domain), claim);
-          byHost.set(domain.host, onHost ?? claim);
-        }
-        claims.push(shadowedBy === undefined ? claim : { ...claim, shadowedBy });
-      });
-    }
-  }
-  return claims;
+  const rankOf = (claim: DomainClaim<T>): number => {
+    const { ranks } = claim.owner;
+    return ranks !== undefined && Object.hasOwn(ranks, formatDomain(claim))
+      ? (ranks[formatDomain(claim)] ?? 0)
+      : 0;
+  };
+  return [...owners]
+    .sort((a, b) => a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1))
+    .flatMap(claimsOf)
+    .sort((a, b) => rankOf(a) - rankOf(b))
+    .map((claim) => {
+      const onHost = byHost.get(claim.host);
+      const isExclusive = needsEntireHost(claim) || (onHost !== undefined && needsEntireHost(onHost));
+      const shadowedBy = isExclusive ? onHost : byDomain.get(formatDomain(claim));
+      if (shadowedBy !== undefined) {
+        return { ...claim, shadowedBy };
+      }
+      byDomain.set(formatDomain(claim), claim);
+      byHost.set(claim.host, onHost ?? claim);
+      return claim;
+    });
+}
+
+function claimsOf<T extends RouteOwner>(owner: T): DomainClaim<T>[] {
+  return owner.routes.flatMap((route) =>
+    claimedDomainsOf(route).map((domain, index) => ({
+      ...domain,
+      owner,
+      route,
+      isRedirect: index >= route.domains.length,
+    })),
+  );
 }

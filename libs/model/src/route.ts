@@ -43,6 +43,21 @@ export const Route = z.strictObject({
 });
 export type Route = z.infer<typeof Route>;
 
+/** A route with the ID of its `basic-auth` secret, so that it is complete without its spec. */
+export const ServedRoute = z.strictObject({ ...Route.shape, usersId: z.string().optional() });
+export type ServedRoute = z.infer<typeof ServedRoute>;
+
+/** The domains of a service that are moving or have moved. */
+export const DomainHandover = z.strictObject({
+  /** Domains that another service serves until this one is ready. */
+  incoming: z.array(z.string()),
+  /** Routes that the spec no longer has, and that the service serves until the next one is ready. */
+  outgoing: z.array(ServedRoute),
+  /** Domains that another service has taken over. They return if it gives them up. */
+  ceded: z.array(z.string()),
+});
+export type DomainHandover = z.infer<typeof DomainHandover>;
+
 /** Identifies a route in the cluster. */
 export function routeIdOf(serviceId: string, routeName: string): string {
   return routeName === '' ? serviceId : `${serviceId}-${routeName}`;

@@ -9,6 +9,7 @@ import { ObjectName } from './name.ts';
 import { PreStartRun } from './pre-start-run.ts';
 import { RedeployState } from './redeploy.ts';
 import { ResourceRequirements } from './resources.ts';
+import { DomainHandover } from './route.ts';
 import { ScheduleState } from './schedule.ts';
 
 export const RestartPolicy = z.strictObject({
@@ -234,6 +235,9 @@ export const Service = z.strictObject({
   /** The digests of the recent revisions whose image has only a tag, newest first. */
   imageDigests: z.array(RevisionDigest).optional(),
   endpoint: ServiceEndpoint.optional(),
+  /** Present while `Cluster.startFirst` is on and the service has a domain. See `updateOrderOf`. */
+  prefersStartFirst: z.literal(true).optional(),
+  handover: DomainHandover.optional(),
   updateStatus: UpdateStatus.optional(),
   waitingFor: DependencyWait.optional(),
   /** The latest run of the `pre_start` steps. */

@@ -34,6 +34,8 @@ export const TaskStatus = z.strictObject({
   container: ContainerStatus.optional(),
   /** Host-mode ports as bound on the node. */
   hostPorts: z.array(PortConfig).optional(),
+  /** With port readiness: the TCP ports on which the task has listened, and the image's only exposed one. */
+  ports: z.strictObject({ listening: z.array(z.int()).max(2048), exposed: z.int().optional() }).optional(),
 });
 export type TaskStatus = z.infer<typeof TaskStatus>;
 
@@ -76,6 +78,8 @@ export const Task = z.strictObject({
   desiredState: TaskState,
   networks: z.array(NetworkAttachment),
   endpointPorts: z.array(PortConfig).optional(),
+  /** The ports on which the task should listen, because its predecessor did. Absent if that is unknown. */
+  expectedPorts: z.array(z.int()).optional(),
   assignedGenericResources: z.array(GenericResource).optional(),
   jobIteration: z.int().nonnegative().optional(),
   /** A restart waits until this time before its desired state becomes running. */

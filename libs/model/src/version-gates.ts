@@ -71,6 +71,8 @@ export const VERSION_GATES = {
   assignmentParts: { session: 10 },
   /** `WireTask.digestRequest`, and `imageDigest` in status reports. */
   digestReports: { session: 10 },
+  /** `WireTask.portCheck`, `WireEndpoint.targets` and `isAwaitingPort`, `WireRoutes.ranks` and `WireProxy.retriesRequests`. */
+  portReadiness: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -125,6 +127,8 @@ export const VERSION_GATES = {
   storedReservedPorts: { manager: 8 },
   /** `Cluster.portReadiness`, `Cluster.startFirst` and `Cluster.pinDigests`. */
   releaseDefaults: { manager: 8 },
+  /** `Service.handover`. */
+  domainHandovers: { manager: 8 },
   /** `Service.lastGood`, and the fields of `UpdateStatus` for failures and retries. */
   goodRevisions: { manager: 8 },
   imageDigests: { manager: 8 },

@@ -58,7 +58,7 @@ export {
 export { fitsOf, hasLocalData } from './placement/fit.ts';
 export { groupTasks, scheduleTasks } from './placement/schedule-tasks.ts';
 export { ACCESS_ENTRIES_MAX } from './routes/access-entries.ts';
-export { basicAuthSecretIdOf, usersOfSecret } from './routes/basic-auth-users.ts';
+export { usersOfSecret } from './routes/basic-auth-users.ts';
 export { routeOwnersOf, type StoredRouteOwner } from './routes/route-owners.ts';
 export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
 export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';
@@ -136,3 +136,8 @@ export { startGate } from './failover/start-gates.ts';
 export { imageDigestOf, imageOfTask, recordImageDigest } from './tasks/image-digests.ts';
 export { defaultDeadlineMs } from './reconciler/update-failure.ts';
 export { DEFAULT_DEADLINE_MS, ownDeadlineMs } from './tasks/update-deadline.ts';
+export { syncDefaultOrder } from './routes/default-order.ts';
+export { handoverWakeAtMs, settleHandover } from './routes/domain-handover.ts';
+export { tcpPortsOf } from './routes/expected-ports.ts';
+export { domainRanksOf, servedRoutesOf } from './routes/served-routes.ts';
+export { portTargetOf, routeTargetOf, trafficSpecOf } from './routes/task-targets.ts';

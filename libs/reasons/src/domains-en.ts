@@ -2,6 +2,7 @@
 export const domainsEn = {
   problems: {
     'domain.conflict': '{domain} is not served, because it conflicts with {other} of {holder}.',
+    'domain.incoming': '{holder} serves {domain} until {service} is ready.',
     'domain.noTasks': 'Requests to {domain} fail, because no task of {service} is running.',
     'domain.refused':
       'Requests to {domain} fail, because the tasks of {service} accept no connections on port {port}.',
@@ -17,6 +18,7 @@ export const domainsEn = {
   },
   next: {
     'domain.conflict': 'Remove the domain from one of them.',
+    'domain.incoming': 'If this lasts, check the tasks of {service}.',
     'domain.noTasks': 'Check the tasks of {service}.',
     'domain.refused': 'Set the port of the domain to the one that the application listens on, at 0.0.0.0.',
     'proxy.noNodes': 'Add the label to a node, or remove it from the proxy settings.',

@@ -2,6 +2,7 @@
 export const domainsFr = {
   problems: {
     'domain.conflict': '{domain} n’est pas servi, car il est en conflit avec {other} de {holder}.',
+    'domain.incoming': '{holder} sert {domain} jusqu’à ce que {service} soit prêt.',
     'domain.noTasks':
       'Les requêtes vers {domain} échouent, car aucune tâche de {service} n’est en cours d’exécution.',
     'domain.refused':
@@ -18,6 +19,7 @@ export const domainsFr = {
   },
   next: {
     'domain.conflict': 'Retirez le domaine de l’un des deux.',
+    'domain.incoming': 'Si cela dure, vérifiez les tâches de {service}.',
     'domain.noTasks': 'Vérifiez les tâches de {service}.',
     'domain.refused':
       'Indiquez pour le domaine le port sur lequel l’application écoute, à l’adresse 0.0.0.0.',

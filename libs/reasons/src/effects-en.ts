@@ -3,6 +3,12 @@ export const effectsEn = {
   'route.on': 'Domain {domain} will be routed to port {port}.',
   'route.changed': 'The route of {domain} will change, and use port {port}.',
   'route.off': 'Domain {domain} will no longer be routed to this service.',
+  'route.onExposed': 'Domain {domain} will be routed to the port that the image exposes, or to port {port}.',
+  'route.changedExposed':
+    'The route of {domain} will change, and use the port that the image exposes, or port {port}.',
+  'route.moved': 'Domain {domain} will move here from another service, once this one is ready.',
+  'route.start-first': 'Each new task will start before the old one stops (start-first).',
+  'route.stop-first': 'Each old task will stop before the new one starts (stop-first).',
   'redirect.on': 'Domain {domain} will redirect to {target}.',
   'redirect.changed': 'Domain {domain} will redirect to {target} instead.',
   'redirect.off': 'Domain {domain} will no longer redirect to {target}.',

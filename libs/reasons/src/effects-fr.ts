@@ -3,6 +3,13 @@ export const effectsFr = {
   'route.on': 'Le domaine {domain} sera routé vers le port {port}.',
   'route.changed': 'La route de {domain} sera modifiée et utilisera le port {port}.',
   'route.off': 'Le domaine {domain} ne sera plus routé vers ce service.',
+  'route.onExposed':
+    'Le domaine {domain} sera routé vers le port exposé par l’image, ou vers le port {port}.',
+  'route.changedExposed':
+    'La route de {domain} sera modifiée et utilisera le port exposé par l’image, ou le port {port}.',
+  'route.moved': 'Le domaine {domain} sera repris à un autre service dès que celui-ci sera prêt.',
+  'route.start-first': 'Chaque nouvelle tâche démarrera avant l’arrêt de l’ancienne (start-first).',
+  'route.stop-first': 'Chaque ancienne tâche s’arrêtera avant le démarrage de la nouvelle (stop-first).',
   'redirect.on': 'Le domaine {domain} redirigera vers {target}.',
   'redirect.changed': 'Le domaine {domain} redirigera désormais vers {target}.',
   'redirect.off': 'Le domaine {domain} ne redirigera plus vers {target}.',

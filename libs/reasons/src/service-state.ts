@@ -114,9 +114,10 @@ export const TRANSFER_GRACE_MS = 900_000;
 
 const reasonCodeOf = (task: TaskFacts | undefined): string => task?.status.reason?.code ?? '';
 
-/** Whether a task waits on its node until another process releases a host port. */
+/** Whether a task waits on its node until another process releases a host port, or until it listens itself. */
 export const isWaitingForPort = (task: Pick<TaskFacts, 'status'> | undefined): boolean =>
-  task?.status.state === 'starting' && task.status.reason?.code === 'start.port';
+  task?.status.state === 'starting' &&
+  ['start.port', 'start.listen'].includes(task.status.reason?.code ?? '');
 
 /** Whether a task waits for a move or restore that a user has started. */
 export const isWaitingForTransfer = (task: TaskFacts | undefined): boolean =>

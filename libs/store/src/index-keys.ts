@@ -3,6 +3,7 @@ import {
   claimedDomainsOf,
   compareTaskStates,
   isTerminalState,
+  liveSpecs,
   routesOf,
   slotOrNodeOf,
   type Attachment,
@@ -53,11 +54,12 @@ export function bucketKeysOf(kind: Kind, object: ObjectOf[Kind]): readonly Bucke
 }
 
 /** A deploy looks these up for each service of a stack. A service that is pending deletion has none. */
-function serviceBucketKeys({ spec, stopped, pendingDelete }: Service): readonly BucketKey[] {
+function serviceBucketKeys(service: Service): readonly BucketKey[] {
+  const { spec, stopped, pendingDelete, handover } = service;
   if (pendingDelete === true) {
     return [];
   }
-  const keys = routesOf(spec)
+  const keys = [...liveSpecs(service).flatMap(routesOf), ...(handover?.outgoing ?? [])]
     .flatMap(claimedDomainsOf)
     .map(({ host }): BucketKey => ({ bucket: 'domain', key: host }));
   for (const { publishMode, protocol, publishedPort } of spec.endpoint?.ports ?? []) {

@@ -9,10 +9,12 @@ import {
   WirePeer,
   WirePortSettings,
   WireService,
+  PortCheck,
 } from './network-state.ts';
 import { WireCertificate, WireProxy, WireRoutes, WireUsers } from './proxy.ts';
 
 const WireTask = Task.extend({
+  portCheck: PortCheck.optional(),
   /** The task's revision has no digest yet, so the node reports the one that it finds. */
   digestRequest: z
     .strictObject({

@@ -37,6 +37,9 @@ export { EXEC_BUFFER_BYTES, ExecEnded, ExecOffsets, ResumableExecOptions } from 
 export {
   PORT_SETTINGS_ID,
   WireEndpoint,
+  targetKeyOf,
+  type PortCheck,
+  type WireTarget,
   WireGuardPeer,
   WireNetwork,
   WirePeer,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { PortConfig } from '@skep/model';
+import { PortConfig, Route } from '@skep/model';
 
 /** The part of a cluster network that an agent needs to set it up locally. */
 export const WireNetwork = z.strictObject({
@@ -69,6 +69,34 @@ export const WireService = z.strictObject({
 });
 export type WireService = z.infer<typeof WireService>;
 
+/** The TCP ports that an agent watches in a task. */
+export const PortCheck = z.strictObject({
+  /** The task is not running until it listens on these. */
+  required: z.array(z.int()),
+  /** The same for the standard ports of routes that name none; see `resolveImplicitPort`. */
+  implicit: z.array(z.int()),
+  exposed: z.int().optional(),
+  /** The task waits for these for a limited time. Absent if it has no predecessor. */
+  expected: z.array(z.int()).optional(),
+  /** The targets of its published ports. */
+  published: z.array(z.int()),
+});
+export type PortCheck = z.infer<typeof PortCheck>;
+
+/** Where a route or a published port leads in one task. */
+const WireTarget = z.strictObject({
+  port: Route.shape.port,
+  protocol: Route.shape.protocol.optional(),
+  /** The task does not listen there, or its revision lacks the route or port. It is used only if no other task is left. */
+  isFallback: z.boolean(),
+});
+export type WireTarget = z.infer<typeof WireTarget>;
+
+/** Returns the key of a route or a published port in `WireEndpoint.targets`. */
+export function targetKeyOf(entry: Route | PortConfig): string {
+  return 'domains' in entry ? `route/${entry.name}` : `${entry.protocol}/${String(entry.publishedPort)}`;
+}
+
 /**
  * The address of a running task or standalone container on one network. Only endpoints with `isServing` receive new
  * traffic.
@@ -88,6 +116,10 @@ export const WireEndpoint = z.strictObject({
   isServing: z.boolean(),
   /** The task was serving when its node went down, and can be adopted. Only for agents with the gate `lostTasks`. */
   isLost: z.boolean().optional(),
+  /** See `isAwaitingPort`. This and `targets` are only for agents with the gate `portReadiness`. */
+  isAwaitingPort: z.boolean().optional(),
+  /** On the ingress network: the targets that differ from those of the service. */
+  targets: z.record(z.string(), WireTarget).optional(),
   /**
    * Aliases of a standalone container, or the host names of a task. A task that is stopping has none, and gives up its
    * slot name too. Sent from session level 8 on.

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { CertificateBundle, CertificateSource, ProxySettings, Route } from '@skep/model';
+import { CertificateBundle, CertificateSource, ProxySettings, ServedRoute } from '@skep/model';
 
 /** The ID of a node's only `proxy` assignment. */
 export const PROXY_ASSIGNMENT_ID = 'proxy';
@@ -14,6 +14,8 @@ export const WireProxy = z.strictObject({
   acmeThumbprint: z.string().optional(),
   /** The value of {@link PROXY_KEY_HEADER}. Only while the console has a domain. Never logged. */
   consoleKey: z.string().optional(),
+  /** Repeat an idempotent request if a task closes the connection without a response. */
+  retriesRequests: z.boolean().optional(),
 });
 export type WireProxy = z.infer<typeof WireProxy>;
 
@@ -25,11 +27,11 @@ export type WireUsers = z.infer<typeof WireUsers>;
 export const WireRoutes = z.strictObject({
   id: z.string(),
   createdAtMs: z.int(),
+  /** See `RouteOwner.ranks`. */
+  ranks: z.record(z.string(), z.int()).optional(),
   routes: z.array(
     z.strictObject({
-      ...Route.shape,
-      /** The ID of the route's {@link WireUsers}. */
-      usersId: z.string().optional(),
+      ...ServedRoute.shape,
       /** A copy of the digests instead of `usersId`, if the leader or the agent lacks the gate `userLists`. */
       userDigests: z.array(z.string()).optional(),
     }),

@@ -15,8 +15,8 @@ const UDP = 17;
 interface UdpBinding {
   /** `0.0.0.0` and `::` match every address of their family. */
   readonly hostAddress: string;
-  readonly targets: readonly string[];
-  readonly targetPort: number;
+  /** The target port of each address. */
+  readonly targets: Readonly<Record<string, number>>;
 }
 
 /** Where the UDP ports of this host lead. */
@@ -35,7 +35,7 @@ export function planUdpPorts(input: PlanInput, overlays: readonly ActiveOverlay[
   for (const port of input.containers.flatMap(({ publications }) => publications)) {
     if (port.protocol === 'udp') {
       const { hostAddress, address, containerPort } = port;
-      add(port.hostPort, { hostAddress, targets: [address], targetPort: containerPort });
+      add(port.hostPort, { hostAddress, targets: { [address]: containerPort } });
     }
   }
   for (const [port, binding] of meshBindings(input, overlays)) {
@@ -57,10 +57,11 @@ function meshBindings(input: PlanInput, overlays: readonly ActiveOverlay[]): [nu
     return [];
   }
   const serving = new ServingEndpoints(input, [ingress]);
-  return ports.flatMap(({ serviceId, publishedPort = 0, targetPort }): [number, UdpBinding][] => {
-    const targets = serving.addressesOf(ingress.network.id, serviceId);
-    const isOpen = targets.length > 0 && !input.host.heldPorts.has(`udp/${String(publishedPort)}`);
-    return isOpen ? [[publishedPort, { hostAddress: '0.0.0.0', targets, targetPort }]] : [];
+  return ports.flatMap((port): [number, UdpBinding][] => {
+    const { serviceId, publishedPort = 0 } = port;
+    const targets = serving.meshTargetsOf(ingress.network.id, serviceId, port, true);
+    const isOpen = targets.size > 0 && !input.host.heldPorts.has(`udp/${String(publishedPort)}`);
+    return isOpen ? [[publishedPort, { hostAddress: '0.0.0.0', targets: Object.fromEntries(targets) }]] : [];
   });
 }
 
@@ -86,10 +87,12 @@ export function isMisrouted(flow: Flow, { ports, isChanged, isHostAddress }: Udp
   }
   // An outbound flow from the published port, as a WireGuard peer opens: the client's datagrams count as its replies.
   const { replyDestination, replyDestinationPort, source } = flow;
+  const binding = bindingOf(ports, replyDestination, replyDestinationPort);
   return (
     isChanged(replyDestinationPort) &&
     isHostAddress(replyDestination) &&
-    bindingOf(ports, replyDestination, replyDestinationPort)?.targets.includes(source) === false
+    binding !== undefined &&
+    binding.targets[source] === undefined
   );
 }
 
@@ -97,7 +100,7 @@ function isInboundMisrouted(flow: Flow, ports: UdpPorts): boolean {
   const { destination, destinationPort, replySource, replySourcePort } = flow;
   const binding = bindingOf(ports, destination, destinationPort);
   if (binding !== undefined) {
-    return !binding.targets.includes(replySource) || binding.targetPort !== replySourcePort;
+    return binding.targets[replySource] !== replySourcePort;
   }
   // The port is no longer published, and the next container may get the address of its former target.
   const address = replySource === destination ? undefined : parseIp(replySource);

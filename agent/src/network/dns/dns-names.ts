@@ -253,7 +253,7 @@ function addService(
     return;
   }
   const peers = service.hasPeerDiscovery === true ? members : [];
-  const starting = peers.filter((peer) => isStartingPeer(peer) && nodes.readyIds.has(peer.nodeId));
+  const starting = members.filter((peer) => isStartingPeer(peer, service) && nodes.readyIds.has(peer.nodeId));
   const serving = [
     ...new Set(members.filter((member) => member.isServing).map((member) => member.address)),
   ].sort();

@@ -17,9 +17,15 @@ export interface SlotNodes {
   readonly hostnames: ReadonlyMap<string, string>;
 }
 
-/** Whether a task is not healthy yet. The managers send the host names of a task only until it has to stop. */
-export function isStartingPeer({ isServing, aliases }: WireEndpoint): boolean {
-  return !isServing && aliases !== undefined;
+/**
+ * Whether peers find a task that does not serve yet. One that waits for its port may need them before it listens. The managers
+ * send the host names of a task only until it has to stop.
+ */
+export function isStartingPeer(
+  { isServing, isAwaitingPort = false, aliases }: WireEndpoint,
+  { hasPeerDiscovery = false }: WireService,
+): boolean {
+  return !isServing && (isAwaitingPort || (hasPeerDiscovery && aliases !== undefined));
 }
 
 /** Returns the labels that identify a task's slot, in lower case. Its name is `<service>.<slot or node ID>.<task ID>`. */
@@ -36,7 +42,7 @@ export function slotLabelsOf({ taskName, nodeId }: WireEndpoint, nodes: SlotNode
  * healthy task precedes a starting one, so a start-first update moves the name when the new task is healthy.
  */
 export function buildServiceSlots(
-  { hasPeerDiscovery = false }: WireService,
+  service: WireService,
   members: readonly WireEndpoint[],
   nodes: SlotNodes,
 ): ServiceSlots {
@@ -45,7 +51,7 @@ export function buildServiceSlots(
   const addresses = new Map<string, readonly string[]>();
   const own = new Map<string, readonly string[]>();
   for (const member of members.toSorted((a, b) => rankOf(a) - rankOf(b) || (a.id < b.id ? -1 : 1))) {
-    const isEligible = member.isServing || (hasPeerDiscovery && isStartingPeer(member));
+    const isEligible = member.isServing || isStartingPeer(member, service);
     const labels = slotLabelsOf(member, nodes);
     for (const label of labels.filter((one) => (addresses.get(one) ?? []).length === 0)) {
       addresses.set(label, isEligible ? [member.address] : []);

@@ -14,19 +14,45 @@ const ESTABLISHED = /^ *\d+: \w+:(\w{4}) (?:0{16}(?:FFFF0000|0000FFFF))?(\w{8}):
 
 /** Reads the activity in the namespace of a process. Rejects if the process has exited. */
 export async function readTcpActivity(pid: number, hasConnections: boolean): Promise<TcpActivity> {
-  const read = (name: string): Promise<string> => readFile(`/proc/${String(pid)}/net/${name}`, 'utf8');
-  // The kernel walks the socket table of the whole host for each of these. A kernel without IPv6 has no `tcp6`.
-  const tables = hasConnections ? [read('tcp'), read('tcp6').catch(() => '')] : [];
-  const [counters, ...sockets] = await Promise.all([read('snmp'), ...tables]);
+  const [counters, sockets] = await Promise.all([
+    readTable(pid, 'snmp'),
+    hasConnections ? readSockets(pid) : '',
+  ]);
   const [names = [], values = []] = (counters.match(/^Tcp:.*/gm) ?? []).map((line) => line.split(' '));
   return {
     acceptedTotal: Number(values[names.indexOf('PassiveOpens')] ?? 0),
-    connections: [...sockets.join('').matchAll(ESTABLISHED)].map(([, port = '', address = '']) => {
-      const bytes = Buffer.from(address, 'hex');
-      return {
-        localPort: Number.parseInt(port, 16),
-        peer: (endianness() === 'LE' ? bytes.reverse() : bytes).join('.'),
-      };
-    }),
+    connections: [...sockets.matchAll(ESTABLISHED)].map(([, port = '', address = '']) => ({
+      localPort: Number.parseInt(port, 16),
+      peer: parseAddress(address),
+    })),
   };
+}
+
+/** A listening TCP socket that IPv4 clients can reach. The address is `0.0.0.0` for a wildcard of either family. */
+export interface TcpListener {
+  readonly address: string;
+  readonly port: number;
+}
+
+const LISTENING = /^ *\d+: (?:0{16}(?:FFFF0000|0000FFFF)|0{24}(?=0{8}))?(\w{8}):(\w{4}) \w+:\w{4} 0A /gm;
+
+/** Reads the listeners in the namespace of a process. Unlike a connection, this is invisible to the application. */
+export async function readTcpListeners(pid: number): Promise<TcpListener[]> {
+  return [...(await readSockets(pid)).matchAll(LISTENING)].map(([, address = '', port = '']) => ({
+    address: parseAddress(address),
+    port: Number.parseInt(port, 16),
+  }));
+}
+
+const readTable = (pid: number, name: string): Promise<string> =>
+  readFile(`/proc/${String(pid)}/net/${name}`, 'utf8');
+
+/** The kernel walks the socket table of the whole host for each file. A kernel without IPv6 has no `tcp6`. */
+async function readSockets(pid: number): Promise<string> {
+  return (await Promise.all([readTable(pid, 'tcp'), readTable(pid, 'tcp6').catch(() => '')])).join('');
+}
+
+function parseAddress(hex: string): string {
+  const bytes = Buffer.from(hex, 'hex');
+  return (endianness() === 'LE' ? bytes.reverse() : bytes).join('.');
 }

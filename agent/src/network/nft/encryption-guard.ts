@@ -2,6 +2,7 @@ import type { IpFamily } from '@skep/kernel';
 import { isEncryptedNetwork } from '@skep/model';
 
 import { usablePeers, type ActiveOverlay } from '../state/active-overlays.ts';
+import { targetPortOf } from '../state/endpoint-targets.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 import type { NftChain } from './render-nft.ts';
 
@@ -62,10 +63,10 @@ export function udpReplyGuard(
   const portsOf = new Map(cluster.services.map(({ id, ingressPorts }) => [id, ingressPorts]));
   const sources = ingress.endpoints
     .filter(({ nodeId }) => nodeId === cluster.self.nodeId)
-    .flatMap(({ address, serviceId }) =>
+    .flatMap(({ address, serviceId, targets }) =>
       (portsOf.get(serviceId) ?? [])
         .filter(({ protocol }) => protocol === 'udp')
-        .map(({ targetPort }) => `${address} . ${String(targetPort)}`),
+        .map((port) => `${address} . ${String(targetPortOf({ targets }, port))}`),
     );
   const nodes = usablePeers(cluster).map(({ addr }) => addr);
   if (sources.length === 0 || nodes.length === 0) {

@@ -3,6 +3,7 @@ import type { WireService } from '@skep/wire';
 
 import { usablePeers } from '../state/active-overlays.ts';
 import type { ActiveOverlay } from '../state/active-overlays.ts';
+import { targetPortOf } from '../state/endpoint-targets.ts';
 import type { Ipv6View } from '../state/ipv6-overlays.ts';
 import {
   BRIDGE_GROUP_MASK,
@@ -152,7 +153,7 @@ function planServices(input: PlanInput, overlays: readonly ActiveOverlay[], sink
   const { into, serving } = sink;
   const active = new Map(overlays.map((overlay) => [overlay.network.id, overlay]));
   for (const service of servicesById(input)) {
-    for (const { networkId, address } of service.mode === 'vip' ? service.virtualIps : []) {
+    for (const { networkId, address } of service.virtualIps) {
       const overlay = active.get(networkId);
       if (overlay === undefined || overlay.attachments.length === 0 || parseIp(address) === undefined) {
         continue;
@@ -247,18 +248,10 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
         continue;
       }
       const isEven = service.evenPorts?.includes(published) === true;
-      const targets = meshTargets(sink.serving, {
-        networkId: ingress.network.id,
-        serviceId: service.id,
-        isEven,
-      });
-      if (targets.length > 0) {
+      const targets = sink.serving.meshTargetsOf(ingress.network.id, service.id, port, isEven);
+      if (targets.size > 0) {
         const chain = `mesh_${port.protocol}_${String(published)}`;
-        sink.chains.set(chain, {
-          rules: [
-            `meta l4proto ${port.protocol} dnat to ${balanceOver(targets)} : ${String(port.targetPort)}`,
-          ],
-        });
+        sink.chains.set(chain, { rules: meshRules(port.protocol, targets) });
         sink.into('mesh_ports').set(`${port.protocol} . ${String(published)}`, `goto ${chain}`);
       }
     }
@@ -268,20 +261,25 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
 /** Lists the UDP target ports of the mesh's tasks that are starting or stopping. */
 function planUdpNotServing({ cluster }: PlanInput, ingress: ActiveOverlay | undefined, into: Into): void {
   const portsOf = new Map(cluster?.services.map(({ id, ingressPorts }) => [id, ingressPorts]));
-  for (const { address, serviceId } of ingress?.endpoints.filter(({ isServing }) => !isServing) ?? []) {
-    for (const { targetPort } of portsOf.get(serviceId)?.filter(({ protocol }) => protocol === 'udp') ?? []) {
-      into('udp_not_serving').set(`${address} . ${String(targetPort)}`, '');
+  for (const { address, serviceId, targets } of ingress?.endpoints.filter(({ isServing }) => !isServing) ??
+    []) {
+    for (const port of portsOf.get(serviceId)?.filter(({ protocol }) => protocol === 'udp') ?? []) {
+      into('udp_not_serving').set(`${address} . ${String(targetPortOf({ targets }, port))}`, '');
     }
   }
 }
 
-/** Returns the backends of a mesh port: the local ones if there are any, unless the port is balanced evenly. */
-function meshTargets(
-  serving: ServingEndpoints,
-  port: { readonly networkId: string; readonly serviceId: string; readonly isEven: boolean },
-): readonly string[] {
-  const local = port.isEven ? [] : serving.localAddressesOf(port.networkId, port.serviceId);
-  return local.length > 0 ? local : serving.addressesOf(port.networkId, port.serviceId);
+/** Returns one rule per target port. Each takes its share of the connections that the earlier rules have left. */
+function meshRules(protocol: string, targets: ReadonlyMap<string, number>): string[] {
+  let remaining = targets.size;
+  return [...Map.groupBy(targets.keys(), (address) => targets.get(address))].map(([port, addresses]) => {
+    const share =
+      addresses.length < remaining
+        ? `numgen random mod ${String(remaining)} { ${[...addresses.keys()].join(', ')} } `
+        : '';
+    remaining -= addresses.length;
+    return `meta l4proto ${protocol} ${share}dnat to ${balanceOver(addresses)} : ${String(port)}`;
+  });
 }
 
 function balanceOver(addresses: readonly string[]): string {

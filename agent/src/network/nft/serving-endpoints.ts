@@ -1,6 +1,8 @@
+import type { PortConfig } from '@skep/model';
 import type { WireEndpoint } from '@skep/wire';
 
 import type { ActiveOverlay } from '../state/active-overlays.ts';
+import { acceptingEndpoints, targetPortOf } from '../state/endpoint-targets.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 
 /**
@@ -41,17 +43,28 @@ export class ServingEndpoints {
 
   /** Returns the addresses in a stable order. */
   addressesOf(networkId: string, serviceId: string): readonly string[] {
+    return addresses(this.#reachable(networkId, serviceId));
+  }
+
+  #reachable(networkId: string, serviceId: string): readonly WireEndpoint[] {
     const serving = this.#byService.get(`${networkId} ${serviceId}`) ?? [];
     const reachable = serving.filter(
       (endpoint) => endpoint.nodeId === this.#selfId || this.#readyNodes.has(endpoint.nodeId),
     );
-    return addresses(reachable.length > 0 ? reachable : serving);
+    return reachable.length > 0 ? reachable : serving;
   }
 
-  /** Like {@link addressesOf}, for this host only. */
-  localAddressesOf(networkId: string, serviceId: string): readonly string[] {
-    const serving = this.#byService.get(`${networkId} ${serviceId}`) ?? [];
-    return addresses(serving.filter((endpoint) => endpoint.nodeId === this.#selfId));
+  /** Returns the target port of each address behind a mesh port, in a stable order. Unless `isEven`, local ones are preferred. */
+  meshTargetsOf(
+    networkId: string,
+    serviceId: string,
+    port: PortConfig,
+    isEven: boolean,
+  ): Map<string, number> {
+    const all = acceptingEndpoints(this.#reachable(networkId, serviceId), port);
+    const local = all.filter(({ nodeId }) => !isEven && nodeId === this.#selfId);
+    const chosen = (local.length > 0 ? local : all).toSorted((a, b) => (a.address < b.address ? -1 : 1));
+    return new Map(chosen.map((endpoint) => [endpoint.address, targetPortOf(endpoint, port)]));
   }
 }
 

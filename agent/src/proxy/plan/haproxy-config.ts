@@ -81,6 +81,7 @@ export function renderFrontends({
       'timeout tunnel 1h',
       `retries ${String(RETRIES)}`,
       'option redispatch 1',
+      ...(settings.retriesRequests === true ? ['retry-on conn-failure empty-response'] : []),
     ]),
     section('frontend web', [
       ...binds(listeners.http, ''),

@@ -48,6 +48,7 @@ export function frontendRules(settings: WireProxy, hasAccessLog: boolean): strin
 /** The rules of each HTTP backend. */
 export const BACKEND_RULES: readonly string[] = [
   `http-request set-timeout server var(txn.timeout) if ${isSet('timeout')}`,
+  'http-request disable-l7-retry unless { method GET HEAD OPTIONS PUT DELETE }',
   `use-server %[var(txn.task)] if ${isSet('task')}`,
 ];
 

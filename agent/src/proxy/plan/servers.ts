@@ -2,8 +2,9 @@ import { hash } from 'node:crypto';
 
 import { formatHostPort, isLoopbackHost, parseIp } from '@skep/kernel';
 import { CONSOLE_ROUTE_ID, type Route } from '@skep/model';
-import type { WireEndpoint } from '@skep/wire';
+import { targetKeyOf, type WireEndpoint } from '@skep/wire';
 
+import { acceptingEndpoints } from '../../network/state/endpoint-targets.ts';
 import type { ProxyAssignment } from './proxy-input.ts';
 
 /** HAProxy's server definitions, by server name. */
@@ -51,7 +52,9 @@ export function serverFinder(assignment: ProxyAssignment): (ownerId: string, rou
     Object.fromEntries(
       ownerId === CONSOLE_ROUTE_ID
         ? reachable(assignment.managers).flatMap((manager) => managerServer(manager, self.nodeId))
-        : reachable(serving.get(ownerId) ?? []).map((endpoint) => taskServer(endpoint, route, self)),
+        : acceptingEndpoints(reachable(serving.get(ownerId) ?? []), route).map((endpoint) =>
+            taskServer(endpoint, route, self),
+          ),
     );
 }
 
@@ -67,10 +70,11 @@ function serverName(...identity: readonly string[]): string {
  * reply of a remote task would never leave its host.
  */
 function taskServer(
-  { taskId, address }: WireEndpoint,
-  { port, protocol }: Route,
+  { taskId, address, targets }: WireEndpoint,
+  route: Route,
   { dataPathAddr }: ProxyAssignment['self'],
 ): Server {
+  const { port, protocol = route.protocol } = targets?.[targetKeyOf(route)] ?? route;
   const target = `${address}:${String(port)}`;
   const hasSource = parseIp(dataPathAddr)?.family === 4 && !isLoopbackHost(dataPathAddr);
   const parts = [target, hasSource ? `source ${dataPathAddr}` : '', PROTOCOL_OPTIONS[protocol]];

@@ -6,6 +6,6 @@ import type { TaskStatus } from '@skep/model';
  */
 export const POST_START_DONE = 'post_start has ended, waits for its health check';
 
-export function isPostStartDone({ message }: Pick<TaskStatus, 'message'>): boolean {
-  return message === POST_START_DONE;
+export function isPostStartDone({ message, reason }: Pick<TaskStatus, 'message' | 'reason'>): boolean {
+  return message === POST_START_DONE || reason?.code === 'start.listen';
 }

@@ -1,4 +1,4 @@
-import { defined } from '@skep/kernel';
+import { defined, isDeepEqual } from '@skep/kernel';
 import type { SwarmError } from '@skep/kernel';
 import {
   STARTED_WITH_ANONYMOUS_VOLUMES,
@@ -58,6 +58,11 @@ export interface TaskSnapshot {
   /** The health state at the time an unhealthy container was stopped. */
   readonly health?: HealthState | undefined;
   readonly postStart: PostStart;
+  /** Present while the ports of the running container are watched. */
+  readonly readiness?:
+    | 'unknown'
+    | { readonly ports: TaskStatus['ports']; readonly awaitedPort: number | undefined }
+    | undefined;
   /** Whether `makeReady` has been called for the container. */
   readonly isPrepared?: boolean;
   /** The error message of a failed pre_stop hook. */
@@ -106,12 +111,41 @@ function containerStatusOf(container: ObservedContainer): ContainerStatus | unde
   }
 }
 
+/** A task that has ended keeps its ports for its successor. One that is no longer watched drops them, before they are outdated. */
+function portsOf({ readiness, status, container }: TaskSnapshot): TaskStatus['ports'] {
+  return readiness === 'unknown' || container.kind !== 'running' ? status.ports : readiness?.ports;
+}
+
+/** Keeps a healthy task from running until it listens, and reports later changes of its ports. */
+function stepPorts(snapshot: TaskSnapshot, health: Health): TaskStep | undefined {
+  const { readiness, status } = snapshot;
+  if (health === 'unhealthy' || (health === 'starting' && status.state === 'starting')) {
+    return undefined;
+  }
+  if (readiness === 'unknown') {
+    return WAIT;
+  }
+  const isReported = isDeepEqual(readiness?.ports, status.ports);
+  if (status.state !== 'starting') {
+    return isReported ? undefined : report(snapshot, { state: status.state, message: status.message });
+  }
+  if (readiness?.awaitedPort === undefined) {
+    return undefined;
+  }
+  const port = String(readiness.awaitedPort);
+  const message = `waiting for port ${port} to accept connections`;
+  return isReported && status.message === message
+    ? WAIT
+    : report(snapshot, { state: 'starting', message, reason: { code: 'start.listen', params: { port } } });
+}
+
 function report(
   snapshot: TaskSnapshot,
   parts: Pick<TaskStatus, 'state' | 'message' | 'err' | 'reason'>,
 ): TaskStep {
   const container = containerStatusOf(snapshot.container) ?? snapshot.status.container;
   const { hostPorts } = snapshot.status;
+  const ports = portsOf(snapshot);
   return {
     kind: 'report',
     status: {
@@ -119,6 +153,7 @@ function report(
       atMs: snapshot.nowMs,
       ...(container === undefined ? {} : { container }),
       ...(hostPorts === undefined ? {} : { hostPorts }),
+      ...(ports === undefined ? {} : { ports }),
     },
   };
 }
@@ -163,7 +198,11 @@ function stepStarting(snapshot: TaskSnapshot): TaskStep {
     case 'created':
       return snapshot.isRestored === true ? WAIT : { kind: 'start' };
     case 'running':
-      return stepPostStart(snapshot, container.health) ?? runningStep(snapshot, container.health);
+      return (
+        stepPostStart(snapshot, container.health) ??
+        stepPorts(snapshot, container.health) ??
+        runningStep(snapshot, container.health)
+      );
     case 'exited':
       return stepExited(snapshot, container);
     case 'none':
@@ -299,7 +338,7 @@ function stepRunning(snapshot: TaskSnapshot): TaskStep {
   const { container } = snapshot;
   switch (container.kind) {
     case 'running':
-      return runningStep(snapshot, container.health);
+      return stepPorts(snapshot, container.health) ?? runningStep(snapshot, container.health);
     case 'exited':
       return stepExited(snapshot, container);
     case 'created':

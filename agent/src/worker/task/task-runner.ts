@@ -10,6 +10,7 @@ import type { ImagePuller } from '../pull/image-puller.ts';
 import type { ReportOptions } from '../report/status-reporter.ts';
 import { correctedStatus } from './corrected-status.ts';
 import { exited, observe } from './observe-container.ts';
+import { PortWatcher, type WatcherPorts } from './port-watcher.ts';
 import { startSlotsOf } from './start-slots.ts';
 import { toContainerConfig } from './task-container.ts';
 import { injectedFilesOf, type TaskNode, type Payloads } from './task-files.ts';
@@ -34,7 +35,7 @@ const PORT_RETRIES_MAX = 60;
 const REMOVE_RETRY_MS = 2_000;
 
 /** Dependencies that all task runners of a node share. */
-export interface RunnerPorts extends HookPorts {
+export interface RunnerPorts extends HookPorts, WatcherPorts {
   readonly containers: ContainerApi;
   readonly puller: ImagePuller;
   /** Limits concurrent container creations and starts. */
@@ -101,6 +102,7 @@ export class TaskRunner {
   #health: HealthState | undefined;
   readonly #hooks: TaskHooks;
   readonly #images: TaskImages;
+  readonly #portWatcher: PortWatcher;
   #isRunning = false;
   #isDirty = false;
   #isClosed = false;
@@ -126,6 +128,7 @@ export class TaskRunner {
     );
     this.#hooks = new TaskHooks({ ...ports, nowMs: () => ports.nowMs(), log: this.#log }, options.status);
     this.#images = new TaskImages(ports, { task: () => this.#task, report: () => this.#reportDigest() });
+    this.#portWatcher = new PortWatcher(ports, () => this.reconcile());
     if (options.container.kind === 'running') {
       this.#watch(options.container.id);
     }
@@ -204,6 +207,7 @@ export class TaskRunner {
     this.#isClosed = true;
     this.#cancelRetry();
     this.#images.close();
+    this.#portWatcher.stop();
   }
 
   #snapshot(): TaskSnapshot {
@@ -225,7 +229,8 @@ export class TaskRunner {
   async #run(): Promise<void> {
     while (!this.#isClosed) {
       this.#isDirty = false;
-      const step = nextStep(this.#snapshot());
+      const snapshot = this.#snapshot();
+      const step = nextStep({ ...snapshot, readiness: this.#portWatcher.follow(snapshot) });
       if (step.kind === 'wait') {
         return;
       }

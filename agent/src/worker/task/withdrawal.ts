@@ -1,6 +1,7 @@
 import { sleep } from '@skep/io/timers';
 import type { Timers } from '@skep/kernel';
 import type { Task } from '@skep/model';
+import { targetKeyOf } from '@skep/wire';
 
 import type { ContainerApi } from '../../engine/api/container-api.ts';
 import type { TcpActivity, readTcpActivity } from '../../network/kernel/tcp-activity.ts';
@@ -35,7 +36,11 @@ export async function waitForWithdrawal(
     return;
   }
   const { assignments, timers } = ports;
-  const proxyPorts = assignments.routes.get(task.serviceId)?.routes.map(({ port }) => port) ?? [];
+  const targets = assignments.endpoints.get(`${task.id}/${task.networks[0]?.networkId ?? ''}`)?.targets;
+  const proxyPorts =
+    assignments.routes
+      .get(task.serviceId)
+      ?.routes.map((route) => (targets?.[targetKeyOf(route)] ?? route).port) ?? [];
   const read = hasReplacement(task, assignments)
     ? await activityReader(ports, containerId, proxyPorts.length > 0)
     : undefined;

@@ -250,7 +250,8 @@ const SERVICE = {
   init: flag,
   healthcheck,
   ports: list(byKind<string | LongPort>({ scalar: text, map: port })),
-  expose: anything,
+  // Released versions accept any value, so problems are not reported.
+  expose: ((cursor) => texts(cursor, () => undefined)) satisfies typeof texts,
   volumes: list(byKind<string | LongVolume>({ scalar: text, map: volume })),
   volumes_from: texts,
   tmpfs: texts,

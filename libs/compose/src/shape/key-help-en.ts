@@ -74,7 +74,7 @@ export const keyHelp: KeyHelp = {
   'services.ports.mode':
     '`ingress`: on every node, through the routing mesh. `host`: only on nodes that run a task',
   'services.ports.app_protocol': 'No effect; informational only',
-  'services.expose': 'No effect; services on the same network can reach all ports',
+  'services.expose': 'The default port of the domains; services on the same network can reach all ports',
   'services.volumes': 'Mounts: `data:/var/lib/data` for a volume, `./site.conf:/etc/site.conf:ro` for a file',
   'services.volumes.type': 'Mount type: `volume`, `bind`, `tmpfs` or `image`',
   'services.volumes.image': 'Image mount options',

@@ -80,7 +80,8 @@ export const keyHelp: KeyHelp = {
   'services.ports.mode':
     '`ingress` : sur tous les nœuds, via le routing mesh. `host` : uniquement sur ceux qui exécutent une tâche',
   'services.ports.app_protocol': 'Sans effet ; purement informatif',
-  'services.expose': 'Sans effet ; tous les ports sont accessibles entre services d’un même réseau',
+  'services.expose':
+    'Port par défaut des domaines ; tous les ports sont accessibles entre services d’un même réseau',
   'services.volumes':
     'Montages : `data:/var/lib/data` pour un volume, `./site.conf:/etc/site.conf:ro` pour un fichier',
   'services.volumes.type': 'Type de montage : `volume`, `bind`, `tmpfs` ou `image`',

@@ -47,7 +47,7 @@ export const SERVICE_NOTES: Notes = {
     'differs',
     'becomes a network alias of the service; containers keep their task names',
   ),
-  expose: quiet('no effect', 'services on the same network can already reach all ports'),
+  expose: quiet('supported', 'only a single TCP port has an effect'),
   links: quiet('differs', 'sets the start order; an alias resolves for every service on the network'),
   external_links: ignored('attach both to an external network'),
   restart: quiet('supported', 'deploy.restart_policy takes precedence; unless-stopped is treated as always'),

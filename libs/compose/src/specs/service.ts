@@ -1,7 +1,10 @@
 import { defined } from '@skep/kernel';
 import {
   DATA_DIRECTORIES_LABEL,
+  EXPOSE_LABEL,
   LOG_DRIVER_NAMES,
+  onlyTcpPort,
+  routesOf,
   describeLogDriverProblem,
   logDriverProblem,
   STACK_LABEL,
@@ -36,6 +39,7 @@ export function toServiceSpec(key: string, service: ComposeService, context: Sta
   return defined({
     name: context.service ?? scopedName(context.stackName, key),
     labels: {
+      ...exposeLabel(service, labels),
       ...labels,
       ...context.data.label(task.container.mounts, labels[DATA_DIRECTORIES_LABEL]),
       ...startOrder(key, service, context),
@@ -51,6 +55,12 @@ export function toServiceSpec(key: string, service: ComposeService, context: Sta
         ? defined({ mode: endpointMode, ports: ports.length > 0 ? ports : undefined })
         : undefined,
   });
+}
+
+/** Records the only TCP port of `expose`, if a domain can use it. */
+function exposeLabel({ expose }: ComposeService, labels: Record<string, string>): Record<string, string> {
+  const port = onlyTcpPort(expose ?? []);
+  return port === undefined || routesOf({ labels }).length === 0 ? {} : { [EXPOSE_LABEL]: String(port) };
 }
 
 /** Maps the conditions of `depends_on` to start conditions. */

@@ -1,5 +1,5 @@
 import { errorMessage, isDeepEqual } from '@skep/kernel';
-import { CERTIFICATE_CONFIG_ID, routesOf, type Certificate, type CertificateConfig } from '@skep/model';
+import { CERTIFICATE_CONFIG_ID, type Certificate, type CertificateConfig } from '@skep/model';
 import {
   afterIssuance,
   applyCertificateChanges,
@@ -8,6 +8,7 @@ import {
   planCertificates,
   type CertificateChange,
   type CertificatePlan,
+  servedRoutesOf,
 } from '@skep/orchestrator';
 import { setAcmeThumbprint } from '@skep/orchestrator/control/certificate';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
@@ -229,7 +230,7 @@ function isManagerUpgrade(event: StoreEvent): boolean {
 function affectsCertificates(event: StoreEvent): boolean {
   if (event.kind === 'service') {
     const [before, after] = [event.old, event.new].map((service) =>
-      service === undefined || service.pendingDelete === true ? [] : routesOf(service.spec),
+      service === undefined ? [] : [servedRoutesOf(service), service.handover],
     );
     return !isDeepEqual(before, after);
   }

@@ -6,6 +6,7 @@ import type { ChangedObject } from './assignments/assignment-view.ts';
 import { ChangeCache } from './assignments/change-cache.ts';
 import { NetworkIndex, assignmentView } from './assignments/network-index.ts';
 import { SubscriberIndex } from './assignments/subscriber-index.ts';
+import { retargetedTasks } from './assignments/task-traffic.ts';
 import { reachOf, networkIdsOf } from './assignments/wire-objects.ts';
 import type { AgentSession } from './session/agent-session.ts';
 
@@ -72,8 +73,9 @@ export class AssignmentPublisher {
         continue;
       }
       const networkIds = [...(changed.formerNetworkIds ?? []), ...this.#indexes.members.networksOf(event.id)];
+      const changes = [changed, ...retargetedTasks(tx, event)];
       for (const session of this.#subscribers.affectedBy(tx, event, networkIds)) {
-        session.enqueue(changed);
+        changes.forEach((change) => session.enqueue(change));
         this.#scheduleFlush(session);
       }
     }

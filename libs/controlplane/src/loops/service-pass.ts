@@ -1,6 +1,9 @@
 import { isLostTask, type Service, type Task } from '@skep/model';
 import {
   allocateService,
+  handoverWakeAtMs,
+  settleHandover,
+  syncDefaultOrder,
   applyTaskPlan,
   canDeferFailover,
   canStoreRolloutState,
@@ -45,7 +48,8 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   if (schedule.mustCommit) {
     return true;
   }
-  const { service, error } = allocateService(tx, recoverLastGood(tx, stored), context.allocator);
+  const routed = syncDefaultOrder(tx, settleHandover(tx, recoverLastGood(tx, stored)));
+  const { service, error } = allocateService(tx, routed, context.allocator);
   if (error !== undefined) {
     context.onProblem({ kind: 'service', id: serviceId, message: error.message });
   }
@@ -75,13 +79,14 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   removeServiceIfEmpty(tx, current);
   const hasSettled = error === undefined && hold === undefined && isSettled(service, plan);
   work.recordServicePass(serviceId, hasSettled ? plan : undefined);
+  const wakeAtMs = earliest(plan.wakeAtMs, handoverWakeAtMs(service, tx.nowMs));
   if (work.rollouts.has(serviceId)) {
-    wakeTimes.set(serviceId, earliest(plan.wakeAtMs, settleAtMs, reapAtMs));
+    wakeTimes.set(serviceId, earliest(wakeAtMs, settleAtMs, reapAtMs));
     wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), plan.rolloutWakeAtMs);
   } else {
     wakeTimes.set(
       serviceId,
-      earliest(plan.wakeAtMs, plan.rolloutWakeAtMs, settleAtMs, reapAtMs, schedule.wakeAtMs),
+      earliest(wakeAtMs, plan.rolloutWakeAtMs, settleAtMs, reapAtMs, schedule.wakeAtMs),
     );
   }
   return plan.hasMore === true && !hasSettled;

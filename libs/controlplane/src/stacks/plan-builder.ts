@@ -8,7 +8,7 @@ import type { StackChange } from '@skep/orchestrator/control/stacks/stack-servic
 import type { WriteTx } from '@skep/store';
 
 import { fieldChanges, isSignificant } from '../audit/diff.ts';
-import { planEffects } from './plan-effects.ts';
+import { planEffects, trafficEffects } from './plan-effects.ts';
 import { readableSpec } from './readable-spec.ts';
 
 /** An object of a stack before or after a change. */
@@ -63,7 +63,13 @@ function serviceImpact(tx: WriteTx, before: Service | undefined, after: Service 
   const placement = placements.get(tx) ?? { nodes: NodeSet.fromStore(tx), index: new VolumeIndex(tx) };
   placements.set(tx, placement);
   const { started, restarted, stopped, waiting } = forecastTasks(tx, before, after, placement);
-  const effects = before === after ? [] : planEffects(before?.spec, after?.spec);
+  const effects =
+    before === after
+      ? []
+      : [
+          ...planEffects(before?.spec, after?.spec, tx.cluster()?.portReadiness),
+          ...(after === undefined ? [] : trafficEffects(after, restarted > 0)),
+        ];
   return defined({
     effects: effects.length === 0 ? undefined : effects,
     tasksStarted: started,

@@ -1,6 +1,14 @@
 import type { PlanAction } from '@skep/contract';
 import { isDeepEqual } from '@skep/kernel';
-import { IMAGE_WATCH_LABEL, routesOf, type Route, type ServiceSpec } from '@skep/model';
+import {
+  IMAGE_WATCH_LABEL,
+  declaredPortOf,
+  routesOf,
+  updateOrderOf,
+  type Route,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
 import { parseAutoscale } from '@skep/model/autoscale-labels';
 import { MANUAL_SCHEDULE, SCHEDULE_DEFAULTS, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { fill } from '@skep/reasons';
@@ -19,20 +27,37 @@ interface Feature {
   readonly settings?: unknown;
   /** The key of the feature that it belongs to, and whose removal implies its own. */
   readonly parent?: string;
+  /** The port of this route depends on the image. */
+  readonly isExposed?: boolean;
 }
 
 /** Describes the label-driven features that a change of a service turns off, turns on or changes. */
-export function planEffects(before: ServiceSpec | undefined, after: ServiceSpec | undefined): Effect[] {
-  const [old, next] = [featuresOf(before), featuresOf(after)];
+export function planEffects(
+  before: ServiceSpec | undefined,
+  after: ServiceSpec | undefined,
+  usesExposedPorts = false,
+): Effect[] {
+  const [old, next] = [featuresOf(before, usesExposedPorts), featuresOf(after, usesExposedPorts)];
   const removed = [...old.values()].filter(
     ({ key, parent }) => !next.has(key) && (parent === undefined || next.has(parent)),
   );
   const changed = [...next.values()].filter((feature) => !isDeepEqual(feature, old.get(feature.key)));
   return [
     ...removed.map(({ kind, params }) => toEffect(`${kind}.off`, params)),
-    ...changed.map(({ key, kind, params }) =>
-      toEffect(`${kind}.${old.get(key)?.kind === kind ? 'changed' : 'on'}`, params),
-    ),
+    ...changed.map(({ key, kind, params, isExposed }) => {
+      const verb = old.get(key)?.kind === kind ? 'changed' : 'on';
+      return toEffect(isExposed === true ? `route.${verb}Exposed` : `${kind}.${verb}`, params);
+    }),
+  ];
+}
+
+/** Describes the domains that move to a service, and the order in which the tasks behind its domains are replaced. */
+export function trafficEffects(service: Service, restartsTasks: boolean): Effect[] {
+  const phase = service.updateStatus?.state === 'rollback_started' ? 'rollback' : 'update';
+  const hasOrder = restartsTasks && routesOf(service.spec).length > 0;
+  return [
+    ...(service.handover?.incoming ?? []).map((domain) => toEffect('route.moved', { domain })),
+    ...(hasOrder ? [toEffect(`route.${updateOrderOf(service, phase)}`, {})] : []),
   ];
 }
 
@@ -40,12 +65,14 @@ function toEffect(code: EffectCode, params: Effect['params']): Effect {
   return { code, params, message: fill(en.effects[code], params) ?? code };
 }
 
-function featuresOf(spec: ServiceSpec | undefined): ReadonlyMap<string, Feature> {
+function featuresOf(spec: ServiceSpec | undefined, usesExposedPorts: boolean): ReadonlyMap<string, Feature> {
   const features =
     spec === undefined
       ? []
       : [
-          ...routesOf(spec).flatMap(routeFeatures),
+          ...routesOf(spec).flatMap((route) =>
+            routeFeatures(route, usesExposedPorts ? declaredPortOf(spec, route) : route.port),
+          ),
           ...autoscaling(spec),
           ...schedule(spec),
           ...imageWatch(spec),
@@ -54,15 +81,10 @@ function featuresOf(spec: ServiceSpec | undefined): ReadonlyMap<string, Feature>
   return new Map(features.map((feature) => [feature.key, feature]));
 }
 
-function routeFeatures({
-  name: _name,
-  domains,
-  redirectFrom,
-  port,
-  basicAuth,
-  allow,
-  ...settings
-}: Route): Feature[] {
+function routeFeatures(
+  { name: _name, domains, redirectFrom, port, basicAuth, allow, ...settings }: Route,
+  declaredPort: number | undefined,
+): Feature[] {
   const names = domains.map(({ host, path }) => (path === '/' ? host : host + path));
   const served = names.flatMap((domain): Feature[] => {
     const key = `route ${domain}`;
@@ -71,7 +93,13 @@ function routeFeatures({
         ? []
         : [{ key: `${kind} ${domain}`, kind, params: { domain }, settings: value, parent: key }];
     return [
-      { key, kind: 'route', params: { domain, port: String(port) }, settings },
+      {
+        key,
+        kind: 'route',
+        params: { domain, port: String(declaredPort ?? port) },
+        settings,
+        isExposed: declaredPort === undefined,
+      },
       ...guard('basicAuth', basicAuth),
       ...guard('allowList', allow),
     ];

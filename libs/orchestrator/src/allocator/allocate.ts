@@ -1,8 +1,10 @@
 import { isDeepEqual, type SwarmError } from '@skep/kernel';
-import type { Network, Service, Task } from '@skep/model';
+import { serviceOfTask, type Network, type Service, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { expectedPortsOf } from '../routes/expected-ports.ts';
 import { chooseSubnets, isOverlay, type AddressAllocator } from './ipam.ts';
+import { needsIngress } from './ports.ts';
 import { chooseAttachments, chooseEndpoint, membershipsOf } from './vip.ts';
 import { chooseVni } from './vni.ts';
 
@@ -53,7 +55,9 @@ export function allocateTask(
   task: Task,
   allocator: AddressAllocator,
 ): boolean {
-  const memberships = membershipsOf(tx, service.spec);
+  const { spec } = serviceOfTask(service, task);
+  const hasOutgoingRoutes = (service.handover?.outgoing.length ?? 0) > 0;
+  const memberships = membershipsOf(tx, spec, needsIngress(spec) || hasOutgoingRoutes);
   const attachments = memberships.ok ? chooseAttachments(tx, memberships.value, allocator) : memberships;
   if (!attachments.ok) {
     recordAllocationError(tx, task, attachments.error);
@@ -61,6 +65,10 @@ export function allocateTask(
   }
   if (attachments.value.length > 0) {
     tx.patch('task', task.id, { networks: attachments.value });
+  }
+  const expectedPorts = expectedPortsOf(tx, service, task);
+  if (expectedPorts !== undefined) {
+    tx.patch('task', task.id, { expectedPorts });
   }
   const { reason } = task.status;
   tx.setTaskStatus(task.id, {

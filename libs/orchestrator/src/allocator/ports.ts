@@ -39,12 +39,7 @@ export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> 
       continue;
     }
     const previous = service.endpoint?.ports.find(
-      (other) =>
-        other.publishMode === 'ingress' &&
-        other.protocol === port.protocol &&
-        other.targetPort === port.targetPort &&
-        other.name === port.name &&
-        isUsable(other.protocol, other.publishedPort),
+      (other) => isAllocationOf(port, other) && isUsable(other.protocol, other.publishedPort),
     );
     const publishedPort = previous?.publishedPort ?? firstFreePort(tx, port.protocol, isUsable);
     if (publishedPort === undefined) {
@@ -56,7 +51,28 @@ export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> 
     taken.add(keyOf(port.protocol, publishedPort));
     ports.push({ ...port, publishedPort });
   }
-  return ok(ports);
+  return ok([...ports, ...retainedPorts(service, ports)]);
+}
+
+function isAllocationOf(port: PortConfig, allocated: PortConfig): boolean {
+  return (
+    allocated.publishMode === 'ingress' &&
+    allocated.protocol === port.protocol &&
+    (hasStaticPort(port)
+      ? allocated.publishedPort === port.publishedPort
+      : allocated.targetPort === port.targetPort && allocated.name === port.name)
+  );
+}
+
+/** Returns the allocated ingress ports that only the last good revision has. */
+function retainedPorts({ lastGood, endpoint }: Service, current: readonly PortConfig[]): PortConfig[] {
+  const good = (lastGood?.spec.endpoint?.ports ?? []).filter(({ publishMode }) => publishMode === 'ingress');
+  const used = new Set(current.map(({ protocol, publishedPort }) => keyOf(protocol, publishedPort)));
+  return (endpoint?.ports ?? []).filter(
+    (allocated) =>
+      !used.has(keyOf(allocated.protocol, allocated.publishedPort)) &&
+      good.some((port) => isAllocationOf(port, allocated)),
+  );
 }
 
 const keyOf = (protocol: string, port: number | undefined): string => `${protocol}/${String(port)}`;

@@ -24,9 +24,13 @@ export interface Membership {
  * Returns the overlay networks that a service's tasks join, with ingress first if the service uses the routing mesh.
  * Fails with `failed_precondition` if a network is missing or has no subnet yet.
  */
-export function membershipsOf(tx: ReadTx, spec: Service['spec']): Result<Membership[]> {
+export function membershipsOf(
+  tx: ReadTx,
+  spec: Service['spec'],
+  joinsIngress: boolean = needsIngress(spec),
+): Result<Membership[]> {
   const memberships: Membership[] = [];
-  if (needsIngress(spec)) {
+  if (joinsIngress) {
     const ingress = tx.ingressNetwork();
     if (ingress === undefined) {
       return fail('failed_precondition', 'service needs ingress network, but no ingress network is present');
@@ -64,8 +68,9 @@ export function chooseEndpoint(
     return ports;
   }
   const mode = service.spec.endpoint?.mode ?? 'vip';
+  const retained = retainedVips(tx, service);
   if (mode === 'dnsrr') {
-    return ok({ mode, ports: ports.value, virtualIps: [] });
+    return ok({ mode, ports: ports.value, virtualIps: retained });
   }
   const memberships = membershipsOf(tx, service.spec);
   if (!memberships.ok) {
@@ -78,7 +83,10 @@ export function chooseEndpoint(
   );
   for (const { network, requested: staticIp } of withVips) {
     const previous = service.endpoint?.virtualIps.find(({ networkId }) => networkId === network.id);
-    if (previous !== undefined && (staticIp === undefined || previous.address.startsWith(`${staticIp}/`))) {
+    if (
+      previous !== undefined &&
+      (staticIp === undefined || retained.includes(previous) || previous.address.startsWith(`${staticIp}/`))
+    ) {
       virtualIps.push(previous);
       continue;
     }
@@ -91,7 +99,20 @@ export function chooseEndpoint(
     }
     virtualIps.push({ networkId: network.id, address: address.value });
   }
-  return ok({ mode, ports: ports.value, virtualIps });
+  return ok({ mode, ports: ports.value, virtualIps: [...new Set([...virtualIps, ...retained])] });
+}
+
+/** Returns the allocated VIPs that the last good revision uses. */
+function retainedVips(tx: ReadTx, { lastGood, endpoint }: Service): ServiceEndpoint['virtualIps'] {
+  if (lastGood === undefined || lastGood.spec.endpoint?.mode === 'dnsrr') {
+    return [];
+  }
+  const { spec } = lastGood;
+  return (endpoint?.virtualIps ?? []).filter(({ networkId }) =>
+    networkId === tx.ingressNetwork()?.id
+      ? hasMeshPorts(spec)
+      : spec.task.networks?.some(({ target }) => target === networkId),
+  );
 }
 
 /** Returns a service's static VIP in CIDR notation. Spec validation has already reported any problem in more detail. */

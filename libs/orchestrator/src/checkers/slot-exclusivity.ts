@@ -64,5 +64,9 @@ function keyOf(task: Task): string {
 }
 
 function isStartFirst(service: Service): boolean {
-  return service.spec.update?.order === 'start-first' || service.spec.rollback?.order === 'start-first';
+  return (
+    service.prefersStartFirst === true ||
+    service.spec.update?.order === 'start-first' ||
+    service.spec.rollback?.order === 'start-first'
+  );
 }

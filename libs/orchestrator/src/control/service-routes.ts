@@ -21,7 +21,9 @@ import type { ReadTx } from '@skep/store';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertAccessEntries, countAccessEntries } from '../routes/access-entries.ts';
 import { basicAuthUsersOf } from '../routes/basic-auth-users.ts';
+import { TAKEOVER_LABEL, mayTakeFrom, servicesSharing } from '../routes/domain-handover.ts';
 import { routeOwnersOf, type StoredRouteOwner } from '../routes/route-owners.ts';
+import { filterDomains } from '../routes/served-routes.ts';
 import { invalidField } from './env.ts';
 
 /** With one certificate each, this many still fit into one assignments frame. */
@@ -117,6 +119,20 @@ export interface DomainCheck {
   readonly isStackDeploy?: boolean | undefined;
 }
 
+/** Returns the owners with the domains that they list, except those that another has taken over. */
+function holdersOf(owners: readonly StoredRouteOwner[]): StoredRouteOwner[] {
+  const shadowed = domainClaimsOf(owners).filter(({ shadowedBy }) => shadowedBy !== undefined);
+  return owners.map((owner) => {
+    const { service } = owner;
+    const isHeld = (domain: string): boolean =>
+      service?.handover?.ceded.includes(domain) !== true ||
+      !shadowed.some((claim) => claim.owner === owner && formatDomain(claim) === domain);
+    return service === undefined
+      ? owner
+      : { ...owner, ranks: undefined, routes: filterDomains(routesOf(service.spec), isHeld) };
+  });
+}
+
 /** Rejects a spec with a domain that another service or the console has, or that exceeds the cluster's limit. */
 export function assertDomainsFree(
   tx: ReadTx,
@@ -129,8 +145,8 @@ export function assertDomainsFree(
   }
   const isSibling = ({ service }: StoredRouteOwner): boolean =>
     isStackDeploy === true && service !== undefined && stackOf(service.spec) === stackOf(spec);
-  const sharing = new Set(routes.flatMap(claimedDomainsOf).flatMap(({ host }) => tx.servicesByDomain(host)));
-  const rivals = routeOwnersOf(tx, [...sharing]).filter((owner) => owner.id !== ownId && !isSibling(owner));
+  const sharing = routeOwnersOf(tx, servicesSharing(tx, routes, ownId));
+  const rivals = holdersOf(sharing).filter((owner) => !isSibling(owner) && !mayTakeFrom(spec, owner.service));
   // Only new domains are checked, so that a conflict from a race does not block other updates.
   const current = tx.get('service', ownId ?? '');
   const held = domainsOf(current === undefined ? [] : routesOf(current.spec));
@@ -164,7 +180,10 @@ export function assertAccessLists(
 export function assertStackDomains(tx: ReadTx, stack: string): void {
   const all = routeOwnersOf(tx);
   const owners = all.filter(({ service }) => service !== undefined && stackOf(service.spec) === stack);
-  const conflict = domainClaimsOf(owners).find(({ shadowedBy }) => shadowedBy !== undefined);
+  const conflict = domainClaimsOf(holdersOf(owners)).find(({ owner: { service }, shadowedBy }) => {
+    const other = shadowedBy?.owner.service;
+    return other !== undefined && !mayTakeFrom(service?.spec, other) && !mayTakeFrom(other.spec, service);
+  });
   if (conflict !== undefined) {
     throw domainConflict(conflict, `service ${conflict.owner.service?.spec.name ?? ''}: `);
   }
@@ -204,8 +223,12 @@ function describeConflict(claim: DomainClaim<StoredRouteOwner>): string {
   const { service, id } = other.owner;
   const holder =
     service !== undefined ? `service ${service.spec.name}` : id === '' ? 'this service' : 'the console';
+  const remedy =
+    service === undefined
+      ? 'remove it there'
+      : `move it with the label ${TAKEOVER_LABEL}=${service.spec.name}`;
   return formatDomain(other) === formatDomain(claim)
-    ? `${formatDomain(claim)} is already a domain of ${holder}; remove it there, or use another host name or path`
+    ? `${formatDomain(claim)} is already a domain of ${holder}; ${remedy}, or use another host name or path`
     : `${formatDomain(claim)} conflicts with ${formatDomain(other)} of ${holder}, because passthrough routes and the console need an entire host; use another host name`;
 }
 

@@ -34,6 +34,7 @@ import { resolveNetwork } from './resolve.ts';
 import { assertSchedule } from './schedule-labels.ts';
 import { assertSecretVariables } from './secret-variables.ts';
 import { assertRoutes } from './service-routes.ts';
+import { assertTrafficLabels } from './service-traffic.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
 import { assertUpdateDeadline } from './update-deadline-label.ts';
 
@@ -93,6 +94,7 @@ function assertLabels(
 ): void {
   assertMeshLabels(spec);
   assertPeerDiscovery(tx, spec);
+  assertTrafficLabels(tx, spec, stored?.spec);
   assertAtMostOnce(tx, spec, stored?.spec);
   assertUpdateDeadline(spec, stored?.spec);
   assertBooleanLabel(REBALANCE_LABEL, spec, stored?.spec);

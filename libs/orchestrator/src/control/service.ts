@@ -28,6 +28,7 @@ import { resolveService } from './resolve.ts';
 import { scheduleField } from './schedule-labels.ts';
 import { assertAccessLists, assertDomainsFree } from './service-routes.ts';
 import { resolveServiceSpec } from './service-spec.ts';
+import { assertTargetsListen, trafficFields, withTrafficFields } from './service-traffic.ts';
 import { assertStaysInStack, stoppedField } from './stopped-service.ts';
 
 /**
@@ -53,6 +54,7 @@ export function createService(
     ...(isJob(spec) ? { jobIteration: 0 } : {}),
     ...scheduleField(tx, spec),
     ...stoppedField(tx, spec),
+    ...trafficFields(tx, resolved),
   });
 }
 
@@ -95,7 +97,10 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   assertAccessLists(tx, spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
   const isRollback = input.isRollback === true;
   const record = isRollback && input.isStackDeploy !== true ? rollbackRecord(tx, service, spec) : {};
-  return replaceSpec(tx, { ...service, ...record }, spec, isRollback);
+  if (!isRollback) {
+    assertTargetsListen(tx, service, spec);
+  }
+  return replaceSpec(tx, { ...withTrafficFields(tx, service, spec), ...record }, spec, isRollback);
 }
 
 function startedStatus(startedAtMs: number, isRollback: boolean): UpdateStatus {

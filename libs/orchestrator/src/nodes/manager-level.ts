@@ -19,6 +19,10 @@ export const canRedeploy = (tx: ReadTx): boolean => managersWithout(tx, 'redeplo
 /** Whether all managers keep the replica count of an autoscaled service. */
 export const canAutoscale = (tx: ReadTx): boolean => managersWithout(tx, 'autoscaling').length === 0;
 
+/** Whether all managers can store `Service.handover`. */
+export const canHandOverDomains = (tx: ReadTx): boolean =>
+  managersWithout(tx, 'domainHandovers').length === 0;
+
 /** Whether all managers can continue a rebalance. */
 export const canRebalance = (tx: ReadTx): boolean => managersWithout(tx, 'rebalancing').length === 0;
 

@@ -1,7 +1,7 @@
 import {
   hasAnonymousVolumes,
   hasAtMostOnceLabel,
-  hasPeerDiscovery,
+  hasSlotIdentity,
   rebalanceChoiceOf,
   supports,
   type Service,
@@ -49,8 +49,6 @@ function dataReason(service: Service): string | undefined {
   return hasWritableBind || serviceClaims(service).length > 0 ? 'hostData' : undefined;
 }
 
-const SLOT_TEMPLATE = /\{\{[^}]*\.Task\.Slot/;
-
 /** Returns the sign in the spec that a second task in a slot, or a different node, would do harm. */
 function overlapReason({ spec }: Service, replicas: number): string | undefined {
   const order = spec.update?.order;
@@ -63,8 +61,7 @@ function overlapReason({ spec }: Service, replicas: number): string | undefined 
   if (order === 'start-first') {
     return undefined;
   }
-  const { hostname = '', env = [] } = spec.task.container;
-  if (hasPeerDiscovery(spec) || SLOT_TEMPLATE.test(JSON.stringify([hostname, env]))) {
+  if (hasSlotIdentity(spec)) {
     return 'identity';
   }
   return order === 'stop-first' && replicas === 1 ? 'singleton' : undefined;

@@ -1,6 +1,4 @@
-import { effectiveUpdateConfig, hasAtMostOnceLabel, type Service } from '@skep/model';
-
-import { exclusiveClaims } from '../volumes/claims.ts';
+import { effectiveUpdateConfig, updateOrderOf, type Service } from '@skep/model';
 
 export type RolloutPolicy = ReturnType<typeof effectiveUpdateConfig>;
 
@@ -11,9 +9,6 @@ export function isRollback(service: Service): boolean {
 
 /** Returns the effective update or rollback config. Forces `stop-first` if two tasks must not overlap. */
 export function rolloutPolicy(service: Service): RolloutPolicy {
-  const policy = effectiveUpdateConfig(isRollback(service) ? service.spec.rollback : service.spec.update);
-  return policy.order === 'start-first' &&
-    (hasAtMostOnceLabel(service.spec) || exclusiveClaims(service).length > 0)
-    ? { ...policy, order: 'stop-first' }
-    : policy;
+  const phase = isRollback(service) ? 'rollback' : 'update';
+  return { ...effectiveUpdateConfig(service.spec[phase]), order: updateOrderOf(service, phase) };
 }

@@ -2,11 +2,12 @@ import {
   CONSOLE_ROUTE_ID,
   consoleRouteOf,
   proxySettingsOf,
-  routesOf,
   type RouteOwner,
   type Service,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
+
+import { domainRanksOf, servedRoutesOf } from './served-routes.ts';
 
 export interface StoredRouteOwner extends RouteOwner {
   /** Absent for the console. */
@@ -22,11 +23,12 @@ export function routeOwnersOf(
   return [
     ...(consoleRoute === undefined ? [] : [{ id: CONSOLE_ROUTE_ID, createdAtMs: 0, routes: [consoleRoute] }]),
     ...services
-      .filter(({ spec, pendingDelete }) => pendingDelete !== true && routesOf(spec).length > 0)
+      .filter((service) => servedRoutesOf(service).length > 0)
       .map((service) => ({
         id: service.id,
         createdAtMs: service.createdAtMs,
-        routes: routesOf(service.spec),
+        routes: servedRoutesOf(service),
+        ranks: domainRanksOf(service),
         service,
       })),
   ];

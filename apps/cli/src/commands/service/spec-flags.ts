@@ -143,7 +143,7 @@ function addUpdateConfigFlags(command: Command): Command {
       )
       .option(
         `--${phase}-order <start-first|stop-first>`,
-        `order of operations during ${what} (default: stop-first)`,
+        `order of operations during ${what} (default: start-first with a domain and no exclusive resource, otherwise stop-first)`,
       );
   }
   return command;

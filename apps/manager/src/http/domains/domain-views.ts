@@ -14,8 +14,15 @@ import {
   type Certificate,
   type DomainClaim,
   type ProxySettings,
+  type ServedRoute,
 } from '@skep/model';
-import { certificateStatusOf, routeOwnersOf, type StoredRouteOwner } from '@skep/orchestrator';
+import {
+  certificateStatusOf,
+  routeOwnersOf,
+  routeTargetOf,
+  trafficSpecOf,
+  type StoredRouteOwner,
+} from '@skep/orchestrator';
 import { certificateProblem, type Finding, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
@@ -46,12 +53,17 @@ export function toDomainViews(tx: ReadTx, { nowMs, reader, usage }: DomainContex
   const targetCounts = new Map(owners.map((owner) => [owner, countTargets(tx, owner)]));
   return domainClaimsOf(owners).map((claim) => {
     const { host, path, owner, route, isRedirect } = claim;
-    const { domains, redirectFrom: _redirects, ...options } = route;
+    const { domains, redirectFrom: _redirects, usersId: _usersId, ...options }: ServedRoute = route;
     const routeId = routeIdOf(owner.id, route.name);
     const certificate = terminatesTls(route) ? certificateOf(host) : undefined;
     const targets = targetCounts.get(owner) ?? 0;
+    const port = portOf(tx, claim);
     const findings = [
-      routeFinding(claim, targets, usage.route(routeId)?.refusedPort === route.port),
+      routeFinding(
+        { ...claim, route: { ...route, port } },
+        targets,
+        usage.route(routeId)?.refusedPort === route.port,
+      ),
       terminatesTls(route) ? certificateFinding(host, certificate, nowMs) : undefined,
     ];
     return defined<DomainView>({
@@ -61,7 +73,7 @@ export function toDomainViews(tx: ReadTx, { nowMs, reader, usage }: DomainContex
       url: isWildcardHost(host) ? undefined : urlOf(claim, route, settings),
       service: owner.service && { id: owner.id, name: owner.service.spec.name },
       routeId,
-      route: options,
+      route: { ...options, port },
       redirectTo: isRedirect && domains[0] ? urlOf(domains[0], route, settings) : undefined,
       targets,
       certificateId: certificate?.id,
@@ -85,6 +97,12 @@ function certificateFinder(certificates: readonly Certificate[]): (host: string)
   return (host) => served(host) ?? byName.get(host);
 }
 
+/** Returns the port that a serving task uses, which can come from its image or from an earlier revision. */
+function portOf(tx: ReadTx, { owner: { service }, route }: Claim): number {
+  const task = service && tx.tasksByService(service.id).find(isServingTask);
+  return service && task ? routeTargetOf(route, trafficSpecOf(service, task), task).port : route.port;
+}
+
 function countTargets(tx: ReadTx, { service }: StoredRouteOwner): number {
   return service === undefined
     ? tx.list('node').filter(({ manager }) => manager?.reachability === 'reachable').length
@@ -96,7 +114,11 @@ function routeFinding(claim: Claim, targets: number, isRefused: boolean): Findin
   const params = { domain: formatDomain(claim), service: owner.service?.spec.name };
   if (shadowedBy !== undefined) {
     const holder = shadowedBy.owner.service?.spec.name ?? shadowedBy.owner.id;
-    return { code: 'domain.conflict', params: { ...params, other: formatDomain(shadowedBy), holder } };
+    const isIncoming = owner.service?.handover?.incoming.includes(params.domain) === true;
+    return {
+      code: isIncoming ? 'domain.incoming' : 'domain.conflict',
+      params: { ...params, other: formatDomain(shadowedBy), holder },
+    };
   }
   if (isRedirect || owner.service === undefined) {
     return undefined;

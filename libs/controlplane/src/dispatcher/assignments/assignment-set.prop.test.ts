@@ -7,6 +7,7 @@ import type { AssignmentChange } from '@skep/wire';
 import { MemoryCluster, NODES, type Step } from '../testing/memory-cluster.ts';
 import { AssignmentSet } from './assignment-set.ts';
 import { SubscriberIndex, type Subscriber } from './subscriber-index.ts';
+import { retargetedTasks } from './task-traffic.ts';
 import { networkIdsOf } from './wire-objects.ts';
 
 const step: fc.Arbitrary<Step> = fc.record({
@@ -68,10 +69,13 @@ test('incremental changes sent to the affected nodes converge on the complete as
             ...(object.formerNetworkIds ?? []),
             ...networkIdsOf({ networks: now?.networks ?? [] }),
           ];
-          return { object, to: new Set(subscribers.affectedBy(cluster, event, networkIds)) };
+          return {
+            objects: [object, ...retargetedTasks(cluster, event)],
+            to: new Set(subscribers.affectedBy(cluster, event, networkIds)),
+          };
         });
         for (const { set, known: state } of sets) {
-          const changed = sent.filter(({ to }) => to.has(set)).map(({ object }) => object);
+          const changed = sent.filter(({ to }) => to.has(set)).flatMap(({ objects }) => objects);
           applyTo(state, set.incremental(cluster.view, changed));
           subscribers.upsert(set);
           const fresh = new Map<string, unknown>();

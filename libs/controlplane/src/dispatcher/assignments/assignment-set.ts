@@ -26,6 +26,7 @@ import { portSettingsOf } from './port-settings.ts';
 import { PROXY_KINDS, desiredProxyObject, proxyIdsOf, runsProxy } from './proxy-assignments.ts';
 import { SentPeers } from './sent-peers.ts';
 import { withRevisionDigest } from './task-image.ts';
+import { portCheckOf } from './task-traffic.ts';
 import {
   EVERYWHERE,
   basicAuthSecretIdsOf,
@@ -234,6 +235,7 @@ export class AssignmentSet {
         keys.add('wireguardPeer', this.nodeId);
         keys.add('proxy', PROXY_ASSIGNMENT_ID);
         keys.add('routes', CONSOLE_ROUTE_ID);
+        this.#sent('task').forEach((_fingerprint, id) => keys.add('task', id));
         return false;
     }
   }
@@ -444,7 +446,16 @@ export class AssignmentSet {
       service: view.services.get(task.serviceId),
       sessionLevel: this.#sessionLevel,
     });
-    return { change: { op: 'put', kind: 'task', id, value }, fingerprint: taskFingerprint(value) };
+    const portCheck = sessionSupports(this.#sessionLevel, 'portReadiness')
+      ? portCheckOf(task, view.services.get(task.serviceId), view.cluster())
+      : undefined;
+    const change = {
+      op: 'put',
+      kind: 'task',
+      id,
+      value: portCheck ? { ...value, portCheck } : value,
+    } as const;
+    return { change, fingerprint: taskFingerprint(value) + JSON.stringify(portCheck ?? '') };
   }
 
   #desiredPayload(view: AssignmentView, kind: 'secret' | 'config', id: string): DesiredObject | undefined {
@@ -472,7 +483,8 @@ export class AssignmentSet {
     const task = view.tasks.get(memberId);
     if (task !== undefined) {
       const node = view.nodes.get(task.nodeId ?? '');
-      return view.shared.endpoint(id, task, { networkId, node, sessionLevel: this.#sessionLevel });
+      const service = view.services.get(task.serviceId);
+      return view.shared.endpoint(id, task, { networkId, node, service, sessionLevel: this.#sessionLevel });
     }
     const attachment = view.attachments.get(memberId);
     const value =

@@ -1,8 +1,9 @@
 import { encodeCbor } from '@skep/kernel';
-import { isLostTask, sessionSupports, type Node, type Task } from '@skep/model';
+import { isLostTask, sessionSupports, type Node, type Service, type Task } from '@skep/model';
 import type { AssignmentChange } from '@skep/wire';
 
 import { hostnamesOf } from './task-hostnames.ts';
+import { endpointTrafficOf } from './task-traffic.ts';
 import { toWireEndpoint, toWirePeer } from './wire-objects.ts';
 
 /** A put with a fingerprint that changes whenever the object must be resent. */
@@ -17,11 +18,12 @@ const SHARED_KINDS: ReadonlySet<string> = new Set(['peer', 'endpoint', 'routes',
 interface EndpointContext {
   readonly networkId: string;
   readonly node: Node | undefined;
+  readonly service?: Service | undefined;
   readonly sessionLevel: number;
 }
 
 interface CacheEntry {
-  readonly source: Node | Task;
+  readonly sources: readonly unknown[];
   readonly desired: DesiredObject | undefined;
 }
 
@@ -30,13 +32,15 @@ interface CacheEntry {
  * flushed.
  */
 export class ChangeCache {
-  /** By object ID. An entry is valid while its source is the same object. */
+  /** By object ID. An entry is valid while its sources are the same objects. */
   readonly #peers = new Map<string, CacheEntry>();
   readonly #endpoints = new Map<string, CacheEntry>();
   /** The same for agents that do not accept `aliases`. */
   readonly #plainEndpoints = new Map<string, CacheEntry>();
   /** The endpoints of lost tasks, for agents that accept `isLost`. */
   readonly #lostEndpoints = new Map<string, CacheEntry>();
+  /** The endpoints for agents that accept `targets`. */
+  readonly #targetedEndpoints = new Map<string, CacheEntry>();
   readonly #encoded = new Map<AssignmentChange | string, Uint8Array>();
 
   clear(): void {
@@ -44,11 +48,12 @@ export class ChangeCache {
     this.#endpoints.clear();
     this.#plainEndpoints.clear();
     this.#lostEndpoints.clear();
+    this.#targetedEndpoints.clear();
     this.#encoded.clear();
   }
 
   peer(node: Node): DesiredObject | undefined {
-    return memoize(this.#peers, node.id, node, () => {
+    return memoize(this.#peers, node.id, [node], () => {
       const value = toWirePeer(node);
       return value === undefined
         ? undefined
@@ -60,7 +65,24 @@ export class ChangeCache {
   }
 
   /** `id` is that of the endpoint, `node` that of the task, and `sessionLevel` that of the receiving agent. */
-  endpoint(
+  endpoint(id: string, task: Task, context: EndpointContext): DesiredObject | undefined {
+    const { service, networkId, sessionLevel } = context;
+    if (!sessionSupports(sessionLevel, 'portReadiness')) {
+      return this.#baseEndpoint(id, task, context);
+    }
+    return memoize(this.#targetedEndpoints, id, [task, service], () => {
+      const base = this.#baseEndpoint(id, task, context);
+      const traffic = base && endpointTrafficOf(task, service, networkId);
+      return base?.change.kind !== 'endpoint' || traffic === undefined
+        ? base
+        : {
+            change: { ...base.change, value: { ...base.change.value, ...traffic } },
+            fingerprint: base.fingerprint + JSON.stringify(traffic),
+          };
+    });
+  }
+
+  #baseEndpoint(
     id: string,
     task: Task,
     { networkId, node, sessionLevel }: EndpointContext,
@@ -69,7 +91,7 @@ export class ChangeCache {
     const isLost =
       isLostTask(task) && task.status.state === 'running' && sessionSupports(sessionLevel, 'lostTasks');
     const cache = isLost ? this.#lostEndpoints : hasAliases ? this.#endpoints : this.#plainEndpoints;
-    return memoize(cache, id, task, () => {
+    return memoize(cache, id, [task], () => {
       const endpoint = toWireEndpoint(task, networkId);
       const value = endpoint && isLost ? { ...endpoint, isLost } : endpoint;
       // The agent decides whether a lost task keeps its names.
@@ -112,14 +134,14 @@ export class ChangeCache {
 function memoize(
   cache: Map<string, CacheEntry>,
   id: string,
-  source: Node | Task,
+  sources: readonly unknown[],
   create: () => DesiredObject | undefined,
 ): DesiredObject | undefined {
   const cached = cache.get(id);
-  if (cached?.source === source) {
+  if (cached?.sources.every((source, index) => source === sources[index]) === true) {
     return cached.desired;
   }
   const desired = create();
-  cache.set(id, { source, desired });
+  cache.set(id, { sources, desired });
   return desired;
 }

@@ -6,14 +6,13 @@ import {
   consoleRouteOf,
   isProxyNode,
   proxySettingsOf,
-  routesOf,
   sessionSupports,
   type Certificate,
   type Cluster,
   type Secret,
   type Service,
 } from '@skep/model';
-import { basicAuthSecretIdOf, usersOfSecret } from '@skep/orchestrator';
+import { domainRanksOf, servedRoutesOf, usersOfSecret } from '@skep/orchestrator';
 import { PROXY_ASSIGNMENT_ID, type WireProxy, type WireRoutes } from '@skep/wire';
 
 import { consoleProxyKeyOf } from '../../ca/derived-keys.ts';
@@ -63,7 +62,11 @@ export function desiredProxyObject(
     case 'certificate':
       return memoize(converted, view.certificates.get(id), desiredCertificate);
     case 'proxy':
-      return memoize(converted, view.cluster(), desiredProxy);
+      return sessionSupports(sessionLevel, 'portReadiness')
+        ? memoize(converted, view.cluster(), desiredProxy)
+        : memoize(olderProxies, view.cluster(), (cluster) =>
+            desiredProxy({ ...cluster, portReadiness: false }),
+          );
     case 'users': {
       const [serviceId] = view.servicesOn(guardedBy(id));
       return hasUserLists && serviceId !== undefined
@@ -83,6 +86,7 @@ export function desiredProxyObject(
 
 /** All proxy nodes get the same objects, so each is converted once and the sessions share its fingerprint. */
 const converted = new WeakMap<object, DesiredObject | undefined>();
+const olderProxies = new WeakMap<object, DesiredObject>();
 const digests = new WeakMap<object, string[]>();
 
 function memoize<S extends object, T>(
@@ -102,6 +106,7 @@ function desiredProxy(cluster: Cluster): DesiredObject {
     httpPort,
     httpsPort,
     trustedProxies,
+    retriesRequests: cluster.portReadiness === true || undefined,
     acmeThumbprint: cluster.acmeThumbprint,
     consoleKey: consoleDomain === undefined ? undefined : consoleProxyKeyOf(cluster),
   });
@@ -124,14 +129,12 @@ function desiredRoutes(value: WireRoutes): DesiredObject {
   return { change: { op: 'put', kind: 'routes', id: value.id, value }, fingerprint: JSON.stringify(value) };
 }
 
-function desiredServiceRoutes({ id, createdAtMs, spec, pendingDelete }: Service): DesiredObject | undefined {
-  const routes = routesOf(spec).map((route) => {
-    const usersId = basicAuthSecretIdOf(spec, route);
-    return usersId === undefined ? route : { ...route, usersId };
-  });
-  return pendingDelete === true || routes.length === 0
+function desiredServiceRoutes(service: Service): DesiredObject | undefined {
+  const { id, createdAtMs } = service;
+  const routes = [...servedRoutesOf(service)];
+  return routes.length === 0
     ? undefined
-    : desiredRoutes({ id, createdAtMs, routes });
+    : desiredRoutes(defined({ id, createdAtMs, routes, ranks: domainRanksOf(service) }));
 }
 
 function desiredUsers(secret: Secret): DesiredObject {
@@ -152,5 +155,8 @@ function withInlineUsers(view: AssignmentView, { change, fingerprint }: DesiredO
   const routes = change.value.routes.map(({ usersId, ...route }) =>
     usersId === undefined ? route : { ...route, userDigests: digestsOf(view.secrets.get(usersId)) },
   );
-  return { change: { ...change, value: { ...change.value, routes } }, fingerprint };
+  return {
+    change: { ...change, value: defined<WireRoutes>({ ...change.value, routes, ranks: undefined }) },
+    fingerprint,
+  };
 }

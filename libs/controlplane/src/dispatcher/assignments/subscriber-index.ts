@@ -1,5 +1,13 @@
 import { isDeepEqual } from '@skep/kernel';
-import { logSettingsOf, stopSettingsOf, type Cluster, type Node, type Service, type Task } from '@skep/model';
+import {
+  isAwaitingPort,
+  logSettingsOf,
+  stopSettingsOf,
+  type Cluster,
+  type Node,
+  type Service,
+  type Task,
+} from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { portSettingsOf } from './port-settings.ts';
@@ -117,7 +125,7 @@ export class SubscriberIndex<L extends Subscriber> {
   }
 
   /**
-   * A service affects the nodes on its networks. Its ingress ports and domains affect all nodes, and its stop settings and
+   * A service affects the nodes on its networks. Its ingress ports and domains affect all nodes, and its host ports, stop settings and
    * digests the nodes of its tasks.
    */
   #ofService(
@@ -130,10 +138,11 @@ export class SubscriberIndex<L extends Subscriber> {
     }
     const affected = new Set<L>();
     this.#addNetworks(affected, reach);
+    const hasHostPorts = [before, after].some((service) => service?.spec.endpoint?.ports !== undefined);
     const [was, is] = [before, after].map(
       (service) => service && stopSettingsOf(service.spec.task.container),
     );
-    if (!isDeepEqual(was, is) || !isDeepEqual(before?.imageDigests, after?.imageDigests)) {
+    if (hasHostPorts || !isDeepEqual(was, is) || !isDeepEqual(before?.imageDigests, after?.imageDigests)) {
       tx.tasksByService(id).forEach(({ nodeId }) => {
         this.#addNode(affected, nodeId);
       });
@@ -175,6 +184,7 @@ function isSamePeer(before: Node | undefined, after: Node | undefined): boolean 
 function hasSameSettings(before: Cluster | undefined, after: Cluster | undefined): boolean {
   return (
     isDeepEqual(before?.proxy, after?.proxy) &&
+    before?.portReadiness === after?.portReadiness &&
     before?.acmeThumbprint === after?.acmeThumbprint &&
     before?.ca.consoleProxyKey === after?.ca.consoleProxyKey &&
     isDeepEqual(portSettingsOf(before), portSettingsOf(after)) &&
@@ -203,7 +213,12 @@ function affectsAssignments(before: Task | undefined, after: Task | undefined): 
 }
 
 function isEndpointChanged(before: Task, after: Task): boolean {
-  return isServing(before) !== isServing(after) || defaultHostnameOf(before) !== defaultHostnameOf(after);
+  return (
+    isServing(before) !== isServing(after) ||
+    isAwaitingPort(before) !== isAwaitingPort(after) ||
+    !isDeepEqual(before.status.ports, after.status.ports) ||
+    defaultHostnameOf(before) !== defaultHostnameOf(after)
+  );
 }
 
 const isServing = (task: Task): boolean => task.status.state === 'running';

@@ -12,7 +12,7 @@ import {
   isServingTask,
   isTerminalState,
   originServiceIdOf,
-  routesOf,
+  liveSpecs,
   withStopSettings,
   sessionSupports,
   type Attachment,
@@ -23,7 +23,7 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
-import { basicAuthSecretIdOf } from '@skep/orchestrator';
+import { servedRoutesOf } from '@skep/orchestrator';
 import { addressOf } from '@skep/store';
 import type { WireEndpoint, WireNetwork, WirePeer, WireService, WireTask } from '@skep/wire';
 
@@ -90,9 +90,18 @@ export function toWirePeer(node: Node): WirePeer | undefined {
   };
 }
 
-function ingressPortsOf(service: Service): PortConfig[] {
+export function ingressPortsOf(service: Service): PortConfig[] {
   const ports = service.endpoint?.ports ?? [];
   return ports.filter((port) => port.publishMode === 'ingress' && (port.publishedPort ?? 0) > 0);
+}
+
+/** Returns the networks and aliases of the current and the last good revision. */
+function networksOf(service: Service): { target: string; aliases: string[] }[] {
+  const attachments = liveSpecs(service).flatMap(({ task }) => task.networks ?? []);
+  return [...Map.groupBy(attachments, ({ target }) => target)].map(([target, all]) => ({
+    target,
+    aliases: [...new Set(all.flatMap(({ aliases = [] }) => aliases))],
+  }));
 }
 
 /** A pseudo network ID for routing mesh ports, which are open on every node. */
@@ -105,9 +114,7 @@ export const ROUTED = '@';
 export const guardedBy = (secretId: string): string => `${ROUTED}${secretId}`;
 
 export function basicAuthSecretIdsOf(service: Service | undefined): string[] {
-  return service === undefined || service.pendingDelete === true
-    ? []
-    : routesOf(service.spec).flatMap((route) => basicAuthSecretIdOf(service.spec, route) ?? []);
+  return service === undefined ? [] : servedRoutesOf(service).flatMap(({ usersId }) => usersId ?? []);
 }
 
 /**
@@ -116,10 +123,10 @@ export function basicAuthSecretIdsOf(service: Service | undefined): string[] {
  */
 export function reachOf(service: Service): string[] {
   const networkIds = [
-    ...(service.spec.task.networks ?? []).map(({ target }) => target),
+    ...networksOf(service).map(({ target }) => target),
     ...(service.endpoint?.virtualIps ?? []).map(({ networkId }) => networkId),
     ...(ingressPortsOf(service).length === 0 ? [] : [EVERYWHERE]),
-    ...(service.pendingDelete === true || routesOf(service.spec).length === 0 ? [] : [ROUTED]),
+    ...(servedRoutesOf(service).length === 0 ? [] : [ROUTED]),
     ...basicAuthSecretIdsOf(service).map(guardedBy),
   ];
   return [...new Set(networkIds)];
@@ -135,7 +142,7 @@ export function toWireService(
     return undefined;
   }
   const ingressPorts = ingressPortsOf(service);
-  const joined = (service.spec.task.networks ?? []).filter(({ target }) => networkIds.has(target));
+  const joined = networksOf(service).filter(({ target }) => networkIds.has(target));
   const virtualIps = endpoint.virtualIps
     .filter(({ networkId }) => networkIds.has(networkId))
     .map(({ networkId, address }) => ({ networkId, address: addressOf(address) }));
@@ -150,12 +157,12 @@ export function toWireService(
     virtualIps,
     ingressPorts,
     ...(evenPorts.length === 0 || !sessionSupports(sessionLevel, 'evenPorts') ? {} : { evenPorts }),
-    ...(hasPeerDiscovery(service.spec) && sessionSupports(sessionLevel, 'peerDiscovery')
+    ...(liveSpecs(service).some(hasPeerDiscovery) && sessionSupports(sessionLevel, 'peerDiscovery')
       ? { hasPeerDiscovery: true }
       : {}),
     aliases: joined
-      .filter(({ aliases }) => aliases !== undefined && aliases.length > 0)
-      .map(({ target, aliases }) => ({ networkId: target, names: [...(aliases ?? [])] })),
+      .filter(({ aliases }) => aliases.length > 0)
+      .map(({ target, aliases }) => ({ networkId: target, names: aliases })),
   };
 }
 
@@ -182,6 +189,7 @@ export function toWireTask(
 function withoutManagerFields(stored: WireTask): WireTask {
   const {
     loop: _loop,
+    expectedPorts: _expectedPorts,
     generation: _generation,
     replaces: _replaces,
     isInterrupted: _isInterrupted,

@@ -83,7 +83,10 @@ export class MemoryCluster {
         const task = this.tasks.get(`task${String(step.index)}`);
         if (task !== undefined) {
           const state = STATES[step.value % STATES.length] ?? 'running';
-          this.#put('task', this.tasks, task.id, { ...task, status: { state, atMs: 1, message: '' } });
+          this.#put('task', this.tasks, task.id, {
+            ...task,
+            status: { state, atMs: 1, message: '', ports: { listening: step.value % 2 === 0 ? [80] : [] } },
+          });
         }
         break;
       }
@@ -275,6 +278,7 @@ function clusterOf({ value, isGone }: Step): Cluster {
     ca: { keyPem: 'key' },
     proxy,
     acmeThumbprint: String(value % 5),
+    portReadiness: value % 4 > 0,
     networkKeyGeneration: value >> 5,
   } as unknown as Cluster;
 }

@@ -1,0 +1,44 @@
+import { hasImplicitPort, type RouteSource } from './route-labels.ts';
+import type { Route } from './route.ts';
+import type { Task, TaskStatus } from './task.ts';
+
+/** With this service label set to `false`, new tasks do not wait for their ports. */
+export const PORT_READINESS_LABEL = 'skep.port-readiness';
+
+/** The service label for the only TCP port in Compose's `expose`. It takes precedence over the image's `EXPOSE`. */
+export const EXPOSE_LABEL = 'skep.expose';
+
+/** A task that has reported this many listening ports adds only those that get traffic. */
+export const LISTENING_PORTS_MAX = 32;
+
+/** Whether a task has passed its hooks and health check, and only waits until it listens. */
+export function isAwaitingPort({ status }: Pick<Task, 'status'>): boolean {
+  return status.state === 'starting' && status.reason?.code === 'start.listen';
+}
+
+/** Returns the port if entries such as `3000`, `53/udp` and `8000-8010` name exactly one TCP port. */
+export function onlyTcpPort(exposed: readonly string[]): number | undefined {
+  const tcp = exposed.map((entry) => entry.replace(/\/tcp$/i, '')).filter((entry) => !entry.includes('/'));
+  const [only = '', other] = new Set(tcp);
+  return other === undefined && /^[1-9]\d*$/.test(only) && Number(only) <= 65_535 ? Number(only) : undefined;
+}
+
+export function exposedPortOf({ labels }: RouteSource): number | undefined {
+  return onlyTcpPort([labels?.[EXPOSE_LABEL] ?? '']);
+}
+
+/** Returns the port of a route as far as the spec decides it. Undefined if it depends on the image. */
+export function declaredPortOf(spec: RouteSource, route: Route): number | undefined {
+  return hasImplicitPort(spec, route) ? exposedPortOf(spec) : route.port;
+}
+
+/** Resolves an implicit port. A task that listens on the standard port keeps it, so a route that works never changes. */
+export function resolveImplicitPort(
+  standard: number,
+  declared: number | undefined,
+  ports: TaskStatus['ports'],
+): number {
+  return ports === undefined || ports.listening.includes(standard)
+    ? standard
+    : (declared ?? ports.exposed ?? standard);
+}

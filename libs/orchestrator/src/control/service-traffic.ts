@@ -1,0 +1,108 @@
+import { defined } from '@skep/kernel';
+import {
+  EXPOSE_LABEL,
+  LISTENING_PORTS_MAX,
+  PORT_READINESS_LABEL,
+  exposedPortOf,
+  isServingTask,
+  routeLabelOf,
+  routesOf,
+  type Service,
+  type ServiceSpec,
+  type Task,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { assertManagersSupport, canHandOverDomains } from '../nodes/manager-level.ts';
+import { prefersStartFirst } from '../routes/default-order.ts';
+import { TAKEOVER_LABEL, nextHandover } from '../routes/domain-handover.ts';
+import { tcpPortsOf } from '../routes/expected-ports.ts';
+import {
+  portTargetOf,
+  routeTargetOf,
+  trafficSpecOf,
+  type TaskTarget,
+  type TrafficSpec,
+} from '../routes/task-targets.ts';
+import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { assertBooleanLabel } from './boolean-label.ts';
+import { invalidField } from './env.ts';
+
+/** Validates the labels for port readiness, exposed ports and takeovers. A stored value passes. */
+export function assertTrafficLabels(tx: ReadTx, spec: ServiceSpec, stored: ServiceSpec | undefined): void {
+  assertBooleanLabel(PORT_READINESS_LABEL, spec, stored);
+  const isNew = (label: string): boolean =>
+    ![undefined, stored?.labels?.[label]].includes(spec.labels?.[label]);
+  if (isNew(EXPOSE_LABEL) && exposedPortOf(spec) === undefined) {
+    const text = JSON.stringify(spec.labels?.[EXPOSE_LABEL]?.slice(0, 80));
+    throw invalidField(
+      `labels.${EXPOSE_LABEL}`,
+      `label ${EXPOSE_LABEL}: ${text} is not a TCP port; use one port from 1 to 65535`,
+    );
+  }
+  if (isNew(TAKEOVER_LABEL)) {
+    assertManagersSupport(tx, 'domainHandovers', 'domain takeovers');
+  }
+}
+
+/** Returns the fields that follow from the domains of a new service, or of the next spec of `before`. */
+export function trafficFields(
+  tx: ReadTx,
+  spec: ServiceSpec,
+  before?: Service,
+): Pick<Service, 'handover' | 'prefersStartFirst'> {
+  const next = nextHandover(tx, spec, before);
+  const handover = next && canHandOverDomains(tx) ? next : undefined;
+  return defined({
+    handover,
+    prefersStartFirst: prefersStartFirst(tx, { spec, handover, lastGood: before?.lastGood }),
+  });
+}
+
+/** Returns the service with the {@link trafficFields} of its next spec. */
+export function withTrafficFields(tx: ReadTx, service: Service, spec: ServiceSpec): Service {
+  const { handover: _handover, prefersStartFirst: _order, ...rest } = service;
+  return { ...rest, ...trafficFields(tx, spec, service) };
+}
+
+/**
+ * Rejects a change in place that points a working route or published port to a closed port. No new task would test it, and no
+ * update order could keep the traffic flowing.
+ */
+export function assertTargetsListen(tx: ReadTx, service: Service, spec: ServiceSpec): void {
+  const isEnabled = tx.cluster()?.portReadiness === true && spec.labels?.[PORT_READINESS_LABEL] !== 'false';
+  if (!isEnabled || routesOf(spec).length + tcpPortsOf(spec).length === 0) {
+    return;
+  }
+  const next = { ...service, spec, specVersion: -1 };
+  const kept = tx
+    .tasksByService(service.id)
+    .filter((task) => isServingTask(task) && isTaskCurrent(next, task));
+  const check = (
+    field: string,
+    subject: string,
+    targetOf: (source: TrafficSpec, task: Task) => TaskTarget,
+  ): void => {
+    const isClosed = (task: Task): boolean =>
+      (task.status.ports?.listening.length ?? LISTENING_PORTS_MAX) < LISTENING_PORTS_MAX &&
+      targetOf(spec, task).isFallback;
+    const broken =
+      kept.every(isClosed) && kept.find((task) => !targetOf(trafficSpecOf(service, task), task).isFallback);
+    if (broken) {
+      throw invalidField(
+        field,
+        `${subject}: the running tasks listen on ${broken.status.ports?.listening.join(', ') ?? ''}, not on port ${String(targetOf(spec, broken).port)}; ` +
+          `correct the port, change it together with the application, or set the label ${PORT_READINESS_LABEL}=false`,
+      );
+    }
+  };
+  for (const route of routesOf(spec)) {
+    const label = routeLabelOf(route.name, 'port');
+    check(`labels.${label}`, `label ${label}`, (source, task) => routeTargetOf(route, source, task));
+  }
+  for (const port of tcpPortsOf(spec)) {
+    check('endpoint.ports', `published port ${String(port.publishedPort)}`, (source, task) =>
+      portTargetOf(port, source, task),
+    );
+  }
+}

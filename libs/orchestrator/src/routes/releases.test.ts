@@ -1,0 +1,298 @@
+import { describe, expect, test } from 'vitest';
+
+import { STACK_LABEL, domainClaimsOf, updateOrderOf, type PortConfig, type ServiceSpec } from '@skep/model';
+
+import { allocateNetwork, allocateService, allocateTask } from '../allocator/allocate.ts';
+import { AddressAllocator } from '../allocator/ipam.ts';
+import { createNetwork } from '../control/network.ts';
+import { createService, removeService, updateService } from '../control/service.ts';
+import { deployStack } from '../control/stacks/stack.ts';
+import { newTask } from '../reconciler/apply-task-plan.ts';
+import { TestStore, aSpec } from '../testing/test-store.ts';
+import { syncDefaultOrder } from './default-order.ts';
+import { settleHandover } from './domain-handover.ts';
+import { routeOwnersOf } from './route-owners.ts';
+import { servedRoutesOf } from './served-routes.ts';
+import { routeTargetOf, trafficSpecOf } from './task-targets.ts';
+
+const site = (name: string, labels = {}, rest: Partial<ServiceSpec> = {}) =>
+  aSpec(name, { labels: { 'skep.domain': 'a.test', ...labels }, ...rest });
+const tcp = (publishedPort: number, targetPort: number): PortConfig => ({
+  protocol: 'tcp',
+  publishMode: 'ingress',
+  publishedPort,
+  targetPort,
+});
+const image = (name: string, rest = {}) => ({ task: { container: { image: name, ...rest } } });
+
+class Cluster extends TestStore {
+  readonly #allocator = new AddressAllocator();
+  #generation = 0;
+
+  constructor(...specs: ServiceSpec[]) {
+    super();
+    this.setDefaults(true);
+    specs.forEach((spec) => this.create(spec));
+  }
+
+  setDefaults(isOn: boolean) {
+    this.run((tx) => tx.patch('cluster', tx.cluster()!.id, { portReadiness: isOn, startFirst: isOn }));
+    this.pass();
+  }
+
+  get(name = 'web') {
+    return this.view.byName('service', name)!;
+  }
+
+  create(spec: ServiceSpec) {
+    this.run((tx) => createService(tx, spec, this));
+    this.pass();
+  }
+
+  change(spec: ServiceSpec) {
+    this.run((tx) => updateService(tx, { service: spec.name, spec }));
+    this.pass();
+  }
+
+  /** Changes a spec and keeps the first one as the last good revision. */
+  release(next: ServiceSpec) {
+    const { id, spec, specVersion, lastGood = { spec, specVersion } } = this.get(next.name);
+    this.run((tx) => updateService(tx, { service: id, spec: next }));
+    this.run((tx) => tx.patch('service', id, { lastGood }));
+    this.pass();
+  }
+
+  prove(name = 'web') {
+    this.run((tx) => tx.patch('service', this.get(name).id, { lastGood: undefined }));
+    this.pass();
+  }
+
+  pass() {
+    for (const { id } of this.view.list('service')) {
+      this.run((tx) =>
+        allocateService(
+          tx,
+          syncDefaultOrder(tx, settleHandover(tx, tx.get('service', id)!)),
+          this.#allocator,
+        ),
+      );
+    }
+  }
+
+  start(name: string, listening: number[], exposed?: number) {
+    const [id, service] = [this.newId(), this.get(name)];
+    const planned = { slot: 1, desiredState: 'running', generation: ++this.#generation } as const;
+    this.run((tx) => {
+      allocateTask(
+        tx,
+        service,
+        tx.create('task', newTask(service, planned, { id, nowMs: 0 })),
+        this.#allocator,
+      );
+      tx.setTaskStatus(id, {
+        state: 'running',
+        atMs: 0,
+        message: '',
+        ports: { listening, ...(exposed && { exposed }) },
+      });
+    });
+    this.pass();
+    return this.view.get('task', id)!;
+  }
+
+  holder() {
+    return domainClaimsOf(routeOwnersOf(this.view)).find(({ host }) => host === 'a.test')?.owner.service?.spec
+      .name;
+  }
+
+  /** The target of each served route in each task. */
+  targets() {
+    const service = this.get();
+    return servedRoutesOf(service).map((route) =>
+      this.view
+        .tasksByService(service.id)
+        .map((task) => {
+          const { protocol, port, isFallback } = routeTargetOf(route, trafficSpecOf(service, task), task);
+          return isFallback ? 'none' : `${protocol}:${port}`;
+        })
+        .sort(),
+    );
+  }
+}
+
+describe('a release that has not proved itself', () => {
+  test('each task keeps the port and protocol of its own revision', () => {
+    const cluster = new Cluster(site('web', { 'skep.domain.port': '1' }));
+    cluster.start('web', [1]);
+    for (const port of [2, 3, 4]) {
+      cluster.release(
+        site('web', { 'skep.domain.port': String(port), 'skep.domain.protocol': 'h2c' }, image(`v${port}`)),
+      );
+      cluster.start('web', [port]);
+    }
+    expect(cluster.targets()).toEqual([['h2c:2', 'h2c:3', 'h2c:4', 'http:1']]);
+  });
+
+  test('a new route for a path leads to the route that served it', () => {
+    const cluster = new Cluster(site('web'));
+    cluster.start('web', [80]);
+    cluster.release(
+      site('web', { 'skep.domain-api': 'a.test/api', 'skep.domain-api.port': '9' }, image('v2')),
+    );
+    expect(cluster.targets()).toEqual([['http:80'], ['http:80']]);
+  });
+
+  test('a removed domain keeps its guards and redirects', () => {
+    const cluster = new Cluster(
+      site('web', { 'skep.domain.allow': '10.0.0.0/8', 'skep.domain.redirect-from': 'www.test' }),
+    );
+    cluster.release(site('web', { 'skep.domain': 'b.test' }, image('v2')));
+    expect(servedRoutesOf(cluster.get())).toMatchObject([
+      { name: '', allow: [] },
+      { name: '_old', domains: [{ host: 'a.test' }], allow: ['10.0.0.0/8'], redirectFrom: ['www.test'] },
+    ]);
+    cluster.prove();
+    expect(cluster.holder()).toBeUndefined();
+  });
+
+  test.each([{ 'skep.domain.protocol': 'passthrough' }, { 'skep.domain.strip-prefix': 'true' }])(
+    '%o waits for the proof',
+    (labels) => {
+      const cluster = new Cluster(site('web'));
+      const before = servedRoutesOf(cluster.get());
+      cluster.release(site('web', labels, image('v2')));
+      expect(servedRoutesOf(cluster.get())).toEqual(before);
+    },
+  );
+
+  test.each(['vip', 'dnsrr'] as const)('VIPs and published ports stay allocated (%s)', (mode) => {
+    const cluster = new Cluster();
+    cluster.run((tx) => allocateNetwork(tx, createNetwork(tx, { name: 'back', driver: 'overlay' }, cluster)));
+    const task = { ...image('v1').task, networks: [{ target: 'back' }] };
+    cluster.create(aSpec('web', { task, endpoint: { ports: [tcp(8080, 80), tcp(0, 81)] } }));
+    const { endpoint } = cluster.get();
+    expect(endpoint?.virtualIps).toHaveLength(2);
+    cluster.release(aSpec('web', { endpoint: { mode } }));
+    expect(cluster.get().endpoint).toEqual({ ...endpoint, mode });
+    cluster.prove();
+    expect(cluster.get().endpoint).toEqual({ mode, ports: [], virtualIps: [] });
+  });
+
+  test('a new task is expected on the published ports that worked, at their new targets', () => {
+    const cluster = new Cluster(aSpec('web', { endpoint: { ports: [tcp(8080, 80), tcp(8443, 443)] } }));
+    expect(cluster.start('web', [80]).expectedPorts).toBeUndefined();
+    cluster.release(aSpec('web', { ...image('v2'), endpoint: { ports: [tcp(8080, 3000), tcp(8443, 443)] } }));
+    expect(cluster.start('web', []).expectedPorts).toEqual([3000]);
+  });
+});
+
+test('a change in place cannot point working traffic to a closed port', () => {
+  const web = (port: number, target: number, labels = {}) =>
+    site(
+      'web',
+      { 'skep.domain.port': String(port), ...labels },
+      { endpoint: { ports: [tcp(8080, target), tcp(9, 9)] } },
+    );
+  const cluster = new Cluster(web(80, 80));
+  cluster.start('web', [80, 81]);
+  expect(() => cluster.change(web(82, 80))).toThrow(
+    'skep.domain.port: the running tasks listen on 80, 81, not on port 82',
+  );
+  expect(() => cluster.change(web(80, 82))).toThrow('published port 8080');
+  cluster.change(web(81, 81));
+  expect(cluster.targets()).toEqual([['http:81']]);
+  cluster.change(web(82, 82, { 'skep.port-readiness': 'false' }));
+});
+
+test.each<[object, number[], string]>([
+  [{}, [8000], 'http:8000'],
+  [{}, [80, 8000], 'http:80'],
+  [{ 'skep.expose': '3000' }, [3000, 8000], 'http:3000'],
+  [{ 'skep.domain.port': '80' }, [8000], 'none'],
+])('with EXPOSE 8000, labels %o and listeners %o, the target is %s', (labels, listening, target) => {
+  const cluster = new Cluster(site('web', labels));
+  cluster.start('web', listening, 8000);
+  expect(cluster.targets()).toEqual([[target]]);
+});
+
+test.each(['skep.expose', 'skep.port-readiness'])('an invalid %s is rejected', (label) => {
+  expect(() => new Cluster(site('web', { [label]: 'no' }))).toThrow(`label ${label}: "no" is not`);
+});
+
+describe('the default order', () => {
+  const orders = (cluster: Cluster) => [
+    updateOrderOf(cluster.get(), 'update'),
+    updateOrderOf(cluster.get(), 'rollback'),
+  ];
+
+  test('follows the setting of the cluster', () => {
+    const cluster = new Cluster(site('web', {}, { update: { parallelism: 2 } }));
+    expect(orders(cluster)).toEqual(['start-first', 'start-first']);
+    cluster.setDefaults(false);
+    expect(orders(cluster)).toEqual(['stop-first', 'stop-first']);
+  });
+
+  test.each<Partial<ServiceSpec>>([
+    { labels: {} },
+    { labels: { 'skep.domain': 'a.test', 'skep.at-most-once': 'true' } },
+    { update: { order: 'stop-first' } },
+    { endpoint: { ports: [{ ...tcp(8080, 80), publishMode: 'host' }] } },
+    { task: { ...image('a').task, placement: { maxReplicasPerNode: 1 } } },
+    image('a', { hostname: 'db{{.Task.Slot}}' }),
+    image('a', { mounts: [{ type: 'volume', source: 'data', target: '/data' }] }),
+    image('a', { mounts: [{ type: 'bind', source: '/srv', target: '/data' }] }),
+  ])('is stop-first with %j', (rest) => {
+    expect(orders(new Cluster(site('web', {}, rest)))).toEqual(['stop-first', 'stop-first']);
+  });
+});
+
+describe('moving a domain', () => {
+  const blue = (labels = {}) => site('blue', { [STACK_LABEL]: 'old', ...labels });
+  const green = site('green', { 'skep.takeover': 'old' });
+
+  test('needs the name of the holder', () => {
+    const cluster = new Cluster(blue());
+    expect(() => cluster.create(site('green'))).toThrow('skep.takeover=blue');
+    expect(() => cluster.create(site('green', { 'skep.takeover': 'true' }))).toThrow('already a domain');
+  });
+
+  test('happens when the receiver listens, and only a new label reverses it', () => {
+    const cluster = new Cluster(blue(), green);
+    cluster.start('blue', [80]);
+    cluster.start('green', []);
+    expect(cluster.holder()).toBe('blue');
+    cluster.start('green', [80]);
+    cluster.change(blue({ team: 'a' }));
+    expect(cluster.holder()).toBe('green');
+    cluster.change(blue({ 'skep.takeover': 'green' }));
+    cluster.change(green);
+    expect(cluster.holder()).toBe('blue');
+    cluster.run((tx) => removeService(tx, 'blue'));
+    expect(cluster.holder()).toBe('green');
+  });
+
+  test.each([true, false])(
+    'within a stack, the old service serves until then (receiver first: %s)',
+    (isFirst) => {
+      const labels = { [STACK_LABEL]: 's' };
+      const cluster = new Cluster(site('web', labels));
+      cluster.start('web', [8000], 8000);
+      const specs = [site('front', labels), aSpec('web', { labels })];
+      const services = isFirst ? specs : specs.toReversed();
+      cluster.run((tx) =>
+        deployStack(
+          tx,
+          { name: 's', networks: [], secrets: [], configs: [], services, deployedBy: 'ann' },
+          cluster,
+        ),
+      );
+      expect(cluster.start('web', [8000]).networks).toHaveLength(1);
+      cluster.prove();
+      expect([cluster.holder(), servedRoutesOf(cluster.get())[0]?.port]).toEqual(['web', 8000]);
+      cluster.start('front', [80]);
+      expect(cluster.holder()).toBe('front');
+      cluster.pass();
+      expect([cluster.get().handover, cluster.get('front').handover]).toEqual([undefined, undefined]);
+    },
+  );
+});
