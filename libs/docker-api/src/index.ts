@@ -140,3 +140,4 @@ export { taskToDocker, type DockerTask } from './task.ts';
 export { ZERO_TIME, formatTimeMs, formatTimeNs, parseRequestTimeMs } from './timestamps.ts';
 export { DockerVolumeCreate, type DockerVolume } from './volume.ts';
 export { caChangeOf, type CaChange } from './ca-config.ts';
+export { withoutDefaultOrder } from './default-order.ts';

@@ -41,6 +41,6 @@ export function withServiceDefaults(spec: ServiceSpec): ServiceSpec {
 }
 
 function updateWithDefaults(config: UpdateConfig | undefined): UpdateConfig {
-  const effective = effectiveUpdateConfig(config);
+  const { order: _ofService, ...effective } = effectiveUpdateConfig(config);
   return config === undefined ? effective : { ...config, monitorNs: effective.monitorNs };
 }

@@ -1,9 +1,10 @@
 import { SwarmError } from '@skep/kernel';
-import { STACK_LABEL, type Service, type ServiceMode, type ServiceSpec } from '@skep/model';
+import { STACK_LABEL, routesOf, type Service, type ServiceMode, type ServiceSpec } from '@skep/model';
 import { z } from 'zod';
 
 import { withReadReplicas, withoutReadReplicas } from './autoscaled-replicas.ts';
 import { compact, orOmit } from './body.ts';
+import { withDefaultOrder } from './default-order.ts';
 import {
   DockerEndpointSpec,
   endpointSpecFromDocker,
@@ -117,13 +118,14 @@ function modeToDocker(mode: ServiceMode): DockerServiceMode {
 export function serviceSpecFromDocker(spec: DockerServiceSpec): ServiceSpec {
   const task = taskSpecFromDocker(spec.TaskTemplate ?? {});
   const networks = task.networks ?? orOmit(spec.Networks?.map(networkAttachmentFromDocker));
+  const hasDomain = routesOf({ labels: spec.Labels }).length > 0;
   return compact<ServiceSpec>({
     name: spec.Name ?? '',
     labels: withoutReadReplicas(spec.Labels),
     task: networks === undefined ? task : { ...task, networks },
     mode: modeFromDocker(spec.Mode ?? {}),
-    update: spec.UpdateConfig && updateConfigFromDocker(spec.UpdateConfig),
-    rollback: spec.RollbackConfig && updateConfigFromDocker(spec.RollbackConfig),
+    update: spec.UpdateConfig && updateConfigFromDocker(spec.UpdateConfig, hasDomain),
+    rollback: spec.RollbackConfig && updateConfigFromDocker(spec.RollbackConfig, hasDomain),
     endpoint: spec.EndpointSpec && endpointSpecFromDocker(spec.EndpointSpec),
     hasNetworksBeside: task.networks === undefined && networks !== undefined ? true : undefined,
   });
@@ -163,7 +165,7 @@ export function serviceToDocker(service: Service, status?: DockerServiceStatus):
   return compact<DockerService>({
     ID: service.id,
     ...metaToDocker(service),
-    Spec: serviceSpecToDocker(withClientDefaults(withReadReplicas(service.spec))),
+    Spec: serviceSpecToDocker(withClientDefaults(withReadReplicas(withDefaultOrder(service)))),
     PreviousSpec: service.previousSpec && serviceSpecToDocker(withClientDefaults(service.previousSpec)),
     Endpoint: endpointToDocker(service.endpoint, service.spec.endpoint),
     UpdateStatus: updateStatusOf(service),

@@ -21,16 +21,17 @@ export type DockerUpdateConfig = z.infer<typeof DockerUpdateConfig>;
 
 /**
  * Absent numbers are Go's zero values: a config without `Parallelism` replaces all tasks at once. swarmkit's default of
- * one at a time applies only to a spec without any config.
+ * one at a time applies only to a spec without any config. The order of a service with a domain stays open, because
+ * its default depends on the cluster.
  */
-export function updateConfigFromDocker(config: DockerUpdateConfig): UpdateConfig {
+export function updateConfigFromDocker(config: DockerUpdateConfig, hasDomain: boolean): UpdateConfig {
   return compact<UpdateConfig>({
     parallelism: config.Parallelism ?? 0,
     delayNs: orOmit(config.Delay),
     failureAction: orOmit(config.FailureAction) ?? 'pause',
     monitorNs: orOmit(config.Monitor),
     maxFailurePerMille: Math.round((config.MaxFailureRatio ?? 0) * PER_MILLE),
-    order: orOmit(config.Order) ?? 'stop-first',
+    order: orOmit(config.Order) ?? (hasDomain ? undefined : 'stop-first'),
   });
 }
 

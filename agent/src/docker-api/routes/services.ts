@@ -9,6 +9,7 @@ import {
   serviceSpecFromDocker,
   serviceToDocker,
   withServiceDefaults,
+  withoutDefaultOrder,
   carryOverNativeFields,
   type Filters,
 } from '@skep/docker-api';
@@ -226,7 +227,7 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
       return swarm.call('rollbackService', { ...service, body: hasChoice ? { previous: true } : {} });
     }
     const sent = await withNetworkIds(context, swarm, serviceSpecFromDocker(body));
-    const spec = carryOverNativeFields(sent, stored.spec);
+    const spec = carryOverNativeFields(withoutDefaultOrder(sent, stored), stored.spec);
     const query = isManualScale(body.Labels, sent) ? { version, scale: true } : { version };
     return withCredentials(exchange, (auth) =>
       swarm.call('putService', { ...service, query, body: { ...spec, ...auth } }),
