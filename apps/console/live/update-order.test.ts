@@ -23,8 +23,8 @@ test.each<[string, object, object, string]>([
   const spec = {
     mode: { type: 'replicated', replicas: 1 },
     task: { container: { mounts: [mount] } },
+    update: { order: 'start-first' },
     ...rest,
   };
-  const policy = { order: 'start-first' } as ServiceRow['spec']['update'];
-  expect(updateOrder(spec as unknown as ServiceRow['spec'], policy)).toBe(expected);
+  expect(updateOrder({ spec } as unknown as ServiceRow, 'update')).toBe(expected);
 });

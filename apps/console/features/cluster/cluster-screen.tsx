@@ -23,7 +23,7 @@ import { FailoverPanel } from './failover-panel.tsx';
 import { optionLines, type LogFields } from './log-form.ts';
 import { PortsPanel } from './ports-panel.tsx';
 import { ReservationPanel } from './reservation-panel.tsx';
-import { Ipv6Ports, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
+import { Ipv6Ports, ReleaseDefaults, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
 const ClusterDialog = lazyDialog(async () => (await import('./cluster-dialog.tsx')).ClusterDialog);
 const JoinTokens = lazyDialog(async () => (await import('./join-tokens.tsx')).JoinTokens);
@@ -57,6 +57,7 @@ export function ClusterScreen() {
             <JoinTokensPanel />
             <LogSettings cluster={cluster} />
             <ReservationPanel cluster={cluster} />
+            <ReleaseDefaults cluster={cluster} />
             <RootCertificate cluster={cluster} />
           </div>
         </div>

@@ -15,7 +15,10 @@ import { useBlocked } from '../session/blocked.ts';
 const FLAGS = {
   encryptNetworks: '--encrypt-networks',
   maskSensitiveValues: '--mask-sensitive-values',
+  pinDigests: '--pin-digests',
+  portReadiness: '--port-readiness',
   publishIpv6: '--publish-ipv6',
+  startFirst: '--start-first',
   volumeFailover: '--volume-failover',
 };
 
@@ -100,4 +103,28 @@ export function VolumeFailover({
       {isEnabled && cluster.recovery !== undefined ? <p>{t('suspended')}</p> : null}
     </TogglePanel>
   );
+}
+
+const RELEASE_DEFAULTS = ['portReadiness', 'startFirst', 'pinDigests'] as const;
+
+/** The settings that make releases safer. They are off in an upgraded cluster. */
+export function ReleaseDefaults({
+  cluster,
+}: {
+  readonly cluster: Pick<ClusterView, (typeof RELEASE_DEFAULTS)[number]>;
+}) {
+  const t = useTranslations('settings');
+  return RELEASE_DEFAULTS.map((setting) => (
+    <TogglePanel
+      key={setting}
+      setting={setting}
+      t={(key) => t(`${setting}.${key}`)}
+      isEnabled={cluster[setting] === true}
+      state={
+        cluster[setting] === true
+          ? { family: 'ok', glyph: 'complete', label: 'releaseDefault.enabled' }
+          : { family: 'warn', glyph: 'attention', label: 'releaseDefault.disabled' }
+      }
+    />
+  ));
 }

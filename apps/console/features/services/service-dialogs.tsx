@@ -150,7 +150,7 @@ function RestartDialog({ service, onClose }: DialogProps) {
       title={t('restartTitle', { name })}
       description={t('restartText', {
         count: update?.parallelism ?? 1,
-        order: updateOrder(service.spec, update),
+        order: updateOrder(service, 'update'),
       })}
       confirm={t('restart')}
       command={`swarm service update --force ${name}`}

@@ -72,7 +72,7 @@ export function DetailsPanel({ service, summary }: DetailsPanelProps) {
       )}
       {summary.isJob ? null : (
         <Fact name={t('update')}>
-          <UpdatePolicy spec={spec} policy={spec.update} />
+          <UpdatePolicy service={service} phase="update" />
         </Fact>
       )}
       <Fact name={t('created')}>

@@ -1,4 +1,5 @@
 import { effectiveUpdateConfig } from '@skep/model/defaults';
+import { updateOrderOf } from '@skep/model/update-order';
 import {
   isAutomaticRollback,
   failedSlots,
@@ -111,7 +112,8 @@ export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
   const usesRollbackPolicy = state.startsWith('rollback');
   const isFinished = state === 'completed' || state === 'rollback_completed';
   const isAutomatic = isAutomaticRollback(service);
-  const policy = effectiveUpdateConfig(usesRollbackPolicy ? spec.rollback : spec.update);
+  const phase = usesRollbackPolicy ? 'rollback' : 'update';
+  const policy = { ...effectiveUpdateConfig(spec[phase]), order: updateOrderOf(service, phase) };
   const slots = slotsOf(tasks).map((slot) => slotStateOf(slot, input, policy));
   const wait = isFinished ? undefined : waitOf(slots, input, policy);
   const fresh = slots.flatMap((slot) => slot.fresh ?? []);

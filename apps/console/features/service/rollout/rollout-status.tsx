@@ -36,15 +36,15 @@ function useWaitText(): (wait: RolloutWait) => string {
 /** Describes the current batch, what the update waits for, its minimum remaining time and its policy. */
 export function RolloutStatus({
   report,
-  spec,
+  service,
 }: {
   readonly report: RolloutReport;
-  readonly spec: ServiceRow['spec'];
+  readonly service: ServiceRow;
 }) {
   const t = useTranslations('service');
   const duration = useDuration();
   const formatWait = useWaitText();
-  const { batch, wait, minRemainingMs, policy, failure } = report;
+  const { batch, wait, minRemainingMs, failure } = report;
   if (failure !== undefined && wait?.kind === 'paused' && wait.by === undefined) {
     // The failure banner explains the pause.
     return null;
@@ -61,7 +61,10 @@ export function RolloutStatus({
         </p>
       )}
       <p className="text-xs text-muted">
-        <UpdatePolicy spec={spec} policy={policy} />
+        <UpdatePolicy
+          service={service}
+          phase={service.updateStatus?.state.startsWith('rollback') === true ? 'rollback' : 'update'}
+        />
       </p>
     </div>
   );

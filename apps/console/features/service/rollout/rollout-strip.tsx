@@ -119,7 +119,7 @@ function Rollout({ service, summary, revisions, report, nowMs }: RolloutProps) {
             label={progress}
             size="large"
           />
-          <RolloutStatus report={report} spec={service.spec} />
+          <RolloutStatus report={report} service={service} />
           <AutoRollbackBanner service={service} report={report} />
           <RolloutFailureBanner report={report} summary={summary} />
           <RolloutLanes report={report} specVersion={service.specVersion} revisions={revisions} />

@@ -2,22 +2,24 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { ServiceRow } from '../../../live/rows.ts';
+import type { OrderSource, RolloutPhase } from '@skep/model/update-order';
+
 import { updateOrder } from '../../../live/update-order.ts';
 import { useDuration } from '../../../ui/format/quantity.tsx';
 
 interface UpdatePolicyProps {
-  readonly spec: ServiceRow['spec'];
-  readonly policy: ServiceRow['spec']['update'];
+  readonly service: OrderSource;
+  readonly phase: RolloutPhase;
 }
 
 /** Describes an update or rollback policy, with the order that is in effect. */
-export function UpdatePolicy({ spec, policy }: UpdatePolicyProps) {
+export function UpdatePolicy({ service, phase }: UpdatePolicyProps) {
   const t = useTranslations('service');
   const duration = useDuration();
+  const policy = service.spec[phase];
   return t('updatePolicy', {
     count: policy?.parallelism ?? 1,
-    order: updateOrder(spec, policy),
+    order: updateOrder(service, phase),
     delay: duration((policy?.delayNs ?? 0) / 1e6),
     action: policy?.failureAction ?? 'pause',
   });
