@@ -184,6 +184,8 @@ export const UpdateStatus = z.strictObject({
     .optional(),
   /** Present while a cause that may heal, such as a missing image, is retried. The update then continues by itself. */
   retryUntilMs: z.int().optional(),
+  /** No node has capacity for an additional task, so the default order of this rollout is `stop-first`. */
+  lacksSpareCapacity: z.literal(true).optional(),
   /** When the update was last resumed. Its deadline counts from then. */
   resumedAtMs: z.int().optional(),
 });

@@ -66,7 +66,11 @@ export function defaultOrderOf(
 const mustNotOverlap = (spec: ServiceSpec): boolean => hasAtMostOnceLabel(spec) || hasExclusiveVolume(spec);
 
 /** Returns the order that is in effect. It is `stop-first`, whatever the spec says, if two tasks must not overlap. */
-export function updateOrderOf(service: OrderSource, phase: RolloutPhase): Order {
-  const order = service.spec[phase]?.order ?? defaultOrderOf(service, phase);
+export function updateOrderOf(
+  service: OrderSource & Pick<Service, 'updateStatus'>,
+  phase: RolloutPhase,
+): Order {
+  const isFull = service.updateStatus?.lacksSpareCapacity === true;
+  const order = service.spec[phase]?.order ?? (isFull ? 'stop-first' : defaultOrderOf(service, phase));
   return order === 'start-first' && mustNotOverlap(service.spec) ? 'stop-first' : order;
 }

@@ -282,6 +282,25 @@ test('a stop-first replacement gets the address of its old task in a full subnet
   expect(web.images()).toEqual(good(4, 3));
 });
 
+test.each([
+  ['continues stop-first without a spare node', 2, {}, good(2, 2), 1],
+  ['stays start-first with one', 3, {}, good(2, 2), 2],
+  ['keeps its own order', 2, { order: 'start-first' }, good(2), 2],
+] as const)(
+  'a service with a domain and a large reservation %s',
+  (_name, nodeCount, update, images, floor) => {
+    const task = { container: { image: 'good:1' }, resources: { reservations: { memoryBytes: 6 * GIB } } };
+    const web = setUp({ task, update, labels: { 'skep.domain': 'shop.example.com' } }, nodeCount);
+    web.act((tx) => tx.patch('cluster', 'cluster', { startFirst: true }));
+    let fewest = 2;
+    web.cluster.check = () => (fewest = Math.min(fewest, web.ids().length));
+    web.release('good:2');
+    expect([web.images(), fewest]).toEqual([images, floor]);
+    web.rollBack();
+    expect([web.images(), web.status()?.state]).toEqual([good(2), 'rollback_completed']);
+  },
+);
+
 test('a global service leaves its nodes only when it runs on a new one', () => {
   const only = (node: string) => ({ placement: { constraints: [`node.id==${node}`] } });
   const web = setUp({ mode: { type: 'global' }, task: { container: { image: 'good:1' }, ...only('n1') } });

@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
-import { isUpdateUnfinished, isUpdating, type Service, type Task } from '@skep/model';
+import { isUpdateUnfinished, isUpdating, compareTaskStates, type Service, type Task } from '@skep/model';
 
 import { replicasIn } from '../tasks/autoscale-policy.ts';
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
@@ -24,7 +24,11 @@ export function keptTasks(active: readonly Task[], input: ReconcileInput): Pair<
   const ranked = active.toSorted((a, b) => rank(b) - rank(a) || byNewest(b, a));
   const outdated = ranked.find((task) => !isUpToDate(task, input) && !isSuperseded(task, service));
   const current = ranked.find((task) => isUpToDate(task, input));
-  if (current === undefined || isWithdrawn(current, outdated, service)) {
+  if (
+    current === undefined ||
+    isWithdrawn(current, outdated, service) ||
+    (outdated !== undefined && isOfOtherOrder(current, service))
+  ) {
     return { current: undefined, outdated };
   }
   const isReplaced =
@@ -39,6 +43,13 @@ function isSuperseded(task: Task, service: Service): boolean {
   const isUnstarted = service.lastGood === undefined ? task.desiredState === 'ready' : !isRunning(task);
   return isUnstarted && service.jobIteration === undefined && !isLastGoodTask(service, task);
 }
+
+/** Whether an unassigned task would start beside the old one, although the order has changed to stop-first since. */
+const isOfOtherOrder = (task: Task, service: Service): boolean =>
+  task.desiredState === 'running' &&
+  task.specVersion === service.specVersion &&
+  compareTaskStates(task.status.state, 'assigned') < 0 &&
+  rolloutPolicy(service).order === 'stop-first';
 
 /** Whether the release has failed and is not retried. */
 const isAbandoned = (service: Service): boolean =>

@@ -115,6 +115,7 @@ export function failRollout(
           message: `${operationOf(rollout)} paused${cause}`,
           failure,
           retryUntilMs: outcome.retryUntilMs,
+          lacksSpareCapacity: service.updateStatus?.lacksSpareCapacity,
         })
       : { state: 'rollback_started', startedAtMs: nowMs, message: `update rolled back${cause}`, failure };
   plan.updateStatus = status;

@@ -8,6 +8,7 @@ import { DEFAULT_DEADLINE_MS } from '../tasks/update-deadline.ts';
 import type { RolloutPolicy } from './rollout-policy.ts';
 import { eventAttributes, operationOf, revisionRollbackField, type Rollout } from './rollout.ts';
 import { hasPassedMonitor, progressOf, type SlotProgress } from './slot-progress.ts';
+import { switchToStopFirst } from './spare-capacity.ts';
 import { positionOf } from './successor.ts';
 import { wakeRollout, type Hold, type TaskPlan } from './task-plan.ts';
 import { applyFailureAction, failAtDeadline, failRollout, settleRetries } from './update-failure.ts';
@@ -89,7 +90,7 @@ function checkProof(progress: readonly SlotProgress[], rollout: Rollout): void {
 /** Plans the next step of a rollout that is in progress. */
 export function advanceRollout(progress: readonly SlotProgress[], rollout: Rollout): void {
   stopReplaced(progress, rollout);
-  if (applyFailureAction(progress, rollout)) {
+  if (applyFailureAction(progress, rollout) || switchToStopFirst(progress, rollout)) {
     return;
   }
   const dirty = progress.filter(({ phase }) => phase === 'dirty');
