@@ -224,3 +224,21 @@ test('a container without networks gets no veth pair', () => {
   const plan = planNetworks({ ...SAMPLE_INPUT, containers: [sampleContainer('c9', [])] });
   expect([...plan.kernel.keys()].filter((key) => key.startsWith('link skv'))).toEqual([]);
 });
+
+test('a mesh port leads to the target port of each task, and skips tasks that do not listen', () => {
+  const { endpoints, networks } = SAMPLE_INPUT.cluster!;
+  const ingressId = networks.find(({ isIngress }) => isIngress)?.id;
+  const remote = endpoints.find(
+    ({ networkId, nodeId }) => networkId === ingressId && nodeId !== SAMPLE_INPUT.cluster?.self.nodeId,
+  )!;
+  const tasks = [81, 82, 82, 83].map((port, index) => ({
+    ...remote,
+    id: String(index),
+    address: `10.0.0.5${index}`,
+    targets: { 'tcp/8080': { port, isFallback: port === 83 } },
+  }));
+  expect(planNetworks(cluster({ endpoints: tasks })).nft.chains.get('mesh_tcp_8080')?.rules).toEqual([
+    'meta l4proto tcp numgen random mod 3 { 0 } dnat to 10.0.0.50 : 81',
+    'meta l4proto tcp dnat to numgen random mod 2 map { 0 : 10.0.0.51, 1 : 10.0.0.52 } : 82',
+  ]);
+});

@@ -42,3 +42,12 @@ test('a backup command is not revealed', () => {
     { code: 'afterBackup.on', params: {}, message: 'A command will run after each backup.' },
   ]);
 });
+
+test.each<[Labels, boolean, string]>([
+  [{ expose: '3000' }, true, 'port 3000'],
+  [{ expose: '3000' }, false, 'port 80'],
+  [{}, true, 'the port that the image exposes, or to port 80'],
+])('a route without a port, with %o and exposed ports %s', (labels, usesExposedPorts, port) => {
+  const [effect] = planEffects(undefined, specOf({ domain: 'a.test', ...labels }), usesExposedPorts);
+  expect(effect?.message).toBe(`Domain a.test will be routed to ${port}.`);
+});

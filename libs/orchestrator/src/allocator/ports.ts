@@ -54,7 +54,7 @@ export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> 
   return ok([...ports, ...retainedPorts(service, ports)]);
 }
 
-function isAllocationOf(port: PortConfig, allocated: PortConfig): boolean {
+export function isAllocationOf(port: PortConfig, allocated: PortConfig): boolean {
   return (
     allocated.publishMode === 'ingress' &&
     allocated.protocol === port.protocol &&

@@ -12,7 +12,7 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
-import { routeOwnersOf } from '../routes/route-owners.ts';
+import { listedRouteOwnersOf } from '../routes/route-owners.ts';
 import { requireCluster } from './cluster.ts';
 import { invalidField } from './env.ts';
 import { assertListenPortNotReserved } from './reserved-ports.ts';
@@ -78,7 +78,9 @@ function checkedConsoleDomain(tx: ReadTx, text: string): string {
       'the console cannot have a wildcard domain; use one such as skep.example.com',
     );
   }
-  const user = domainClaimsOf(routeOwnersOf(tx)).find((claim) => claim.host === host && claim.owner.service);
+  const user = domainClaimsOf(listedRouteOwnersOf(tx)).find(
+    (claim) => claim.host === host && claim.owner.service,
+  );
   if (user?.owner.service !== undefined) {
     const message = `${host} is already a domain of service ${user.owner.service.spec.name}; use another host name`;
     throw invalidField('consoleDomain', message, 'in_use');
@@ -87,7 +89,7 @@ function checkedConsoleDomain(tx: ReadTx, text: string): string {
 }
 
 function assertPortsFree(tx: ReadTx, settings: ProxySettings): void {
-  for (const { spec, pendingDelete } of routeOwnersOf(tx).length > 0 ? tx.list('service') : []) {
+  for (const { spec, pendingDelete } of listedRouteOwnersOf(tx).length > 0 ? tx.list('service') : []) {
     const port = proxyPortPublishedBy(spec, settings);
     if (port !== undefined && pendingDelete !== true) {
       throw proxyPortConflict(port === settings.httpPort ? 'httpPort' : 'httpsPort', spec.name, port);

@@ -22,7 +22,7 @@ import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertAccessEntries, countAccessEntries } from '../routes/access-entries.ts';
 import { basicAuthUsersOf } from '../routes/basic-auth-users.ts';
 import { TAKEOVER_LABEL, mayTakeFrom, servicesSharing } from '../routes/domain-handover.ts';
-import { routeOwnersOf, type StoredRouteOwner } from '../routes/route-owners.ts';
+import { listedRouteOwnersOf, routeOwnersOf, type StoredRouteOwner } from '../routes/route-owners.ts';
 import { filterDomains } from '../routes/served-routes.ts';
 import { invalidField } from './env.ts';
 
@@ -95,7 +95,7 @@ function assertProxyPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | und
   const settings = proxySettingsOf(tx.cluster());
   const ownPort = proxyPortPublishedBy(spec, settings);
   const hasRoutes = routesOf(spec).length > 0;
-  if (ownPort !== undefined && (hasRoutes || routeOwnersOf(tx).some(({ id }) => id !== ownId))) {
+  if (ownPort !== undefined && (hasRoutes || listedRouteOwnersOf(tx).some(({ id }) => id !== ownId))) {
     throw proxyPortConflict('endpoint.ports', spec.name, ownPort);
   }
   for (const other of hasRoutes ? servicesOnProxyPorts(tx, settings) : []) {
@@ -158,7 +158,7 @@ export function assertDomainsFree(
     throw domainConflict(conflict);
   }
   if (isStackDeploy !== true) {
-    assertDomainCount([...routeOwnersOf(tx).filter(({ id }) => id !== ownId), own]);
+    assertDomainCount([...listedRouteOwnersOf(tx).filter(({ id }) => id !== ownId), own]);
   }
 }
 
@@ -178,7 +178,7 @@ export function assertAccessLists(
 
 /** Rejects a stack in which two services have the same domain. */
 export function assertStackDomains(tx: ReadTx, stack: string): void {
-  const all = routeOwnersOf(tx);
+  const all = listedRouteOwnersOf(tx);
   const owners = all.filter(({ service }) => service !== undefined && stackOf(service.spec) === stack);
   const conflict = domainClaimsOf(holdersOf(owners)).find(({ owner: { service }, shadowedBy }) => {
     const other = shadowedBy?.owner.service;

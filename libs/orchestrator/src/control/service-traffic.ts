@@ -11,8 +11,9 @@ import {
   type ServiceSpec,
   type Task,
 } from '@skep/model';
-import type { ReadTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 
+import { isAllocationOf } from '../allocator/ports.ts';
 import { assertManagersSupport, canHandOverDomains } from '../nodes/manager-level.ts';
 import { prefersStartFirst } from '../routes/default-order.ts';
 import { TAKEOVER_LABEL, nextHandover } from '../routes/domain-handover.ts';
@@ -24,6 +25,7 @@ import {
   type TaskTarget,
   type TrafficSpec,
 } from '../routes/task-targets.ts';
+import { hasReleaseFailed } from '../tasks/good-revision.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { assertBooleanLabel } from './boolean-label.ts';
 import { invalidField } from './env.ts';
@@ -50,8 +52,9 @@ export function trafficFields(
   tx: ReadTx,
   spec: ServiceSpec,
   before?: Service,
+  isRollback = false,
 ): Pick<Service, 'handover' | 'prefersStartFirst'> {
-  const next = nextHandover(tx, spec, before);
+  const next = nextHandover(tx, spec, before, isRollback);
   const handover = next && canHandOverDomains(tx) ? next : undefined;
   return defined({
     handover,
@@ -60,9 +63,14 @@ export function trafficFields(
 }
 
 /** Returns the service with the {@link trafficFields} of its next spec. */
-export function withTrafficFields(tx: ReadTx, service: Service, spec: ServiceSpec): Service {
+export function withTrafficFields(
+  tx: ReadTx,
+  service: Service,
+  spec: ServiceSpec,
+  isRollback: boolean,
+): Service {
   const { handover: _handover, prefersStartFirst: _order, ...rest } = service;
-  return { ...rest, ...trafficFields(tx, spec, service) };
+  return { ...rest, ...trafficFields(tx, spec, service, isRollback) };
 }
 
 /**
@@ -104,5 +112,24 @@ export function assertTargetsListen(tx: ReadTx, service: Service, spec: ServiceS
     check('endpoint.ports', `published port ${String(port.publishedPort)}`, (source, task) =>
       portTargetOf(port, source, task),
     );
+  }
+}
+
+/**
+ * Frees the ports of `spec` that another service keeps only for its last good revision. Scripts for earlier versions reuse a
+ * port right after its removal, so this applies without port readiness, unless that service's release has failed.
+ */
+export function freeRetainedPorts(tx: WriteTx, spec: ServiceSpec): void {
+  const wanted = tx.cluster()?.portReadiness === true ? [] : (spec.endpoint?.ports ?? []);
+  for (const port of wanted) {
+    const holder = tx.get('service', tx.ownerOfIngressPort(port.protocol, port.publishedPort ?? 0)?.id ?? '');
+    if (holder?.endpoint !== undefined && holder.spec.name !== spec.name && !hasReleaseFailed(holder)) {
+      const ports = holder.endpoint.ports.filter(
+        (held) =>
+          !isAllocationOf(port, held) ||
+          holder.spec.endpoint?.ports?.some((own) => isAllocationOf(own, held)),
+      );
+      tx.patch('service', holder.id, { endpoint: { ...holder.endpoint, ports } });
+    }
   }
 }

@@ -28,7 +28,12 @@ import { resolveService } from './resolve.ts';
 import { scheduleField } from './schedule-labels.ts';
 import { assertAccessLists, assertDomainsFree } from './service-routes.ts';
 import { resolveServiceSpec } from './service-spec.ts';
-import { assertTargetsListen, trafficFields, withTrafficFields } from './service-traffic.ts';
+import {
+  assertTargetsListen,
+  freeRetainedPorts,
+  trafficFields,
+  withTrafficFields,
+} from './service-traffic.ts';
 import { assertStaysInStack, stoppedField } from './stopped-service.ts';
 
 /**
@@ -44,6 +49,7 @@ export function createService(
   isStackDeploy = false,
 ): Service {
   assertDomainsFree(tx, spec, { isStackDeploy });
+  freeRetainedPorts(tx, spec);
   const resolved = resolveServiceSpec(tx, spec);
   assertAccessLists(tx, resolved, { isStackDeploy });
   return tx.create('service', {
@@ -92,6 +98,7 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
     throw new SwarmError('unimplemented', 'renaming services is not supported');
   }
   assertDomainsFree(tx, input.spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
+  freeRetainedPorts(tx, input.spec);
   const withCount = input.isScale === true ? withManualReplicas : withAutoscaledReplicas;
   const spec = withCount(resolveServiceSpec(tx, input.spec, service.id), service.spec);
   assertAccessLists(tx, spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
@@ -100,7 +107,12 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   if (!isRollback) {
     assertTargetsListen(tx, service, spec);
   }
-  return replaceSpec(tx, { ...withTrafficFields(tx, service, spec), ...record }, spec, isRollback);
+  return replaceSpec(
+    tx,
+    { ...withTrafficFields(tx, service, spec, isRollback), ...record },
+    spec,
+    isRollback,
+  );
 }
 
 function startedStatus(startedAtMs: number, isRollback: boolean): UpdateStatus {
@@ -202,7 +214,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   assertDomainsFree(tx, spec, { ownId: service.id });
   assertAccessLists(tx, spec, { ownId: service.id });
   assertStaysInStack(service, spec);
-  const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
+  const { updateStatus: _status, waitingFor: _stale, ...rest } = withTrafficFields(tx, service, spec, true);
   const updateStatus = {
     state: 'rollback_started',
     startedAtMs: tx.nowMs,

@@ -83,14 +83,19 @@ export function nextHandover(
   tx: ReadTx,
   spec: ServiceSpec,
   before: Service | undefined,
+  isRollback: boolean,
 ): DomainHandover | undefined {
   const { incoming, ceded } = before?.handover ?? NONE;
   const listed = new Set(domainNamesOf(routesOf(spec)));
+  // A rollback or a later scale does not cancel the move, because the other service would stop serving the domain.
+  const cancelled = isRollback
+    ? []
+    : domainNamesOf(routesOf(before?.spec ?? {})).filter((domain) => !listed.has(domain));
   const foreign = new Set([...incoming, ...ceded]);
   return orAbsent({
     incoming: [
       ...new Set([
-        ...incoming.filter((domain) => listed.has(domain)),
+        ...incoming.filter((domain) => !cancelled.includes(domain)),
         ...claimedFromOthers(tx, spec, before),
       ]),
     ],
@@ -142,6 +147,13 @@ function write(tx: WriteTx, service: Service, next: DomainHandover): Service {
     : tx.update('service', defined<Service>({ ...service, handover }));
 }
 
+function isOutgoing(tx: ReadTx, domain: string): boolean {
+  const [host = ''] = domain.split('/');
+  return tx
+    .servicesByDomain(host)
+    .some(({ handover = NONE }) => domainNamesOf(handover.outgoing).includes(domain));
+}
+
 /** Completes the moves whose receiver is ready, and returns the service. */
 export function settleHandover(tx: WriteTx, service: Service): Service {
   if (service.handover === undefined) {
@@ -155,7 +167,7 @@ export function settleHandover(tx: WriteTx, service: Service): Service {
   const awaited = new Set(receivers.flatMap(({ handover }) => handover?.incoming ?? []));
   const live = new Set(domainNamesOf(liveSpecs(service).flatMap(routesOf)));
   return write(tx, service, {
-    incoming: incoming.filter((domain) => !taken.has(domain)),
+    incoming: incoming.filter((domain) => !taken.has(domain) && (live.has(domain) || isOutgoing(tx, domain))),
     outgoing: filterDomains(outgoing, (domain) => awaited.has(domain)),
     ceded: ceded.filter((domain) => live.has(domain) && !taken.has(domain)),
   });

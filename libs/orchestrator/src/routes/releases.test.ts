@@ -5,7 +5,13 @@ import { STACK_LABEL, domainClaimsOf, updateOrderOf, type PortConfig, type Servi
 import { allocateNetwork, allocateService, allocateTask } from '../allocator/allocate.ts';
 import { AddressAllocator } from '../allocator/ipam.ts';
 import { createNetwork } from '../control/network.ts';
-import { createService, removeService, updateService } from '../control/service.ts';
+import {
+  createService,
+  removeService,
+  rollbackService,
+  scaleService,
+  updateService,
+} from '../control/service.ts';
 import { deployStack } from '../control/stacks/stack.ts';
 import { newTask } from '../reconciler/apply-task-plan.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
@@ -178,6 +184,23 @@ describe('a release that has not proved itself', () => {
     expect(cluster.get().endpoint).toEqual({ mode, ports: [], virtualIps: [] });
   });
 
+  test('only an upgraded cluster gives a removed port to another service', () => {
+    const endpoint = { ports: [tcp(8080, 80)] };
+    const cluster = new Cluster(aSpec('web', { endpoint }));
+    cluster.release(aSpec('web'));
+    expect(() => cluster.create(aSpec('next', { endpoint }))).toThrow('already in use');
+    cluster.setDefaults(false);
+    cluster.create(aSpec('next', { endpoint }));
+    expect(cluster.get().endpoint?.ports).toEqual([]);
+    expect(() => cluster.create(aSpec('third', { endpoint }))).toThrow('already in use');
+  });
+
+  test('a removed domain does not reserve the ports of the proxy', () => {
+    const cluster = new Cluster(site('web'));
+    cluster.release(aSpec('web'));
+    expect(() => cluster.create(aSpec('traefik', { endpoint: { ports: [tcp(80, 80)] } }))).not.toThrow();
+  });
+
   test('a new task is expected on the published ports that worked, at their new targets', () => {
     const cluster = new Cluster(aSpec('web', { endpoint: { ports: [tcp(8080, 80), tcp(8443, 443)] } }));
     expect(cluster.start('web', [80]).expectedPorts).toBeUndefined();
@@ -254,6 +277,17 @@ describe('moving a domain', () => {
     const cluster = new Cluster(blue());
     expect(() => cluster.create(site('green'))).toThrow('skep.takeover=blue');
     expect(() => cluster.create(site('green', { 'skep.takeover': 'true' }))).toThrow('already a domain');
+  });
+
+  test('a receiver that is rolled back and scaled leaves the domain where it was', () => {
+    const cluster = new Cluster(blue(), aSpec('green'));
+    cluster.start('blue', [80]);
+    cluster.release(green);
+    cluster.change(blue({ 'skep.domain': 'b.test' }));
+    cluster.run((tx) => rollbackService(tx, { service: 'green' }));
+    cluster.run((tx) => scaleService(tx, { service: 'green', replicas: 2 }));
+    cluster.pass();
+    expect(cluster.holder()).toBe('blue');
   });
 
   test('happens when the receiver listens, and only a new label reverses it', () => {

@@ -2,6 +2,7 @@ import {
   CONSOLE_ROUTE_ID,
   consoleRouteOf,
   proxySettingsOf,
+  routesOf,
   type RouteOwner,
   type Service,
 } from '@skep/model';
@@ -32,4 +33,13 @@ export function routeOwnersOf(
         service,
       })),
   ];
+}
+
+/** Returns the owners with only the routes of their specs. A route that is merely retained must not block a change. */
+export function listedRouteOwnersOf(tx: Pick<ReadTx, 'cluster' | 'list'>): StoredRouteOwner[] {
+  return routeOwnersOf(tx)
+    .map((owner) =>
+      owner.service === undefined ? owner : { ...owner, routes: routesOf(owner.service.spec) },
+    )
+    .filter(({ routes }) => routes.length > 0);
 }

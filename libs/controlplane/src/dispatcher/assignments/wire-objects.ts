@@ -171,7 +171,12 @@ export function toWireTask(
   stored: WireTask,
   { service, sessionLevel }: { readonly service: Service | undefined; readonly sessionLevel: number },
 ): WireTask {
-  const task = withoutManagerFields(stored);
+  const task = withoutManagerFields(
+    // A node that was downgraded may have reported ports before.
+    sessionSupports(sessionLevel, 'portReadiness')
+      ? stored
+      : { ...stored, status: defined({ ...stored.status, ports: undefined }) },
+  );
   const { container, networks } = task.spec;
   const ended =
     service === undefined

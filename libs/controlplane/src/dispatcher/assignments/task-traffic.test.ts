@@ -1,0 +1,83 @@
+import { expect, test } from 'vitest';
+
+import { SESSION_LEVEL, type Cluster, type Service, type ServiceSpec, type Task } from '@skep/model';
+
+import { MemoryCluster } from '../testing/memory-cluster.ts';
+import { AssignmentSet } from './assignment-set.ts';
+import { portCheckOf } from './task-traffic.ts';
+import { toWireService } from './wire-objects.ts';
+
+const meta = { id: 'a', version: 1, createdAtMs: 0, updatedAtMs: 0 };
+const ports = [{ protocol: 'tcp', targetPort: 81, publishedPort: 8080, publishMode: 'ingress' } as const];
+const specOf = (name: string): ServiceSpec => ({
+  name: 'web',
+  labels: { 'skep.domain': `${name}.test`, 'skep.domain.port': '80' },
+  task: {
+    container: { image: name },
+    networks: [
+      { target: name, aliases: ['web'] },
+      { target: 'both', aliases: [name] },
+    ],
+  },
+  mode: { type: 'replicated', replicas: 1 },
+  endpoint: { ports },
+});
+const spec = specOf('new');
+const service: Service = {
+  ...meta,
+  spec,
+  specVersion: 2,
+  lastGood: { spec: specOf('old'), specVersion: 1 },
+  endpoint: { mode: 'vip', ports, virtualIps: [] },
+};
+const task: Task = {
+  ...meta,
+  serviceId: 'a',
+  serviceName: 'web',
+  slot: 1,
+  nodeId: 'n1',
+  spec: spec.task,
+  specVersion: 2,
+  desiredState: 'running',
+  status: {
+    state: 'starting',
+    atMs: 0,
+    message: '',
+    reason: { code: 'start.listen' },
+    ports: { listening: [] },
+  },
+  networks: [{ networkId: 'ingress', addresses: ['10.0.0.2/24'] }],
+  expectedPorts: [81],
+};
+
+test.each<[string, Partial<Service>, number[]]>([
+  ['an update', {}, [80, 81]],
+  ['a restart', { lastGood: undefined }, [80]],
+  ['a rollback', { updateStatus: { state: 'rollback_started', startedAtMs: 0, message: '' } }, [80]],
+  ['an opt-out', { spec: { ...spec, labels: { ...spec.labels, 'skep.port-readiness': 'false' } } }, []],
+])('the required ports in %s', (_, change, required) => {
+  expect(portCheckOf(task, { ...service, ...change }, { portReadiness: true })?.required).toEqual(required);
+  expect(portCheckOf(task, { ...service, ...change }, {})).toBeUndefined();
+});
+
+test('the networks and aliases of the last good revision stay', () => {
+  const node = { networkIds: new Set(['old', 'both']), sessionLevel: SESSION_LEVEL };
+  expect(toWireService(service, node)?.aliases).toEqual([
+    { networkId: 'both', names: ['new', 'old'] },
+    { networkId: 'old', names: ['web'] },
+  ]);
+});
+
+test('an older agent receives none of the fields for port readiness', () => {
+  const cluster = new MemoryCluster();
+  cluster.apply({ kind: 'node', index: 0, value: 0, isGone: false });
+  cluster.clusters.set('cluster', { portReadiness: true } as Cluster);
+  cluster.services.set('a', service);
+  cluster.tasks.set('a', task);
+  const fields = ['portCheck', 'targets', 'isAwaitingPort', 'ranks', 'retriesRequests', 'listening'];
+  const sentTo = (level: number) => {
+    const text = JSON.stringify(new AssignmentSet('n1', level).complete(cluster.view));
+    return [...fields, 'expectedPorts'].filter((field) => text.includes(`"${field}"`));
+  };
+  expect([sentTo(SESSION_LEVEL), sentTo(9)]).toEqual([fields, []]);
+});
