@@ -1,6 +1,7 @@
 /** The French texts about domains and the ingress proxy. */
 export const domainsFr = {
   problems: {
+    'start.listen': 'La tâche attend que son port {port} accepte les connexions.',
     'domain.conflict': '{domain} n’est pas servi, car il est en conflit avec {other} de {holder}.',
     'domain.incoming': '{holder} sert {domain} jusqu’à ce que {service} soit prêt.',
     'domain.noTasks':
@@ -18,6 +19,8 @@ export const domainsFr = {
     'node.proxyFailed': 'Le proxy de {node} n’a pas les routes actuelles : {error}',
   },
   next: {
+    'start.listen':
+      'Si cela dure, vérifiez le port et que l’application écoute sur 0.0.0.0. Pour ne pas attendre, ajoutez le label de service skep.port-readiness=false.',
     'domain.conflict': 'Retirez le domaine de l’un des deux.',
     'domain.incoming': 'Si cela dure, vérifiez les tâches de {service}.',
     'domain.noTasks': 'Vérifiez les tâches de {service}.',

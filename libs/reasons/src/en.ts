@@ -71,7 +71,6 @@ export const en = {
     'start.permission': '{cmd} in the image is not executable.',
     'start.permissionUnnamed': 'The command in the image is not executable (exit code 126).',
     'start.mount': 'Mount source {src} does not exist on {node}.',
-    'start.listen': 'The task is waiting for its port {port} to accept connections.',
     'start.port': 'Port {port} is already in use on {node}.',
     'start.reserved': 'Port {port} is reserved on {node}.',
     'start.plugin': 'A plugin volume could not be mounted on {node}: {why}',
@@ -219,8 +218,6 @@ export const en = {
     'start.command': 'Fix the command of {self}, or use an image that contains the executable.',
     'start.permission': 'Make the file executable in the image, or use a different command.',
     'start.mount': 'Create the path on the node, or change the mount source.',
-    'start.listen':
-      'If this lasts, check the port and that the application listens on 0.0.0.0. To skip the wait, set the service label skep.port-readiness=false.',
     'start.port': 'Publish a different port, or stop the process that uses it on the node.',
     'start.reserved':
       'Publish a different port. This one is reserved for Skep, for the SSH server or by an administrator.',

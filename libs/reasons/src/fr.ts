@@ -69,7 +69,6 @@ export const fr: Texts = {
     'start.permission': '{cmd} n’est pas exécutable dans l’image.',
     'start.permissionUnnamed': 'La commande n’est pas exécutable dans l’image (code de sortie 126).',
     'start.mount': 'La source de montage {src} n’existe pas sur {node}.',
-    'start.listen': 'La tâche attend que son port {port} accepte les connexions.',
     'start.port': 'Le port {port} est déjà utilisé sur {node}.',
     'start.reserved': 'Le port {port} est réservé sur {node}.',
     'start.plugin': 'Un volume de plugin n’a pas pu être monté sur {node} : {why}',
@@ -227,8 +226,6 @@ export const fr: Texts = {
     'start.command': 'Corrigez la commande de {self}, ou utilisez une image qui contient cet exécutable.',
     'start.permission': 'Rendez le fichier exécutable dans l’image, ou utilisez une autre commande.',
     'start.mount': 'Créez le chemin sur le nœud, ou changez la source du montage.',
-    'start.listen':
-      'Si cela dure, vérifiez le port et que l’application écoute sur 0.0.0.0. Pour ne pas attendre, ajoutez le label de service skep.port-readiness=false.',
     'start.port': 'Publiez un autre port, ou arrêtez le processus qui l’utilise sur le nœud.',
     'start.reserved':
       'Publiez un autre port. Celui-ci est réservé pour Skep, pour le serveur SSH ou par un administrateur.',

@@ -165,9 +165,9 @@ describe('serving endpoints', () => {
     ]);
   });
 
-  test('have no VIP in dnsrr mode', () => {
+  test('keep the VIP that a change to dnsrr has not released yet', () => {
     const services = SAMPLE_CLUSTER.services.map((service) => ({ ...service, mode: 'dnsrr' as const }));
-    expect(targets(cluster({ services }))).toEqual([]);
+    expect(targets(cluster({ services }))).toEqual(targets(SAMPLE_INPUT));
   });
 });
 

@@ -20,6 +20,7 @@ import {
   type WireTask,
 } from '@skep/wire';
 
+import { Keys } from './assignment-keys.ts';
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
 import type { DesiredObject } from './change-cache.ts';
 import { portSettingsOf } from './port-settings.ts';
@@ -64,24 +65,6 @@ interface NodeScope {
 }
 
 type Put = Extract<AssignmentChange, { op: 'put' }>;
-
-/** IDs by kind. Every node has every peer, so composite string keys would dominate memory. */
-class Keys {
-  readonly #ids = new Map<AssignmentKind, Set<string>>();
-
-  add(kind: AssignmentKind, id: string): void {
-    const ids = this.#ids.get(kind);
-    if (ids === undefined) {
-      this.#ids.set(kind, new Set([id]));
-    } else {
-      ids.add(id);
-    }
-  }
-
-  of(kind: AssignmentKind): Iterable<string> {
-    return this.#ids.get(kind) ?? [];
-  }
-}
 
 function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
   const networkIds = new Set<string>();
