@@ -71,6 +71,7 @@ export interface StackSpecs {
   readonly services: readonly ServiceSpec[];
   /** Names of the services that are not restarted after exit code 0 although their spec has no restart policy. */
   readonly oneShotCandidates: readonly string[];
+  readonly failureAction?: 'rollback' | undefined;
   readonly networks: readonly StackNetwork[];
   readonly secrets: readonly PayloadSpec[];
   readonly configs: readonly PayloadSpec[];
@@ -281,6 +282,7 @@ function toStackSpecs(
     name: stackName,
     services,
     oneShotCandidates: oneShotCandidates(services, context),
+    ...(file['x-skep']?.failure_action === 'rollback' ? { failureAction: 'rollback' } : {}),
     networks,
     secrets: toPayloads('secrets', context),
     configs: toPayloads('configs', context),

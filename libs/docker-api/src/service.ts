@@ -1,5 +1,12 @@
 import { SwarmError } from '@skep/kernel';
-import { STACK_LABEL, routesOf, type Service, type ServiceMode, type ServiceSpec } from '@skep/model';
+import {
+  STACK_LABEL,
+  routesOf,
+  isRunSkipped,
+  type Service,
+  type ServiceMode,
+  type ServiceSpec,
+} from '@skep/model';
 import { z } from 'zod';
 
 import { withReadReplicas, withoutReadReplicas } from './autoscaled-replicas.ts';
@@ -175,7 +182,17 @@ export function serviceToDocker(service: Service, status?: DockerServiceStatus):
 }
 
 /** Docker has no stopped services. Its CLI stops waiting at a paused update, and prints the message. */
-function updateStatusOf({ spec, stopped, updateStatus }: Service): DockerUpdateStatus | undefined {
+function updateStatusOf(service: Service): DockerUpdateStatus | undefined {
+  const { spec, stopped, updateStatus, updatedAtMs } = service;
+  if (isRunSkipped(service) && service.previousSpec !== undefined) {
+    // In any other state, Docker's CLI would wait for a task.
+    return updateStatusToDocker({
+      state: 'completed',
+      startedAtMs: updatedAtMs,
+      completedAtMs: updatedAtMs,
+      message: 'rolled back without a run',
+    });
+  }
   if (stopped === undefined) {
     return updateStatus && updateStatusToDocker(updateStatus);
   }

@@ -18,5 +18,7 @@ export const Config = z.strictObject({
   ...objectMetaShape,
   spec: ConfigSpec,
   data: z.instanceof(Uint8Array),
+  /** Present after its removal, until no last good revision needs it. */
+  pendingDelete: z.literal(true).optional(),
 });
 export type Config = z.infer<typeof Config>;

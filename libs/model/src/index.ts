@@ -291,6 +291,8 @@ export {
   UpdateStatus,
 } from './service.ts';
 export {
+  isRunSkipped,
+  mayRunOnce,
   isUpdating,
   isUpdatePaused,
   isUpdateUnfinished,
@@ -300,7 +302,13 @@ export {
   retainedRevisions,
   rollbackTarget,
 } from './service-revisions.ts';
-export { FILE_DIGEST_LABEL, Stack, StackSnapshot } from './stack.ts';
+export {
+  FILE_DIGEST_LABEL,
+  Stack,
+  StackSnapshot,
+  type GoodStackRevision,
+  type StackReleases,
+} from './stack.ts';
 export { GitCommit, StackGit, StackGitBuild, StackGitOwner } from './stack-git.ts';
 export {
   START_AFTER_LABEL,

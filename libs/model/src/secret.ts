@@ -19,5 +19,7 @@ export const Secret = z.strictObject({
   ...objectMetaShape,
   spec: SecretSpec,
   data: z.instanceof(Uint8Array),
+  /** Present after its removal, until no last good revision needs it. */
+  pendingDelete: z.literal(true).optional(),
 });
 export type Secret = z.infer<typeof Secret>;

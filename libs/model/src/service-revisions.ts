@@ -73,3 +73,16 @@ export const isUpdatePaused = ({ updateStatus }: Updated): boolean =>
 
 export const isUpdateUnfinished = (service: Updated): boolean =>
   isUpdating(service) || isUpdatePaused(service);
+
+/** Whether a service can run once and then stay completed: it has no schedule, and no restart after exit code 0. */
+export const mayRunOnce = ({ spec, schedule }: Pick<Service, 'spec' | 'schedule'>): boolean =>
+  schedule === undefined &&
+  (spec.mode.type.endsWith('-job') || (spec.task.restart?.condition ?? 'any') !== 'any');
+
+/** Whether a rollback restored the current spec without running it. The service has no task, and counts as completed. */
+export const isRunSkipped = (
+  service: Pick<Service, 'spec' | 'schedule' | 'specVersion' | 'skippedRun'>,
+): boolean =>
+  service.skippedRun !== undefined &&
+  service.skippedRun.specVersion === service.specVersion &&
+  mayRunOnce(service);

@@ -250,6 +250,11 @@ export const Service = z.strictObject({
   webhookId: z.string().optional(),
   /** For jobs: incremented at each run. Tasks record the iteration that they belong to. */
   jobIteration: z.int().nonnegative().optional(),
+  /**
+   * The version of a job or a one-shot service that a rollback restored without running it. Runs from
+   * `unfinishedVersion` on did not complete.
+   */
+  skippedRun: z.strictObject({ specVersion: z.int(), unfinishedVersion: z.int().optional() }).optional(),
   /** Present for a scheduled job. It has tasks only for the runs that are in progress. */
   schedule: ScheduleState.optional(),
   /** Present while the service's stack is stopped. The service then gets no tasks. */

@@ -23,6 +23,38 @@ export const StackSnapshot = z.strictObject({
 });
 export type StackSnapshot = z.infer<typeof StackSnapshot>;
 
+/** What a revision of a stack needed while it served, besides its snapshot. None of it is pruned. */
+const GoodStackRevision = z.strictObject({
+  revision: z.int().positive(),
+  services: z.array(
+    z.strictObject({
+      name: z.string(),
+      fileDigest: z.string().optional(),
+      image: z.string(),
+      /** The digest that ran. */
+      digest: z.string().optional(),
+      /** A job or a one-shot service, which a rollback does not run. */
+      isOneShot: z.boolean(),
+    }),
+  ),
+  /** The IDs of its networks, and of the versions of its secrets and configs. */
+  objectIds: z.array(z.string()),
+  volumes: z.array(z.string()),
+});
+export type GoodStackRevision = z.infer<typeof GoodStackRevision>;
+
+const StackReleases = z.strictObject({
+  /** The last revisions that served, newest first. Revisions with the same content count once. */
+  good: z.array(GoodStackRevision),
+  /** The revisions since the last good release that have not served. Their migrations may not have run. */
+  unproven: z.array(z.int().positive()),
+  /** The services that are removed once the current revision is live. */
+  deferredIds: z.array(z.string()).optional(),
+  /** Why the automatic rollback of the current revision was rejected. It is not retried. */
+  rollbackError: z.string().optional(),
+});
+export type StackReleases = z.infer<typeof StackReleases>;
+
 /** A stack, with its Compose file stored verbatim for each revision. */
 export const Stack = z.strictObject({
   ...objectMetaShape,
@@ -36,6 +68,10 @@ export const Stack = z.strictObject({
   message: z.string().optional(),
   /** Snapshots of the current and earlier revisions, newest first. */
   copies: z.array(StackSnapshot).optional(),
+  /** Absent if the current revision has no deployment record, because a manager was too old. */
+  releases: StackReleases.optional(),
+  /** Present if the entire stack rolls back when a deployment fails. */
+  failureAction: z.literal('rollback').optional(),
   /** Present while Git sync is enabled. */
   git: StackGit.optional(),
   /**

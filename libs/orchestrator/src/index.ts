@@ -141,3 +141,4 @@ export { handoverWakeAtMs, settleHandover } from './routes/domain-handover.ts';
 export { tcpPortsOf } from './routes/expected-ports.ts';
 export { domainRanksOf, servedRoutesOf } from './routes/served-routes.ts';
 export { portTargetOf, routeTargetOf, trafficSpecOf } from './routes/task-targets.ts';
+export { goodStackRevisions, retainedImages } from './tasks/good-stack-revisions.ts';

@@ -353,6 +353,7 @@ export const en = {
     'service.watchFailed': 'The image watch of service {name} failed: {why}',
     'service.imageSkipped': 'The image watch of service {name} skipped {image}, because it was rolled back.',
     'stack.deployed': '{by} deployed revision {revision} of stack {name}.',
+    'stack.rollbackFailed': 'The automatic rollback of stack {name} failed: {why}',
     'stack.removed': '{by} removed stack {name}.',
     'stack.gitFailed': 'Git sync of stack {name} failed: {why}',
     'task.moved': '{place} moved from {from} to {to}.',

@@ -1,4 +1,5 @@
 import { runsInProgress } from '@skep/model/schedule-labels';
+import { isRunSkipped } from '@skep/model/service-revisions';
 
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { isWaitingForDownNode, isWaitingForPredecessor } from './failover.ts';
@@ -370,6 +371,13 @@ export function summarise(
 ): ServiceSummary {
   if (service.stopped !== undefined && service.pendingDelete !== true) {
     return stoppedSummary(service, tasks);
+  }
+  if (isRunSkipped(service) && service.pendingDelete !== true) {
+    const desired = desiredCount(service, []);
+    const state = isAutomaticRollback(service)
+      ? view('warn', 'rolled-back', 'service.rolledBack')
+      : view('ok', 'complete', 'service.jobDone');
+    return { ...stoppedSummary(service, tasks), state, desired, healthy: desired };
   }
   const all = slotsOf(tasks.filter((task) => isOfCurrentRun(service, task)));
   const slots = all.filter((slot) => slot.current !== undefined);

@@ -1,7 +1,8 @@
 import type { Task } from '@skep/model';
+import { isRunSkipped } from '@skep/model/service-revisions';
 
 import { taskFacts, type NodeLookup, type ServiceFacts } from './facts.ts';
-import type { ServiceSummary } from './service-state.ts';
+import { desiredCount, type ServiceSummary } from './service-state.ts';
 import { isCompleted, mayComplete } from './slot-health.ts';
 import { slotsOf } from './slots.ts';
 import { isActive } from './view-state.ts';
@@ -24,6 +25,10 @@ export function countTasks(service: ServiceFacts, tasks: readonly Task[], nodeOf
   }).length;
   if (service.stopped !== undefined) {
     return { running, desired: 0 };
+  }
+  if (isRunSkipped(service)) {
+    const completed = desiredCount(service, []);
+    return { running, desired: completed, completed };
   }
   if (mode.type === 'replicated' || mode.type === 'global') {
     const desired =

@@ -1,7 +1,7 @@
 import type { ServiceView } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { ErrorCode } from '@skep/kernel';
-import { CRASH_LOOP_COUNT_FAILED, isUpdating, type Task } from '@skep/model';
+import { CRASH_LOOP_COUNT_FAILED, isUpdating, isRunSkipped, type Task } from '@skep/model';
 import {
   dependencyFinding,
   isOfCurrentRun,
@@ -112,7 +112,7 @@ function evaluateTasks(
     reason: formatProblem(cause, context) + oneShotHint(cause),
     problem: cause,
   });
-  if (isDone(snapshot)) {
+  if (isRunSkipped(view) || isDone(snapshot)) {
     return { state: 'converged', text, hasCrashed: problem?.kind === 'loops' };
   }
   if (view.updateStatus?.state === 'updating') {

@@ -10,7 +10,7 @@ import type { StackRevisionView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useHistoryCaughtUp } from '../../api/use-history-caught-up.ts';
 import { useQuery } from '../../api/use-request.ts';
-import { useConnection } from '../../live/live.tsx';
+import { useConnection, useRows } from '../../live/live.tsx';
 import { useQueryState } from '../../ui/browser/query-state.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
@@ -36,6 +36,8 @@ interface StackRevisionsProps {
 export function StackRevisions({ name, current }: StackRevisionsProps) {
   const t = useTranslations('revisions');
   const { deps } = useConnection();
+  const stack = useRows('stacks').find((each) => each.name === name);
+  const target = stack?.rollbackRevision ?? undefined;
   const [limit, setLimit] = useState(PAGE_SIZE);
   const [rollbackTarget, setRollbackTarget] = useState<number>();
   const [opened, setOpened] = useQueryState('revision');
@@ -67,7 +69,7 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
           error={query.error}
           isOff={deps.db === 'off'}
           onRetry={query.reload}
-          before={current > 1 ? current - 1 : undefined}
+          before={target}
           onRollback={setRollbackTarget}
         />
         {dialog}
@@ -83,6 +85,7 @@ export function StackRevisions({ name, current }: StackRevisionsProps) {
             key={revision.revision}
             revision={revision}
             current={current}
+            isLastGood={revision.revision === target && stack?.lastGoodRevision !== undefined}
             isOpen={opened === String(revision.revision)}
             onOpen={(isOpen) => {
               setOpened(isOpen ? String(revision.revision) : '');
@@ -115,7 +118,7 @@ interface HistoryUnavailableProps {
   readonly error: unknown;
   readonly isOff: boolean;
   readonly onRetry: () => void;
-  /** The previous revision. */
+  /** The default target of a rollback. */
   readonly before: number | undefined;
   readonly onRollback: (revision: number) => void;
 }
@@ -168,12 +171,20 @@ function HistoryUnavailable({ error, isOff, onRetry, before, onRollback }: Histo
 interface RevisionLineProps {
   readonly revision: StackRevisionView;
   readonly current: number;
+  readonly isLastGood: boolean;
   readonly isOpen: boolean;
   readonly onOpen: (isOpen: boolean) => void;
   readonly onRollback: () => void;
 }
 
-function RevisionLine({ revision: view, current, isOpen, onOpen, onRollback }: RevisionLineProps) {
+function RevisionLine({
+  revision: view,
+  current,
+  isLastGood,
+  isOpen,
+  onOpen,
+  onRollback,
+}: RevisionLineProps) {
   const t = useTranslations('revisions');
   const { name, revision, message, deployedBy, deployedAtMs } = view;
   const blocked = useBlocked('stack.write');
@@ -186,6 +197,7 @@ function RevisionLine({ revision: view, current, isOpen, onOpen, onRollback }: R
         <div className="min-w-0 pt-1">
           <p>
             {t('by', { name: principalName(deployedBy) })} · <RelTime atMs={deployedAtMs} />
+            {isLastGood ? <span className="text-ok"> · {t('lastGood')}</span> : null}
           </p>
           {message === undefined ? null : <p className="break-words text-muted">{message}</p>}
         </div>

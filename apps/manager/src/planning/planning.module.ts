@@ -1,19 +1,22 @@
 import { setImmediate } from 'node:timers/promises';
 
 import { Inject, Module } from '@nestjs/common';
-import type { ControlPlane } from '@skep/controlplane';
+import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import {
   ComposeReader,
   ServicePlanner,
   StackDeployer,
   sourceMigration,
+  ReleaseController,
   type StackAuthorizer,
   type StackPorts,
 } from '@skep/controlplane/stacks';
 import { Mutex } from '@skep/io/concurrency';
+import type { WatchOptions } from '@skep/store';
 
 import { authorize } from '../access/authorization.ts';
 import { assertHostPermissions, hostFindings } from '../access/host-permissions.ts';
+import { localPrincipal } from '../access/principal.ts';
 import { AgentsModule } from '../agents/agents.module.ts';
 import { Writer } from '../audit/writer.ts';
 import { Duties } from '../core/duties.ts';
@@ -47,6 +50,17 @@ function stackPorts(...[controlPlane, { ports }, compose, history, images, write
   return { ...ports, appliedRev, yieldToEventLoop, compose, history, images, writer, authorizer };
 }
 
+/** An automatic rollback restores a revision that was authorized at its deploy, as that of a single service does. */
+function systemCaller({ hostname, newId }: Duties['ports']): Caller {
+  const principal = { ...localPrincipal(hostname, 'system'), id: 'system', name: 'system' };
+  return {
+    principal,
+    actor: { name: 'system', from: hostname, via: 'system' },
+    requestId: newId(),
+    access: 'stack.write',
+  };
+}
+
 /** Connects the planners of the control plane to authorization, the audit log and the history. */
 @Module({
   imports: [AgentsModule, HistoryModule],
@@ -64,7 +78,19 @@ function stackPorts(...[controlPlane, { ports }, compose, history, images, write
   exports: [ImagePins, RegistryQueries, ServicePlanner, StackDeployer],
 })
 export class PlanningModule {
-  constructor(@Inject(Duties) duties: Duties, @Inject(ComposeReader) compose: ComposeReader) {
+  constructor(
+    @Inject(Duties) duties: Duties,
+    @Inject(ComposeReader) compose: ComposeReader,
+    @Inject(StackDeployer) stacks: StackDeployer<Caller>,
+    @Inject(CONTROL_PLANE) controlPlane: ControlPlane,
+  ) {
     duties.add(sourceMigration({ ...duties.ports, compose }));
+    const ports = {
+      ...duties.ports,
+      stacks,
+      watch: (options: WatchOptions) => controlPlane.watch(options),
+      systemCaller: () => systemCaller(duties.ports),
+    };
+    duties.add(new ControllerLoop(ports, (term) => new ReleaseController(ports, term)));
   }
 }

@@ -32,6 +32,7 @@ import {
 } from '@skep/model';
 import { ownerNameOf } from '@skep/orchestrator/control/access';
 import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
+import { stackRollbackTarget } from '@skep/orchestrator/control/stacks/stack-releases';
 import { countSlots, countTasks, expectedTasks } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
@@ -129,9 +130,22 @@ export function servicesOfStack(tx: ReadTx, name: string): Service[] {
 
 /** Returns a stack without its source and its private Git settings. */
 export function toStackRow(stack: Stack): StackRow {
-  const { source: _source, variables: _variables, copies: _copies, git, deployedAtMs, ...row } = stack;
+  const {
+    source: _source,
+    variables: _variables,
+    copies: _copies,
+    git,
+    deployedAtMs,
+    releases,
+    ...row
+  } = stack;
   return {
     ...row,
+    ...defined<Partial<StackRow>>({
+      lastGoodRevision: releases?.good[0]?.revision,
+      rollbackError: releases?.rollbackError,
+    }),
+    rollbackRevision: stackRollbackTarget(stack) ?? null,
     updatedAtMs: deployedAtMs ?? row.updatedAtMs,
     ...(git === undefined ? {} : { git: toGitSummary(git) }),
   };

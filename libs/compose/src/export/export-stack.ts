@@ -28,13 +28,21 @@ export interface ExportInput {
   readonly networks: readonly NetworkSpec[];
   readonly secrets: readonly ExportedPayload[];
   readonly configs: readonly ExportedPayload[];
+  readonly failureAction?: 'rollback' | undefined;
 }
 
 /**
  * Generates a Compose file that reproduces a stack. Secrets get the {@link UNCHANGED} placeholder. Comments at the top list
  * the settings that Compose cannot express.
  */
-export function exportStack({ name, services, networks, secrets, configs }: ExportInput): string {
+export function exportStack({
+  name,
+  services,
+  networks,
+  secrets,
+  configs,
+  failureAction,
+}: ExportInput): string {
   const keys = {
     networks: new ObjectKeys(name, networks),
     secrets: new ObjectKeys(name, secrets),
@@ -46,6 +54,7 @@ export function exportStack({ name, services, networks, secrets, configs }: Expo
     return [key, exportService(key, spec, { ...keys, stackName: name })] as const;
   });
   const file = {
+    'x-skep': defined({ failure_action: failureAction }),
     services: Object.fromEntries(entries),
     networks: {
       ...Object.fromEntries(networks.map((spec) => exportNetwork(spec, keys.networks))),

@@ -379,6 +379,7 @@ export const composeFile = settings(
     secrets: named(payload),
     configs: named(payload),
     models: anything,
+    'x-skep': settings({ failure_action: unlessEmpty(oneOf('pause', 'rollback')) }),
   },
   FILE_NOTES,
 );

@@ -37,6 +37,9 @@ export const keyHelp: KeyHelp = {
   volumes: 'Named volumes for persistent data; a volume is local to one node',
   secrets: 'Passwords and keys, encrypted in the cluster and mounted as files',
   configs: 'Configuration files to mount in containers',
+  'x-skep': 'Settings of the stack that only Skep reads',
+  'x-skep.failure_action':
+    '`rollback` returns the entire stack to its last good revision if a deployment fails; the default is `pause`',
   models: 'Not supported; run the model as a service',
   'services.image': 'Image to run, such as `nginx:1.28`',
   'services.build': 'Build settings for the image; `swarm stack deploy` and Git sync build it',

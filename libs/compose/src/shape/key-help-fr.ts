@@ -38,6 +38,9 @@ export const keyHelp: KeyHelp = {
   volumes: 'Volumes nommés pour les données persistantes ; un volume est local à un nœud',
   secrets: 'Mots de passe et clés, chiffrés dans le cluster et montés comme fichiers',
   configs: 'Fichiers de configuration à monter dans les conteneurs',
+  'x-skep': 'Paramètres de la stack propres à Skep',
+  'x-skep.failure_action':
+    '`rollback` ramène toute la stack à sa dernière révision valide si un déploiement échoue, `pause` par défaut',
   models: 'Non pris en charge ; exécutez le modèle comme un service',
   'services.image': 'Image à exécuter, par exemple `nginx:1.28`',
   'services.build':

@@ -53,9 +53,12 @@ export function mapTree(entries: ReadonlyMap<string, Entry>, location: SourceLoc
 
 export const isNull = (tree: Tree | undefined): boolean => tree?.kind === 'scalar' && tree.value === null;
 
-/** Whether a key is an extension field. Its content has an effect only through aliases. */
+/** Whether a key is an extension field. Its content has an effect only through aliases. Skep reads `x-skep`. */
 export function isExtension(path: DocumentPath, key: string): boolean {
-  return key.startsWith('x-') && (path.length === 0 || (path.length === 2 && path[0] === 'services'));
+  return (
+    key.startsWith('x-') &&
+    ((path.length === 0 && key !== 'x-skep') || (path.length === 2 && path[0] === 'services'))
+  );
 }
 
 export function childOf(tree: Tree | undefined, step: string | number): Tree | undefined {

@@ -86,6 +86,8 @@ export const stackInputShape = {
   files: z.record(z.string().min(1).max(4096), z.base64().max(1_500_000)).optional(),
   /** Rolls back to this revision. Excludes `source`. */
   revision: z.int().positive().optional(),
+  /** Rolls back to the last other revision that served, unless `revision` is set. Excludes `source`. */
+  rollback: z.literal(true).optional(),
   /** Whether to remove services that are not in the source. Default true. */
   prune: z.boolean().optional(),
   /** Whether to revert drift since the last deploy. Default false. */
@@ -107,7 +109,7 @@ export function requireSourceOrRevision({ value, issues }: z.core.ParsePayload<S
   const addIssue = (path: keyof StackTarget, message: string): void => {
     issues.push({ code: 'custom', path: [path], message, input: value });
   };
-  if (value.revision === undefined) {
+  if (value.revision === undefined && value.rollback === undefined) {
     if (value.source === undefined) {
       addIssue('source', 'specify either source or the revision to roll back to');
     }
@@ -115,7 +117,10 @@ export function requireSourceOrRevision({ value, issues }: z.core.ParsePayload<S
   }
   for (const key of ['source', 'variables', 'files'] as const) {
     if (value[key] !== undefined) {
-      addIssue(key, `${key} cannot be combined with revision`);
+      addIssue(
+        key,
+        `${key} cannot be combined with ${value.revision === undefined ? 'rollback' : 'revision'}`,
+      );
     }
   }
 }

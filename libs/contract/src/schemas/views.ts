@@ -233,7 +233,20 @@ export const ConfigDataView = z.strictObject({
 export type ConfigDataView = z.infer<typeof ConfigDataView>;
 
 export const StackView = z.strictObject({
-  ...Stack.omit({ source: true, variables: true, copies: true, git: true, deployedAtMs: true }).shape,
+  ...Stack.omit({
+    source: true,
+    variables: true,
+    copies: true,
+    git: true,
+    deployedAtMs: true,
+    releases: true,
+  }).shape,
+  /** The newest revision that served. */
+  lastGoodRevision: z.int().positive().optional(),
+  /** The revision that a rollback restores by default, or null if there is none. Absent up to 0.3.0. */
+  rollbackRevision: z.int().positive().nullable().optional(),
+  /** Why the automatic rollback of the current revision was rejected. */
+  rollbackError: z.string().optional(),
   /** Present if the stack has Git sync. */
   git: StackGitSummary.optional(),
   /** The latest deployment of the stack, or a later one of one of its services. */

@@ -5,7 +5,14 @@ import type { Network, Node, Service, Stack, Task } from '@skep/model';
 import type { DeploymentSummary } from '../schemas/deployment-view.ts';
 import type { Permission } from '../schemas/permission.ts';
 import type { StackGitSummary } from '../schemas/stack-git-view.ts';
-import type { ClusterView, ConfigView, DependencyState, ManagerView, SecretView } from '../schemas/views.ts';
+import type {
+  ClusterView,
+  ConfigView,
+  DependencyState,
+  ManagerView,
+  SecretView,
+  StackView,
+} from '../schemas/views.ts';
 
 /**
  * The state WebSocket, `GET /api/v1/stream`, with JSON text frames. The client sends `hello`. The manager sends
@@ -48,7 +55,10 @@ export interface TaskRow extends Omit<Task, 'spec' | 'assignedGenericResources' 
 }
 
 /** A stack on the stream. `updatedAtMs` is the time of the last deploy. */
-export interface StackRow extends Omit<Stack, 'source' | 'variables' | 'copies' | 'git' | 'deployedAtMs'> {
+export interface StackRow
+  extends
+    Omit<Stack, 'source' | 'variables' | 'copies' | 'git' | 'deployedAtMs' | 'releases'>,
+    Pick<StackView, 'lastGoodRevision' | 'rollbackRevision' | 'rollbackError'> {
   readonly git?: StackGitSummary;
 }
 

@@ -1,4 +1,4 @@
-import { imagesOf, retainedSpecs } from '@skep/model';
+import { retainedImages } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import { isReady, type ImageIndex } from '../images/image-index.ts';
@@ -12,8 +12,7 @@ import type { ImageToSave } from './backup-destination.ts';
  * keeps the earlier copy.
  */
 export function localImages(tx: ReadTx, index: ImageIndex): ImageToSave[] {
-  const specs = tx.list('service').flatMap(retainedSpecs);
-  const names = new Set(specs.flatMap(({ task }) => imagesOf(task.container)));
+  const names = new Set(retainedImages(tx).map(({ image }) => image));
   const saved = new Set(tx.list('backup').flatMap(({ images = [] }) => images.map(({ name }) => name)));
   return [...names].sort().flatMap((name) => {
     const reference = parseImageName(name);

@@ -1,4 +1,4 @@
-import { imagesOf, retainedSpecs } from '@skep/model';
+import { retainedImages } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { NodeImage } from '@skep/wire';
 
@@ -15,11 +15,9 @@ export interface NeededImages {
 
 /** `readCopy` decodes a stored stack revision. */
 export function neededImages(tx: ReadTx, readCopy: (packed: string) => string): NeededImages {
-  const specs = tx.list('service').flatMap(retainedSpecs);
-  const references = specs
-    .flatMap(({ task }) => imagesOf(task.container))
-    .map((image) => parseImageName(image));
-  const digests = references.flatMap(({ digest }) => digest ?? []);
+  const images = retainedImages(tx);
+  const references = images.map(({ image }) => parseImageName(image));
+  const digests = [...references, ...images].flatMap(({ digest }) => digest ?? []);
   const names = references.filter(({ digest }) => digest === undefined).map(fullTag);
   const texts = tx
     .list('stack')

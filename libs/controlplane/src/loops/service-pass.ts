@@ -1,4 +1,4 @@
-import { isLostTask, type Service, type Task } from '@skep/model';
+import { isLostTask, isRunSkipped, type Service, type Task } from '@skep/model';
 import {
   allocateService,
   handoverWakeAtMs,
@@ -101,7 +101,7 @@ export function continueScaleUps(tx: WriteTx, context: ServiceContext): void {
     if (createMax <= 0) {
       return;
     }
-    if (service === undefined || service.stopped !== undefined) {
+    if (service === undefined || service.stopped !== undefined || isRunSkipped(service)) {
       work.setGrowth(serviceId, undefined);
       continue;
     }
@@ -130,7 +130,7 @@ export function runSlotPass(
   context: ServiceContext,
 ): boolean {
   const service = tx.get('service', serviceId);
-  if (service === undefined || service.stopped !== undefined) {
+  if (service === undefined || service.stopped !== undefined || isRunSkipped(service)) {
     return false;
   }
   const progress = context.work.rollouts.get(serviceId);

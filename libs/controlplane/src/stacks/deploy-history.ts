@@ -47,13 +47,17 @@ export function recordServiceChanges(
       continue;
     }
     const service = services.find(({ spec }) => spec.name === name);
+    if (change === 'removed' && service !== undefined) {
+      // The removal is deferred.
+      continue;
+    }
     const isRollback = change === 'updated' && stack.toRevision !== undefined;
     tx.record({
       ...changeEvent(isRollback ? 'rolled back' : change, { name, id: service?.id ?? id }, caller),
       type: 'event',
       atMs: tx.nowMs,
     });
-    if (service !== undefined && change !== 'removed') {
+    if (service !== undefined) {
       recordRevision(
         tx,
         service,

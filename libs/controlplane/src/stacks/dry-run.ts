@@ -81,7 +81,7 @@ export function inOneStep<T>(fn: (tx: WriteTx) => T): (tx: WriteTx) => Steps<T> 
 
 /** Converts an error of the request to the blockers of a plan. Rethrows errors of the cluster. */
 export function toBlockers(error: unknown): FieldProblem[] {
-  if (!isSwarmError(error) || !BLOCKING.has(error.code)) {
+  if (!isRequestError(error)) {
     throw error;
   }
   if (error.fields.length > 0) {
@@ -89,6 +89,10 @@ export function toBlockers(error: unknown): FieldProblem[] {
   }
   return [{ path: '', code: error.code, message: error.message }];
 }
+
+/** Whether the request caused an error, and not the state of the managers. */
+export const isRequestError = (error: unknown): error is SwarmError =>
+  isSwarmError(error) && BLOCKING.has(error.code);
 
 const BLOCKING: ReadonlySet<SwarmError['code']> = new Set([
   'invalid_argument',

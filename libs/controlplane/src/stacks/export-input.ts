@@ -15,9 +15,13 @@ export function exportInput(tx: ReadTx, name: string): ExportInput {
   if (services.length + networks.length + secrets.length + configs.length === 0) {
     throw new SwarmError('not_found', `Nothing found in stack: ${name}`);
   }
+  const { failureAction, releases } = tx.byName('stack', name) ?? {};
   return {
     name,
-    services: services.map(({ spec }) => withNetworkNames(tx, spec)),
+    failureAction,
+    services: services
+      .filter(({ id }) => releases?.deferredIds?.includes(id) !== true)
+      .map(({ spec }) => withNetworkNames(tx, spec)),
     networks: networks.map(({ spec }) => spec),
     secrets: secrets.filter((secret) => originalNameOf(secret) === undefined).map(({ spec }) => spec),
     configs: configs

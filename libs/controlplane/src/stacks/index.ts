@@ -17,3 +17,5 @@ export {
   type ServiceUpdate,
   type VolumeProblems,
 } from './volume-problems.ts';
+export { ReleaseController } from './release-controller.ts';
+export { inProcessStackPorts } from './in-process-ports.ts';

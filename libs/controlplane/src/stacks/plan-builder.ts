@@ -59,10 +59,22 @@ const NO_TASKS: Impact = { tasksStarted: 0, tasksRestarted: 0, tasksStopped: 0 }
 /** Free resources and volume locations, shared by the services of one plan, so that each is placed before the next. */
 const placements = new WeakMap<WriteTx, { readonly nodes: NodeSet; readonly index: VolumeIndex }>();
 
-function serviceImpact(tx: WriteTx, before: Service | undefined, after: Service | undefined): Impact {
+function placementOf(tx: WriteTx): { readonly nodes: NodeSet; readonly index: VolumeIndex } {
   const placement = placements.get(tx) ?? { nodes: NodeSet.fromStore(tx), index: new VolumeIndex(tx) };
   placements.set(tx, placement);
-  const { started, restarted, stopped, waiting } = forecastTasks(tx, before, after, placement);
+  return placement;
+}
+
+/** Gives the reservations of the services that a deploy removes at once to the other services of its plan. */
+export function releaseCapacity(tx: WriteTx, changes: readonly StackChange[]): void {
+  changes
+    .filter(({ kind, op, isDeferred }) => kind === 'service' && op === 'remove' && isDeferred !== true)
+    .flatMap(({ id }) => tx.tasksByService(id))
+    .forEach(({ id }) => placementOf(tx).nodes.unplace(id));
+}
+
+function serviceImpact(tx: WriteTx, before: Service | undefined, after: Service | undefined): Impact {
+  const { started, restarted, stopped, waiting } = forecastTasks(tx, before, after, placementOf(tx));
   const effects =
     before === after
       ? []

@@ -1,8 +1,6 @@
-import { listNames, type StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@skep/contract';
 import { SwarmError, defined, isSwarmError, runSteps, type Steps } from '@skep/kernel';
 import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
-import { unknownHostAddresses } from '@skep/orchestrator';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import {
   deployStackBatch,
@@ -29,12 +27,20 @@ import {
 import { STEPS_PER_SLICE, dryRunInSteps, dryRunWithReview, inOneStep } from './dry-run.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { composeError } from './parse-compose.ts';
-import { toPlan, toPlanAction, type PlannedObject } from './plan-builder.ts';
+import { toPlan, toPlanAction, releaseCapacity, type PlannedObject } from './plan-builder.ts';
+import { assertCurrentRevision, resolveRevisionRequest } from './rollback-request.ts';
 import { StackBatches, fitsInBatches, withinOneEntry } from './stack-batches.ts';
 import { stackBlockers, stackError } from './stack-errors.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 import { StackSources, isManaged, type DesiredStack } from './stack-sources.ts';
-import { ignoredNetworkWarnings, orderWarnings, socketWarnings } from './stack-warnings.ts';
+import {
+  ignoredNetworkWarnings,
+  orderWarnings,
+  socketWarnings,
+  removalWarnings,
+  addressWarnings,
+  secretWarnings,
+} from './stack-warnings.ts';
 import {
   assertNoBlockers,
   volumeProblemsInSteps,
@@ -43,6 +49,8 @@ import {
 } from './volume-problems.ts';
 
 type DeployBody = RequestOf<'deployStack'>['body'] & {
+  /** The deploy fails unless the stack is still at this revision. */
+  readonly replaces?: number;
   /** Continues the deployment that built the images. */
   readonly deploymentId?: string | undefined;
 };
@@ -50,7 +58,7 @@ type PlanBody = RequestOf<'planStack'>['body'];
 
 type DeployOptions = Pick<
   DeployStackInput,
-  'prune' | 'isReset' | 'isRollback' | 'isBlind' | 'message' | 'packed' | 'git' | 'deployed'
+  'prune' | 'isReset' | 'toRevision' | 'isBlind' | 'message' | 'packed' | 'git' | 'deployed'
 >;
 
 /** The code of the warning that the next commit will overwrite a manual deploy. */
@@ -79,6 +87,7 @@ interface DeployRequest<C> extends Pick<StackRelease, 'batched' | 'isResumed'> {
   readonly options: DeployOptions;
   readonly packed: string | undefined;
   readonly planId: string | undefined;
+  readonly replaces: number | undefined;
   readonly follow: GitStateUpdate | undefined;
   /** The earlier revision that a rollback deploys. */
   readonly toRevision: number | undefined;
@@ -100,7 +109,8 @@ export class StackDeployer<C extends Requester> {
   }
 
   async plan(name: string, body: PlanBody, caller: C): Promise<Plan> {
-    const { stack, errors, warnings, missing } = await this.sources.read(name, body);
+    const { revision, toRevision } = this.#ports.view((tx) => resolveRevisionRequest(tx, name, body));
+    const { stack, errors, warnings, missing } = await this.sources.read(name, { ...body, revision });
     const base = { baseRev: this.#ports.appliedRev(), warnings, missingFiles: missing };
     if (stack === undefined) {
       return toPlan({ ...base, actions: [], blockers: errors });
@@ -114,7 +124,7 @@ export class StackDeployer<C extends Requester> {
         caller,
         (tx) =>
           this.#deploy(tx, stack, {
-            options: { prune: body.prune !== false, isReset: body.reset === true, isBlind: true },
+            options: { prune: body.prune !== false, isReset: body.reset === true, isBlind: true, toRevision },
             caller,
           }),
         stack.hostAccessPositions,
@@ -145,16 +155,11 @@ export class StackDeployer<C extends Requester> {
 
   /** @throws SwarmError `invalid_argument` with the position of each error, or `version_conflict` for a stale plan. */
   async deploy(name: string, body: DeployBody, caller: C, follow?: GitStateUpdate): Promise<DeployResult> {
-    const { prune, reset, revision } = body;
-    // Deploying the current revision again is not a rollback.
-    const isCurrent = this.#ports.view((tx) => tx.byName('stack', name)?.revision) === revision;
-    const toRevision = isCurrent ? undefined : revision;
-    const message =
-      body.message ??
-      (revision === undefined
-        ? undefined
-        : `${isCurrent ? 'redeploy of' : 'rollback to'} revision ${String(revision)}`);
-    const { stack, errors, warnings } = await this.sources.read(name, body);
+    const { revision, toRevision, ...defaults } = this.#ports.view((tx) =>
+      resolveRevisionRequest(tx, name, body),
+    );
+    const { prune, reset, message = defaults.message } = body;
+    const { stack, errors, warnings } = await this.sources.read(name, { ...body, revision });
     if (stack === undefined) {
       throw composeError(errors);
     }
@@ -169,7 +174,7 @@ export class StackDeployer<C extends Requester> {
     const options = defined<DeployOptions>({
       prune: prune !== false,
       isReset: reset === true,
-      isRollback: toRevision !== undefined,
+      toRevision,
       message,
     });
     const deploymentId = body.deploymentId ?? this.#ports.newId();
@@ -181,6 +186,7 @@ export class StackDeployer<C extends Requester> {
       isResumed,
       packed,
       planId: body.planId,
+      replaces: body.replaces,
       follow,
       toRevision,
       caller,
@@ -239,6 +245,7 @@ export class StackDeployer<C extends Requester> {
           events: (deployed) => [deployEvent({ ...deployed, toRevision }, caller)],
         },
         (tx) => {
+          assertCurrentRevision(tx, name, request.replaces);
           const git = follow?.(tx.byName('stack', name), tx.nowMs);
           const steps = this.#deploy(tx, stack, {
             ...request,
@@ -278,6 +285,7 @@ export class StackDeployer<C extends Requester> {
       name,
       action: 'stack.deploy',
       validate: (tx) => {
+        assertCurrentRevision(tx, name, request.replaces);
         if (!fitsInBatches(tx, this.#input(tx, stack, { options, caller }))) {
           throw tooLarge;
         }
@@ -367,6 +375,7 @@ export class StackDeployer<C extends Requester> {
       services: stack.services,
       images: this.#ports.images.ofStack(tx, stack.services),
       oneShotCandidates: stack.oneShotCandidates,
+      failureAction: stack.failureAction,
       ...options,
       ...stack.stored,
       deployedBy: caller.principal.name,
@@ -383,6 +392,7 @@ export class StackDeployer<C extends Requester> {
     const before = snapshotOf(tx, stack.name);
     const result = yield* deployStackInSteps(tx, this.#input(tx, stack, { options, caller }), this.#ports);
     const actions: PlanAction[] = [];
+    releaseCapacity(tx, result.changes);
     for (const change of result.changes) {
       const { kind, op, id } = change;
       if (op !== 'remove' || !isOldVersion(before.get(id))) {
@@ -416,7 +426,13 @@ export class StackDeployer<C extends Requester> {
       stack: result.stack,
       services: deployedServices(tx, result.changes),
       actions,
-      warnings: [...sockets, ...networks, ...addressWarnings(tx, stack.name), ...builds],
+      warnings: [
+        ...sockets,
+        ...networks,
+        ...addressWarnings(tx, stack.name),
+        ...builds,
+        ...removalWarnings(result.changes, actions),
+      ],
       volumes,
     };
   }
@@ -469,30 +485,6 @@ function managedPayloads(
       data,
       from: former?.payloads[`${kind}/${name}`],
     }),
-  );
-}
-
-/** A plan does not compare the data of a secret with the stored value, because that would confirm a guess. */
-function secretWarnings({ secrets }: StackSpecs, actions: readonly PlanAction[]): FieldProblem[] {
-  const given = new Set(secrets.flatMap(({ name, data }) => (data === undefined ? [] : [name])));
-  const names = actions
-    .filter(({ kind, op, name }) => kind === 'secret' && op !== 'create' && given.has(name))
-    .map(({ name }) => name);
-  const message =
-    names.length === 1
-      ? `secret ${listNames(names)} already exists; a different value rotates it and restarts the services that use it`
-      : `secrets ${listNames(names)} already exist; a different value rotates the secret and restarts the services that use it`;
-  return names.slice(0, 1).map((path) => ({ path, code: 'secret_exists', message }));
-}
-
-/** A host may have addresses that it does not report, so these are warnings and not blockers. */
-function addressWarnings(tx: WriteTx, name: string): FieldProblem[] {
-  return objectsOfStack(tx, name).services.flatMap(({ spec }) =>
-    unknownHostAddresses(tx, spec).map((address) => ({
-      path: 'endpoint.ports',
-      code: 'unknown_address',
-      message: `${spec.name}: ports are published on ${address}, but no node reports this address; tasks cannot start on nodes without it`,
-    })),
   );
 }
 

@@ -133,6 +133,7 @@ export class StackSources {
       const standalone = await this.#ports.compose.export({
         name: stack.name,
         services: stack.services,
+        failureAction: stack.failureAction,
         networks: stack.networks.filter(({ isExternal }) => !isExternal).map(({ spec }) => spec),
         secrets: stack.secrets
           .filter(isManaged)

@@ -1,7 +1,9 @@
-import { listNames, mergeServices } from '@skep/compose';
-import type { FieldProblem } from '@skep/contract';
+import { listNames, mergeServices, type StackSpecs } from '@skep/compose';
+import type { FieldProblem, PlanAction } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
-import { hasMeshPorts, isOverlay } from '@skep/orchestrator';
+import { hasMeshPorts, isOverlay, unknownHostAddresses } from '@skep/orchestrator';
+import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
+import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import type { ReadTx } from '@skep/store';
 
 /** Volume warnings that describe no risk to data. */
@@ -76,4 +78,42 @@ export function ignoredNetworkWarnings(tx: ReadTx, spec: ServiceSpec): FieldProb
   }
   const message = `${spec.name}: the network ${ignored} is ignored; to use it, remove ${causes}`;
   return [{ path: 'task.networks', code: 'network_ignored', message }];
+}
+
+/** A plan does not compare the data of a secret with the stored value, because that would confirm a guess. */
+export function secretWarnings({ secrets }: StackSpecs, actions: readonly PlanAction[]): FieldProblem[] {
+  const given = new Set(secrets.flatMap(({ name, data }) => (data === undefined ? [] : [name])));
+  const names = actions
+    .filter(({ kind, op, name }) => kind === 'secret' && op !== 'create' && given.has(name))
+    .map(({ name }) => name);
+  const message =
+    names.length === 1
+      ? `secret ${listNames(names)} already exists; a different value rotates it and restarts the services that use it`
+      : `secrets ${listNames(names)} already exist; a different value rotates the secret and restarts the services that use it`;
+  return names.slice(0, 1).map((path) => ({ path, code: 'secret_exists', message }));
+}
+
+/** A host may have addresses that it does not report, so these are warnings and not blockers. */
+export function addressWarnings(tx: ReadTx, name: string): FieldProblem[] {
+  return objectsOfStack(tx, name).services.flatMap(({ spec }) =>
+    unknownHostAddresses(tx, spec).map((address) => ({
+      path: 'endpoint.ports',
+      code: 'unknown_address',
+      message: `${spec.name}: ports are published on ${address}, but no node reports this address; tasks cannot start on nodes without it`,
+    })),
+  );
+}
+
+/** Names the running services that a failure of this release leaves without a successor. */
+export function removalWarnings(
+  changes: readonly StackChange[],
+  actions: readonly PlanAction[],
+): FieldProblem[] {
+  const deferred = new Set(changes.filter(({ isDeferred }) => isDeferred === true).map(({ name }) => name));
+  const names = actions
+    .filter(({ op, name, tasksStopped }) => op === 'remove' && tasksStopped > 0 && !deferred.has(name))
+    .map(({ name }) => name);
+  const message = `${listNames(names)} will be removed before the new release is live; if the release fails, restore the stack with "swarm stack rollback"`;
+  const isRelease = actions.some(({ tasksStarted, tasksRestarted }) => tasksStarted + tasksRestarted > 0);
+  return names.length > 0 && isRelease ? [{ path: '', code: 'early_removal', message }] : [];
 }

@@ -15,10 +15,11 @@ import { assertValidIpam, chooseSubnets, isOverlay } from '../allocator/ipam.ts'
 import { needsIngress } from '../allocator/ports.ts';
 import { chooseVni } from '../allocator/vni.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { isActive } from '../tasks/slot.ts';
 import { containersOn } from './attachment.ts';
 import { invalidField, type ControlEnv } from './env.ts';
 import { resolveNetwork } from './resolve.ts';
-import { assertNotInLastGood } from './retained-objects.ts';
+import { heldError, holdersOf } from './retained-objects.ts';
 
 /**
  * Creates an overlay network. The allocator assigns its VNI and subnet afterwards.
@@ -96,7 +97,12 @@ export function removeNetwork(tx: WriteTx, ref: string): Network {
       details: { serviceId: user.id, serviceName: user.spec.name },
     });
   }
-  assertNotInLastGood(tx, 'network', network);
+  const holder = holdersOf(tx, network.id).find(
+    ({ hasFailed }) => hasFailed || hasActiveTasks(tx, network.id),
+  );
+  if (holder !== undefined) {
+    throw heldError('network', network.spec.name, holder);
+  }
   const containers = containersOn(tx, network.id);
   if (containers !== undefined) {
     throw new SwarmError(
@@ -111,5 +117,8 @@ export function removeNetwork(tx: WriteTx, ref: string): Network {
   }
   return network;
 }
+
+const hasActiveTasks = (tx: ReadTx, id: string): boolean =>
+  tx.list('task').some((task) => isActive(task) && task.networks.some(({ networkId }) => networkId === id));
 
 const isLive = (service: Service): boolean => service.pendingDelete !== true;

@@ -21,13 +21,14 @@ export const originalNameOf = ({ spec }: Secret | Config): string | undefined =>
 
 /** Renames a secret or config to `name.N` to free its name. Services and rollbacks can still use it. */
 export function retirePayload(tx: WriteTx, kind: PayloadKind, payload: Secret | Config): void {
-  const { name, labels } = payload.spec;
+  const { labels } = payload.spec;
+  const name = originalNameOf(payload) ?? payload.spec.name;
   let number = 1;
   const numbered = (): string => `${name.slice(0, NAME_LENGTH_MAX - 5)}.${String(number)}`;
   while (tx.byName(kind, numbered()) !== undefined) {
     number += 1;
   }
-  const spec = { name: numbered(), labels: { ...labels, [ORIGINAL_NAME_LABEL]: name } };
+  const spec = { ...payload.spec, name: numbered(), labels: { ...labels, [ORIGINAL_NAME_LABEL]: name } };
   tx.update(kind, { ...payload, spec });
 }
 

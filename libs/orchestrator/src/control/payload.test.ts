@@ -7,7 +7,7 @@ import { AddressAllocator } from '../allocator/ipam.ts';
 import { aSpec } from '../testing/test-store.ts';
 import { VolumeCluster } from '../testing/volume-cluster.ts';
 import { createOneOff } from './one-off.ts';
-import { isStillReferenced } from './payload-versions.ts';
+import { liveTasksUsing } from './payload-versions.ts';
 import { createPayload, removePayload } from './payload.ts';
 import { runNow } from './schedule.ts';
 import { removeService, updateService } from './service.ts';
@@ -60,9 +60,9 @@ describe.each([
     expect(cluster.errorOf(remove)).toMatch(
       /secret 'pw' is in use by task \S+ of job, which has not started/,
     );
-    expect(isStillReferenced(cluster.view, 'secret', cluster.view.byName('secret', 'pw')?.id ?? '')).toBe(
-      true,
-    );
+    expect(
+      liveTasksUsing(cluster.view, 'secret', cluster.view.byName('secret', 'pw')?.id ?? ''),
+    ).toHaveLength(1);
   });
 
   test('can be removed once the task runs', () => {

@@ -11,9 +11,9 @@ import {
 import { servicesReferencing, type WriteTx } from '@skep/store';
 
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';
-import { startingRunUsing, type PayloadKind } from './payload-versions.ts';
+import { startingRunUsing, retirePayload, type PayloadKind } from './payload-versions.ts';
 import { resolvePayload } from './resolve.ts';
-import { assertNotInLastGood } from './retained-objects.ts';
+import { heldError, holdersOf } from './retained-objects.ts';
 
 const BYTES_MAX = { secret: SECRET_BYTES_MAX, config: CONFIG_BYTES_MAX } as const;
 
@@ -72,7 +72,6 @@ export function removePayload(tx: WriteTx, kind: PayloadKind, ref: string): Secr
       { details: { services: names } },
     );
   }
-  assertNotInLastGood(tx, kind, payload);
   const task = startingRunUsing(tx, kind, payload.id);
   if (task !== undefined) {
     throw new SwarmError(
@@ -81,6 +80,16 @@ export function removePayload(tx: WriteTx, kind: PayloadKind, ref: string): Secr
       { details: { services: [task.serviceName] } },
     );
   }
-  tx.remove(kind, payload.id, { version: payload.version });
+  const holders = holdersOf(tx, payload.id);
+  const failed = holders.find(({ hasFailed }) => hasFailed);
+  if (failed !== undefined) {
+    throw heldError(kind, payload.spec.name, failed);
+  }
+  if (holders.length === 0) {
+    tx.remove(kind, payload.id, { version: payload.version });
+  } else {
+    // Docker clients remove an object right after the update that drops it, so only its name is released now.
+    retirePayload(tx, kind, { ...payload, pendingDelete: true });
+  }
   return payload;
 }

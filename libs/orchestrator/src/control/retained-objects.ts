@@ -1,6 +1,11 @@
 import { SwarmError } from '@skep/kernel';
-import { retainedSpecs, type Config, type Network, type Secret, type ServiceSpec } from '@skep/model';
-import type { ReadTx } from '@skep/store';
+import { retainedSpecs, type Config, type Secret, type ServiceSpec } from '@skep/model';
+import { ENTRY_CHANGES_MAX, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
+
+import { hasReleaseFailed } from '../tasks/good-revision.ts';
+import { goodStackRevisions } from '../tasks/good-stack-revisions.ts';
+import { failedDeploymentOf } from './deployments/find.ts';
+import type { PayloadKind } from './payload-versions.ts';
 
 /** Returns the IDs of the networks, secrets and configs of a spec. */
 export function objectIdsOf({ task: { networks = [], container } }: ServiceSpec): string[] {
@@ -16,27 +21,67 @@ export function retainedObjectIds(tx: ReadTx): Set<string> {
   const earlier = tx
     .list('service')
     .flatMap((service) => (service.pendingDelete === true ? [] : retainedSpecs(service).slice(1)));
-  return new Set(earlier.flatMap(objectIdsOf));
+  return new Set([
+    ...earlier.flatMap(objectIdsOf),
+    ...goodStackRevisions(tx).flatMap(({ objectIds }) => objectIds),
+  ]);
 }
 
-/**
- * Rejects the removal of an object that a last good revision needs. After a successful update the removal is allowed,
- * as in Swarm, so that a user can revoke a secret.
- */
-export function assertNotInLastGood(
+interface Holder {
+  readonly kind: 'service' | 'stack';
+  readonly name: string;
+  readonly hasFailed: boolean;
+}
+
+/** Returns the services and stacks with an unproven release whose last good revision needs an object. */
+export function holdersOf(tx: ReadTx, id: string): Holder[] {
+  const services = tx
+    .list('service')
+    .filter(
+      ({ lastGood, pendingDelete }) =>
+        lastGood && pendingDelete !== true && objectIdsOf(lastGood.spec).includes(id),
+    )
+    .map((service): Holder => ({
+      kind: 'service',
+      name: service.spec.name,
+      hasFailed: hasReleaseFailed(service),
+    }));
+  const stacks = tx.list('stack').flatMap((stack): Holder[] => {
+    const good = stack.releases?.good[0];
+    if (good === undefined || good.revision === stack.revision || !good.objectIds.includes(id)) {
+      return [];
+    }
+    return [{ kind: 'stack', name: stack.name, hasFailed: failedDeploymentOf(tx, stack) !== undefined }];
+  });
+  return [...services, ...stacks];
+}
+
+export function heldError(kind: 'network' | PayloadKind, name: string, holder: Holder): SwarmError {
+  return new SwarmError(
+    kind === 'network' ? 'failed_precondition' : 'invalid_argument',
+    `${kind} '${name}' is in use by the last good revision of ${holder.kind} ${holder.name}; try again when an update of the ${holder.kind} has succeeded`,
+  );
+}
+
+/** Returns the removed secrets and configs that no last good revision holds any more. */
+export function releasedPayloads(
   tx: ReadTx,
-  kind: 'network' | 'secret' | 'config',
-  { id, spec }: Network | Secret | Config,
-): void {
-  const code = kind === 'network' ? 'failed_precondition' : 'invalid_argument';
-  for (const { lastGood, pendingDelete } of tx.list('service')) {
-    if (lastGood !== undefined && pendingDelete !== true && objectIdsOf(lastGood.spec).includes(id)) {
-      const { name } = lastGood.spec;
-      throw new SwarmError(
-        code,
-        `${kind} '${spec.name}' is in use by the following service: ${name} (by its last good revision); try again when its update has succeeded`,
-        { details: { services: [name] } },
-      );
+): { readonly kind: PayloadKind; readonly payload: Secret | Config }[] {
+  return (['secret', 'config'] as const).flatMap((kind) =>
+    tx
+      .list(kind)
+      .filter(({ id, pendingDelete }) => pendingDelete === true && holdersOf(tx, id).length === 0)
+      .map((payload) => ({ kind, payload })),
+  );
+}
+
+/** Deletes a released secret or config. One that a rollback has put to use again stays, as a previous version. */
+export function settlePayloads(tx: WriteTx): void {
+  for (const { kind, payload } of releasedPayloads(tx).slice(0, ENTRY_CHANGES_MAX)) {
+    if (servicesReferencing(tx, kind, payload.id).length > 0) {
+      tx.patch(kind, payload.id, { pendingDelete: undefined });
+    } else {
+      tx.remove(kind, payload.id, { version: payload.version });
     }
   }
 }

@@ -176,10 +176,15 @@ export function assertAccessLists(
   }
 }
 
-/** Rejects a stack in which two services have the same domain. */
-export function assertStackDomains(tx: ReadTx, stack: string): void {
+/** Rejects a stack in which two services have the same domain. A service that is `leaving` hands its domains over. */
+export function assertStackDomains(tx: ReadTx, stack: string, leaving: readonly Service[]): void {
   const all = listedRouteOwnersOf(tx);
-  const owners = all.filter(({ service }) => service !== undefined && stackOf(service.spec) === stack);
+  const owners = all.filter(
+    ({ service }) =>
+      service !== undefined &&
+      stackOf(service.spec) === stack &&
+      !leaving.some(({ id }) => id === service.id),
+  );
   const conflict = domainClaimsOf(holdersOf(owners)).find(({ owner: { service }, shadowedBy }) => {
     const other = shadowedBy?.owner.service;
     return other !== undefined && !mayTakeFrom(service?.spec, other) && !mayTakeFrom(other.spec, service);

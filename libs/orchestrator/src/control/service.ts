@@ -18,6 +18,7 @@ import { hasSamePlacement, revisionFields, servingRevision } from '../tasks/good
 import { digestsForRelease } from '../tasks/image-digests.ts';
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
+import { isMigration, skipRun } from '../tasks/skipped-run.ts';
 import { isActive, slotsByNumber } from '../tasks/slot.ts';
 import { specChange } from '../tasks/spec-change.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
@@ -107,15 +108,18 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   if (!isRollback) {
     assertTargetsListen(tx, service, spec);
   }
-  return replaceSpec(
+  const updated = replaceSpec(
     tx,
     { ...withTrafficFields(tx, service, spec, isRollback), ...record },
     spec,
     isRollback,
   );
+  return isRollback && input.isStackDeploy !== true && isMigration(tx, updated)
+    ? skipRun(tx, updated, service)
+    : updated;
 }
 
-function startedStatus(startedAtMs: number, isRollback: boolean): UpdateStatus {
+export function startedStatus(startedAtMs: number, isRollback: boolean): UpdateStatus {
   return isRollback
     ? { state: 'updating', startedAtMs, message: 'rollback in progress', isRevisionRollback: true }
     : { state: 'updating', startedAtMs, message: 'update in progress' };
@@ -195,7 +199,8 @@ export interface RollbackInput extends ServiceTarget {
 }
 
 /**
- * Restores the last revision that served, using the rollback policy. A job without a schedule starts a new run.
+ * Restores the last revision that served, using the rollback policy. A job without a schedule starts a new run,
+ * unless another service waits for it.
  * @throws SwarmError `failed_precondition` "service web does not have a previous spec".
  */
 export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
@@ -210,7 +215,13 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
     );
   }
   const before = withAutoscaledReplicas(target.spec, service.spec);
-  const spec = resolveServiceSpec(tx, withFileDigestOf(service.spec, before), service.id);
+  // The rollback of a migration is not kept as drift: deploying its release again must run it.
+  const isSkipped = isMigration(tx, service);
+  const spec = resolveServiceSpec(
+    tx,
+    isSkipped ? before : withFileDigestOf(service.spec, before),
+    service.id,
+  );
   assertDomainsFree(tx, spec, { ownId: service.id });
   assertAccessLists(tx, spec, { ownId: service.id });
   assertStaysInStack(service, spec);
@@ -221,7 +232,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
     message: 'manually requested rollback',
   } as const;
   const specVersion = nextSpecVersion(tx, service);
-  return tx.update(
+  const restored = tx.update(
     'service',
     defined({
       ...rest,
@@ -235,6 +246,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
       ...(isJob(spec) ? jobFields(tx, service, spec, true) : { updateStatus }),
     }),
   );
+  return isSkipped ? skipRun(tx, restored, service) : restored;
 }
 
 /** Returns the same spec object if it already has this image. */

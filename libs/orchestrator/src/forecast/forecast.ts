@@ -1,4 +1,4 @@
-import { runsInProgress, constraintsOf, type Service, type Task } from '@skep/model';
+import { runsInProgress, constraintsOf, isRunSkipped, type Service, type Task } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
@@ -32,6 +32,9 @@ export function forecastTasks(
   after: Service | undefined,
   context: ForecastContext,
 ): Forecast {
+  if (after !== undefined && isRunSkipped(after)) {
+    return { started: 0, restarted: 0, stopped: tx.tasksByService(after.id).filter(isActive).length };
+  }
   // A change of a scheduled job affects only its later runs.
   return after?.schedule === undefined
     ? forecastChange(tx, before, after, context)

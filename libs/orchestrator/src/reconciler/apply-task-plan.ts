@@ -14,8 +14,9 @@ import type { NewObject, WriteTx } from '@skep/store';
 
 import { keepSlotOrder } from '../clock/repair-times.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
-import { fallbackOf, following, provenFields } from '../tasks/good-revision.ts';
+import { fallbackOf, following, provenFields, runsOnce } from '../tasks/good-revision.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
+import { skipRun } from '../tasks/skipped-run.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import type { NewTask, PlannedEvent, StopTask, TaskPlan } from './task-plan.ts';
 
@@ -144,7 +145,7 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
     spec: previousSpec,
     message: plan.updateStatus.message,
   });
-  return tx.patch(
+  const restored = tx.patch(
     'service',
     service.id,
     {
@@ -160,6 +161,7 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
     },
     { when },
   );
+  return runsOnce(tx, service) ? skipRun(tx, restored, service) : restored;
 }
 
 /** Drops static VIPs that another object has claimed since. A rollback cannot wait, so it uses dynamic ones instead. */

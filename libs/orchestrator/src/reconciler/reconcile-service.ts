@@ -1,5 +1,5 @@
 import { assertNever } from '@skep/kernel';
-import type { Node } from '@skep/model';
+import { isRunSkipped, type Node } from '@skep/model';
 
 import { isGone } from '../tasks/slot.ts';
 import { holdBack } from './hold.ts';
@@ -21,6 +21,9 @@ export function reconcileService(base: ReconcileInput & { readonly nodes: () => 
       plan.hasMore = true;
     }
     return plan;
+  }
+  if (isRunSkipped(service)) {
+    return reconcileStopped({ ...input, hasRunningDependents: () => false });
   }
   if (service.stopped !== undefined) {
     return reconcileStopped(input);

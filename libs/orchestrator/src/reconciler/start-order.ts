@@ -8,6 +8,7 @@ import {
   isUpdateUnfinished,
   runsInProgress,
   startAfterOf,
+  isRunSkipped,
   type DependencyWait,
   type Service,
   type StartAfter,
@@ -17,6 +18,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { canStoreRolloutState } from '../nodes/manager-level.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
+import { needsUnfinishedRun } from '../tasks/skipped-run.ts';
 import { isAlive, isRunning, isActive, slotsByNode, slotsByNumber } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { isGlobal } from '../volumes/claims.ts';
@@ -59,7 +61,7 @@ function findWait(service: Service, search: Search): DependencyWait | undefined 
       return { service: name, failure: { service: name, cause: 'rolledBack' } };
     }
     const slots = currentSlots(tx, dependency);
-    if (isMet(dependency, condition, slots)) {
+    if (isRunSkipped(dependency) || isMet(dependency, condition, slots)) {
       continue;
     }
     const failure = failureOf(dependency, { condition, slots }, search);
@@ -73,7 +75,12 @@ function findWait(service: Service, search: Search): DependencyWait | undefined 
 
 /** Returns the conditions that a service has to wait for now. */
 function pendingConditions(tx: ReadTx, service: Service): StartAfter[] {
-  if (isOff(service) || isBetweenRuns(service) || hasRollbackSince(service, service.resumedAtMs)) {
+  if (
+    isOff(service) ||
+    isRunSkipped(service) ||
+    isBetweenRuns(service) ||
+    hasRollbackSince(service, service.resumedAtMs)
+  ) {
     return [];
   }
   const tasks = tx.tasksByService(service.id);
@@ -139,9 +146,11 @@ function hasStarted(service: Service, task: Task): boolean {
 /** Only an automatic rollback drops the previous spec. Spec versions follow the log, so they order changes of different services. */
 function wasRolledBackSince(dependency: Service, dependent: Service): boolean {
   return (
-    hasRollbackSince(dependency, dependent.resumedAtMs) &&
-    dependency.previousSpec === undefined &&
-    dependency.specVersion > dependent.specVersion
+    needsUnfinishedRun(dependent, dependency) ||
+    (hasRollbackSince(dependency, dependent.resumedAtMs) &&
+      dependency.updateStatus?.isRevisionRollback !== true &&
+      dependency.previousSpec === undefined &&
+      dependency.specVersion > dependent.specVersion)
   );
 }
 

@@ -1,7 +1,6 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
   FILE_DIGEST_LABEL,
-  START_AFTER_LABEL,
   effectiveRestartPolicy,
   effectiveUpdateConfig,
   hasExited,
@@ -9,7 +8,7 @@ import {
   isUpdatePaused,
   isUpdateUnfinished,
   rollbackTarget,
-  startAfterOf,
+  isRunSkipped,
   type GoodRevision,
   type Service,
   type ServiceSpec,
@@ -19,6 +18,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { canStoreGoodRevisions } from '../nodes/manager-level.ts';
 import { hasSucceeded } from './restart-policy.ts';
+import { isMigration, runStateOf } from './skipped-run.ts';
 import { isActive, isRunning } from './slot.ts';
 import { isTaskCurrent, specChange } from './spec-change.ts';
 
@@ -58,17 +58,16 @@ export const hasSamePlacement = (a: ServiceSpec, b: ServiceSpec): boolean =>
 
 /** Whether a service runs to completion. An earlier revision of it, such as a migration, must never start by itself. */
 export function runsOnce(tx: ReadTx, service: Service): boolean {
-  const { name, task } = service.spec;
-  const isWaiting = ({ spec: { labels } }: Service): boolean =>
-    labels?.[START_AFTER_LABEL]?.includes(name) === true &&
-    startAfterOf(labels).some((after) => after.service === name && after.condition === 'completed');
+  const { task } = service.spec;
   if (service.jobIteration !== undefined || effectiveRestartPolicy(task.restart).condition === 'any') {
     return service.jobIteration !== undefined;
   }
   const tasks = tx.tasksByService(service.id);
   const hasFinished = service.lastGood === undefined && !tasks.some(isRunning);
   return (
-    (hasFinished && tasks.some((each) => hasSucceeded(service, each))) || tx.list('service').some(isWaiting)
+    (hasFinished && tasks.some((each) => hasSucceeded(service, each))) ||
+    isRunSkipped(service) ||
+    isMigration(tx, service)
   );
 }
 
@@ -113,8 +112,11 @@ export function servingRevision(tx: WriteTx, service: Service): GoodRevision | u
 /** Returns the record of good revisions after `next` has replaced the current revision. */
 export function revisionFields(tx: WriteTx, service: Service, next: GoodRevision): RevisionFields {
   const none = { lastGood: undefined, priorGood: undefined, isPreviousUnserved: undefined };
-  if (!canStoreGoodRevisions(tx) || runsOnce(tx, service)) {
+  if (!canStoreGoodRevisions(tx)) {
     return none;
+  }
+  if (runsOnce(tx, service)) {
+    return isMigration(tx, service) ? { ...none, ...completedRevision(tx, service) } : none;
   }
   const { spec, specVersion, lastGood } = service;
   const isServed = hasRevisionServed(tx, service);
@@ -130,6 +132,14 @@ export function revisionFields(tx: WriteTx, service: Service, next: GoodRevision
     return { ...none, isPreviousUnserved, lastGood: following(scaled(lastGood), next) };
   }
   return { ...none, priorGood: current && isScale ? scaled(priorRelease(service)) : current };
+}
+
+/** A migration rolls back to its last revision that completed. */
+function completedRevision(tx: ReadTx, service: Service): RevisionFields {
+  const { spec, specVersion, priorGood } = service;
+  return runStateOf(tx, service) === 'complete'
+    ? { priorGood: { spec, specVersion } }
+    : { priorGood, isPreviousUnserved: true };
 }
 
 /** A revision with the same tasks as the good one is good too. This is the case in a rollback. */

@@ -59,6 +59,10 @@ export function isTaskCurrent(service: Service, task: Task): boolean {
   if (task.specVersion === service.specVersion) {
     return true;
   }
+  // A release that was rolled back runs again, even if its earlier task completed.
+  if (task.specVersion < (service.skippedRun?.specVersion ?? 0)) {
+    return false;
+  }
   const isSame =
     lastComparison?.service === service &&
     lastComparison.like.spec === task.spec &&

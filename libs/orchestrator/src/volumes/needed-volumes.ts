@@ -1,6 +1,7 @@
-import { isAnonymousVolumeName, volumeIdOf, retainedSpecs, type Volume } from '@skep/model';
+import { isAnonymousVolumeName, volumeIdOf, retainedSpecs, type Volume, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { goodStackRevisions } from '../tasks/good-stack-revisions.ts';
 import { VolumeIndex } from './volume-index.ts';
 
 /** Returns why no prune may remove a volume of a node, or undefined if no service needs it. */
@@ -48,9 +49,14 @@ function mountedSources(tx: ReadTx): string[] {
     .list('service')
     .filter(({ pendingDelete }) => pendingDelete !== true)
     .flatMap(retainedSpecs)
-    .flatMap(({ task }) => task.container.mounts ?? [])
-    .flatMap(({ type, source }) => (type === 'volume' && source !== undefined ? source : []));
-  return [...new Set(sources)];
+    .flatMap(volumeSourcesOf);
+  return [...new Set([...sources, ...goodStackRevisions(tx).flatMap(({ volumes }) => volumes)])];
+}
+
+export function volumeSourcesOf({ task }: ServiceSpec): string[] {
+  return (task.container.mounts ?? []).flatMap(({ type, source }) =>
+    type === 'volume' && source !== undefined ? source : [],
+  );
 }
 
 /** A template is expanded per task, so only its prefix and suffix can be matched. It never names an anonymous volume. */

@@ -7,7 +7,7 @@ import {
   type GitOpsPorts,
   type GitSettings,
 } from '@skep/controlplane/gitops';
-import { StackDeployer, type Requester } from '@skep/controlplane/stacks';
+import { StackDeployer, inProcessStackPorts, type Requester } from '@skep/controlplane/stacks';
 import { SwarmError } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 import { deployStack } from '@skep/orchestrator/control/stacks/stack';
@@ -22,7 +22,6 @@ import type { ExtensionContext } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
 import { assertImagesMatchCommit, fakeBuildEvents } from './fake-builds.ts';
 import { FakeRepository, commitOf } from './fake-repository.ts';
-import { stackPorts } from './stack-ports.ts';
 
 /** A poll times out after 6 simulated seconds, and a failed one is first retried after 6. */
 const SPEED = 10;
@@ -109,7 +108,7 @@ export class GitOpsExtension implements WorldExtension {
     const ports: GitOpsPorts<Requester> = {
       ...state,
       ...this.#time.ports(manager.ports),
-      stacks: new StackDeployer(stackPorts(state, () => this.#delay(manager))),
+      stacks: new StackDeployer(inProcessStackPorts(state, () => this.#delay(manager))),
       confirmLeadership: () => this.#confirmLeadership(manager),
       withRepository: ({ address }, signal, work) => {
         const { repository } = address.url.includes('polled') ? this.#polled : this.#hooked;

@@ -234,11 +234,11 @@ interface RollbackOptions extends WaitFlags {
 function registerRollback(stack: Command): void {
   stack
     .command('rollback <stack>')
-    .description('roll back a stack to an earlier revision')
+    .description('roll back a stack without running its migrations')
     .examples('swarm stack rollback --dry-run shop', 'swarm stack rollback --revision 3 shop')
     .option(
       '--revision <number>',
-      'revision, as listed by "swarm stack history" (default: the previous revision)',
+      'revision, as listed by "swarm stack history" (default: the last other revision that served)',
     )
     .option('--dry-run', 'show the plan without applying it')
     .option('-m, --message <text>', 'deploy message for the stack history')
@@ -248,11 +248,11 @@ function registerRollback(stack: Command): void {
       const [name = ''] = args;
       const { client } = connection;
       const params = { stack: name };
-      const revision =
+      const target =
         options.revision === undefined
-          ? revisionBefore(await client.call('getStack', { params }))
-          : parseRevision(options.revision);
-      const body = { revision, ...planOptions(options) };
+          ? defaultTarget(await client.call('getStack', { params }))
+          : { revision: parseRevision(options.revision) };
+      const body = { ...target, ...planOptions(options) };
       if (options.dryRun === true) {
         printPlan(await client.call('planStack', { params, body }));
         return;
@@ -264,11 +264,19 @@ function registerRollback(stack: Command): void {
     });
 }
 
-function revisionBefore({ name, revision }: StackView): number {
+/** Managers up to 0.3.0 do not know which revision served. */
+function defaultTarget({
+  name,
+  revision,
+  rollbackRevision,
+}: StackView): { rollback: true } | { revision: number } {
+  if (rollbackRevision !== undefined) {
+    return { rollback: true };
+  }
   if (revision === 1) {
     throw new SwarmError('failed_precondition', `stack ${name} has no previous revision`);
   }
-  return revision - 1;
+  return { revision: revision - 1 };
 }
 
 function parseRevision(text: string): number {

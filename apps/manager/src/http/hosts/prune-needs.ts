@@ -1,6 +1,7 @@
 import { neededImages } from '@skep/controlplane';
 import { unpackTexts } from '@skep/controlplane/stacks';
 import { imagesOf, liveSpecs, retainedSpecs } from '@skep/model';
+import { goodStackRevisions } from '@skep/orchestrator';
 import { describeSchedule } from '@skep/orchestrator/control/schedule';
 import type { ReadTx } from '@skep/store';
 import type { HostImage } from '@skep/wire';
@@ -14,6 +15,9 @@ export type ImageNeed = (image: HostImage) => string | undefined;
 export function imageNeeds(tx: ReadTx): ImageNeed {
   const services = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
   const users = new Map<string, string>();
+  for (const { image } of goodStackRevisions(tx).flatMap((revision) => revision.services)) {
+    lookupNames(image).forEach((name) => users.set(name, 'a rollback of a stack'));
+  }
   for (const spec of services.flatMap(retainedSpecs)) {
     for (const name of imagesOf(spec.task.container).flatMap(lookupNames)) {
       users.set(name, `a rollback of service ${spec.name}`);

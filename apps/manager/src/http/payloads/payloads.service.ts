@@ -43,7 +43,9 @@ export class PayloadsService {
 
   list(kind: PayloadKind, query: RequestOf<'listSecrets'>['query']): ResponseOf<'listSecrets'> {
     return this.controlPlane.view((tx) => {
-      const payloads = tx.list(kind).filter(({ spec }) => isInStack(spec, query.stack));
+      const payloads = tx
+        .list(kind)
+        .filter(({ spec, pendingDelete }) => pendingDelete !== true && isInStack(spec, query.stack));
       const page = toPage(payloads, query, specFacts);
       return { ...page, items: page.items.map(toPayloadView), rev: tx.logIndex };
     });

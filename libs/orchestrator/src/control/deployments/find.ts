@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { STACK_LABEL, type Deployment, type Service } from '@skep/model';
+import { STACK_LABEL, type Deployment, type Service, type Stack } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { resolveById } from '../resolve.ts';
@@ -84,4 +84,18 @@ export function resolveDeployment(tx: ReadTx, ref: string): Deployment {
     throw new SwarmError('not_found', `${ref} has no recorded deployment; its next change will create one`);
   }
   return named ?? resolveById(tx, 'deployment', ref);
+}
+
+/** Returns the deployment of the current revision of a stack. */
+export function deploymentOfRevision(tx: ReadTx, { id, name, revision }: Stack): Deployment | undefined {
+  return deploymentsOf(tx, { kind: 'stack', name }).find(
+    (each) => each.targetId === id && each.revision === revision,
+  );
+}
+
+/** Returns the deployment of the current revision of a stack, if it has failed without having been live. */
+export function failedDeploymentOf(tx: ReadTx, stack: Stack): Deployment | undefined {
+  const deployment = deploymentOfRevision(tx, stack);
+  const hasFailed = deployment?.state === 'failed' || deployment?.state === 'rolledBack';
+  return hasFailed && deployment.liveAtMs === undefined ? deployment : undefined;
 }

@@ -13,7 +13,7 @@ const file = { name: 'f', uid: '0', gid: '0', mode: 0o444 };
 
 /** Deploys a release whose network, secret, config and volume are all named `name`. */
 function release(store: TestStore, name: string): void {
-  const payloads = [{ spec: { name, labels }, data: Uint8Array.of(1) }];
+  const payloads = [{ spec: { name, labels, templating: 'golang' as const }, data: Uint8Array.of(1) }];
   const container = {
     image: name,
     secrets: [{ secretId: '', secretName: name, file }],
@@ -25,17 +25,17 @@ function release(store: TestStore, name: string): void {
   store.run((tx) => deployStack(tx, { name: 'shop', ...objects, prune: true, deployedBy: 'ann' }, store));
 }
 
-function afterReleases(field: 'lastGood' | 'priorGood'): TestStore {
+function afterReleases(): TestStore {
   const store = new TestStore();
   release(store, 'v1');
   const { id, spec, specVersion } = store.view.byName('service', 'web')!;
-  store.run((tx) => tx.patch('service', id, { [field]: { spec, specVersion } }));
+  store.run((tx) => tx.patch('service', id, { lastGood: { spec, specVersion } }));
   ['v2', 'v3', 'v4'].forEach((name) => release(store, name));
   return store;
 }
 
-test.each(['lastGood', 'priorGood'] as const)('later deploys prune nothing that %s needs', (field) => {
-  const store = afterReleases(field);
+test('later deploys prune nothing that the last good revision needs', () => {
+  const store = afterReleases();
   for (const kind of ['network', 'secret', 'config'] as const) {
     expect(store.view.byName(kind, 'v1'), kind).toBeDefined();
     expect(store.view.byName(kind, 'v2'), kind).toBeUndefined();
@@ -46,15 +46,20 @@ test.each(['lastGood', 'priorGood'] as const)('later deploys prune nothing that 
   expect(store.view.list('secret')).toEqual([]);
 });
 
-test('a user cannot remove what the last good revision restarts with', () => {
-  const store = afterReleases('lastGood');
-  expect(store.errorOf((tx) => removePayload(tx, 'secret', 'v1'))).toContain('service: web');
+test('a user cannot remove what the last good revision needs after a failure', () => {
+  const store = afterReleases();
+  const updateStatus = { state: 'paused', startedAtMs: 0, message: '' } as const;
+  store.run((tx) => tx.patch('service', tx.byName('service', 'web')!.id, { updateStatus }));
+  expect(store.errorOf((tx) => removePayload(tx, 'secret', 'v1'))).toContain('service web');
   expect(store.errorOf((tx) => removePayload(tx, 'config', 'v1'))).toContain('last good revision');
   expect(store.errorOf((tx) => removeNetwork(tx, 'v1'))).toContain('last good revision');
 });
 
-test('a user can remove a secret once the update that dropped it has succeeded', () => {
-  const store = afterReleases('priorGood');
+test('a user can remove a secret during an update, and the last good revision keeps its data', () => {
+  const store = afterReleases();
   store.run((tx) => removePayload(tx, 'secret', 'v1'));
   expect(store.view.byName('secret', 'v1')).toBeUndefined();
+  const kept = store.view.byName('secret', 'v1.1')!;
+  expect(kept).toMatchObject({ data: Uint8Array.of(1), spec: { templating: 'golang' } });
+  expect(store.errorOf((tx) => removePayload(tx, 'secret', kept.id))).toContain('not_found');
 });

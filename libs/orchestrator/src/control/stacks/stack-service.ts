@@ -6,13 +6,18 @@ import {
   isSameSpec,
   type Service,
   type ServiceSpec,
+  type GoodStackRevision,
 } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { withAutoscaledReplicas } from '../../tasks/autoscale-policy.ts';
+import { runsOnce } from '../../tasks/good-revision.ts';
+import { restoreImageDigest } from '../../tasks/image-digests.ts';
+import { isMigration, runStateOf, skipRun, waitsForCompletion } from '../../tasks/skipped-run.ts';
 import type { ControlEnv } from '../env.ts';
+import { resolveService } from '../resolve.ts';
 import { resolveServiceSpec } from '../service-spec.ts';
-import { createService, isRetryable, updateService, withImage } from '../service.ts';
+import { createService, isRetryable, updateService, withImage, startedStatus } from '../service.ts';
 
 const DIGEST_LENGTH = 16;
 
@@ -25,6 +30,15 @@ export interface StackChange {
   readonly name: string;
   /** Set for a service whose definition is unchanged: the spec from the file, which may differ from the running one. */
   readonly desired?: ServiceSpec;
+  /** The service keeps running, and is removed once the release is live. */
+  readonly isDeferred?: boolean;
+}
+
+/** The revision that a rollback restores. */
+export interface StackRollback {
+  readonly specs: readonly ServiceSpec[];
+  /** Its services as they served, by name. Empty unless it is one of the stack's good revisions. */
+  readonly served: ReadonlyMap<string, GoodStackRevision['services'][number]>;
 }
 
 interface ServiceDeploy {
@@ -32,7 +46,7 @@ interface ServiceDeploy {
   readonly image: string;
   /** See DeployStackInput. */
   readonly isReset: boolean;
-  readonly isRollback?: boolean;
+  readonly rollback?: StackRollback | undefined;
   /** The file sets no restart policy, and the service may be a one-shot. */
   readonly mayRunOnce: boolean;
   /** The secrets and configs whose data changed, as `config/name`. */
@@ -43,13 +57,52 @@ interface ServiceDeploy {
 /**
  * Creates or updates a service from its Compose definition. If the definition is unchanged since the last deploy, later
  * manual changes (scale, restart, image) are preserved. New secret or config data and a new build of the image still
- * apply, and a paused update restarts.
+ * apply, and a paused update or a failed migration restarts.
  */
-export function deployService(
+export function deployService(tx: WriteTx, spec: ServiceSpec, deploy: ServiceDeploy): StackChange {
+  const { rollback } = deploy;
+  if (rollback === undefined) {
+    return applyDefinition(tx, spec, deploy);
+  }
+  const existing = tx.byName('service', spec.name);
+  const served = rollback.served.get(spec.name);
+  const isOneShot =
+    spec.mode.type.endsWith('-job') ||
+    rollback.specs.some((other) => waitsForCompletion(other, spec.name)) ||
+    (served?.isOneShot ?? (existing !== undefined && runsOnce(tx, existing)));
+  const change = applyDefinition(tx, spec, deploy);
+  const service = (): Service => resolveService(tx, change.id);
+  if (existing === undefined) {
+    // Like the services that the rollback updates, it waits for no dependency and runs no `pre_start` step.
+    const updateStatus = service().jobIteration === undefined ? startedStatus(tx.nowMs, true) : undefined;
+    tx.patch('service', change.id, { updateStatus, preStart: undefined });
+  }
+  if (
+    service().specVersion !== existing?.specVersion &&
+    served?.digest !== undefined &&
+    served.image === imageOf(service().spec)
+  ) {
+    restoreImageDigest(tx, service(), served.digest);
+  }
+  if (isOneShot && (change.op !== 'none' || runStateOf(tx, service()) === 'failed')) {
+    skipRun(tx, service());
+  }
+  return change;
+}
+
+/** Returns the image reference with which a revision served, unless that was drift to another tag. */
+function servedImage(spec: ServiceSpec, rollback: StackRollback | undefined): string | undefined {
+  const { image } = rollback?.served.get(spec.name) ?? {};
+  const [tag] = image?.split('@') ?? [];
+  return tag === imageOf(spec) || tag === `${imageOf(spec)}:latest` ? image : undefined;
+}
+
+function applyDefinition(
   tx: WriteTx,
   spec: ServiceSpec,
-  { image, isReset, isRollback = false, mayRunOnce, replaced, env }: ServiceDeploy,
+  { image: resolved, isReset, rollback, mayRunOnce, replaced, env }: ServiceDeploy,
 ): StackChange {
+  const image = servedImage(spec, rollback) ?? resolved;
   const existing = tx.byName('service', spec.name);
   const stamped = withDigest(mayRunOnce ? withDefaultRestart(spec, existing) : spec, fileDigest(spec));
   if (existing === undefined) {
@@ -66,10 +119,12 @@ export function deployService(
     existing.spec,
   );
   const isUnchanged = isFromFile(existing.spec, spec) && !isReset;
-  const target = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, image), replaced) : fromFile;
+  // A newer digest from a registry is drift, which a rollback keeps too.
+  const build = resolved === imageOf(spec) ? resolved : image;
+  const target = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, build), replaced) : fromFile;
   return {
     kind: 'service',
-    op: changeService(tx, existing, target, isRollback),
+    op: changeService(tx, existing, target, rollback !== undefined),
     id: existing.id,
     name: spec.name,
     ...(isUnchanged ? { desired: fromFile } : {}),
@@ -109,7 +164,13 @@ function changeService(
   isRollback: boolean,
 ): 'none' | 'update' {
   const resolved = target === existing.spec ? target : resolveServiceSpec(tx, target, existing.id);
-  if (isRetryable(existing) || !isSameSpec(withoutDigest(resolved), withoutDigest(existing.spec))) {
+  const hasFailedMigration =
+    existing.jobIteration !== undefined && runStateOf(tx, existing) === 'failed' && isMigration(tx, existing);
+  if (
+    isRetryable(existing) ||
+    hasFailedMigration ||
+    !isSameSpec(withoutDigest(resolved), withoutDigest(existing.spec))
+  ) {
     updateService(tx, { service: existing.id, spec: target, isStackDeploy: true, isRollback });
     return 'update';
   }

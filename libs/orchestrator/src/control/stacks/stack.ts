@@ -4,7 +4,6 @@ import {
   isEncryptedNetwork,
   type Config,
   type ConfigSpec,
-  type Network,
   type NetworkSpec,
   type Secret,
   type SecretSpec,
@@ -14,21 +13,31 @@ import {
   type StackSnapshot,
   type StackGit,
 } from '@skep/model';
-import { ENTRY_CHANGES_MAX, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
+import { ENTRY_CHANGES_MAX, type ReadTx, type WriteTx } from '@skep/store';
 
+import { assertManagersSupport, canRecordDeployments } from '../../nodes/manager-level.ts';
 import { assertAccessEntries, countAccessEntries } from '../../routes/access-entries.ts';
 import type { ControlEnv } from '../env.ts';
-import { createNetwork, removeNetwork } from '../network.ts';
-import { originalNameOf, liveTasksUsing, retirePayload } from '../payload-versions.ts';
-import { createPayload, removePayload } from '../payload.ts';
-import { objectIdsOf, retainedObjectIds } from '../retained-objects.ts';
+import { createNetwork } from '../network.ts';
+import { retirePayload } from '../payload-versions.ts';
+import { createPayload } from '../payload.ts';
+import { objectIdsOf } from '../retained-objects.ts';
 import { assertStackDomains } from '../service-routes.ts';
 import { removeService } from '../service.ts';
+import { displacedServices, servicesToDefer } from './deferred-removal.ts';
 import { copiesOf } from './stack-copies.ts';
 import { gitOfRevision } from './stack-git.ts';
-import { deployService, withServiceContext, stampFileDigests, type StackChange } from './stack-service.ts';
+import { objectsOfStack, prune, removalOf } from './stack-prune.ts';
+import { currentReleases, nextReleases } from './stack-releases.ts';
+import {
+  deployService,
+  withServiceContext,
+  stampFileDigests,
+  type StackChange,
+  type StackRollback,
+} from './stack-service.ts';
 
-export { STACK_LABEL };
+export { STACK_LABEL, objectsOfStack };
 
 export interface StackPayload<S> {
   readonly spec: S;
@@ -55,8 +64,9 @@ export interface DeployStackInput {
   readonly prune?: boolean;
   /** Reverts manual changes even in services whose definition is unchanged since the last deploy. */
   readonly isReset?: boolean;
-  /** The input is an earlier revision of the stack. */
-  readonly isRollback?: boolean;
+  /** The earlier revision of the stack that the input restores. Its jobs and one-shot services do not run. */
+  readonly toRevision?: number | undefined;
+  readonly failureAction?: Stack['failureAction'];
   /** Set for a plan. Existing secrets are not compared with the given data, so a plan cannot be used to guess them. */
   readonly isBlind?: boolean;
   /** The Compose file and its variables, with secrets removed. */
@@ -98,7 +108,8 @@ export function* deployStackInSteps(
   // A new version of a secret or config writes two objects.
   const written = 2 * changes.filter(({ op }) => op !== 'none').length;
   stampFileDigests(tx, servicesToDeploy(input), CHANGES_MAX - written);
-  return { stack: putStack(tx, { ...input, payloads: payloadIds(changes) }, env), changes };
+  const deferredIds = changes.filter(({ isDeferred }) => isDeferred === true).map(({ id }) => id);
+  return { stack: putStack(tx, { ...input, deferredIds, payloads: payloadIds(changes) }, env), changes };
 }
 
 /**
@@ -126,7 +137,7 @@ export function deployStackBatch(
 function takeChanges(steps: Iterable<StackChange>, limit: number): StackChange[] {
   const changes: StackChange[] = [];
   for (const change of steps) {
-    if (change.op !== 'none' && changes.push(change) === limit) {
+    if (change.op !== 'none' && change.isDeferred !== true && changes.push(change) === limit) {
       break;
     }
   }
@@ -141,6 +152,9 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     changes.push(change);
     return change;
   };
+  const rollback = rollbackOf(tx, input);
+  saveReleases(tx, input.name, (stack) => currentReleases(tx, stack));
+  const before = new Map(objectsOfStack(tx, input.name).services.map((service) => [service.id, service]));
   for (const spec of input.networks) {
     yield track(deployNetwork(tx, spec, env));
   }
@@ -152,7 +166,10 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     yield track(deployPayload(tx, 'config', { payload, input, env }));
   }
   const replaced = replacedPayloads(tx.byName('stack', input.name), changes);
-  const options = { isReset: input.isReset === true, isRollback: input.isRollback === true, replaced, env };
+  const options = { isReset: input.isReset === true, rollback, replaced, env };
+  for (const { id } of displacedServices(tx, droppedServices(tx, input), input.services)) {
+    yield removalOf(removeService(tx, id));
+  }
   for (const spec of servicesToDeploy(input)) {
     const image = input.images?.get(spec.name) ?? spec.task.container.image;
     const mayRunOnce = input.oneShotCandidates?.includes(spec.name) === true;
@@ -162,10 +179,52 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
   }
   if (input.prune === true) {
     const kept = [...changes.map(({ id }) => id), ...(input.deployed?.values() ?? []), ...usedIds(tx, input)];
+    for (const service of deferredServices(tx, input, before)) {
+      kept.push(service.id, ...objectIdsOf(service.spec));
+      yield { ...removalOf(service), isDeferred: true };
+    }
     yield* prune(tx, input.name, new Set(kept));
   }
-  assertStackDomains(tx, input.name);
+  assertStackDomains(tx, input.name, droppedServices(tx, input));
   assertAccessEntries(tx, accessEntries, countAccessEntries(tx));
+}
+
+function saveReleases(tx: WriteTx, name: string, releasesOf: (stack: Stack) => Stack['releases']): void {
+  const stack = tx.byName('stack', name);
+  const releases = stack && releasesOf(stack);
+  if (stack !== undefined && !isDeepEqual(releases, stack.releases)) {
+    tx.update(
+      'stack',
+      defined({ ...stack, releases, deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs }),
+    );
+  }
+}
+
+function rollbackOf(tx: ReadTx, { name, toRevision, services }: DeployStackInput): StackRollback | undefined {
+  const good = tx.byName('stack', name)?.releases?.good.find(({ revision }) => revision === toRevision);
+  return toRevision === undefined
+    ? undefined
+    : { specs: services, served: new Map(good?.services.map((each) => [each.name, each])) };
+}
+
+/** Returns the services that the deploy removes. */
+function droppedServices(tx: ReadTx, input: DeployStackInput): Service[] {
+  const kept = new Set(input.services.map(({ name }) => tx.byName('service', name)?.id));
+  return input.prune === true
+    ? objectsOfStack(tx, input.name).services.filter(({ id }) => !kept.has(id))
+    : [];
+}
+
+/** Only a deployment record ends a deferral, so nothing is deferred without one. */
+function deferredServices(
+  tx: WriteTx,
+  input: DeployStackInput,
+  before: ReadonlyMap<string, Service>,
+): Service[] {
+  const rollouts = input.services
+    .flatMap(({ name }) => tx.byName('service', name) ?? [])
+    .map((after) => ({ before: before.get(after.id), after }));
+  return canRecordDeployments(tx) ? servicesToDefer(tx, droppedServices(tx, input), rollouts) : [];
 }
 
 /** Returns the objects that the services use. One with the stack's label can be `external` in the Compose file. */
@@ -239,7 +298,7 @@ function deployPayload(
       assertOwnedByStack(kind, existing, input.name);
       retirePayload(tx, kind, existing);
     }
-    tx.update(kind, { ...previous, spec });
+    tx.update(kind, defined({ ...previous, spec, pendingDelete: undefined }));
     return { kind, op: 'replace', id: previous.id, name };
   }
   if (existing === undefined) {
@@ -278,87 +337,34 @@ function assertOwnedByStack(kind: 'secret' | 'config', { spec }: Secret | Config
   }
 }
 
-export function objectsOfStack(
-  tx: ReadTx,
-  name: string,
-): { services: Service[]; networks: Network[]; secrets: Secret[]; configs: Config[] } {
-  const isOwn = (object: {
-    readonly spec: { readonly labels?: Readonly<Record<string, string>> | undefined };
-  }) => object.spec.labels?.[STACK_LABEL] === name;
-  return {
-    services: tx.list('service').filter((service) => isOwn(service) && service.pendingDelete !== true),
-    networks: tx.list('network').filter((network) => isOwn(network) && network.pendingDelete !== true),
-    secrets: tx.list('secret').filter(isOwn),
-    configs: tx.list('config').filter(isOwn),
-  };
-}
-
-/**
- * Removes the stack's objects that are not in `keptIds`. Keeps those that a rollback needs, unless
- * `isRemoval`.
- */
-function* prune(
-  tx: WriteTx,
-  name: string,
-  keptIds: ReadonlySet<string>,
-  isRemoval = false,
-): Generator<StackChange> {
-  const owned = objectsOfStack(tx, name);
-  function* remove(
-    kind: StackChange['kind'],
-    objects: readonly (Service | Network | Secret | Config)[],
-  ): Generator<StackChange> {
-    for (const object of objects) {
-      if (!keptIds.has(object.id)) {
-        REMOVERS[kind](tx, object.id);
-        yield { kind, op: 'remove', id: object.id, name: object.spec.name };
-      }
-    }
-  }
-  yield* remove('service', owned.services);
-  const retained = isRemoval ? new Set() : retainedObjectIds(tx);
-  const isRemovable =
-    (kind: 'secret' | 'config') =>
-    (payload: Secret | Config): boolean => {
-      // The checks below scan all services and tasks, so skip them when they cannot matter.
-      if (isRemoval || keptIds.has(payload.id)) {
-        return true;
-      }
-      const isInUse = servicesReferencing(tx, kind, payload.id).length > 0;
-      // Removing a current version that is in use fails below, with an error that names the service.
-      return isInUse
-        ? originalNameOf(payload) === undefined
-        : !retained.has(payload.id) && liveTasksUsing(tx, kind, payload.id).length === 0;
-    };
-  yield* remove('secret', owned.secrets.filter(isRemovable('secret')));
-  yield* remove('config', owned.configs.filter(isRemovable('config')));
-  yield* remove(
-    'network',
-    owned.networks.filter(({ id }) => !retained.has(id)),
-  );
-}
-
-const REMOVERS: Readonly<Record<StackChange['kind'], (tx: WriteTx, id: string) => unknown>> = {
-  service: removeService,
-  secret: (tx: WriteTx, ref: string) => removePayload(tx, 'secret', ref),
-  config: (tx: WriteTx, ref: string) => removePayload(tx, 'config', ref),
-  network: removeNetwork,
-};
-
 export type PutStackInput = Pick<
   DeployStackInput,
-  'name' | 'source' | 'variables' | 'packed' | 'deployedBy' | 'message' | 'git'
-> & { readonly payloads?: StackSnapshot['payloads'] };
+  | 'name'
+  | 'source'
+  | 'variables'
+  | 'packed'
+  | 'deployedBy'
+  | 'message'
+  | 'git'
+  | 'toRevision'
+  | 'failureAction'
+> & { readonly deferredIds?: readonly string[]; readonly payloads?: StackSnapshot['payloads'] };
 
 /** Records a new revision of a stack without changing its objects. */
 export function putStack(tx: WriteTx, input: PutStackInput, env: ControlEnv): Stack {
   const existing = tx.byName('stack', input.name);
   const revision = (existing?.revision ?? 0) + 1;
-  const copies = copiesOf(existing, { ...input, revision });
+  const copies = copiesOf(existing, { ...input, revision }, existing?.releases?.good);
+  const releases = nextReleases(existing?.releases, { ...input, revision });
+  if (input.failureAction !== undefined) {
+    assertManagersSupport(tx, 'deployments', 'automatic rollbacks of stacks');
+  }
   const content = {
     name: input.name,
     revision,
     ...(copies === undefined ? {} : { copies }),
+    ...(canRecordDeployments(tx) ? { releases, deployedAtMs: tx.nowMs } : {}),
+    ...defined({ failureAction: input.failureAction }),
     deployedBy: input.deployedBy,
     ...(input.source === undefined ? {} : { source: input.source }),
     ...(input.variables === undefined ? {} : { variables: { ...input.variables } }),
@@ -379,17 +385,19 @@ export function putStack(tx: WriteTx, input: PutStackInput, env: ControlEnv): St
  */
 export function removeStack(tx: WriteTx, name: string): readonly StackChange[] {
   const stack = tx.byName('stack', name);
+  // The stack goes first, because its good revisions hold its objects.
+  if (stack !== undefined) {
+    tx.remove('stack', stack.id, { version: stack.version });
+  }
   const changes = [...prune(tx, name, new Set(), true)];
   if (stack === undefined && changes.length === 0) {
     throw new SwarmError('not_found', `Nothing found in stack: ${name}`);
-  }
-  if (stack !== undefined) {
-    tx.remove('stack', stack.id, { version: stack.version });
   }
   return changes;
 }
 
 /** Removes the next `limit` objects of a stack, services first, and returns them. The stack itself stays. */
 export function removeStackBatch(tx: WriteTx, name: string, limit: number): StackChange[] {
+  saveReleases(tx, name, () => undefined);
   return takeChanges(prune(tx, name, new Set(), true), limit);
 }

@@ -1,11 +1,14 @@
-import type { ControlPlane } from '@skep/controlplane';
-import { parseCompose, type Requester, type StackPorts } from '@skep/controlplane/stacks';
+import { exportStack } from '@skep/compose';
+
+import type { ChangesState } from '../state/state-access.ts';
+import { parseCompose } from './parse-compose.ts';
+import type { Requester, StackPorts } from './stack-ports.ts';
 
 const NO_PROBLEMS = { warnings: [], blockers: [] };
 
-/** Ports of a stack deployer that allows everything and parses in process. `wait` is the latency of the parser. */
-export function stackPorts(
-  state: Pick<ControlPlane, 'view' | 'update'> & { readonly newId: () => string },
+/** Ports for simulations, which allow everything and parse in process. `wait` is the latency of the parser. */
+export function inProcessStackPorts(
+  state: ChangesState & { readonly newId: () => string },
   wait: () => Promise<void>,
 ): StackPorts<Requester> {
   const unused = (): Promise<never> => Promise.reject(new Error('not simulated'));
@@ -16,7 +19,7 @@ export function stackPorts(
     compose: {
       read: (text, kept) => wait().then(() => parseCompose(text, kept)),
       clean: unused,
-      export: () => Promise.resolve(''),
+      export: (stack) => Promise.resolve(exportStack(stack)),
     },
     history: { stackSource: unused },
     authorizer: {

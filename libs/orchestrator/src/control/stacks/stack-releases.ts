@@ -1,0 +1,155 @@
+import { defined, isDeepEqual } from '@skep/kernel';
+import {
+  FILE_DIGEST_LABEL,
+  STACK_LABEL,
+  type Deployment,
+  type GoodStackRevision,
+  type Service,
+  type Stack,
+  type StackReleases,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { canRecordDeployments } from '../../nodes/manager-level.ts';
+import { runsOnce } from '../../tasks/good-revision.ts';
+import { imageDigestOf } from '../../tasks/image-digests.ts';
+import { volumeSourcesOf } from '../../volumes/needed-volumes.ts';
+import { deploymentOfRevision, failedDeploymentOf } from '../deployments/find.ts';
+import { objectIdsOf } from '../retained-objects.ts';
+
+/** The good revision that runs, and the one that a rollback from it restores. */
+const GOOD_MAX = 2;
+const UNPROVEN_MAX = 100;
+
+/** Returns the revision that a rollback restores by default: the newest other one that served. */
+export function stackRollbackTarget({ revision, releases }: Stack): number | undefined {
+  if (releases === undefined) {
+    return revision > 1 ? revision - 1 : undefined;
+  }
+  return releases.good.find((good) => good.revision !== revision)?.revision;
+}
+
+/** Returns the failed deployment of a stack that must roll back now. A rollback is never rolled back. */
+export function failureToRollBack(tx: ReadTx, stack: Stack): Deployment | undefined {
+  const { failureAction, releases, incompleteDeploy } = stack;
+  if (
+    failureAction !== 'rollback' ||
+    releases?.good[0] === undefined ||
+    releases.rollbackError !== undefined ||
+    incompleteDeploy !== undefined
+  ) {
+    return undefined;
+  }
+  const deployment = failedDeploymentOf(tx, stack);
+  return deployment?.trigger === 'rollback' ? undefined : deployment;
+}
+
+function servicesOf(tx: ReadTx, { name, releases }: Stack): Service[] {
+  return tx
+    .list('service')
+    .filter(
+      ({ id, spec, pendingDelete }) =>
+        spec.labels?.[STACK_LABEL] === name &&
+        pendingDelete !== true &&
+        releases?.deferredIds?.includes(id) !== true,
+    )
+    .sort((a, b) => (a.spec.name < b.spec.name ? -1 : 1));
+}
+
+/** Whether the current revision has served. One that an earlier version deployed has no record, so its services decide. */
+function hasServed(tx: ReadTx, stack: Stack): boolean {
+  if (stack.incompleteDeploy !== undefined) {
+    return false;
+  }
+  if (stack.releases !== undefined) {
+    return (
+      stack.releases.good[0]?.revision === stack.revision ||
+      deploymentOfRevision(tx, stack)?.liveAtMs !== undefined
+    );
+  }
+  return servicesOf(tx, stack).every(
+    ({ waitingFor, updateStatus }) =>
+      waitingFor === undefined && (updateStatus?.state ?? 'completed') === 'completed',
+  );
+}
+
+/**
+ * Returns the releases of a stack, with its current revision as the last good one if it has served. A deploy calls this
+ * again before its changes, so that a rollback restores the images that ran last.
+ */
+export function currentReleases(tx: ReadTx, stack: Stack): StackReleases | undefined {
+  if (!canRecordDeployments(tx)) {
+    return undefined;
+  }
+  const releases = stack.releases ?? { good: [], unproven: [] };
+  if (!hasServed(tx, stack)) {
+    return releases;
+  }
+  const current = describeRevision(tx, stack);
+  const isSame = (other: GoodStackRevision): boolean =>
+    other.revision === current.revision || isDeepEqual({ ...other, revision: current.revision }, current);
+  const isNewRelease = releases.unproven.includes(stack.revision) && !releases.good.some(isSame);
+  return {
+    ...releases,
+    good: [current, ...releases.good.filter((other) => !isSame(other))].slice(0, GOOD_MAX),
+    unproven: isNewRelease ? [] : releases.unproven.filter((revision) => revision !== stack.revision),
+  };
+}
+
+/** Whether the current revision is live, and has yet to become the last good one or to make its deferred removals. */
+export function isCompletionDue(tx: ReadTx, stack: Stack): boolean {
+  const { releases, revision } = stack;
+  return (
+    releases !== undefined &&
+    (releases.good[0]?.revision !== revision || releases.deferredIds !== undefined) &&
+    hasServed(tx, stack)
+  );
+}
+
+/** Whether a revision is newer than the last good release, and never served. Deploying it is a retry, not a rollback. */
+export function isUnprovenRevision({ releases }: Stack, revision: number): boolean {
+  return releases !== undefined && releases.good.length > 0 && releases.unproven.includes(revision);
+}
+
+/** Returns the releases of a stack after a deploy. */
+export function nextReleases(
+  before: StackReleases | undefined,
+  next: {
+    readonly revision: number;
+    readonly toRevision?: number | undefined;
+    readonly deferredIds?: readonly string[];
+  },
+): StackReleases {
+  const { good = [], unproven = [] } = before ?? {};
+  const { deferredIds = [] } = next;
+  return {
+    good,
+    unproven: next.toRevision !== undefined ? unproven : [...unproven, next.revision].slice(-UNPROVEN_MAX),
+    ...(deferredIds.length === 0 ? {} : { deferredIds: [...deferredIds] }),
+  };
+}
+
+function describeRevision(tx: ReadTx, stack: Stack): GoodStackRevision {
+  const isKnown = stack.releases?.good[0]?.revision === stack.revision;
+  // Once the revision is good, an update in progress is a later change that has not proved itself.
+  const served = servicesOf(tx, stack).map((service) => ({
+    service,
+    spec: ((isKnown ? service.lastGood : undefined) ?? service).spec,
+  }));
+  const { payloads = {} } = stack.copies?.find(({ revision }) => revision === stack.revision) ?? {};
+  const unique = (values: string[]): string[] => [...new Set(values)].sort();
+  return {
+    revision: stack.revision,
+    services: served.map(({ service, spec }) =>
+      defined({
+        name: spec.name,
+        fileDigest: spec.labels?.[FILE_DIGEST_LABEL],
+        image: spec.task.container.image,
+        digest: imageDigestOf(service, spec),
+        isOneShot: runsOnce(tx, service),
+      }),
+    ),
+    objectIds: unique([...Object.values(payloads), ...served.flatMap(({ spec }) => objectIdsOf(spec))]),
+    volumes: unique(served.flatMap(({ spec }) => volumeSourcesOf(spec))),
+  };
+}
