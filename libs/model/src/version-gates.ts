@@ -73,6 +73,8 @@ export const VERSION_GATES = {
   digestReports: { session: 10 },
   /** `WireTask.portCheck`, `WireEndpoint.targets` and `isAwaitingPort`, `WireRoutes.ranks` and `WireProxy.retriesRequests`. */
   portReadiness: { session: 10 },
+  /** `WireTask.preflight`. */
+  preflight: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },

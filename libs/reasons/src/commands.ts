@@ -38,6 +38,8 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'image.ambiguous': ['swarm image push --from NODE --all-nodes {ref}'],
   'start.command': ['swarm service update --args COMMAND {self}'],
   'start.plugin': ['swarm service ps --no-trunc {self}'],
+  'start.volume': ['swarm service ps --no-trunc {self}'],
+  'start.log': ['swarm service inspect {self}'],
   'start.runtime': ['swarm service inspect {self}'],
   'run.exit': ['swarm service logs --tail 50 {self}'],
   'run.oom': ['swarm service update --limit-memory BYTES {self}'],

@@ -74,6 +74,8 @@ export const en = {
     'start.port': 'Port {port} is already in use on {node}.',
     'start.reserved': 'Port {port} is reserved on {node}.',
     'start.plugin': 'A plugin volume could not be mounted on {node}: {why}',
+    'start.volume': 'A volume could not be mounted on {node}: {why}',
+    'start.log': '{node} cannot reach the log receiver: {why}',
     'start.runtime': 'The container failed to start on {node}: {why}',
     'start.runtimeSilent': 'The container failed to start on {node}.',
     'run.exit': 'The container exited with code {code}.',
@@ -222,6 +224,9 @@ export const en = {
     'start.reserved':
       'Publish a different port. This one is reserved for Skep, for the SSH server or by an administrator.',
     'start.plugin': 'Check the volume plugin on the node, and the options and labels of the volume.',
+    'start.volume':
+      'Check the storage and the options of the volume. To change the options, use a new volume name.',
+    'start.log': 'Start the receiver, or correct its address in the log options of {self}.',
     'start.runtime': 'Fix the setting of {self} that caused the error.',
     'run.exit': 'Check the logs for the cause.',
     'run.oom': 'Raise the memory limit of {self}, or reduce its memory usage.',

@@ -72,6 +72,8 @@ export const fr: Texts = {
     'start.port': 'Le port {port} est déjà utilisé sur {node}.',
     'start.reserved': 'Le port {port} est réservé sur {node}.',
     'start.plugin': 'Un volume de plugin n’a pas pu être monté sur {node} : {why}',
+    'start.volume': 'Un volume n’a pas pu être monté sur {node} : {why}',
+    'start.log': '{node} ne peut pas joindre le récepteur de logs : {why}',
     'start.runtime': 'Le conteneur n’a pas pu démarrer sur {node} : {why}',
     'start.runtimeSilent': 'Le conteneur n’a pas pu démarrer sur {node}.',
     'run.exit': 'Le conteneur s’est arrêté avec le code {code}.',
@@ -231,6 +233,9 @@ export const fr: Texts = {
       'Publiez un autre port. Celui-ci est réservé pour Skep, pour le serveur SSH ou par un administrateur.',
     'start.plugin':
       'Vérifiez le plugin de volume sur le nœud, ainsi que les options et les labels du volume.',
+    'start.volume':
+      'Vérifiez le stockage et les options du volume. Pour changer les options, utilisez un nouveau nom de volume.',
+    'start.log': 'Démarrez le récepteur, ou corrigez son adresse dans les options de logs de {self}.',
     'start.runtime': 'Corrigez le paramètre de {self} à l’origine de l’erreur.',
     'run.exit': 'Cherchez la cause dans les logs.',
     'run.oom': 'Augmentez la limite mémoire de {self}, ou réduisez sa consommation.',

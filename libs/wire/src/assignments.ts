@@ -24,6 +24,15 @@ const WireTask = Task.extend({
       fallback: z.string().optional(),
     })
     .optional(),
+  /** The task is part of an update, so the node checks that it can start before it reports `ready`. */
+  preflight: z
+    .strictObject({
+      /** The routing mesh ports (`tcp/8080`) that the service gives up in this update. */
+      heldPorts: z.array(z.string()),
+      /** The log receiver must be reachable. */
+      hasNewLogReceiver: z.boolean(),
+    })
+    .optional(),
 });
 export type WireTask = z.infer<typeof WireTask>;
 

@@ -99,6 +99,14 @@ export class FakeContainers implements ContainerApi {
     return { id, warnings: [] };
   }
 
+  check(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  checkLogReceiver(): Promise<void> {
+    return Promise.resolve();
+  }
+
   prepare(ref: string, until?: AbortSignal): Promise<void> {
     this.prepared.push({ ref, until });
     return Promise.resolve();

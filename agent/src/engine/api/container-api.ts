@@ -273,6 +273,13 @@ export interface RemoveOptions {
   readonly removeVolumes?: boolean;
 }
 
+export interface CheckOptions {
+  /** The secrets and configs of the container. */
+  readonly files: readonly InjectedFile[];
+  /** Host ports (`tcp/8080`) that will be free at the start. Those of the same service's containers always count. */
+  readonly heldPorts: readonly string[];
+}
+
 /** Manages the containers of one host. `ref` is an ID, a name, or a unique ID prefix. */
 export interface ContainerApi {
   /** Creates a container. @throws SwarmError `not_found` if the image is not present. */
@@ -282,6 +289,13 @@ export interface ContainerApi {
    * `created` and can be removed. If `until` aborts before the start, the preparation is rolled back.
    */
   prepare(ref: string, until?: AbortSignal): Promise<void>;
+  /**
+   * Tests whether the container of a task could start. It runs no process and writes to no volume, so the task that it
+   * replaces can keep running. @throws the SwarmError that the start would throw.
+   */
+  check(ref: string, options: CheckOptions): Promise<void>;
+  /** Connects to the receiver of a remote log driver. @throws SwarmError `unavailable` */
+  checkLogReceiver(ref: string): Promise<void>;
   /**
    * Returns false if the container is already running. `files` replaces the injected files, which do not survive a
    * reboot.

@@ -7,6 +7,7 @@ import { directoryBytes } from '../../volume/local/directory-bytes.ts';
 import type {
   AttachOptions,
   AttachedStreams,
+  CheckOptions,
   ContainerApi,
   ContainerDetails,
   ContainerListOptions,
@@ -46,6 +47,7 @@ import { acceptUpdate, liftPidsLimit } from './container-update.ts';
 import { toDetails, toSummary } from './container-views.ts';
 import { FileAccessor } from './file-accessor.ts';
 import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
+import { checkReceiver } from './logs/drivers/log-forwarder.ts';
 import { writeControl } from './logs/log-reader.ts';
 import { cgroupPids, readProcessTable } from './monitor/process-table.ts';
 import { readStats } from './monitor/stats.ts';
@@ -53,6 +55,7 @@ import { writeNetworkFiles } from './mounts/managed-files.ts';
 import { moveLogFiles, readMovedLogs } from './moved-logs.ts';
 import { linkedHosts } from './network/links.ts';
 import { canonicalReference, mergeAttachments } from './network/references.ts';
+import { checkStart } from './process/check-start.ts';
 import { conflict, exitStatusOf } from './process/control.ts';
 import { getArchive, putArchive, statArchivePath } from './rootfs/archive.ts';
 import { listChanges } from './rootfs/diff.ts';
@@ -91,6 +94,14 @@ export class ContainerManager implements ContainerApi {
 
   async prepare(ref: string, until?: AbortSignal): Promise<void> {
     await this.#lifecycle.prepare(this.#resolve(ref), until);
+  }
+
+  async check(ref: string, options: CheckOptions): Promise<void> {
+    await checkStart(this.#context, this.#resolve(ref).record, options);
+  }
+
+  async checkLogReceiver(ref: string): Promise<void> {
+    await checkReceiver(this.#resolve(ref).record, this.#context.logging);
   }
 
   async start(ref: string, options: { readonly files?: readonly InjectedFile[] } = {}): Promise<boolean> {

@@ -67,7 +67,7 @@ export class WorkerStore {
   save(changes: readonly AssignmentChange[], options: { readonly isComplete: boolean }): void {
     const writes = changes
       .filter(({ kind }) => PERSISTED_KINDS.has(kind))
-      .map(withoutDigestRequest)
+      .map(withoutRequests)
       .map(assignmentWrite);
     this.#database.write(options.isComplete ? [deleteAll('assignment'), ...writes] : writes);
   }
@@ -138,11 +138,11 @@ function assignmentWrite(change: AssignmentChange): StateWrite {
     : { key, sql: 'DELETE FROM assignment WHERE kind = ? AND id = ?', values: [kind, id] };
 }
 
-/** After a downgrade, swarmd would drop a task with this field. The next session repeats the request. */
-function withoutDigestRequest(change: AssignmentChange): AssignmentChange {
+/** After a downgrade, swarmd would drop a task with these fields. The next session repeats them. */
+function withoutRequests(change: AssignmentChange): AssignmentChange {
   if (change.op !== 'put' || change.kind !== 'task') {
     return change;
   }
-  const { digestRequest: _request, ...value } = change.value;
+  const { digestRequest: _request, preflight: _preflight, ...value } = change.value;
   return { ...change, value };
 }

@@ -10,6 +10,7 @@ import {
   type TaskState,
   type TaskStatus,
 } from '@skep/model';
+import type { WireTask } from '@skep/wire';
 
 import type { HealthState } from '../../engine/api/container-api.ts';
 import { POST_START_DONE, isPostStartDone } from './legacy-status.ts';
@@ -45,7 +46,7 @@ export type ObservedContainer =
     };
 
 export interface TaskSnapshot {
-  readonly task: Task;
+  readonly task: WireTask;
   /** False after the task was unassigned. Its container is then removed. */
   readonly isAssigned: boolean;
   /** The assignment is from the disk. The task must not start, because it may have been replaced while the node was off. */
@@ -63,6 +64,8 @@ export interface TaskSnapshot {
     | 'unknown'
     | { readonly ports: TaskStatus['ports']; readonly awaitedPort: number | undefined }
     | undefined;
+  /** Whether the container has passed the step `check`. */
+  readonly isChecked?: boolean;
   /** Whether `makeReady` has been called for the container. */
   readonly isPrepared?: boolean;
   /** The error message of a failed pre_stop hook. */
@@ -75,6 +78,8 @@ export type TaskStep =
   | { readonly kind: 'report'; readonly status: TaskStatus }
   /** Pull the image and create the container. */
   | { readonly kind: 'prepare' }
+  /** Test whether the container could start, while the task that it replaces still runs. */
+  | { readonly kind: 'check' }
   /** Set up the container ahead of its start. */
   | { readonly kind: 'makeReady' }
   | { readonly kind: 'start' }
@@ -190,6 +195,21 @@ function stepDown(snapshot: TaskSnapshot): TaskStep {
     return WAIT;
   }
   return container.kind === 'none' ? { kind: 'forget' } : { kind: 'remove' };
+}
+
+function stepPreparing(snapshot: TaskSnapshot): TaskStep {
+  // A stored assignment lacks the leader's requests for a digest and for checks.
+  if (snapshot.isRestored === true) {
+    return WAIT;
+  }
+  if (snapshot.container.kind === 'none') {
+    return { kind: 'prepare' };
+  }
+  const isUnchecked =
+    snapshot.container.kind === 'created' &&
+    snapshot.task.preflight !== undefined &&
+    snapshot.isChecked !== true;
+  return isUnchecked ? { kind: 'check' } : report(snapshot, { state: 'ready', message: 'prepared' });
 }
 
 function stepStarting(snapshot: TaskSnapshot): TaskStep {
@@ -313,13 +333,7 @@ export function nextStep(snapshot: TaskSnapshot): TaskStep {
     case 'accepted':
       return report(snapshot, { state: 'preparing', message: 'preparing' });
     case 'preparing':
-      // A stored assignment may lack the digest of its revision.
-      if (snapshot.isRestored === true) {
-        return WAIT;
-      }
-      return container.kind === 'none'
-        ? { kind: 'prepare' }
-        : report(snapshot, { state: 'ready', message: 'prepared' });
+      return stepPreparing(snapshot);
     case 'ready':
       if (compareTaskStates(task.desiredState, 'running') < 0) {
         return snapshot.isPrepared === true || task.oneOff !== undefined || mayConflictWithPredecessor(task)

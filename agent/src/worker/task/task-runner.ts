@@ -2,13 +2,14 @@ import type { Logger } from 'pino';
 
 import type { Limiter } from '@skep/io/concurrency';
 import { SwarmError, assertNever, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { isTerminalState, specificAddress, type PortConfig, type Task, type TaskStatus } from '@skep/model';
+import { isTerminalState, type Task, type TaskStatus } from '@skep/model';
+import type { WireTask } from '@skep/wire';
 
 import type { ContainerApi, HealthState } from '../../engine/api/container-api.ts';
-import type { PublishedPort } from '../../engine/api/network-provider.ts';
 import type { ImagePuller } from '../pull/image-puller.ts';
 import type { ReportOptions } from '../report/status-reporter.ts';
 import { correctedStatus } from './corrected-status.ts';
+import { hostPortsOf } from './host-ports.ts';
 import { exited, observe } from './observe-container.ts';
 import { PortWatcher, type WatcherPorts } from './port-watcher.ts';
 import { startSlotsOf } from './start-slots.ts';
@@ -52,51 +53,20 @@ export interface RunnerPorts extends HookPorts, WatcherPorts {
   onRemoved(taskId: string): void;
 }
 
-/**
- * Returns the host ports of a task. If several map to one container port, fixed ports keep their number and dynamic
- * ones get the remaining bindings.
- */
-export function hostPortsOf(
-  task: Pick<Task, 'endpointPorts'>,
-  ports: readonly PublishedPort[],
-): PortConfig[] {
-  const requested = (task.endpointPorts ?? []).filter(({ publishMode }) => publishMode === 'host');
-  const fixed = new Set(requested.map((port) => `${String(port.publishedPort)}/${port.protocol}`));
-  const dynamic = new Set(
-    ports
-      .filter(({ hostPort, protocol }) => !fixed.has(`${String(hostPort)}/${protocol}`))
-      .map(
-        (port) =>
-          `${bindingKey(port.containerPort, port.protocol, port.hostAddress)}${String(port.hostPort)}`,
-      ),
-  );
-  return requested.map((port) => {
-    const target = bindingKey(port.targetPort, port.protocol, port.hostIp);
-    const found = port.publishedPort ? undefined : [...dynamic].find((one) => one.startsWith(target));
-    if (found === undefined) {
-      return port;
-    }
-    dynamic.delete(found);
-    return { ...port, publishedPort: Number(found.slice(target.length)) };
-  });
-}
-
-const bindingKey = (target: number, protocol: string, address: string | undefined): string =>
-  `${String(target)}/${protocol} ${specificAddress(address) ?? '*'} `;
-
 /** Drives one task by executing the steps that {@link nextStep} returns. */
 export class TaskRunner {
   readonly id: string;
   readonly #ports: RunnerPorts;
   readonly #starts: Limiter;
   readonly #log: Logger;
-  #task: Task;
+  #task: WireTask;
   #status: TaskStatus;
   #container: ObservedContainer;
   #isAssigned = true;
   #isRestored: boolean;
   #isStopping = false;
   #isStarting = false;
+  #isChecked = false;
   #isPrepared = false;
   #portRetries = 0;
   #health: HealthState | undefined;
@@ -221,6 +191,7 @@ export class TaskRunner {
       health: this.#health,
       postStart: this.#hooks.postStartOf(this.#task),
       preStopFailure: this.#hooks.preStopFailure,
+      isChecked: this.#isChecked,
       isPrepared: this.#isPrepared,
       nowMs: this.#ports.nowMs(),
     };
@@ -249,6 +220,8 @@ export class TaskRunner {
         return true;
       case 'prepare':
         return this.#try('prepare', () => this.#prepare());
+      case 'check':
+        return this.#try('prepare', () => this.#check());
       case 'makeReady':
         await this.#makeReady();
         return true;
@@ -346,6 +319,22 @@ export class TaskRunner {
     const { id } = await this.#starts(() => this.#ports.containers.create(config));
     this.#container = { kind: 'created', id };
     return undefined;
+  }
+
+  /** A task that starts at once needs no trial, but its start would not notice an unreachable log receiver. */
+  async #check(): Promise<void> {
+    const { containers, node, payloads } = this.#ports;
+    const { heldPorts = [], hasNewLogReceiver = false } = this.#task.preflight ?? {};
+    const id = this.containerId ?? '';
+    if (hasNewLogReceiver) {
+      await containers.checkLogReceiver(id);
+    }
+    if (this.#task.desiredState === 'ready') {
+      await this.#ports.networkReady();
+      const files = injectedFilesOf(this.#task, node(), payloads());
+      await this.#starts(() => containers.check(id, { files, heldPorts }));
+    }
+    this.#isChecked = true;
   }
 
   /** Sets up the container while its predecessor stops. Errors are reported when they recur during the start. */

@@ -30,6 +30,7 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
   'start.port': ['ports'],
   'start.reserved': ['ports'],
   'start.plugin': ['storage'],
+  'start.volume': ['storage'],
   'run.oom': ['resources', 'logs'],
   'run.health': ['health', 'logs'],
 };

@@ -100,6 +100,6 @@ export function isReplaceable(service: Service): boolean {
 export function mayHeal({ status }: Task): boolean {
   return (
     status.state === 'rejected' &&
-    /^(image\.|start\.(mount|plugin|port|log)$)/.test(status.reason?.code ?? '')
+    /^(image\.|start\.(mount|volume|plugin|port|log)$)/.test(status.reason?.code ?? '')
   );
 }

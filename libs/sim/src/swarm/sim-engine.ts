@@ -108,6 +108,7 @@ export class SimEngine {
         call(() => {
           this.#find(ref);
         }),
+      check: () => Promise.resolve(),
       start: (ref) => call(() => this.#start(this.#find(ref))),
       stop: (ref) => call(() => this.#find(ref)).then((found) => this.#stop(process, found)),
       remove: (ref) =>

@@ -21,6 +21,8 @@ export const FAILURE_REASONS = [
   'start.plugin',
   'start.port',
   'start.reserved',
+  'start.volume',
+  'start.log',
   'start.runtime',
   'other',
 ] as const;

@@ -27,6 +27,7 @@ import { portSettingsOf } from './port-settings.ts';
 import { PROXY_KINDS, desiredProxyObject, proxyIdsOf, runsProxy } from './proxy-assignments.ts';
 import { SentPeers } from './sent-peers.ts';
 import { withRevisionDigest } from './task-image.ts';
+import { withPreflight } from './task-preflight.ts';
 import { portCheckOf } from './task-traffic.ts';
 import {
   EVERYWHERE,
@@ -425,12 +426,14 @@ export class AssignmentSet {
     if (task?.nodeId !== this.nodeId || !isAssigned(task)) {
       return undefined;
     }
-    const value = toWireTask(withRevisionDigest(view, task, this.#sessionLevel), {
-      service: view.services.get(task.serviceId),
+    const service = view.services.get(task.serviceId);
+    const pinned = withRevisionDigest(view, task, this.#sessionLevel);
+    const value = toWireTask(withPreflight(pinned, service, this.#sessionLevel), {
+      service,
       sessionLevel: this.#sessionLevel,
     });
     const portCheck = sessionSupports(this.#sessionLevel, 'portReadiness')
-      ? portCheckOf(task, view.services.get(task.serviceId), view.cluster())
+      ? portCheckOf(task, service, view.cluster())
       : undefined;
     const change = {
       op: 'put',

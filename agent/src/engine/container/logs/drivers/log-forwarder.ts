@@ -3,11 +3,18 @@ import { connect, isIP, type LookupFunction } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 
 import { isErrno } from '@skep/io/fs';
-import { parseDurationMs, present, type BackoffPolicy } from '@skep/kernel';
-import { logAddressOf, parseBooleanOption, type LogAddress, type RemoteLogDriver } from '@skep/model';
+import { parseDurationMs, SwarmError, errorMessage, present, type BackoffPolicy } from '@skep/kernel';
+import {
+  isRemoteLogDriver,
+  logAddressOf,
+  parseBooleanOption,
+  type LogAddress,
+  type RemoteLogDriver,
+} from '@skep/model';
 
 import type { NodeLogging } from '../../../api/engine-api.ts';
-import { hasLargeAttributes, type LogOrigin } from '../log-settings.ts';
+import type { ContainerRecord } from '../../../state/container-record.ts';
+import { hasLargeAttributes, originOf, type LogOrigin } from '../log-settings.ts';
 import type { LogMessage } from '../message-splitter.ts';
 import type { LogSink } from '../spool-consumer.ts';
 import { UdpConnection, UnixDatagramConnection } from './datagram-connections.ts';
@@ -30,7 +37,10 @@ const UDP_BURST_DATAGRAMS = { syslog: 64, gelf: 16 };
 type RemoteOrigin = LogOrigin & { readonly driver: RemoteLogDriver };
 
 /** Returns the sink of a remote log driver. It connects when it has the first batch. */
-export function openForwarder(origin: RemoteOrigin, node: NodeLogging | undefined): LogSink {
+export function openForwarder(
+  origin: RemoteOrigin,
+  node: NodeLogging | undefined,
+): LogSink & Pick<LogForwarder, 'probe'> {
   const { driver, options } = origin;
   const address: LogAddress =
     driver === 'journald' && node?.journalSocket !== undefined
@@ -39,6 +49,28 @@ export function openForwarder(origin: RemoteOrigin, node: NodeLogging | undefine
   const option = `${driver}-address`;
   const isDefault = origin.isClusterDefault === true || options[option] === node?.options[option];
   return new LogForwarder(origin, address, origin.service !== undefined && !isDefault);
+}
+
+/** Implements `ContainerApi.checkLogReceiver`. A UDP receiver only needs a name that resolves. */
+export async function checkReceiver(record: ContainerRecord, node: NodeLogging | undefined): Promise<void> {
+  const origin = originOf(record, () => undefined);
+  const { driver } = origin;
+  if (!isRemoteLogDriver(driver)) {
+    return;
+  }
+  try {
+    await openForwarder({ ...origin, driver }, node).probe();
+  } catch (cause: unknown) {
+    const why = errorMessage(cause);
+    throw new SwarmError(
+      'unavailable',
+      `failed to initialize logging driver ${driver}: ${why}; start the receiver, or correct its address`,
+      {
+        cause,
+        details: { reason: 'start.log', params: { why } },
+      },
+    );
+  }
 }
 
 class LogForwarder implements LogSink {
@@ -84,6 +116,17 @@ class LogForwarder implements LogSink {
       this.#connection?.close();
       this.#connection = undefined;
       throw error;
+    }
+  }
+
+  async probe(): Promise<void> {
+    const connection = await this.#connect();
+    try {
+      if (connection instanceof StreamConnection) {
+        await connection.established();
+      }
+    } finally {
+      connection.close();
     }
   }
 

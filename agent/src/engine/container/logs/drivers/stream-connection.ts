@@ -46,13 +46,18 @@ export class StreamConnection implements LogConnection {
     return this.#error !== undefined;
   }
 
-  async send({ packets, ack }: Batch): Promise<void> {
+  /** Resolves once the receiver has accepted the connection. */
+  async established(): Promise<void> {
     if (!this.#isSettled) {
       await this.#until(() => this.#isConnected, CONNECT_TIMEOUT_MS);
       await sleep(SETTLE_MS);
       this.#isSettled = true;
     }
     this.#throwIfBroken();
+  }
+
+  async send({ packets, ack }: Batch): Promise<void> {
+    await this.established();
     await new Promise<void>((resolve, reject) => {
       this.#socket.write(packets.join(''), 'latin1', (error) =>
         error ? reject(this.#error ?? error) : resolve(),
