@@ -73,6 +73,19 @@ test('a one-off task can be the first to resolve the tag', async () => {
   expect(await fixture.swarmOk('h1', 'run idle env')).toContain('VERSION=c');
 });
 
+test("a local build that hides the registry's image is reported, and a pull replaces it", async () => {
+  await push(imageOf('hidden'), 'first');
+  await create('hidden', '--constraint node.hostname==h1');
+  await build('h1', imageOf('hidden', '2'), 'test');
+  await push(imageOf('hidden', '2'), 'release');
+  const update = await fixture.swarm('h1', `service update --image ${imageOf('hidden', '2')} hidden`);
+  expect(update.stderr).toContain('the registry has another image with this tag');
+  expect((await fixture.swarm('h1', 'service pull hidden')).stderr).toContain(
+    'a local build also has the tag',
+  );
+  await waitFor('hidden', 'release');
+});
+
 test('without pinning, an automatic rollback still restores the digest that ran', async () => {
   await fixture.swarmOk('h1', 'update --pin-digests=false');
   await push(imageOf('auto'), 'good');

@@ -4,7 +4,7 @@ import { roleHolds, type FieldProblem } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { ImageProblems } from '@skep/controlplane/stacks';
 import type { Clock } from '@skep/kernel';
-import type { ServiceSpec } from '@skep/model';
+import { taggedNameOf, type Service, type ServiceSpec } from '@skep/model';
 import { withImage } from '@skep/orchestrator/control/service';
 import type { ReadTx } from '@skep/store';
 
@@ -21,6 +21,8 @@ import { ImageChecks } from './image-checks.ts';
 import { RegistryQueries, queryNodeOf } from './registry-queries.ts';
 import { VolumeChecks } from './volume-checks.ts';
 
+const HIDDEN_MAX = 1000;
+
 const imageOf = (spec: ServiceSpec): string => spec.task.container.image;
 
 /** Pins locally built images to their digest when a service is written, so that all its tasks run the same image. */
@@ -29,12 +31,14 @@ export class ImagePins {
   /** One instance for all plans and writes, because it caches the configs of images. */
   readonly volumes: VolumeChecks;
   readonly #checks: ImageChecks;
+  /** The registry's image for each local build that hides one, as of the last plan or write with that build. */
+  readonly #hidden = new Map<string, string>();
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(HostsService) hosts: HostsService,
-    @Inject(RegistryQueries) registries: RegistryQueries,
+    @Inject(RegistryQueries) private readonly registries: RegistryQueries,
   ) {
     this.#checks = new ImageChecks(registries);
     this.volumes = new VolumeChecks(hosts, (image) => this.#checks.isUnresponsive(image));
@@ -47,7 +51,7 @@ export class ImagePins {
   async settle(specs: readonly ServiceSpec[], caller: Caller): Promise<void> {
     await this.#checkAddedRegistries(specs, caller);
     await Promise.all([
-      this.controlPlane.images.settle(specs.map(imageOf)),
+      this.controlPlane.images.settle(specs.map(imageOf)).then(() => this.#compareBuilds(specs)),
       this.volumes.prepare(specs, 'write'),
     ]);
   }
@@ -70,6 +74,7 @@ export class ImagePins {
       this.controlPlane.images.settle(specs.map(imageOf)).then(() => this.#imageProblems(pulled)),
       this.volumes.prepare(specs, 'plan'),
     ]);
+    await this.#compareBuilds(pulled);
     return problems;
   }
 
@@ -106,17 +111,58 @@ export class ImagePins {
     return pinned === image ? undefined : pinned;
   }
 
-  /** Warns about a service that is pinned to an older local build than the one that has its tag now. */
+  /** Returns the image that a registry has under the tag of a local build, if it has another digest. It never fails. */
+  async hiddenImage(image: string, service: Service | undefined): Promise<string | undefined> {
+    const build = this.controlPlane.view((tx) => this.controlPlane.images.contestedBuild(tx, image, service));
+    if (build === undefined) {
+      return undefined;
+    }
+    const { tag } = build;
+    const serviceId = service?.id ?? '';
+    // The check limits the wait for an unreachable registry, and caches the digest.
+    const exists = (await this.#checks.check(tag, serviceId)) === undefined;
+    const digest = exists ? await this.registries.digest(tag, serviceId).catch(() => undefined) : undefined;
+    this.#hidden.delete(build.image);
+    if (digest === undefined || build.image.endsWith(digest)) {
+      return undefined;
+    }
+    if (this.#hidden.size >= HIDDEN_MAX) {
+      this.#hidden.clear();
+    }
+    this.#hidden.set(build.image, `${tag}@${digest}`);
+    return `${tag}@${digest}`;
+  }
+
+  /** Warns about a service that is pinned to a local build, if its tag has a newer build or another image in the registry. */
   outdatedBuild(tx: ReadTx, spec: ServiceSpec): FieldProblem[] {
     const image = imageOf(spec);
+    const hidden = this.#hidden.get(image);
+    const tag = taggedNameOf(image) ?? '';
+    if (hidden !== undefined && this.controlPlane.images.sourceOf(tx, tag) === 'nodes') {
+      const message =
+        `${spec.name} runs a local build of ${tag}, but the registry has another image with this tag. ` +
+        `To run the registry's image: swarm service update --image ${hidden} ${spec.name}`;
+      return [{ path: 'task.container.image', code: 'hidden_image', message }];
+    }
     const newer = this.controlPlane.images.newerBuildOf(tx, image);
     if (newer === undefined) {
       return [];
     }
     const message =
-      `${spec.name} runs an older build of ${image.slice(0, image.indexOf('@'))}; a newer build has this tag on ${newer.nodes.join(', ')}. ` +
+      `${spec.name} runs an older build of ${tag}; a newer build has this tag on ${newer.nodes.join(', ')}. ` +
       `To run it: swarm service update --image ${newer.image} ${spec.name}`;
     return [{ path: 'task.container.image', code: 'outdated_build', message }];
+  }
+
+  async #compareBuilds(specs: readonly ServiceSpec[]): Promise<void> {
+    await Promise.all(
+      specs.map(async (spec) => {
+        const service = this.controlPlane.view((tx) => tx.byName('service', spec.name));
+        if (service?.spec.task.container.image !== imageOf(spec)) {
+          await this.hiddenImage(imageOf(spec), service);
+        }
+      }),
+    );
   }
 
   #checkAddedRegistries(specs: readonly ServiceSpec[], caller: Caller): Promise<void> {

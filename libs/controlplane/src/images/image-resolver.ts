@@ -1,7 +1,7 @@
 import { sleep } from '@skep/io/timers';
 import type { Clock } from '@skep/kernel';
-import { supports } from '@skep/model';
-import { nodeTitle } from '@skep/orchestrator';
+import { imageRepositoryOf, pinnedDigestOf, supports, taggedNameOf, type Service } from '@skep/model';
+import { imageDigestOf, nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import type { ReadsState } from '../state/state-access.ts';
@@ -75,6 +75,34 @@ export class ImageResolver {
       return 'unknown';
     }
     return is === 'registry' ? 'registry' : 'nodes';
+  }
+
+  /**
+   * Returns the tag and the pinned reference of a local build whose tag may also exist in a registry: its name has the
+   * registry's host, or the service runs an image from there. Other names, such as `app:1`, never leave the cluster.
+   */
+  contestedBuild(
+    tx: ReadTx,
+    image: string,
+    service: Service | undefined,
+  ): { readonly tag: string; readonly image: string } | undefined {
+    const tag = taggedNameOf(image) ?? '';
+    const name = parseImageName(tag);
+    const resolution = resolveTag(name, readyCopies(tx, this.#ports.index, name));
+    if (resolution.is !== 'image' || (pinnedDigestOf(image) ?? resolution.manifest) !== resolution.manifest) {
+      return undefined;
+    }
+    const hasRegistry =
+      tag.startsWith(`${imageRepositoryOf(tag).registry}/`) ||
+      (service !== undefined && this.runsFromRegistry(service, tag));
+    return hasRegistry ? { tag, image: withDigest(name, resolution.manifest) } : undefined;
+  }
+
+  /** Whether a service runs an image that was pulled from the repository of `tag`. */
+  runsFromRegistry(service: Service, tag: string): boolean {
+    const digest = imageDigestOf(service) ?? '';
+    const name = `${parseImageName(tag).repository}@${digest}`;
+    return this.#ports.index.copiesBy(digest).some(({ image }) => image.digests.includes(name));
   }
 
   /** The local build that has taken over the tag of a pinned image, and the nodes that have it. */

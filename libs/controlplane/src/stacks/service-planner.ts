@@ -59,6 +59,7 @@ export class ServicePlanner<C extends Requester> {
               ...imageWarnings(imageProblems, [action]),
               ...problems.warnings,
               ...networks,
+              ...(request.kind === 'service' ? this.#ports.images.outdatedBuild(tx, change.after.spec) : []),
               ...replicaWarnings(request, change),
             ],
           };

@@ -1,6 +1,6 @@
 import type { ServiceView } from '@skep/contract';
 
-import { print } from '../../terminal/output.ts';
+import { noteWarnings, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import type { Command } from '../command.ts';
 
@@ -25,7 +25,8 @@ export function registerRollout(service: Command): void {
       const updated: ServiceView[] = [];
       for (const name of args) {
         const params = { service: name };
-        const { item, isNewer, image } = await connection.client.call('pullService', { params });
+        const { item, isNewer, image, warnings } = await connection.client.call('pullService', { params });
+        noteWarnings(warnings);
         print(isNewer ? `${name}: ${image}` : `${name}: ${image} is up to date`);
         updated.push(...(isNewer ? [item] : []));
       }

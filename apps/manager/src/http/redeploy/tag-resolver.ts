@@ -19,10 +19,15 @@ export class TagResolver implements RedeployImages {
     @Inject(HostsService) private readonly hosts: HostsService,
   ) {}
 
-  async originOf({ spec }: Service, tag: string): ReturnType<RedeployImages['originOf']> {
+  async originOf(service: Service, tag: string): ReturnType<RedeployImages['originOf']> {
     const { images } = this.controlPlane;
-    const { image } = spec.task.container;
+    const { image } = service.spec.task.container;
     await images.settle([tag]);
+    const isLocal = this.controlPlane.view((tx) => images.sourceOf(tx, tag) === 'nodes');
+    // Nobody reads a warning here, so a local build must not take over a service that runs the registry's images.
+    if (isLocal && images.runsFromRegistry(service, tag) && (await this.#isInRegistry(service, tag))) {
+      return { type: 'registry' };
+    }
     return this.controlPlane.view((tx) => {
       const digest = pinnedDigestOf(images.pinned(tx, tag, image));
       if (digest !== undefined) {
@@ -50,6 +55,18 @@ export class TagResolver implements RedeployImages {
       return (await this.hosts.send(resolverNode, request, RESOLVE_MS)).digest;
     } catch (error) {
       throw isSwarmError(error) ? registryError(tag, error) : error;
+    }
+  }
+
+  async #isInRegistry(service: Service, tag: string): Promise<boolean> {
+    try {
+      await this.registryDigest(service, tag);
+      return true;
+    } catch (error) {
+      if (isSwarmError(error, 'not_found')) {
+        return false;
+      }
+      throw error;
     }
   }
 

@@ -45,14 +45,24 @@ export class ImageUpdater {
     caller: Caller,
   ): Promise<ResponseOf<'pullService'>> {
     const { service, tag, resolverNode, ...tasks } = this.hosts.view((tx) => find(tx, target.ref));
+    const hidden = await this.pins.hiddenImage(tag, service);
+    const notes =
+      hidden === undefined
+        ? []
+        : [
+            `a local build also has the tag ${tag}; the registry's image is used. To run the build: swarm service update --image ${tag} ${service.spec.name}`,
+          ];
     const image =
-      this.pins.latestBuild(tag) ?? `${tag}@${await this.resolveDigest({ service, tag, resolverNode })}`;
+      hidden ??
+      this.pins.latestBuild(tag) ??
+      `${tag}@${await this.resolveDigest({ service, tag, resolverNode })}`;
     const digest = image.slice(image.indexOf('@') + 1);
     if (await this.#isCurrent(service, digest, tasks)) {
       return {
         rev: this.hosts.view((tx) => tx.logIndex),
         item: this.services.get(service.id),
         isNewer: false,
+        ...(notes.length > 0 && { warnings: notes }),
         image,
       };
     }
@@ -73,7 +83,8 @@ export class ImageUpdater {
       },
       caller,
     );
-    return { ...changed, isNewer: true, image };
+    const warnings = [...notes, ...(changed.warnings ?? [])];
+    return { ...changed, ...(warnings.length > 0 && { warnings }), isNewer: true, image };
   }
 
   /** Resolves a tag in the registry. @throws the SwarmError that the node returns. */
