@@ -117,7 +117,11 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     await removeFormerNode();
     await createWorkloads(fixture);
     const db = 'service create --detach --name db --stop-signal SIGKILL --mount source=rows,target=/rows';
-    await fixture.dockerOk('h1', db, fixture.image, 'sleep', '9999');
+    // These releases ran log options that are now invalid. The service must start again after the power loss.
+    const logging = ['0.1.0', '0.2.0'].includes(release.version)
+      ? ' --log-driver json-file --log-opt max-buffer-size=4m --log-opt compress=yes'
+      : '';
+    await fixture.dockerOk('h1', `${db}${logging}`, fixture.image, 'sleep', '9999');
     await fixture.waitReplicas('h1', 'db', '1/1', EVENTUALLY.timeout);
     original = {
       history: await waitForHistory(host()),
@@ -175,6 +179,7 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     await expectServing();
     await vi.waitFor(async () => {
       expect(await readContainers(host())).toContainEqual(expect.stringMatching(/^\/alone /));
+      expect(await fixture.dockerOk('h1', 'ps --quiet --filter name=db.1')).not.toBe('');
     }, EVENTUALLY);
   });
 
@@ -184,6 +189,7 @@ describe.each(RELEASES)('data stored by $version', (release) => {
       expect(await fixture.swarmOk('h1', 'volume', 'ls')).toMatch(/^rows +h1 .* bound +db /m);
     }, EVENTUALLY);
     if (release.storeLevel < 7) {
+      expect(await doctor()).toContain('db: compress is ignored');
       expect(await doctor()).toMatch(/\bdb\b.*--volume-failover=false/);
       await fixture.swarmOk('h1', 'update', '--volume-failover=false');
     }

@@ -452,3 +452,10 @@ export {
   type ReservedPort,
 } from './reserved-ports.ts';
 export { DOCKER_TLS_PORT, DockerListener, dockerPortOf } from './docker-listener.ts';
+export { parseEndpointOptions } from './endpoint-options.ts';
+export {
+  ignoredEndpointOptions,
+  ignoredLogOptions,
+  ignoredOptions,
+  withoutOptions,
+} from './ignored-options.ts';

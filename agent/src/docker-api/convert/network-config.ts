@@ -5,6 +5,7 @@ import {
   type DockerHostConfig,
 } from '@skep/docker-api';
 import { SwarmError, defined } from '@skep/kernel';
+import { parseEndpointOptions } from '@skep/model';
 
 import type { NetworkConfig } from '../../engine/api/container-config.ts';
 import type {
@@ -12,7 +13,6 @@ import type {
   PortPublication,
   TransportProtocol,
 } from '../../engine/api/network-provider.ts';
-import { parseEndpointOptions } from '../../network/container/endpoint-options.ts';
 import { withProtocol } from './port.ts';
 
 /** Normalizes a network mode: `default` and an empty mode mean `bridge`. */

@@ -1,5 +1,5 @@
 import { unwrap } from '@skep/kernel';
-import { isLogReadable, overlayOptionProblem } from '@skep/model';
+import { parseEndpointOptions, isLogReadable, overlayOptionProblem } from '@skep/model';
 import { expect, test } from 'vitest';
 
 import { resolveLogging } from '../../engine/container/config/log-config.ts';
@@ -7,7 +7,6 @@ import { logLimits } from '../../engine/container/logs/log-rotation.ts';
 import { bufferBytesOf, storedLogOf } from '../../engine/container/logs/log-settings.ts';
 import { parseSecurityOptions } from '../../engine/spec/oci-spec.ts';
 import { EnginePaths } from '../../engine/state/engine-paths.ts';
-import { parseEndpointOptions } from '../../network/container/endpoint-options.ts';
 import { newLocalNetwork } from '../../network/host/new-local-network.ts';
 import { DEFAULT_NAMING } from '../../network/state/naming.ts';
 import { planMount } from '../../volume/local/mount-options.ts';

@@ -37,7 +37,7 @@ import { bindSourceOf } from './config/docker-socket.ts';
 import { observeHostLimits } from './config/host-limits.ts';
 import { findInitProgram } from './config/init-program.ts';
 import { checkLimits } from './config/limit-checks.ts';
-import { checkLogAttributes, withDefaultLogging } from './config/log-config.ts';
+import { withDefaultLogging, withUsableLogAttributes } from './config/log-config.ts';
 import { checkUserMode } from './config/userns-mode.ts';
 import { resolveImageMount } from './mounts/image-mounts.ts';
 import { storeFiles } from './mounts/managed-files.ts';
@@ -62,7 +62,14 @@ export async function createContainer(
   const name = chooseName(context, given.name);
   const effective = unwrap(mergeConfig(given, image.config, { containerId: id, hostname: hostname() }));
   const createdAtMs = Date.now();
-  checkLogAttributes({ id, name, imageId: image.id, createdAtMs, config: given, effective });
+  const logged = withUsableLogAttributes({
+    id,
+    name,
+    imageId: image.id,
+    createdAtMs,
+    config: given,
+    effective,
+  });
   const mounted = (given.mounts ?? []).flatMap((mount) =>
     mount.type === 'image' ? [context.images.get(mount.source)] : [],
   );
@@ -82,7 +89,7 @@ export async function createContainer(
     }
     // The container's root directory takes its owner from the upper directory.
     chownSync(paths.upper, hostRoot(idMap).uid, hostRoot(idMap).gid);
-    const { files: _content, ...config } = given;
+    const { files: _content, ...config } = logged.config;
     const record: ContainerRecord = {
       id,
       name,
@@ -102,7 +109,7 @@ export async function createContainer(
     };
     const entry = await context.containers.add(record);
     publishContainerEvent(context, entry, 'create');
-    return { entry, warnings };
+    return { entry, warnings: [...warnings, ...logged.warnings] };
   } catch (error: unknown) {
     await rm(paths.root, { recursive: true, force: true });
     await rm(paths.files, { recursive: true, force: true });

@@ -9,7 +9,7 @@ import {
   requirePrefix,
   type IpFamily,
 } from '@skep/kernel';
-import { BRIDGE_OPTION, dualStackOf } from '@skep/model';
+import { parseEndpointOptions, BRIDGE_OPTION, dualStackOf } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
 
 import { parseLink } from '../../engine/api/link.ts';
@@ -30,7 +30,6 @@ import { overlayMtu } from '../plan/plan.ts';
 import { overlayPools } from '../state/ipv6-overlays.ts';
 import { containerMac, endpointIdOf } from '../state/naming.ts';
 import { poolsOf, type LocalAttachment, type LocalContainer, type LocalNetwork } from '../state/state.ts';
-import { parseEndpointOptions } from './endpoint-options.ts';
 import { chooseGateway } from './interface-setup.ts';
 
 /** A network a container can join on this host. */

@@ -2,9 +2,11 @@ import { SwarmError, defined } from '@skep/kernel';
 import {
   effectiveStopGraceNs,
   expandTemplate,
+  ignoredEndpointOptions,
   isBindPropagation,
   isPredefinedNetwork,
   taskNameOf,
+  withoutOptions,
   type BindPropagation,
   type ContainerSpec,
   type Mount,
@@ -136,13 +138,18 @@ function toExtraHosts(hosts: readonly string[]): string[] {
   });
 }
 
+function endpointOptionsOf({ spec }: Task, networkId: string): NetworkAttachment['driverOptions'] {
+  const options = spec.networks?.find(({ target }) => target === networkId)?.driverOpts;
+  return options && withoutOptions(options, ignoredEndpointOptions(options));
+}
+
 function toNetwork(task: Task): NetworkConfig {
   const { container } = task.spec;
   const attachments = task.networks.map(({ networkId, addresses, aliases }) =>
     defined<NetworkAttachment>({
       network: networkId,
       aliases,
-      driverOptions: task.spec.networks?.find(({ target }) => target === networkId)?.driverOpts,
+      driverOptions: endpointOptionsOf(task, networkId),
       ipv4Address: addresses[0]?.split('/')[0],
     }),
   );

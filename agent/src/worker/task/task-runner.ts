@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 
 import type { Limiter } from '@skep/io/concurrency';
 import { SwarmError, assertNever, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { isTerminalState, type Task, type TaskStatus } from '@skep/model';
+import { ignoredOptions, isTerminalState, type Task, type TaskStatus } from '@skep/model';
 import type { WireTask } from '@skep/wire';
 
 import type { ContainerApi, HealthState } from '../../engine/api/container-api.ts';
@@ -316,7 +316,11 @@ export class TaskRunner {
       return undefined;
     }
     const config = toContainerConfig(this.#task, this.#ports.node(), this.#ports.payloads());
-    const { id } = await this.#starts(() => this.#ports.containers.create(config));
+    const { id, warnings } = await this.#starts(() => this.#ports.containers.create(config));
+    const ignored = [...ignoredOptions({ task: this.#task.spec }).map(({ problem }) => problem), ...warnings];
+    if (ignored.length > 0) {
+      this.#log.warn({ ignored }, 'ignoring options of a task');
+    }
     this.#container = { kind: 'created', id };
     return undefined;
   }

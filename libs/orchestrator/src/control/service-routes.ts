@@ -31,6 +31,17 @@ const DOMAINS_MAX = 2000;
 
 /** Validates the route labels of a spec whose secrets are resolved, and that it leaves the proxy's ports free. */
 export function assertRoutes(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
+  const routes = routesOf(spec);
+  if (routes.length > 0) {
+    assertManagersSupport(tx, 'domains', 'domains');
+    assertReachable(spec);
+    routes.forEach((route) => assertBasicAuth(tx, spec, route));
+  }
+  assertProxyPortsFree(tx, spec, ownId);
+}
+
+/** Validates the syntax of the route labels. @throws SwarmError `invalid_argument` */
+export function assertRouteLabels(spec: ServiceSpec): void {
   const parsed = parseRoutes(spec);
   if (!parsed.ok) {
     throw invalidLabel(parsed.label, parsed.problem);
@@ -42,12 +53,6 @@ export function assertRoutes(tx: ReadTx, spec: ServiceSpec, ownId: string | unde
       `${misplaced} has no effect as a container label; make it a service label (deploy.labels in a Compose file)`,
     );
   }
-  if (parsed.routes.length > 0) {
-    assertManagersSupport(tx, 'domains', 'domains');
-    assertReachable(spec);
-    parsed.routes.forEach((route) => assertBasicAuth(tx, spec, route));
-  }
-  assertProxyPortsFree(tx, spec, ownId);
 }
 
 function invalidLabel(label: string, problem: string): SwarmError {

@@ -6,10 +6,12 @@ import {
   addressesOverlap,
   describeLogDriverProblem,
   isPredefinedNetwork,
+  ignoredEndpointOptions,
   logDriverProblem,
   meshLabelProblem,
   parseConstraints,
   pluginStorageProblem,
+  retainedSpecs,
   volumeDriverProblem,
   type NetworkAttachmentConfig,
   type PortConfig,
@@ -27,13 +29,14 @@ import { assertBooleanLabel } from './boolean-label.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
 import { assertImageWatch } from './image-watch-label.ts';
+import { assertNewerRules, skepLabelsOf, type NewerRule } from './newer-rules.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { assertPeerDiscovery } from './peer-discovery-label.ts';
 import { assertPortsNotReserved } from './reserved-ports.ts';
 import { resolveNetwork } from './resolve.ts';
 import { assertSchedule } from './schedule-labels.ts';
 import { assertSecretVariables } from './secret-variables.ts';
-import { assertRoutes } from './service-routes.ts';
+import { assertRouteLabels, assertRoutes } from './service-routes.ts';
 import { assertTrafficLabels } from './service-traffic.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
 import { assertUpdateDeadline } from './update-deadline-label.ts';
@@ -43,15 +46,16 @@ import { assertUpdateDeadline } from './update-deadline-label.ts';
  * and name. Defaults are not filled in; they apply when the spec is read.
  * @throws SwarmError `invalid_argument` with Swarm's message and the path of the field.
  */
-export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string): ServiceSpec {
+export function resolveServiceSpec(
+  tx: ReadTx,
+  spec: ServiceSpec,
+  ownId?: string,
+  isRollback = false,
+): ServiceSpec {
   const stored = ownId === undefined ? undefined : tx.get('service', ownId);
   assertMounts(spec.task);
-  assertVolumeDrivers(spec.task, stored?.spec.task);
   assertContainer(spec.task);
-  assertPlacement(spec.task);
   assertMode(spec);
-  assertLogDriver(spec.task, stored?.spec.task);
-  assertImageWatch(tx, spec, stored?.spec);
   assertSchedule(tx, spec, stored);
   assertPorts(spec);
   if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
@@ -69,7 +73,8 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   if (spec.task.container.imageMounts !== undefined) {
     assertManagersSupport(tx, 'storedContainerOptions', 'image mounts');
   }
-  assertLabels(tx, spec, stored);
+  const retained = stored === undefined ? [] : retainedSpecs(stored);
+  assertNewerRules(newerRules(tx, stored?.spec), spec, isRollback ? [spec] : retained);
   assertPortsFree(tx, spec, ownId);
   assertPortsNotReserved(tx, spec, stored?.spec);
   if (needsIngress(spec) && tx.ingressNetwork() === undefined) {
@@ -87,17 +92,30 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   return resolved;
 }
 
-function assertLabels(
-  tx: ReadTx,
-  spec: ServiceSpec,
-  stored: { readonly spec: ServiceSpec } | undefined,
-): void {
-  assertMeshLabels(spec);
-  assertPeerDiscovery(tx, spec);
-  assertTrafficLabels(tx, spec, stored?.spec);
-  assertAtMostOnce(tx, spec, stored?.spec);
-  assertUpdateDeadline(spec, stored?.spec);
-  assertBooleanLabel(REBALANCE_LABEL, spec, stored?.spec);
+function newerRules(tx: ReadTx, stored: ServiceSpec | undefined): NewerRule[] {
+  const labelRules: NewerRule['assert'][] = [
+    assertMeshLabels,
+    (spec) => assertPeerDiscovery(tx, spec),
+    (spec) => assertTrafficLabels(tx, spec, stored),
+    (spec) => assertAtMostOnce(tx, spec, stored),
+    (spec) => assertUpdateDeadline(spec, stored),
+    (spec) => assertBooleanLabel(REBALANCE_LABEL, spec, stored),
+    (spec) => assertImageWatch(tx, spec, stored),
+    assertRouteLabels,
+  ];
+  return [
+    {
+      input: ({ task }) => task.container.mounts,
+      assert: ({ task }) => assertVolumeDrivers(task, stored?.task),
+    },
+    { input: ({ task }) => task.placement?.constraints, assert: ({ task }) => assertPlacement(task) },
+    { input: ({ task }) => task.logDriver, assert: ({ task }) => assertLogDriver(task) },
+    {
+      input: ({ task }) => task.networks?.flatMap(({ driverOpts }) => ignoredEndpointOptions(driverOpts)),
+      assert: ({ task }) => assertEndpointOptions(task),
+    },
+    ...labelRules.map((assert) => ({ input: skepLabelsOf, assert })),
+  ];
 }
 
 function assertMounts(task: TaskSpec): void {
@@ -136,9 +154,17 @@ function assertPlacement(task: TaskSpec): void {
   }
 }
 
-/** Earlier versions stored any log driver. A service that keeps its driver can still be scaled and updated. */
-function assertLogDriver({ logDriver }: TaskSpec, before: TaskSpec | undefined): void {
-  const problem = logDriver && !isDeepEqual(logDriver, before?.logDriver) && logDriverProblem(logDriver);
+function assertEndpointOptions({ networks = [] }: TaskSpec): void {
+  networks.forEach(({ driverOpts }, index) => {
+    const [found] = ignoredEndpointOptions(driverOpts);
+    if (found !== undefined) {
+      throw invalidField(`task.networks[${String(index)}].driverOpts`, found.problem);
+    }
+  });
+}
+
+function assertLogDriver({ logDriver }: TaskSpec): void {
+  const problem = logDriver && logDriverProblem(logDriver);
   if (problem) {
     const field = problem.option === undefined ? 'name' : `options.${problem.option}`;
     throw invalidField(`task.logDriver.${field}`, describeLogDriverProblem(problem));

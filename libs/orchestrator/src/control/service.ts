@@ -101,7 +101,7 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   assertDomainsFree(tx, input.spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
   freeRetainedPorts(tx, input.spec);
   const withCount = input.isScale === true ? withManualReplicas : withAutoscaledReplicas;
-  const spec = withCount(resolveServiceSpec(tx, input.spec, service.id), service.spec);
+  const spec = withCount(resolveServiceSpec(tx, input.spec, service.id, input.isRollback), service.spec);
   assertAccessLists(tx, spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
   const isRollback = input.isRollback === true;
   const record = isRollback && input.isStackDeploy !== true ? rollbackRecord(tx, service, spec) : {};

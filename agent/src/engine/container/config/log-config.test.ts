@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest';
 
 import { logAttributes, logTag, type LoggedContainer } from '../../api/log-attributes.ts';
-import { checkLogAttributes, resolveLogging, withDefaultLogging } from './log-config.ts';
+import {
+  checkLogAttributes,
+  resolveLogging,
+  withDefaultLogging,
+  withUsableLogAttributes,
+} from './log-config.ts';
 
 const defaults = { driver: 'syslog', options: { tag: 'node', 'cache-max-file': '2' } };
 
@@ -80,4 +85,25 @@ test('rejects a tag that would block the engine', () => {
   const tag = `{{$s := printf "%1000s" "x"}}${'{{$s = print $s $s}}'.repeat(11)}{{range 500}}{{$t := split $s ""}}{{end}}`;
   expect(() => checkLogAttributes(container({ tag }))).toThrow("log opt 'tag' is too slow");
   expect(() => checkLogAttributes(container({ tag: '{{range 9999999}}{{end}}' }))).toThrow('too many');
+});
+
+const labels = { 'com.docker.swarm.task.id': 't1' };
+
+test.each<Record<string, string>>([
+  { 'max-buffer-size': '4m' },
+  { mode: 'async', 'max-buffer-size': '4m' },
+  { compress: 'yes', tag: '{{.Service.Name}}', 'env-regex': '(' },
+])('only a task starts without the options %j, which 0.2.0 ran', (invalid) => {
+  const logging = { driver: 'json-file', options: { 'max-size': '1m', ...invalid } };
+  const node = { logging: undefined, clusterLogDriver: undefined };
+  expect(withDefaultLogging({ image: 'web', labels, logging }, node).logging?.options).toEqual({
+    'max-size': '1m',
+  });
+  expect(() => withDefaultLogging({ image: 'web', logging }, node)).toThrow(/log/);
+});
+
+test('a task starts without attributes that are too large', () => {
+  const config = { image: 'web', labels, logging: { driver: 'json-file', options: { env: 'A' } } };
+  const result = withUsableLogAttributes({ ...container({}, [`A=${'x'.repeat(40_000)}`]), config });
+  expect([result.config.logging?.options, result.warnings.length]).toEqual([{}, 1]);
 });

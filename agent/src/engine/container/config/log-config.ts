@@ -1,6 +1,7 @@
-import { SwarmError } from '@skep/kernel';
-import { describeLogDriverProblem, logDriverProblem } from '@skep/model';
+import { SwarmError, errorMessage } from '@skep/kernel';
+import { describeLogDriverProblem, ignoredLogOptions, logDriverProblem, withoutOptions } from '@skep/model';
 
+import { isTaskContainer } from '../../../volume/local/host-volumes.ts';
 import type { ContainerConfig, LoggingConfig } from '../../api/container-config.ts';
 import { logAttributes, logTag, type LoggedContainer } from '../../api/log-attributes.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
@@ -14,11 +15,22 @@ const ATTRIBUTES_BYTES_MAX = 32 * 1024;
  * @throws SwarmError `invalid_argument`
  */
 export function withDefaultLogging(
-  config: ContainerConfig,
+  requested: ContainerConfig,
   { logging: node, clusterLogDriver }: Pick<EngineContext, 'logging' | 'clusterLogDriver'>,
 ): ContainerConfig {
+  const config = isTaskContainer(requested) ? withoutIgnoredOptions(requested, node) : requested;
   const local = node === undefined ? config : { ...config, logging: resolveLogging(config.logging, node) };
   return { ...config, logging: resolveLogging(withClusterLogging(local, clusterLogDriver).logging) };
+}
+
+/** Managers validate new specs, so an invalid option of a task is from an earlier release, which ran it. */
+function withoutIgnoredOptions(config: ContainerConfig, node: EngineContext['logging']): ContainerConfig {
+  const { driver = '', options = {} } = config.logging ?? {};
+  const mode = driver === node?.driver ? node.options['mode'] : undefined;
+  const ignored = ignoredLogOptions(driver, mode === undefined ? options : { mode, ...options });
+  return ignored.length === 0
+    ? config
+    : { ...config, logging: { driver, options: withoutOptions(options, ignored) } };
 }
 
 /**
@@ -66,5 +78,30 @@ export function checkLogAttributes(container: LoggedContainer): void {
       'invalid_argument',
       'the log options tag, labels and env select more than 32 KiB for each line; select fewer labels and variables',
     );
+  }
+}
+
+/**
+ * Applies {@link checkLogAttributes}. These options of `json-file` had no effect up to 0.2.0, so a task starts without
+ * them if they fail.
+ */
+export function withUsableLogAttributes(container: LoggedContainer & { readonly config: ContainerConfig }): {
+  readonly config: ContainerConfig;
+  readonly warnings: readonly string[];
+} {
+  const { config } = container;
+  try {
+    checkLogAttributes(container);
+    return { config, warnings: [] };
+  } catch (error) {
+    const { driver, options = {} } = config.logging ?? {};
+    if (driver !== 'json-file' || !isTaskContainer(config)) {
+      throw error;
+    }
+    const ignored = ['tag', 'labels', 'labels-regex', 'env', 'env-regex'].map((option) => ({ option }));
+    return {
+      config: { ...config, logging: { driver, options: withoutOptions(options, ignored) } },
+      warnings: [errorMessage(error)],
+    };
   }
 }

@@ -26,6 +26,7 @@ import { checkDomains } from './domains.ts';
 import { checkEncryption } from './encryption.ts';
 import { checkFailover } from './failover.ts';
 import type { Finding } from './finding.ts';
+import { ignoredOptionFindings } from './ignored-options.ts';
 import { checkIpv6Ports } from './ipv6.ts';
 import { checkLogLimit } from './logs.ts';
 import { checkDataPath, checkHostNetwork, formatNodeNames } from './network.ts';
@@ -213,6 +214,7 @@ async function checkServices(connection: Connection): Promise<readonly Finding[]
       return text === undefined ? [] : [{ isOk: false, text: `services: ${service.spec.name}: ${text}` }];
     }),
     ...[...stoppedStacks].map((text) => ({ isOk: true, isHint: true, text: `services: ${text}` })),
+    ...items.flatMap(ignoredOptionFindings),
     ...items.flatMap(imageWatchFindings).map((reason) => failedCheck('services', reason, reader)),
     {
       isOk: bad.length === 0,

@@ -163,7 +163,8 @@ function changeService(
   target: ServiceSpec,
   isRollback: boolean,
 ): 'none' | 'update' {
-  const resolved = target === existing.spec ? target : resolveServiceSpec(tx, target, existing.id);
+  const resolved =
+    target === existing.spec ? target : resolveServiceSpec(tx, target, existing.id, isRollback);
   const hasFailedMigration =
     existing.jobIteration !== undefined && runStateOf(tx, existing) === 'failed' && isMigration(tx, existing);
   if (
