@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 
+import { sha256Hex } from '@skep/kernel';
 import { waitUntil } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
@@ -65,6 +66,34 @@ test('a revision keeps one digest, also if its tag is pushed after the deploy', 
   await fixture.swarmOk('h1', 'service rollback late');
   await waitFor('late', 'a a a');
   expect(await inspect('late', '.Spec.TaskTemplate.ContainerSpec.Image')).toBe(imageOf('late'));
+});
+
+test('a multi-platform image gets the digest of its index on every node', async () => {
+  await push(imageOf('multi'), 'multi');
+  const url = `http://${imageOf('multi').replace('/', '/v2/').replace(/:1$/, '/manifests/1')}`;
+  const { stdout: manifest } = await fixture.client(
+    'skopeo',
+    'inspect',
+    '--raw',
+    '--tls-verify=false',
+    `docker://${imageOf('multi')}`,
+  );
+  const digestOf = (text: string): string => `sha256:${sha256Hex(Buffer.from(text))}`;
+  const manifests = ['amd64', 'arm64'].map((architecture) => ({
+    mediaType: (JSON.parse(manifest) as { mediaType: string }).mediaType,
+    digest: digestOf(manifest),
+    size: manifest.length,
+    platform: { os: 'linux', architecture },
+  }));
+  const mediaType = 'application/vnd.oci.image.index.v1+json';
+  const index = JSON.stringify({ schemaVersion: 2, mediaType, manifests });
+  expect(
+    await fixture.client('curl', '-sf', '-XPUT', '-H', `Content-Type: ${mediaType}`, '-d', index, url),
+  ).toMatchObject({ exitCode: 0 });
+  await create('multi', '--mode global');
+  for (const host of ['h1', 'h2']) {
+    expect(await fixture.dockerOk(host, 'ps --no-trunc --filter name=multi')).toContain(digestOf(index));
+  }
 });
 
 test('a one-off task can be the first to resolve the tag', async () => {

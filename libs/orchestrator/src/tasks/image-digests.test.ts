@@ -109,3 +109,11 @@ test('a restored digest applies without pinning', () => {
   store.run((tx) => restoreImageDigest(tx, current(), 'a'));
   expect(imageOf(aTask(), false)).toBe('app:1@a');
 });
+
+test('a paused release without a good revision resolves its tag again when it is retried', () => {
+  report('broken');
+  const updateStatus = { state: 'paused', startedAtMs: 0, message: '' } as const;
+  store.run((tx) => tx.patch('service', current().id, { updateStatus }));
+  deploy(specOf(1));
+  expect(imageOf(aTask())).toBe('app:1');
+});

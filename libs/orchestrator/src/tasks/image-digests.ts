@@ -2,6 +2,7 @@ import { defined, encodeCbor, sha256Hex } from '@skep/kernel';
 import {
   compareTaskStates,
   isTerminalState,
+  isUpdatePaused,
   originServiceIdOf,
   pinnedDigestOf,
   retainedSpecs,
@@ -144,9 +145,10 @@ export function digestsForRelease(
     return {};
   }
   const isSame = (other: TaskSpec): boolean => specHashOf(other) === entry.specHash;
+  const good = service.lastGood ?? (isUpdatePaused(service) ? undefined : service);
   const isInUse =
     service.jobIteration === undefined &&
-    (isSame((service.lastGood ?? service).spec.task) ||
+    ((good !== undefined && isSame(good.spec.task)) ||
       tx.tasksByService(service.id).some((task) => hasContainer(task) && isSame(task.spec)));
   return isInUse ? {} : { imageDigests: (service.imageDigests ?? []).filter((each) => each !== entry) };
 }
