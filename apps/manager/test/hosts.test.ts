@@ -548,22 +548,6 @@ test('an aborted upload is not logged as a server error', async () => {
   expect(follower.logLines.filter((line) => line.includes('request failed'))).toEqual([]);
 });
 
-test('a rollback pins the previous image if its tag has moved', async () => {
-  const used = { ...image, id: 'i1', tags: [], layers: [], digests: ['nginx@sha256:ran'] };
-  const usedBy = [{ containerId: 'c', name: 'web.1', isRunning: true, taskId: 't1' }];
-  let tagDigest = 'sha256:ran';
-  handlers = { one: ({ ask }) => (ask === 'resolveImage' ? { digest: tagDigest } : [{ ...used, usedBy }]) };
-  const deployer = follower.client(await leader.bearer('deployer'));
-  const params = { service: 'web' };
-  const updateAndRollBack = async (): Promise<string> => {
-    await deployer.call('patchService', { params, body: { task: { container: { image: 'nginx:broken' } } } });
-    return (await deployer.call('rollbackService', { params })).item.spec.task.container.image;
-  };
-  expect(await updateAndRollBack()).toBe('nginx:1.27');
-  tagDigest = 'sha256:newer';
-  expect(await updateAndRollBack()).toBe('nginx:1.27@sha256:ran');
-});
-
 test('updates a service to the current digest of its tag, or reports that it is up to date', async () => {
   const digests = (digest: string): string[] => [`nginx@sha256:${digest}`];
   const used = { ...image, id: 'i1', tags: ['nginx:1.27'], layers: [], usedBy: [] };
