@@ -18,6 +18,7 @@ const VALUES: readonly (readonly [RegExp, unknown])[] = [
   [/networks\.target$/, 'backend'],
   [/(\.target|Path|diskLimits\.path|[dD]ir)$/, '/srv/a'],
   [/(^|volume\.)labels$/, { key: 'value', [STACK_LABEL]: 'shop' }],
+  [/preStart\.image$/, 'migrations'],
   [/Ns$/, 3e9],
   [/(Bytes|nanoCpus)$/, 64e6],
   [/Micros$/, 50_000],

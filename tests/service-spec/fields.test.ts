@@ -112,7 +112,13 @@ describe.each([
     // Its agent runs the task without these. The address of a service is not the agent's concern.
     removed: /^task\.(container\.(domainname|hostAccess|tuning|hooks)|networks\.ipv4Address)/,
   },
-  { version: '0.2.0', sessionLevel: 8, known: Object.values(ADDED_TASK_FIELDS).flat(), removed: /^$/ },
+  {
+    version: '0.2.0',
+    sessionLevel: 8,
+    known: Object.values(ADDED_TASK_FIELDS).flat(),
+    // The steps of a release are tasks of their own, which run on a newer agent.
+    removed: /hooks\.preStart\.(?!perReplica)/,
+  },
 ])('an agent of $version', ({ sessionLevel, known, removed }) => {
   const assigned = SAMPLES.filter(({ field }) => field.startsWith('task.')).flatMap((sample) => {
     const service = { id: 's', spec: sample.spec } as Service;

@@ -258,6 +258,7 @@ export class Worker {
       containers: engine.containers,
       readTcpListeners,
       execs: engine.execs,
+      volumes: engine.volumes,
       puller: new ImagePuller(engine.images, {
         log,
         nowMs,

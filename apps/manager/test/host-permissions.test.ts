@@ -271,6 +271,8 @@ test("a registry on the host's loopback needs host.network, except in an upgrade
     );
   expect(await mount('inner.test/site')).toContain('host.network');
   expect(await mount('outer.test/site')).toBe('ok');
+  const body = { task: { container: { hooks: { preStart: [{ image: 'inner.test/migrate' }] } } } };
+  expect(await outcome(deployer.call('patchService', { params, body }))).toContain('host.network');
   await grant('host.network');
   expect(await create('other', 'localhost:5000/app')).toBe('ok');
 });

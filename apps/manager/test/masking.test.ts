@@ -17,6 +17,7 @@ const SOURCE = `services:
     command: ["--password=\${PW}"]
     environment: {DB_PASSWORD: "\${PW}"}
     healthcheck: {test: "check \${PW}"}
+    pre_start: [{command: "migrate \${PW}", per_replica: true, environment: {A: "\${PW}"}}]
     post_start: [{command: "login \${PW}", environment: {A: "\${PW}"}}]
     logging: {driver: json-file, options: {tag: "\${PW}"}}
     deploy: {labels: {skep.backup.before: "dump \${PW}"}}

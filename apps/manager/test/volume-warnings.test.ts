@@ -156,10 +156,12 @@ test('the last copy of an image that a service or its rollback needs is removed 
   expect(await removeImage('current:1', { force: true })).toBe('');
 });
 
-test('a mounted image is protected from prune and removal', async () => {
+test.each([
+  { imageMounts: [{ image: 'unused:1', target: '/a' }] },
+  { hooks: { preStart: [{ image: 'unused:1' }] } },
+])('the image in %j is protected from prune and removal', async (settings) => {
   await useImages(['one']);
-  const imageMounts = [{ image: 'unused:1', target: '/a' }];
-  await api.call('createService', { body: { ...specOf('current:1', { imageMounts }), name: 'site' } });
+  await api.call('createService', { body: { ...specOf('current:1', settings), name: 'site' } });
   expect((await api.call('planPrune', { query: {} })).items).toEqual([]);
   expect(await removeImage('unused:1', {})).toContain('service site needs unused:1');
 });

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { ContainerHooks } from './container-hooks.ts';
+import { ContainerHooks, type PreStartStep } from './container-hooks.ts';
 import { ContainerTuning } from './container-tuning.ts';
 import { HostAccess } from './host-access.ts';
 import { DurationNs, Int64, Labels, Uint64 } from './meta.ts';
@@ -177,7 +177,13 @@ export const hasTmpfsOptions = ({ mounts = [] }: ContainerSpec): boolean =>
 export const hasCustomConfinement = ({ hostAccess = {} }: ContainerSpec): boolean =>
   hostAccess.appArmorProfile !== undefined || hostAccess.systemPaths !== undefined;
 
-/** The distinct images that a container needs on its node, starting with the one that it runs. */
-export const imagesOf = ({ image, imageMounts = [] }: ContainerSpec): string[] => [
-  ...new Set([image, ...imageMounts.map((mount) => mount.image)]),
-];
+/** Returns the image of a `pre_start` step. A step that names the service's image gets the digest that the service pins. */
+export const stepImageOf = ({ image }: ContainerSpec, step: PreStartStep): string =>
+  step.image === undefined || image.startsWith(`${step.image}@`) ? image : step.image;
+
+/** The distinct images that a container and its `pre_start` steps need, starting with the one that it runs. */
+export function imagesOf(container: ContainerSpec): string[] {
+  const { image, imageMounts = [], hooks } = container;
+  const steps = (hooks?.preStart ?? []).map((step) => stepImageOf(container, step));
+  return [...new Set([image, ...imageMounts.map((mount) => mount.image), ...steps])];
+}

@@ -84,6 +84,11 @@ describe('a host permission is required for', () => {
       ['host.privileges: uses a custom seccomp profile', 'host.privileges: sets a custom SELinux context'],
     ],
     [
+      'a privileged pre_start step',
+      { hooks: { preStart: [{ privileged: true }] } },
+      ['host.privileges: runs privileged hooks'],
+    ],
+    [
       'privileged hooks',
       { hooks: { postStart: [{ command: ['a'] }], preStop: [{ command: ['a'], privileged: true }] } },
       ['host.privileges: runs privileged hooks'],

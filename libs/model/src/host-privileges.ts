@@ -23,14 +23,14 @@ export const DEFAULT_CAPABILITY_NAMES: readonly string[] = [
 /** Returns the settings of a container that require `host.privileges`. */
 export function privilegeRequirements(container: ContainerSpec): HostRequirement[] {
   const { capabilityAdd = [], privileges = {}, hostAccess = {}, hooks = {} } = container;
-  const { postStart = [], preStop = [] } = hooks;
+  const { preStart = [], postStart = [], preStop = [] } = hooks;
   return [
     ...capabilityAdd.flatMap((name, index) =>
       capabilityRequirements(name, `task.container.capabilityAdd[${String(index)}]`),
     ),
     ...securityRequirements(privileges),
     ...hostAccessRequirements(hostAccess),
-    ...([...postStart, ...preStop].some(({ privileged }) => privileged === true)
+    ...([...preStart, ...postStart, ...preStop].some(({ privileged }) => privileged === true)
       ? [newRequirement('hooks', 'runs privileged hooks', ALL_PRIVILEGES)]
       : []),
   ];

@@ -115,7 +115,7 @@ export {
   type Constraint,
   type ConstraintSubject,
 } from './constraint.ts';
-export { ContainerHook, ContainerHooks } from './container-hooks.ts';
+export { ContainerHook, ContainerHooks, PreStartStep } from './container-hooks.ts';
 export {
   TmpfsOption,
   hasCustomConfinement,
@@ -296,6 +296,7 @@ export {
   isUpdating,
   isUpdatePaused,
   isUpdateUnfinished,
+  blockingPreStart,
   liveSpecs,
   retainedSpecs,
   serviceOfTask,
@@ -318,8 +319,9 @@ export {
   type StartCondition,
 } from './start-order.ts';
 export { stopSettingsOf, withStopSettings } from './stop-settings.ts';
-export { OneOffOptions, originServiceIdOf } from './one-off.ts';
-export { PreStartAttempt, PreStartRun, blockingPreStart } from './pre-start-run.ts';
+export { OneOffOptions, isClientRun, oneOffKindOf, originServiceIdOf } from './one-off.ts';
+export { PreStartAttempt, PreStartRun } from './pre-start-run.ts';
+export { releaseStepsOf, replicaStepsOf, stepContainerOf, withoutReleaseSteps } from './pre-start-step.ts';
 export { slotOrNodeOf, taskNameOf } from './task-name.ts';
 export { expandTemplate, payloadTemplate, type TemplateContext } from './task-template.ts';
 export {

@@ -42,8 +42,9 @@ export const OneOffOptions = z.strictObject({
 export type OneOffOptions = z.infer<typeof OneOffOptions>;
 
 /**
- * Marks a task of `swarm run`. The `serviceId` of such a task is its own ID, so nothing that looks at a service's
- * tasks sees it: it is no replica and no load balancer backend. Older managers remove it as a task without a service.
+ * Marks a task of `swarm run` or of a `pre_start` step. The `serviceId` of such a task is not that of a service, so
+ * nothing that looks at a service's tasks sees it: it is no replica and no load balancer backend.
+ * Older managers remove it as a task without a service.
  */
 export const OneOff = z.strictObject({
   /** The service whose spec the task has. */
@@ -52,6 +53,8 @@ export const OneOff = z.strictObject({
   env: z.array(z.string()).optional(),
   terminalSize: z.strictObject({ cols: Cells, rows: Cells }).optional(),
   timeoutMs: z.int().positive().optional(),
+  /** The number of the `pre_start` step, from 1. Such a task has no client, and survives a change of leader. */
+  preStartStep: z.int().positive().optional(),
   /** Why the leader stopped the task. */
   stopReason: z.string().optional(),
 });
@@ -62,3 +65,11 @@ export const originServiceIdOf = (task: {
   readonly serviceId: string;
   readonly oneOff?: OneOff | undefined;
 }): string => task.oneOff?.serviceId ?? task.serviceId;
+
+/** Whether a task belongs to a client of `swarm run`. */
+export const isClientRun = (task: { readonly oneOff?: OneOff | undefined } | undefined): boolean =>
+  task?.oneOff !== undefined && task.oneOff.preStartStep === undefined;
+
+/** Returns what the name of a one-off task has in place of a slot. Undefined for other tasks. */
+export const oneOffKindOf = ({ oneOff }: { readonly oneOff?: OneOff | undefined }): string | undefined =>
+  oneOff && (oneOff.preStartStep === undefined ? 'run' : `pre-start-${String(oneOff.preStartStep)}`);

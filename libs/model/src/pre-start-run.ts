@@ -26,16 +26,9 @@ export const PreStartRun = z.strictObject({
   message: z.string().optional(),
   /** How often nodes have rejected the current step for a cause that may heal, such as a missing image. */
   rejections: z.int().positive().optional(),
+  /** Until when such a step is retried. Absent if the update rolls back instead. */
+  retryUntilMs: z.int().optional(),
   /** The release was rolled back, or replaced by one without steps. The run holds nothing back, and is not retried. */
   isAbandoned: z.literal(true).optional(),
 });
 export type PreStartRun = z.infer<typeof PreStartRun>;
-
-/** Returns the run that keeps the current spec of a service from starting. */
-export function blockingPreStart({
-  preStart,
-}: {
-  readonly preStart?: PreStartRun | undefined;
-}): PreStartRun | undefined {
-  return preStart?.state === 'succeeded' || preStart?.isAbandoned === true ? undefined : preStart;
-}

@@ -86,3 +86,8 @@ export const isRunSkipped = (
   service.skippedRun !== undefined &&
   service.skippedRun.specVersion === service.specVersion &&
   mayRunOnce(service);
+
+/** Returns the `pre_start` run that keeps the current spec of a service from starting. */
+export function blockingPreStart({ preStart }: Pick<Service, 'preStart'>): Service['preStart'] {
+  return preStart?.state === 'succeeded' || preStart?.isAbandoned === true ? undefined : preStart;
+}

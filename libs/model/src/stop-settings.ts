@@ -21,6 +21,6 @@ export function stopSettingsOf({ stopGracePeriodNs, stopSignal, hooks }: Contain
 export function withStopSettings(container: ContainerSpec, settings: StopSettings): ContainerSpec {
   const { stopGracePeriodNs: _grace, stopSignal: _signal, hooks: currentHooks, ...rest } = container;
   const { preStop, ...stop } = settings;
-  const hooks = defined({ postStart: currentHooks?.postStart, preStop });
+  const hooks = defined({ ...currentHooks, preStop });
   return { ...rest, ...stop, ...(Object.keys(hooks).length === 0 ? {} : { hooks }) };
 }

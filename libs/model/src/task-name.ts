@@ -1,3 +1,4 @@
+import { oneOffKindOf } from './one-off.ts';
 import type { Task } from './task.ts';
 
 /** Returns a task's slot number, or its node ID for a global service. */
@@ -10,5 +11,5 @@ export function slotOrNodeOf({ slot, nodeId }: Pick<Task, 'slot' | 'nodeId'>): s
  * task is `web.run.8zkw...`.
  */
 export function taskNameOf(task: Pick<Task, 'serviceName' | 'slot' | 'nodeId' | 'id' | 'oneOff'>): string {
-  return `${task.serviceName}.${task.oneOff === undefined ? slotOrNodeOf(task) : 'run'}.${task.id}`;
+  return `${task.serviceName}.${oneOffKindOf(task) ?? slotOrNodeOf(task)}.${task.id}`;
 }

@@ -102,7 +102,7 @@ export const Task = z.strictObject({
   lostAtMs: z.int().optional(),
   /** The ID of the task that a rebalance replaces with this one. */
   replaces: z.string().optional(),
-  /** Set for a task of `swarm run`. */
+  /** Set for a task of `swarm run` or of a `pre_start` step. */
   oneOff: OneOff.optional(),
   /** The request that caused the task, for correlation in logs. */
   requestId: z.string().optional(),

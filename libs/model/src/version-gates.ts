@@ -59,6 +59,8 @@ export const VERSION_GATES = {
   imageTags: { session: 9 },
   /** `WireEndpoint.isLost`, and a report of each task whose status the leader has wrong. */
   lostTasks: { session: 10 },
+  /** `OneOff.preStartStep`, and `pre_start` steps that run for each replica. */
+  preStart: { session: 10 },
   /** The messages `pingPeers` and `peersAlive`. */
   peerPings: { session: 10 },
   /** The fields of the assignment `portSettings` other than `publishIpv6`. */
@@ -123,6 +125,8 @@ export const VERSION_GATES = {
   failover: { manager: 8 },
   /** The store action `retime`. */
   timeRepair: { manager: 8 },
+  /** `hooks.preStart` and `Service.preStart`. */
+  storedPreStart: { manager: 8 },
   systemReserved: { manager: 8 },
   deployments: { manager: 8 },
   /** `Cluster.reservedPorts` and `Cluster.portTakeoverDelayMs`. */

@@ -58,6 +58,8 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'service.unplaced': ['swarm service ps {self}'],
   'service.updating': ['swarm service rollback {self}'],
   'service.starting': ['swarm service ps {self}'],
+  'service.preStart': ['swarm service logs --follow {self}'],
+  'service.preStartFailed': ['swarm service logs {self}'],
   'service.waiting': ['swarm why {service}'],
   'service.dependency.failed': ['swarm why {service}'],
   'service.dependency.unhealthy': ['swarm why {service}'],

@@ -40,6 +40,7 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'start.command': ['start.command', 'start.commandUnnamed'],
   'start.permission': ['start.permission', 'start.permissionUnnamed'],
   'start.runtime': ['start.runtime', 'start.runtimeSilent'],
+  'service.preStartFailed': ['service.preStartExited', 'service.preStartFailed'],
   'run.oom': ['run.oom', 'run.oomNode'],
   'run.health': ['run.health', 'run.healthSilent', 'run.healthUnknown'],
   'run.hook': [

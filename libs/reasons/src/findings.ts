@@ -5,6 +5,7 @@ import { nodeName, type NodeFacts, type NodeLookup, type ServiceFacts, type Task
 import { isWaitingForPredecessor, livenessFinding, unreachableTaskCode } from './failover.ts';
 import { isLegacyPlainExit } from './legacy-status.ts';
 import { faultTolerance } from './managers.ts';
+import { preStartState } from './pre-start.ts';
 import { recordedCause, rolloutNotes } from './rollout-findings.ts';
 import { isAboutRollout } from './rollout-state.ts';
 import {
@@ -149,6 +150,19 @@ export function dependencyFinding({
   return { code: 'service.blocked', params, sinceMs, cause };
 }
 
+/** Describes the `pre_start` run that a service waits for, or its failure. */
+export function preStartFinding(service: Pick<ServiceFacts, 'spec' | 'preStart'>): Finding | undefined {
+  const state = preStartState(service);
+  const sinceMs = service.preStart?.endedAtMs ?? service.preStart?.startedAtMs;
+  return (
+    state && {
+      code: state.label,
+      params: { self: service.spec.name, ...stringifyParams(state.params) },
+      sinceMs,
+    }
+  );
+}
+
 /** Names the program of the health check. Its arguments may contain a password, and alerts leave the cluster. */
 function withHealthCheck(finding: Finding | undefined, { spec }: ServiceFacts): Finding | undefined {
   if (finding?.code !== 'task.checking') {
@@ -177,6 +191,9 @@ function stateProblem(
   const { family, label, params } = summary.state;
   if (label === 'service.waiting' || label === 'service.blocked') {
     return dependencyFinding(service);
+  }
+  if (label.startsWith('service.preStart')) {
+    return preStartFinding(service);
   }
   const culprit = summary.culprit ?? summary.checking;
   const cause = serviceCause(service, { ...summary, culprit }, nodeOf);

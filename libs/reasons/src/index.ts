@@ -1,4 +1,4 @@
-export { dependencyFinding } from './findings.ts';
+export { dependencyFinding, preStartFinding } from './findings.ts';
 export { outageFinding, recordedCause, rolloutNotes } from './rollout-findings.ts';
 export {
   failedSlots,

@@ -3,6 +3,11 @@ export const rolloutsEn = {
   problems: {
     'deployment.failure': 'Deployment failed: {why}',
     'deployment.undone': 'Deployment failed and was rolled back: {why}',
+    'sched.prestart': 'Waiting for the pre_start steps.',
+    'service.preStart': 'Running pre_start step {step}.',
+    'service.preStartDelayed': 'Release delayed: {why}',
+    'service.preStartExited': 'Release failed: pre_start step {step} exited with code {exit}.',
+    'service.preStartFailed': 'Release failed: {why}',
     'run.retrying': 'Failed to start {rejections} times in {t}; retrying after {d}.',
     'stack.services': 'Issues in {count} of {total} services.',
     'stack.failed': 'The last deployment failed: {message}',
@@ -19,6 +24,10 @@ export const rolloutsEn = {
   next: {
     'deployment.failure': 'Fix the cause, then deploy again.',
     'deployment.undone': 'Fix the cause, then deploy again.',
+    'sched.prestart': 'The task starts when the steps have succeeded.',
+    'service.preStart': 'The release starts when its steps have succeeded.',
+    'service.preStartDelayed': 'The release continues when the cause is gone.',
+    'service.preStartFailed': 'Fix the step and deploy again.',
     'service.rollbackPausedBy': 'Resume the rollback.',
     'run.retrying': 'Check the error of the previous task.',
     'stack.services': 'Follow the next step of each service.',

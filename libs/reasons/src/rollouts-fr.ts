@@ -3,6 +3,12 @@ export const rolloutsFr = {
   problems: {
     'deployment.failure': 'Le déploiement a échoué : {why}',
     'deployment.undone': 'Le déploiement a échoué et a été annulé par un rollback : {why}',
+    'sched.prestart': 'En attente des étapes pre_start.',
+    'service.preStart': 'Exécution de l’étape pre_start {step}.',
+    'service.preStartDelayed': 'Déploiement retardé : {why}',
+    'service.preStartExited':
+      'Échec du déploiement : l’étape pre_start {step} s’est terminée avec le code {exit}.',
+    'service.preStartFailed': 'Échec du déploiement : {why}',
     'run.retrying': '{rejections} échecs de démarrage en {t} ; nouvelle tentative après {d}.',
     'stack.services': 'Services présentant un problème : {count} sur {total}.',
     'stack.failed': 'Le dernier déploiement a échoué : {message}',
@@ -20,6 +26,10 @@ export const rolloutsFr = {
   next: {
     'deployment.failure': 'Corrigez la cause, puis relancez le déploiement.',
     'deployment.undone': 'Corrigez la cause, puis relancez le déploiement.',
+    'sched.prestart': 'La tâche démarrera une fois les étapes réussies.',
+    'service.preStart': 'La version démarrera une fois ses étapes réussies.',
+    'service.preStartDelayed': 'Le déploiement reprendra une fois la cause disparue.',
+    'service.preStartFailed': 'Corrigez l’étape, puis redéployez.',
     'service.rollbackPausedBy': 'Reprenez le rollback.',
     'run.retrying': 'Consultez l’erreur de la tâche précédente.',
     'stack.services': 'Suivez l’étape indiquée pour chaque service.',

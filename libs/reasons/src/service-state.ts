@@ -3,6 +3,7 @@ import { isRunSkipped } from '@skep/model/service-revisions';
 
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { isWaitingForDownNode, isWaitingForPredecessor } from './failover.ts';
+import { preStartState } from './pre-start.ts';
 import {
   failedRolloutTask,
   isAboutRollout,
@@ -307,6 +308,10 @@ function shownSlots(service: ServiceFacts, all: readonly Slot[]): readonly Slot[
 function stateOf(service: ServiceFacts, facts: SlotCounts, updated: number, nowMs: number): ViewState {
   if (service.pendingDelete === true) {
     return view('off', 'stopped', 'service.removing');
+  }
+  const preStart = pausedBy(service) === undefined ? preStartState(service, facts.healthy === 0) : undefined;
+  if (preStart !== undefined) {
+    return preStart;
   }
   if (service.spec.mode.type.endsWith('-job')) {
     const state = dependencyState(service, facts) ?? jobState(facts);

@@ -13,7 +13,6 @@ const REJECTED: Readonly<Record<string, string>> = {
   'volumes: ["/a:ro"]': 'absolute path',
   'volumes_from: ["container:other"]': 'not a service',
   'network_mode: "service:db"': 'different nodes',
-  'pre_start: [{command: [a]}]': 'run the step as a service',
   'security_opt: ["writable-cgroups=true"]': 'unsupported security option',
 };
 

@@ -357,6 +357,10 @@ export class FakeVolumes implements VolumeApi {
     return { names: [], reclaimedBytes: 0 };
   }
 
+  async acquire(name: string): Promise<string> {
+    return (await this.inspect(name)).mountpoint;
+  }
+
   async sizeBytes(): Promise<number> {
     return 0;
   }

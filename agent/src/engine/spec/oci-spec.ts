@@ -3,6 +3,7 @@ import { MASKED_PATHS, READONLY_PATHS } from '@skep/model';
 import type { IdMap, IdRange } from '@skep/oci';
 
 import type { ContainerConfig, SecurityConfig } from '../api/container-config.ts';
+import { tmpfsOptions } from '../api/tmpfs-options.ts';
 import type { OciHooks, OciIdMapping, OciMount, OciProcess, OciSpec } from '../runtime/oci-types.ts';
 import { defaultSeccomp, type SeccompSection } from '../runtime/seccomp-profile.ts';
 import type { EffectiveConfig } from '../state/container-record.ts';
@@ -388,20 +389,7 @@ function tmpfsMounts(config: ContainerConfig): OciMount[] {
     if (mount.type !== 'tmpfs') {
       return [];
     }
-    const options = new Set(['nosuid', 'nodev', 'noexec']);
-    for (const option of mount.options ?? []) {
-      const opposite = option.startsWith('no') ? option.slice(2) : `no${option}`;
-      options.delete(opposite);
-      options.add(option);
-    }
-    if (mount.sizeBytes !== undefined && mount.sizeBytes > 0) {
-      options.add(`size=${String(mount.sizeBytes)}`);
-    }
-    if (mount.mode !== undefined) {
-      options.add(`mode=${mount.mode.toString(8)}`);
-    }
-    options.add(mount.readOnly === true ? 'ro' : 'rw');
-    return [{ destination: mount.target, type: 'tmpfs', source: 'tmpfs', options: [...options] }];
+    return [{ destination: mount.target, type: 'tmpfs', source: 'tmpfs', options: tmpfsOptions(mount) }];
   });
 }
 

@@ -52,6 +52,8 @@ export interface VolumeApi {
     readonly all?: boolean;
     readonly isPrunable?: (volume: VolumeDetails) => boolean;
   }): Promise<{ readonly names: readonly string[]; readonly reclaimedBytes: number }>;
+  /** Mounts a volume until the container stops or is removed. Returns its directory. */
+  acquire(name: string, containerId: string): Promise<string>;
   sizeBytes(name: string): Promise<number>;
   /**
    * Streams a volume as a tar archive. The stream fails if a file is unreadable, and destroying it cancels the work.

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { compareTaskStates, isTerminalState, type Task, type TaskStatus } from '@skep/model';
+import { compareTaskStates, isTerminalState, isClientRun, type Task, type TaskStatus } from '@skep/model';
 
 import type { AttachedStreams, ContainerApi } from '../../engine/api/container-api.ts';
 import { pump, type OpenStream } from '../stream/open-stream.ts';
@@ -44,7 +44,7 @@ export class OneOffTasks {
 
   /** Returns a task with the desired state that its client allows. Other tasks are unchanged. */
   effective(task: Task): Task {
-    if (task.oneOff === undefined || compareTaskStates(task.desiredState, 'running') > 0) {
+    if (!isClientRun(task) || compareTaskStates(task.desiredState, 'running') > 0) {
       return task;
     }
     const client = this.#clients.get(task.id);
@@ -53,7 +53,7 @@ export class OneOffTasks {
 
   /** Like {@link effective}, for a task from before a restart of swarmd, which ended all streams. */
   restored(task: Task): Task {
-    if (task.oneOff !== undefined) {
+    if (isClientRun(task)) {
       this.#clients.set(task.id, 'gone');
     }
     return this.effective(task);
@@ -72,7 +72,7 @@ export class OneOffTasks {
   async serve(stream: OpenStream, taskId: string): Promise<void> {
     try {
       const runner = await this.#until(stream, taskId, 'ready');
-      if (runner.task.oneOff === undefined) {
+      if (!isClientRun(runner.task)) {
         throw new SwarmError('failed_precondition', `task ${taskId} is not a one-off task`);
       }
       if (!isTerminalState(runner.status.state)) {
@@ -151,7 +151,7 @@ export class OneOffTasks {
 
   #setClient(taskId: string, client: 'attached' | 'gone'): void {
     const task = this.#ports.assignmentOf(taskId);
-    if (task?.oneOff !== undefined) {
+    if (task !== undefined && isClientRun(task)) {
       this.#clients.set(taskId, client);
       this.#ports.runnerOf(taskId)?.assign(this.effective(task));
     }

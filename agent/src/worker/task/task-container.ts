@@ -7,6 +7,7 @@ import {
   isPredefinedNetwork,
   taskNameOf,
   withoutOptions,
+  isClientRun,
   type BindPropagation,
   type ContainerSpec,
   type Mount,
@@ -23,6 +24,7 @@ import type {
   NetworkConfig,
 } from '../../engine/api/container-config.ts';
 import type { DnsSettings, NetworkAttachment, PortPublication } from '../../engine/api/network-provider.ts';
+import { sharedWithSteps } from './replica-step-config.ts';
 import { toNamespaces, toResources, toSecurity } from './task-access.ts';
 import { injectedFilesOf, templateContextOf, type TaskNode, type Payloads } from './task-files.ts';
 
@@ -202,7 +204,7 @@ function withOverrides(env: string[] | undefined, overrides: readonly string[] =
 function oneOffStreamsOf({ oneOff }: Task): Pick<ContainerConfig, 'stdinOnce' | 'consoleSize'> {
   const size = oneOff?.terminalSize;
   return defined({
-    stdinOnce: oneOff && true,
+    stdinOnce: isClientRun({ oneOff }) || undefined,
     consoleSize: size && { height: size.rows, width: size.cols },
   });
 }
@@ -247,7 +249,7 @@ export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads
     stopSignal: container.stopSignal === '' ? undefined : container.stopSignal,
     stopTimeoutSeconds: Math.ceil(effectiveStopGraceNs(container) / NS_PER_SECOND),
     healthcheck: toHealthcheck(container),
-    mounts: toMounts(container, context),
+    mounts: toMounts(container, context)?.map((mount) => sharedWithSteps(mount, container)),
     files: injectedFilesOf(task, node, payloads),
     resources: toResources(task),
     security: toSecurity(container),

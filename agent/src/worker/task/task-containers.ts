@@ -4,6 +4,7 @@ import type { Logger } from 'pino';
 import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { ContainerApi, ContainerSummary } from '../../engine/api/container-api.ts';
 import type { RetainedLogs } from '../retained-logs/retained-logs.ts';
+import { STEP_LABEL, STEP_LABEL_VALUE } from './replica-step-config.ts';
 
 interface Ports {
   readonly engine: { readonly containers: ContainerApi };
@@ -11,12 +12,14 @@ interface Ports {
   readonly log: Logger;
 }
 
-/** Returns the containers of tasks, by task ID. */
-export async function listTaskContainers({ engine }: Ports): Promise<Map<string, ContainerSummary>> {
+/** Returns the containers of tasks, by task ID. Removes those of interrupted `pre_start` steps, which then run again. */
+export async function listTaskContainers({ engine, log }: Ports): Promise<Map<string, ContainerSummary>> {
   const containers = new Map<string, ContainerSummary>();
   for (const summary of await engine.containers.list({ all: true })) {
     const taskId = summary.labels[TASK_ID_LABEL];
-    if (taskId !== undefined) {
+    if (taskId !== undefined && summary.labels[STEP_LABEL] === STEP_LABEL_VALUE) {
+      await removeTaskContainer({ engine, log }, summary);
+    } else if (taskId !== undefined) {
       containers.set(taskId, summary);
     }
   }

@@ -5,6 +5,7 @@ import {
   compareTaskStates,
   hasAnonymousVolumes,
   isTerminalState,
+  replicaStepsOf,
   type ContainerStatus,
   type Task,
   type TaskState,
@@ -313,6 +314,12 @@ function mayConflictWithPredecessor({ endpointPorts = [], spec }: Task): boolean
   );
 }
 
+/** The `pre_start` steps of a replica use its addresses first. */
+const canSetUpEarly = (task: Task): boolean =>
+  task.oneOff === undefined &&
+  !mayConflictWithPredecessor(task) &&
+  replicaStepsOf(task.spec.container).length === 0;
+
 /**
  * The task state machine. Returns one step at a time, so that each can be reported and interrupted. States follow
  * Swarm's order and never regress.
@@ -336,9 +343,7 @@ export function nextStep(snapshot: TaskSnapshot): TaskStep {
       return stepPreparing(snapshot);
     case 'ready':
       if (compareTaskStates(task.desiredState, 'running') < 0) {
-        return snapshot.isPrepared === true || task.oneOff !== undefined || mayConflictWithPredecessor(task)
-          ? WAIT
-          : { kind: 'makeReady' };
+        return snapshot.isPrepared === true || !canSetUpEarly(task) ? WAIT : { kind: 'makeReady' };
       }
       return report(snapshot, { state: 'starting', message: 'starting' });
     case 'starting':

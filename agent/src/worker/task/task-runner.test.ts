@@ -124,6 +124,7 @@ class FakeHost {
     return {
       containers: containers as ContainerApi,
       execs: { run: run_ },
+      volumes: { acquire: () => Promise.resolve('') },
       puller: new ImagePuller(images as ImageApi, { log, nowMs: () => 0 }),
       starts: limitConcurrency(1),
       writers: { busyVolume: () => undefined, changed: () => undefined },

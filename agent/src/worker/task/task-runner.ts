@@ -5,16 +5,17 @@ import { SwarmError, assertNever, defined, errorMessage, isSwarmError } from '@s
 import { ignoredOptions, isTerminalState, type Task, type TaskStatus } from '@skep/model';
 import type { WireTask } from '@skep/wire';
 
-import type { ContainerApi, HealthState } from '../../engine/api/container-api.ts';
+import type { HealthState } from '../../engine/api/container-api.ts';
 import type { ImagePuller } from '../pull/image-puller.ts';
 import type { ReportOptions } from '../report/status-reporter.ts';
 import { correctedStatus } from './corrected-status.ts';
 import { hostPortsOf } from './host-ports.ts';
 import { exited, observe } from './observe-container.ts';
 import { PortWatcher, type WatcherPorts } from './port-watcher.ts';
+import { ReplicaSteps, type ReplicaStepPorts } from './replica-steps.ts';
 import { startSlotsOf } from './start-slots.ts';
 import { toContainerConfig } from './task-container.ts';
-import { injectedFilesOf, type TaskNode, type Payloads } from './task-files.ts';
+import { injectedFilesOf } from './task-files.ts';
 import { TaskHooks, type HookPorts } from './task-hooks.ts';
 import { TaskImages } from './task-images.ts';
 import {
@@ -36,15 +37,11 @@ const PORT_RETRIES_MAX = 60;
 const REMOVE_RETRY_MS = 2_000;
 
 /** Dependencies that all task runners of a node share. */
-export interface RunnerPorts extends HookPorts, WatcherPorts {
-  readonly containers: ContainerApi;
+export interface RunnerPorts extends HookPorts, WatcherPorts, ReplicaStepPorts {
   readonly puller: ImagePuller;
   /** Limits concurrent container creations and starts. */
   readonly starts: Limiter;
   readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
-  readonly retainedLogs?: { retain(containerId: string, task: Task): Promise<void> } | undefined;
-  readonly node: () => TaskNode;
-  readonly payloads: () => Payloads;
   /** Resolves when the network state of the latest assignments has been applied. */
   networkReady(): Promise<void>;
   /** Resolves when the other nodes no longer send traffic to a stopping task. */
@@ -73,6 +70,7 @@ export class TaskRunner {
   readonly #hooks: TaskHooks;
   readonly #images: TaskImages;
   readonly #portWatcher: PortWatcher;
+  readonly #steps: ReplicaSteps;
   #isRunning = false;
   #isDirty = false;
   #isClosed = false;
@@ -99,6 +97,7 @@ export class TaskRunner {
     this.#hooks = new TaskHooks({ ...ports, nowMs: () => ports.nowMs(), log: this.#log }, options.status);
     this.#images = new TaskImages(ports, { task: () => this.#task, report: () => this.#reportDigest() });
     this.#portWatcher = new PortWatcher(ports, () => this.reconcile());
+    this.#steps = new ReplicaSteps(ports, () => this.#isClosed || this.#isObsolete());
     if (options.container.kind === 'running') {
       this.#watch(options.container.id);
     }
@@ -156,6 +155,7 @@ export class TaskRunner {
 
   /** Triggers a reconcile pass, or queues one if a pass is running. */
   reconcile(): void {
+    this.#steps.stopIfObsolete();
     if (this.#isRunning) {
       this.#isDirty = true;
       return;
@@ -383,9 +383,10 @@ export class TaskRunner {
       return;
     }
     await this.#ports.networkReady();
+    await this.#steps.run(this.#task, container.id);
     const files = injectedFilesOf(this.#task, this.#ports.node(), this.#ports.payloads());
     await this.#starts(async () => {
-      if (!this.#isObsolete()) {
+      if (!this.#isClosed && !this.#isObsolete()) {
         await this.#ports.containers.start(container.id, files.length === 0 ? {} : { files });
       }
     });

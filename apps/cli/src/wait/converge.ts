@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { LINEARIZABLE } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
-import type { Node } from '@skep/model';
+import { blockingPreStart, type Node } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { terminalReader } from '../terminal/locale.ts';
@@ -17,8 +17,9 @@ import {
   type Convergence,
 } from './convergence.ts';
 import { WaitDeadline } from './deadline.ts';
-import { lastLogLines } from './last-lines.ts';
+import { lastLogLines, lastStepLines } from './last-lines.ts';
 import { failedDependency, partialRollback, type Observed } from './outcome.ts';
+import { unfinishedStepOf, withPreStart } from './pre-start.ts';
 import { formatProblem, type MessageContext } from './slot-problems.ts';
 import { volumeWaitOf } from './volume-wait.ts';
 
@@ -156,7 +157,7 @@ class ServiceWaiter {
     } catch (error) {
       return this.#onPollError(error, nowMs);
     }
-    const convergence = evaluateConvergence(this.#target, snapshot);
+    const convergence = withPreStart(evaluateConvergence(this.#target, snapshot), snapshot);
     const { name } = this.#target.spec;
     this.#status = convergence;
     this.#observed = { target: this.#target, view: snapshot.view, tasks: snapshot.tasks };
@@ -204,7 +205,8 @@ class ServiceWaiter {
         ? { code: 'failed_precondition', message: `service ${name}: ${cause} (see "swarm why ${name}")` }
         : blockedFailure(name, blocked);
     }
-    const isBusy = volume !== undefined || (mode.type.endsWith('-job') && problem === undefined);
+    const isBusy =
+      volume !== undefined || this.#isRunningSteps() || (mode.type.endsWith('-job') && problem === undefined);
     const expiry = this.#deadline.check(
       convergence.text,
       { hasReason: problem !== undefined, isBusy },
@@ -215,6 +217,20 @@ class ServiceWaiter {
     }
     await this.#showLastLines(convergence);
     return { code: 'deadline_exceeded', message: `service ${name}: ${expiry}: ${convergence.text}${reason}` };
+  }
+
+  /** The leader ends a run at its deadline. */
+  #isRunningSteps(): boolean {
+    return blockingPreStart(this.#observed?.view ?? {})?.state === 'running';
+  }
+
+  async #lastLines(convergence: Convergence): Promise<string[]> {
+    const stepId = this.#observed && unfinishedStepOf(this.#target, this.#observed.view);
+    if (stepId !== undefined) {
+      return lastStepLines(this.#connection, stepId);
+    }
+    const problem = convergence.state === 'converged' ? undefined : convergence.problem;
+    return problem === undefined ? [] : lastLogLines(this.#connection, problem.task);
   }
 
   #staysBlocked(isBlocked: boolean, nowMs: number): boolean {
@@ -269,8 +285,7 @@ class ServiceWaiter {
 
   /** Prints the last log lines of the failing task, which often contain the only explanation. */
   async #showLastLines(convergence: Convergence): Promise<void> {
-    const problem = convergence.state === 'converged' ? undefined : convergence.problem;
-    const lines = problem === undefined ? [] : await lastLogLines(this.#connection, problem.task);
+    const lines = await this.#lastLines(convergence);
     if (lines.length > 0) {
       this.#line.clear();
       note(`${this.#target.spec.name}: ${this.#messageContext().reader.texts.labels.lines}`);

@@ -4,6 +4,8 @@ import { slotOrNodeOf, type Task } from '@skep/model';
 import type { Connection } from '../connection/connection.ts';
 
 const LAST_LINES = 5;
+/** Enough for the end of a stack trace. */
+const STEP_LINES = 20;
 const LINE_CHARS_MAX = 500;
 
 /**
@@ -21,6 +23,12 @@ export async function lastLogLines(
       ? linesInSlot(task, await read(connection, { service: [task.serviceId], previous: true, tail: count }))
       : page.lines;
   return lines.slice(-count).map(({ text }) => text.slice(0, LINE_CHARS_MAX));
+}
+
+/** Returns the end of the log of a `pre_start` step. */
+export async function lastStepLines(connection: Connection, taskId: string): Promise<string[]> {
+  const page = await read(connection, { task: [taskId], previous: true, tail: STEP_LINES });
+  return (page?.lines ?? []).map(({ text }) => text.slice(0, LINE_CHARS_MAX));
 }
 
 /** Returns the lines of the task in the same slot that logged last. */

@@ -1,4 +1,4 @@
-import type { Node, Task } from '@skep/model';
+import { oneOffKindOf, type Node, type Task } from '@skep/model';
 import { resolveNode } from '@skep/orchestrator/control/resolve';
 import { slotKeyOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
@@ -15,5 +15,5 @@ export function nodeName(node: Node): string {
 
 /** Returns a name such as `web.3`. Tasks of global services have the node instead of the slot. */
 export function taskName(task: Task): string {
-  return `${task.serviceName}.${task.oneOff === undefined ? slotKeyOf(task) : 'run'}`;
+  return `${task.serviceName}.${oneOffKindOf(task) ?? slotKeyOf(task)}`;
 }

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { LogsSelect } from '@skep/contract';
 import type { ControlPlane, StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
-import { isTerminalState, type Service, type Task } from '@skep/model';
+import { isTerminalState, isClientRun, originServiceIdOf, type Service, type Task } from '@skep/model';
 import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
@@ -73,13 +73,15 @@ export function sourcesOf(tx: ReadTx, select: LogsSelect, ownNodeId: string): Lo
     ...(select.tasks ?? []).map((ref) => resolveTask(tx, ref)),
     ...(select.nodes ?? [])
       .flatMap((ref) => tx.tasksByNode(findNode(tx, ref, ownNodeId).id))
-      .filter(({ oneOff }) => oneOff === undefined)
+      .filter((task) => !isClientRun(task))
       .filter(({ status }) => select.previous === true || !isTerminalState(status.state)),
   ];
   const serviceIds = new Set(services.map(({ id }) => id));
   const sources: LogSource[] = [
     ...[...serviceIds].map((serviceId) => ({ serviceId })),
-    ...uniqueIds(tasks.filter(({ serviceId }) => !serviceIds.has(serviceId))).map((taskId) => ({ taskId })),
+    ...uniqueIds(tasks.filter((task) => !serviceIds.has(originServiceIdOf(task)))).map((taskId) => ({
+      taskId,
+    })),
   ];
   if (sources.length > SOURCES_MAX) {
     throw new SwarmError(

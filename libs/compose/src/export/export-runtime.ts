@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import type { ContainerHook, ContainerSpec, DeviceAccess, DiskLimit, GpuRequest } from '@skep/model';
+import type { ContainerSpec, DeviceAccess, DiskLimit, GpuRequest, PreStartStep } from '@skep/model';
 
 import { DISK_LIMITS } from '../specs/tuning.ts';
 import { formatSize } from './format.ts';
@@ -26,6 +26,7 @@ export function exportRuntime({ hostAccess = {}, tuning = {}, hooks = {} }: Cont
     oom_score_adj: tuning.oomScoreAdj,
     oom_kill_disable: tuning.oomKillDisable,
     blkio_config: exportBlockIo(tuning),
+    pre_start: hooks.preStart?.map(exportHook),
     post_start: hooks.postStart?.map(exportHook),
     pre_stop: hooks.preStop?.map(exportHook),
   });
@@ -56,6 +57,14 @@ function exportBlockIo({
   return Object.keys(section).length === 0 ? undefined : section;
 }
 
-function exportHook({ command, user, privileged, workingDir, env }: ContainerHook): object {
-  return defined({ command, user, privileged, working_dir: workingDir, environment: env });
+function exportHook({ command, user, privileged, workingDir, env, image, perReplica }: PreStartStep): object {
+  return defined({
+    image,
+    command,
+    user,
+    privileged,
+    working_dir: workingDir,
+    environment: env,
+    per_replica: perReplica,
+  });
 }

@@ -284,7 +284,6 @@ const SERVICE = {
   platform: nonEmpty,
   pull_policy: text,
   pull_refresh_after: text,
-  pre_start: anything,
   depends_on: byName(dependency),
   container_name: nonEmpty,
   profiles: anything,

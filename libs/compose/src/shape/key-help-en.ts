@@ -98,7 +98,10 @@ export const keyHelp: KeyHelp = {
   'services.volumes.tmpfs.size': 'Size limit, such as `64m`',
   'services.volumes_from': 'Mounts the named volumes and host paths of another service',
   'services.pull_refresh_after': 'No effect; nodes check the tag at the registry when a task starts',
-  'services.pre_start': 'Not supported; run the step as a service and use `depends_on`',
+  'services.pre_start.image': 'Image of the step; defaults to the image of the service',
+  'services.pre_start.per_replica': 'Run the step before each task instead of once per release',
+  'services.pre_start':
+    'Init containers, such as a database migration, that must succeed before a release starts',
   'services.tmpfs': 'In-memory file systems, such as `/run:size=64m`',
   'services.shm_size': 'Size of `/dev/shm`; databases and browsers may need more than 64m',
   'services.networks': 'Networks to attach to; other services on them resolve this one by name',

@@ -107,7 +107,10 @@ export const keyHelp: KeyHelp = {
   'services.volumes_from': 'Monte les volumes nommés et les chemins de l’hôte d’un autre service',
   'services.pull_refresh_after':
     'Sans effet ; les nœuds vérifient le tag auprès du registre au démarrage d’une tâche',
-  'services.pre_start': 'Non pris en charge ; exécutez l’étape comme un service et utilisez `depends_on`',
+  'services.pre_start.image': 'Image de l’étape (par défaut, celle du service)',
+  'services.pre_start.per_replica': 'Exécuter l’étape avant chaque tâche plutôt qu’une fois par version',
+  'services.pre_start':
+    'Conteneurs d’initialisation, par exemple une migration, qui doivent réussir avant le démarrage d’une version',
   'services.tmpfs': 'Systèmes de fichiers en mémoire, par exemple `/run:size=64m`',
   'services.shm_size':
     'Taille de `/dev/shm` ; les bases de données et les navigateurs peuvent nécessiter plus de 64m',

@@ -69,6 +69,10 @@ export const SERVICE_NOTES: Notes = {
   ),
   mac_address: AUTOMATIC_ADDRESS,
   gpus: GPUS,
+  pre_start: quiet(
+    'supported',
+    'runs once per release, before any old task stops; with per_replica, before each task',
+  ),
   post_start: quiet('supported', 'the task counts as running once these commands succeed'),
   pre_stop: quiet('supported', 'runs within stop_grace_period, except for its last two seconds'),
   annotations: ignored('use labels'),
@@ -79,9 +83,6 @@ export const SERVICE_NOTES: Notes = {
     ),
   ),
   pull_refresh_after: quiet('no effect', 'nodes check a tag at the registry when a task starts'),
-  pre_start: rejected(
-    'is not supported; run the step as a service, and wait for it with depends_on and service_completed_successfully',
-  ),
   provider: rejected('provider plugins are not supported; run the dependency as a service'),
   models: NO_MODEL_RUNNER,
   use_api_socket: valueDependent(

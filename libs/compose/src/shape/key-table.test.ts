@@ -116,6 +116,7 @@ test.each([
 
 /** Sample values for the keys that do not accept an arbitrary string. */
 const VALUES: Readonly<Record<string, string>> = {
+  pre_start: '[{command: x}]',
   post_start: '[{command: x}]',
   pre_stop: '[{command: x}]',
   gpus: 'all',

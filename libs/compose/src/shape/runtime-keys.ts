@@ -38,13 +38,14 @@ const sizeOrUnlimited: Shape<number> = (cursor, report) =>
 
 const perSecond = list(settings({ path: text, rate: size }));
 
-const hook = settings({
+const HOOK_KEYS = {
   command: commandLine,
   user: text,
   privileged: flag,
   working_dir: text,
   environment,
-});
+};
+const hook = settings(HOOK_KEYS);
 
 const signedNumber: Shape<number> = scalar(
   ({ text: digits }) => (/^[+-]?\d{1,4}$/.test(digits) ? Number(digits) : undefined),
@@ -87,6 +88,7 @@ export const RUNTIME_KEYS = {
   mem_swappiness: signedNumber,
   oom_kill_disable: flag,
   oom_score_adj: signedNumber,
+  pre_start: list(settings({ ...HOOK_KEYS, image: text, per_replica: flag })),
   post_start: list(hook),
   pre_stop: list(hook),
 } satisfies Readonly<Record<string, Shape<unknown>>>;

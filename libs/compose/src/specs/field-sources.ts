@@ -52,6 +52,7 @@ const SOURCES: readonly (readonly [spec: string, source: string])[] = [
   ['task.container.tuning.oomScoreAdj', 'oom_score_adj'],
   ['task.container.tuning.blkioWeight', 'blkio_config.weight'],
   ['task.container.tuning.diskLimits', 'blkio_config'],
+  ['task.container.hooks.preStart', 'pre_start'],
   ['task.container.hooks.postStart', 'post_start'],
   ['task.container.hooks.preStop', 'pre_stop'],
   ['task.resources.limits', 'deploy.resources.limits'],

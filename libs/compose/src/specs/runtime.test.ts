@@ -142,6 +142,23 @@ pre_stop:
   expect(parsed.roundTripped).toEqual(parsed.container);
 });
 
+test('converts pre_start steps', () => {
+  const parsed = read(
+    `pre_start:
+  - command: ./migrate "two words"
+    environment: [TOKEN]
+    per_replica: false
+  - {image: busybox, user: root, privileged: true, working_dir: /data, per_replica: true}`,
+    { variables: { TOKEN: 'x' } },
+  );
+  expect(parsed.messages).toEqual([]);
+  expect(parsed.container?.hooks?.preStart).toEqual([
+    { command: ['./migrate', 'two words'], env: ['TOKEN=x'] },
+    { image: 'busybox', user: 'root', privileged: true, workingDir: '/data', perReplica: true },
+  ]);
+  expect(parsed.roundTripped).toEqual(parsed.container);
+});
+
 test.each([
   ['devices: [fuse]', 'error 4:15 '],
   ['devices: ["/dev/fuse:/dev/fuse:x"]', 'error 4:15 '],
@@ -153,6 +170,8 @@ test.each([
   ['gpus: [{driver: cdi}]', 'error 4:12 the cdi driver needs device_ids'],
   ['gpus: [{capabilities: [tpu]}]', 'warning 4:12 devices with the capabilities tpu are not supported'],
   ['gpus: many', 'error 4:11 "many" is not one of all'],
+  ['pre_start: [{user: root}]', 'warning 4:17 this step runs the default command'],
+  ['pre_start: [{image: A B}]', 'error 4:25 "A B" is not a valid image name'],
   ['post_start: [{user: root}]', 'error 4:18 command is required'],
   ['pre_stop: [{comand: sync}]', 'error 4:17 unknown key comand; did you mean command?'],
 ])('reports %s at its position', (line, error) => {

@@ -103,7 +103,7 @@ function collectNamed(root: Tree, names: VariableNames): void {
     }
   }
   for (const [, { value: service }] of entriesOf(childOf(root, 'services'))) {
-    const hooks = ['post_start', 'pre_stop'].flatMap((key) => {
+    const hooks = ['pre_start', 'post_start', 'pre_stop'].flatMap((key) => {
       const list = childOf(service, key);
       return list?.kind === 'list' ? list.items : [];
     });

@@ -1,6 +1,6 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import { supports, type Task } from '@skep/model';
-import { nodeTitle } from '@skep/orchestrator';
+import { supports, isClientRun, originServiceIdOf, type Task } from '@skep/model';
+import { nodeTitle, preStartTasksOf } from '@skep/orchestrator';
 import type { StoreEvent } from '@skep/store';
 import { isTaskStream } from '@skep/wire';
 
@@ -127,11 +127,11 @@ export class LeaderStreams {
       throw new SwarmError('not_found', `service ${request.serviceId} not found`);
     }
     return readLogs(this.#ports, request, {
-      tasks: (tx) => tx.tasksByService(request.serviceId),
+      tasks: (tx) => [...preStartTasksOf(tx, request.serviceId), ...tx.tasksByService(request.serviceId)],
       isComplete: (tx) => tx.get('service', request.serviceId) === undefined,
       covers: (event) =>
         event.kind === 'task'
-          ? (event.new ?? event.old)?.serviceId === request.serviceId
+          ? logsToService(event.new ?? event.old, request.serviceId)
           : event.kind === 'service' && event.id === request.serviceId,
     });
   }
@@ -217,6 +217,11 @@ export class LeaderStreams {
     byNode.forEach((ids) => ids.sort());
     return byNode;
   }
+}
+
+/** The log of a service includes its `pre_start` steps. */
+function logsToService(task: Task | undefined, serviceId: string): boolean {
+  return task !== undefined && !isClientRun(task) && originServiceIdOf(task) === serviceId;
 }
 
 /** Returns the node of a running task, or undefined if the task is not running. */

@@ -280,3 +280,10 @@ test('a build fails when the leader changes, and its record expires without a st
   await world.pass(1);
   expect(world.all('shop')).toEqual([]);
 });
+
+test('a deployment without replicas does not wait for its deferred pre_start steps', async () => {
+  const world = new Fixture();
+  const task = { container: { image: 'v1', hooks: { preStart: [{ image: 'migrate' }] } } };
+  await world.release(aSpec('web', 0, { task }), 10);
+  expect(world.states()).toEqual(['live']);
+});

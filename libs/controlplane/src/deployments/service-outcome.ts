@@ -149,10 +149,9 @@ function heldOutcome(pending: PendingService, observation: Observation): Service
   if (service.stopped !== undefined || pausedBy(service) !== undefined) {
     return { state: 'inProgress' };
   }
-  const { retryUntilMs } = service.updateStatus ?? {};
-  const run = blockingPreStart(service);
-  if (run?.state === 'failed') {
-    const { message = 'pre_start failed', steps } = run;
+  const run = awaitedRun(service);
+  if (run !== undefined && (run.state === 'failed' || run.retryUntilMs !== undefined)) {
+    const { message = 'pre_start failed', steps, retryUntilMs } = run;
     return failed(service, 'migration', { message, taskId: steps.at(-1)?.taskId, retryUntilMs });
   }
   const dependency = dependencyFinding(service);
@@ -174,6 +173,17 @@ function heldOutcome(pending: PendingService, observation: Observation): Service
         );
   }
   return run && { state: 'inProgress', phase: 'migration', isRollingOut: run.rejections === undefined };
+}
+
+/** The `pre_start` steps of a scheduled job, or of a service without replicas, are deferred until its next task. */
+function awaitedRun(service: Service): Service['preStart'] {
+  const {
+    spec: { mode },
+    schedule,
+    preStart,
+  } = service;
+  const isIdle = schedule !== undefined || (mode.type === 'replicated' && mode.replicas === 0);
+  return isIdle && preStart?.state === 'pending' ? undefined : blockingPreStart(service);
 }
 
 function withoutPhase({ phase: _phase, ...outcome }: ServiceOutcome): ServiceOutcome {

@@ -9,7 +9,6 @@ import {
   canStoreRolloutState,
   planLostTasks,
   startGate,
-  type ReconcileInput,
   evictionOf,
   hasRunningDependents,
   continueScaleUp,
@@ -24,6 +23,10 @@ import {
   blockingDependency,
   dependencyHold,
   recoverLastGood,
+  runPreStart,
+  serviceNameOfGroup,
+  superviseSteps,
+  type ReconcileInput,
   type VolumeIndex,
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
@@ -38,9 +41,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const { work, wakeTimes } = context;
   const stored = tx.get('service', serviceId);
   if (stored === undefined) {
-    // A one-off task is queued under its own ID, and has its own controller.
-    const isOneOff = tx.get('task', serviceId)?.oneOff !== undefined;
-    wakeTimes.set(serviceId, isOneOff ? undefined : dropTasks(tx, serviceId));
+    wakeTimes.set(serviceId, runWithoutService(tx, serviceId, context));
     work.recordServicePass(serviceId);
     return false;
   }
@@ -62,7 +63,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   );
   const wait = blockingDependency(tx, service, tx.nowMs);
   recordWait(tx, service, wait);
-  const hold = wait && dependencyHold(wait);
+  const hold = runPreStart(tx, service, wait && dependencyHold(wait), context);
   const plan = reconcileService({
     ...input,
     tasks,
@@ -198,6 +199,21 @@ function settleLostTasks(
 function earliest(...timesMs: readonly (number | undefined)[]): number | undefined {
   const times = timesMs.filter((timeMs) => timeMs !== undefined);
   return times.length === 0 ? undefined : Math.min(...times);
+}
+
+/** Handles the tasks that are queued under an ID that no service has. Returns when to check again. */
+function runWithoutService(tx: WriteTx, id: string, { work, volumes }: ServiceContext): number | undefined {
+  const name = serviceNameOfGroup(id);
+  if (name === undefined) {
+    // A task of `swarm run` is queued under its own ID, and has its own controller.
+    return tx.get('task', id)?.oneOff === undefined ? dropTasks(tx, id) : undefined;
+  }
+  superviseSteps(tx, name, volumes);
+  const service = tx.byName('service', name);
+  if (service !== undefined) {
+    work.services.add(service.id);
+  }
+  return undefined;
 }
 
 /** Removes the tasks of a deleted service. Returns when to check again. */

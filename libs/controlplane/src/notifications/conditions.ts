@@ -57,6 +57,7 @@ const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
   'service.pullFailed': 30_000,
   'service.startFailed': 30_000,
   'service.jobFailed': 0,
+  'service.preStartFailed': 0,
   'service.runFailed': 0,
   'service.runTimedOut': 0,
   'service.unplaced': 2 * MINUTE_MS,

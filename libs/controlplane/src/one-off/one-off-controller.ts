@@ -1,6 +1,6 @@
 import { SwarmError, fromErrorRecord, toErrorRecord } from '@skep/kernel';
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
-import { compareTaskStates, type Task } from '@skep/model';
+import { compareTaskStates, isClientRun, type Task } from '@skep/model';
 import {
   AddressAllocator,
   nodeTitle,
@@ -46,7 +46,7 @@ export class OneOffController implements Controller {
   constructor(ports: OneOffPorts, term: Term) {
     this.#ports = ports;
     this.#term = term;
-    const tasks = ports.view((tx) => tx.list('task').filter(({ oneOff }) => oneOff !== undefined));
+    const tasks = ports.view((tx) => tx.list('task').filter(isClientRun));
     this.#taskIds = new Set(tasks.map(({ id }) => id));
     this.#unsubscribe = ports.onApplied((applied) => {
       this.#onApplied(applied);
@@ -151,7 +151,7 @@ export class OneOffController implements Controller {
   #onApplied({ events }: AppliedEntry): void {
     let isDue = false;
     for (const event of events) {
-      if (event.kind !== 'task' || (event.new ?? event.old)?.oneOff === undefined) {
+      if (event.kind !== 'task' || !isClientRun(event.new ?? event.old)) {
         isDue ||= this.#taskIds.size > 0 && WATCHED_KINDS.has(event.kind);
         continue;
       }

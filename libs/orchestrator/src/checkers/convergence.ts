@@ -1,4 +1,11 @@
-import { TASK_STATE_ORDER, matchesConstraint, parseConstraints, type Node, type Service } from '@skep/model';
+import {
+  TASK_STATE_ORDER,
+  matchesConstraint,
+  parseConstraints,
+  originServiceIdOf,
+  type Node,
+  type Service,
+} from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { isActive as isTaskActive } from '../tasks/slot.ts';
@@ -18,7 +25,7 @@ export function convergenceProblem(tx: ReadTx): string | undefined {
     if (!isActive && !hasEnded && task.nodeId !== undefined) {
       return `task ${task.id} is ${task.status.state} although its desired state is ${task.desiredState}`;
     }
-    if (tx.get('service', task.serviceId) === undefined) {
+    if (tx.get('service', originServiceIdOf(task)) === undefined) {
       return `task ${task.id} has no service`;
     }
   }

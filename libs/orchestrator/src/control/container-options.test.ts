@@ -36,3 +36,9 @@ test('an image mount cannot have the target of another mount', () => {
     'duplicate mount point',
   );
 });
+
+test('pre_start needs upgraded managers', () => {
+  const hooks = { preStart: [{ command: ['migrate'] }] };
+  expect(() => resolve(7, { hooks })).toThrow('pre_start steps require a newer version');
+  expect(resolve(8, { hooks }).task.container.hooks).toEqual(hooks);
+});

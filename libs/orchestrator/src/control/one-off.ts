@@ -3,9 +3,9 @@ import { supports, type Actor, type OneOffOptions, type Service, type Task } fro
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { AddressAllocator } from '../allocator/ipam.ts';
-import { chooseAttachments, membershipsOf } from '../allocator/vip.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
+import { oneOffNetworks } from '../one-off/one-off-networks.ts';
 import { oneOffSpecOf } from '../one-off/one-off-spec.ts';
 import { placeOneOff } from '../one-off/place-one-off.ts';
 import { isActive, isAlive } from '../tasks/slot.ts';
@@ -62,24 +62,11 @@ export function createOneOff(
       labels: service.spec.labels,
       status: { state: 'assigned' as const, atMs: tx.nowMs, message: 'scheduler assigned task to node' },
       desiredState: 'running' as const,
-      networks: networksOf(tx, service, allocator),
+      networks: oneOffNetworks(tx, service, allocator),
       assignedGenericResources: generic.length === 0 ? undefined : [...generic],
       requestId,
     }),
   );
-}
-
-/** Allocates an address without aliases on each network of the service, except the ingress network. */
-function networksOf(tx: ReadTx, service: Service, allocator: AddressAllocator): Task['networks'] {
-  const memberships = membershipsOf(tx, service.spec);
-  const joined = (memberships.ok ? memberships.value : [])
-    .filter(({ network }) => network.spec.ingress !== true)
-    .map(({ network }) => ({ network, aliases: [] }));
-  const attachments = memberships.ok ? chooseAttachments(tx, joined, allocator) : memberships;
-  if (!attachments.ok) {
-    throw attachments.error;
-  }
-  return attachments.value;
 }
 
 /** Without a command, the task would run the service's own program on data that another instance has open. */

@@ -1,7 +1,15 @@
 import { SwarmError, defined } from '@skep/kernel';
-import { hasExited, isUpdatePaused, isUpdating, type Service, type UpdateState } from '@skep/model';
+import {
+  hasExited,
+  isUpdatePaused,
+  isUpdating,
+  blockingPreStart,
+  type Service,
+  type UpdateState,
+} from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { retriedRun } from '../pre-start/request-run.ts';
 import { following } from '../tasks/good-revision.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { assertVersion, changedFromOf } from './env.ts';
@@ -55,11 +63,15 @@ export function resumeRollout(tx: WriteTx, input: RolloutInput): Service {
   if (isUpdating(service)) {
     return service;
   }
-  const specVersion = hasFailures(tx, service) ? nextSpecVersion(tx, service) : service.specVersion;
+  const specVersion =
+    hasFailures(tx, service) || blockingPreStart(service)?.state === 'failed'
+      ? nextSpecVersion(tx, service)
+      : service.specVersion;
   return transition(
     tx,
     defined({
       ...service,
+      ...retriedRun(service, specVersion),
       specVersion,
       lastGood: following(service.lastGood, { spec: service.spec, specVersion }),
     }),

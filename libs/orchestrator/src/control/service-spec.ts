@@ -32,6 +32,7 @@ import { assertImageWatch } from './image-watch-label.ts';
 import { assertNewerRules, skepLabelsOf, type NewerRule } from './newer-rules.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { assertPeerDiscovery } from './peer-discovery-label.ts';
+import { assertPreStart } from './pre-start-checks.ts';
 import { assertPortsNotReserved } from './reserved-ports.ts';
 import { resolveNetwork } from './resolve.ts';
 import { assertSchedule } from './schedule-labels.ts';
@@ -55,6 +56,7 @@ export function resolveServiceSpec(
   const stored = ownId === undefined ? undefined : tx.get('service', ownId);
   assertMounts(spec.task);
   assertContainer(spec.task);
+  assertPreStart(tx, spec.task.container);
   assertMode(spec);
   assertSchedule(tx, spec, stored);
   assertPorts(spec);

@@ -6,6 +6,7 @@ import {
   nextCount,
   retainedSpecs,
   rollbackTarget,
+  blockingPreStart,
   type Service,
   type ServiceSpec,
   type UpdateStatus,
@@ -13,6 +14,7 @@ import {
 import type { WriteTx } from '@skep/store';
 
 import { matchesPlacement } from '../nodes/node-fitness.ts';
+import { newRun, runAfterChange, keepMigratedImage, specForRetry } from '../pre-start/request-run.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { hasSamePlacement, revisionFields, servingRevision } from '../tasks/good-revision.ts';
 import { digestsForRelease } from '../tasks/image-digests.ts';
@@ -53,11 +55,13 @@ export function createService(
   freeRetainedPorts(tx, spec);
   const resolved = resolveServiceSpec(tx, spec);
   assertAccessLists(tx, resolved, { isStackDeploy });
+  const specVersion = nextSpecVersion(tx);
   return tx.create('service', {
     id: env.newId(),
     spec: withAutoscaledReplicas(resolved, undefined),
     changedFrom: tx.logIndex,
-    specVersion: nextSpecVersion(tx),
+    specVersion,
+    ...newRun({ spec, specVersion }),
     ...(isJob(spec) ? { jobIteration: 0 } : {}),
     ...scheduleField(tx, spec),
     ...stoppedField(tx, spec),
@@ -80,6 +84,8 @@ export interface UpdateServiceInput {
   readonly isRollback?: boolean | undefined;
   /** The replica count of `spec` is a manual scale. Otherwise an autoscaled service keeps its count. */
   readonly isScale?: boolean | undefined;
+  /** The change only restarts the tasks, so `pre_start` steps that have succeeded do not run again. */
+  readonly isRestart?: boolean;
 }
 
 /**
@@ -111,8 +117,8 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   const updated = replaceSpec(
     tx,
     { ...withTrafficFields(tx, service, spec, isRollback), ...record },
-    spec,
-    isRollback,
+    isRollback ? spec : specForRetry(service, spec),
+    input,
   );
   return isRollback && input.isStackDeploy !== true && isMigration(tx, updated)
     ? skipRun(tx, updated, service)
@@ -125,7 +131,8 @@ export function startedStatus(startedAtMs: number, isRollback: boolean): UpdateS
     : { state: 'updating', startedAtMs, message: 'update in progress' };
 }
 
-function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec, isRollback: boolean): Service {
+function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec, input: UpdateServiceInput): Service {
+  const isRollback = input.isRollback === true;
   assertStaysInStack(service, spec);
   const change = specChange(service.spec, spec);
   const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
@@ -136,18 +143,20 @@ function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec, isRollbac
   // An in-place change preserves a running or paused rollout.
   const unfinished = isUpdateUnfinished(service) && !isJob(spec) ? service.updateStatus : undefined;
   const specVersion = isRollout || isNewRun ? nextSpecVersion(tx, service) : service.specVersion;
+  const digests = (isRollout || isNewRun) && !isRollback ? digestsForRelease(tx, service, spec) : {};
   const updated = tx.update(
     'service',
     defined({
       ...rest,
       ...revisionFields(tx, service, { spec, specVersion }),
+      ...runAfterChange(service, { spec, specVersion, ...digests }, input),
       changedFrom: service.version,
       spec,
       previousSpec: service.spec,
       previousSpecVersion: service.specVersion,
       specVersion,
       ...jobFields(tx, service, spec, isNewRun),
-      ...((isRollout || isNewRun) && !isRollback ? digestsForRelease(tx, service, spec) : {}),
+      ...digests,
       updateStatus: isRollout ? startedStatus(tx.nowMs, isRollback) : unfinished,
     }),
   );
@@ -168,7 +177,11 @@ function jobFields(
 
 /** Whether deploying the same spec again starts a new rollout. A rolled-back dependency blocks only older rollouts. */
 export function isRetryable(service: Service): boolean {
-  return isUpdatePaused(service) || service.waitingFor?.failure?.cause === 'rolledBack';
+  return (
+    isUpdatePaused(service) ||
+    blockingPreStart(service)?.state === 'failed' ||
+    service.waitingFor?.failure?.cause === 'rolledBack'
+  );
 }
 
 /** Whether new placement rules exclude tasks that serve, or replace rules that are still being rolled out. */
@@ -238,6 +251,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
       ...rest,
       ...revisionFields(tx, service, { spec, specVersion }),
       ...rollbackRecord(tx, service, spec),
+      ...runAfterChange(service, { spec, specVersion }, { isRollback: true }),
       changedFrom: service.version,
       spec,
       specVersion,
@@ -287,7 +301,8 @@ export function scaleService(tx: WriteTx, input: ServiceTarget & { readonly repl
 export function restartService(tx: WriteTx, input: ServiceTarget): Service {
   const service = resolveService(tx, input.service);
   const task = { ...service.spec.task, forceUpdate: nextCount(service.spec.task.forceUpdate) };
-  return updateService(tx, { ...input, spec: { ...service.spec, task } });
+  const restarted = updateService(tx, { ...input, spec: { ...service.spec, task }, isRestart: true });
+  return keepMigratedImage(tx, service, restarted);
 }
 
 /**

@@ -8,7 +8,7 @@ import {
 } from '@skep/model';
 
 /** The container label that names the service of a one-off task. */
-const ONE_OFF_LABEL = 'skep.one-off';
+export const ONE_OFF_LABEL = 'skep.one-off';
 
 /**
  * Returns the spec of a one-off task: the service's, without anything that attracts traffic or supervises a server.

@@ -18,6 +18,8 @@ interface Request {
   readonly task: Omit<PlacedTask, 'nodeId'>;
   /** The node that the user selected. */
   readonly nodeId: string | undefined;
+  /** The minimum session level of the node's agent, if the task needs more than `swarm run`. */
+  readonly sessionLevel?: number;
 }
 
 /**
@@ -25,9 +27,8 @@ interface Request {
  * that does not exist yet is bound to the slot, so that the service finds the data later.
  * @throws SwarmError `failed_precondition` with the reason why no node fits.
  */
-export function placeOneOff(tx: WriteTx, request: Request): Placement {
+export function placeOneOff(tx: WriteTx, request: Request, index = new VolumeIndex(tx)): Placement {
   const { service, task, nodeId } = request;
-  const index = new VolumeIndex(tx);
   const context = { index, nodes: NodeSet.fromStore(tx), service, nowMs: tx.nowMs, canFailOver: false };
   const claims = claimsOf(service, task);
   const missing = claims.find((claim) => claim.isExternal && !claim.isPerNode && !hasCopy(index, claim.name));
@@ -58,14 +59,18 @@ export function placeOneOff(tx: WriteTx, request: Request): Placement {
 
 const hasCopy = (index: VolumeIndex, name: string): boolean => index.copies(name).length > 0;
 
-function demandFor(tx: WriteTx, { service, task }: Request, nodeId: string | undefined): Demand {
+function demandFor(
+  tx: WriteTx,
+  { service, task, sessionLevel }: Request,
+  nodeId: string | undefined,
+): Demand {
   return {
     ...demandOf(tx, service, task),
     serviceId: task.id,
     hostPorts: [],
     hostAddresses: [],
     maxReplicasPerNode: 0,
-    sessionLevel: levelOf('oneOffStreams'),
+    sessionLevel: sessionLevel ?? levelOf('oneOffStreams'),
     ...(nodeId === undefined ? {} : { among: (id: string) => id === nodeId }),
   };
 }

@@ -53,7 +53,7 @@ export function removeServiceIfEmpty(tx: WriteTx, service: Service | undefined):
   }
 }
 
-function markOrphaned(tx: WriteTx, task: Task | undefined): void {
+export function markOrphaned(tx: WriteTx, task: Task | undefined): void {
   if (task !== undefined) {
     tx.setTaskStatus(task.id, {
       ...task.status,

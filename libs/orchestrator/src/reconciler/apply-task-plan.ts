@@ -13,6 +13,7 @@ import {
 import type { NewObject, WriteTx } from '@skep/store';
 
 import { keepSlotOrder } from '../clock/repair-times.ts';
+import { runAfterChange } from '../pre-start/request-run.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { fallbackOf, following, provenFields, runsOnce } from '../tasks/good-revision.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
@@ -150,6 +151,11 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
     service.id,
     {
       ...rollbackRecord(tx, service, previousSpec),
+      ...runAfterChange(
+        tx.get('service', service.id) ?? service,
+        { spec: previousSpec, specVersion },
+        { isRollback: true },
+      ),
       updateStatus: plan.updateStatus,
       spec: previousSpec,
       specVersion,

@@ -9,6 +9,7 @@ import {
   runsInProgress,
   startAfterOf,
   isRunSkipped,
+  blockingPreStart,
   type DependencyWait,
   type Service,
   type StartAfter,
@@ -108,7 +109,7 @@ function conditionsAfterStop(tx: ReadTx, service: Service): StartAfter[] {
   return conditions;
 }
 
-const isOff = ({ spec: { mode }, stopped }: Service): boolean =>
+export const isOff = ({ spec: { mode }, stopped }: Service): boolean =>
   stopped !== undefined || (mode.type === 'replicated' && mode.replicas === 0);
 
 /** Whether a task is history from before the last start of its stack. */
@@ -119,7 +120,7 @@ const hasRollbackSince = ({ updateStatus }: Service, sinceMs = 0): boolean =>
   (updateStatus?.state.startsWith('rollback') === true || updateStatus?.isRevisionRollback === true) &&
   updateStatus.startedAtMs >= sinceMs;
 
-const isBetweenRuns = ({ schedule }: Service): boolean =>
+export const isBetweenRuns = ({ schedule }: Service): boolean =>
   schedule !== undefined && runsInProgress(schedule).length === 0;
 
 /** Each run of a scheduled job waits for its dependencies. */
@@ -222,6 +223,9 @@ function directFailure(
   { condition, slots }: { readonly condition: StartAfter['condition']; readonly slots: readonly Attempts[] },
   nowMs: number,
 ): Failure['cause'] | undefined {
+  if (blockingPreStart(service)?.state === 'failed') {
+    return 'failed';
+  }
   // One healthy task is enough, but a job needs all of its completions.
   const needsAll = condition === 'completed' && service.jobIteration !== undefined;
   const holds = (test: (attempts: Attempts) => boolean): boolean =>

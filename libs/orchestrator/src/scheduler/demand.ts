@@ -6,6 +6,7 @@ import {
   constraintsOf,
   isEncryptedNetwork,
   levelOf,
+  replicaStepsOf,
   type ConstraintSubject,
   type GenericResource,
   type Platform,
@@ -139,6 +140,9 @@ function networkDemandOf(
 }
 
 function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean): number {
+  if (replicaStepsOf(spec.container).length > 0) {
+    return levelOf('preStart');
+  }
   if (
     hasTmpfsOptions(spec.container) ||
     hasCustomConfinement(spec.container) ||

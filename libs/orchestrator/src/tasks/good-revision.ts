@@ -9,6 +9,7 @@ import {
   isUpdateUnfinished,
   rollbackTarget,
   isRunSkipped,
+  blockingPreStart,
   type GoodRevision,
   type Service,
   type ServiceSpec,
@@ -85,7 +86,7 @@ function hasRevisionServed(tx: WriteTx, service: Service): boolean | undefined {
   if (service.priorGood !== undefined || service.lastGood?.specVersion === service.specVersion) {
     return true;
   }
-  if (hasReleaseFailed(service)) {
+  if (hasReleaseFailed(service) || blockingPreStart(service) !== undefined) {
     return false;
   }
   const tasks = tx.tasksByService(service.id);

@@ -4,6 +4,9 @@ import type { ServiceView } from '@skep/contract';
 const NOTED_STATES: ReadonlySet<string> = new Set([
   'service.waiting',
   'service.blocked',
+  'service.preStart',
+  'service.preStartDelayed',
+  'service.preStartFailed',
   'service.unplaced',
   'service.pullFailed',
   'service.startFailed',

@@ -1,5 +1,5 @@
 import { allPages } from '@skep/contract';
-import { compareTaskStates, type Node, type Task } from '@skep/model';
+import { compareTaskStates, oneOffKindOf, type Node, type Task } from '@skep/model';
 import { explainFinding, taskFacts, taskProblem, type NodeLookup, type Reader } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -112,8 +112,9 @@ async function printCrashLoops(
 }
 
 function taskName(task: Task, node: string): string {
-  if (task.oneOff !== undefined) {
-    return `${task.serviceName}.run`;
+  const kind = oneOffKindOf(task);
+  if (kind !== undefined) {
+    return `${task.serviceName}.${kind}`;
   }
   return task.slot > 0 ? slotName(task) : `${task.serviceName}.${node === '' ? (task.nodeId ?? '') : node}`;
 }

@@ -43,6 +43,9 @@ test('omits the fields that older agents would reject', () => {
     networks: [],
     loop: { count: 3, sinceMs: 0, lastMs: 9, exitCode: 1 },
   };
+  const hooks = { ...task.spec.container.hooks, preStart: [{ image: 'migrations' }] };
+  const migrated = { ...task, spec: { container: { ...task.spec.container, hooks } } };
+  expect(toWireTask(migrated, { service, sessionLevel: 9 }).spec).toEqual(task.spec);
   for (const known of [service, undefined]) {
     expect(toWireTask(task, { service: known, sessionLevel: SESSION_LEVEL })).not.toHaveProperty('loop');
     expect(toWireTask(task, { service: known, sessionLevel: SESSION_LEVEL }).spec).toEqual(task.spec);

@@ -15,6 +15,7 @@ import {
   liveSpecs,
   withStopSettings,
   sessionSupports,
+  withoutReleaseSteps,
   type Attachment,
   type ContainerSpec,
   type Network,
@@ -177,7 +178,8 @@ export function toWireTask(
       ? stored
       : { ...stored, status: defined({ ...stored.status, ports: undefined }) },
   );
-  const { container, networks } = task.spec;
+  const { networks } = task.spec;
+  const container = withoutReleaseSteps(task.spec.container);
   const ended =
     service === undefined
       ? container

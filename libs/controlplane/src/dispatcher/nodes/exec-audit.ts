@@ -1,4 +1,4 @@
-import type { Task } from '@skep/model';
+import { oneOffKindOf, type Task } from '@skep/model';
 import type { ExecEnded } from '@skep/wire';
 
 import type { AuditDraft } from '../../state/state-access.ts';
@@ -36,7 +36,7 @@ export function execEndAudit(ended: ExecEnded, { nodeId, node, task }: Reporter)
         target: {
           kind: 'task',
           id: task.id,
-          name: `${task.serviceName}.${task.oneOff === undefined ? String(task.slot) : 'run'}`,
+          name: `${task.serviceName}.${oneOffKindOf(task) ?? String(task.slot)}`,
         },
         detail,
       }

@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import { STACK_LABEL } from '@skep/model';
+import { STACK_LABEL, isClientRun, originServiceIdOf } from '@skep/model';
 import type { StoreEvent } from '@skep/store';
 import {
   RETAINED_TASKS_MAX,
@@ -39,9 +39,10 @@ export class RetainedLogIndex {
     } else if (
       event.kind === 'task' &&
       event.old?.status.container !== undefined &&
-      event.old.oneOff === undefined
+      !isClientRun(event.old)
     ) {
-      const { nodeId = '', serviceId, serviceName: service, spec } = event.old;
+      const { nodeId = '', serviceName: service, spec } = event.old;
+      const serviceId = originServiceIdOf(event.old);
       const services = this.#byNode.get(nodeId);
       if (services !== undefined && services.size < 2 * RETAINED_TASKS_MAX) {
         services.set(serviceId, defined({ serviceId, service, stack: spec.container.labels?.[STACK_LABEL] }));
