@@ -19,6 +19,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 stacks: a cluster with a stack that is stopped and started;
                 rebalance: a cluster that moves tasks;
                 ca: a cluster that rotates its root CA;
+                prestart: releases with pre_start steps;
                 oneoff: a cluster with one-off tasks;
                 combined: a random subset of all features, with availability checks
                 (default: all)

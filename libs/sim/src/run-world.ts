@@ -7,6 +7,7 @@ import { CA_EXTENSIONS, drawCaScenario } from './ca-rotation/ca-rotation-world.t
 import { CONTROLLER_EXTENSIONS, drawControllersScenario } from './controllers/controllers-world.ts';
 import { isRaftPlant, type PLANTS, type Plant } from './core/plants.ts';
 import { ONE_OFF_EXTENSIONS, drawOneOffScenario } from './one-off/one-off-world.ts';
+import { PRE_START_EXTENSIONS } from './pre-start/pre-start-world.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
 import { REBALANCE_EXTENSIONS, drawRebalanceScenario } from './rebalance/rebalance-world.ts';
@@ -53,6 +54,7 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   controllers: cluster('controllers', drawControllersScenario, withServices(CONTROLLER_EXTENSIONS)),
   schedules: cluster('schedules', drawSchedulesScenario, () => SCHEDULE_EXTENSIONS),
   stacks: cluster('stacks', drawStacksScenario, () => STACK_EXTENSIONS),
+  prestart: cluster('pre-start', drawOneOffScenario, () => PRE_START_EXTENSIONS),
   oneoff: cluster('one-off', drawOneOffScenario, withServices(ONE_OFF_EXTENSIONS)),
   rebalance: cluster('rebalance', drawRebalanceScenario, withServices(REBALANCE_EXTENSIONS)),
   ca: cluster('ca', drawCaScenario, withServices(CA_EXTENSIONS)),

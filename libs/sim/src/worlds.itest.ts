@@ -16,6 +16,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   controllers: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
   rebalance: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   ca: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
+  prestart: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   oneoff: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   combined: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
 };
@@ -38,6 +39,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   stacks: { committed: 20, leaders: 1, interruptedTasks: 1 },
   rebalance: { movesStarted: 1, automaticMoves: 0, movesCompleted: 0 },
   ca: { rotations: 0, cancelledRotations: 0, trustFailures: 1 },
+  prestart: { leaders: 1, succeededSteps: 2, failedSteps: 0 },
   oneoff: { oneOffTasks: 5, oneOffStarts: 2, oneOffFailovers: 0 },
   combined: {
     singleFaults: 0,

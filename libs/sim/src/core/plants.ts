@@ -73,6 +73,7 @@ export const PLANTS = {
   ],
   schedules: ['forgetTick', 'startUnrecordedRun', 'dropNextTick'],
   stacks: ['ignoreStop', 'ignoreDependents'],
+  prestart: ['forgetRunningSteps', 'ignorePreStart'],
   oneoff: ['forgetOneOffTasks', 'missDisconnect', 'loopsSeeOneOffTasks'],
   rebalance: ['moveIgnoresMounts', 'forgetMoveBudget', 'moveStopsFirst'],
   ca: ['skipOfflineNodes', 'skipRetirePhase', 'failoverStallsRotation'],

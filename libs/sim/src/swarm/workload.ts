@@ -198,11 +198,12 @@ export function repairAll(tx: WriteTx): void {
     const isPaused = updateStatus?.state.endsWith('paused') === true;
     // A failing update would roll back to a broken spec.
     const mayRollBack = updateStatus?.state === 'updating' && !isGood(previousSpec ?? spec);
-    if (pendingDelete !== true && (isPaused || mayRollBack || !isGood(spec))) {
+    const steps = spec.task.container.hooks?.preStart && { hooks: { preStart: [{ image: 'done:9' }] } };
+    if (pendingDelete !== true && (isPaused || steps !== undefined || mayRollBack || !isGood(spec))) {
       const { mounts } = spec.task.container;
       const task = {
         ...spec.task,
-        container: { image: 'good:9', ...(mounts === undefined ? {} : { mounts }) },
+        container: { image: 'good:9', ...steps, ...(mounts === undefined ? {} : { mounts }) },
       };
       updateService(tx, { service: id, spec: { ...spec, task } });
     }
