@@ -1,4 +1,4 @@
-import { slotOrNodeOf, type Service, type Task } from '@skep/model';
+import { isServingTask, slotOrNodeOf, type Service, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { Violation } from './violation.ts';
@@ -9,6 +9,8 @@ export class SlotExclusivityChecker {
   readonly #lost = new Set<string>();
   /** Services that have had a start-first policy: their slots may have two running tasks for a while. */
   readonly #startFirst = new Set<string>();
+  /** Tasks that kept serving on a drained node while their replacement started. */
+  readonly #handedOver = new Set<string>();
   readonly #running = new Map<string, Set<string>>();
   readonly #tasks = new Map<string, Task>();
 
@@ -21,9 +23,24 @@ export class SlotExclusivityChecker {
         this.#startFirst.add(event.id);
       }
       if (event.kind === 'task' && event.new !== undefined) {
-        this.#tasks.set(event.id, event.new);
+        this.#track(tx, event.new);
       }
     }
+  }
+
+  #track(tx: ReadTx, task: Task): void {
+    if (task.generation !== undefined && !this.#tasks.has(task.id)) {
+      tx.tasksBySlot(task.serviceId, task.slot)
+        .filter(isServingTask)
+        .forEach(({ id }) => this.#handedOver.add(id));
+    }
+    this.#tasks.set(task.id, task);
+  }
+
+  /** A drain and a rollout can each add one task to a slot, of different revisions. */
+  #surgeOf(ids: readonly string[]): number {
+    const versions = new Set(ids.map((id) => this.#tasks.get(id)?.specVersion));
+    return versions.size > 1 && ids.some((id) => this.#handedOver.has(id)) ? 2 : 1;
   }
 
   onStarted(taskId: string): void {
@@ -35,7 +52,7 @@ export class SlotExclusivityChecker {
     const running = this.#running.get(key) ?? new Set();
     this.#running.set(key, running);
     const others = [...running].filter((id) => !this.#isExempt(id) && id !== task.replaces);
-    const othersMax = this.#startFirst.has(task.serviceId) ? 1 : 0;
+    const othersMax = this.#startFirst.has(task.serviceId) ? this.#surgeOf([taskId, ...others]) : 0;
     if (others.length > othersMax && !this.#isExempt(taskId)) {
       throw new Violation(
         'anytime_slotRunsOne',

@@ -9,6 +9,7 @@ import {
 } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
+import { isActive } from '../tasks/slot.ts';
 import { Violation } from './violation.ts';
 
 /** A rollout of one version of a service's tasks. */
@@ -32,6 +33,8 @@ export class UpdateParallelismChecker {
   readonly #rollouts = new Map<string, Map<number, Rollout>>();
   /** The entry count at each node's last change. A plan may date from when the node was drained. */
   readonly #nodesChanged = new Map<string, number>();
+  /** The parallelism when each task was created. A replacement that has begun is completed under that limit. */
+  readonly #limits = new Map<string, number>();
   #entries = 0;
 
   onApplied(tx: ReadTx, events: readonly StoreEvent[]): void {
@@ -44,20 +47,21 @@ export class UpdateParallelismChecker {
         this.#trackService(event.id, event.new);
       }
       if (event.kind === 'task' && event.new !== undefined) {
+        this.#trackLimit(event.new);
         this.#trackRecovery(event.old, event.new);
       }
     }
-    const createdVersions = new Map<string, number>();
-    for (const { kind, new: object, old } of events) {
-      if (kind === 'task' && object !== undefined && old === undefined) {
-        createdVersions.set(`${object.serviceId}/${String(object.slot)}`, object.specVersion);
+    for (const event of events) {
+      if (event.kind === 'task' && event.new !== undefined && isStoppedWhileServing(event.old, event.new)) {
+        this.#checkStop(tx, event.new);
       }
     }
-    for (const event of events) {
-      if (event.kind === 'task' && event.old !== undefined && event.new !== undefined) {
-        const version = createdVersions.get(`${event.new.serviceId}/${String(event.new.slot)}`);
-        this.#checkStop(tx, { before: event.old, after: event.new, version });
-      }
+  }
+
+  #trackLimit({ id, serviceId, specVersion }: Task): void {
+    const rollout = this.#rollouts.get(serviceId)?.get(specVersion);
+    if (rollout !== undefined && !this.#limits.has(id)) {
+      this.#limits.set(id, limitOf(rollout.service));
     }
   }
 
@@ -89,26 +93,24 @@ export class UpdateParallelismChecker {
     }
   }
 
-  #checkStop(
-    tx: ReadTx,
-    {
-      before,
-      after,
-      version,
-    }: { readonly before: Task; readonly after: Task; readonly version: number | undefined },
-  ): void {
-    const rollout = this.#rollouts.get(after.serviceId)?.get(version ?? -1);
-    const isForNewer = version !== after.specVersion && isStoppedWhileServing(before, after);
+  /** A stop belongs to the rollout of the task that waits in the same slot. */
+  #checkStop(tx: ReadTx, after: Task): void {
+    const replacement = tx
+      .tasksBySlot(after.serviceId, after.slot)
+      .find((task) => isActive(task) && task.specVersion > after.specVersion);
+    if (replacement === undefined) {
+      return;
+    }
+    const rollout = this.#rollouts.get(after.serviceId)?.get(replacement.specVersion);
     const changedAt = this.#nodesChanged.get(after.nodeId ?? '') ?? Number.NEGATIVE_INFINITY;
     const isNodeSteady = this.#entries - changedAt > PLAN_ENTRIES_MAX;
-    if (rollout === undefined || !isForNewer || !isNodeSteady || !couldStay(tx, rollout.service, after)) {
+    if (rollout === undefined || !isNodeSteady || !couldStay(tx, rollout.service, after)) {
       return;
     }
     const { service, out } = rollout;
     out.add(after.slot);
-    const isRollback = service.updateStatus?.state.startsWith('rollback') === true;
-    const { parallelism } = effectiveUpdateConfig(isRollback ? service.spec.rollback : service.spec.update);
-    if (parallelism > 0 && out.size > parallelism) {
+    const parallelism = Math.max(limitOf(service), this.#limits.get(replacement.id) ?? 0);
+    if (out.size > parallelism) {
       throw new Violation(
         'anytime_updatePolicyHolds',
         `${String(out.size)} slots of ${service.spec.name} are unavailable; the limit is ${String(parallelism)}`,
@@ -117,9 +119,15 @@ export class UpdateParallelismChecker {
   }
 }
 
-function isStoppedWhileServing(before: Task, after: Task): boolean {
+function limitOf({ spec, updateStatus }: Service): number {
+  const isRollback = updateStatus?.state.startsWith('rollback') === true;
+  const { parallelism } = effectiveUpdateConfig(isRollback ? spec.rollback : spec.update);
+  return parallelism === 0 ? Infinity : parallelism;
+}
+
+function isStoppedWhileServing(before: Task | undefined, after: Task): boolean {
   return (
-    before.desiredState === 'running' &&
+    before?.desiredState === 'running' &&
     before.status.state === 'running' &&
     after.desiredState === 'shutdown'
   );

@@ -1,7 +1,15 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { AutoscaleController, type AutoscalePorts } from '@skep/controlplane/autoscale';
 import { isDeepEqual } from '@skep/kernel';
-import type { Service, ServiceSpec } from '@skep/model';
+import {
+  isServingTask,
+  isUpdatePaused,
+  isUpdateUnfinished,
+  isUpdating,
+  rollbackTarget,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import { createService, rollbackService, updateService } from '@skep/orchestrator/control/service';
 import type { ReadTx, WriteTx } from '@skep/store';
@@ -103,6 +111,9 @@ export class AutoscaleExtension implements WorldExtension {
       update: (context, fn) => {
         const { from, to } =
           (typeof context.events === 'function' ? [] : context.events)?.[0]?.attributes ?? {};
+        if (to !== undefined) {
+          this.#context.world.check(() => manager.ports.view(checkNoRollout));
+        }
         if (Number(to) < Number(from)) {
           this.#context.world.check(() =>
             checkScaleDown(reports, time.clock.monotonicMs(), this.#sinceDecisionMs(manager)),
@@ -178,10 +189,26 @@ function checkScaleDown(reports: SimReports, nowMs: number, sinceDecisionMs: num
   }
 }
 
+/** Only a last good revision scales during an update: before the first new task serves, and while the update is paused. */
+function checkNoRollout(tx: ReadTx): void {
+  const service = tx.get('service', SERVICE_ID);
+  const hasNewTask = tx
+    .tasksByService(SERVICE_ID)
+    .some((task) => task.specVersion === service?.specVersion && isServingTask(task));
+  if (service !== undefined && isUpdating(service) && hasNewTask) {
+    throw new Violation(
+      'anytime_autoscaleWaitsForUpdate',
+      'the count changed while tasks were being replaced',
+    );
+  }
+}
+
 function checkDecision(before: Service, after: Service, text: string): void {
-  const state = before.updateStatus?.state;
-  if (state !== undefined && state !== 'completed' && state !== 'rollback_completed') {
-    throw new Violation('anytime_autoscaleWaitsForUpdate', `${text} in the state ${state}`);
+  if (isUpdateUnfinished(before) && before.lastGood === undefined) {
+    throw new Violation(
+      'anytime_autoscaleWaitsForUpdate',
+      `${text} during an update without a good revision`,
+    );
   }
   if (before.specVersion !== after.specVersion || !isDeepEqual(before.previousSpec, after.previousSpec)) {
     throw new Violation('anytime_autoscaleKeepsRollback', `${text}, and the rollback target changed with it`);
@@ -192,9 +219,9 @@ function checkDecision(before: Service, after: Service, text: string): void {
 }
 
 const isPaused = (service: Service | undefined): boolean =>
-  ['paused', 'rollback_paused'].includes(service?.updateStatus?.state ?? '');
+  service !== undefined && isUpdatePaused(service) && service.lastGood === undefined;
 
-/** A paused update holds the count until a user ends it. */
+/** Without a good revision, a paused update holds the count until a user ends it. */
 function redeployIfPaused(tx: WriteTx): void {
   const service = tx.get('service', SERVICE_ID);
   if (isPaused(service)) {
@@ -205,7 +232,8 @@ function redeployIfPaused(tx: WriteTx): void {
 
 /** A user rolls back, unless that would restore an image that does not start. */
 function rollBack(tx: WriteTx): unknown {
-  const image = tx.get('service', SERVICE_ID)?.previousSpec?.task.container.image;
+  const service = tx.get('service', SERVICE_ID);
+  const image = service && rollbackTarget(service)?.spec.task.container.image;
   return image === undefined || image.includes('@')
     ? undefined
     : rollbackService(tx, { service: SERVICE_ID });
