@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { rollbackTarget, type ServiceSpec, type TaskSpec } from '@skep/model';
+import { STACK_LABEL, rollbackTarget, type ServiceSpec, type TaskSpec } from '@skep/model';
 import { createNetwork } from '@skep/orchestrator/control/network';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
@@ -10,6 +10,7 @@ import {
   updateService,
   withImage,
 } from '@skep/orchestrator/control/service';
+import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
 
@@ -392,4 +393,71 @@ test('a failed one-shot does not fall back to the run before it', () => {
     .tasksByService(web.service().id)
     .map(({ spec }) => spec.container.image);
   expect(images.sort()).toEqual(['done', 'done', 'fail']);
+});
+
+describe('a stack that is stopped and started', () => {
+  const labels = { ...AFTER_JOB.labels, [STACK_LABEL]: 'shop' };
+  const stop = (web: Web) => web.act((tx) => stopStack(tx, 'shop', 'ana'), 5000);
+  const start = (web: Web) => web.act((tx) => startStack(tx, 'shop'), 20_000);
+
+  test.each(NEVER_READY)('after a release with %s runs the good revision', (_name, release) => {
+    const web = setUp({ labels, update: { failureAction: 'continue' } });
+    for (const step of [release, () => web.rollBack(), () => web.scale(2)]) {
+      [step, stop, start].forEach((each) => each(web));
+      expect(web.images()).toEqual(good(2));
+    }
+  });
+
+  test('in the middle of an update repeats it one task at a time', () => {
+    const web = setUp({ labels, mode: { type: 'replicated', replicas: 3 } });
+    web.release('good:2', {}, 1000);
+    stop(web);
+    web.act((tx) => startStack(tx, 'shop'), 0);
+    web.cluster.until(() => web.ids().length === 3);
+    web.cluster.check = () => expect(web.ids().length).toBeGreaterThanOrEqual(2);
+    web.cluster.pass(MINUTE);
+    expect(web.images()).toEqual(good(3, 2));
+  });
+
+  test('does not take constraints for good that were set in between', () => {
+    const web = setUp({ labels });
+    stop(web);
+    web.release('good:1', NOWHERE);
+    start(web);
+    web.release('rejected');
+    expect(web.images()).toEqual(good(2));
+  });
+});
+
+test('a release of a service without replicas fails with its first tasks', () => {
+  const web = setUp();
+  web.release('good:2');
+  web.scale(0);
+  web.act((tx) => updateService(tx, { service: 'web', spec: withImage(web.service().spec, 'crash') }));
+  web.scale(2);
+  expect([web.images(), web.status()?.state]).toEqual([good(2, 2), 'paused']);
+});
+
+test('tolerated rejections that heal together replace one task at a time', () => {
+  const web = setUp({ update: { failureAction: 'continue' } });
+  web.release('missing');
+  web.cluster.check = () => expect(web.ids()).not.toEqual([]);
+  web.cluster.images.delete('missing');
+  web.cluster.pass(MINUTE);
+  expect(web.images()).toEqual(['missing', 'missing']);
+});
+
+test('an automatic rollback ends the wait for a job at once', () => {
+  const web = setUp({ ...AFTER_JOB, update: { failureAction: 'rollback' } });
+  afterMigration('fail')(web);
+  web.cluster.until(() => web.status()?.state === 'rollback_started', 61 * MINUTE);
+  expect(web.service().waitingFor).toBeUndefined();
+});
+
+test("a slot whose new task fails during a user's pause returns to the good revision", () => {
+  const web = setUp({ update: { failureAction: 'rollback' } });
+  web.release('crash', {}, 500);
+  web.act((tx) => pauseRollout(tx, { service: 'web', by: 'ana' }));
+  expect(web.images()).toEqual(good(2));
+  expect(web.status()).toMatchObject({ state: 'paused', pausedBy: 'ana', failure: { cause: 'task' } });
 });

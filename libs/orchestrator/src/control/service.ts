@@ -189,14 +189,15 @@ function displacesTasks(tx: WriteTx, service: Service, spec: ServiceSpec): boole
   if (hasSamePlacement(service.spec, spec)) {
     return false;
   }
-  if (isUpdateUnfinished(service)) {
+  if (isUpdateUnfinished(service) || service.lastGood !== undefined) {
     return true;
   }
   const tasks = tx.tasksByService(service.id).filter(isActive);
+  const nodes = tasks.flatMap(({ nodeId = '' }) => tx.get('node', nodeId) ?? []);
+  // Without a task on a node, nothing shows that the new rules can be met.
   const isDisplacing =
-    tasks
-      .flatMap(({ nodeId = '' }) => tx.get('node', nodeId) ?? [])
-      .some((node) => !matchesPlacement(node, spec.task)) ||
+    nodes.length === 0 ||
+    nodes.some((node) => !matchesPlacement(node, spec.task)) ||
     tasksOverNodeLimit({ ...service, spec }, slotsByNumber(tasks)).size > 0;
   return isDisplacing && servingRevision(tx, service) !== undefined;
 }

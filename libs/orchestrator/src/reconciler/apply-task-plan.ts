@@ -160,6 +160,7 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
       spec: previousSpec,
       specVersion,
       lastGood: following(service.lastGood, { spec: previousSpec, specVersion }),
+      waitingFor: undefined,
       isPreviousUnserved: undefined,
       previousSpec: undefined,
       // The failed spec is dropped, but its version still identifies its tasks.

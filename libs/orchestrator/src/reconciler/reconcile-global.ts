@@ -78,6 +78,12 @@ export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readon
     return node === undefined || matchesPlacement(node, input.service.spec.task);
   };
   const facts = occupied.map((result) => result.facts).filter(canBeUpdated);
-  planUpdate(facts, { ...rolloutOf(input, plan), hasLeavingTasks: facts.length < occupied.length });
+  const hasNode = ({ spec }: Pick<Service, 'spec'>): boolean =>
+    input.nodes.some((node) => matchesPlacement(node, spec.task));
+  const { lastGood } = input.service;
+  const hasLeavingTasks =
+    facts.length < occupied.length ||
+    (lastGood !== undefined && hasNode(lastGood) && !hasNode(input.service));
+  planUpdate(facts, { ...rolloutOf(input, plan), hasLeavingTasks });
   return plan;
 }

@@ -1,7 +1,8 @@
-import { startAfterOf, type Service } from '@skep/model';
+import { isServingTask, startAfterOf, type Service } from '@skep/model';
 
 import { isGone, slotsByNumber, stoppingTasks, type SlotFacts } from '../tasks/slot.ts';
 import { reconcileSlot } from './reconcile-slot.ts';
+import { isPreparedRetry } from './retry-queue.ts';
 import { rolloutOf, type Rollout } from './rollout.ts';
 import { progressOf, type SlotProgress } from './slot-progress.ts';
 import { startReadyTasks } from './start-ready.ts';
@@ -81,7 +82,8 @@ function reconcileSlotNumber(
     return 'gone';
   }
   const [slot] = slotsByNumber(tasks);
-  if (slot === undefined || service.pendingDelete === true) {
+  const mayBeQueued = tasks.some(isPreparedRetry) && tasks.some(isServingTask);
+  if (slot === undefined || service.pendingDelete === true || mayBeQueued) {
     return 'unclear';
   }
   const { facts, isOccupied } = reconcileSlot(slot, { ...input, tasks }, plan);

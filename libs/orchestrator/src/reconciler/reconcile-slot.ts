@@ -186,9 +186,13 @@ function afterStopping(created: NewTask, stopping: readonly Task[]): NewTask {
     : created;
 }
 
-/** Whether the newest task has stopped and the restart policy does not replace it. */
+/** Whether the last task has stopped and the restart policy does not replace it. */
 function isSlotFinished(slot: Slot, { service, nowMs }: ReconcileInput): boolean {
-  const latest = slot.tasks.find(({ desiredState }) => desiredState !== 'remove');
+  const tasks = slot.tasks.filter(({ desiredState }) => desiredState !== 'remove');
+  // A task of the last good revision can outlive its failed replacement.
+  const hasOutlived = (task: Task): boolean =>
+    isLastGoodTask(service, task) && (task.endedAtMs ?? 0) > (tasks[0]?.endedAtMs ?? Infinity);
+  const latest = tasks.find(hasOutlived) ?? tasks[0];
   if (latest === undefined || wasInterrupted(service, latest)) {
     return false;
   }

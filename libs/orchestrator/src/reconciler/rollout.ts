@@ -21,7 +21,10 @@ export interface Rollout extends RolloutView, Pick<ReconcileInput, 'createMax' |
 export function rolloutOf(input: Omit<ReconcileInput, 'tasks'>, plan: TaskPlan): Rollout {
   const { service, nowMs, createMax, hold } = input;
   const policy = rolloutPolicy(service);
-  const mayRollBack = policy.failureAction === 'rollback' && !isRollback(service);
+  const mayRollBack =
+    policy.failureAction === 'rollback' &&
+    !isRollback(service) &&
+    service.updateStatus?.pausedBy === undefined;
   return {
     service,
     nowMs,

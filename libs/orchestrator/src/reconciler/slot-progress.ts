@@ -58,7 +58,9 @@ function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: R
     return { facts, phase: 'dirty' };
   }
   const doneTimes = (
-    failedTask === undefined ? newTasks.filter((task) => !failures.includes(task)) : newTasks
+    failedTask === undefined
+      ? newTasks.filter((task) => !failures.includes(task) && !wasUndone(task, facts))
+      : newTasks
   )
     .map((task, index, tasks) => doneTime(task, hasCurrent, tasks[index - 1]))
     .filter((time) => time !== undefined);
@@ -79,6 +81,11 @@ function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: R
 
 const failingSince = ({ current }: SlotFacts): number | undefined =>
   current.find((task) => !isPrepared(task))?.loop?.sinceMs;
+
+/** Whether the slot returned to an earlier revision after this task, so that it has to be replaced again. */
+const wasUndone = (task: Task, { slot }: SlotFacts): boolean =>
+  !isActive(task) &&
+  slot.tasks.some((other) => other.specVersion < task.specVersion && byNewest(other, task) < 0);
 
 /** Whether a slot already runs the current spec, or stays as it is. */
 const needsNoTask = ({ current, hasSuccessor }: SlotFacts, newTasks: readonly Task[]): boolean =>

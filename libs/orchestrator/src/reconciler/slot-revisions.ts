@@ -1,9 +1,18 @@
 import { isDeepEqual } from '@skep/kernel';
-import { isUpdateUnfinished, isUpdating, compareTaskStates, type Service, type Task } from '@skep/model';
+import {
+  compareTaskStates,
+  hasExited,
+  isUpdatePaused,
+  isUpdating,
+  type Service,
+  type Task,
+} from '@skep/model';
 
+import { matchesPlacement } from '../nodes/node-fitness.ts';
 import { replicasIn } from '../tasks/autoscale-policy.ts';
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { byNewest, isActive, isAlive, isNodeReachable, isRunning } from '../tasks/slot.ts';
+import { isQueuedRetry } from './retry-queue.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
 import { isLastGoodTask, isUpToDate } from './task-fitness.ts';
 import type { NewTask, ReconcileInput } from './task-plan.ts';
@@ -34,6 +43,7 @@ export function keptTasks(active: readonly Task[], input: ReconcileInput): Pair<
   const isReplaced =
     outdated !== undefined &&
     rolloutPolicy(service).order === 'stop-first' &&
+    !isQueuedRetry(current, input) &&
     (isReadyToStart(current, input) || lacksOnlyAddress(current, outdated, input));
   return { current, outdated: isReplaced ? undefined : outdated };
 }
@@ -90,20 +100,32 @@ function lacksOnlyAddress(task: Task, old: Task, { hold, isOnlyAddressWaiter }: 
 export function nextTasks(kept: Pair<Task>, successors: Pair<NewTask>, input: ReconcileInput): NewTask[] {
   const { service } = input;
   const isStopFirst = rolloutPolicy(service).order === 'stop-first';
-  const needsOld =
-    fallbackOf(service) !== undefined && kept.outdated === undefined && !takesOver(kept.current, input);
-  const old = needsOld ? (successors.outdated ?? afterFailure(successors.current, service)) : undefined;
+  const fallback = fallbackOf(service);
+  const needsOld = fallback !== undefined && kept.outdated === undefined && !takesOver(kept.current, input);
+  const old = needsOld
+    ? ifPlaceable(successors.outdated ?? afterFailure(successors.current, service), fallback, input)
+    : undefined;
   const hasOld = kept.outdated !== undefined || old !== undefined;
   const next =
     kept.current !== undefined || isAbandoned(service)
       ? undefined
-      : (successors.current ?? (hasOld ? undefined : successors.outdated));
+      : ifPlaceable(successors.current ?? (hasOld ? undefined : successors.outdated), service, input);
   return [
     ...(old === undefined ? [] : [{ ...old, isLastGood: true }]),
     ...(next === undefined
       ? []
       : [hasOld && isStopFirst ? { ...next, desiredState: 'ready' as const } : next]),
   ];
+}
+
+/** The slot of a global service is a node, which only one of the two revisions may allow. */
+function ifPlaceable(
+  task: NewTask | undefined,
+  { spec }: Service,
+  input: ReconcileInput,
+): NewTask | undefined {
+  const node = task?.nodeId === undefined ? undefined : input.node(task.nodeId);
+  return node === undefined || matchesPlacement(node, spec.task) ? task : undefined;
 }
 
 /** Whether a new task makes it pointless to restart the old one, or leaves no way to. */
@@ -135,20 +157,25 @@ function hasAddedSlots(service: Service): boolean {
 /** Whether empty slots get the last good revision. They get the current one once a task of it has passed its monitor period. */
 export function fillsWithLastGood(input: ReconcileInput): boolean {
   const { service, tasks, hold, nowMs } = input;
-  if (fallbackOf(service) === undefined || !isUpdateUnfinished(service)) {
+  if (fallbackOf(service) === undefined) {
     return false;
   }
-  if (hasReleaseFailed(service) || !isUpdating(service)) {
+  if (hasReleaseFailed(service) || isUpdatePaused(service)) {
     return true;
   }
-  const monitoredMs = nowMs - rolloutPolicy(service).monitorNs / 1e6;
+  const monitorMs = rolloutPolicy(service).monitorNs / 1e6;
   const hasPassed = (task: Task): boolean =>
-    task.specVersion === service.specVersion && isRunning(task) && (task.startedAtMs ?? 0) <= monitoredMs;
+    task.specVersion === service.specVersion &&
+    (isRunning(task) || (task.isInterrupted === true && !hasExited(task))) &&
+    (task.endedAtMs ?? nowMs) - (task.startedAtMs ?? Infinity) >= monitorMs;
   const isPartOfUpdate =
     hold === undefined && service.previousSpecVersion !== service.specVersion && hasAddedSlots(service);
-  return (
-    !isPartOfUpdate &&
-    !tasks.some(hasPassed) &&
-    tasks.some((task) => isActive(task) && !isUpToDate(task, input))
-  );
+  // A release that was deployed while nothing ran, as in a stopped stack, starts without the old revision.
+  const wasServing = (task: Task): boolean =>
+    (isActive(task) || (task.endedAtMs ?? nowMs) > (service.updateStatus?.startedAtMs ?? nowMs)) &&
+    !isUpToDate(task, input);
+  const needsOld = isUpdating(service)
+    ? !isPartOfUpdate && tasks.some(wasServing)
+    : tasks.some((task) => task.specVersion === service.specVersion && hasExited(task));
+  return needsOld && !tasks.some(hasPassed);
 }

@@ -93,10 +93,15 @@ function pendingConditions(tx: ReadTx, service: Service): StartAfter[] {
   if (started.length > 0 && !isResuming) {
     return [];
   }
-  return isResuming ? conditionsAfterStop(tx, service) : startAfterOf(service.spec.labels);
+  return isResuming || hasRollbackSince(service)
+    ? conditionsAfterStop(tx, service)
+    : startAfterOf(service.spec.labels);
 }
 
-/** A completed job does not run again when its stack starts, so its dependents take over its conditions. */
+/**
+ * A completed job does not run again when its stack starts, so its dependents take over its conditions. A revision that has
+ * served waits only for a job that has changed since: an earlier run may belong to a release that was rolled back.
+ */
 function conditionsAfterStop(tx: ReadTx, service: Service): StartAfter[] {
   const conditions = startAfterOf(service.spec.labels);
   const visited = new Set([service.spec.name]);
@@ -106,7 +111,9 @@ function conditionsAfterStop(tx: ReadTx, service: Service): StartAfter[] {
       conditions.push(...startAfterOf(tx.byName('service', name)?.spec.labels));
     }
   }
-  return conditions;
+  const isNewJob = (name: string): boolean =>
+    !hasRollbackSince(service) && (tx.byName('service', name)?.specVersion ?? 0) > service.specVersion;
+  return conditions.filter(({ service: name, condition }) => condition !== 'completed' || isNewJob(name));
 }
 
 export const isOff = ({ spec: { mode }, stopped }: Service): boolean =>

@@ -2,10 +2,11 @@ import { effectiveStopGraceNs, type Task } from '@skep/model';
 
 import { isAlive, isActive, type SlotFacts } from '../tasks/slot.ts';
 import { STOP_WAIT_EXTRA_MS } from './reconcile-slot.ts';
+import { isPreparedRetry } from './retry-queue.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
 import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
-/** A blocker can belong to another service, whose changes do not trigger a pass. */
+/** A blocker can belong to another slot or service, whose changes do not trigger a pass. */
 const BLOCKER_POLL_MS = 2_000;
 
 const isWaiting = (task: Task): boolean => task.desiredState === 'ready' && isAlive(task);
@@ -44,6 +45,8 @@ export function startReadyTasks(
       wakeAt(plan, nowMs + BLOCKER_POLL_MS);
     } else if (!isBehindOld || facts.outdated.includes(task)) {
       plan.start.push(task.id);
+    } else if (isPreparedRetry(task)) {
+      wakeAt(plan, nowMs + BLOCKER_POLL_MS);
     }
   }
 }

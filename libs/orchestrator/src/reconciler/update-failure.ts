@@ -1,7 +1,7 @@
 import { defined, formatDurationMs } from '@skep/kernel';
-import { compareTaskStates, type Task, type UpdateStatus } from '@skep/model';
+import { compareTaskStates, type Service, type Task, type UpdateStatus } from '@skep/model';
 
-import { fallbackOf } from '../tasks/good-revision.ts';
+import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { mayHeal } from '../tasks/restart-policy.ts';
 import { isRunning, slotName } from '../tasks/slot.ts';
 import { DEFAULT_DEADLINE_MS, ownDeadlineMs } from '../tasks/update-deadline.ts';
@@ -26,12 +26,19 @@ export function applyFailureAction(progress: readonly SlotProgress[], rollout: R
   }
   const { err, state } = task.status;
   const failure = { cause: 'task', taskId: task.id, message: `${slotName(task)}: ${err ?? state}` } as const;
-  const retryUntilMs = mayHeal(task)
-    ? nowMs + (ownDeadlineMs(service.spec) ?? DEFAULT_DEADLINE_MS.short)
-    : undefined;
+  const retryUntilMs =
+    mayHeal(task) && service.updateStatus?.pausedBy === undefined
+      ? nowMs + (ownDeadlineMs(service.spec) ?? DEFAULT_DEADLINE_MS.short)
+      : undefined;
   failRollout({ failure, retryUntilMs }, progress, rollout);
   return true;
 }
+
+/** Whether a user has paused a release that has not failed yet. Its replacements in progress can still fail. */
+export const mayFailWhilePaused = (service: Service): boolean =>
+  service.updateStatus?.pausedBy !== undefined &&
+  fallbackOf(service) !== undefined &&
+  !hasReleaseFailed(service);
 
 function isTolerated(progress: readonly SlotProgress[], { policy }: Rollout): boolean {
   const failed = progress.filter(({ failedTask }) => failedTask !== undefined).length;
@@ -114,6 +121,7 @@ export function failRollout(
           startedAtMs,
           message: `${operationOf(rollout)} paused${cause}`,
           failure,
+          pausedBy: service.updateStatus?.pausedBy,
           retryUntilMs: outcome.retryUntilMs,
           lacksSpareCapacity: service.updateStatus?.lacksSpareCapacity,
         })

@@ -11,7 +11,13 @@ import { hasPassedMonitor, progressOf, type SlotProgress } from './slot-progress
 import { switchToStopFirst } from './spare-capacity.ts';
 import { positionOf } from './successor.ts';
 import { wakeRollout, type Hold, type TaskPlan } from './task-plan.ts';
-import { applyFailureAction, failAtDeadline, failRollout, settleRetries } from './update-failure.ts';
+import {
+  applyFailureAction,
+  failAtDeadline,
+  failRollout,
+  mayFailWhilePaused,
+  settleRetries,
+} from './update-failure.ts';
 
 /**
  * Plans one step of a rolling update. All state is derived from the tasks, so a new leader resumes the update.
@@ -38,9 +44,11 @@ export function planUpdate(slots: readonly SlotFacts[], rollout: Rollout): void 
   }
   stopReplaced(progress, rollout);
   const dirty = progress.filter(({ phase }) => phase === 'dirty');
-  if (isUpdatePaused(service)) {
+  if (mayFailWhilePaused(service)) {
+    applyFailureAction(progress, rollout);
+  } else if (isUpdatePaused(service)) {
     settleRetries(progress, rollout);
-  } else if (dirty.length === 0) {
+  } else if (dirty.length === 0 && !needsMonitoring(progress, rollout)) {
     checkProof(progress, rollout);
   } else {
     plan.updateStatus = { state: 'updating', startedAtMs: nowMs, message: 'update in progress' };
@@ -48,9 +56,23 @@ export function planUpdate(slots: readonly SlotFacts[], rollout: Rollout): void 
   }
 }
 
-/** Whether a service that is not being updated awaits a decision that depends on all its slots: a retry or a proof. */
+/** An update that completed without a task, as with no replicas, continues with its first tasks, so that it can fail. */
+function needsMonitoring(progress: readonly SlotProgress[], rollout: Rollout): boolean {
+  const { service } = rollout;
+  return (
+    fallbackOf(service) !== undefined &&
+    service.updateStatus?.failedSlots === undefined &&
+    progress.some(
+      ({ phase, failedTask, facts }) =>
+        phase === 'moving' || (failedTask !== undefined && !hasPassedMonitor(facts, rollout)),
+    )
+  );
+}
+
+/** Whether a service that is not being updated awaits a decision that depends on all its slots: a retry, a failure or a proof. */
 export const needsAllSlots = (service: Service): boolean =>
   service.updateStatus?.retryUntilMs !== undefined ||
+  mayFailWhilePaused(service) ||
   (service.lastGood !== undefined && !isUpdateUnfinished(service));
 
 function awaitHold({ failure, subject = 'a migration' }: Hold, rollout: Rollout): void {
