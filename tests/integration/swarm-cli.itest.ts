@@ -138,6 +138,7 @@ describe('service revisions', () => {
       { timeoutMs: 15_000, everyMs: 500 },
     );
     expect(versions.at(-1)?.[0]).toBe('1');
+    expect(await swarmOk('service', 'history', 'back')).toMatch(/^NUMBER .*\n.* live/);
     const env = (): Promise<string> =>
       swarmOk('service', 'inspect', '--format', '{{json .Spec.Task.Container}}', 'back');
     expect(await env()).toContain('LEVEL=2');

@@ -75,6 +75,8 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
     certificatesIssued: 5,
     ordersRejected: 0,
     ordersResumed: 0,
+    deploymentsLive: 0,
+    deploymentsFailed: 0,
   },
 };
 

@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+
+import type { Client } from '@skep/contract';
+import { SwarmError, type ErrorCode } from '@skep/kernel';
+
+import { waitForDeployments } from './deployment.ts';
+
+const RUNNING = { state: 'inProgress' };
+const ROLLED_BACK = { state: 'rolledBack', failure: { message: 'web: exit 1' } };
+
+test.each<[string, ErrorCode | undefined, object[], string | undefined]>([
+  ['fails after its tasks have converged', undefined, [RUNNING, ROLLED_BACK], 'failed_precondition'],
+  ['was live before a later one', undefined, [{ state: 'superseded', liveAtMs: 1 }], undefined],
+  ['never was live', undefined, [{ state: 'superseded' }], 'version_conflict'],
+  ['is rolled back with its stack', 'version_conflict', [ROLLED_BACK], 'failed_precondition'],
+  ['is live beside a broken service', 'failed_precondition', [{ state: 'live', liveAtMs: 1 }], undefined],
+  ['outlasts the timeout', 'deadline_exceeded', [RUNNING], 'deadline_exceeded'],
+])(
+  'the record decides the exit code of a deployment that %s',
+  async (_title, observed, records, expected) => {
+    const client = { call: () => Promise.resolve({ id: 'd', ...records.shift() }) } as unknown as Client;
+    const progress =
+      observed === undefined ? Promise.resolve() : Promise.reject(new SwarmError(observed, 'service db'));
+    const wait = waitForDeployments({ client }, ['d'], progress, { isQuiet: true, limitMs: undefined });
+    expect(await wait.catch((error: unknown) => (error as SwarmError).code)).toBe(expected);
+  },
+);
