@@ -28,7 +28,7 @@ export interface HistoryPlan {
 
 /** Decides the results and the retention of the deployments of one stack or service. */
 export function planHistory(input: HistoryInput): HistoryPlan {
-  const { deployments, targetId, replacedAt = 0, nowMs } = input;
+  const { deployments, targetId, replacedAt = 0 } = input;
   const ofRemoved = deployments.find((each) => each.targetId !== undefined && each.targetId !== targetId);
   const update: Deployment[] = [];
   const remove: Deployment[] = [];
@@ -39,11 +39,7 @@ export function planHistory(input: HistoryInput): HistoryPlan {
     if (next.state === 'live' && (hasLive || next.sequence < replacedAt)) {
       next = { ...next, state: 'superseded' };
     }
-    const isCurrent = next.state === 'live' || next.state === 'inProgress' || next.pending !== undefined;
-    const isExpired =
-      index >= RETAINED[stored.kind] ||
-      (targetId === undefined && Math.abs(nowMs - stored.updatedAtMs) > WITHOUT_TARGET_MS);
-    if (stored.sequence <= (ofRemoved?.sequence ?? 0) || (isExpired && !isCurrent)) {
+    if (stored.sequence <= (ofRemoved?.sequence ?? 0) || isExpired(next, index, input)) {
       remove.push(stored);
     } else if (!isDeepEqual(next, stored)) {
       update.push(next);
@@ -52,6 +48,16 @@ export function planHistory(input: HistoryInput): HistoryPlan {
     successor = next.revision === undefined ? successor : next;
   }
   return { update, remove };
+}
+
+function isExpired(
+  { kind, state, pending, updatedAtMs }: Deployment,
+  index: number,
+  { targetId, nowMs }: HistoryInput,
+): boolean {
+  const isCurrent = state === 'live' || state === 'inProgress' || pending !== undefined;
+  const isAbandoned = targetId === undefined && Math.abs(nowMs - updatedAtMs) > WITHOUT_TARGET_MS;
+  return !isCurrent && (index >= RETAINED[kind] || isAbandoned);
 }
 
 function resultOf(

@@ -9,7 +9,7 @@ import { certificateExpiryMs } from '../ca/certificate-expiry.ts';
 import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
 import { serviceSummary } from '../state/service-summary.ts';
 import type { ClusterFacts } from './condition-types.ts';
-import { EVENT_MAX_AGE_MS } from './conditions.ts';
+import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
 import { usageReadings } from './usage-conditions.ts';
 import { incidentOf, type VolumeEvent } from './volume-events.ts';
 

@@ -4,7 +4,8 @@ import type { Node, Service } from '@skep/model';
 import { summarise } from '@skep/reasons';
 
 import type { ClusterFacts } from './condition-types.ts';
-import { EVENT_MAX_AGE_MS, evaluateConditions } from './conditions.ts';
+import { evaluateConditions } from './conditions.ts';
+import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
 
 const NOW = 1_800_000_000_000;
 const DAY = 86_400_000;

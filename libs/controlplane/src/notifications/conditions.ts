@@ -11,15 +11,12 @@ import {
   certificateProblem,
   conditionFindings,
   dependencyFinding,
-  isAutomaticRollback,
   isAutoscaleProblem,
   isHeldNode,
   isWaitingForLostVolume,
   nodeName,
   outageFinding,
   pausedBy,
-  recordedCause,
-  rolloutState,
   problemsOf,
   serviceProblem,
   stackOf,
@@ -32,15 +29,10 @@ import {
 } from '@skep/reasons';
 
 import type { ClusterFacts, Condition, Evaluation, Subject, VolumeIncident } from './condition-types.ts';
-import { unreportedFailures, withDeployments } from './deployment-conditions.ts';
+import { withRollouts } from './deployment-conditions.ts';
 import { dockerConditions, dockerSubject } from './docker-conditions.ts';
+import { EVENT_MAX_AGE_MS, EVENT_PREFIX } from './one-time-events.ts';
 import { exceeds, usageExcess, type UsageReading } from './usage-conditions.ts';
-
-/** Key prefix of one-time events, which are never resolved. */
-const EVENT_PREFIX = 'news:';
-export const isOneTimeEvent = (key: string): boolean => key.startsWith(EVENT_PREFIX);
-/** Older one-time events are not sent. */
-export const EVENT_MAX_AGE_MS = 900_000;
 
 const DAY_MS = 86_400_000;
 const MINUTE_MS = 60_000;
@@ -152,19 +144,6 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
       }
     },
   };
-}
-
-/** Adds the one-time events of rollouts and deployments. */
-function withRollouts(
-  current: readonly Condition[],
-  { services, deployments = [], nowMs }: ClusterFacts,
-): Condition[] {
-  const events = services.flatMap(({ service }) => rolloutEvent(service, nowMs) ?? []);
-  const linked = withDeployments([...current, ...events], deployments);
-  const failures = unreportedFailures(linked, deployments)
-    .filter(({ finding }) => Math.abs(nowMs - (finding.sinceMs ?? 0)) <= EVENT_MAX_AGE_MS)
-    .map((failure) => ({ ...failure, key: EVENT_PREFIX + failure.key }));
-  return [...linked, ...failures];
 }
 
 /** Whether the service is unhealthy or updating. Its alert does not resolve until the outcome is known. */
@@ -338,38 +317,6 @@ function missedRunEvent(service: ServiceFacts, nowMs: number): Condition | undef
   };
   const key = `${EVENT_PREFIX}missed:${service.id}:${run}`;
   return { key, kind: 'service', ...serviceSubject(service), severity: 'error', finding, holdMs: 0 };
-}
-
-/** Returns the one-time event for a rollout that completed or was rolled back. */
-function rolloutEvent(service: ServiceFacts, nowMs: number): Condition | undefined {
-  const { startedAtMs, completedAtMs } = service.updateStatus ?? {};
-  const state = rolloutState(service);
-  const atMs = completedAtMs ?? startedAtMs ?? 0;
-  if (startedAtMs === undefined || nowMs - atMs > EVENT_MAX_AGE_MS) {
-    return undefined;
-  }
-  const common = { kind: 'rollout', ...serviceSubject(service), holdMs: 0 } as const;
-  const params = { self: service.spec.name };
-  // A manual rollback is reported when it completes, and an automatic one at once.
-  const isAutomatic = isAutomaticRollback(service) && state !== 'rollback_paused';
-  if (isAutomatic || state === 'rollback_completed') {
-    const key = `${EVENT_PREFIX}back:${service.id}:${String(startedAtMs)}`;
-    const finding = {
-      code: 'service.rolledBack',
-      params,
-      sinceMs: startedAtMs,
-      cause: recordedCause(service),
-    };
-    return { ...common, key, severity: isAutomatic ? 'error' : 'info', finding };
-  }
-  return state === 'completed'
-    ? {
-        ...common,
-        key: `${EVENT_PREFIX}done:${service.id}:${String(startedAtMs)}`,
-        severity: 'info',
-        finding: { code: 'service.updated', params, sinceMs: atMs },
-      }
-    : undefined;
 }
 
 function caRotationConditions({ caRotationPending: names = [] }: ClusterFacts): Condition[] {

@@ -3,7 +3,7 @@ import type { NotificationKind, NotificationSeverity, NotificationState, SentAle
 import type { Finding } from '@skep/reasons';
 
 import type { Condition, Evaluation, Subject } from './condition-types.ts';
-import { EVENT_MAX_AGE_MS, isOneTimeEvent } from './conditions.ts';
+import { EVENT_MAX_AGE_MS, isOneTimeEvent } from './one-time-events.ts';
 
 /** The hourly rate limit. Lower severities may use only a share of it, which reserves the rest for errors. */
 export const HOURLY_MAX = 30;

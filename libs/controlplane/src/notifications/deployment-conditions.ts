@@ -1,15 +1,64 @@
 import type { Deployment } from '@skep/model';
+import { isAutomaticRollback, recordedCause, rolloutState, stackOf, type ServiceFacts } from '@skep/reasons';
 
-import type { Condition } from './condition-types.ts';
+import type { ClusterFacts, Condition } from './condition-types.ts';
+import { EVENT_MAX_AGE_MS, EVENT_PREFIX } from './one-time-events.ts';
+
+/** Adds the one-time events of rollouts and deployments. */
+export function withRollouts(
+  current: readonly Condition[],
+  { services, deployments = [], nowMs }: ClusterFacts,
+): Condition[] {
+  const events = services.flatMap(({ service }) => rolloutEvent(service, nowMs) ?? []);
+  const linked = withDeployments([...current, ...events], deployments);
+  const failures = unreportedFailures(linked, deployments)
+    .filter(({ finding }) => Math.abs(nowMs - (finding.sinceMs ?? 0)) <= EVENT_MAX_AGE_MS)
+    .map((failure) => ({ ...failure, key: EVENT_PREFIX + failure.key }));
+  return [...linked, ...failures];
+}
+
+/** Returns the one-time event for a rollout that completed or was rolled back. */
+function rolloutEvent(service: ServiceFacts, nowMs: number): Condition | undefined {
+  const { startedAtMs, completedAtMs } = service.updateStatus ?? {};
+  const state = rolloutState(service);
+  const atMs = completedAtMs ?? startedAtMs ?? 0;
+  if (startedAtMs === undefined || nowMs - atMs > EVENT_MAX_AGE_MS) {
+    return undefined;
+  }
+  const common = {
+    kind: 'rollout',
+    name: service.spec.name,
+    stack: stackOf(service.spec.labels),
+    holdMs: 0,
+  } as const;
+  const params = { self: service.spec.name };
+  // A manual rollback is reported when it completes, and an automatic one at once.
+  const isAutomatic = isAutomaticRollback(service) && state !== 'rollback_paused';
+  if (isAutomatic || state === 'rollback_completed') {
+    const key = `${EVENT_PREFIX}back:${service.id}:${String(startedAtMs)}`;
+    const finding = {
+      code: 'service.rolledBack',
+      params,
+      sinceMs: startedAtMs,
+      cause: recordedCause(service),
+    };
+    return { ...common, key, severity: isAutomatic ? 'error' : 'info', finding };
+  }
+  return state === 'completed'
+    ? {
+        ...common,
+        key: `${EVENT_PREFIX}done:${service.id}:${String(startedAtMs)}`,
+        severity: 'info',
+        finding: { code: 'service.updated', params, sinceMs: atMs },
+      }
+    : undefined;
+}
 
 /**
  * Links the conditions about rollouts to their deployments. A completed update is reported only once its deployment
  * is live.
  */
-export function withDeployments(
-  conditions: readonly Condition[],
-  deployments: readonly Deployment[],
-): Condition[] {
+function withDeployments(conditions: readonly Condition[], deployments: readonly Deployment[]): Condition[] {
   const latest = new Map(
     deployments
       .toSorted((a, b) => a.sequence - b.sequence)
@@ -35,7 +84,7 @@ export function withDeployments(
  * Returns the failed deployments that no condition reports: a failed build, an invalid commit, a service that never
  * started, or a stack that rolled back as a whole.
  */
-export function unreportedFailures(
+function unreportedFailures(
   conditions: readonly Condition[],
   deployments: readonly Deployment[],
 ): Condition[] {

@@ -6,9 +6,10 @@ import { summarise, type TaskFacts } from '@skep/reasons';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { ClusterFacts } from './condition-types.ts';
-import { EVENT_MAX_AGE_MS, evaluateConditions } from './conditions.ts';
+import { evaluateConditions } from './conditions.ts';
 import { decide, type AlertState } from './decide.ts';
 import { renderMessage, type Message } from './message.ts';
+import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
 import { readerFor } from './utc-reader.ts';
 import { VolumeEvents, incidentOf } from './volume-events.ts';
 

@@ -6,7 +6,7 @@ import type { ReadTx } from '@skep/store';
 import type { ControlPlane } from '../api/control-plane-api.ts';
 import type { LeaderDuty } from '../leadership/leadership.ts';
 import type { VolumeIncident } from './condition-types.ts';
-import { EVENT_MAX_AGE_MS } from './conditions.ts';
+import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
 
 const ACTIONS: ReadonlySet<string> = new Set([
   'volume.failover',

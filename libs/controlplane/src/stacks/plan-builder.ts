@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 
-import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
+import type { FieldProblem, Plan, PlanAction } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { Config, Network, Secret, Service } from '@skep/model';
 import { NodeSet, VolumeIndex, forecastTasks } from '@skep/orchestrator';
