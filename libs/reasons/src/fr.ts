@@ -3,6 +3,7 @@ import { certificatesFr } from './certificates-fr.ts';
 import { domainsFr } from './domains-fr.ts';
 import { effectsFr } from './effects-fr.ts';
 import { failoverFr } from './failover-fr.ts';
+import { noticesFr } from './notices-fr.ts';
 import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import type { Texts } from './texts.ts';
@@ -457,46 +458,7 @@ export const fr: Texts = {
     change: 'Correction suggérée',
     more: 'et {count} de plus',
   },
-  notices: {
-    ...failoverFr.notices,
-    service: '{count} services sont défaillants',
-    rollout: '{count} mises à jour sont bloquées',
-    node: '{count} nœuds sont hors ligne',
-    manager: '{count} managers sont injoignables',
-    certificate: '{count} certificats nécessitent votre attention',
-    disk: '{count} disques sont presque pleins',
-    updated: '{count} mises à jour terminées',
-    'deployment.failure': '{count} déploiements ont échoué',
-    'deployment.undone': '{count} déploiements annulés par un rollback',
-    rolledBack: '{count} mises à jour annulées par un rollback',
-    'volume.failover': '{count} basculements de volume : des services ont démarré sans leurs données',
-    'volume.removed': '{count} volumes utilisés par des services ont été supprimés',
-    'volume.move-failed': '{count} déplacements de volume ont échoué',
-    'volume.restore-failed': '{count} restaurations de volume ont échoué',
-    nodeConditions: '{count} nœuds demandent une intervention',
-    ...autoscaleFr.notices,
-    ...schedulesFr.notices,
-    ...USAGE_FR.notices,
-    'over.service': '{name} est rétabli',
-    'over.rollout': 'La mise à jour de {name} n’est plus bloquée',
-    'over.node': 'Le nœud {name} est rétabli',
-    'over.manager': 'Le manager {name} est de nouveau joignable',
-    'over.backup': 'Les sauvegardes fonctionnent de nouveau',
-    'over.certificate': 'Le certificat de {name} a été renouvelé',
-    'over.disk': 'L’utilisation du disque de {name} est revenue à la normale',
-    'overAll.service': '{count} services sont rétablis',
-    'overAll.rollout': '{count} mises à jour ne sont plus bloquées',
-    'overAll.node': '{count} nœuds sont rétablis',
-    'overAll.manager': '{count} managers sont de nouveau joignables',
-    'overAll.certificate': '{count} certificats ont été renouvelés',
-    'overAll.disk': 'L’utilisation de {count} disques est revenue à la normale',
-    more: 'et {count} de plus',
-    held: 'Limite de notifications atteinte',
-    heldText:
-      'Les notifications suivantes seront regroupées et envoyées quand le débit repassera sous {count} messages par heure.',
-    test: 'Notification de test pour {channel}',
-    testText: 'Ce canal reçoit les notifications du cluster {cluster}.',
-  },
+  notices: noticesFr,
   terms: {
     service: 'service',
     network: 'réseau',

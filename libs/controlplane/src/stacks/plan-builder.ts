@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
 import type { FieldProblem, Plan, PlanAction } from '@skep/contract';
-import { defined } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 import type { Config, Network, Secret, Service } from '@skep/model';
 import { NodeSet, VolumeIndex, forecastTasks } from '@skep/orchestrator';
 import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
@@ -155,4 +155,20 @@ export function toPlan(parts: PlanParts): Plan {
       tasksStopped: sum('tasksStopped'),
     },
   };
+}
+
+export function assertPlan(planId: string | undefined, actions: readonly PlanAction[]): void {
+  if (planId === undefined) {
+    return;
+  }
+  const current = toPlan({ baseRev: 0, actions });
+  if (current.planId !== planId) {
+    throw new SwarmError(
+      'version_conflict',
+      'the cluster changed after the plan was created; review the new plan',
+      {
+        details: { reason: 'plan.stale', planId: current.planId },
+      },
+    );
+  }
 }

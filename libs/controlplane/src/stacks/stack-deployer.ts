@@ -1,5 +1,5 @@
 import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@skep/contract';
-import { SwarmError, defined, isSwarmError, runSteps, type Steps } from '@skep/kernel';
+import { defined, isSwarmError, runSteps, type Steps } from '@skep/kernel';
 import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import {
@@ -27,7 +27,7 @@ import {
 import { STEPS_PER_SLICE, dryRunInSteps, dryRunWithReview, inOneStep } from './dry-run.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { composeError } from './parse-compose.ts';
-import { toPlan, toPlanAction, releaseCapacity, type PlannedObject } from './plan-builder.ts';
+import { assertPlan, toPlan, toPlanAction, releaseCapacity, type PlannedObject } from './plan-builder.ts';
 import { assertCurrentRevision, resolveRevisionRequest } from './rollback-request.ts';
 import { StackBatches, fitsInBatches, withinOneEntry } from './stack-batches.ts';
 import { stackBlockers, stackError } from './stack-errors.ts';
@@ -486,22 +486,6 @@ function managedPayloads(
       from: former?.payloads[`${kind}/${name}`],
     }),
   );
-}
-
-function assertPlan(planId: string | undefined, actions: readonly PlanAction[]): void {
-  if (planId === undefined) {
-    return;
-  }
-  const current = toPlan({ baseRev: 0, actions });
-  if (current.planId !== planId) {
-    throw new SwarmError(
-      'version_conflict',
-      'the cluster changed after the plan was created; review the new plan',
-      {
-        details: { reason: 'plan.stale', planId: current.planId },
-      },
-    );
-  }
 }
 
 function formatProblem({ line, column, message }: FieldProblem): string {

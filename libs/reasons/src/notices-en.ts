@@ -1,0 +1,45 @@
+import { autoscaleEn } from './autoscale-en.ts';
+import { failoverEn } from './failover-en.ts';
+import { schedulesEn } from './schedules-en.ts';
+import { USAGE_EN } from './usage-en.ts';
+
+/** The English titles of notifications. */
+export const noticesEn = {
+  ...failoverEn.notices,
+  service: '{count} services are unhealthy',
+  rollout: '{count} updates are stalled',
+  node: '{count} nodes are down',
+  manager: '{count} managers are unreachable',
+  certificate: '{count} certificates need attention',
+  disk: '{count} disks are almost full',
+  updated: '{count} updates completed',
+  'deployment.failure': '{count} deployments failed',
+  'deployment.undone': '{count} deployments were rolled back',
+  rolledBack: '{count} updates were rolled back',
+  'volume.failover': '{count} volume failovers: services started without their data',
+  'volume.removed': '{count} volumes used by services were removed',
+  'volume.move-failed': '{count} volume moves failed',
+  'volume.restore-failed': '{count} volume restores failed',
+  nodeConditions: '{count} nodes need attention',
+  ...autoscaleEn.notices,
+  ...schedulesEn.notices,
+  ...USAGE_EN.notices,
+  'over.service': '{name} is healthy again',
+  'over.rollout': 'Update of {name} is no longer stalled',
+  'over.node': 'Node {name} has recovered',
+  'over.manager': 'Manager {name} is reachable again',
+  'over.backup': 'Backups are working again',
+  'over.certificate': 'The certificate of {name} was renewed',
+  'over.disk': 'Disk usage on {name} is back to normal',
+  'overAll.service': '{count} services are healthy again',
+  'overAll.rollout': '{count} updates are no longer stalled',
+  'overAll.node': '{count} nodes have recovered',
+  'overAll.manager': '{count} managers are reachable again',
+  'overAll.certificate': '{count} certificates were renewed',
+  'overAll.disk': 'Usage of {count} disks is back to normal',
+  more: 'and {count} more',
+  held: 'Notification rate limit reached',
+  heldText: 'Further notifications are grouped and sent when the rate drops below {count} messages per hour.',
+  test: 'Test notification for {channel}',
+  testText: 'This channel receives notifications from cluster {cluster}.',
+} as const;
