@@ -85,6 +85,12 @@ describe('settings that behave differently in a cluster are reported at their li
     expect(messages).toEqual([expect.stringMatching(`error ${error}`)]);
   });
 
+  test('loads a log option that 0.2.0 ran, so that its stack can be rolled back', () => {
+    expect(read(web('logging: {options: {compress: "yes"}}')).messages).toEqual([
+      expect.stringMatching(/^warning .*log opt 'compress'/),
+    ]);
+  });
+
   test.each([
     ['logging: {driver: gelf}', '4:23 gelf-address is a required parameter; use udp://HOST:PORT'],
     [

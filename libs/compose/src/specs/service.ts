@@ -6,6 +6,7 @@ import {
   onlyTcpPort,
   routesOf,
   describeLogDriverProblem,
+  isRemoteLogDriver,
   logDriverProblem,
   STACK_LABEL,
   START_AFTER_LABEL,
@@ -133,6 +134,9 @@ function toTaskSpec(key: string, service: ComposeService, context: StackContext)
   });
 }
 
+/** Releases up to 0.2.0 ran any value. A stored file must still load, so the manager rejects these only in a new spec. */
+const UNCHECKED_LOG_OPTION = /^(?:compress|tag|mode|max-buffer-size|(?:labels|env)(?:-regex)?)$/;
+
 function toLogDriver(key: string, { logging }: ComposeService, context: StackContext): TaskSpec['logDriver'] {
   if (logging === undefined) {
     return undefined;
@@ -153,7 +157,12 @@ function toLogDriver(key: string, { logging }: ComposeService, context: StackCon
     const { option } = problem;
     const field = option !== undefined && options?.has(option) === true ? ['options', option] : ['driver'];
     const message = describeLogDriverProblem(problem);
-    context.report({ severity: 'error', path: ['services', key, 'logging', ...field], message });
+    const mayHaveRun = !isRemoteLogDriver(driver) && UNCHECKED_LOG_OPTION.test(option ?? '');
+    context.report({
+      severity: mayHaveRun ? 'warning' : 'error',
+      path: ['services', key, 'logging', ...field],
+      message,
+    });
   }
   return logDriver;
 }
