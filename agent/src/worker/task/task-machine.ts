@@ -325,7 +325,7 @@ const canSetUpEarly = (task: Task): boolean =>
  * Swarm's order and never regress.
  */
 export function nextStep(snapshot: TaskSnapshot): TaskStep {
-  const { task, status, container, isAssigned } = snapshot;
+  const { task, status, isAssigned } = snapshot;
   if (!isAssigned || compareTaskStates(task.desiredState, 'running') > 0) {
     return stepDown(snapshot);
   }

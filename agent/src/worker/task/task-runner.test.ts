@@ -177,6 +177,17 @@ function run(
 }
 
 describe('TaskRunner', () => {
+  test('rejects a task of an update that fails its check, without reporting it ready', async () => {
+    const host = new FakeHost();
+    const { ports } = host;
+    ports.containers.check = () => Promise.reject(new SwarmError('invalid_argument', 'no such user'));
+    const task = { ...newTask('ready'), preflight: { heldPorts: [], hasNewLogReceiver: false } };
+    new TaskRunner(ports, { task, status: task.status, container: { kind: 'none' } }).reconcile();
+    await until(() => host.reports.length === 3);
+    expect(host.reports).toEqual(['accepted', 'preparing', 'rejected']);
+    expect(host.statuses.at(-1)?.err).toBe('no such user');
+  });
+
   test('proposes a digest, and runs the one that the leader assigns', async () => {
     const host = new FakeHost();
     const runner = run(host, { ...newTask('running', 'app:1'), digestRequest: { mustWait: true } });

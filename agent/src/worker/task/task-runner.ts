@@ -12,6 +12,7 @@ import { correctedStatus } from './corrected-status.ts';
 import { hostPortsOf } from './host-ports.ts';
 import { exited, observe } from './observe-container.ts';
 import { PortWatcher, type WatcherPorts } from './port-watcher.ts';
+import { runPreflight } from './preflight.ts';
 import { ReplicaSteps, type ReplicaStepPorts } from './replica-steps.ts';
 import { startSlotsOf } from './start-slots.ts';
 import { toContainerConfig } from './task-container.ts';
@@ -325,19 +326,8 @@ export class TaskRunner {
     return undefined;
   }
 
-  /** A task that starts at once needs no trial, but its start would not notice an unreachable log receiver. */
   async #check(): Promise<void> {
-    const { containers, node, payloads } = this.#ports;
-    const { heldPorts = [], hasNewLogReceiver = false } = this.#task.preflight ?? {};
-    const id = this.containerId ?? '';
-    if (hasNewLogReceiver) {
-      await containers.checkLogReceiver(id);
-    }
-    if (this.#task.desiredState === 'ready') {
-      await this.#ports.networkReady();
-      const files = injectedFilesOf(this.#task, node(), payloads());
-      await this.#starts(() => containers.check(id, { files, heldPorts }));
-    }
+    await runPreflight({ ...this.#ports, starts: this.#starts }, this.#task, this.containerId ?? '');
     this.#isChecked = true;
   }
 

@@ -51,7 +51,7 @@ export function resolveServiceSpec(
   tx: ReadTx,
   spec: ServiceSpec,
   ownId?: string,
-  isRollback = false,
+  isRollback?: boolean,
 ): ServiceSpec {
   const stored = ownId === undefined ? undefined : tx.get('service', ownId);
   assertMounts(spec.task);
@@ -76,7 +76,7 @@ export function resolveServiceSpec(
     assertManagersSupport(tx, 'storedContainerOptions', 'image mounts');
   }
   const retained = stored === undefined ? [] : retainedSpecs(stored);
-  assertNewerRules(newerRules(tx, stored?.spec), spec, isRollback ? [spec] : retained);
+  assertNewerRules(newerRules(tx, stored?.spec), spec, isRollback === true ? [spec] : retained);
   assertPortsFree(tx, spec, ownId);
   assertPortsNotReserved(tx, spec, stored?.spec);
   if (needsIngress(spec) && tx.ingressNetwork() === undefined) {

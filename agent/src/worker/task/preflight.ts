@@ -1,0 +1,29 @@
+import type { Limiter } from '@skep/io/concurrency';
+import type { WireTask } from '@skep/wire';
+
+import type { ContainerApi } from '../../engine/api/container-api.ts';
+import { injectedFilesOf, type Payloads, type TaskNode } from './task-files.ts';
+
+interface Ports {
+  readonly containers: Pick<ContainerApi, 'check' | 'checkLogReceiver'>;
+  readonly starts: Limiter;
+  readonly node: () => TaskNode;
+  readonly payloads: () => Payloads;
+  networkReady(): Promise<void>;
+}
+
+/**
+ * Runs the checks that the leader requests for a task of an update. A task that starts at once needs no trial, but its
+ * start would not notice an unreachable log receiver.
+ */
+export async function runPreflight(ports: Ports, task: WireTask, containerId: string): Promise<void> {
+  const { heldPorts = [], hasNewLogReceiver = false } = task.preflight ?? {};
+  if (hasNewLogReceiver) {
+    await ports.containers.checkLogReceiver(containerId);
+  }
+  if (task.desiredState === 'ready') {
+    await ports.networkReady();
+    const files = injectedFilesOf(task, ports.node(), ports.payloads());
+    await ports.starts(() => ports.containers.check(containerId, { files, heldPorts }));
+  }
+}
