@@ -127,6 +127,7 @@ const folderLayers = {
     'backups',
     'managers',
     'builds',
+    'deployments',
     'services',
     'stacks',
     'task',

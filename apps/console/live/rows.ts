@@ -9,6 +9,7 @@ export type NetworkRow = StreamRows['networks'];
 export type SecretRow = StreamRows['secrets'];
 export type ConfigRow = StreamRows['configs'];
 export type StackRow = StreamRows['stacks'];
+export type DeploymentRow = StreamRows['deployments'];
 export type TaskRow = StreamRows['tasks'];
 export type EventRow = EventView;
 

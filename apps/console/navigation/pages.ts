@@ -102,7 +102,7 @@ interface NewStackQuery {
 }
 
 const FILTER = query<{ readonly q?: string }>();
-const BY_NAME = query<{ readonly name: string; readonly tab?: string }>();
+const BY_NAME = query<{ readonly name: string; readonly tab?: string; readonly deployment?: string }>();
 
 /**
  * Every page of the console, in display order. The routes, the sidebar, the tabs of the sections, the command palette,

@@ -148,6 +148,8 @@ const COMPUTED = [
   'payloads.removeText.',
   'payloads.secrets',
   'payloads.configs',
+  'deployments.phases.',
+  'deployments.triggers.',
   'plan.fields.',
   'plan.op.',
   'plan.kind.',

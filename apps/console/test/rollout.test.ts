@@ -1,13 +1,14 @@
 import { describe, expect, test } from 'vitest';
 
 import type { UpdateConfig } from '@skep/model';
+import { setRegistryCredentials } from '@skep/orchestrator/control/credentials';
 import { pauseRollout } from '@skep/orchestrator/control/rollout';
 import { updateService } from '@skep/orchestrator/control/service';
 import { taskFacts } from '@skep/reasons';
 
 import { rolloutReport } from '../features/service/rollout/rollout-report.ts';
 import type { RolloutReport } from '../features/service/rollout/rollout-report.ts';
-import { World } from './fake-manager/world.ts';
+import { World, newId } from './fake-manager/world.ts';
 
 const SECOND_NS = 1e9;
 
@@ -71,7 +72,7 @@ describe('a rollout', () => {
     advanceUntil(world, () => currentReport(world).fresh.length > 0);
     const report = currentReport(world);
     expect(report).toMatchObject({ done: 0, batch: { at: 1, of: 3 }, isRollback: false, isFinished: false });
-    expect(['starting', 'stopping']).toContain(report.wait?.kind);
+    expect(report.wait?.kind).toBe('preparing');
     expect(report.failure).toBeUndefined();
   });
 
@@ -196,4 +197,23 @@ test('a one-shot task that exits with 0 does not fail its rollout', () => {
     nowMs: world.nowMs,
   });
   expect(report).toMatchObject({ done: 1, failure: undefined });
+});
+
+test('a stop-first update prepares the replacement before it waits for the old task', () => {
+  const world = rollOut('web:2');
+  advanceUntil(world, () => currentReport(world).fresh.length > 0);
+  expect(currentReport(world).wait).toEqual({ kind: 'preparing', count: 1 });
+  advanceUntil(world, () => currentReport(world).wait?.kind !== 'preparing');
+  expect(currentReport(world).wait).toEqual({ kind: 'stopping', count: 1 });
+});
+
+test('a rejection is no longer a failure once its retry has succeeded', () => {
+  const world = rollOut('registry.test/private/web:2');
+  advanceUntil(world, () => stateOf(world) === 'paused');
+  expect(currentReport(world).failure?.count).toBe(1);
+  world.changeInBatches((tx) => {
+    setRegistryCredentials(tx, { registry: 'registry.test', helper: 'test' }, { newId });
+  });
+  advanceUntil(world, () => stateOf(world) === 'updating');
+  expect(currentReport(world).failure).toBeUndefined();
 });

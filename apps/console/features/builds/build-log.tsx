@@ -76,13 +76,13 @@ const LogText = memo(({ text }: { readonly text: string }) => <Ansi text={withou
 
 interface BuildLogProps {
   readonly id: string;
-  readonly onFinished: () => void;
+  readonly onFinished?: () => void;
 }
 
 /** Shows the live or stored log of a build. It scrolls with new output unless the user has scrolled up. */
 export function BuildLog({ id, onFinished }: BuildLogProps) {
   const t = useTranslations('builds');
-  const { output, error } = useBuildLog(id, onFinished);
+  const { output, error } = useBuildLog(id, () => onFinished?.());
   const box = useRef<HTMLPreElement>(null);
   const isFollowing = useRef(true);
   const text = output?.text ?? '';

@@ -25,7 +25,7 @@ import { buildState } from './build-output.ts';
 
 const POLL_INTERVAL_MS = 10_000;
 const RECENT_COUNT = 10;
-const SHORT_COMMIT = 10;
+export const SHORT_COMMIT = 10;
 /** The selection with no open log. */
 export const NO_BUILD = 'none';
 

@@ -3,7 +3,7 @@
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { nodeState } from '@skep/reasons';
+import { nodeState, recordedCause } from '@skep/reasons';
 
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
 import {
@@ -101,9 +101,10 @@ function ProblemCells({ problem }: { readonly problem: AttentionItem }) {
     }
     case 'service': {
       const { culprit, service } = problem;
+      const recorded = recordedCause(service);
       return (
         <Cells
-          reason={culprit === undefined ? undefined : headline(problem)}
+          reason={culprit === undefined ? recorded && describe(recorded).headline : headline(problem)}
           atMs={culprit && explainTask(culprit).sinceMs}
           action={
             culprit === undefined ? (

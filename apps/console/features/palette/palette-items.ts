@@ -4,6 +4,7 @@ import { usePathname, useRouter, useSearchParams } from 'next/navigation';
 import { useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { rollbackTarget } from '@skep/model/service-revisions';
 import { nodeState, type ViewState } from '@skep/reasons';
 
 import { useRows, useSummaries } from '../../live/live.tsx';
@@ -128,10 +129,10 @@ function useServiceActions(onCommand: CommandHandler): readonly PaletteItem[] {
   return useMemo<readonly PaletteItem[]>(
     () =>
       services.flatMap((service) => {
-        const { id, spec, previousSpec } = service;
+        const { id, spec } = service;
         const common = { category: 'action', isHere: spec.name === currentName } as const;
         const scaleBlocked = spec.mode.type === 'replicated' ? blocked : s('notScalable');
-        const rollbackBlocked = previousSpec === undefined ? s('rollbackNone') : blocked;
+        const rollbackBlocked = rollbackTarget(service) === undefined ? s('rollbackNone') : blocked;
         return [
           open(
             { ...common, key: `logs ${id}`, label: t('logs', { name: spec.name }) },

@@ -28,10 +28,23 @@ const ServiceConfig = lazyNamed(async () => (await import('./service-config.tsx'
 const EventsTab = lazyNamed(async () => (await import('../history/events-tab.tsx')).EventsTab);
 const TasksTab = lazyNamed(async () => (await import('../../components/tasks/tasks-table.tsx')).TasksTab);
 const ServiceVersions = lazyNamed(async () => (await import('./service-versions.tsx')).ServiceVersions);
+const ServiceDeployments = lazyNamed(
+  async () => (await import('./service-deployments.tsx')).ServiceDeployments,
+);
 const ServiceYaml = lazyNamed(async () => (await import('./service-yaml.tsx')).ServiceYaml);
 const ServiceMetrics = lazyNamed(async () => (await import('./service-metrics.tsx')).ServiceMetrics);
 
-const TABS = ['overview', 'tasks', 'logs', 'metrics', 'revisions', 'config', 'yaml', 'events'] as const;
+const TABS = [
+  'overview',
+  'tasks',
+  'logs',
+  'metrics',
+  'revisions',
+  'config',
+  'yaml',
+  'events',
+  'deployments',
+] as const;
 type TabKey = (typeof TABS)[number];
 
 /** Task events carry their service's name. A stack or node can have the same name, so filter by kind. */
@@ -151,6 +164,7 @@ function ServicePage({ service, summary, tab, isGone }: ServicePageProps) {
           ) : null}
           {tab === 'metrics' ? <ServiceMetrics service={service} summary={summary} /> : null}
           {tab === 'revisions' ? <ServiceVersions key={service.id} service={service} /> : null}
+          {tab === 'deployments' ? <ServiceDeployments key={service.id} service={service} /> : null}
           {tab === 'config' ? <ServiceConfig service={service} /> : null}
           {tab === 'yaml' ? <ServiceYaml key={service.id} service={service} /> : null}
           {tab === 'events' ? (

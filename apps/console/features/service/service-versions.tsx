@@ -27,7 +27,7 @@ import { CompareVersions } from './compare-versions.tsx';
 import { revisionNumber } from './revision-number.ts';
 import { useRevisions } from './use-revisions.ts';
 
-const REVISIONS_MAX = 50;
+export const REVISIONS_MAX = 50;
 const CHANGES_SHOWN = 3;
 
 /** Tab that lists a service's revisions with their authors and changes, and offers a rollback to each. */
@@ -182,7 +182,8 @@ interface RollbackDialogProps {
   readonly onClose: () => void;
 }
 
-function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
+/** Dialog that previews and starts a rollback to a revision in the history. */
+export function RollbackDialog({ service, revision, onClose }: RollbackDialogProps) {
   const t = useTranslations('versions');
   const p = useTranslations('plan');
   const syncedCall = useSyncedCall();

@@ -14,6 +14,8 @@ import {
 import { createContext, useCallback, useContext, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { rollbackTarget } from '@skep/model/service-revisions';
+
 import type { ServiceRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
@@ -65,9 +67,9 @@ export function useServiceEntries(service: ServiceRow): Readonly<Record<ServiceA
   const operate = useBlocked('service.operate');
   const write = useBlocked('service.write');
   const run = useBlocked('service.run');
-  const { spec, previousSpec } = service;
+  const { spec } = service;
   const scaleBlocked = spec.mode.type === 'replicated' ? operate : t('notScalable');
-  const rollbackBlocked = previousSpec === undefined ? t('rollbackNone') : operate;
+  const rollbackBlocked = rollbackTarget(service) === undefined ? t('rollbackNone') : operate;
   const entry = (key: ServiceAction | 'edit', Icon: LucideIcon, blocked: string | undefined) => ({
     key,
     label: t(key === 'image' ? 'imageNew' : key),

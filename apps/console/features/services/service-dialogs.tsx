@@ -4,6 +4,8 @@ import { useRouter } from 'next/navigation';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { rollbackTarget } from '@skep/model/service-revisions';
+
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { useWaitForRevision } from '../../live/live.tsx';
@@ -162,11 +164,9 @@ function RestartDialog({ service, onClose }: DialogProps) {
 function RollbackDialog({ service, onClose }: DialogProps) {
   const t = useTranslations('services');
   const { name } = service.spec;
-  const { previousSpec } = service;
+  const target = rollbackTarget(service)?.spec;
   const request =
-    previousSpec === undefined
-      ? undefined
-      : ({ kind: 'service', service: service.id, spec: previousSpec } as const);
+    target === undefined ? undefined : ({ kind: 'service', service: service.id, spec: target } as const);
   const planned = usePlan(request);
   return (
     <ServiceActionDialog
@@ -176,7 +176,7 @@ function RollbackDialog({ service, onClose }: DialogProps) {
       description={t('rollbackText')}
       confirm={t('rollback')}
       command={`swarm service rollback ${name}`}
-      blocked={previousSpec === undefined ? t('rollbackNone') : planned.pendingReason}
+      blocked={target === undefined ? t('rollbackNone') : planned.pendingReason}
       act={() =>
         call('rollbackService', {
           params: { service: service.id },
@@ -185,7 +185,7 @@ function RollbackDialog({ service, onClose }: DialogProps) {
         })
       }
     >
-      {previousSpec === undefined ? <p>{t('rollbackNone')}</p> : <PlanSection planned={planned} isRollback />}
+      {target === undefined ? <p>{t('rollbackNone')}</p> : <PlanSection planned={planned} isRollback />}
     </ServiceActionDialog>
   );
 }

@@ -24,13 +24,14 @@ import { StackStopButton } from './stack-stop-button.tsx';
 import { useStacks, type StackSummary } from './stacks-screen.tsx';
 import { useStackDrift } from './use-stack-drift.ts';
 
+const StackDeployments = lazyNamed(async () => (await import('./stack-deployments.tsx')).StackDeployments);
 const StackGit = lazyNamed(async () => (await import('./git/stack-git.tsx')).StackGit);
 const StackOverview = lazyPanel(async () => (await import('./overview/stack-overview.tsx')).StackOverview);
 const StackRevisions = lazyNamed(async () => (await import('./stack-revisions.tsx')).StackRevisions);
 const StackSource = lazyNamed(async () => (await import('./stack-source.tsx')).StackSource);
 
 const PANELS = [StackOverview];
-const TABS = ['overview', 'source', 'revisions', 'git'] as const;
+const TABS = ['overview', 'deployments', 'source', 'revisions', 'git'] as const;
 type TabKey = (typeof TABS)[number];
 
 export function StackScreen() {
@@ -139,6 +140,7 @@ function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly 
             drift={drift}
           />
         ) : null}
+        {tab === 'deployments' ? <StackDeployments key={name} name={name} current={stack?.revision} /> : null}
         {tab === 'revisions' ? <StackRevisions key={name} name={name} current={stack?.revision} /> : null}
         {tab === 'git' ? <StackGit key={name} name={name} stack={stack} /> : null}
       </LazyBoundary>

@@ -8,7 +8,7 @@ import { principalName, stackState, type SummarisedService, type ViewState } fro
 
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
-import type { StackRow } from '../../live/rows.ts';
+import type { DeploymentRow, StackRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
@@ -21,6 +21,7 @@ import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { DeployMenu } from '../deploy/deploy-menu.tsx';
+import { OutcomeLink, useLatestDeployments } from '../deployments/outcome.tsx';
 
 export interface StackSummary {
   readonly name: string;
@@ -28,6 +29,8 @@ export interface StackSummary {
   readonly stack: StackRow | undefined;
   readonly services: readonly SummarisedService[];
   readonly state: ViewState;
+  /** The latest deployment of the stack or of one of its services. */
+  readonly deployment: DeploymentRow | undefined;
 }
 
 /** Keyed by a stack's first service, or by its row if it has none. */
@@ -38,17 +41,25 @@ function summaryOf(
   name: string,
   stack: StackRow | undefined,
   services: readonly SummarisedService[],
+  deployment: DeploymentRow | undefined,
 ): StackSummary {
   const key = services[0] ?? stack;
   const last = key === undefined ? undefined : cache.get(key);
   const isSame =
     last?.stack === stack &&
+    last?.deployment === deployment &&
     last?.services.length === services.length &&
     last.services.every((service, at) => service === services[at]);
   if (last !== undefined && isSame) {
     return last;
   }
-  const row = { name, stack, services, state: stackState(services.map(({ summary }) => summary.state)) };
+  const row = {
+    name,
+    stack,
+    services,
+    deployment,
+    state: stackState(services.map(({ summary }) => summary.state)),
+  };
   if (key !== undefined) {
     cache.set(key, row);
   }
@@ -59,12 +70,15 @@ function summaryOf(
 export function useStacks(): readonly StackSummary[] {
   const stacks = useRows('stacks');
   const services = useSummaries();
+  const deployments = useLatestDeployments();
   return useMemo(() => {
     const byName = new Map(stacks.map((stack) => [stack.name, stack]));
     const byStack = Map.groupBy(services, ({ summary }) => summary.stack);
     const names = new Set([...byName.keys(), ...byStack.keys()].filter((name) => name !== undefined));
-    return [...names].sort().map((name) => summaryOf(name, byName.get(name), byStack.get(name) ?? []));
-  }, [stacks, services]);
+    return [...names]
+      .sort()
+      .map((name) => summaryOf(name, byName.get(name), byStack.get(name) ?? [], deployments.get(name)));
+  }, [stacks, services, deployments]);
 }
 
 function barOf(row: StackSummary) {
@@ -134,6 +148,11 @@ export function StacksScreen() {
                 <StateBadge state={row.state} />
               </div>
               <p className="text-xs text-muted">{t('services', { count: row.services.length })}</p>
+              {row.deployment === undefined ? null : (
+                <p className="flex items-center gap-2 text-xs text-muted">
+                  {t('lastDeployment')} <OutcomeLink deployment={row.deployment} />
+                </p>
+              )}
               {syncNote(row, 'line-clamp-3 text-xs break-words')}
             </div>
           )}
@@ -202,6 +221,13 @@ function useColumns(): readonly Column<StackSummary>[] {
             <code>#{row.stack.revision}</code>
           ),
         sort: (row) => row.stack?.revision ?? 0,
+      },
+      {
+        key: 'outcome',
+        header: t('lastDeployment'),
+        width: '160px',
+        cell: ({ deployment }) => (deployment === undefined ? null : <OutcomeLink deployment={deployment} />),
+        sort: ({ deployment }) => deployment?.state ?? '',
       },
       {
         key: 'deployed',

@@ -3,6 +3,8 @@
 import { History, Pause, Play } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
+import { rollbackTarget } from '@skep/model/service-revisions';
+
 import { useSyncedCall } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';
 import type { ServiceRow } from '../../../live/rows.ts';
@@ -41,7 +43,7 @@ export function RolloutControls({ service, report }: RolloutControlsProps) {
   return (
     <span className="flex flex-wrap items-center gap-2 max-sm:basis-full max-sm:*:grow">
       <InlineProblem error={action.error} />
-      {service.previousSpec === undefined || !isUpdate ? null : (
+      {rollbackTarget(service) === undefined || !isUpdate ? null : (
         <Button
           tone={isRisky ? 'primary' : 'plain'}
           icon={<History size={14} strokeWidth={1.75} />}

@@ -2,13 +2,15 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { ServiceSummary } from '@skep/reasons';
+import { recordedCause, rolloutNotes, type ServiceSummary } from '@skep/reasons';
 
 import {
+  useExplainFinding,
   useServiceExplanation,
   useTaskExplanation,
   useTaskHeadline,
 } from '../../../components/cluster/use-explanations.ts';
+import { useNodeOf } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { LinkButton } from '../../../ui/controls/button.tsx';
@@ -19,16 +21,26 @@ import { FailureBanner } from '../failure-banner.tsx';
 import { coversCulprit, type RolloutReport } from './rollout-report.ts';
 
 interface RolloutFailureProps {
+  readonly service: ServiceRow;
   readonly report: RolloutReport;
   readonly summary: ServiceSummary;
 }
 
 /** Explains why the new tasks fail, and what the update does about it. */
-export function RolloutFailureBanner({ report, summary }: RolloutFailureProps) {
+export function RolloutFailureBanner({ service, report, summary }: RolloutFailureProps) {
   const t = useTranslations('service');
   const explainService = useServiceExplanation();
   const explainTask = useTaskExplanation();
   const { failure, onFailure, allowed } = report;
+  const explain = useExplainFinding();
+  const recorded = report.wait?.kind === 'paused' ? recordedCause(service, failure?.first) : undefined;
+  if (recorded !== undefined) {
+    return (
+      <Banner tone="bad">
+        <p className="font-semibold break-words">{explain(recorded).headline}</p>
+      </Banner>
+    );
+  }
   if (failure === undefined) {
     return null;
   }
@@ -41,6 +53,14 @@ export function RolloutFailureBanner({ report, summary }: RolloutFailureProps) {
   );
 }
 
+/** Shows whether an update that does not proceed is retried, and whether the last good revision serves. */
+export function RolloutNotes({ service, summary }: Omit<RolloutFailureProps, 'report'>) {
+  const explain = useExplainFinding();
+  const nodeOf = useNodeOf();
+  const notes = summary.state.glyph === 'updating' ? [] : rolloutNotes(service, summary, nodeOf);
+  return notes.map((note) => <p key={note.code}>{explain(note).headline}</p>);
+}
+
 interface AutoRollbackProps {
   readonly service: ServiceRow;
   readonly report: RolloutReport;
@@ -48,10 +68,13 @@ interface AutoRollbackProps {
 
 export function AutoRollbackBanner({
   service,
-  report: { isAutomatic, isFinished, cause },
+  report: { isAutomatic, isFinished, cause, wait },
 }: AutoRollbackProps) {
   const t = useTranslations('service');
   const reasonOf = useTaskHeadline();
+  const explain = useExplainFinding();
+  // The failure of a paused rollback is its own, and has another banner.
+  const recorded = wait?.kind === 'paused' ? undefined : recordedCause(service, cause?.first);
   return !isAutomatic ? null : (
     <Banner
       tone="warn"
@@ -62,6 +85,7 @@ export function AutoRollbackBanner({
       }
     >
       <p className="font-semibold">{isFinished ? t('autoRolledBack') : t('autoRollingBack')}</p>
+      {recorded === undefined ? null : <p className="break-words">{explain(recorded).headline}</p>}
       {cause === undefined ? null : (
         <>
           <p className="break-words">{reasonOf(cause.first)}</p>

@@ -1,10 +1,13 @@
 import { effectiveUpdateConfig } from '@skep/model/defaults';
 import { updateOrderOf } from '@skep/model/update-order';
+import { rollbackTarget } from '@skep/model/service-revisions';
 import {
   isAutomaticRollback,
   failedSlots,
   isActive,
   isOnVersion,
+  isPrepared,
+  isRejected,
   isRollbackRollout,
   mayComplete,
   pausedBy,
@@ -19,6 +22,8 @@ import type { ServiceRow, TaskRow } from '../../../live/rows.ts';
 
 /** The condition that an update is currently waiting for. */
 export type RolloutWait =
+  /** Nodes prepare the replacements, while the old tasks keep running. */
+  | { readonly kind: 'preparing'; readonly count: number }
   /** New tasks are not running yet. */
   | { readonly kind: 'starting'; readonly count: number }
   /** Old tasks must stop before their replacements start. */
@@ -136,7 +141,7 @@ export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
     allowed: Math.floor((policy.maxFailurePerMille * input.desired) / 1000),
     // Without a spec to roll back to, the managers pause.
     onFailure:
-      policy.failureAction === 'rollback' && (usesRollbackPolicy || service.previousSpec === undefined)
+      policy.failureAction === 'rollback' && (usesRollbackPolicy || rollbackTarget(service) === undefined)
         ? 'pause'
         : policy.failureAction,
     cause: isAutomatic ? causeOf(input) : undefined,
@@ -148,7 +153,11 @@ function slotStateOf(slot: Slot, { service, nodeOf }: RolloutInput, policy: Roll
   const created = tasks.filter(({ specVersion }) => specVersion === service.specVersion);
   const isLost = ({ nodeId }: TaskRow) =>
     nodeId !== undefined && !['ready', 'disconnected'].includes(nodeOf(nodeId)?.status.state ?? '');
-  const ends = created.map(({ startedAtMs, endedAtMs }) => startedAtMs ?? endedAtMs);
+  const isHealed = (task: TaskRow) =>
+    isRejected(task) && created.some((retry) => isPrepared(retry) || retry.startedAtMs !== undefined);
+  const ends = created
+    .filter((task) => !isHealed(task))
+    .map(({ startedAtMs, endedAtMs }) => startedAtMs ?? endedAtMs);
   const times = ends.filter((atMs) => atMs !== undefined);
   return {
     created,
@@ -161,7 +170,9 @@ function slotStateOf(slot: Slot, { service, nodeOf }: RolloutInput, policy: Roll
         !isOnVersion(service, task) && (isActive(task) || (task.status.state === 'running' && !isLost(task))),
     ),
     doneAtMs: times.length === 0 ? undefined : Math.min(...times),
-    failed: created.findLast((task) => isFailure(task, policy) && !hasSucceeded(service, task)),
+    failed: created.findLast(
+      (task) => isFailure(task, policy) && !hasSucceeded(service, task) && !isHealed(task),
+    ),
   };
 }
 
@@ -198,8 +209,7 @@ function waitOf(
       !hasSucceeded(service, fresh),
   );
   if (starting.length > 0) {
-    const isHeld = ({ fresh, old }: SlotState) => fresh?.desiredState === 'ready' && old.length > 0;
-    return { kind: starting.every(isHeld) ? 'stopping' : 'starting', count: starting.length };
+    return { kind: startStepOf(starting), count: starting.length };
   }
   const isLast = !slots.some(isDirty);
   const busy = slots
@@ -212,6 +222,13 @@ function waitOf(
   return next === undefined
     ? { kind: isLast ? 'finishing' : 'next' }
     : { kind: next.kind, leftMs: next.untilMs - nowMs };
+}
+
+function startStepOf(starting: readonly SlotState[]): 'preparing' | 'stopping' | 'starting' {
+  if (!starting.every(({ fresh, old }) => fresh?.desiredState === 'ready' && old.length > 0)) {
+    return 'starting';
+  }
+  return starting.some(({ old }) => old.some((task) => isActive(task))) ? 'preparing' : 'stopping';
 }
 
 interface Hold {

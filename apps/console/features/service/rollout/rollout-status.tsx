@@ -15,6 +15,7 @@ function useWaitText(): (wait: RolloutWait) => string {
   const duration = useDuration();
   return (wait) => {
     switch (wait.kind) {
+      case 'preparing':
       case 'starting':
       case 'stopping':
         return t(wait.kind, { count: wait.count });

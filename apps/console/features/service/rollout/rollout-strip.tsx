@@ -16,7 +16,7 @@ import { SlotBar } from '../../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../../ui/status/state-badge.tsx';
 import { FailureBanner } from '../failure-banner.tsx';
 import { RolloutControls } from './rollout-controls.tsx';
-import { RolloutFailureBanner, AutoRollbackBanner } from './rollout-failure.tsx';
+import { RolloutFailureBanner, RolloutNotes, AutoRollbackBanner } from './rollout-failure.tsx';
 import { RolloutLanes } from './rollout-lanes.tsx';
 import { coversCulprit, rolloutReport, type RolloutReport } from './rollout-report.ts';
 import { RolloutStatus } from './rollout-status.tsx';
@@ -62,7 +62,10 @@ export function RolloutStrip(props: RolloutStripProps) {
   const report = isHidden
     ? undefined
     : rolloutReport({ service, tasks, desired: summary.desired, nodeOf, nowMs });
-  const isCovered = report !== undefined && !isPast && coversCulprit(report, culprit);
+  const isCovered =
+    report !== undefined &&
+    (!isPast || culprit?.specVersion !== service.specVersion) &&
+    coversCulprit(report, culprit);
   return (
     <>
       {culprit === undefined || why === undefined || isCovered ? null : (
@@ -121,7 +124,8 @@ function Rollout({ service, summary, revisions, report, nowMs }: RolloutProps) {
           />
           <RolloutStatus report={report} service={service} />
           <AutoRollbackBanner service={service} report={report} />
-          <RolloutFailureBanner report={report} summary={summary} />
+          <RolloutFailureBanner service={service} report={report} summary={summary} />
+          <RolloutNotes service={service} summary={summary} />
           <RolloutLanes report={report} specVersion={service.specVersion} revisions={revisions} />
         </div>
       )}

@@ -23,6 +23,8 @@ import { Banner, Fact, Facts, Panel } from '../../../ui/layout/panel.tsx';
 import { Empty, Loading, Pending } from '../../../ui/layout/states.tsx';
 import { InlineProblem, toProblem } from '../../../ui/status/problem.tsx';
 import { StackBuilds } from '../../builds/stack-builds.tsx';
+import { FailureText } from '../../deployments/failure-text.tsx';
+import { OutcomeLink } from '../../deployments/outcome.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { GitWebhook } from './git-webhook.tsx';
 import { SHORT_COMMIT, SyncBanner, SyncErrorBanner } from './sync-banner.tsx';
@@ -284,7 +286,7 @@ function BuildSetting({ build }: Pick<StackGitView, 'build'>) {
 function Repository({ view }: { readonly view: StackGitView }) {
   const t = useTranslations('stackGit');
   const duration = useDuration();
-  const { address, ref, paths, commit, secret, pollIntervalMs, variables } = view;
+  const { address, ref, paths, commit, secret, pollIntervalMs, variables, deployment } = view;
   return (
     <Facts>
       <Fact name={t('address')}>
@@ -300,9 +302,21 @@ function Repository({ view }: { readonly view: StackGitView }) {
       <Fact name={t('commit')}>
         <code title={commit.id}>{commit.id.slice(0, SHORT_COMMIT)}</code> {commit.subject}
       </Fact>
-      <Fact name={t('deployed')}>
-        <RelTime atMs={view.deployedAtMs} />
-      </Fact>
+      {deployment === undefined ? (
+        <Fact name={t('deployed')}>
+          <RelTime atMs={view.deployedAtMs} />
+        </Fact>
+      ) : (
+        <Fact name={t('lastDeployment')}>
+          <span className="flex flex-wrap items-center gap-x-2">
+            <OutcomeLink deployment={deployment} />
+            <code>{deployment.commit?.id.slice(0, SHORT_COMMIT)}</code>
+            <RelTime atMs={deployment.createdAtMs} />
+          </span>
+          {/* The banner already shows the error of a sync. */}
+          {view.error === undefined ? <FailureText failure={deployment.failure} /> : null}
+        </Fact>
+      )}
       <Fact name={t('lastChecked')}>
         {view.lastPollAtMs === undefined ? t('neverChecked') : <RelTime atMs={view.lastPollAtMs} />}
         <span className="text-muted">

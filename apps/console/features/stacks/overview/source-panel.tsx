@@ -8,6 +8,8 @@ import { RelTime } from '../../../ui/format/quantity.tsx';
 import { EntityLink } from '../../../ui/layout/page.tsx';
 import { Fact, FactsPanel } from '../../../ui/layout/panel.tsx';
 import { toProblem, useProblemText } from '../../../ui/status/problem.tsx';
+import { FailureText } from '../../deployments/failure-text.tsx';
+import { OutcomeLink } from '../../deployments/outcome.tsx';
 import { DriftBadge } from '../drift-badge.tsx';
 import { SHORT_COMMIT } from '../git/sync-banner.tsx';
 import type { GitStatus } from '../git/use-git-status.ts';
@@ -21,7 +23,7 @@ interface SourcePanelProps {
 }
 
 /** Panel that shows what a stack was deployed from, and whether it still matches. */
-export function SourcePanel({ summary: { name, stack }, drift, git }: SourcePanelProps) {
+export function SourcePanel({ summary: { name, stack, deployment }, drift, git }: SourcePanelProps) {
   const t = useTranslations('stacks');
   return (
     <FactsPanel title={t('overview.deployment')}>
@@ -34,6 +36,12 @@ export function SourcePanel({ summary: { name, stack }, drift, git }: SourcePane
           </EntityLink>
         )}
       </Fact>
+      {deployment === undefined ? null : (
+        <Fact name={t('lastDeployment')}>
+          <OutcomeLink deployment={deployment} />
+          <FailureText failure={deployment.failure} />
+        </Fact>
+      )}
       <Fact name={t('overview.drift')}>
         {drift.status === 'drifted' ? <DriftBadge /> : t(`overview.driftStatus.${drift.status}`)}
         {drift.status === 'unavailable' ? <p className="text-xs text-muted">{drift.reason}</p> : null}
