@@ -1,6 +1,7 @@
+import { mask } from '@skep/contract';
 import { defined, escapeLine } from '@skep/kernel';
 import type { NotificationChannel, NotificationKind, NotificationSeverity } from '@skep/model';
-import { fill, explainFinding, type Reader, type Texts } from '@skep/reasons';
+import { fill, explainFinding, type Finding, type Reader, type Texts, type Why } from '@skep/reasons';
 
 import { HOURLY_MAX, compareSeverity, type Notice, type NoticeItem } from './decide.ts';
 
@@ -73,16 +74,14 @@ function renderUnescaped(notice: Notice, envelope: Envelope, reader: Reader): Me
     const text = fill(notices.heldText, { count: String(HOURLY_MAX) }) ?? '';
     return { ...header, title: notices.held, lines: [text], objects: [] };
   }
-  const objects = items
-    .slice(0, 100)
-    .map(({ name, stack, finding }) =>
-      defined<Message['objects'][number]>({
-        name,
-        stack,
-        code: finding?.code,
-        deployment: finding?.params['deployment'],
-      }),
-    );
+  const objects = items.slice(0, 100).map(({ name, stack, finding }) =>
+    defined<Message['objects'][number]>({
+      name,
+      stack,
+      code: finding?.code,
+      deployment: finding?.params['deployment'],
+    }),
+  );
   const [only] = items;
   const common = { ...header, kind, objects };
   if (only === undefined || items.length > 1) {
@@ -96,7 +95,7 @@ function renderUnescaped(notice: Notice, envelope: Envelope, reader: Reader): Me
       lines: [],
     };
   }
-  const { headline, next, command } = explainFinding(only.finding, reader);
+  const { headline, next, command } = explain(only.finding, reader);
   return {
     ...common,
     title: kind === 'service' || kind === 'rollout' ? `${only.name}: ${headline}` : headline,
@@ -149,9 +148,14 @@ function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeT
   return formatText(notices, key, { count: String(items.length) });
 }
 
+/** The recorded cause of a failed update is a raw error. It can quote a command line, and alerts leave the cluster. */
+function explain(finding: Finding, reader: Reader): Why {
+  return explainFinding(finding.cause?.code === 'update.cause' ? mask(finding) : finding, reader);
+}
+
 function detailLines(items: readonly NoticeItem[], reader: Reader): readonly string[] {
   const lines = items.slice(0, ITEMS_MAX).map(({ name, finding }) => {
-    const text = finding === undefined ? name : explainFinding(finding, reader).headline;
+    const text = finding === undefined ? name : explain(finding, reader).headline;
     return text.includes(name) ? text : `${name}: ${text}`;
   });
   const more = items.length - ITEMS_MAX;

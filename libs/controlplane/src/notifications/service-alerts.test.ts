@@ -108,6 +108,14 @@ describe('a release that does not proceed', () => {
     return { cluster, titles };
   }
 
+  test('does not send the command line in a recorded cause', () => {
+    const { cluster, titles } = release('pausedByUser');
+    const failure = { cause: 'task', message: 'web.1: exec: "login -psecret": not found' } as const;
+    const updateStatus = { state: 'paused', startedAtMs: cluster.nowMs, message: '', failure } as const;
+    cluster.run((tx) => tx.patch('service', tx.byName('service', 'web')!.id, { updateStatus }));
+    expect(titles(1)).toEqual([expect.stringMatching(/Cause: web.1: exec: (?!.*secret)/)]);
+  });
+
   test.each(['blocked', 'failed'] as const)('raises one alert when it is %s', (how) => {
     expect(release(how).titles(10)).toEqual([expect.stringMatching(/^web: (Blocked|Update paused)/)]);
   });

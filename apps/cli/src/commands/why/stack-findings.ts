@@ -26,7 +26,7 @@ export async function findStack(client: Client, name: string): Promise<FoundStac
 /** Returns the problems of the stack itself. All of its services can be healthy meanwhile. */
 export function stackFindings({ name: self, deployment, git, incompleteDeploy }: StackView): Finding[] {
   const findings: Finding[] = [];
-  const { service, message } = deployment?.failure ?? {};
+  const message = deployment?.failure?.message;
   if (git?.error !== undefined) {
     findings.push({
       code: 'stack.syncFailed',
@@ -36,11 +36,7 @@ export function stackFindings({ name: self, deployment, git, incompleteDeploy }:
   }
   const hasFailed = deployment?.state === 'failed' || deployment?.state === 'rolledBack';
   if (hasFailed && message !== undefined && message !== git?.error?.message) {
-    const params = {
-      self,
-      id: deployment.id,
-      message: service === undefined ? message : `${service}: ${message}`,
-    };
+    const params = { self, id: deployment.id, message };
     findings.push({ code: `stack.${deployment.state}`, params, sinceMs: deployment.endedAtMs });
   }
   if (incompleteDeploy !== undefined) {

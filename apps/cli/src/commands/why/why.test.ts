@@ -350,7 +350,9 @@ describe('swarm why STACK', () => {
     [{}, /^shop: No issues found\.\n$/],
     [{ deployment: { ...deployment, state: 'inProgress' } }, /state: deploying/],
     [
-      { deployment: { ...deployment, state: 'failed', failure: { service: 'web', message: 'no image' } } },
+      {
+        deployment: { ...deployment, state: 'failed', failure: { service: 'web', message: 'web: no image' } },
+      },
       /^shop: The last deployment failed: web: no image/,
     ],
     [
