@@ -12,11 +12,11 @@ export function FailureText({ failure }: Pick<DeploymentRow, 'failure'>) {
   if (failure === undefined) {
     return null;
   }
-  const { service, message, retryUntilMs } = failure;
+  const { message, retryUntilMs } = failure;
   return (
     <>
       <p lang="en" className="wrap-anywhere whitespace-pre-line">
-        {service === undefined ? message : `${service}: ${message}`}
+        {message}
       </p>
       {retryUntilMs === undefined ? null : (
         <p className="text-muted">{t('retrying', { time: time(retryUntilMs) })}</p>

@@ -1,4 +1,5 @@
-import { ControlLoops } from '@skep/controlplane';
+import { ControlLoops, ControllerLoop } from '@skep/controlplane';
+import { DeploymentController } from '@skep/controlplane/deployments';
 import { Dispatcher } from '@skep/controlplane/parts';
 import { Prng, newObjectId, sha256Hex, type Timers } from '@skep/kernel';
 import {
@@ -60,6 +61,7 @@ export class World implements Timers {
   readonly cluster: FakeCluster;
   readonly agents: Agents;
   readonly #loops: ControlLoops;
+  readonly #deployments: ControllerLoop<DeploymentController>;
   #timers: Timer[] = [];
   nowMs: number;
 
@@ -85,6 +87,22 @@ export class World implements Timers {
       },
     });
     this.#loops.start();
+    this.#deployments = this.#deploymentLoop();
+    this.#deployments.start();
+  }
+
+  #deploymentLoop(): ControllerLoop<DeploymentController> {
+    const { first } = this.cluster;
+    const ports = {
+      clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
+      timers: this,
+      log: LOG,
+      newId,
+      view: first.view.bind(first),
+      update: first.update.bind(first),
+      watch: first.store.watch.bind(first.store),
+    };
+    return new ControllerLoop(ports, (term) => new DeploymentController(ports, term));
   }
 
   get view(): ReadTx {
@@ -182,6 +200,7 @@ export class World implements Timers {
   /** Simulates the loss of a majority of the managers. */
   loseQuorum(): void {
     this.#loops.stop();
+    this.#deployments.stop();
     this.cluster.elect(undefined);
   }
 

@@ -1,0 +1,103 @@
+import type { Page } from '@playwright/test';
+
+import type { FakeManager } from '../fake-manager/server.ts';
+import { axeViolations } from './axe.ts';
+import { expect, openLive, signIn, test } from './fixture.ts';
+
+test.use({ scenario: 'empty' });
+
+test.beforeEach(async ({ context, manager }) => {
+  await signIn(context, manager);
+  await deploy(manager, 'live', { web: 'web:1' });
+});
+
+interface Release {
+  readonly web: string;
+  readonly migrate?: string;
+  readonly labels?: string;
+}
+
+/** Deploys a site with a migration job, and waits for the result. */
+async function deploy(
+  { admin }: FakeManager,
+  state: string,
+  { web, migrate = 'brief:1', labels = '' }: Release,
+) {
+  const source = `services:
+  migrate: {image: "${migrate}", restart: "no", deploy: {mode: replicated-job}}
+  web:
+    image: "${web}"
+    depends_on: {migrate: {condition: service_completed_successfully}}
+    deploy: {replicas: 2, labels: {${labels}}, update_config: {monitor: 1s}, rollback_config: {monitor: 1s}}`;
+  const { deploymentId = '' } = await admin.call('deployStack', {
+    params: { stack: 'site' },
+    body: { source },
+  });
+  await expect
+    .poll(() => admin.call('getDeployment', { params: { deployment: deploymentId } }))
+    .toMatchObject({ state });
+}
+
+const entriesOf = (page: Page) => page.getByRole('list', { name: 'Deployments' }).locator('> li');
+
+test('shows a failed migration with its log, and rolls the stack back', async ({ page, manager, faults }) => {
+  await openLive(page, '/stacks');
+  const row = page.locator('tr[data-row]', { hasText: 'site' });
+  await expect(row.getByRole('link', { name: 'Live' })).toBeVisible();
+  await deploy(manager, 'failed', { web: 'web:2', migrate: 'crash:2', labels: 'skep.image.watch: 1h' });
+  await row.getByRole('link', { name: 'Failed' }).click();
+  const newest = entriesOf(page).first();
+  await expect(newest).toContainText('site #2');
+  await expect(newest.getByRole('group', { name: 'Changes' })).toContainText('web:1 → web:2');
+  const migration = newest.getByRole('group', { name: 'Migration' });
+  await expect(migration).toContainText(/Failed\d/);
+  await expect(migration.getByRole('group', { name: 'Log of site_migrate' }).locator('pre')).not.toBeEmpty();
+  expect(await axeViolations(page)).toEqual([]);
+  await page.getByRole('button', { name: /^Roll back to .*1$/ }).click();
+  const dialog = page.getByRole('dialog');
+  await expect(dialog).toContainText('The image watch will be turned off.');
+  await dialog.getByRole('button', { name: /^Roll back/ }).click();
+  await expect(newest).toContainText(/^Livesite #3/);
+  // Revision 2 never served.
+  await expect(
+    entriesOf(page)
+      .nth(1)
+      .getByRole('button', { name: /^Roll back/ }),
+  ).toHaveCount(0);
+  expect(faults).toEqual([]);
+});
+
+test('rolls a service back past two failed releases', async ({ page, manager, faults }) => {
+  await deploy(manager, 'failed', { web: 'crash:2' });
+  await deploy(manager, 'failed', { web: 'missing:3' });
+  await openLive(page, '/service?name=site_web');
+  const rollout = page.getByRole('region', { name: 'Update', exact: true });
+  await expect(rollout).toContainText('Retrying until');
+  await expect(rollout).toContainText('The last good revision keeps serving (2 of 2 tasks).');
+  await page.getByRole('link', { name: 'Deployments' }).click();
+  await expect(entriesOf(page)).toHaveCount(3);
+  await expect(
+    entriesOf(page).last().getByRole('button', { name: 'Roll back to this deployment' }),
+  ).toBeVisible();
+  await entriesOf(page).first().getByRole('button', { name: 'Roll back' }).click();
+  const dialog = page.getByRole('dialog');
+  await expect(dialog).toContainText('missing:3 → web:1');
+  await dialog.getByRole('button', { name: 'Roll back' }).click();
+  await expect(entriesOf(page).first()).toContainText(/^Livesite_web.*Rollback/);
+  expect(manager.world.service('site_web')?.spec.task.container.image).toBe('web:1');
+  expect(faults).toEqual([]);
+});
+
+test('the Git panel shows the result of the last commit', async ({ page, manager, faults }) => {
+  await deploy(manager, 'failed', { web: 'missing:2' });
+  const { deployment } = await manager.admin.call('getStack', { params: { stack: 'site' } });
+  const commit = { id: 'c0ffee'.padEnd(40, '0'), subject: 'Release 2' };
+  const source = { address: 'https://git.test/site.git', paths: ['compose.yaml'], variables: [], commit };
+  const git = { ...source, setBy: 'user:ada', setAtMs: Date.now(), deployment: { ...deployment, commit } };
+  await page.route('**/stacks/site/git', (route) => route.fulfill({ json: { git } }));
+  await openLive(page, '/stack?name=site&tab=git');
+  await expect(page.getByRole('definition').filter({ hasText: 'Failed' })).toContainText(
+    /c0ffee.*missing:2.*Retrying until/,
+  );
+  expect(faults).toEqual([]);
+});
