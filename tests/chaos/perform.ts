@@ -4,7 +4,7 @@ import { mustCall, waitUntil } from '@skep/lab';
 
 import { runningContainers } from '../integration/cluster-view.ts';
 import type { LabFixture } from '../integration/lab-fixture.ts';
-import { HOSTS, MANAGERS, type Kind, type Step } from './plan.ts';
+import { MANAGERS, type Kind, type Step } from './plan.ts';
 import type { Shop } from './shop.ts';
 
 /** Replaces the roles in a step with host names. */
@@ -27,7 +27,7 @@ export async function perform(step: Step, fixture: LabFixture, shop: Shop): Prom
     await delay(seconds * 1000);
     await end();
   };
-  const others = HOSTS.filter((name) => !hosts.includes(name));
+  const others = lab.hosts.map(({ paths }) => paths.name).filter((name) => !hosts.includes(name));
   const partition = (isControlOnly: boolean): Promise<void> =>
     hold(
       () => lab.switch.partition(hosts, others, { isControlOnly }),

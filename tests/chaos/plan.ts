@@ -79,22 +79,30 @@ export interface Settings {
 
 /** @throws SwarmError `invalid_argument` */
 export function parseSettings(env: Readonly<Record<string, string | undefined>>): Settings {
-  const { SKEP_TEST_CHAOS_SECONDS: seconds = '1200', SKEP_TEST_CHAOS_STEPS: names = KINDS.join() } = env;
+  const { SKEP_TEST_CHAOS_SECONDS: seconds = '1200' } = env;
   if (!/^[1-9]\d{0,5}$/.test(seconds)) {
     throw new SwarmError(
       'invalid_argument',
       `SKEP_TEST_CHAOS_SECONDS: "${seconds}" is invalid; use an integer from 1 to 999999`,
     );
   }
-  const kinds = names.split(',').map((name) => {
-    const kind = KINDS.find((known) => known === name);
+  return { seconds: Number(seconds), kinds: parseStepNames(env, 'SKEP_TEST_CHAOS_STEPS', KINDS) ?? KINDS };
+}
+
+/** Parses a variable with comma-separated steps, if it is set. @throws SwarmError `invalid_argument` */
+export function parseStepNames<T extends string>(
+  env: Readonly<Record<string, string | undefined>>,
+  variable: string,
+  kinds: readonly T[],
+): T[] | undefined {
+  return env[variable]?.split(',').map((name) => {
+    const kind = kinds.find((known) => known === name);
     if (kind === undefined) {
       throw new SwarmError(
         'invalid_argument',
-        `SKEP_TEST_CHAOS_STEPS: "${name}" is unknown; use any of ${KINDS.join()}`,
+        `${variable}: "${name}" is unknown; use any of ${kinds.join()}`,
       );
     }
     return kind;
   });
-  return { seconds: Number(seconds), kinds };
 }

@@ -7,13 +7,13 @@ import { runningContainers, type TaskContainer } from '../integration/cluster-vi
 import type { LabFixture } from '../integration/lab-fixture.ts';
 
 const COMPOSE_FILE = join(import.meta.dirname, 'shop/compose.yaml');
-const TEMPLATE_IMAGES = join(import.meta.dirname, '../integration/templates/images');
+export const TEMPLATE_IMAGES = join(import.meta.dirname, '../integration/templates/images');
 const FETCH_TRAEFIK = join(import.meta.dirname, '../../tools/fetch-traefik.ts');
 
 const POSTGRES = '/usr/lib/postgresql/15';
-const PYTHON_MODULE = `cpython-311-${machine()}-linux-gnu.so`;
+export const PYTHON_MODULE = `cpython-311-${machine()}-linux-gnu.so`;
 
-const PROGRAMS: LayerRecipe = {
+export const PROGRAMS: LayerRecipe = {
   packages: [
     ...[
       'redis-server',
@@ -83,10 +83,15 @@ export class Shop {
     return found;
   }
 
+  /** Returns the result of an SQL statement, one row per line. */
+  async query(statement: string): Promise<string> {
+    const { host, id } = await this.container('shop_db');
+    return this.#fixture.dockerOk(host, `exec ${id} psql -U shop -Atc`, statement);
+  }
+
   /** Returns the IDs of the orders in the database. */
   async storedOrders(): Promise<number[]> {
-    const { host, id } = await this.container('shop_db');
-    const rows = await this.#fixture.dockerOk(host, `exec ${id} psql -U shop -Atc`, 'select id from orders');
+    const rows = await this.query('select id from orders');
     return (rows.match(/\d+/g) ?? []).map(Number);
   }
 }

@@ -35,10 +35,12 @@ async function list<T>({ paths }: Host, path: string): Promise<T[]> {
   return (await mustCall(paths.dockerSocket, { method: 'GET', path, timeoutMs: 10_000 })) as T[];
 }
 
-/** Lists the running containers from the engines, independently of the cluster state. */
-export async function runningContainers(hosts: readonly Host[]): Promise<TaskContainer[]> {
+/** Lists the running containers from the engines, independently of the cluster state. `label` is `name=value`. */
+export async function runningContainers(hosts: readonly Host[], label?: string): Promise<TaskContainer[]> {
+  const query =
+    label === undefined ? '' : `?filters=${encodeURIComponent(JSON.stringify({ label: [label] }))}`;
   const lists = hosts.map(async (host) =>
-    (await list<ListedContainer>(host, '/containers/json')).map(({ Id, Labels }) => ({
+    (await list<ListedContainer>(host, `/containers/json${query}`)).map(({ Id, Labels }) => ({
       id: Id.slice(0, 12),
       task: Labels['com.docker.swarm.task.id'] ?? '',
       service: Labels['com.docker.swarm.service.name'] ?? '',

@@ -14,9 +14,9 @@ const ids = (jobs: readonly Job[]) => jobs.map(({ id }) => id);
 const steps = (jobs: readonly Job[]) => [...new Set(jobs.map(({ step }) => step))].toSorted();
 
 describe('the plan', () => {
-  test('of the full tier has every test file exactly once, except the chaos test of a soak run', () => {
-    const chaos = unwrap(selectJobs(planJobs('soak', files, 1), ['chaos'])).flatMap(filesOf);
-    expect(chaos).toEqual(['tests/chaos/chaos.itest.ts']);
+  test('of the full tier has every test file exactly once, except the chaos tests of a soak run', () => {
+    const chaos = unwrap(selectJobs(planJobs('soak', files, 1), ['chaos', 'releases'])).flatMap(filesOf);
+    expect(chaos).toEqual(['tests/chaos/chaos.itest.ts', 'tests/chaos/releases/releases.itest.ts']);
     expect([...gate.flatMap(filesOf), ...chaos].toSorted()).toEqual(files.filter(isTestFile));
   });
 

@@ -33,6 +33,7 @@ export const STEPS = {
   console: 'the console in a browser, against a fake manager',
   e2e: 'the console in a browser, against a real cluster',
   chaos: 'a real application under traffic, with random operations and faults',
+  releases: 'a real application under traffic, with 50 bad releases',
   vm: 'systemd, cgroup v2, AppArmor and reboots in virtual machines',
 } as const;
 
@@ -42,8 +43,8 @@ export function stepsOf(mode: Mode): readonly Step[] {
   const all = Object.keys(STEPS) as Step[];
   const excluded = {
     check: all.filter((step) => !['static', 'unit'].includes(step)),
-    test: ['images', 'engine', 'network', 'host', 'packaging', 'e2e', 'chaos', 'vm'],
-    full: ['chaos', 'vm'],
+    test: ['images', 'engine', 'network', 'host', 'packaging', 'e2e', 'chaos', 'releases', 'vm'],
+    full: ['chaos', 'releases', 'vm'],
     soak: ['static'],
   };
   return all.filter((step) => !excluded[mode].includes(step));
@@ -261,7 +262,8 @@ const SUITES: readonly Suite[] = [
     paths: itests('apps/manager/test', 'heavy-input'),
   },
   { step: 'managers', needs: ['generate'], paths: ['apps/manager'] },
-  { ...IN_LAB, step: 'chaos', load: 'exclusive', printsReport: true, paths: ['tests/chaos'] },
+  { ...IN_LAB, step: 'chaos', load: 'exclusive', printsReport: true, paths: ['tests/chaos/chaos.itest.ts'] },
+  { ...IN_LAB, step: 'releases', load: 'exclusive', printsReport: true, paths: ['tests/chaos/releases'] },
 ];
 
 function vitestJob(suite: Suite, id: string, files: readonly string[]): Job {
