@@ -32,6 +32,8 @@ export const DeploymentFailure = z.strictObject({
   /** The name of the service that failed. */
   service: z.string().optional(),
   taskId: z.string().optional(),
+  /** The image that a node could not pull. Git sync deploys the commit again when it exists. */
+  image: z.string().optional(),
   /** Present while the cause is retried. */
   retryUntilMs: z.int().optional(),
 });

@@ -95,7 +95,9 @@ function failureOf({ failure }: Deployment, steps: readonly Step[]): DeploymentF
     return best ?? failure;
   }
   const current = outcome?.failure ?? defined<DeploymentFailure>({ ...failure, retryUntilMs: undefined });
-  return current.retryUntilMs === failure.retryUntilMs ? failure : current;
+  return current.retryUntilMs === failure.retryUntilMs
+    ? failure
+    : defined<DeploymentFailure>({ image: failure.image, ...current });
 }
 
 function changesAfter(

@@ -220,6 +220,7 @@ export class DeploymentController implements Controller {
         : serviceOutcome(pending, {
             service,
             tasks: () => (tasks ??= tx.tasksByService(service.id).map(taskFacts)),
+            taskOf: (id) => tx.get('task', id),
             nodeOf: (id) => tx.get('node', id),
             isRollback: deployment.trigger === 'rollback',
             leaderSinceMs: nowMs - (atMs - this.#startedMs),

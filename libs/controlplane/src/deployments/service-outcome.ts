@@ -13,6 +13,7 @@ import {
   type DeploymentState,
   type PendingService,
   type Service,
+  type Task,
 } from '@skep/model';
 import { DEFAULT_DEADLINE_MS, defaultDeadlineMs, ownDeadlineMs } from '@skep/orchestrator';
 import {
@@ -58,6 +59,7 @@ export interface Observation {
   readonly service: Service;
   /** Not called during a rolling update, whose status has the result. */
   readonly tasks: () => readonly TaskFacts[];
+  readonly taskOf: (id: string) => Task | undefined;
   readonly nodeOf: NodeLookup;
   readonly isRollback: boolean;
   /** The start of the leader's term. The time without a leader does not count toward a deadline. */
@@ -81,13 +83,25 @@ export function failureMessage(message: string): string {
 export function serviceOutcome(pending: PendingService, observation: Observation): ServiceOutcome {
   const replaced = replacedOutcome(pending, observation);
   return defined({
-    ...(replaced ?? heldOutcome(pending, observation) ?? rolloutOutcome(pending, observation)),
+    ...withMissingImage(
+      replaced ?? heldOutcome(pending, observation) ?? rolloutOutcome(pending, observation),
+      observation,
+    ),
     name: observation.service.spec.name,
     migration:
       replaced?.state === 'superseded' || pending.hasMigrated === true
         ? undefined
         : migrationOf(pending, observation),
   });
+}
+
+function withMissingImage(outcome: ServiceOutcome, { taskOf }: Observation): ServiceOutcome {
+  const { failure } = outcome;
+  const reason = failure?.taskId === undefined ? undefined : taskOf(failure.taskId)?.status.reason;
+  const image = reason?.code.startsWith('image.') === true ? reason.params?.['ref'] : undefined;
+  return failure === undefined || image === undefined
+    ? outcome
+    : { ...outcome, failure: { ...failure, image } };
 }
 
 const phaseOf = ({ isMigration }: PendingService): 'migration' | 'rollout' =>

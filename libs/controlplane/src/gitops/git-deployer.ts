@@ -42,6 +42,8 @@ export interface GitDeployRequest<C> {
   /** The manager started it, on a schedule or after a webhook. */
   readonly isPoll?: boolean;
   readonly attempt?: GitAttempt;
+  /** Deploys the stored commit again, instead of the head commit. It requires `isForced`. */
+  readonly isRetry?: boolean;
   /** Reverts manual changes. */
   readonly reset?: boolean | undefined;
   /** Builds all images again, with new base images. */
@@ -128,7 +130,7 @@ export class GitDeployer<C extends Requester> {
       this.#ports.view(assertGitBuildsSupported);
     }
     const deployedCommit = settings === undefined && isForced !== true ? stored?.git?.commit.id : undefined;
-    const fetched = await this.#fetcher.read(name, effective, {
+    const fetched = await this.#fetcher.read(name, locationOf(request, effective, stored), {
       caller,
       owner: effective.owner,
       purpose: request.isPoll === true ? 'poll' : 'deploy',
@@ -264,6 +266,14 @@ function isReplaced(before: Stack | undefined, current: Stack | undefined): bool
 }
 
 const commitIdOf = (stack: Stack | undefined): string | undefined => stack?.git?.commit.id;
+
+function locationOf<C>(
+  { isRetry }: GitDeployRequest<C>,
+  settings: GitSettings,
+  stored: Stack | undefined,
+): GitLocation {
+  return isRetry === true ? { ...settings, ref: commitIdOf(stored) } : settings;
+}
 
 function planBuilds({ stack: { builds, paths } }: FetchedStack, rebuild = false): GitBuildPlan[] {
   return builds.map((build) => planGitBuild(rebuild ? asRebuild(build) : build, folderOf(paths[0] ?? '')));

@@ -129,6 +129,7 @@ class Fixture {
         work({
           pack: ({ options }) => this.fetchContext().then(() => ({ options, input: Readable.from([]) })),
         }),
+      hasImage: () => Promise.resolve(true),
       runBuild: (request) => this.#build(request),
       newId: () => `id${String(this.find.mock.calls.length)}`,
       callerFor: () => CALLER,

@@ -12,6 +12,7 @@ import { BuildingSync, isStillRunning } from './building-sync.ts';
 import { buildCommit, isFinalBuildError } from './commit-builder.ts';
 import { GitDeployer, conflictOf, isTransient, type GitDeployRequest } from './git-deployer.ts';
 import type { GitOpsPorts } from './gitops-ports.ts';
+import { awaitedImageOf, type AwaitedImage } from './image-retry.ts';
 import { INITIAL_POLL_STATE, duePolls, type PollState } from './poll-schedule.ts';
 
 /** The interval between two checks for due polls. */
@@ -31,6 +32,8 @@ export class GitSyncController<C extends Requester> implements Controller {
   readonly #locks = new Map<string, Promise<unknown>>();
   readonly #states = new Map<string, PollState>();
   readonly #building = new Map<string, BuildingSync<C>>();
+  /** The monotonic time of the next check, for each stack that waits for an image. */
+  readonly #imageChecks = new Map<string, number>();
   #pollCount = 0;
 
   constructor(ports: GitOpsPorts<C>, term: Term) {
@@ -49,6 +52,7 @@ export class GitSyncController<C extends Requester> implements Controller {
     for (const { name, git } of due.slice(0, POLLS_MAX - this.#pollCount)) {
       void this.#poll(name, git);
     }
+    idle.forEach(({ name }) => this.#checkImage(name));
     return TICK_MS;
   }
 
@@ -63,6 +67,7 @@ export class GitSyncController<C extends Requester> implements Controller {
 
   forget(name: string): void {
     this.#states.delete(name);
+    this.#imageChecks.delete(name);
   }
 
   /**
@@ -112,8 +117,8 @@ export class GitSyncController<C extends Requester> implements Controller {
 
   async #deployLocked(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
     const { name, settings } = request;
-    // New settings may fail without a poll of the stored ones, so they do not satisfy a webhook.
-    if (settings === undefined) {
+    // New settings may fail without a poll of the stored ones, and a retry does not poll, so neither satisfies a webhook.
+    if (settings === undefined && request.isRetry !== true) {
       this.#setState(name, { isRequested: false });
     }
     const attempt = new GitAttempt(this.#ports, name, request.caller.actor, this.#abort.signal);
@@ -269,6 +274,56 @@ export class GitSyncController<C extends Requester> implements Controller {
 
   #setState(name: string, change: Partial<PollState>): void {
     this.#states.set(name, { ...this.stateOf(name), ...change });
+  }
+
+  /** Returns the image without which the deployed commit has failed. */
+  awaitedImageOf(name: string): AwaitedImage | undefined {
+    return this.#ports.view((tx) => awaitedImageOf(tx, name, this.#ports.clock.nowMs()));
+  }
+
+  #checkImage(name: string): void {
+    const { clock, log } = this.#ports;
+    const awaited = this.awaitedImageOf(name);
+    if (awaited?.checkEveryMs === undefined) {
+      this.#imageChecks.delete(name);
+    } else if (this.#pollCount < POLLS_MAX && (this.#imageChecks.get(name) ?? 0) <= clock.monotonicMs()) {
+      const { checkEveryMs } = awaited;
+      this.#imageChecks.set(name, Infinity);
+      this.#pollCount += 1;
+      void this.#retry(name, awaited)
+        .catch((error: unknown) => {
+          if (!isStillRunning(error)) {
+            log.warn({ stack: name, reason: errorMessage(error) }, 'git sync failed');
+          }
+        })
+        .finally(() => {
+          this.#pollCount -= 1;
+          this.#imageChecks.set(name, clock.monotonicMs() + checkEveryMs);
+        });
+    }
+  }
+
+  /** Deploys the stored commit again if its image exists now, and nothing has replaced that commit during the check. */
+  async #retry(name: string, { image, serviceId, deploymentId }: AwaitedImage): Promise<void> {
+    if (!(await this.#ports.hasImage(image, serviceId))) {
+      return;
+    }
+    await this.withLock(name, POLL_TIMEOUT_MS, async () => {
+      if (
+        this.awaitedImageOf(name)?.deploymentId === deploymentId &&
+        this.#building.get(name)?.isRunning !== true
+      ) {
+        const caller = this.#ports.callerFor(this.#ports.view((tx) => requireStackGit(tx, name)).owner);
+        await this.#deployLocked({
+          name,
+          caller,
+          timeoutMs: POLL_TIMEOUT_MS,
+          isPoll: true,
+          isForced: true,
+          isRetry: true,
+        });
+      }
+    });
   }
 
   async #poll(name: string, { owner }: StackGit): Promise<void> {

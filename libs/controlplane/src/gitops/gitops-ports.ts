@@ -37,6 +37,8 @@ export interface GitOpsPorts<C extends Requester> extends ChangesState, Controll
   ): Promise<T>;
   /** Runs a build on a node. The last event is `finished`. @throws SwarmError if the build cannot start. */
   runBuild(request: GitBuildRequest, caller: C): AsyncIterable<BuildEvent>;
+  /** Whether a ready node or the registry has an image of a service. False if the registry does not respond. */
+  hasImage(image: string, serviceId: string): Promise<boolean>;
   readonly newId: () => string;
   /** Returns the caller of an automatic deploy, which has the current permissions of the owner. */
   callerFor(owner: StackGitOwner): C;

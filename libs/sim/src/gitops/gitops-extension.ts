@@ -118,6 +118,7 @@ export class GitOpsExtension implements WorldExtension {
         await this.#respond(manager, signal);
         return work({ pack: ({ options }) => Promise.resolve({ options, input: Readable.from([]) }) });
       },
+      hasImage: () => Promise.resolve(true),
       runBuild: (request) => this.#build(manager, request),
       callerFor: () => CALLER,
       addressCheck: () => undefined,

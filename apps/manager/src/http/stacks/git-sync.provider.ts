@@ -15,13 +15,14 @@ import { BuildsService } from '../../agents/builds.service.ts';
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Duties } from '../../core/duties.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { RegistryQueries } from '../../planning/registry-queries.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { addressCheck, callerFor } from './git-authorizer.ts';
 
 export const GIT_SYNC = Symbol('GitSync');
 export type GitSync = ControllerLoop<GitSyncController<Caller>>;
 
-type Dependencies = [ControlPlane, Duties, AuditLog, StackDeployer<Caller>, BuildsService];
+type Dependencies = [ControlPlane, Duties, AuditLog, StackDeployer<Caller>, BuildsService, RegistryQueries];
 
 /** The prefix of a manager's temporary directories. */
 const prefixOf = (nodeId: string): string => `skep-git-${nodeId}-`;
@@ -51,8 +52,8 @@ export const templateCatalogProvider: FactoryProvider<TemplateCatalog<Caller>> =
 /** Runs the Git sync controller with the git program, builds, authorization and the audit log. */
 export const gitSyncProvider: FactoryProvider<GitSync> = {
   provide: GIT_SYNC,
-  inject: [CONTROL_PLANE, Duties, AuditLog, StackDeployer, BuildsService],
-  useFactory: (...[controlPlane, duties, audit, stacks, builds]: Dependencies) => {
+  inject: [CONTROL_PLANE, Duties, AuditLog, StackDeployer, BuildsService, RegistryQueries],
+  useFactory: (...[controlPlane, duties, audit, stacks, builds, registries]: Dependencies) => {
     const { nodeId, hostname, newId, log } = duties.ports;
     const prefix = prefixOf(nodeId);
     GitRepository.removeStaleDirectories(prefix).catch((error: unknown) => {
@@ -65,6 +66,12 @@ export const gitSyncProvider: FactoryProvider<GitSync> = {
       confirmLeadership: () => controlPlane.catchUp(),
       withContexts: (commit, signal, work) => GitContexts.use(commit, { hostname, prefix, signal }, work),
       runBuild: (request, caller) => builds.run(request, caller),
+      hasImage: async (image, serviceId) =>
+        controlPlane.view((tx) => controlPlane.images.sourceOf(tx, image)) === 'nodes' ||
+        registries.digest(image, serviceId).then(
+          () => true,
+          () => false,
+        ),
       callerFor: (owner) => callerFor(owner, hostname, newId()),
     };
     return duties.add(new ControllerLoop(ports, (term) => new GitSyncController(ports, term)));

@@ -143,6 +143,7 @@ export class StackGitController {
     const isForced =
       reset === true ||
       rebuild === true ||
+      this.#controller().awaitedImageOf(name) !== undefined ||
       this.controlPlane.view((tx) => resolveStack(tx, name)).revision !== revision;
     const request = { name, caller, timeoutMs: LIMIT_MS, isForced, reset, rebuild };
     const deployed = await this.#controller().deploy(request);
