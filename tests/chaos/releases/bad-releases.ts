@@ -95,9 +95,8 @@ const CRASHING: Catalog = {
   'import-error': { web: { command: 'python3.11 -m gunicorn --preload missing' }, reason: exitCode(1) },
   'exits-with-zero': { web: shell('true'), reason: /exit|complete/i },
   'crash-while-starting': { web: shell('sleep 4; exit 7'), reason: exitCode(7) },
-  // It finishes its requests, because no proxy can save one that a process has accepted.
   'crash-while-serving': {
-    web: shell(`timeout 6 ${SERVE} --bind=:8000; exit 8`),
+    web: { command: 'python3.11 -m shop.crash' },
     monitor: '15s',
     servesFirst: true,
     reason: exitCode(8),
