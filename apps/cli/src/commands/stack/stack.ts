@@ -46,7 +46,8 @@ interface DeployOptions extends PlanOptions, WaitFlags {
 
 export function registerStack(program: Command): void {
   const stack = program.command('stack').description('manage stacks');
-  registerDeployAndPlan(stack);
+  registerPlan(stack);
+  registerDeploy(stack);
   registerRollback(stack);
   registerStopAndStart(stack);
   registerLists(stack);
@@ -134,7 +135,7 @@ function inputOf(name: string, options: PlanOptions, template: TemplateInput | u
       };
 }
 
-function registerDeployAndPlan(stack: Command): void {
+function registerPlan(stack: Command): void {
   for (const verb of ['plan', 'diff']) {
     const plan = stack
       .command(`${verb} <stack>`)
@@ -166,6 +167,9 @@ function registerDeployAndPlan(stack: Command): void {
       printPlan(await connection.client.call('planStack', { params, body }), input);
     });
   }
+}
+
+function registerDeploy(stack: Command): void {
   const deploy = stack
     .command('deploy <stack>')
     .description('create or update a stack from Compose files, a Git repository or a template')
