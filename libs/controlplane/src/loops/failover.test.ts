@@ -376,3 +376,14 @@ describe('a task that must not run twice', () => {
     expect(cluster.running(id)).toHaveLength(1);
   });
 });
+
+test('a drained task keeps serving while its replacement waits for an adoption', () => {
+  const app = start({ update: { order: 'start-first' } });
+  const { cluster, id, nodeId } = app;
+  app.lose();
+  cluster.check = () => expect(app.serving()).not.toEqual([]);
+  cluster.reviveNode(nodeId);
+  cluster.patchNode(cluster.running(id)[0]!.nodeId!, { availability: 'drain' });
+  cluster.pass(MINUTE_MS);
+  expect(app.containers()).toEqual([app.taskId]);
+});

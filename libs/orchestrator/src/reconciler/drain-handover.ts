@@ -90,7 +90,8 @@ function startsFirst(task: Task, { service, eviction, canOverlap }: ReconcileInp
 
 function isProgressing(task: Task, { nowMs }: ReconcileInput, plan: TaskPlan): boolean {
   const { status, nodeId, loop } = task;
-  const hasNoNode = status.state === 'pending' && status.err !== undefined;
+  const hasNoNode =
+    status.state === 'pending' && status.err !== undefined && status.reason?.code !== 'sched.adoption';
   const deadlineMs = handoverDeadlineMs(task);
   if (isRunning(task) || hasNoNode || (loop?.count ?? 0) >= CRASH_LOOP_COUNT_MIN || nowMs >= deadlineMs) {
     return false;
