@@ -21,6 +21,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 ca: a cluster that rotates its root CA;
                 prestart: releases with pre_start steps;
                 oneoff: a cluster with one-off tasks;
+                releases: a cluster with good and bad releases;
                 combined: a random subset of all features, with availability checks
                 (default: all)
   --seed N      run one seed, and print its scenario and result

@@ -11,6 +11,7 @@ import { PRE_START_EXTENSIONS } from './pre-start/pre-start-world.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
 import { REBALANCE_EXTENSIONS, drawRebalanceScenario } from './rebalance/rebalance-world.ts';
+import { RELEASE_WORLD_EXTENSIONS, drawReleasesScenario } from './releases/releases-world.ts';
 import { SCHEDULE_EXTENSIONS, drawSchedulesScenario } from './schedules/schedules-world.ts';
 import { STACK_EXTENSIONS, drawStacksScenario } from './stacks/stacks-world.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
@@ -58,6 +59,7 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   oneoff: cluster('one-off', drawOneOffScenario, withServices(ONE_OFF_EXTENSIONS)),
   rebalance: cluster('rebalance', drawRebalanceScenario, withServices(REBALANCE_EXTENSIONS)),
   ca: cluster('ca', drawCaScenario, withServices(CA_EXTENSIONS)),
+  releases: cluster('releases', drawReleasesScenario, () => RELEASE_WORLD_EXTENSIONS),
   combined: cluster('combined', drawCombinedScenario, combinedExtensions),
 };
 

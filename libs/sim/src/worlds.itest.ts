@@ -18,6 +18,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   ca: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   prestart: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   oneoff: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
+  releases: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 7),
   combined: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
 };
 const TIMEOUT_MS = 600_000;
@@ -41,6 +42,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   ca: { rotations: 0, cancelledRotations: 0, trustFailures: 1 },
   prestart: { leaders: 1, succeededSteps: 2, failedSteps: 0 },
   oneoff: { oneOffTasks: 5, oneOffStarts: 2, oneOffFailovers: 0 },
+  releases: { liveReleases: 3, failedReleases: 1, rollbacks: 0, migrations: 1, healthyStops: 5 },
   combined: {
     singleFaults: 0,
     healthyStops: 5,

@@ -1,9 +1,10 @@
 import { compareTaskStates, isLostTask, slotOrNodeOf, type Task } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import type { ReadTx, StoreEvent } from '@skep/store';
+import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
-import type { SimContainer } from '../swarm/sim-engine.ts';
+import { isHealthy, type SimContainer } from '../swarm/sim-engine.ts';
 import { RequestedStops } from './requested-stops.ts';
+import { RolloutStops } from './rollout-stops.ts';
 
 interface TrackedTask {
   task: Task;
@@ -14,8 +15,6 @@ interface TrackedTask {
   verdict?: Violation | 'justified' | undefined;
 }
 
-const isHealthy = (container: SimContainer | undefined): boolean =>
-  container?.state === 'running' && (container.health ?? 'healthy') === 'healthy';
 const isKept = (task: Task | undefined): boolean =>
   task !== undefined && (compareTaskStates(task.desiredState, 'running') <= 0 || isLostTask(task));
 const hasStartedBefore = (a: TrackedTask, b: TrackedTask): boolean =>
@@ -26,6 +25,7 @@ const describe = (task: Task): string =>
 
 /**
  * anytime_healthyTaskStays: a healthy container is stopped only if a user asked for it, or its replacement serves.
+ * {@link RolloutStops} has the exceptions for rollouts.
  * anytime_originalIsKept: after a short interruption the replacement is stopped, not the original.
  *
  * A stop is judged when it is committed, because it can reach the node much later. It fails the run when an engine
@@ -36,6 +36,7 @@ export class AnytimeHealthyTaskStays {
   /** In the order of their creation. */
   readonly #tasks = new Map<string, TrackedTask>();
   readonly #requested = new RequestedStops();
+  readonly #rollouts = new RolloutStops();
   readonly #areAbsencesShort: boolean;
   #starts = 0;
 
@@ -48,7 +49,13 @@ export class AnytimeHealthyTaskStays {
     return isHealthy(this.#tasks.get(taskId)?.container);
   }
 
+  /** Called when a pass of the control loops begins. */
+  onPass(tx: WriteTx): void {
+    this.#rollouts.onPass(tx);
+  }
+
   onContainer(container: SimContainer): void {
+    this.#rollouts.onContainer(container);
     const tracked = this.#tasks.get(container.taskId);
     if (tracked !== undefined && container.state === 'running') {
       tracked.container = container;
@@ -57,7 +64,7 @@ export class AnytimeHealthyTaskStays {
     }
   }
 
-  onApplied(tx: ReadTx, events: readonly StoreEvent[]): void {
+  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
     this.#requested.onApplied(tx, events);
     for (const event of events) {
       // A one-off task ends with the stream of its client.
@@ -104,7 +111,7 @@ export class AnytimeHealthyTaskStays {
 
   #judge(tx: ReadTx, tracked: TrackedTask): Violation | 'justified' {
     const { task, container } = tracked;
-    if (!isHealthy(container) || this.#requested.covers(tx, task)) {
+    if (!isHealthy(container) || this.#requested.covers(tx, task) || this.#rollouts.covers(task)) {
       return 'justified';
     }
     const slot = [...this.#tasks.values()].filter((each) => slotOf(each.task) === slotOf(task));
@@ -120,7 +127,7 @@ export class AnytimeHealthyTaskStays {
       task.status.state === 'running' &&
       slot.indexOf(tracked) < slot.indexOf(substitute) &&
       hasStartedBefore(tracked, substitute);
-    const isMoved = slot.some((each) => each.task.replaces === task.id);
+    const isMoved = slot.some((each) => each.task.replaces === task.id) || this.#rollouts.isOutdated(task);
     return this.#areAbsencesShort && isOriginal && !isMoved && substitute.task.status.state !== 'complete'
       ? new Violation(
           'anytime_originalIsKept',
@@ -133,7 +140,10 @@ export class AnytimeHealthyTaskStays {
 /** Whether a task serves, or has completed its job. The leader cannot know of an exit that has not been reported yet. */
 function isServing(tx: ReadTx, { task, container }: TrackedTask): boolean {
   const { state } = task.status;
-  const hasCompleted = task.jobIteration !== undefined && state === 'complete';
+  const isOneShot =
+    task.spec.restart?.condition === 'on-failure' &&
+    task.specVersion === tx.get('service', task.serviceId)?.specVersion;
+  const hasCompleted = (task.jobIteration !== undefined || isOneShot) && state === 'complete';
   const isExitUnreported = container?.state === 'exited' && state === 'running';
   return (
     hasCompleted ||

@@ -1,5 +1,4 @@
-import { isDeepEqual } from '@skep/kernel';
-import { isTransferActive, type Service, type Task } from '@skep/model';
+import { isRunSkipped, isTransferActive, type Service, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 const replicasOf = (service: Service | undefined): number =>
@@ -58,17 +57,24 @@ function affectedTasks(tx: ReadTx, event: StoreEvent): readonly Task[] {
 
 function isStopRequested(tx: ReadTx, task: Task): boolean {
   const service = tx.get('service', task.serviceId);
-  if (service === undefined || service.pendingDelete === true || service.stopped !== undefined) {
+  if (
+    service === undefined ||
+    service.pendingDelete === true ||
+    service.stopped !== undefined ||
+    isRunSkipped(service)
+  ) {
     return true;
   }
-  const isRollout = !isDeepEqual(task.spec, service.spec.task);
   const isDrained = tx.get('node', task.nodeId ?? '')?.spec.availability === 'drain';
-  return isRollout || isDrained || isRunCancelled(service, task) || isVolumeMoving(tx, task);
+  return isDrained || isRunCancelled(service, task) || isVolumeMoving(tx, task);
 }
 
-/** Whether a scheduled run has reached its timeout, or the next run replaces it. */
-function isRunCancelled({ schedule }: Service, task: Task): boolean {
-  const state = schedule?.runs.find(({ number }) => number === task.jobIteration)?.state;
+/** Whether the run of a job has reached its timeout, or the next run replaces it. */
+function isRunCancelled({ schedule, jobIteration }: Service, task: Task): boolean {
+  if (schedule === undefined) {
+    return task.jobIteration !== jobIteration;
+  }
+  const state = schedule.runs.find(({ number }) => number === task.jobIteration)?.state;
   return state === 'timed-out' || state === 'replaced';
 }
 

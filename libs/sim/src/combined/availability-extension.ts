@@ -121,6 +121,7 @@ export class AvailabilityExtension implements WorldExtension {
   }
 
   loopTx(tx: WriteTx): WriteTx {
+    this.#stops.onPass(tx);
     return plantedLoopTx(this.#context.plant, tx);
   }
 
@@ -136,9 +137,9 @@ export class AvailabilityExtension implements WorldExtension {
     this.#stops.onStopping(container);
   }
 
-  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
-    this.#stops.onApplied(tx, events);
-    for (const event of events) {
+  onApplied(tx: ReadTx, applied: AppliedEntry): void {
+    this.#stops.onApplied(tx, applied);
+    for (const event of applied.events) {
       if (event.kind === 'task' && event.old !== undefined && event.new !== undefined) {
         this.#onTask(event.old, event.new);
       } else if (event.kind === 'node' && event.old !== undefined && event.new !== undefined) {

@@ -19,7 +19,7 @@ const FEATURES = [
   'autoscale',
   'certificates',
 ] as const;
-export type Feature = (typeof FEATURES)[number];
+export type Feature = (typeof FEATURES)[number] | 'releases';
 
 const INTERRUPTIONS = [
   'partition',
@@ -59,11 +59,20 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
   const hasRestore = random.chance(0.2);
   const featureShare = random.pick([0.15, 0.3, 0.3, 0.6, 1]);
   // The checkers of the other features assume that no committed state is lost.
-  const features = FEATURES.filter((name) =>
+  const features: Feature[] = FEATURES.filter((name) =>
     hasRestore ? name === 'services' : random.chance(featureShare),
   );
   const hosts = 3 + random.nextInt(5);
   const olderShare = random.pick([0, 0, 0, 0.4]);
+  // Older agents cannot run `pre_start` steps, and the storage workload would move the volumes of the releases.
+  if (
+    !hasRestore &&
+    olderShare === 0 &&
+    !features.includes('storage') &&
+    random.fork('releases').chance(0.5)
+  ) {
+    features.push('releases');
+  }
   // The default timeouts are longer than a run, and the short ones expire during an interruption.
   const timeoutMs = (): number | undefined =>
     random.chance(0.25) ? 5_000 + random.nextInt(10_000) : undefined;

@@ -2,6 +2,7 @@ import { CA_EXTENSIONS } from '../ca-rotation/ca-rotation-world.ts';
 import { CONTROLLER_EXTENSIONS } from '../controllers/controllers-world.ts';
 import { ONE_OFF_EXTENSIONS } from '../one-off/one-off-world.ts';
 import { REBALANCE_EXTENSIONS } from '../rebalance/rebalance-world.ts';
+import { ReleasesExtension } from '../releases/releases-extension.ts';
 import { SCHEDULE_EXTENSIONS } from '../schedules/schedules-world.ts';
 import { STACK_EXTENSIONS } from '../stacks/stacks-world.ts';
 import { storageExtensions } from '../storage/storage-world.ts';
@@ -27,6 +28,8 @@ export function combinedExtensions(scenario: CombinedScenario): Extensions {
         return ONE_OFF_EXTENSIONS;
       case 'rebalance':
         return REBALANCE_EXTENSIONS;
+      case 'releases':
+        return { releases: (context) => new ReleasesExtension(context) };
       case 'ca':
         return CA_EXTENSIONS;
       case 'upgrade':

@@ -77,6 +77,18 @@ export const PLANTS = {
   oneoff: ['forgetOneOffTasks', 'missDisconnect', 'loopsSeeOneOffTasks'],
   rebalance: ['moveIgnoresMounts', 'forgetMoveBudget', 'moveStopsFirst'],
   ca: ['skipOfflineNodes', 'skipRetirePhase', 'failoverStallsRotation'],
+  releases: [
+    'stopBeforePrepared',
+    'ignoreStartFirst',
+    'restartWithFailedRelease',
+    'rollBackToUnserved',
+    'rollbackWaitsForJob',
+    'rerunOldMigration',
+    'skipMigration',
+    'ignoreDeadline',
+    'retryWithoutDelay',
+    'neverComplete',
+  ],
   combined: [
     'stopLostTasks',
     'preferReplacement',

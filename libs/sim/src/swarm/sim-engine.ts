@@ -18,6 +18,13 @@ const START_FAILED_EXIT_CODE = 128;
 /** Delay between a call's effect and its response. The caller can crash in this window. */
 const RESPONSE_MS = 1;
 
+/** The images whose containers exit by themselves. */
+const EXITS: Readonly<Record<string, { readonly code: number; readonly withinMs: number }>> = {
+  crash: { code: 1, withinMs: 8_000 },
+  abort: { code: 1, withinMs: 400 },
+  done: { code: 0, withinMs: 8_000 },
+};
+
 /** A container of a simulated host. */
 export interface SimContainer {
   readonly id: string;
@@ -34,6 +41,9 @@ export interface SimContainer {
   health: Health | undefined;
   waiting: (() => void)[];
 }
+
+export const isHealthy = (container: SimContainer | undefined): boolean =>
+  container?.state === 'running' && (container.health ?? 'healthy') === 'healthy';
 
 type Health = 'starting' | 'healthy' | 'unhealthy';
 type Listener = Parameters<EngineApi['events']['subscribe']>[0];
@@ -56,10 +66,13 @@ export interface SimEngineOptions {
  * Fake container engine of one host. The image name determines a container's behaviour: `good:1` runs forever,
  * `crash:1` fails after a while, `done:1` exits with 0, `nostart:1` fails to start, and `absent:1` fails to pull. Two
  * have a health check: `slow:1` becomes healthy after a delay, and `sick:1` never does. An image whose digest ends in
- * `-nostart` also fails to start.
+ * `-nostart` also fails to start. `abort:1` fails right after its start, `invalid:1` cannot be created, and the health
+ * check of `hung:1` never has a result.
  */
 export class SimEngine {
   readonly containers = new Map<string, SimContainer>();
+  /** The `absent` images that have reached the registry. They run forever. */
+  readonly pushedImages = new Set<string>();
   readonly #options: SimEngineOptions;
   readonly #images = new Set<string>();
   readonly #listeners = new Set<Listener>();
@@ -91,10 +104,10 @@ export class SimEngine {
     this.containers.forEach((container) => (container.waiting = []));
   }
 
-  /** OOM-kills a random container. */
-  oomKill(): void {
-    if (this.running.length > 0) {
-      this.#end(this.#options.random.pick(this.running), OOM_EXIT_CODE, true);
+  /** OOM-kills a random one of the containers. */
+  oomKill(among = this.running): void {
+    if (among.length > 0) {
+      this.#end(this.#options.random.pick(among), OOM_EXIT_CODE, true);
     }
   }
 
@@ -201,7 +214,7 @@ export class SimEngine {
   }
 
   #pull(reference: string): Awaited<ReturnType<EngineApi['images']['pull']>> {
-    if (reference.startsWith('absent:')) {
+    if (reference.startsWith('absent:') && !this.pushedImages.has(reference)) {
       throw new SwarmError('not_found', `No such image: ${reference}`);
     }
     if (this.#fails(this.#options.pullFailureShare)) {
@@ -213,6 +226,9 @@ export class SimEngine {
   }
 
   #create({ image, labels = {}, mounts = [] }: Parameters<ContainerApi['create']>[0]): SimContainer {
+    if (image.startsWith('invalid:')) {
+      throw new SwarmError('invalid_argument', 'the engine does not support this configuration');
+    }
     this.#count += 1;
     const container: SimContainer = {
       id: `c${String(this.#options.host)}-${String(this.#count)}`,
@@ -247,14 +263,10 @@ export class SimEngine {
     container.state = 'running';
     this.#options.onStarted(this.#options.host, container);
     this.#checkHealth(container);
-    const exitCode = container.image.startsWith('crash:')
-      ? 1
-      : container.image.startsWith('done:')
-        ? 0
-        : undefined;
-    if (exitCode !== undefined) {
-      this.#options.queue.after(100 + this.#options.random.nextInt(8_000), () => {
-        this.#end(container, exitCode, false);
+    const exit = EXITS[container.image.split(':')[0] ?? ''];
+    if (exit !== undefined) {
+      this.#options.queue.after(100 + this.#options.random.nextInt(exit.withinMs), () => {
+        this.#end(container, exit.code, false);
       });
     }
     return true;
@@ -262,6 +274,9 @@ export class SimEngine {
 
   #checkHealth(container: SimContainer): void {
     const [name] = container.image.split(':');
+    if (name === 'hung') {
+      container.health = 'starting';
+    }
     if (name !== 'slow' && name !== 'sick') {
       return;
     }

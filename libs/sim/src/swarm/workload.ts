@@ -1,5 +1,5 @@
 import { Prng, newObjectId } from '@skep/kernel';
-import type { ServiceSpec, UpdateConfig } from '@skep/model';
+import { isUpdatePaused, isUpdating, rollbackTarget, type ServiceSpec, type UpdateConfig } from '@skep/model';
 import { createNetwork, removeNetwork } from '@skep/orchestrator/control/network';
 import { updateNode } from '@skep/orchestrator/control/node';
 import {
@@ -186,6 +186,9 @@ class Workload implements WorldExtension {
   }
 }
 
+/** Marks a service that its own extension repairs. */
+export const NO_REPAIR_LABEL = 'sim.no-repair';
+
 /**
  * Activates all nodes and gives broken services a working image, so that all services can run. Healthy services are not
  * touched, so that the cluster's own leftovers remain visible.
@@ -194,12 +197,17 @@ export function repairAll(tx: WriteTx): void {
   for (const { id, spec } of tx.list('node')) {
     updateNode(tx, { node: id, spec: { ...spec, availability: 'active' } });
   }
-  for (const { id, spec, previousSpec, pendingDelete, updateStatus } of tx.list('service')) {
-    const isPaused = updateStatus?.state.endsWith('paused') === true;
-    // A failing update would roll back to a broken spec.
-    const mayRollBack = updateStatus?.state === 'updating' && !isGood(previousSpec ?? spec);
+  for (const service of tx
+    .list('service')
+    .filter(({ spec }) => spec.labels?.[NO_REPAIR_LABEL] === undefined)) {
+    const { id, spec, pendingDelete } = service;
+    // A failing update would return to a broken spec.
+    const mayRollBack = isUpdating(service) && !isGood(rollbackTarget(service)?.spec ?? spec);
     const steps = spec.task.container.hooks?.preStart && { hooks: { preStart: [{ image: 'done:9' }] } };
-    if (pendingDelete !== true && (isPaused || steps !== undefined || mayRollBack || !isGood(spec))) {
+    if (
+      pendingDelete !== true &&
+      (isUpdatePaused(service) || steps !== undefined || mayRollBack || !isGood(spec))
+    ) {
       const { mounts } = spec.task.container;
       const task = {
         ...spec.task,

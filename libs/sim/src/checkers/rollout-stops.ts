@@ -1,0 +1,99 @@
+import { isDeepEqual } from '@skep/kernel';
+import {
+  AT_MOST_ONCE_LABEL,
+  isServingTask,
+  isUpdatePaused,
+  slotOrNodeOf,
+  type Service,
+  type ServiceSpec,
+  type Task,
+} from '@skep/model';
+import type { WriteTx } from '@skep/store';
+
+import type { SimContainer } from '../swarm/sim-engine.ts';
+
+/** A service and its tasks, as a pass of the control loops could read them. */
+interface ServiceView {
+  readonly service: Service;
+  readonly tasks: readonly Task[];
+}
+
+/** Evaluates the constraints of the workloads. They compare a node's ID, or its zone, which has the same value. */
+export function allowsNode({ task }: ServiceSpec, nodeId: string | undefined): boolean {
+  return (task.placement?.constraints ?? []).every(
+    (constraint) => constraint.includes('==') === (constraint.split('=').at(-1)?.trim() === nodeId),
+  );
+}
+
+/** Whether the policy, a volume or a label forbids that an old task and its replacement overlap. */
+export function mustStopFirst({ spec, updateStatus }: Service): boolean {
+  const policy = updateStatus?.state.startsWith('rollback') === true ? spec.rollback : spec.update;
+  return (
+    policy?.order !== 'start-first' ||
+    spec.labels?.[AT_MOST_ONCE_LABEL] === 'true' ||
+    (spec.task.container.mounts ?? []).length > 0
+  );
+}
+
+/**
+ * Decides whether a rollout may stop a healthy task whose slot has no other one that serves. It judges by the state at
+ * the start of the pass, because a change that commits while the pass is in flight counts as later.
+ */
+export class RolloutStops {
+  /** By the time of the pass, which its entry stores. */
+  readonly #passes = new Map<number, readonly ServiceView[]>();
+  /** The tasks for which an engine has pulled the image and created a container. */
+  readonly #prepared = new Set<string>();
+
+  onPass(tx: WriteTx): void {
+    const views = tx
+      .list('service')
+      .map((service) => ({ service, tasks: [...tx.tasksByService(service.id)] }));
+    this.#passes.set(tx.nowMs, views);
+  }
+
+  onContainer({ taskId }: SimContainer): void {
+    this.#prepared.add(taskId);
+  }
+
+  /** Whether a task that has just been stopped is of a revision that the service is leaving. */
+  isOutdated(stopped: Task): boolean {
+    const service = this.#viewOf(stopped)?.service;
+    return (
+      service !== undefined && (isUpdatePaused(service) || !isDeepEqual(stopped.spec, service.spec.task))
+    );
+  }
+
+  covers(stopped: Task): boolean {
+    const view = this.#viewOf(stopped);
+    if (view === undefined || !this.isOutdated(stopped)) {
+      return false;
+    }
+    const { service, tasks } = view;
+    // A task that was not reported as running has had no traffic.
+    if (tasks.find(({ id }) => id === stopped.id)?.status.state !== 'running') {
+      return true;
+    }
+    const replacements = tasks.filter(
+      (task) => task.id !== stopped.id && this.#prepared.has(task.id) && isOfCurrentSpec(task, service),
+    );
+    if (service.spec.mode.type === 'global' && !allowsNode(service.spec, stopped.nodeId)) {
+      return replacements.some(isServingTask);
+    }
+    return replacements.some(
+      (task) =>
+        slotOrNodeOf(task) === slotOrNodeOf(stopped) &&
+        (isServingTask(task) || (mustStopFirst(service) && isReadyToStart(task, stopped.updatedAtMs))),
+    );
+  }
+
+  #viewOf({ updatedAtMs, serviceId }: Task): ServiceView | undefined {
+    return this.#passes.get(updatedAtMs)?.find(({ service }) => service.id === serviceId);
+  }
+}
+
+const isOfCurrentSpec = (task: Task, { spec }: Service): boolean =>
+  isDeepEqual(task.spec.container, spec.task.container) && allowsNode(spec, task.nodeId);
+
+const isReadyToStart = ({ status, desiredState, startAfterMs = 0 }: Task, nowMs: number): boolean =>
+  status.state === 'ready' && ['ready', 'running'].includes(desiredState) && startAfterMs <= nowMs;

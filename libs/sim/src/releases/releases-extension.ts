@@ -1,0 +1,243 @@
+import {
+  SESSION_LEVEL,
+  SESSION_LEVEL_LABEL,
+  isUpdating,
+  rollbackTarget,
+  type NodeDescription,
+} from '@skep/model';
+import { updateNode } from '@skep/orchestrator/control/node';
+import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
+import {
+  removeService,
+  rollbackService,
+  scaleService,
+  updateService,
+} from '@skep/orchestrator/control/service';
+import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+
+import { AnytimeAtMostOneRuns } from '../checkers/anytime-at-most-one-runs.ts';
+import type { Problem } from '../swarm/convergence.ts';
+import type { Command } from '../swarm/requests.ts';
+import type { SimContainer } from '../swarm/sim-engine.ts';
+import type { ExtensionContext } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
+import { ReleaseChecker, hasPassedMonitor } from './release-checker.ts';
+import { plantedLoopTx } from './release-plants.ts';
+import { deploy, drawApp, drawGoodRelease, drawRelease, migrationOf, tagOf } from './release-specs.ts';
+
+const NAMES = ['Mail', 'Forum', 'Wiki'];
+/** How many checks in a row must find all replicas. They span more than a monitor period and a restart. */
+const STABLE_CHECKS = 8;
+
+/** The steps of the liveness phase. Each yields what it still waits for. */
+type Steps = Generator<Problem, undefined>;
+
+/** Users deploy good and bad releases, and roll back, pause, resume, scale, drain, stop and start in between. */
+export class ReleasesExtension implements WorldExtension {
+  readonly #context: ExtensionContext;
+  readonly #nodeIds: readonly string[];
+  readonly #checkers: readonly ReleaseChecker[];
+  /** The applications whose first revision has served. Nothing is promised before that. */
+  readonly #established = new Set<ReleaseChecker>();
+  readonly #atMostOne: AnytimeAtMostOneRuns;
+  readonly #endings: readonly Steps[];
+  #faultsEndedMs: number | undefined;
+
+  constructor(context: ExtensionContext) {
+    const apps = NAMES.map((name) => drawApp(name, context.random));
+    this.#context = context;
+    this.#nodeIds = context.world.hosts.map(({ nodeId }) => nodeId);
+    this.#checkers = apps.map((app) => new ReleaseChecker(app, this.#nodeIds));
+    this.#atMostOne = new AnytimeAtMostOneRuns(
+      apps.flatMap(({ name, kind }) => (kind === 'atMostOnce' || kind === 'volume' ? name : [])),
+    );
+    this.#endings = this.#checkers.map((checker) => this.#finish(checker));
+  }
+
+  engineOf(): Partial<NodeDescription['engine']> {
+    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
+  }
+
+  /** A volume failover would run a second writer on an empty volume. */
+  setUp(tx: WriteTx): void {
+    tx.patch('cluster', 'cluster', { volumeFailover: false });
+  }
+
+  start(): void {
+    const { world, random } = this.#context;
+    for (const { app } of this.#checkers) {
+      const release = drawGoodRelease(random);
+      const create: Command = (tx) => tx.get('service', app.name) ?? deploy(tx, app, release);
+      world.queue.after(1_000, () => world.requests.retryUntilAcknowledged(create, () => undefined));
+    }
+  }
+
+  nextCommand(): Command {
+    const { random } = this.#context;
+    const checker = random.pick(this.#checkers);
+    const release = drawRelease(random, this.#nodeIds);
+    const command: Command = random.chance(0.45)
+      ? (tx) => deploy(tx, checker.app, release)
+      : this.#drawOperation(checker);
+    return (tx) => {
+      if (tx.tasksByService(checker.app.name).some((task) => hasPassedMonitor(task, tx.nowMs))) {
+        this.#established.add(checker);
+      }
+      return this.#established.has(checker) && command(tx);
+    };
+  }
+
+  #drawOperation({ app, live }: ReleaseChecker): Command {
+    const { random, world } = this.#context;
+    const service = app.name;
+    const replicas = app.kind === 'replicated' ? 1 + random.nextInt(4) : 1;
+    const spec = random.pick([undefined, ...live]);
+    const node = random.pick(this.#nodeIds);
+    const setAvailability =
+      (availability: 'drain' | 'active'): Command =>
+      (tx) => {
+        const found = tx.get('node', node);
+        return found && updateNode(tx, { node, spec: { ...found.spec, availability } });
+      };
+    const temporarily =
+      (change: Command, undo: Command): Command =>
+      (tx) => {
+        world.queue.after(random.nextInt(10_000), () => world.guard(world.requests.command(undo)));
+        return change(tx);
+      };
+    return random.pick<Command>([
+      (tx) => rollbackService(tx, { service }),
+      (tx) => rollbackService(tx, { service, to: 'previous' }),
+      (tx) => spec && updateService(tx, { service, spec, isRollback: true }),
+      (tx) => rollbackService(tx, { service: migrationOf(app) }),
+      (tx) => pauseRollout(tx, { service, by: 'user' }),
+      (tx) => resumeRollout(tx, { service, by: 'user' }),
+      (tx) => scaleService(tx, { service, replicas }),
+      (tx) => scaleService(tx, { service, replicas }),
+      temporarily(setAvailability('drain'), setAvailability('active')),
+      temporarily(
+        (tx) => stopStack(tx, service, 'user'),
+        (tx) => startStack(tx, service),
+      ),
+      (tx) => this.#pushImages(tx),
+      (tx) => this.#pushImages(tx),
+    ]);
+  }
+
+  #pushImages(tx: ReadTx): void {
+    for (const { spec } of NAMES.flatMap((name) => tx.get('service', name) ?? [])) {
+      this.#context.world.hosts.forEach(({ agent }) =>
+        agent.engine.pushedImages.add(spec.task.container.image),
+      );
+    }
+  }
+
+  loopTx(tx: WriteTx): WriteTx {
+    return plantedLoopTx(this.#context.plant, tx);
+  }
+
+  onContainer(_host: number, container: SimContainer): void {
+    this.#atMostOne.onContainer(container);
+    this.#checkers.forEach((checker) => checker.onContainer(container));
+  }
+
+  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
+    this.#checkers.forEach((checker) => checker.onApplied(tx, events, this.#context.world.queue.nowMs));
+  }
+
+  problem(): Problem | undefined {
+    const { leader, queue } = this.#context.world;
+    const faultFreeMs = queue.nowMs - (this.#faultsEndedMs ??= queue.nowMs);
+    this.#checkers.forEach((checker) => checker.checkDeadline(leader?.clock.nowMs() ?? 0, faultFreeMs));
+    return this.#endings.map((steps) => steps.next().value).find((problem) => problem !== undefined);
+  }
+
+  /** Leaves the last release as it is until the application is stable, also after one more event. Then a good release must go live. */
+  *#finish(checker: ReleaseChecker): Steps {
+    const { app } = checker;
+    yield* this.#send((tx) => startStack(tx, app.name));
+    if (this.#established.has(checker)) {
+      yield* this.#untilStable(checker);
+      yield* this.#disturb(checker);
+      yield* this.#untilStable(checker);
+    }
+    const release = drawGoodRelease(this.#context.random);
+    let tag = 0;
+    yield* this.#send((tx) => {
+      tag = tx.logIndex;
+      deploy(tx, app, release);
+    });
+    while (!checker.isLive || tagOf(checker.service?.spec.task.container.image ?? '') !== tag) {
+      const text = `${app.name}: ${checker.service?.updateStatus?.message ?? 'no update'}`;
+      yield { property: 'eventually_goodReleaseGoesLive', text };
+    }
+    // The common convergence check expects that every service keeps running.
+    yield* this.#send((tx) => tx.byName('service', migrationOf(app)) && removeService(tx, migrationOf(app)));
+  }
+
+  *#untilStable(checker: ReleaseChecker): Steps {
+    const { hosts } = this.#context.world;
+    let last: Problem = { property: 'eventually_servicesConverge', text: 'a node has no session' };
+    for (let stable = 0; stable < STABLE_CHECKS;) {
+      const problem = outcomeProblem(checker) ?? checker.replicaProblem();
+      stable = problem === undefined && hosts.every(({ agent }) => agent.isConnected) ? stable + 1 : 0;
+      last = problem ?? last;
+      yield last;
+    }
+  }
+
+  /** Makes the application start new tasks. */
+  *#disturb({ app: { name, kind } }: ReleaseChecker): Steps {
+    const { world, random } = this.#context;
+    const event = random.pick(['crash', 'stop', 'rollback', kind === 'replicated' ? 'scale' : 'stop']);
+    if (event === 'crash') {
+      for (const { engine } of world.hosts.map(({ agent }) => agent)) {
+        engine.running
+          .filter(({ labels }) => labels['com.docker.swarm.service.name'] === name)
+          .forEach((container) => engine.oomKill([container]));
+      }
+    } else if (event === 'stop') {
+      yield* this.#send((tx) => stopStack(tx, name, 'user'));
+      yield* this.#send((tx) => startStack(tx, name));
+    } else if (event === 'scale') {
+      yield* this.#send((tx) => scaleService(tx, { service: name, replicas: 5 }));
+    } else {
+      yield* this.#send((tx) => {
+        const service = tx.get('service', name);
+        return service && rollbackTarget(service) && rollbackService(tx, { service: name });
+      });
+    }
+  }
+
+  /** Sends a command until it is acknowledged, one request at a time. */
+  *#send(command: Command): Steps {
+    const { world } = this.#context;
+    const request = { isPending: false, isDone: false };
+    while (!request.isDone) {
+      if (!request.isPending) {
+        request.isPending = true;
+        world.guard(
+          world.requests
+            .command(command)
+            .then((isDone) => Object.assign(request, { isDone, isPending: false })),
+        );
+      }
+      yield { property: 'eventually_servicesConverge', text: 'a command was not acknowledged' };
+    }
+  }
+
+  figures(): Record<string, number> {
+    const totals: Record<string, number> = {};
+    for (const [name, count] of this.#checkers.flatMap(({ figures }) => Object.entries(figures))) {
+      totals[name] = (totals[name] ?? 0) + count;
+    }
+    return totals;
+  }
+}
+
+function outcomeProblem({ app, service }: ReleaseChecker): Problem | undefined {
+  return app.deadlineMs !== undefined && service !== undefined && isUpdating(service)
+    ? { property: 'eventually_updateHasOutcome', text: `${app.name} is still being updated` }
+    : undefined;
+}
