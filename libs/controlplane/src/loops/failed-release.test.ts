@@ -461,3 +461,15 @@ test("a slot whose new task fails during a user's pause returns to the good revi
   expect(web.images()).toEqual(good(2));
   expect(web.status()).toMatchObject({ state: 'paused', pausedBy: 'ana', failure: { cause: 'task' } });
 });
+
+test('a global service falls back only on the nodes of its good revision, also after a drain', () => {
+  const only = (node: string) => ({ placement: { constraints: [`node.id==${node}`] } });
+  const web = setUp({ mode: { type: 'global' }, task: { container: { image: 'good:1' }, ...only('n1') } });
+  web.release('missing', only('n2'));
+  expect(web.cluster.describe()).not.toContain('pending');
+  web.cluster.patchNode('n1', { availability: 'drain' });
+  web.release('good:2', NOWHERE);
+  web.cluster.patchNode('n1', { availability: 'active' });
+  web.cluster.pass(11 * MINUTE);
+  expect([web.images(), web.status()?.state]).toEqual([good(1), 'paused']);
+});

@@ -387,3 +387,14 @@ test('a drained task keeps serving while its replacement waits for an adoption',
   cluster.pass(MINUTE_MS);
   expect(app.containers()).toEqual([app.taskId]);
 });
+
+test('the update of a global service keeps one pending task for a disconnected node', () => {
+  const app = start({ mode: { type: 'global' }, update: { parallelism: 0 } });
+  const { cluster, id } = app;
+  app.lose(5000, { state: 'disconnected' });
+  cluster.run((tx) => restartService(tx, { service: id }));
+  cluster.pass(5000);
+  expect(app.all().filter(({ nodeId }) => nodeId === app.nodeId)).toHaveLength(2);
+  app.revive();
+  cluster.until(() => cluster.store.view().get('service', id)?.updateStatus?.state === 'completed');
+});

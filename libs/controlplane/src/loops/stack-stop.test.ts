@@ -144,3 +144,18 @@ test('keeps the dependency order across batches', () => {
   expect([first.changed[0], first.hasMore]).toEqual(['db', true]);
   expect(cluster.run((tx) => startStack(tx, 'shop')).changed).toHaveLength(1);
 });
+
+test('a job runs again only when its interrupted task has stopped', () => {
+  const cluster = setUp();
+  const id = add(cluster, 'migrate', { mode: JOB });
+  cluster.until(() => cluster.running(id).length === 1);
+  const { nodeId = '' } = cluster.running(id)[0]!;
+  // The node is slow to report the stop, and the next task goes to another one.
+  cluster.killNode(nodeId, 600_000);
+  cluster.patchNode(nodeId, { availability: 'pause' });
+  stop(cluster);
+  start(cluster);
+  expect(cluster.running(id)).toEqual([]);
+  cluster.reviveNode(nodeId);
+  cluster.until(() => cluster.running(id).length === 1, 1000);
+});

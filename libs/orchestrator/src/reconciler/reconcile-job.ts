@@ -57,12 +57,16 @@ export function reconcileReplicatedJob(input: ReconcileInput): TaskPlan {
     return plan;
   }
   const taken = new Set<number>();
+  const stopping = new Set<number>();
   let active = 0;
   const run = currentRun(input, plan);
   for (const slot of slotsByNumber(run.tasks)) {
     const result = reconcileJobSlot(slot, run, input, plan);
     if (result.isOccupied || hasCompleted(slot)) {
       taken.add(slot.slot);
+    }
+    if (result.facts.stopping.length > 0) {
+      stopping.add(slot.slot);
     }
     if (result.created.length + result.facts.current.length + result.facts.outdated.length > 0) {
       active += 1;
@@ -75,7 +79,7 @@ export function reconcileReplicatedJob(input: ReconcileInput): TaskPlan {
       slot += 1;
     } while (taken.has(slot));
     taken.add(slot);
-    plan.create.push({ slot, desiredState: 'running' });
+    plan.create.push({ slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
   }
   if (capacity > input.createMax) {
     plan.hasMore = true;

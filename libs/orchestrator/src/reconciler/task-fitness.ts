@@ -1,4 +1,4 @@
-import { constraintsOf, type Service, type Task, type TaskReason } from '@skep/model';
+import { compareTaskStates, constraintsOf, type Service, type Task, type TaskReason } from '@skep/model';
 
 import { matchesPlacement, unfitCauseOf, type UnfitCause } from '../nodes/node-fitness.ts';
 import { fallbackOf, hasSamePlacement } from '../tasks/good-revision.ts';
@@ -14,8 +14,9 @@ export function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | u
   if (task.nodeId === undefined) {
     return undefined;
   }
-  // A disconnected node cannot report a start, so such a task would never get traffic.
-  if (!isRunning(task) && input.node(task.nodeId)?.status.state === 'disconnected') {
+  // A disconnected node cannot report a start, so such a task would never get traffic. A pending task waits for its node.
+  const isAssigned = compareTaskStates(task.status.state, 'assigned') >= 0;
+  if (isAssigned && !isRunning(task) && input.node(task.nodeId)?.status.state === 'disconnected') {
     return 'down';
   }
   const cause =
