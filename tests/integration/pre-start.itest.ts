@@ -41,6 +41,7 @@ function release(version: string, script: string): Promise<CommandResult> {
     web: {
       command: sh('grep -q $VERSION /data/index.html && exec httpd -f -p 8000 -h /data'),
       user: '1000',
+      ports: ['18097:8000'],
       environment: { VERSION: version, MODE: 'serve' },
       volumes: ['data:/data'],
       secrets: ['key'],

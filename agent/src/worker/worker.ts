@@ -34,9 +34,10 @@ import {
 import { adoptedStatus } from './task/adopted-status.ts';
 import { followHealth } from './task/follow-health.ts';
 import { observe } from './task/observe-container.ts';
+import type { RunnerPorts } from './task/runner-ports.ts';
 import { listTaskContainers, removeTaskContainer } from './task/task-containers.ts';
 import { taskNodeOf, type TaskNode } from './task/task-files.ts';
-import { TaskRunner, type RunnerPorts } from './task/task-runner.ts';
+import { TaskRunner } from './task/task-runner.ts';
 import { VolumeWriters } from './task/volume-writers.ts';
 import { waitForWithdrawal } from './task/withdrawal.ts';
 import {

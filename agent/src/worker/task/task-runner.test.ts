@@ -19,8 +19,9 @@ import type { ImageApi } from '../../engine/api/image-api.ts';
 import { ImagePuller } from '../pull/image-puller.ts';
 import { hostPortsOf } from './host-ports.ts';
 import { observe } from './observe-container.ts';
+import type { RunnerPorts } from './runner-ports.ts';
 import type { ObservedContainer } from './task-machine.ts';
-import { TaskRunner, type RunnerPorts } from './task-runner.ts';
+import { TaskRunner } from './task-runner.ts';
 import { VolumeWriters } from './volume-writers.ts';
 
 const log = pino({ level: 'silent' });

@@ -6,18 +6,17 @@ import { ignoredOptions, isTerminalState, type Task, type TaskStatus } from '@sk
 import type { WireTask } from '@skep/wire';
 
 import type { HealthState } from '../../engine/api/container-api.ts';
-import type { ImagePuller } from '../pull/image-puller.ts';
-import type { ReportOptions } from '../report/status-reporter.ts';
 import { correctedStatus } from './corrected-status.ts';
 import { hostPortsOf } from './host-ports.ts';
 import { exited, observe } from './observe-container.ts';
-import { PortWatcher, type WatcherPorts } from './port-watcher.ts';
+import { PortWatcher } from './port-watcher.ts';
 import { runPreflight } from './preflight.ts';
-import { ReplicaSteps, type ReplicaStepPorts } from './replica-steps.ts';
+import { ReplicaSteps } from './replica-steps.ts';
+import type { RunnerPorts } from './runner-ports.ts';
 import { startSlotsOf } from './start-slots.ts';
 import { toContainerConfig } from './task-container.ts';
 import { injectedFilesOf } from './task-files.ts';
-import { TaskHooks, type HookPorts } from './task-hooks.ts';
+import { TaskHooks } from './task-hooks.ts';
 import { TaskImages } from './task-images.ts';
 import {
   failedStatus,
@@ -27,7 +26,6 @@ import {
   type TaskSnapshot,
   type TaskStep,
 } from './task-machine.ts';
-import type { VolumeWriters } from './volume-writers.ts';
 
 /** Retry interval while a secret or config has not arrived. */
 const PAYLOAD_RETRY_MS = 500;
@@ -36,20 +34,6 @@ const PORT_RETRY_MS = 1_000;
 const PORT_RETRIES_MAX = 60;
 /** Retry interval after a failure to stop or remove a container. */
 const REMOVE_RETRY_MS = 2_000;
-
-/** Dependencies that all task runners of a node share. */
-export interface RunnerPorts extends HookPorts, WatcherPorts, ReplicaStepPorts {
-  readonly puller: ImagePuller;
-  /** Limits concurrent container creations and starts. */
-  readonly starts: Limiter;
-  readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
-  /** Resolves when the network state of the latest assignments has been applied. */
-  networkReady(): Promise<void>;
-  /** Resolves when the other nodes no longer send traffic to a stopping task. */
-  withdrawn(task: Task, containerId: string): Promise<void>;
-  report(taskId: string, status: TaskStatus, options: ReportOptions): void;
-  onRemoved(taskId: string): void;
-}
 
 /** Drives one task by executing the steps that {@link nextStep} returns. */
 export class TaskRunner {

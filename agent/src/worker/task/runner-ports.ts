@@ -1,0 +1,23 @@
+import type { Limiter } from '@skep/io/concurrency';
+import type { Task, TaskStatus } from '@skep/model';
+
+import type { ImagePuller } from '../pull/image-puller.ts';
+import type { ReportOptions } from '../report/status-reporter.ts';
+import type { WatcherPorts } from './port-watcher.ts';
+import type { ReplicaStepPorts } from './replica-steps.ts';
+import type { HookPorts } from './task-hooks.ts';
+import type { VolumeWriters } from './volume-writers.ts';
+
+/** Dependencies that all task runners of a node share. */
+export interface RunnerPorts extends HookPorts, WatcherPorts, ReplicaStepPorts {
+  readonly puller: ImagePuller;
+  /** Limits concurrent container creations and starts. */
+  readonly starts: Limiter;
+  readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
+  /** Resolves when the network state of the latest assignments has been applied. */
+  networkReady(): Promise<void>;
+  /** Resolves when the other nodes no longer send traffic to a stopping task. */
+  withdrawn(task: Task, containerId: string): Promise<void>;
+  report(taskId: string, status: TaskStatus, options: ReportOptions): void;
+  onRemoved(taskId: string): void;
+}
