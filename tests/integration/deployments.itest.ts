@@ -7,13 +7,13 @@ import { LabFixture } from './lab-fixture.ts';
 import { listenInLab } from './lab-servers.ts';
 
 const fixture = new LabFixture({ hosts: 1, managers: 1, readsHistory: false });
-const WAIT = { timeout: 90_000, interval: 1000 };
+const WAIT = { timeout: 45_000, interval: 1000 };
 
 const swarm = (line: string): Promise<string> => fixture.swarmOk('h1', line);
 const latest = async (name: string): Promise<DeploymentView | undefined> =>
   (JSON.parse(await swarm(`deployment inspect ${name}`)) as DeploymentView[])[0];
 
-function compose(migration: string, web: object = {}): Record<string, string> {
+function compose(migration: string, web: object = {}, settings: object = {}): Record<string, string> {
   const common = { image: fixture.image, stop_signal: 'KILL', deploy: { update_config: { monitor: '1s' } } };
   const services = {
     migrate: { ...common, restart: 'no', command: ['sh', '-c', migration] },
@@ -24,7 +24,7 @@ function compose(migration: string, web: object = {}): Record<string, string> {
       ...web,
     },
   };
-  return { 'compose.yaml': JSON.stringify({ services }) };
+  return { 'compose.yaml': JSON.stringify({ services, 'x-skep': settings }) };
 }
 
 async function expectFailedSync(reason: RegExp): Promise<void> {
@@ -59,7 +59,14 @@ test('every command shows the result of each commit, without the history databas
   expect(await swarm('stack history shop')).toMatch(/ live .*Early\n2 .* failed .*\n1 .* superseded /);
   expect(await swarm('deployment inspect --pretty shop')).toContain(`-> ${image}`);
 
+  const steps = [{ command: ['sh', '-c', 'echo table is locked; false'] }];
+  git.commit(compose('true', { pre_start: steps }, { failure_action: 'rollback' }), 'Hook');
+  await expectFailedSync(/deployment \w+: (failed|rolled back)/);
+  await expect.poll(() => swarm('stack history shop'), WAIT).toMatch(/ live .*\n.* rolled back .*Hook/);
+  expect(await swarm('stack ls')).toMatch(/^shop .* rolled back$/m);
+  expect(await swarm('deployment logs --phase migration shop')).toContain('table is locked');
+
   await fixture.dockerOk('h1', 'service update -d --update-failure-action rollback --args false shop_web');
   await expect.poll(() => latest('shop'), WAIT).toMatchObject({ kind: 'service', state: 'rolledBack' });
-  expect(await swarm('deployment ls --result rolled-back')).toMatch(/^ID .*\n\w+ +service +shop_web .*$/);
+  expect(await swarm('deployment ls --result rolled-back')).toMatch(/^ID .*\n.* shop_web .*\n.* Hook$/);
 }, 240_000);
