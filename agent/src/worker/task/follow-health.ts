@@ -1,4 +1,5 @@
 import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
+import type { ContainerApi, HealthState } from '../../engine/api/container-api.ts';
 import type { EngineApi } from '../../engine/api/engine-api.ts';
 import type { Health } from './task-machine.ts';
 
@@ -16,4 +17,12 @@ export function followHealth(
       onChange(attributes[TASK_ID_LABEL] ?? '', health);
     }
   });
+}
+
+/** Returns undefined if the container is gone or has no health check. */
+export async function readHealth(
+  containers: Pick<ContainerApi, 'inspect'>,
+  id: string,
+): Promise<HealthState | undefined> {
+  return (await containers.inspect(id).catch(() => undefined))?.state.health;
 }

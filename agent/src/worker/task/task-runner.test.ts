@@ -178,6 +178,17 @@ function run(
 }
 
 describe('TaskRunner', () => {
+  test('notices that a container became healthy before the runner watched it', async () => {
+    const host = new FakeHost();
+    const { ports } = host;
+    ports.containers.inspect = () =>
+      Promise.resolve({ state: { health: { status: 'healthy' } } } as ContainerDetails);
+    const task = newTask('running');
+    const container = { kind: 'running', id: 'c1', pid: 42, health: 'starting' } as const;
+    new TaskRunner(ports, { task, status: { ...task.status, state: 'starting' }, container }).reconcile();
+    await expect.poll(() => host.reports).toContain('running');
+  });
+
   test('rejects a task of an update that fails its check, without reporting it ready', async () => {
     const host = new FakeHost();
     const { ports } = host;

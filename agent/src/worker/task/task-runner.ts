@@ -7,6 +7,7 @@ import type { WireTask } from '@skep/wire';
 
 import type { HealthState } from '../../engine/api/container-api.ts';
 import { correctedStatus } from './corrected-status.ts';
+import { readHealth } from './follow-health.ts';
 import { hostPortsOf } from './host-ports.ts';
 import { exited, observe } from './observe-container.ts';
 import { PortWatcher } from './port-watcher.ts';
@@ -404,6 +405,15 @@ export class TaskRunner {
 
   /** Watches a running container until it exits. */
   #watch(id: string): void {
+    const seen = this.#container;
+    if (seen.kind === 'running' && seen.health === 'starting') {
+      // A health event may have arrived since the container was observed.
+      void readHealth(this.#ports.containers, id).then((health) => {
+        if (health !== undefined && this.#container === seen) {
+          this.healthChanged(health.status);
+        }
+      });
+    }
     this.#ports.containers
       .wait(id, 'not-running')
       .then((state) => {
@@ -447,8 +457,7 @@ export class TaskRunner {
   /** Saves the health state, which is unavailable after the container exits. */
   async #recordHealth(id: string | undefined): Promise<void> {
     if (id !== undefined) {
-      const details = await this.#ports.containers.inspect(id).catch(() => undefined);
-      this.#health = details?.state.health;
+      this.#health = await readHealth(this.#ports.containers, id);
     }
   }
 
