@@ -106,7 +106,7 @@ export class ReleaseChecker {
 
   #isMigration(task: Task): boolean {
     const isStep = task.oneOff?.serviceId === this.app.name && task.oneOff.preStartStep !== undefined;
-    return isStep || task.serviceName === migrationOf(this.app);
+    return isStep || task.serviceId === migrationOf(this.app);
   }
 
   #onService(service: Service, tasks: readonly Task[]): void {
