@@ -419,6 +419,16 @@ describe('a stack that is stopped and started', () => {
     expect(web.images()).toEqual(good(3, 2));
   });
 
+  test('does not wait for a failed job that was rolled back after its service', () => {
+    const web = setUp({ labels });
+    afterMigration('fail')(web);
+    web.rollBack();
+    web.scale(3);
+    web.act((tx) => rollbackService(tx, { service: 'migrate' }));
+    [stop, start].forEach((each) => each(web));
+    expect(web.images()).toEqual(good(3));
+  });
+
   test('does not take constraints for good that were set in between', () => {
     const web = setUp({ labels });
     stop(web);

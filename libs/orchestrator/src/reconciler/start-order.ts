@@ -111,9 +111,14 @@ function conditionsAfterStop(tx: ReadTx, service: Service): StartAfter[] {
       conditions.push(...startAfterOf(tx.byName('service', name)?.spec.labels));
     }
   }
-  const isNewJob = (name: string): boolean =>
-    !hasRollbackSince(service) && (tx.byName('service', name)?.specVersion ?? 0) > service.specVersion;
-  return conditions.filter(({ service: name, condition }) => condition !== 'completed' || isNewJob(name));
+  const isNewJob = (job: Service | undefined): boolean =>
+    job !== undefined &&
+    !hasRollbackSince(service) &&
+    !isRunSkipped(job) &&
+    job.specVersion > service.specVersion;
+  return conditions.filter(
+    ({ service: name, condition }) => condition !== 'completed' || isNewJob(tx.byName('service', name)),
+  );
 }
 
 export const isOff = ({ spec: { mode }, stopped }: Service): boolean =>

@@ -169,6 +169,10 @@ export class ReleasesExtension implements WorldExtension {
       deploy(tx, app, release);
     });
     while (!checker.isLive || tagOf(checker.service?.spec.task.container.image ?? '') !== tag) {
+      // A release waits for an earlier `pre_start` step. Without a short deadline, the user kills one that hangs.
+      if (app.deadlineMs === undefined) {
+        this.#kill(app.name, ({ image, labels }) => 'skep.one-off' in labels && image.startsWith('good:'));
+      }
       const text = `${app.name}: ${checker.service?.updateStatus?.message ?? 'no update'}`;
       yield { property: 'eventually_goodReleaseGoesLive', text };
     }
@@ -189,14 +193,14 @@ export class ReleasesExtension implements WorldExtension {
 
   /** Makes the application start new tasks. */
   *#disturb({ app: { name, kind } }: ReleaseChecker): Steps {
-    const { world, random } = this.#context;
-    const event = random.pick(['crash', 'stop', 'rollback', kind === 'replicated' ? 'scale' : 'stop']);
+    const event = this.#context.random.pick([
+      'crash',
+      'stop',
+      'rollback',
+      kind === 'replicated' ? 'scale' : 'stop',
+    ]);
     if (event === 'crash') {
-      for (const { engine } of world.hosts.map(({ agent }) => agent)) {
-        engine.running
-          .filter(({ labels }) => labels['com.docker.swarm.service.name'] === name)
-          .forEach((container) => engine.oomKill([container]));
-      }
+      this.#kill(name, () => true);
     } else if (event === 'stop') {
       yield* this.#send((tx) => stopStack(tx, name, 'user'));
       yield* this.#send((tx) => startStack(tx, name));
@@ -207,6 +211,14 @@ export class ReleasesExtension implements WorldExtension {
         const service = tx.get('service', name);
         return service && rollbackTarget(service) && rollbackService(tx, { service: name });
       });
+    }
+  }
+
+  #kill(service: string, matches: (container: SimContainer) => boolean): void {
+    for (const { engine } of this.#context.world.hosts.map(({ agent }) => agent)) {
+      engine.running
+        .filter((each) => each.labels['com.docker.swarm.service.name'] === service && matches(each))
+        .forEach((container) => engine.oomKill([container]));
     }
   }
 
