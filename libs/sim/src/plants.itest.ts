@@ -99,6 +99,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   startUnrecordedRun: ['schedules', 1, 'anytime_runIsRecordedFirst'],
   dropNextTick: ['schedules', 1, 'eventually_schedulesContinue'],
   ignoreStop: ['stacks', 1, 'anytime_stoppedStackStartsNothing'],
+  runRestoredJob: ['stacks', 1, 'anytime_rollbackRunsNoMigration'],
   ignoreDependents: ['stacks', 1, 'anytime_dependentsStopFirst'],
   stopBeforePrepared: ['releases', 1, 'anytime_healthyTaskStays'],
   ignoreStartFirst: ['releases', 1, 'anytime_healthyTaskStays'],

@@ -13,6 +13,7 @@ import { drawScenario } from './raft/scenario.ts';
 import { REBALANCE_EXTENSIONS, drawRebalanceScenario } from './rebalance/rebalance-world.ts';
 import { RELEASE_WORLD_EXTENSIONS, drawReleasesScenario } from './releases/releases-world.ts';
 import { SCHEDULE_EXTENSIONS, drawSchedulesScenario } from './schedules/schedules-world.ts';
+import { RollbackExtension } from './stacks/rollback-extension.ts';
 import { STACK_EXTENSIONS, drawStacksScenario } from './stacks/stacks-world.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
 import { storageExtensions } from './storage/storage-world.ts';
@@ -54,8 +55,11 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   storage: cluster('storage', drawStorageScenario, storageExtensions),
   controllers: cluster('controllers', drawControllersScenario, withServices(CONTROLLER_EXTENSIONS)),
   schedules: cluster('schedules', drawSchedulesScenario, () => SCHEDULE_EXTENSIONS),
-  stacks: cluster('stacks', drawStacksScenario, () => STACK_EXTENSIONS),
   prestart: cluster('pre-start', drawOneOffScenario, () => PRE_START_EXTENSIONS),
+  stacks: cluster('stacks', drawStacksScenario, () => ({
+    ...STACK_EXTENSIONS,
+    'stack rollbacks': (context) => new RollbackExtension(context),
+  })),
   oneoff: cluster('one-off', drawOneOffScenario, withServices(ONE_OFF_EXTENSIONS)),
   rebalance: cluster('rebalance', drawRebalanceScenario, withServices(REBALANCE_EXTENSIONS)),
   ca: cluster('ca', drawCaScenario, withServices(CA_EXTENSIONS)),

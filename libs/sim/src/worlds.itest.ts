@@ -37,7 +37,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   swarm: { committed: 40 },
   storage: { committed: 40, writes: 100, moves: 0, backups: 1, expired: 1 },
   schedules: { committed: 40, leaders: 1, scheduledRuns: 5, missedRuns: 0, skippedRuns: 0 },
-  stacks: { committed: 20, leaders: 1, interruptedTasks: 1 },
+  stacks: { committed: 20, leaders: 1, interruptedTasks: 1, stackRollbacks: 0.25 },
   rebalance: { movesStarted: 1, automaticMoves: 0, movesCompleted: 0 },
   ca: { rotations: 0, cancelledRotations: 0, trustFailures: 1 },
   prestart: { leaders: 1, succeededSteps: 2, failedSteps: 0 },

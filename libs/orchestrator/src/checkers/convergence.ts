@@ -39,7 +39,12 @@ function problemOf(tx: ReadTx, service: Service): string | undefined {
   if (service.stopped !== undefined) {
     return tx.tasksByService(service.id).some(isTaskActive) ? 'is stopped but has active tasks' : undefined;
   }
-  return service.schedule === undefined ? replicaProblem(tx, service) : undefined;
+  if (service.jobIteration === undefined) {
+    return replicaProblem(tx, service);
+  }
+  return service.schedule === undefined && tx.tasksByService(service.id).some(isTaskActive)
+    ? 'has not finished'
+    : undefined;
 }
 
 function replicaProblem(tx: ReadTx, service: Service): string | undefined {

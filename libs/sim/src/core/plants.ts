@@ -72,7 +72,7 @@ export const PLANTS = {
     'renewTooLate',
   ],
   schedules: ['forgetTick', 'startUnrecordedRun', 'dropNextTick'],
-  stacks: ['ignoreStop', 'ignoreDependents'],
+  stacks: ['ignoreStop', 'ignoreDependents', 'runRestoredJob'],
   prestart: ['forgetRunningSteps', 'ignorePreStart'],
   oneoff: ['forgetOneOffTasks', 'missDisconnect', 'loopsSeeOneOffTasks'],
   rebalance: ['moveIgnoresMounts', 'forgetMoveBudget', 'moveStopsFirst'],
