@@ -11,11 +11,15 @@ export function describeDeployOutcomes(
 ): void {
   const swarm = (...args: string[]): Promise<CommandResult> => fixture.swarm('h1', ...args);
   const swarmOk = (...args: string[]): Promise<string> => fixture.swarmOk('h1', ...args);
-  const deploy = (stack: string, services: Record<string, object>): Promise<CommandResult> => {
+  const deploy = (
+    stack: string,
+    services: Record<string, object>,
+    top: object = {},
+  ): Promise<CommandResult> => {
     const entries = Object.entries(services).map(
       ([name, service]) => [name, { image: fixture.image, stop_signal: 'KILL', ...service }] as const,
     );
-    const text = JSON.stringify({ services: Object.fromEntries(entries) });
+    const text = JSON.stringify({ ...top, services: Object.fromEntries(entries) });
     return swarm('stack', 'deploy', '-c', file(`${stack}.yaml`, text), stack);
   };
   const until = (what: string, isDone: () => Promise<boolean>): Promise<void> =>
@@ -33,15 +37,19 @@ export function describeDeployOutcomes(
         onTestFinished(async () => {
           await swarm('stack', 'rm', stack);
         });
-        const version = (name: string, code: number): Promise<CommandResult> =>
-          deploy(stack, {
-            migrate: { ...policy, ...sh(`echo ran ${name}; exit ${String(code)}`) },
-            web: {
-              ...sh(`echo ${name}; sleep 999`),
-              deploy: update,
-              depends_on: { migrate: { condition: 'service_completed_successfully' } },
+        const version = (name: string, code: number, top?: object): Promise<CommandResult> =>
+          deploy(
+            stack,
+            {
+              migrate: { ...policy, ...sh(`echo ran ${name}; exit ${String(code)}`) },
+              web: {
+                ...sh(`echo ${name}; sleep 999`),
+                deploy: update,
+                depends_on: { migrate: { condition: 'service_completed_successfully' } },
+              },
             },
-          });
+            top,
+          );
         for (const name of ['v1', 'v2']) {
           const deployed = await version(name, 0);
           expect(deployed, deployed.stderr).toMatchObject({ exitCode: 0 });
@@ -61,8 +69,37 @@ export function describeDeployOutcomes(
         }
         expect(await swarmOk('service', 'logs', `${stack}_migrate`)).toMatch(/ran v1.*ran v2.*ran v3/s);
         expect((await swarm('logs', `${stack}_web.2`)).stderr).toContain(`${stack}_web is scaled to 1`);
+
+        await fixture.dockerOk('h1', 'service', 'rollback', `${stack}_migrate`);
+        await swarmOk('stack', 'rollback', stack);
+        const reverted = await version('v4', 1, { 'x-skep': { failure_action: 'rollback' } });
+        expect(reverted, reverted.stderr).toMatchObject({ exitCode: 6 });
+        await until('the stack has rolled back', async () =>
+          /^6 (?=.*live)(?=.*system)/m.test(await swarmOk('stack', 'history', stack)),
+        );
+        expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +2/2 `, 'm'));
+        const runs = await swarmOk('service', 'logs', `${stack}_migrate`);
+        expect(runs.match(/ran v[2-4]/g)).toEqual(['ran v2', 'ran v3', 'ran v4']);
+        expect((await swarmOk('service', 'logs', `${stack}_web`)).match(/ v[2-4]$/gm)).toEqual([' v2']);
       },
     );
+
+    test('decides when a renamed service is removed', async ({ onTestFinished }) => {
+      onTestFinished(async () => {
+        await swarm('stack', 'rm', 'renamed');
+      });
+      const version = (name: string, script: string): Promise<CommandResult> =>
+        deploy('renamed', { [name]: { ...sh(script), restart: 'no', deploy: update } });
+      await version('a', 'sleep 999');
+      expect(await version('b', 'exit 1')).toMatchObject({ exitCode: 6 });
+      expect(await swarmOk('stack', 'services', 'renamed')).toMatch(/renamed_a .* 1\/1/);
+      const deployed = await version('c', 'sleep 999');
+      expect(deployed, deployed.stderr).toMatchObject({ exitCode: 0 });
+      await until(
+        'the old services are removed',
+        async () => !/renamed_[ab]/.test(await swarmOk('stack', 'services', 'renamed')),
+      );
+    });
 
     test('is a success for a service without restart that exits with 0', async ({ onTestFinished }) => {
       onTestFinished(async () => {

@@ -358,6 +358,15 @@ function stoppedSummary({ spec }: ServiceFacts, tasks: readonly TaskFacts[]): Se
   };
 }
 
+/** A job that a rollback restored without a run counts as completed. */
+function skippedSummary(service: ServiceFacts, tasks: readonly TaskFacts[]): ServiceSummary {
+  const desired = desiredCount(service, []);
+  const state = isAutomaticRollback(service)
+    ? view('warn', 'rolled-back', 'service.rolledBack')
+    : view('ok', 'complete', 'service.jobDone');
+  return { ...stoppedSummary(service, tasks), state, desired, healthy: desired };
+}
+
 function updatedCount(service: ServiceFacts, slots: readonly Slot[], nowMs: number): number {
   return slots.filter(
     ({ current }) =>
@@ -378,11 +387,7 @@ export function summarise(
     return stoppedSummary(service, tasks);
   }
   if (isRunSkipped(service) && service.pendingDelete !== true) {
-    const desired = desiredCount(service, []);
-    const state = isAutomaticRollback(service)
-      ? view('warn', 'rolled-back', 'service.rolledBack')
-      : view('ok', 'complete', 'service.jobDone');
-    return { ...stoppedSummary(service, tasks), state, desired, healthy: desired };
+    return skippedSummary(service, tasks);
   }
   const all = slotsOf(tasks.filter((task) => isOfCurrentRun(service, task)));
   const slots = all.filter((slot) => slot.current !== undefined);

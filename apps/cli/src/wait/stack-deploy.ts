@@ -29,7 +29,11 @@ export async function waitForDeploy(
   response: DeployResponse,
 ): Promise<void> {
   const services = flags.detach === true ? [] : await servicesOf(connection, stack);
-  const targets = services.map((service) => ({
+  // A service that the deploy removes is listed until the release is live.
+  const deployed = services.filter(
+    (service) => response.services?.some(({ id }) => id === service.id) ?? true,
+  );
+  const targets = deployed.map((service) => ({
     ...asDeployed(service, response),
     deploymentId: response.deploymentId,
   }));

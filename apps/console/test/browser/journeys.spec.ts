@@ -125,10 +125,15 @@ test('shows and resets stack drift, and rolls back to an earlier revision', asyn
   );
   expect(manager.world.service('shop_web')?.spec.task.container.image).toContain('web:8.2.1');
 
+  manager.world.changeInBatches((tx) => {
+    const good = [{ revision: 2, services: [], objectIds: [], volumes: [] }];
+    tx.patch('stack', tx.byName('stack', 'shop')?.id ?? '', { releases: { good, unproven: [] } });
+  });
+  await expect(page.getByRole('listitem').filter({ hasText: 'Last good revision' })).toContainText('#2');
   manager.history.isDown = true;
   await page.reload();
   await expect(page.getByText('the history database is unavailable').last()).toBeVisible();
-  await expect(page.getByRole('button', { name: 'Roll back to revision 3' })).toBeVisible();
+  await expect(page.getByRole('button', { name: 'Roll back to revision 2' })).toBeVisible();
 });
 
 test('deploys a compose file with its override, variables and referenced files', async ({

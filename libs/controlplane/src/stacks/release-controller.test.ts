@@ -2,7 +2,12 @@ import { describe, expect, test } from 'vitest';
 
 import { imageDigestOf } from '@skep/orchestrator';
 import { removePayload } from '@skep/orchestrator/control/payload';
-import { restartService, rollbackService, updateService } from '@skep/orchestrator/control/service';
+import {
+  restartService,
+  rollbackService,
+  updateService,
+  removeService,
+} from '@skep/orchestrator/control/service';
 import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
 
 import { neededImages } from '../images/needed-images.ts';
@@ -94,6 +99,13 @@ describe('a rollback', () => {
     expect(imageDigestOf(cluster.service('api'))).toBe(digest);
   });
 
+  test('holds no secret once "docker stack rm" has removed the services', async () => {
+    const cluster = await deployed(withSecret('web:1', 'good'), withSecret('crash:2', 'good'));
+    cluster.run((tx) => tx.list('service').forEach(({ id }) => removeService(tx, id)));
+    cluster.run((tx) => removePayload(tx, 'secret', 'shop_pw'));
+    expect(cluster.store.view().list('secret')).toEqual([]);
+  });
+
   test('skips revisions that changed nothing, and a second one undoes it', async () => {
     const v2 = app('once:2', 'web:2');
     const cluster = await deployed(app('once:1', 'web:1'), v2, v2, v2);
@@ -121,6 +133,25 @@ describe('a rollback', () => {
         .filter((image) => image.startsWith('once'))
         .sort(),
     ).toEqual(['once:1', 'once:2']);
+  });
+
+  test.each([
+    ['fails', 'web', 'crash:2', 'web:2'],
+    ['succeeds', 'web', 'once:2', 'web:2'],
+    ['belongs to a renamed service', 'site', 'once:2', 'web:2'],
+  ])('runs no pre_start step, after one that %s', async (_title, name, step, image) => {
+    const v1 = {
+      services: { web: { image: 'web:1', pre_start: [{ image: 'once:1', command: 'migrate' }] } },
+    };
+    const v2 = { services: { [name]: { image, pre_start: [{ image: step, command: 'migrate' }] } } };
+    const cluster = await deployed(v1, v2);
+    await cluster.request({ rollback: true });
+    await cluster.deploy(v1);
+    await cluster.change((tx) => stopStack(tx, 'shop', 'ada'));
+    await cluster.change((tx) => startStack(tx, 'shop'));
+    expect([cluster.result(), cluster.serving()]).toEqual(['live', ['web:1']]);
+    await cluster.deploy(v2);
+    expect(cluster.started('').filter((each) => !each.startsWith('web'))).toEqual(['once:1', step, step]);
   });
 
   test('returns to a revision that an earlier version deployed', async () => {
@@ -169,6 +200,24 @@ describe('an automatic rollback', () => {
     cluster.images.set('web:1', { endsAs: 'rejected' });
     await cluster.deploy(published('b', 'crash:2'));
     expect([cluster.stack().revision, cluster.result()]).toEqual([3, 'failed']);
+  });
+
+  test('keeps the commit that Git sync compares at each poll', async () => {
+    const cluster = await deployed(v1);
+    const owner = { kind: 'local', actor: 'local:root', name: 'root' } as const;
+    const commit = { id: 'bad', subject: '' };
+    const git = {
+      address: 'repo',
+      paths: ['c.yaml'],
+      owner,
+      setAtMs: 0,
+      commit,
+      deployedAtMs: 0,
+      revision: 2,
+    };
+    cluster.run((tx) => tx.patch('stack', cluster.stack().id, { git }));
+    await cluster.deploy(release('crash:2', 'web:2', 'api:2'));
+    expect(cluster.stack()).toMatchObject({ revision: 3, git });
   });
 
   test('does not undo a later deploy', async () => {
@@ -243,6 +292,16 @@ describe('a renamed service', () => {
     expect(cluster.service('a').handover?.ceded).toEqual(['shop.test']);
     const { stack } = await cluster.request({ rollback: true });
     expect([stack.releases?.deferredIds, cluster.serving()]).toEqual([undefined, ['web:1']]);
+  });
+
+  test('is removed at once without the start-first setting, or if nothing else changes', async () => {
+    const b = { image: 'web:1' };
+    const cluster = await deployed({ services: { a: b, b } });
+    const { stack } = await cluster.deploy({ services: { b } });
+    expect(stack.releases?.deferredIds).toBeUndefined();
+    cluster.run((tx) => tx.patch('cluster', 'cluster', { startFirst: undefined }));
+    await cluster.deploy(named('c', 'reject:2'));
+    expect(cluster.serving()).toEqual([]);
   });
 
   test('keeps its capacity if its successor does not fit anyway', async () => {

@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { retainedSpecs, type Config, type Secret, type ServiceSpec } from '@skep/model';
+import { retainedSpecs, STACK_LABEL, type Config, type Secret, type ServiceSpec } from '@skep/model';
 import { ENTRY_CHANGES_MAX, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import { hasReleaseFailed } from '../tasks/good-revision.ts';
@@ -51,7 +51,13 @@ export function holdersOf(tx: ReadTx, id: string): Holder[] {
     if (good === undefined || good.revision === stack.revision || !good.objectIds.includes(id)) {
       return [];
     }
-    return [{ kind: 'stack', name: stack.name, hasFailed: failedDeploymentOf(tx, stack) !== undefined }];
+    // `docker stack rm` removes the services and then the other objects, but not the stack.
+    const hasServices = tx
+      .list('service')
+      .some(({ spec, pendingDelete }) => pendingDelete !== true && spec.labels?.[STACK_LABEL] === stack.name);
+    return hasServices
+      ? [{ kind: 'stack', name: stack.name, hasFailed: failedDeploymentOf(tx, stack) !== undefined }]
+      : [];
   });
   return [...services, ...stacks];
 }

@@ -66,10 +66,7 @@ export function deployService(tx: WriteTx, spec: ServiceSpec, deploy: ServiceDep
   }
   const existing = tx.byName('service', spec.name);
   const served = rollback.served.get(spec.name);
-  const isOneShot =
-    spec.mode.type.endsWith('-job') ||
-    rollback.specs.some((other) => waitsForCompletion(other, spec.name)) ||
-    (served?.isOneShot ?? (existing !== undefined && runsOnce(tx, existing)));
+  const isOneShot = restoresOneShot(tx, spec, rollback);
   const change = applyDefinition(tx, spec, deploy);
   const service = (): Service => resolveService(tx, change.id);
   if (existing === undefined) {
@@ -88,6 +85,15 @@ export function deployService(tx: WriteTx, spec: ServiceSpec, deploy: ServiceDep
     skipRun(tx, service());
   }
   return change;
+}
+
+function restoresOneShot(tx: WriteTx, spec: ServiceSpec, rollback: StackRollback): boolean {
+  const existing = tx.byName('service', spec.name);
+  return (
+    spec.mode.type.endsWith('-job') ||
+    rollback.specs.some((other) => waitsForCompletion(other, spec.name)) ||
+    (rollback.served.get(spec.name)?.isOneShot ?? (existing !== undefined && runsOnce(tx, existing)))
+  );
 }
 
 /** Returns the image reference with which a revision served, unless that was drift to another tag. */

@@ -215,7 +215,7 @@ function droppedServices(tx: ReadTx, input: DeployStackInput): Service[] {
     : [];
 }
 
-/** Only a deployment record ends a deferral, so nothing is deferred without one. */
+/** Only a deploy that starts tasks begins a deferral, and only a deployment record ends it. */
 function deferredServices(
   tx: WriteTx,
   input: DeployStackInput,
@@ -224,7 +224,14 @@ function deferredServices(
   const rollouts = input.services
     .flatMap(({ name }) => tx.byName('service', name) ?? [])
     .map((after) => ({ before: before.get(after.id), after }));
-  return canRecordDeployments(tx) ? servicesToDefer(tx, droppedServices(tx, input), rollouts) : [];
+  const isRelease =
+    (input.deployed?.size ?? 0) > 0 ||
+    rollouts.some((each) => each.before?.specVersion !== each.after.specVersion);
+  const { deferredIds = [] } = tx.byName('stack', input.name)?.releases ?? {};
+  const dropped = droppedServices(tx, input).filter(({ id }) => isRelease || deferredIds.includes(id));
+  return tx.cluster()?.startFirst === true && canRecordDeployments(tx)
+    ? servicesToDefer(tx, dropped, rollouts)
+    : [];
 }
 
 /** Returns the objects that the services use. One with the stack's label can be `external` in the Compose file. */
