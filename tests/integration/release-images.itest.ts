@@ -127,3 +127,17 @@ test('without pinning, an automatic rollback still restores the digest that ran'
   await waitUntil('the rollback completes', isBack, WAIT);
   expect(await versionsOf('auto')).toBe('good');
 });
+
+test('no prune removes the last copy of the image that a rollback restores', async () => {
+  await push(imageOf('pruned'), 'kept');
+  await create('pruned', '--constraint node.hostname==h1');
+  const container = (await fixture.dockerOk('h1', 'ps -q --filter name=pruned')).trim();
+  const image = (await fixture.dockerOk('h1', `inspect --format {{.Image}} ${container}`)).trim();
+  await push(imageOf('pruned'), 'next');
+  await fixture.swarmOk('h1', 'service pull pruned');
+  await fixture.dockerOk('h1', 'rm', container);
+  await fixture.dockerOk('h1', 'image prune --all --force');
+  await fixture.swarmOk('h1', 'system prune --force');
+  expect(await fixture.dockerOk('h1', 'image inspect', image)).toContain('VERSION=kept');
+  await fixture.dockerOk('h1', 'image rm', image);
+});

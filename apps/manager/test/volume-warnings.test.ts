@@ -187,7 +187,7 @@ test('a prune neither offers nor removes needed images, and checks bindings at r
   ];
   const result = await api.call('pruneHosts', { body: { items } });
   expect(result.items.map(({ error }) => error?.message)).toEqual([
-    'no registry has this image, and a rollback of service db needs it',
+    'a rollback of service db needs it',
     'service late is bound to this volume',
   ]);
 });

@@ -25,7 +25,7 @@ export { getHelperCredentials } from './credentials/credential-helper.ts';
 export type { Measured, UsageView } from './dispatcher/nodes/usage-cache.ts';
 export { ImageIndex } from './images/image-index.ts';
 export { ImageResolver } from './images/image-resolver.ts';
-export { neededImages } from './images/needed-images.ts';
+export { hasNeededDigest, neededImages } from './images/needed-images.ts';
 export { ControllerLoop, type ControllerPorts } from './leadership/controller.ts';
 export { LeadershipTakeover, type TakeoverPorts } from './leadership/takeover.ts';
 export { Leadership, type DutyRole, type DutySet, type LeaderDuty } from './leadership/leadership.ts';

@@ -25,7 +25,7 @@ import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
 import { imageInPath, targetName } from './image-names.ts';
 import { checkPlatform, platformParameter, requirePlatform } from './image-platform.ts';
-import { neededImages } from './prune-protection.ts';
+import { imagesToKeep, neededImages } from './prune-protection.ts';
 import { pruneCutoff } from './prune.ts';
 import { credentialsOf } from './registry-credentials.ts';
 
@@ -161,7 +161,7 @@ async function prune(context: DockerApiContext, exchange: Exchange): Promise<voi
         lacksLabels(filters, image.labels),
     )
     .map(({ id }) => id);
-  const needed = await neededImages(context, unused);
+  const needed = await imagesToKeep(context, unused);
   const prunable = new Set(unused.filter((id) => !needed.has(id)));
   const removal = await engine.images.prune({
     all: !isDanglingOnly,

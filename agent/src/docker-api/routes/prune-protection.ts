@@ -31,6 +31,20 @@ export async function neededImages(
   return needed;
 }
 
+/** Returns the IDs of the images that a prune keeps. Unlike a removal by name, it also keeps those from a registry. */
+export async function imagesToKeep(
+  context: DockerApiContext,
+  imageIds: readonly string[],
+): Promise<ReadonlySet<string>> {
+  const { images } = context.engine;
+  const [needed, localOnly, all] = await Promise.all([
+    neededImages(context, imageIds),
+    images.lastCopies(imageIds),
+    images.lastCopies(imageIds, true),
+  ]);
+  return new Set([...needed.keys(), ...all.ids.filter((id) => !localOnly.ids.includes(id))]);
+}
+
 async function listServices({ node, swarm }: DockerApiContext): Promise<readonly ServiceView[] | undefined> {
   if (!(await node.info()).isManager) {
     return undefined;

@@ -171,9 +171,11 @@ export interface ImageApi {
   /**
    * Returns the images that no registry has and whose copy on this node the cluster needs. Empty outside a cluster. If
    * no leader responds, `isConfirmed` is false and `ids` lists all images that no registry has.
+   * `includesPulled` adds the images from a registry whose digest a revision has.
    */
   lastCopies(
     imageIds: readonly string[],
+    includesPulled?: boolean,
   ): Promise<{ readonly ids: readonly string[]; readonly isConfirmed: boolean }>;
   /** True when the reference or id is in the local store. */
   has(ref: string): Promise<boolean>;

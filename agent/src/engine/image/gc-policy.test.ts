@@ -17,6 +17,7 @@ describe('nextToCollect', () => {
     ['can be pulled again', {}, true],
     ['has no name', { isDangling: true, isFetchable: false }, true],
     ['was pulled while the clock was ahead', { lastUsedAtMs: 86_400_000 }, true],
+    ['is in a registry, and is the last copy of a good revision', { isSpare: false }, false],
     ['is in use', { isInUse: true }, false],
     ['exists nowhere else', { isFetchable: false }, false],
     ['is on other nodes, in no registry', { isFetchable: false, isSpare: true }, true],

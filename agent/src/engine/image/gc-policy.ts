@@ -11,7 +11,7 @@ export interface CollectableImage {
   readonly isDangling: boolean;
   /** It can be pulled again from a registry. */
   readonly isFetchable: boolean;
-  /** For an image that no registry has: whether the cluster can spare the local copy. Undefined if unknown. */
+  /** Whether the cluster can spare the local copy. Undefined if unknown. */
   readonly isSpare?: boolean | undefined;
   /** When it was last pulled, tagged or used by a container. */
   readonly lastUsedAtMs: number;
@@ -35,8 +35,8 @@ export function usedPercent(disk: Pick<StatsFs, 'blocks' | 'bfree' | 'bavail'>):
 
 /**
  * Selects the next image to collect: dangling images first, then the least recently used. Skips images that are in use
- * or were used recently. An image that no registry has is eligible only if the cluster can spare it or, without a
- * response from the cluster, if it is dangling.
+ * or were used recently. An image is eligible only if the cluster can spare it or, without a response from the
+ * cluster, if it is dangling or in a registry.
  */
 export function nextToCollect(
   images: readonly CollectableImage[],
@@ -46,7 +46,7 @@ export function nextToCollect(
     .filter(
       (image) =>
         !image.isInUse &&
-        (image.isFetchable || (image.isSpare ?? image.isDangling)) &&
+        (image.isSpare ?? (image.isFetchable || image.isDangling)) &&
         !isWithinLast(limits.minAgeMs, image.lastUsedAtMs, limits.nowMs),
     )
     .sort(

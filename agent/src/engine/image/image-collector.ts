@@ -73,12 +73,10 @@ export class ImageCollector {
     return removed;
   }
 
-  /** Returns the local-only images that the cluster does not need on this node, or undefined if unknown. */
+  /** Returns the images that the cluster does not need on this node, or undefined if unknown. */
   async #findSpareImages(): Promise<ReadonlySet<string> | undefined> {
-    const localOnly = this.#candidates(undefined).filter(
-      ({ id, isInUse }) => !isInUse && !this.#context.images.canPullAgain(id),
-    );
-    return localOnly.length === 0 ? undefined : this.#ports.spare(localOnly.map(({ id }) => id));
+    const unused = this.#candidates(undefined).filter(({ isInUse }) => !isInUse);
+    return unused.length === 0 ? undefined : this.#ports.spare(unused.map(({ id }) => id));
   }
 
   #candidates(spare: ReadonlySet<string> | undefined): CollectableImage[] {
@@ -87,11 +85,7 @@ export class ImageCollector {
       id: image.id,
       isInUse: used.has(image.id) || this.#context.images.isPinned(image),
       isDangling: this.#context.images.referencesOf(image.id).every((name) => name.includes('@')),
-      // Only the cluster knows whether a service is pinned to the local manifest of a pushed image.
-      isFetchable:
-        spare === undefined
-          ? this.#context.images.registryNamesOf(image.id).length > 0
-          : this.#context.images.canPullAgain(image.id),
+      isFetchable: this.#context.images.registryNamesOf(image.id).length > 0,
       isSpare: spare?.has(image.id),
       lastUsedAtMs: Math.max(image.taggedAtMs, this.#usedAtMs.get(image.id) ?? 0),
     }));

@@ -55,16 +55,20 @@ export class ImageExchange implements SharedImages {
   }
 
   /** See {@link ImageApi.lastCopies}. */
-  async lastCopies(imageIds: readonly string[]): ReturnType<ImageApi['lastCopies']> {
+  async lastCopies(imageIds: readonly string[], includesPulled = false): ReturnType<ImageApi['lastCopies']> {
     const cluster = this.#cluster;
-    const ids = imageIds.filter((id) => !this.#context.images.canPullAgain(id));
+    const localOnly = imageIds.filter((id) => !this.#context.images.canPullAgain(id));
+    const ids = includesPulled ? imageIds : localOnly;
     if (cluster === undefined || ids.length === 0) {
       return { ids: [], isConfirmed: true };
     }
     // The leader considers an image spare only after it has been reported.
     await cluster.flushed();
     const spare = await cluster.spare(ids, true);
-    return { ids: ids.filter((id) => spare?.has(id) !== true), isConfirmed: spare !== undefined };
+    return {
+      ids: spare === undefined ? localOnly : ids.filter((id) => !spare.has(id)),
+      isConfirmed: spare !== undefined,
+    };
   }
 
   async findBlob(digest: string): Promise<LocalBlob | undefined> {

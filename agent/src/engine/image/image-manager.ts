@@ -193,8 +193,8 @@ export class ImageManager implements ImageApi {
     }
   }
 
-  lastCopies(imageIds: readonly string[]): ReturnType<ImageApi['lastCopies']> {
-    return this.#hooks.exchange.lastCopies(imageIds);
+  lastCopies(imageIds: readonly string[], includesPulled?: boolean): ReturnType<ImageApi['lastCopies']> {
+    return this.#hooks.exchange.lastCopies(imageIds, includesPulled);
   }
 
   async has(ref: string): Promise<boolean> {

@@ -8,7 +8,7 @@ import type { RpcContext } from '../transport/rpc-server.ts';
 import { SOURCES_MAX, findImage, type PullDecision } from './find-image.ts';
 import { isReady, readyCopies, type Copy, type ImageIndex } from './image-index.ts';
 import { fullTag, parseImageName, type ImageName } from './image-name.ts';
-import { isNeeded, isPinnedLocally, neededImages } from './needed-images.ts';
+import { isNeeded, isPinned, neededImages } from './needed-images.ts';
 import { ambiguousImage, manifestToPin } from './pin-image.ts';
 import { PullLeases } from './pull-leases.ts';
 import { spareImages } from './spare-images.ts';
@@ -236,7 +236,7 @@ export class ImageService {
         return {
           image,
           holders: holders.filter((nodeId) => isReady(tx, nodeId)),
-          isPinnedLocally: isPinnedLocally(needs, image),
+          isPinned: isPinned(needs, image),
         };
       });
     const spare = spareImages(node.id, candidates, (image) => isNeeded(needs, image), isRequested);

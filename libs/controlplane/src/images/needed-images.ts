@@ -38,6 +38,12 @@ export const isNeeded = (
 export const isManifestInRegistry = ({ manifest, digests }: NodeImage): boolean =>
   digests.some((name) => name.endsWith(`@${manifest}`));
 
-/** Whether a service or a stack revision refers to an image by a digest that only nodes can serve. */
-export const isPinnedLocally = (needs: NeededImages, image: NodeImage): boolean =>
-  !isManifestInRegistry(image) && isNeeded(needs, { ...image, names: [] });
+/** Whether a revision has the digest of a pulled image. Registries delete an image once its tag has moved. */
+export const hasNeededDigest = (
+  needs: NeededImages,
+  { digests }: { readonly digests: readonly string[] },
+): boolean => digests.some((name) => needs.digests.has(name.slice(name.indexOf('@') + 1)));
+
+/** Whether a service or a stack revision refers to an image by a digest that its registry lacks, or may lose. */
+export const isPinned = (needs: NeededImages, image: NodeImage): boolean =>
+  hasNeededDigest(needs, image) || (!isManifestInRegistry(image) && isNeeded(needs, { ...image, names: [] }));

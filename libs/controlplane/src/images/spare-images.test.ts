@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { isPinnedLocally } from './needed-images.ts';
+import { isPinned } from './needed-images.ts';
 import { spareImages } from './spare-images.ts';
 import { PULLED, anImage } from './testing/copies.ts';
 
@@ -21,12 +21,13 @@ test.each([
 
 test.each([
   ['its digest from before the push', 'sha256:m-a', 'sha256:pushed', false],
-  ['its pushed digest', 'sha256:pushed', 'sha256:pushed', true],
-  ['a digest that the push did not change', 'sha256:m-a', 'sha256:m-a', true],
+  ['its pushed digest', 'sha256:pushed', 'sha256:pushed', false],
+  ['a digest that the push did not change', 'sha256:m-a', 'sha256:m-a', false],
+  ['another digest', 'sha256:other', 'sha256:pushed', true],
 ])('the last copy of a pushed image, when a service uses %s', (_what, pinned, pushed, isSpare) => {
   const image = anImage('a', { digests: [`docker.io/library/app@${pushed}`] });
   const needs = { digests: new Set([pinned]), names: new Set(image.names), texts: [] };
-  const candidate = { image, holders: ['n1'], isPinnedLocally: isPinnedLocally(needs, image) };
+  const candidate = { image, holders: ['n1'], isPinned: isPinned(needs, image) };
   expect(spareImages('n1', [candidate], always, true)).toEqual(isSpare ? [image.id] : []);
 });
 

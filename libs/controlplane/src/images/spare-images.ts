@@ -6,8 +6,8 @@ export interface Candidate {
   readonly image: NodeImage;
   /** The ready nodes that have it. */
   readonly holders: readonly string[];
-  /** It is needed under a digest that no registry has. */
-  readonly isPinnedLocally?: boolean;
+  /** It is needed under its digest, so one node keeps it even if a registry has it. */
+  readonly isPinned?: boolean;
 }
 
 /**
@@ -22,13 +22,13 @@ export function spareImages(
   isRequested = false,
 ): readonly string[] {
   return candidates
-    .filter(({ image, holders, isPinnedLocally = false }) => {
+    .filter(({ image, holders, isPinned = false }) => {
       const { digests, manifest, names } = image;
       const isKeptElsewhere = holders.length > 1 && retainingNode(manifest, holders) !== nodeId;
       return (
-        (digests.length > 0 && !isPinnedLocally) ||
+        (digests.length > 0 && !isPinned) ||
         isKeptElsewhere ||
-        ((isRequested || names.length === 0) && !isNeeded(image))
+        ((isRequested || names.length === 0) && !isPinned && !isNeeded(image))
       );
     })
     .map(({ image }) => image.id);

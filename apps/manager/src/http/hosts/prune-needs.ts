@@ -1,4 +1,4 @@
-import { neededImages } from '@skep/controlplane';
+import { hasNeededDigest, neededImages } from '@skep/controlplane';
 import { unpackTexts } from '@skep/controlplane/stacks';
 import { imagesOf, liveSpecs, retainedSpecs } from '@skep/model';
 import { goodStackRevisions } from '@skep/orchestrator';
@@ -40,6 +40,14 @@ export function imageNeeds(tx: ReadTx): ImageNeed {
     const isInRevision = manifest !== undefined && texts.some((text) => text.includes(manifest));
     return user ?? (isInRevision ? 'a rollback of a stack' : undefined);
   };
+}
+
+/** Like {@link imageNeeds}. Unlike a removal by name, a prune also keeps a registry's image whose digest a revision has. */
+export function pruneImageNeeds(tx: ReadTx): ImageNeed {
+  const needOf = imageNeeds(tx);
+  const needs = neededImages(tx, () => '');
+  return (image) =>
+    needOf(image) ?? (hasNeededDigest(needs, image) ? 'a service or its rollback' : undefined);
 }
 
 /** Returns the IDs of the tasks in the task history and in the run history of scheduled jobs. */

@@ -12,7 +12,7 @@ import { HOST_WORK_MS, HostsService, type NodeRef } from '../../agents/hosts.ser
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { diskUsageOf } from './disk-usage.ts';
-import { historyTaskIds, imageNeeds } from './prune-needs.ts';
+import { historyTaskIds, pruneImageNeeds } from './prune-needs.ts';
 import { planPruneOf, type HostContent, type PruneOptions } from './prune-plan.ts';
 
 /** Released clients know only these kinds. */
@@ -109,7 +109,7 @@ export class PruneController {
   /** Returns what the cluster needs, which no prune removes. */
   #protections(): Omit<PruneOptions, 'kinds' | 'withNamed'> {
     return {
-      imageNeed: this.hosts.view(imageNeeds),
+      imageNeed: this.hosts.view(pruneImageNeeds),
       volumeNeed: this.hosts.view(volumeNeeds),
       historyTaskIds: this.hosts.view(historyTaskIds),
       serviceImages: this.hosts.view((tx) =>
@@ -220,9 +220,9 @@ export class PruneController {
     if (user !== undefined) {
       throw new SwarmError('failed_precondition', `it is now in use by container ${user.name}`);
     }
-    const need = this.hosts.view(imageNeeds)(image);
+    const need = this.hosts.view(pruneImageNeeds)(image);
     if (need !== undefined) {
-      throw new SwarmError('failed_precondition', `no registry has this image, and ${need} needs it`);
+      throw new SwarmError('failed_precondition', `${need} needs it`);
     }
     for (const name of image.tags.length === 0 ? [id] : image.tags) {
       await this.#send(work, { ask: 'removeImage', image: name, force: false });
