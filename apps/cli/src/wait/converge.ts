@@ -35,6 +35,8 @@ const BLOCKED_MS = 3000;
 export interface ConvergeOptions {
   readonly isQuiet: boolean;
   readonly limitMs: number | undefined;
+  /** Whether the deployment has failed. The wait then ends, unless a rollback is running. */
+  readonly hasFailed?: () => Promise<boolean>;
 }
 
 interface Failure {
@@ -52,7 +54,7 @@ interface Failure {
 export async function converge(
   connection: Connection,
   services: readonly ServiceTarget[],
-  { isQuiet, limitMs }: ConvergeOptions,
+  { isQuiet, limitMs, hasFailed }: ConvergeOptions,
 ): Promise<void> {
   const line = new ProgressLine(!isQuiet);
   for (const { spec, schedule, stopped } of services) {
@@ -68,7 +70,11 @@ export async function converge(
   const failures = new Map<string, Failure>();
   const isBlocked = (): boolean => [...failures.values()].some((failure) => failure.isBlocked === true);
   let pending = waiters;
-  while (pending.length > 0 && !isBlocked()) {
+  const isOver = async (): Promise<boolean> =>
+    isBlocked() ||
+    ((await hasFailed?.()) === true &&
+      !pending.some(({ observed }) => observed?.view.updateStatus?.state === 'rollback_started'));
+  while (pending.length > 0 && !(await isOver())) {
     const failed = new Set(failures.keys());
     const results = await Promise.all(
       pending.map(async (waiter) => [waiter, await waiter.poll(failed)] as const),
@@ -85,13 +91,16 @@ export async function converge(
   }
   line.clear();
   const [first] = failures.values();
-  if (first !== undefined) {
+  if (first !== undefined || pending.length > 0) {
     const lines = [
       ...[...failures.values()].map(({ message }) => message),
       ...(await Promise.all(pending.map((waiter) => waiter.abandon()))).flat(),
       partialRollback(waiters.flatMap(({ observed }) => observed ?? [])) ?? [],
     ];
-    throw new SwarmError(isBlocked() ? 'failed_precondition' : first.code, lines.flat().join('\n'));
+    throw new SwarmError(
+      isBlocked() ? 'failed_precondition' : (first?.code ?? 'deadline_exceeded'),
+      lines.flat().join('\n'),
+    );
   }
 }
 

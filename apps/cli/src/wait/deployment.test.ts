@@ -1,9 +1,11 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 
 import type { Client } from '@skep/contract';
 import { SwarmError, type ErrorCode } from '@skep/kernel';
 
+import type { Connection } from '../connection/connection.ts';
 import { waitForDeployments } from './deployment.ts';
+import { waitForConvergence } from './flags.ts';
 
 const RUNNING = { state: 'inProgress' };
 const ROLLED_BACK = { state: 'rolledBack', failure: { message: 'web: exit 1' } };
@@ -25,3 +27,27 @@ test.each<[string, ErrorCode | undefined, object[], string | undefined]>([
     expect(await wait.catch((error: unknown) => (error as SwarmError).code)).toBe(expected);
   },
 );
+
+test('a failed deployment ends the wait for a job that hangs', async () => {
+  const mode = { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 } as const;
+  const job = {
+    id: 'j',
+    specVersion: 1,
+    spec: { name: 'migrate', mode, task: { container: { image: 'app' } } },
+  };
+  const responses: Record<string, object> = {
+    getService: { ...job, tasks: { running: 1, desired: 1, completed: 0 } },
+    getDeployment: { id: 'd', state: 'failed', failure: { message: 'web: no progress for 12s' } },
+  };
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const call = (name: string): Promise<object> => {
+    vi.advanceTimersByTime(1000);
+    return Promise.resolve(responses[name] ?? { items: [] });
+  };
+  await expect(
+    waitForConvergence({ client: { call } } as unknown as Connection, [{ ...job, deploymentId: 'd' }], {
+      quiet: true,
+    }),
+  ).rejects.toThrow(/migrate: not finished.*\ndeployment d: failed: web: no progress/);
+});

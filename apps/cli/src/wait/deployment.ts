@@ -10,8 +10,29 @@ import { pollUntilDone } from './poll.ts';
 
 /** A client can see a failed task before the leader has recorded the result. */
 const RECORD_DELAY_MS = 3000;
+/** The time that the wait for the tasks gets to explain a failure. */
+const EXPLAIN_MS = 5000;
 
 type Result = Pick<DeploymentView, 'id' | 'state' | 'liveAtMs' | 'failure'>;
+
+/** Returns a check for whether all the deployments have failed, so that a hanging task need not be waited for. */
+export function watchFailure(
+  { client }: Pick<Connection, 'client'>,
+  ids: readonly string[],
+): () => Promise<boolean> {
+  let undecidedAtMs = performance.now();
+  return async () => {
+    for (const deployment of ids) {
+      // The wait for the tasks reports an outage.
+      const item = await client.call('getDeployment', { params: { deployment } }).catch(() => undefined);
+      if (item?.failure === undefined) {
+        undecidedAtMs = performance.now();
+        break;
+      }
+    }
+    return performance.now() - undecidedAtMs >= EXPLAIN_MS;
+  };
+}
 
 /**
  * Waits for the results of deployments, which decide the exit code. `progress` is the wait for their tasks: it shows

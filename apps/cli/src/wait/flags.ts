@@ -7,7 +7,7 @@ import { terminalReader } from '../terminal/locale.ts';
 import { noteWarnings } from '../terminal/output.ts';
 import { converge } from './converge.ts';
 import type { ServiceTarget } from './convergence.ts';
-import { waitForDeployments } from './deployment.ts';
+import { waitForDeployments, watchFailure } from './deployment.ts';
 import { noteDomains } from './domain-notes.ts';
 
 /** The flags of every command that waits for its result. */
@@ -33,8 +33,15 @@ export async function waitForConvergence(
     // A deployment gets no result while a user holds one of its services.
     const isHeld = services.some((service) => (service.stopped ?? pausedBy(service)) !== undefined);
     const ids = [...new Set(services.flatMap(({ deploymentId }) => deploymentId ?? []))];
-    const progress = converge(connection, services, options);
-    await (isHeld || ids.length === 0 ? progress : waitForDeployments(connection, ids, progress, options));
+    if (isHeld || ids.length === 0) {
+      await converge(connection, services, options);
+    } else {
+      const progress = converge(connection, services, {
+        ...options,
+        hasFailed: watchFailure(connection, ids),
+      });
+      await waitForDeployments(connection, ids, progress, options);
+    }
     await warnOnPortConflicts(connection, services);
     await noteDomains(connection, services, flags.quiet === true);
   }
