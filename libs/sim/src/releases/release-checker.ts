@@ -1,5 +1,6 @@
 import {
   blockingPreStart,
+  isLostTask,
   isRunSkipped,
   isServingTask,
   isUpdating,
@@ -179,6 +180,14 @@ export class ReleaseChecker {
     const key = [task.serviceName, slotOrNodeOf(task), task.specVersion].join('/');
     if (!this.#tasks.has(task.id)) {
       this.#onCreated(task, key, nowMs);
+    }
+    // An adopted task of an earlier revision keeps its slot until a rollout reaches it.
+    if (
+      this.#service?.id === task.serviceId &&
+      isServingTask(task) &&
+      isLostTask(this.#tasks.get(task.id) ?? task)
+    ) {
+      this.#candidates.push({ ...this.#service.spec, task: task.spec });
     }
     this.#tasks.set(task.id, task);
     this.#step([key, task.status.state], task.updatedAtMs);
