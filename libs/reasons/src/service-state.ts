@@ -180,10 +180,13 @@ function pausedState(service: ServiceFacts, by: string, family: Family): ViewSta
   return view(family, 'paused', 'service.paused', isRollback ? { by, rollbackBy: by } : { by });
 }
 
+const pausedFamilyOf = ({ desired, healthy, isInGrace }: SlotCounts): 'bad' | 'warn' =>
+  desired > 0 && healthy === 0 && !isInGrace ? 'bad' : 'warn';
+
 function updateState(service: ServiceFacts, facts: SlotCounts, updated: number): ViewState | undefined {
   const counts = { done: updated, total: facts.desired };
   const by = pausedBy(service);
-  const pausedFamily = facts.desired > 0 && facts.healthy === 0 && !facts.isInGrace ? 'bad' : 'warn';
+  const pausedFamily = pausedFamilyOf(facts);
   if (by !== undefined) {
     return pausedState(service, by, pausedFamily);
   }

@@ -50,9 +50,9 @@ export async function inputKeysOf(
     }
     return source.kind === 'stage' ? order.indexOf(source.index) : source;
   };
-  const inputKey = async (input: Input): Promise<unknown> =>
+  const inputKey = (input: Input): Promise<unknown> =>
     input.kind === 'files' && input.source.kind !== 'context'
-      ? sourceKey(input.source)
+      ? Promise.resolve(sourceKey(input.source))
       : inputs.contentKey(input);
   const parts: unknown[] = [];
   for (const { index, base, steps } of plan.stages.values()) {

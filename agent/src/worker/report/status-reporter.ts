@@ -4,6 +4,7 @@ import { sessionSupports, type TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
 import type { WorkerStore } from '../state/worker-store.ts';
+import type { ReportOptions } from '../task/runner-ports.ts';
 
 /** States that are sent immediately, because the orchestrator waits for them. */
 const URGENT: ReadonlySet<string> = new Set(['running', 'complete', 'shutdown', 'failed', 'rejected']);
@@ -15,12 +16,6 @@ const HOLD_MS = 250;
 const UPDATES_MAX = 2_000;
 
 type StatusMessage = Extract<AgentMessage, { t: 'status' }>;
-
-export interface ReportOptions {
-  readonly imageDigest?: string | undefined;
-  /** The status is sent immediately, whatever its state. */
-  readonly isUrgent?: boolean;
-}
 
 interface Report extends ReportOptions {
   readonly taskId: string;

@@ -2,11 +2,16 @@ import type { Limiter } from '@skep/io/concurrency';
 import type { Task, TaskStatus } from '@skep/model';
 
 import type { ImagePuller } from '../pull/image-puller.ts';
-import type { ReportOptions } from '../report/status-reporter.ts';
 import type { WatcherPorts } from './port-watcher.ts';
 import type { ReplicaStepPorts } from './replica-steps.ts';
 import type { HookPorts } from './task-hooks.ts';
 import type { VolumeWriters } from './volume-writers.ts';
+
+export interface ReportOptions {
+  readonly imageDigest?: string | undefined;
+  /** The status is sent immediately, whatever its state. */
+  readonly isUrgent?: boolean;
+}
 
 /** Dependencies that all task runners of a node share. */
 export interface RunnerPorts extends HookPorts, WatcherPorts, ReplicaStepPorts {

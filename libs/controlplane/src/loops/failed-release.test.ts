@@ -275,7 +275,7 @@ test('a stop-first replacement gets the named device of its old task, and no oth
 
 test('a stop-first replacement gets the address of its old task in a full subnet', () => {
   const web = setUp({ mode: { type: 'replicated', replicas: 4 } });
-  const spec = { name: 'tiny', driver: 'overlay', ipam: { configs: [{ subnet: '10.9.0.0/29' }] } };
+  const spec = { name: 'tiny', ipam: { configs: [{ subnet: '10.9.0.0/29' }] } };
   const networks = [{ target: web.cluster.run((tx) => createNetwork(tx, spec, web.cluster)).id }];
   web.release('good:2', { networks });
   expect(web.cluster.store.view().countAddresses(networks[0]!.target)).toBe(5);

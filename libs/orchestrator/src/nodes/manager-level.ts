@@ -26,14 +26,8 @@ export const canHandOverDomains = (tx: ReadTx): boolean =>
 /** Whether all managers can continue a rebalance. */
 export const canRebalance = (tx: ReadTx): boolean => managersWithout(tx, 'rebalancing').length === 0;
 
-/** Whether all managers can continue a deployment. One that is still joining counts with the level of its agent. */
-export const canRecordDeployments = (tx: ReadTx): boolean =>
-  tx
-    .list('node')
-    .every(
-      (node) =>
-        !isManagerWithout(node, 'deployments') || (isLevelPending(node) && supports(node, 'lostTasks')),
-    );
+/** Whether all managers can continue a deployment. */
+export const canRecordDeployments = (tx: ReadTx): boolean => allManagersSupport(tx, 'deployments');
 
 /** Whether all managers apply the store action `retime`. */
 export const canRepairTimes = (tx: ReadTx): boolean => managersWithout(tx, 'timeRepair').length === 0;
@@ -45,7 +39,7 @@ export const canDeferFailover = (tx: ReadTx): boolean => allManagersSupport(tx, 
 export const canStoreGoodRevisions = (tx: ReadTx): boolean => allManagersSupport(tx, 'goodRevisions');
 
 /** A manager that is still joining counts if its agent is recent enough. */
-const allManagersSupport = (tx: ReadTx, feature: 'failover' | 'goodRevisions'): boolean =>
+const allManagersSupport = (tx: ReadTx, feature: 'failover' | 'goodRevisions' | 'deployments'): boolean =>
   tx
     .list('node')
     .every(

@@ -1,6 +1,6 @@
 import { effectiveUpdateConfig } from '@skep/model/defaults';
-import { updateOrderOf } from '@skep/model/update-order';
 import { rollbackTarget } from '@skep/model/service-revisions';
+import { updateOrderOf } from '@skep/model/update-order';
 import {
   isAutomaticRollback,
   failedSlots,

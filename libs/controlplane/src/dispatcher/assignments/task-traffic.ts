@@ -13,7 +13,6 @@ import { portTargetOf, routeTargetOf, servedRoutesOf, tcpPortsOf, trafficSpecOf 
 import type { ReadTx, StoreEvent } from '@skep/store';
 import { targetKeyOf, type PortCheck, type WireEndpoint, type WireTarget } from '@skep/wire';
 
-import type { ChangedObject } from './assignment-view.ts';
 import { EVERYWHERE, ROUTED, ingressPortsOf, isLive, reachOf } from './wire-objects.ts';
 
 /** Whether a task belongs to a release that has not proved itself. A rollback restores one that has. */
@@ -95,7 +94,7 @@ export function endpointTrafficOf(
 export function retargetedTasks(
   tx: Pick<ReadTx, 'tasksByService'>,
   { kind, id, old: before, new: after }: StoreEvent,
-): ChangedObject[] {
+): { readonly kind: 'task'; readonly id: string }[] {
   if (kind !== 'service') {
     return [];
   }
