@@ -82,6 +82,15 @@ function setUp(changes: Partial<ServiceSpec> = {}, nodeCount = 3) {
 
 type Web = ReturnType<typeof setUp>;
 
+/** Cuts off the node of the first slot for 15 seconds. */
+function partition({ cluster, service }: Web): void {
+  const nodeId = cluster.running(service().id)[0]!.nodeId!;
+  cluster.killNode(nodeId);
+  cluster.pass(15_000);
+  cluster.reviveNode(nodeId);
+  cluster.pass(MINUTE);
+}
+
 const afterMigration = (image: string) => (web: Web) => {
   web.migrate(image);
   web.release('good:2');
@@ -325,6 +334,26 @@ test('an update fails at its deadline with the reason, and a resume starts a new
   web.cluster.pass(MINUTE);
   expect([web.images(), web.status()?.state]).toEqual([good(2, 2), 'completed']);
   expect(() => setUp({ labels: { 'skep.update.deadline': 'soon' } })).toThrow('"soon" is not a duration');
+});
+
+test.each(NEVER_READY)(
+  'a node that returns during a release with %s keeps its old tasks',
+  (_name, release) => {
+    const web = setUp(AFTER_JOB, 2);
+    const before = web.ids();
+    release(web);
+    partition(web);
+    expect(web.ids()).toEqual(before);
+  },
+);
+
+test('retries continue after an adoption has removed them', () => {
+  const web = setUp({}, 2);
+  web.release('missing');
+  partition(web);
+  web.cluster.images.delete('missing');
+  web.cluster.pass(MINUTE);
+  expect([web.images(), web.status()?.state]).toEqual([['missing', 'missing'], 'completed']);
 });
 
 test("a user's pause ends the retries", () => {

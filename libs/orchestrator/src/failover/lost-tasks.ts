@@ -118,7 +118,7 @@ function verdictAfterReturn(
   const isPreferred =
     sinceMs < windowEndMs &&
     isRunning(task) &&
-    canStay(task, node, service) &&
+    canStay({ task, node, rivals }, service) &&
     serving.every((other) => isSuccessor(other, task));
   if (!isPreferred) {
     return 'stop';
@@ -127,7 +127,7 @@ function verdictAfterReturn(
 }
 
 function verdictWhileNoneServes({ task, node, rivals }: Contest, service: Service): Verdict {
-  if (isRunning(task) && canStay(task, node, service)) {
+  if (isRunning(task) && canStay({ task, node, rivals }, service)) {
     return 'adopt';
   }
   if (rivals.some(isStarting)) {
@@ -141,8 +141,11 @@ function verdictWhileNoneServes({ task, node, rivals }: Contest, service: Servic
 }
 
 /** Whether an adoption would last. An update, a drain or a constraint would replace the task again at once. */
-function canStay(task: Task, node: Node, service: Service): boolean {
-  const revision = (hasReleaseFailed(service) ? fallbackOf(service) : undefined) ?? service;
+function canStay({ task, node, rivals }: Contest, service: Service): boolean {
+  const isUpdated = [task, ...rivals.filter(isStarting)].some(
+    ({ specVersion }) => specVersion === service.specVersion,
+  );
+  const revision = (hasReleaseFailed(service) || !isUpdated ? fallbackOf(service) : undefined) ?? service;
   return (
     isTaskCurrent(revision, task) &&
     unfitCauseOf(node, constraintsOf(revision.spec.task.placement)) === undefined

@@ -28,7 +28,7 @@ export function applyFailureAction(progress: readonly SlotProgress[], rollout: R
   const failure = { cause: 'task', taskId: task.id, message: `${slotName(task)}: ${err ?? state}` } as const;
   const retryUntilMs =
     mayHeal(task) && service.updateStatus?.pausedBy === undefined
-      ? nowMs + (ownDeadlineMs(service.spec) ?? DEFAULT_DEADLINE_MS.short)
+      ? nowMs + retryWindowMs(service)
       : undefined;
   failRollout({ failure, retryUntilMs }, progress, rollout);
   return true;
@@ -39,6 +39,8 @@ export const mayFailWhilePaused = (service: Service): boolean =>
   service.updateStatus?.pausedBy !== undefined &&
   fallbackOf(service) !== undefined &&
   !hasReleaseFailed(service);
+
+const retryWindowMs = ({ spec }: Service): number => ownDeadlineMs(spec) ?? DEFAULT_DEADLINE_MS.short;
 
 function isTolerated(progress: readonly SlotProgress[], { policy }: Rollout): boolean {
   const failed = progress.filter(({ failedTask }) => failedTask !== undefined).length;
@@ -158,7 +160,9 @@ export function settleRetries(progress: readonly SlotProgress[], rollout: Rollou
     return;
   }
   const { retryUntilMs, ...paused } = service.updateStatus;
-  const hasHealed = (task: Task): boolean => task.loop !== undefined && isPrepared(task);
+  const pausedAtMs = retryUntilMs - retryWindowMs(service);
+  const hasHealed = (task: Task): boolean =>
+    (task.loop !== undefined || task.createdAtMs > pausedAtMs) && isPrepared(task);
   if (progress.some(({ failedTask }) => failedTask !== undefined && !mayHeal(failedTask))) {
     applyFailureAction(progress, rollout);
   } else if (isTolerated(progress, rollout) && progress.some(({ facts }) => facts.current.some(hasHealed))) {

@@ -48,6 +48,7 @@ export function planUpdate(slots: readonly SlotFacts[], rollout: Rollout): void 
     applyFailureAction(progress, rollout);
   } else if (isUpdatePaused(service)) {
     settleRetries(progress, rollout);
+    keepRetrying(progress, rollout);
   } else if (dirty.length === 0 && !needsMonitoring(progress, rollout)) {
     checkProof(progress, rollout);
   } else {
@@ -74,6 +75,21 @@ export const needsAllSlots = (service: Service): boolean =>
   service.updateStatus?.retryUntilMs !== undefined ||
   mayFailWhilePaused(service) ||
   (service.lastGood !== undefined && !isUpdateUnfinished(service));
+
+/** Retries in another slot if an adoption or a scale-down has removed the one that failed. */
+function keepRetrying(progress: readonly SlotProgress[], { service, policy, plan }: Rollout): void {
+  const isAttempt = ({ phase, failedTask }: SlotProgress): boolean =>
+    phase === 'moving' || failedTask !== undefined;
+  if (
+    service.updateStatus?.retryUntilMs !== undefined &&
+    plan.updateStatus === undefined &&
+    !progress.some(isAttempt)
+  ) {
+    replacementOrder(progress.filter(({ phase }) => phase === 'dirty'))
+      .slice(0, 1)
+      .forEach((facts) => replaceSlot(facts, policy, plan));
+  }
+}
 
 function awaitHold({ failure, subject = 'a migration' }: Hold, rollout: Rollout): void {
   if (!isUpdating(rollout.service)) {
