@@ -11,7 +11,7 @@ type Catalog = Readonly<Record<string, BadRelease>>;
 
 /** For a release that never fails by itself. */
 const DEADLINE = { labels: { 'skep.update.deadline': '12s' } };
-const NO_PROGRESS = /deadline|progress|did not (?:finish|complete)/i;
+const NO_PROGRESS = /deadline|progress|timed out/i;
 const NO_IMAGE = /not found|no such image|manifest unknown|no node has/i;
 const NO_PORT = /port \d+/;
 

@@ -20,7 +20,10 @@ const DJANGO: LayerRecipe = {
   excluded: [...PROGRAMS.excluded, 'django/contrib', 'django/conf/locale/*/*', 'pytz/zoneinfo'],
 };
 
+const TIMEOUT_MS = 75_000;
+
 export interface Outcome extends CommandResult {
+  readonly hasTimedOut: boolean;
   /** The record that the command has added. A rejected file has none. */
   readonly deployment: DeploymentView | undefined;
 }
@@ -73,9 +76,14 @@ export class DjangoShop {
 
   async #run(command: string): Promise<Outcome> {
     const before = await this.#latestDeployment();
-    const result = await this.#fixture.swarm('h1', `${command} --timeout 75s shop`);
+    const startMs = performance.now();
+    const result = await this.#fixture.swarm('h1', `${command} --timeout ${String(TIMEOUT_MS)}ms shop`);
     const after = await this.#latestDeployment();
-    return { ...result, deployment: after?.id === before?.id ? undefined : after };
+    return {
+      ...result,
+      hasTimedOut: performance.now() - startMs >= TIMEOUT_MS,
+      deployment: after?.id === before?.id ? undefined : after,
+    };
   }
 
   async #latestDeployment(): Promise<DeploymentView | undefined> {

@@ -149,10 +149,14 @@ function assertLive({ exitCode, stdout, stderr, deployment }: Outcome): void {
 }
 
 /** Checks that the exit code, the output and the deployment record all report a bad release. */
-function reportProblems({ reason }: BadRelease, { exitCode, stdout, stderr, deployment }: Outcome): string[] {
+function reportProblems(
+  { reason }: BadRelease,
+  { exitCode, hasTimedOut, stdout, stderr, deployment }: Outcome,
+): string[] {
   const state = deployment?.state ?? 'failed';
   const problems = [
     ...(exitCode === 0 ? ['the deploy exited with 0'] : []),
+    ...(hasTimedOut ? ['the deploy waited until its timeout'] : []),
     ...(['failed', 'rolledBack'].includes(state) ? [] : [`the deployment is ${state}`]),
     ...(deployment === undefined && stdout.includes('update service')
       ? ['the deployment has no record']
