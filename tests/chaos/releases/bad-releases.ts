@@ -12,7 +12,7 @@ type Catalog = Readonly<Record<string, BadRelease>>;
 /** For a release that never fails by itself. */
 const DEADLINE = { labels: { 'skep.update.deadline': '12s' } };
 const NO_PROGRESS = /deadline|progress|timed out/i;
-const NO_IMAGE = /not found|no such image|manifest unknown|no node has/i;
+const NO_IMAGE = /not found|no such image|manifest unknown|any node/i;
 const NO_PORT = /port \d+/;
 
 const exitCode = (code: number): RegExp => new RegExp(`exit\\D{1,20}${String(code)}\\b`, 'i');
@@ -119,7 +119,7 @@ const NEVER_READY: Catalog = {
 
 const INVALID: Catalog = {
   'build-fails': { instruction: 'RUN false', reason: /failed to build/ },
-  'log-driver': { ...DEADLINE, web: { logging: { driver: 'missing' } }, reason: /plugin|driver/ },
+  'log-driver-without-address': { web: { logging: { driver: 'gelf' } }, reason: /gelf-address/ },
   'log-option': {
     web: { logging: { driver: 'json-file', options: { 'max-size': 'huge' } } },
     reason: /max-size/,
