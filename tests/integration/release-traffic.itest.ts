@@ -109,8 +109,10 @@ test('a domain moves to another stack and within it, on their exposed ports', as
     await docker('stack', 'rm', 'blue');
     await deploy('green', { web: app(serve('green', 3000), {}), front: green('front') });
     await untilServed('front');
+    await deploy('green', { renamed: green('renamed') }, '--prune');
+    await untilServed('renamed');
   });
-  expect(responses).toEqual(['front', 'green', 'v2']);
+  expect(responses).toEqual(['front', 'green', 'renamed', 'v2']);
 });
 
 test('members that listen only after they find each other start, on the port of their image', async () => {
