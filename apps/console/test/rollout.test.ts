@@ -217,3 +217,13 @@ test('a rejection is no longer a failure once its retry has succeeded', () => {
   advanceUntil(world, () => stateOf(world) === 'updating');
   expect(currentReport(world).failure).toBeUndefined();
 });
+
+test('a rollout waits for its pre_start steps', () => {
+  const web = rollOut('web:2').service('web')!;
+  const service = {
+    ...web,
+    preStart: { specVersion: web.specVersion, state: 'running' as const, steps: [] },
+  };
+  const report = rolloutReport({ service, tasks: [], desired: 6, nodeOf: () => undefined, nowMs: 0 });
+  expect(report?.wait).toEqual({ kind: 'preStart' });
+});

@@ -83,6 +83,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'service.rolledBack': ['swarm deployment logs {deployment}', 'swarm service history {self}'],
   'stack.failed': ['swarm deployment inspect {id}'],
   'stack.rolledBack': ['swarm deployment inspect {id}'],
+  'stack.rollbackFailed': ['swarm stack rollback {self}'],
   'stack.syncFailed': ['swarm stack git --sync {self}'],
   'domain.noTasks': ['swarm why {service}'],
   'domain.refused': ['swarm service update --domain-opt-add port=PORT {service}'],

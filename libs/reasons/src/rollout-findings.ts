@@ -1,3 +1,5 @@
+import { blockingPreStart } from '@skep/model/service-revisions';
+
 import type { Finding } from './explain.ts';
 import type { NodeLookup, ServiceFacts, TaskFacts } from './facts.ts';
 import { isOfFailedRollout, rolloutFailure } from './rollout-state.ts';
@@ -36,7 +38,7 @@ export function outageFinding(
 
 /** Describes what happens while a release does not proceed: its retries, and whether the last good revision serves. */
 export function rolloutNotes(service: ServiceFacts, summary: ServiceSummary, nodeOf: NodeLookup): Finding[] {
-  const expiryMs = service.updateStatus?.retryUntilMs;
+  const expiryMs = service.updateStatus?.retryUntilMs ?? blockingPreStart(service)?.retryUntilMs;
   return [
     expiryMs === undefined ? undefined : { code: 'update.retrying', params: {}, expiryMs },
     servingFinding(service, summary, nodeOf) ??

@@ -19,6 +19,7 @@ export const rolloutsFr = {
     'update.retrying':
       'Nouvelles tentatives jusqu’à {expiry} ; la mise à jour reprend dès que la cause est corrigée.',
     'update.lastGood': 'La dernière révision valide reste en service (tâches : {count} sur {desired}).',
+    'stack.rollbackFailed': 'Le rollback automatique a été refusé : {message}',
     'service.pullFailed': 'Échec du téléchargement de l’image, {healthy} sur {desired} en exécution.',
     'service.startFailed': 'Échec du démarrage des tâches, {healthy} sur {desired} en exécution.',
     'service.rollbackPausedBy': 'Rollback suspendu par {rollbackBy}.',
@@ -40,6 +41,7 @@ export const rolloutsFr = {
     'update.cause': 'Corrigez la cause, puis relancez la mise à jour.',
     'update.retrying': 'Corrigez la cause.',
     'update.lastGood': 'Aucune action n’est nécessaire.',
+    'stack.rollbackFailed': 'Corrigez la cause, puis lancez un rollback.',
     'run.loopNoCode': 'Consultez l’erreur de la tâche précédente.',
     'service.pullFailed': 'Vérifiez le nom de l’image et les identifiants du registre.',
     'service.startFailed': 'Examinez les tâches du service.',

@@ -38,7 +38,7 @@ export function ChangeLine({ path, before, after, isUserDefined = false }: Chang
             {from}
           </del>
         )}
-        {from !== '' && to !== '' ? <span className="text-muted"> → </span> : null}
+        {from === '' ? null : <span className="text-muted"> → </span>}
         {to === '' ? (
           <span className="text-muted">{t('unset')}</span>
         ) : (

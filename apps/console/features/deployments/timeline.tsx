@@ -104,7 +104,7 @@ function Entry({ deployment, isOpen, onToggle, action }: EntryProps) {
           {commit === undefined ? null : <code title={commit.id}>{commit.id.slice(0, SHORT_COMMIT)}</code>}
           <span className="min-w-0 wrap-anywhere">{commit?.subject ?? message}</span>
         </button>
-        {action}
+        <div className="empty:hidden max-sm:mb-1.5 max-sm:ml-5.5">{action}</div>
       </div>
       <div className="space-y-1 pl-5.5">
         <p className="text-xs text-muted">

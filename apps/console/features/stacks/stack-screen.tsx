@@ -140,7 +140,7 @@ function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly 
             drift={drift}
           />
         ) : null}
-        {tab === 'deployments' ? <StackDeployments key={name} name={name} current={stack?.revision} /> : null}
+        {tab === 'deployments' ? <StackDeployments key={name} name={name} stack={stack} /> : null}
         {tab === 'revisions' ? <StackRevisions key={name} name={name} current={stack?.revision} /> : null}
         {tab === 'git' ? <StackGit key={name} name={name} stack={stack} /> : null}
       </LazyBoundary>

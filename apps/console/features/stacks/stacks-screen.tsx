@@ -233,7 +233,7 @@ function useColumns(): readonly Column<StackSummary>[] {
         key: 'deployed',
         header: t('deployed'),
         width: '220px',
-        hideBelow: 'md',
+        hideBelow: 'lg',
         cell: (row) =>
           row.stack === undefined ? null : (
             <span className="text-muted">

@@ -53,9 +53,11 @@ test('shows a failed migration with its log, and rolls the stack back', async ({
   await expect(migration).toContainText(/Failed\d/);
   await expect(migration.getByRole('group', { name: 'Log of site_migrate' }).locator('pre')).not.toBeEmpty();
   expect(await axeViolations(page)).toEqual([]);
-  await page.getByRole('button', { name: /^Roll back to .*1$/ }).click();
+  await expect(page.getByRole('button', { name: 'Roll back to revision 1' })).toHaveCount(2);
+  await newest.getByRole('button', { name: 'Roll back to revision 1' }).click();
   const dialog = page.getByRole('dialog');
   await expect(dialog).toContainText('The image watch will be turned off.');
+  await expect(dialog).toContainText('1h → not set');
   await dialog.getByRole('button', { name: /^Roll back/ }).click();
   await expect(newest).toContainText(/^Livesite #3/);
   // Revision 2 never served.

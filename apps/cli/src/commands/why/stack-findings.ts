@@ -24,7 +24,13 @@ export async function findStack(client: Client, name: string): Promise<FoundStac
 }
 
 /** Returns the problems of the stack itself. All of its services can be healthy meanwhile. */
-export function stackFindings({ name: self, deployment, git, incompleteDeploy }: StackView): Finding[] {
+export function stackFindings({
+  name: self,
+  deployment,
+  git,
+  incompleteDeploy,
+  rollbackError,
+}: StackView): Finding[] {
   const findings: Finding[] = [];
   const message = deployment?.failure?.message;
   if (git?.error !== undefined) {
@@ -38,6 +44,9 @@ export function stackFindings({ name: self, deployment, git, incompleteDeploy }:
   if (hasFailed && message !== undefined && message !== git?.error?.message) {
     const params = { self, id: deployment.id, message };
     findings.push({ code: `stack.${deployment.state}`, params, sinceMs: deployment.endedAtMs });
+  }
+  if (rollbackError !== undefined) {
+    findings.push({ code: 'stack.rollbackFailed', params: { self, message: rollbackError } });
   }
   if (incompleteDeploy !== undefined) {
     findings.push({ code: 'stack.incomplete', params: { self } });

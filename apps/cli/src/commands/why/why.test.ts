@@ -347,6 +347,7 @@ describe('swarm why STACK', () => {
   });
 
   test.each([
+    [{ rollbackError: 'port in use' }, /^shop: The automatic rollback was rejected: port in use/],
     [{}, /^shop: No issues found\.\n$/],
     [{ deployment: { ...deployment, state: 'inProgress' } }, /state: deploying/],
     [

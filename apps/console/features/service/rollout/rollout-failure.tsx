@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { recordedCause, rolloutNotes, type ServiceSummary } from '@skep/reasons';
+import { preStartFinding, recordedCause, rolloutNotes, type ServiceSummary } from '@skep/reasons';
 
 import {
   useExplainFinding,
@@ -34,7 +34,7 @@ export function RolloutFailureBanner({ service, report, summary }: RolloutFailur
   const { failure, onFailure, allowed } = report;
   const explain = useExplainFinding();
   const recorded = report.wait?.kind === 'paused' ? recordedCause(service, failure?.first) : undefined;
-  if (recorded !== undefined) {
+  if (recorded !== undefined && summary.state.label !== 'service.preStartFailed') {
     return (
       <Banner tone="bad">
         <p className="font-semibold break-words">{explain(recorded).headline}</p>
@@ -59,6 +59,19 @@ export function RolloutNotes({ service, summary }: Omit<RolloutFailureProps, 're
   const nodeOf = useNodeOf();
   const notes = summary.state.glyph === 'updating' ? [] : rolloutNotes(service, summary, nodeOf);
   return notes.map((note) => <p key={note.code}>{explain(note).headline}</p>);
+}
+
+/** Explains `pre_start` steps that failed or are delayed. A first deploy and a job have them too, without an update. */
+export function PreStartBanner({ service }: { readonly service: ServiceRow }) {
+  const t = useTranslations('service');
+  const explain = useExplainFinding();
+  const finding = preStartFinding(service);
+  const href = routes.service({ name: service.spec.name, tab: 'deployments' });
+  return finding === undefined || finding.code === 'service.preStart' ? null : (
+    <Banner tone="bad" actions={<LinkButton href={href}>{t('showDeployment')}</LinkButton>}>
+      <p className="font-semibold break-words">{explain(finding).headline}</p>
+    </Banner>
+  );
 }
 
 interface AutoRollbackProps {

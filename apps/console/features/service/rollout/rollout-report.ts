@@ -1,5 +1,5 @@
 import { effectiveUpdateConfig } from '@skep/model/defaults';
-import { rollbackTarget } from '@skep/model/service-revisions';
+import { blockingPreStart, rollbackTarget } from '@skep/model/service-revisions';
 import { updateOrderOf } from '@skep/model/update-order';
 import {
   isAutomaticRollback,
@@ -34,6 +34,8 @@ export type RolloutWait =
   | { readonly kind: 'delay'; readonly leftMs: number }
   /** The leader is about to start the next batch or complete the update. */
   | { readonly kind: 'next' | 'finishing' }
+  /** The `pre_start` steps have not succeeded yet. */
+  | { readonly kind: 'preStart' }
   /** A dependency is not ready or has failed. */
   | { readonly kind: 'dependency' | 'blocked'; readonly service: string }
   | { readonly kind: 'paused'; readonly by: string | undefined };
@@ -200,6 +202,9 @@ function waitOf(
       service: (failure ?? service.waitingFor).service,
     };
   }
+  if (blockingPreStart(service) !== undefined) {
+    return { kind: 'preStart' };
+  }
   const starting = slots.filter(
     ({ created, fresh, failed }) =>
       created.length > 0 &&
@@ -262,7 +267,7 @@ function minRemainingOf(
   policy: RolloutPolicy,
 ): number | undefined {
   const dirty = slots.filter(isDirty).length;
-  if (wait.kind === 'paused' || 'service' in wait || dirty === 0) {
+  if (wait.kind === 'paused' || wait.kind === 'preStart' || 'service' in wait || dirty === 0) {
     return undefined;
   }
   // If no task of the batch is running yet, its full delay is still ahead.

@@ -25,6 +25,7 @@ function useWaitText(): (wait: RolloutWait) => string {
       case 'dependency':
       case 'blocked':
         return t(wait.kind, { service: wait.service });
+      case 'preStart':
       case 'next':
       case 'finishing':
         return t(wait.kind);

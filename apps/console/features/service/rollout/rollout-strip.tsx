@@ -16,7 +16,12 @@ import { SlotBar } from '../../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../../ui/status/state-badge.tsx';
 import { FailureBanner } from '../failure-banner.tsx';
 import { RolloutControls } from './rollout-controls.tsx';
-import { RolloutFailureBanner, RolloutNotes, AutoRollbackBanner } from './rollout-failure.tsx';
+import {
+  RolloutFailureBanner,
+  RolloutNotes,
+  PreStartBanner,
+  AutoRollbackBanner,
+} from './rollout-failure.tsx';
 import { RolloutLanes } from './rollout-lanes.tsx';
 import { coversCulprit, rolloutReport, type RolloutReport } from './rollout-report.ts';
 import { RolloutStatus } from './rollout-status.tsx';
@@ -68,6 +73,7 @@ export function RolloutStrip(props: RolloutStripProps) {
     coversCulprit(report, culprit);
   return (
     <>
+      <PreStartBanner service={service} />
       {culprit === undefined || why === undefined || isCovered ? null : (
         <FailureBanner task={culprit} why={why} tone={summary.state.family === 'bad' ? 'bad' : 'warn'} />
       )}
