@@ -72,3 +72,22 @@ test.each<[name: string, present: Current, wanted: Desired, waiting: number]>([
   expect(pending).toHaveLength(waiting);
   expect(forecast.waiting?.tasks ?? 0).toBe(waiting);
 });
+
+test.each([
+  ['web:1', 0],
+  ['web:3', 2],
+])('a replacement that waits beside its old task is not a slot of its own (to %s)', (image, restarted) => {
+  const cluster = new MiniCluster();
+  cluster.addNode('n1');
+  const size = { replicas: 2, gib: 1 };
+  const { id } = cluster.run((tx) => createService(tx, specOf(size, 'web:1'), cluster));
+  cluster.pass(10_000);
+  const nowhere = specOf({ ...size, constraints: ['node.labels.gpu==1'] }, 'web:2');
+  const before = cluster.run((tx) => updateService(tx, { service: id, spec: nowhere }));
+  cluster.pass(10_000);
+  const forecast = cluster.run((tx) => {
+    const after = updateService(tx, { service: id, spec: specOf(size, image) });
+    return forecastTasks(tx, before, after, { nodes: NodeSet.fromStore(tx) });
+  });
+  expect(forecast).toEqual({ started: 0, restarted, stopped: 0 });
+});

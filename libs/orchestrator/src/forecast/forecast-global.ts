@@ -9,6 +9,7 @@ import type { NodeSet } from '../scheduler/node-set.ts';
 import { schedulePreassigned } from '../scheduler/schedule.ts';
 import { isAlive, isActive } from '../tasks/slot.ts';
 import { isTaskCurrent, specChange } from '../tasks/spec-change.ts';
+import { onePerSlot } from './one-per-slot.ts';
 
 /** The predicted effect of a service change on its tasks, given the current cluster state. */
 export interface Forecast {
@@ -26,7 +27,7 @@ export function forecastGlobal(
   nodes: NodeSet,
 ): Forecast {
   const constraints = constraintsOf(after.spec.task.placement);
-  const existing = [...tasksByNode(tx, before, after)];
+  const existing = [...tasksByNode(tx, before, after, nodes)];
   const staying = existing.filter(
     ([nodeId]) => unfitCauseOf(tx.get('node', nodeId), constraints) === undefined,
   );
@@ -78,6 +79,7 @@ function tasksByNode(
   tx: WriteTx,
   before: Service | undefined,
   after: Service,
+  nodes: NodeSet,
 ): ReadonlyMap<string, Task | undefined> {
   if (before === undefined) {
     return new Map();
@@ -91,5 +93,5 @@ function tasksByNode(
   );
   return all.length === 0
     ? new Map(eligibleNodes(before, tx.list('node')).map(({ id }) => [id, undefined]))
-    : new Map(present.map((task) => [task.nodeId ?? '', task]));
+    : new Map(onePerSlot(present, after, nodes).map((task) => [task.nodeId ?? '', task]));
 }

@@ -14,6 +14,7 @@ import { serviceClaims } from '../volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { forecastGlobal, type Forecast } from './forecast-global.ts';
+import { onePerSlot } from './one-per-slot.ts';
 
 /** Whether the scheduler has tried and failed to place the task. */
 function isUnschedulable(task: Task): boolean {
@@ -51,7 +52,11 @@ function forecastChange(
     return forecastGlobal(tx, before, after, nodes);
   }
   const id = (after ?? before)?.id ?? '';
-  const tasks = tx.tasksByService(id).filter((task) => isActive(task) && isAlive(task));
+  const tasks = onePerSlot(
+    tx.tasksByService(id).filter((task) => isActive(task) && isAlive(task)),
+    after,
+    nodes,
+  );
   const placed = tasks.filter((task) => !isUnschedulable(task)).sort((a, b) => a.slot - b.slot);
   // A new run of a job does not count the finished tasks of the previous run.
   const currentSlots =
