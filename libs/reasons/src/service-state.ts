@@ -180,8 +180,8 @@ function pausedState(service: ServiceFacts, by: string, family: Family): ViewSta
   return view(family, 'paused', 'service.paused', isRollback ? { by, rollbackBy: by } : { by });
 }
 
-const pausedFamilyOf = ({ desired, healthy, isInGrace }: SlotCounts): 'bad' | 'warn' =>
-  desired > 0 && healthy === 0 && !isInGrace ? 'bad' : 'warn';
+const pausedFamilyOf = ({ desired, healthy, looping, isInGrace }: SlotCounts): 'bad' | 'warn' =>
+  desired > 0 && healthy === 0 && (looping > 0 || !isInGrace) ? 'bad' : 'warn';
 
 function updateState(service: ServiceFacts, facts: SlotCounts, updated: number): ViewState | undefined {
   const counts = { done: updated, total: facts.desired };
