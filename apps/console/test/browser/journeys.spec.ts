@@ -110,6 +110,14 @@ test('shows and resets stack drift, and rolls back to an earlier revision', asyn
   await expect(page.getByText('the new front')).toBeVisible();
   await page.getByRole('button', { name: 'Changes in revision 1' }).click();
   await expect(page.getByRole('group', { name: 'Diff with revision 3' })).toContainText('shop/web:8.2.1');
+  // A rollback restarts only the slots whose old task has stopped.
+  const countOld = () =>
+    manager.world.view
+      .list('task')
+      .filter(
+        ({ spec, desiredState }) => spec.container.image.includes('web:8.2.1') && desiredState === 'running',
+      ).length;
+  await expect.poll(countOld).toBeLessThanOrEqual(4);
   await page.getByRole('button', { name: 'Roll back to revision 1' }).click();
   await expect(
     page
@@ -284,7 +292,7 @@ test.describe('with failing services', () => {
     await openLive(page, '/events');
     const line = page
       .getByRole('listitem')
-      .filter({ hasText: 'shop_search: The container exited with code 1.' });
+      .filter({ hasText: 'shop_search: The container exited with code 1.', hasNotText: 'Deployment of' });
     await expect(line).toHaveCount(1);
     await line.getByRole('button', { name: /^×\d+ since / }).click();
     await expect(line.getByText(/^shop_search\.\d: The container exited/).first()).toBeVisible();
