@@ -396,6 +396,20 @@ describe('a rollback', () => {
     expect([web.images(), web.status()?.state]).toEqual([good(2, 2), 'rollback_paused']);
   });
 
+  test.each([0, 500, 2000])(
+    'is not complete while the tasks that it keeps are crashing (%i ms)',
+    (waitMs) => {
+      const web = setUp();
+      web.release('rejected');
+      web.cluster.images.set('good:1', { endsAs: 'failed', runsMs: 1000 });
+      web.crashAll();
+      web.cluster.until(() => web.ids().length === 2);
+      web.cluster.pass(waitMs);
+      web.rollBack();
+      expect(web.status()?.state).toBe('rollback_paused');
+    },
+  );
+
   test('never returns to a first revision that failed', () => {
     const web = setUp({ task: { container: { image: 'crash' } } });
     web.release('good:2');

@@ -35,7 +35,12 @@ export interface SlotProgress {
 }
 
 export function progressOf(facts: SlotFacts, rollout: RolloutView): SlotProgress {
-  const newTasks = facts.slot.tasks.filter((task) => task.specVersion === rollout.service.specVersion);
+  // A rollback keeps the tasks of its revision. It monitors those that follow a crash like new ones.
+  const isMonitored = (task: Task): boolean =>
+    task.loop !== undefined && task.nodeId !== undefined && facts.current.includes(task);
+  const newTasks = facts.slot.tasks.filter(
+    (task) => task.specVersion === rollout.service.specVersion || isMonitored(task),
+  );
   const [only] = newTasks;
   return only?.startedAtMs !== undefined && hasOnlyNewTask(facts, newTasks)
     ? { facts, phase: 'done', doneAtMs: only.startedAtMs }
