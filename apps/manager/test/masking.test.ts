@@ -94,6 +94,8 @@ function plantFailures(): void {
         spec: spec.task,
         specVersion,
         status,
+        // The revision has served, so a rollback can return to it.
+        startedAtMs: tx.nowMs - 60_000,
         desiredState: 'shutdown',
         networks: [],
       });

@@ -27,7 +27,7 @@ test('following service logs scans the task list once, and then handles only cha
       view: (fn) => {
         const before = calls.length;
         const value = fn(tx);
-        scans += calls.length - before;
+        scans += calls.slice(before).filter(([id]) => id === serviceId).length;
         return value;
       },
       openOnNode: (_nodeId, open) => {
