@@ -81,7 +81,7 @@ function planSlot(tx: ReadTx, input: LostInput, plan: TaskPlan): void {
 function verdictOf(tx: ReadTx, contest: Contest, input: LostInput): Verdict {
   const { task, node, rivals } = contest;
   const { service, nowMs } = input;
-  if (isObsolete(task, input) || isSuperseded(contest, service)) {
+  if (isObsolete(task, input) || isSuperseded(tx, contest, service)) {
     return 'stop';
   }
   if (!isAlive(task)) {
@@ -175,12 +175,17 @@ function isObsolete(task: Task, { service, eviction, canKeepLost }: LostInput): 
 }
 
 /** Whether a replacement has done the task's work, or has taken over its data after a volume failover. */
-function isSuperseded({ task, rivals }: Contest, service: Service): boolean {
-  const ownsData = exclusiveClaims(service).length > 0 || serviceClaims(service).some(isNodeLocal);
+function isSuperseded(tx: ReadTx, { task, rivals }: Contest, service: Service): boolean {
+  // An update prepares its replacement beside the old task. That alone does not touch a network volume.
+  const mayHaveStarted = ({ desiredState, status }: Task): boolean =>
+    desiredState !== 'ready' && status.state !== 'rejected' && !runsAtMostOnce(tx, service);
+  const ownsData = (other: Task): boolean =>
+    serviceClaims(service).some(isNodeLocal) ||
+    (exclusiveClaims(service).length > 0 && mayHaveStarted(other));
   return rivals.some(
     (other) =>
       hasSucceeded(service, other) ||
-      (ownsData && isSuccessor(other, task) && (other.nodeId ?? task.nodeId) !== task.nodeId),
+      (ownsData(other) && isSuccessor(other, task) && (other.nodeId ?? task.nodeId) !== task.nodeId),
   );
 }
 

@@ -13,7 +13,7 @@ import {
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { counterpartOf, isSameMode, labelNameOf } from './served-routes.ts';
 
-/** The settings that say where a task listens. */
+/** The settings that determine where a task listens. */
 export type TrafficSpec = Pick<ServiceSpec, 'labels' | 'endpoint'>;
 
 /** Where a route or a published port leads in one task. */
