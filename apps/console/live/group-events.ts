@@ -39,7 +39,7 @@ export function groupEvents(events: readonly EventRow[]): EventGroup[] {
   const groupCounts = new Map<string, number>();
   for (const event of events) {
     const { kind, id, name = '' } = event.target;
-    if (kind === 'service') {
+    if (kind === 'service' && !event.action.startsWith('deployment.')) {
       open.delete(taskSubject(name));
     }
     const subject = kind === 'task' ? taskSubject(name) : `${kind} ${id ?? name}`;
