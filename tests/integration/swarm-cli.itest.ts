@@ -119,7 +119,8 @@ describe.concurrent('waiting for convergence', () => {
   test('succeeds when all tasks of a job have completed', async () => {
     const created = await create('job', ['--mode', 'replicated-job', '--replicas', '2'], 'exit 0');
     expect(created, created.stderr).toMatchObject({ exitCode: 0 });
-    expect(lastLine(created)).toContain('2/2 completed');
+    expect(created.stderr).toContain('2/2 completed');
+    expect(lastLine(created)).toMatch(/^deployment \w+: live$/);
   });
 });
 

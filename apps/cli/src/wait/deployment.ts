@@ -3,7 +3,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
 import { formatResult, formatTerm } from '../terminal/deployment-text.ts';
-import { noteWarnings, shortId } from '../terminal/output.ts';
+import { note, noteWarnings, shortId } from '../terminal/output.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
 import type { ConvergeOptions } from './converge.ts';
 import { pollUntilDone } from './poll.ts';
@@ -87,11 +87,15 @@ export async function waitForDeployments(
       errors.push(error);
     }
   }
-  if (errors[0] !== undefined) {
-    throw new SwarmError(
-      errors[0].code,
-      [observed, ...errors].flatMap((error) => error?.message ?? []).join('\n'),
-    );
+  const [first] = errors;
+  if (first !== undefined) {
+    const result = errors.map(({ message }) => message).join('\n');
+    if (observed?.code !== first.code) {
+      throw new SwarmError(first.code, observed === undefined ? result : `${observed.message}\n${result}`);
+    }
+    // Scripts read the reason from the last line.
+    note(result);
+    throw observed;
   }
   noteWarnings(observed?.message.split('\n'));
 }
