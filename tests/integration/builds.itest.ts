@@ -183,9 +183,6 @@ test('deploys a stack that it builds on one node to all nodes, and a failed buil
   const failed = await swarmAs('ann', `stack deploy -c ${project}/compose.yaml shop`);
   expect(failed.exitCode).not.toBe(0);
   expect(failed.stderr).toMatch(/^no space$.*failed to build web, so nothing was deployed/ms);
-  expect((await swarmAs('bob', 'deployment logs site')).stdout).toMatch(
-    /^==> build: failed.*^no space$.*^==> result: failed/ms,
-  );
   expect(await api('GET', '/stacks/shop/source')).toEqual(before);
 });
 
@@ -333,6 +330,9 @@ test('a stack from Git builds each commit with its submodules, and a failed or c
   const failed = await swarmAs('bob', 'stack git --sync site');
   expect(failed.exitCode).not.toBe(0);
   expect(failed.stderr).toMatch(/^no space$.*failed to build app of commit \w+, so nothing was deployed/ms);
+  expect((await swarmAs('bob', 'deployment logs site')).stdout).toMatch(
+    /^==> build: failed.*^no space$.*^==> result: failed/ms,
+  );
 
   await push('sleep 987');
   await swarmOk(`builds cancel ${(await runningBuild()).id}`);
