@@ -294,6 +294,7 @@ export {
   isRunSkipped,
   mayRunOnce,
   isUpdating,
+  isRollbackRollout,
   isUpdatePaused,
   isUpdateUnfinished,
   blockingPreStart,

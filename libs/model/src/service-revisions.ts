@@ -74,6 +74,10 @@ export const isUpdatePaused = ({ updateStatus }: Updated): boolean =>
 export const isUpdateUnfinished = (service: Updated): boolean =>
   isUpdating(service) || isUpdatePaused(service);
 
+/** Whether a service's latest rollout is a rollback of any kind, in progress or completed. */
+export const isRollbackRollout = ({ updateStatus }: Updated): boolean =>
+  updateStatus?.state.startsWith('rollback') === true || updateStatus?.isRevisionRollback === true;
+
 /** Whether a service can run once and then stay completed: it has no schedule, and no restart after exit code 0. */
 export const mayRunOnce = ({ spec, schedule }: Pick<Service, 'spec' | 'schedule'>): boolean =>
   schedule === undefined &&

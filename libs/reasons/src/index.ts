@@ -1,13 +1,6 @@
 export { dependencyFinding, preStartFinding } from './findings.ts';
 export { outageFinding, recordedCause, rolloutNotes } from './rollout-findings.ts';
-export {
-  failedSlots,
-  isAutomaticRollback,
-  isOnVersion,
-  isRollbackRollout,
-  pausedBy,
-  rolloutState,
-} from './rollout-state.ts';
+export { failedSlots, isAutomaticRollback, isOnVersion, pausedBy, rolloutState } from './rollout-state.ts';
 export { isOfCurrentRun } from './service-state.ts';
 export { crashLoopOf } from '@skep/model/crash-loop';
 

@@ -55,11 +55,6 @@ export function rolloutState({ updateStatus }: Pick<ServiceFacts, 'updateStatus'
     : updateStatus?.state;
 }
 
-/** Whether a service's latest rollout is a rollback of any kind, in progress or completed. */
-export function isRollbackRollout(service: Pick<ServiceFacts, 'updateStatus'>): boolean {
-  return rolloutState(service)?.startsWith('rollback') === true;
-}
-
 /** Whether the managers rolled back after a failed update. Only an automatic rollback drops the previous spec. */
 export function isAutomaticRollback({
   updateStatus,

@@ -2,7 +2,7 @@ import { allPages, type ServiceView } from '@skep/contract';
 import { imagesOf, liveSpecs, retainedSpecs } from '@skep/model';
 import { familiarReference, parseReferenceParts } from '@skep/oci';
 
-import type { ImageDetails } from '../../engine/api/image-api.ts';
+import type { ImageApi, ImageDetails } from '../../engine/api/image-api.ts';
 import type { VolumeDetails } from '../../volume/local/volume-api.ts';
 import type { DockerApiContext } from '../context.ts';
 
@@ -14,7 +14,13 @@ export async function neededImages(
   context: DockerApiContext,
   imageIds: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
-  const { ids, isConfirmed } = await context.engine.images.lastCopies(imageIds);
+  return explainLastCopies(context, await context.engine.images.lastCopies(imageIds));
+}
+
+async function explainLastCopies(
+  context: DockerApiContext,
+  { ids, isConfirmed }: Awaited<ReturnType<ImageApi['lastCopies']>>,
+): Promise<ReadonlyMap<string, string>> {
   if (!isConfirmed) {
     const reason =
       'no registry has this image, and no leader is available to confirm that no service needs it';
@@ -37,11 +43,11 @@ export async function imagesToKeep(
   imageIds: readonly string[],
 ): Promise<ReadonlySet<string>> {
   const { images } = context.engine;
-  const [needed, localOnly, all] = await Promise.all([
-    neededImages(context, imageIds),
+  const [localOnly, all] = await Promise.all([
     images.lastCopies(imageIds),
     images.lastCopies(imageIds, true),
   ]);
+  const needed = await explainLastCopies(context, localOnly);
   return new Set([...needed.keys(), ...all.ids.filter((id) => !localOnly.ids.includes(id))]);
 }
 

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { mask } from '@skep/contract';
 import { defined, encodeCbor, formatDurationMs } from '@skep/kernel';
 import {
+  isRollbackRollout,
   CRASH_LOOP_COUNT_FAILED,
   blockingPreStart,
   canonicalSpec,
@@ -24,7 +25,6 @@ import {
   hasFailed,
   isActive,
   isOfCurrentRun,
-  isRollbackRollout,
   mayComplete,
   pausedBy,
   summarise,

@@ -1,5 +1,6 @@
 import { SwarmError, defined } from '@skep/kernel';
 import {
+  isRollbackRollout,
   hasExited,
   isUpdatePaused,
   isUpdating,
@@ -97,7 +98,7 @@ function transition(tx: WriteTx, service: Service, { states, verb, by, errorSuff
   if (status === undefined || state === undefined) {
     throw new SwarmError('failed_precondition', `service ${service.spec.name} ${errorSuffix}`);
   }
-  const subject = state.startsWith('rollback') || status.isRevisionRollback === true ? 'rollback' : 'update';
+  const subject = isRollbackRollout(service) ? 'rollback' : 'update';
   const { pausedBy: _earlier, retryUntilMs: _ended, failure, ...rest } = status;
   const details = verb === 'resumed' ? { resumedAtMs: tx.nowMs } : defined({ pausedBy: by, failure });
   return tx.update('service', {

@@ -11,17 +11,17 @@ import {
 
 import { mayHeal } from '../tasks/restart-policy.ts';
 import { isAlive } from '../tasks/slot.ts';
-import { DEFAULT_DEADLINE_MS, ownDeadlineMs } from '../tasks/update-deadline.ts';
+import {
+  ATTEMPTS_MAX,
+  retryDelayMs,
+  startTimeoutMs,
+  DEFAULT_DEADLINE_MS,
+  ownDeadlineMs,
+} from '../tasks/update-deadline.ts';
 
-/** The backoff after a rejection grows by one step per attempt. */
-const RETRY_MS = { step: 3_000, max: 15_000 } as const;
-const ATTEMPTS_BEFORE_ROLLBACK = 3;
 const MESSAGE_CHARS_MAX = 500;
 
 export const stepTimeoutMs = ({ spec }: Service): number => ownDeadlineMs(spec) ?? DEFAULT_DEADLINE_MS.long;
-
-/** How long a step may lack a node or an image. */
-export const startTimeoutMs = ({ spec }: Service): number => ownDeadlineMs(spec) ?? DEFAULT_DEADLINE_MS.short;
 
 export const succeededSteps = ({ steps }: PreStartRun): PreStartAttempt[] =>
   steps.filter(({ state }) => state === 'succeeded');
@@ -109,7 +109,7 @@ function retryOf(
 ): Pick<PreStartRun, 'rejections' | 'retryUntilMs'> | undefined {
   const rejections = (run.rejections ?? 0) + 1;
   if (service.spec.update?.failureAction === 'rollback' && service.lastGood !== undefined) {
-    return rejections < ATTEMPTS_BEFORE_ROLLBACK ? { rejections } : undefined;
+    return rejections < ATTEMPTS_MAX ? { rejections } : undefined;
   }
   const { retryUntilMs = nowMs + startTimeoutMs(service) } = run;
   return nowMs < retryUntilMs ? { rejections, retryUntilMs } : undefined;
@@ -126,7 +126,7 @@ export const hasMissedDeadline = (service: Service): boolean =>
 /** A rejection that seems to be in the future, after a clock correction, delays nothing. */
 export function isBackingOff({ steps, rejections = 0 }: PreStartRun, nowMs: number): boolean {
   const waitedMs = nowMs - (steps.at(-1)?.endedAtMs ?? 0);
-  return waitedMs >= 0 && waitedMs < Math.min(rejections * RETRY_MS.step, RETRY_MS.max);
+  return waitedMs >= 0 && waitedMs < retryDelayMs(rejections);
 }
 
 /** Records why the next step cannot start, and fails the run after `limitMs` without progress. */

@@ -13,13 +13,13 @@ import { nodeTitle } from '../nodes/node-name.ts';
 import { isBetweenRuns, isOff } from '../reconciler/start-order.ts';
 import type { Hold } from '../reconciler/task-plan.ts';
 import { isAlive } from '../tasks/slot.ts';
+import { startTimeoutMs } from '../tasks/update-deadline.ts';
 import {
   aboutStep,
   hasMissedDeadline,
   isBackingOff,
   observeAttempt,
   stalledRun,
-  startTimeoutMs,
   stepTimeoutMs,
   succeededSteps,
   timedOut,

@@ -3,11 +3,8 @@ import { compareTaskStates, hasExited, type GoodRevision, type Service, type Tas
 import { hasSucceeded, mayHeal } from '../tasks/restart-policy.ts';
 import { byNewest, isAlive, isRunning, isActive, type SlotFacts } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
-import { ownDeadlineMs } from '../tasks/update-deadline.ts';
+import { ATTEMPTS_MAX, ownDeadlineMs } from '../tasks/update-deadline.ts';
 import type { RolloutPolicy } from './rollout-policy.ts';
-
-/** How often a slot is tried before a failure that may pass ends a rollback, or causes one. */
-const ATTEMPTS = 3;
 
 export interface RolloutView {
   readonly service: Service;
@@ -111,7 +108,7 @@ function isForgiven(task: Task, facts: SlotFacts, { service, isRollback, rollbac
   if (facts.current.length === 0 && !facts.hasSuccessor) {
     return false;
   }
-  const hasAttemptsLeft = (task.loop?.count ?? 0) + 1 < ATTEMPTS;
+  const hasAttemptsLeft = (task.loop?.count ?? 0) + 1 < ATTEMPTS_MAX;
   if (isRollback || service.updateStatus?.isRevisionRollback === true) {
     return hasAttemptsLeft;
   }

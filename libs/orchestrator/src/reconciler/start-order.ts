@@ -1,5 +1,6 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
+  isRollbackRollout,
   CRASH_LOOP_COUNT_FAILED,
   crashLoopOf,
   hasExited,
@@ -129,8 +130,7 @@ const predatesStop = ({ resumedAtMs = 0 }: Service, task: Task): boolean =>
   task.isInterrupted === true || (!isActive(task) && task.createdAtMs < resumedAtMs);
 
 const hasRollbackSince = ({ updateStatus }: Service, sinceMs = 0): boolean =>
-  (updateStatus?.state.startsWith('rollback') === true || updateStatus?.isRevisionRollback === true) &&
-  updateStatus.startedAtMs >= sinceMs;
+  updateStatus !== undefined && isRollbackRollout({ updateStatus }) && updateStatus.startedAtMs >= sinceMs;
 
 export const isBetweenRuns = ({ schedule }: Service): boolean =>
   schedule !== undefined && runsInProgress(schedule).length === 0;

@@ -13,11 +13,9 @@ import {
 import { unfitReason } from '../nodes/node-fitness.ts';
 import { decideRestart, isReplaceable, mayHeal } from '../tasks/restart-policy.ts';
 import { slotName, type Slot } from '../tasks/slot.ts';
+import { retryDelayMs } from '../tasks/update-deadline.ts';
 import type { Eviction } from './task-fitness.ts';
 import type { NewTask, PlannedEvent, ReconcileInput, TaskPlan } from './task-plan.ts';
-
-/** The backoff of an update's retries grows by one step per attempt. */
-const RETRY_MS = { step: 3_000, max: 15_000 } as const;
 
 export function positionOf(slot: Slot): Pick<NewTask, 'slot' | 'nodeId'> {
   return slot.nodeId === undefined ? { slot: slot.slot } : { slot: 0, nodeId: slot.nodeId };
@@ -41,7 +39,7 @@ export function replaceTerminated(
   if (isRetried(service, task)) {
     plan.stop.push({ taskId: task.id, desiredState: 'shutdown' });
     const loop = recordExit(task.loop, { atMs: nowMs, exitCode: undefined });
-    const startAfterMs = nowMs + Math.min(loop.count * RETRY_MS.step, RETRY_MS.max);
+    const startAfterMs = nowMs + retryDelayMs(loop.count);
     return { ...positionOf(slot), desiredState: 'ready', loop, startAfterMs };
   }
   const decision = decideRestart(serviceOfTask(service, task), task, nowMs);

@@ -4,7 +4,7 @@ import { compareTaskStates, type Service, type Task, type UpdateStatus } from '@
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { mayHeal } from '../tasks/restart-policy.ts';
 import { isRunning, slotName } from '../tasks/slot.ts';
-import { DEFAULT_DEADLINE_MS, ownDeadlineMs } from '../tasks/update-deadline.ts';
+import { startTimeoutMs, DEFAULT_DEADLINE_MS, ownDeadlineMs } from '../tasks/update-deadline.ts';
 import { eventAttributes, operationOf, revisionRollbackField, type Rollout } from './rollout.ts';
 import { isPrepared, type SlotProgress } from './slot-progress.ts';
 import { wakeRollout } from './task-plan.ts';
@@ -28,7 +28,7 @@ export function applyFailureAction(progress: readonly SlotProgress[], rollout: R
   const failure = { cause: 'task', taskId: task.id, message: `${slotName(task)}: ${err ?? state}` } as const;
   const retryUntilMs =
     mayHeal(task) && service.updateStatus?.pausedBy === undefined
-      ? nowMs + retryWindowMs(service)
+      ? nowMs + startTimeoutMs(service)
       : undefined;
   failRollout({ failure, retryUntilMs }, progress, rollout);
   return true;
@@ -39,8 +39,6 @@ export const mayFailWhilePaused = (service: Service): boolean =>
   service.updateStatus?.pausedBy !== undefined &&
   fallbackOf(service) !== undefined &&
   !hasReleaseFailed(service);
-
-const retryWindowMs = ({ spec }: Service): number => ownDeadlineMs(spec) ?? DEFAULT_DEADLINE_MS.short;
 
 function isTolerated(progress: readonly SlotProgress[], { policy }: Rollout): boolean {
   const failed = progress.filter(({ failedTask }) => failedTask !== undefined).length;
@@ -160,7 +158,7 @@ export function settleRetries(progress: readonly SlotProgress[], rollout: Rollou
     return;
   }
   const { retryUntilMs, ...paused } = service.updateStatus;
-  const pausedAtMs = retryUntilMs - retryWindowMs(service);
+  const pausedAtMs = retryUntilMs - startTimeoutMs(service);
   const hasHealed = (task: Task): boolean =>
     (task.loop !== undefined || task.createdAtMs > pausedAtMs) && isPrepared(task);
   if (progress.some(({ failedTask }) => failedTask !== undefined && !mayHeal(failedTask))) {

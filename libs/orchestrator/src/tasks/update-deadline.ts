@@ -1,5 +1,5 @@
 import { fail, ok, parseDurationMs, type Result } from '@skep/kernel';
-import type { ServiceSpec } from '@skep/model';
+import type { Service, ServiceSpec } from '@skep/model';
 
 /** The service label with the time after which an update without progress fails. */
 export const UPDATE_DEADLINE_LABEL = 'skep.update.deadline';
@@ -28,3 +28,15 @@ export function ownDeadlineMs({ labels }: ServiceSpec): number | undefined {
   const parsed = text === undefined ? undefined : parseUpdateDeadline(text);
   return parsed?.ok === true ? parsed.value : undefined;
 }
+
+/** How long a task or a `pre_start` step may lack a node or an image. */
+export const startTimeoutMs = ({ spec }: Service): number => ownDeadlineMs(spec) ?? DEFAULT_DEADLINE_MS.short;
+
+/** The number of attempts before a temporary failure causes a rollback, or ends one. */
+export const ATTEMPTS_MAX = 3;
+
+const RETRY_MS = { step: 3_000, max: 15_000 } as const;
+
+/** The backoff after a rejection grows by one step per attempt. */
+export const retryDelayMs = (rejections: number): number =>
+  Math.min(rejections * RETRY_MS.step, RETRY_MS.max);

@@ -1,5 +1,5 @@
 import { effectiveUpdateConfig } from '@skep/model/defaults';
-import { blockingPreStart, rollbackTarget } from '@skep/model/service-revisions';
+import { isRollbackRollout, blockingPreStart, rollbackTarget } from '@skep/model/service-revisions';
 import { updateOrderOf } from '@skep/model/update-order';
 import {
   isAutomaticRollback,
@@ -8,7 +8,6 @@ import {
   isOnVersion,
   isPrepared,
   isRejected,
-  isRollbackRollout,
   mayComplete,
   pausedBy,
   slotsOf,

@@ -15,7 +15,7 @@ import {
 import { recordServiceDeployment } from '@skep/controlplane/deployments';
 import { assertNoBlockers, ignoredNetworkWarnings } from '@skep/controlplane/stacks';
 import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
-import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
+import { isRollbackRollout, ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
 import { imageDigestOf } from '@skep/orchestrator';
 import { ignoredReplicasWarnings } from '@skep/orchestrator/control/autoscale';
 import { setServiceCredentials } from '@skep/orchestrator/control/credentials';
@@ -29,7 +29,7 @@ import {
   scaleService,
   updateService,
 } from '@skep/orchestrator/control/service';
-import { isRollbackRollout, type Reader } from '@skep/reasons';
+import { type Reader } from '@skep/reasons';
 import type { WriteTx } from '@skep/store';
 
 import { specTarget } from '../../audit/targets.ts';

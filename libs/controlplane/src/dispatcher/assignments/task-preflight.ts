@@ -1,5 +1,6 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
+  isRollbackRollout,
   isUpdateUnfinished,
   liveSpecs,
   parseBooleanOption,
@@ -31,15 +32,13 @@ export function withPreflight(task: WireTask, service: Service | undefined, sess
 /** An outage of the receiver must block neither a rollback nor a release that keeps the receiver. */
 function hasNewLogReceiver({ spec, lastGood, updateStatus }: Service): boolean {
   const { logDriver } = spec.task;
-  const isRollback =
-    updateStatus?.state.startsWith('rollback') === true || updateStatus?.isRevisionRollback === true;
   const isAsync = ['fluentd-async', 'fluentd-async-connect'].some(
     (name) => parseBooleanOption(logDriver?.options?.[name]) === true,
   );
   return (
     logDriver !== undefined &&
     lastGood !== undefined &&
-    !isRollback &&
+    !isRollbackRollout({ updateStatus }) &&
     !isAsync &&
     !isDeepEqual(receiverOf(spec), receiverOf(lastGood.spec))
   );

@@ -1,5 +1,6 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
+  isRollbackRollout,
   PORT_READINESS_LABEL,
   exposedPortOf,
   hasImplicitPort,
@@ -17,9 +18,7 @@ import { EVERYWHERE, ROUTED, ingressPortsOf, isLive, reachOf } from './wire-obje
 
 /** Whether a task belongs to a release that has not proved itself. A rollback restores one that has. */
 function isOnTrial({ lastGood, updateStatus }: Service, { specVersion }: Task): boolean {
-  const isRollback =
-    updateStatus?.state.startsWith('rollback') === true || updateStatus?.isRevisionRollback === true;
-  return lastGood !== undefined && specVersion > lastGood.specVersion && !isRollback;
+  return lastGood !== undefined && specVersion > lastGood.specVersion && !isRollbackRollout({ updateStatus });
 }
 
 /** Returns the ports that a task's agent must watch. Undefined if the task gets no TCP traffic from outside. */
