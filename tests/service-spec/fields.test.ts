@@ -116,7 +116,7 @@ describe.each([
     version: '0.2.0',
     sessionLevel: 8,
     known: Object.values(ADDED_TASK_FIELDS).flat(),
-    // The steps of a release are tasks of their own, which run on a newer agent.
+    // The steps of a release are separate tasks, which run on a newer agent.
     removed: /hooks\.preStart\.(?!perReplica)/,
   },
 ])('an agent of $version', ({ sessionLevel, known, removed }) => {

@@ -24,7 +24,7 @@ export type PreStartStep = z.infer<typeof PreStartStep>;
 
 /** The lifecycle hooks of a task's container. The hooks of each list run sequentially. */
 export const ContainerHooks = z.strictObject({
-  /** Run before the start, each in a container of its own. */
+  /** Run before the start, each in a separate container. */
   preStart: z.array(PreStartStep).max(16).optional(),
   /** Run after the start. The task becomes running when all have succeeded, and fails at the first failure. */
   postStart: z.array(ContainerHook).max(16).optional(),

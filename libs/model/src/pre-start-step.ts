@@ -13,7 +13,7 @@ export const releaseStepsOf = ({ hooks }: ContainerSpec): PreStartStep[] =>
 export const replicaStepsOf = ({ hooks }: ContainerSpec): PreStartStep[] =>
   hooks?.preStart?.filter(({ perReplica }) => perReplica === true) ?? [];
 
-/** Returns a container as its node gets it. Release steps are tasks of their own, so a replica needs none of their images. */
+/** Returns a container as its node gets it. Release steps are separate tasks, so a replica needs none of their images. */
 export function withoutReleaseSteps(container: ContainerSpec): ContainerSpec {
   if (container.hooks?.preStart === undefined) {
     return container;

@@ -182,7 +182,7 @@ export const UpdateStatus = z.strictObject({
       taskId: z.string().optional(),
     })
     .optional(),
-  /** Present while a cause that may heal, such as a missing image, is retried. The update then continues by itself. */
+  /** Present while a cause that may heal, such as a missing image, is retried. The update then continues automatically. */
   retryUntilMs: z.int().optional(),
   /** No node has capacity for an additional task, so the default order of this rollout is `stop-first`. */
   lacksSpareCapacity: z.literal(true).optional(),

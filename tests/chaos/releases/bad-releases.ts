@@ -9,7 +9,7 @@ export interface BadRelease extends Change {
 
 type Catalog = Readonly<Record<string, BadRelease>>;
 
-/** For a release that never fails by itself. */
+/** For a release that fails only at a deadline. */
 const DEADLINE = { labels: { 'skep.update.deadline': '12s' } };
 const NO_PROGRESS = /deadline|progress|timed out/i;
 const NO_IMAGE = /not found|no such image|manifest unknown|any node/i;

@@ -233,7 +233,7 @@ describe('convergence of tasks that run to completion', () => {
   });
 });
 
-describe('an update beside the last good revision', () => {
+describe('an update alongside the last good revision', () => {
   const serving = { tasks: { running: 1, desired: 1 }, lastGood: { spec: aService().spec, specVersion: 4 } };
   const old = aTask('running', { id: 'old', specVersion: 4 });
 

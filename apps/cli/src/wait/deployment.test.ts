@@ -15,7 +15,7 @@ test.each<[string, ErrorCode | undefined, object[], string | undefined]>([
   ['was live before a later one', undefined, [{ state: 'superseded', liveAtMs: 1 }], undefined],
   ['never was live', undefined, [{ state: 'superseded' }], 'version_conflict'],
   ['is rolled back with its stack', 'version_conflict', [ROLLED_BACK], 'failed_precondition'],
-  ['is live beside a broken service', 'failed_precondition', [{ state: 'live', liveAtMs: 1 }], undefined],
+  ['is live despite a broken service', 'failed_precondition', [{ state: 'live', liveAtMs: 1 }], undefined],
   ['outlasts the timeout', 'deadline_exceeded', [RUNNING], 'deadline_exceeded'],
 ])(
   'the record decides the exit code of a deployment that %s',

@@ -33,7 +33,7 @@ const once = (image: string): ServiceSpec['task'] => ({
   restart: { condition: 'none' },
 });
 
-/** The controller beside the real control loops. */
+/** The controller with the real control loops. */
 class Fixture {
   readonly cluster = setUp(2);
   readonly ports: DeploymentPorts = {

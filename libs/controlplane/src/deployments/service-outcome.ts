@@ -248,7 +248,7 @@ function taskOutcome(pending: PendingService, observation: Observation): Service
     : untilDeadline(pending, observation, { cause, progressAtMs, defaultMs, taskId: culprit?.id });
 }
 
-/** An old task that serves beside a failing replacement does not count. */
+/** An old task that serves alongside a failing replacement does not count. */
 function isServed({ lastGood, specVersion }: Service, { healthy, desired, slots }: ServiceSummary): boolean {
   const oldVersion =
     lastGood === undefined || lastGood.specVersion === specVersion ? -1 : lastGood.specVersion;

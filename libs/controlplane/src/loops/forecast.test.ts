@@ -76,7 +76,7 @@ test.each<[name: string, present: Current, wanted: Desired, waiting: number]>([
 test.each([
   ['web:1', 0],
   ['web:3', 2],
-])('a replacement that waits beside its old task is not a slot of its own (to %s)', (image, restarted) => {
+])('a replacement that waits alongside its old task is not a separate slot (to %s)', (image, restarted) => {
   const cluster = new MiniCluster();
   cluster.addNode('n1');
   const size = { replicas: 2, gib: 1 };

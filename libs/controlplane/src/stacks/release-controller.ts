@@ -19,7 +19,7 @@ export interface ReleasePorts<C extends Requester> extends ChangesState, Control
   readonly newId: () => string;
   watch(options: WatchOptions): Subscription;
   readonly stacks: Pick<StackDeployer<C>, 'deploy'>;
-  /** Returns the caller of the changes that the cluster makes by itself. */
+  /** Returns the caller of the changes that the cluster makes automatically. */
   systemCaller(): C;
 }
 

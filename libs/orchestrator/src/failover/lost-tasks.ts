@@ -176,7 +176,7 @@ function isObsolete(task: Task, { service, eviction, canKeepLost }: LostInput): 
 
 /** Whether a replacement has done the task's work, or has taken over its data after a volume failover. */
 function isSuperseded(tx: ReadTx, { task, rivals }: Contest, service: Service): boolean {
-  // An update prepares its replacement beside the old task. That alone does not touch a network volume.
+  // An update prepares its replacement alongside the old task. That alone does not touch a network volume.
   const mayHaveStarted = ({ desiredState, status }: Task): boolean =>
     desiredState !== 'ready' && status.state !== 'rejected' && !runsAtMostOnce(tx, service);
   const ownsData = (other: Task): boolean =>

@@ -87,7 +87,7 @@ function placeGroup(tx: WriteTx, nodes: NodeSet, group: TaskGroup, index: Volume
   const alternates = alternatesOf(tx, group.service.id, group.tasks);
   const inPlace = <T>(task: Task, place: () => T): T =>
     nodes.ignoring(alternates.get(task.id) ?? [], 'all', place);
-  // With a per-node limit, a task may take only the share of its own slot.
+  // With a per-node limit, a task may replace only the task in its slot.
   const uncounted = demand.maxReplicasPerNode === 0 ? [...new Set([...alternates.values()].flat())] : [];
   return nodes.ignoring(uncounted, 'count', () => {
     if (claimsOf(group.service, first).length > 0) {
@@ -236,7 +236,7 @@ function withRestarts(
   ];
 }
 
-/** Returns the running task beside which `task` starts in its slot. */
+/** Returns the running task alongside which `task` starts in its slot. */
 function predecessorOf(tx: WriteTx, task: Task | undefined): Task | undefined {
   return task === undefined || (task.desiredState === 'ready' && stopsFirst(tx, task.serviceId))
     ? undefined

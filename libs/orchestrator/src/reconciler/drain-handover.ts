@@ -37,7 +37,7 @@ export function handoverOf(slot: Slot, input: ReconcileInput, plan: TaskPlan): H
     fallback === undefined ? isTaskCurrent(service, task) : isLastGoodTask(service, task);
   const others = active.filter((task) => task !== serving);
   const [replacement, surplus] = others.filter(isOfRevision);
-  // A release that has not started in this slot may continue to try, beside the handover.
+  // A release that has not started in this slot may continue to try during the handover.
   const mayContinue = (task: Task): boolean =>
     fallback !== undefined &&
     !isRunning(task) &&

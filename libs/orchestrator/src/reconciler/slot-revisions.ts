@@ -54,7 +54,7 @@ function isSuperseded(task: Task, service: Service): boolean {
   return isUnstarted && service.jobIteration === undefined && !isLastGoodTask(service, task);
 }
 
-/** Whether an unassigned task would start beside the old one, although the order has changed to stop-first since. */
+/** Whether an unassigned task would start alongside the old one, although the order has changed to stop-first since. */
 const isOfOtherOrder = (task: Task, service: Service): boolean =>
   task.desiredState === 'running' &&
   task.specVersion === service.specVersion &&

@@ -12,7 +12,7 @@ const lacksCapacity = ({ status: { state, reason } }: Task): boolean =>
   (state === 'new' && reason?.code === 'sched.network');
 
 /**
- * Switches a rollout that is `start-first` only by default to `stop-first`, if no replacement fits beside its old task.
+ * Switches a rollout that is `start-first` only by default to `stop-first`, if no replacement fits alongside its old task.
  * Otherwise the service could be neither updated nor rolled back. Returns true if it did.
  */
 export function switchToStopFirst(progress: readonly SlotProgress[], rollout: Rollout): boolean {

@@ -62,7 +62,7 @@ function failIfStalled(slot: SlotProgress, progress: readonly SlotProgress[], ro
   return failAtDeadline(stall, progress, rollout);
 }
 
-/** A health check decides by itself when a start has failed, so the deadline does not cut it short. */
+/** A health check determines when a start has failed, so the deadline does not cut it short. */
 export function defaultDeadlineMs({ status, spec }: Pick<Task, 'status' | 'spec'>): number {
   const { healthcheck } = spec.container;
   if (status.state !== 'starting' || healthcheck === undefined) {

@@ -127,7 +127,7 @@ class Cluster extends TestStore {
 }
 
 describe('a release that has not proved itself', () => {
-  test('each task keeps the port and protocol of its own revision', () => {
+  test('each task keeps the port and protocol of its revision', () => {
     const cluster = new Cluster(site('web', { 'skep.domain.port': '1' }));
     cluster.start('web', [1]);
     for (const port of [2, 3, 4]) {

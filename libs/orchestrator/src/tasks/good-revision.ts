@@ -57,7 +57,7 @@ export const hasSamePlacement = (a: ServiceSpec, b: ServiceSpec): boolean =>
   isDeepEqual(a.task.placement?.constraints ?? [], b.task.placement?.constraints ?? []) &&
   (a.task.placement?.maxReplicasPerNode ?? 0) === (b.task.placement?.maxReplicasPerNode ?? 0);
 
-/** Whether a service runs to completion. An earlier revision of it, such as a migration, must never start by itself. */
+/** Whether a service runs to completion. An earlier revision of it, such as a migration, must never start automatically. */
 export function runsOnce(tx: ReadTx, service: Service): boolean {
   const { task } = service.spec;
   if (service.jobIteration !== undefined || effectiveRestartPolicy(task.restart).condition === 'any') {

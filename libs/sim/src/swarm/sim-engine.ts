@@ -18,7 +18,7 @@ const START_FAILED_EXIT_CODE = 128;
 /** Delay between a call's effect and its response. The caller can crash in this window. */
 const RESPONSE_MS = 1;
 
-/** The images whose containers exit by themselves. */
+/** The images whose containers exit without a signal. */
 const EXITS: Readonly<Record<string, { readonly code: number; readonly withinMs: number }>> = {
   crash: { code: 1, withinMs: 8_000 },
   abort: { code: 1, withinMs: 400 },
