@@ -243,6 +243,22 @@ test.each([
   expect([serving(), service().updateStatus?.state]).toEqual([images, state]);
 });
 
+test.each([
+  [{}, 60_000, 'rollback_completed'],
+  [{ 'skep.update.deadline': '5m' }, 60_000, 'completed'],
+  [{ 'skep.update.deadline': '5m' }, 340_000, 'rollback_completed'],
+])(
+  'with automatic rollback and labels %j, an image that is %i ms late ends in %s',
+  (labels, delayMs, state) => {
+    const { cluster, update, service } = start();
+    update(release('v2', ['absent'], { labels, update: { failureAction: 'rollback' } }));
+    cluster.pass(delayMs);
+    cluster.images.set('absent', SUCCEEDS);
+    cluster.pass(2 * SETTLE_MS);
+    expect(service().updateStatus?.state).toBe(state);
+  },
+);
+
 test('a newer release lets a running step finish, and skips the remaining ones', () => {
   const { cluster, update, ran, alive, serving } = start();
   update(release('v2', ['slow', 'bad']));

@@ -108,7 +108,8 @@ function retryOf(
   { service, nowMs }: RunInput,
 ): Pick<PreStartRun, 'rejections' | 'retryUntilMs'> | undefined {
   const rejections = (run.rejections ?? 0) + 1;
-  if (service.spec.update?.failureAction === 'rollback' && service.lastGood !== undefined) {
+  const rollsBack = service.spec.update?.failureAction === 'rollback' && service.lastGood !== undefined;
+  if (rollsBack && ownDeadlineMs(service.spec) === undefined) {
     return rejections < ATTEMPTS_MAX ? { rejections } : undefined;
   }
   const { retryUntilMs = nowMs + startTimeoutMs(service) } = run;
