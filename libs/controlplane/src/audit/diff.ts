@@ -1,4 +1,4 @@
-import type { AuditDetailPart } from '@skep/model';
+import { defaultOrderOf, type AuditDetailPart, type Service } from '@skep/model';
 
 import { coded } from './audit-detail.ts';
 
@@ -90,16 +90,28 @@ const DEFAULTS: Readonly<Record<string, unknown>> = {
   'task.restart.maxAttempts': 0,
   'update.failureAction': 'pause',
   'update.maxFailurePerMille': 0,
-  'update.order': 'stop-first',
   'update.parallelism': 1,
 };
 
-export const isSignificant = ({ path, before, after }: FieldChange): boolean =>
-  !isDefault(path, before) || !isDefault(path, after);
+/** Returns the changed fields of a spec, except for those that only add or remove a default value of `service`. */
+export function significantChanges(
+  before: unknown,
+  after: unknown,
+  service: Service | undefined,
+): FieldChange[] {
+  return fieldChanges(before, after).filter(
+    (change) =>
+      !isDefault(change.path, change.before, service) || !isDefault(change.path, change.after, service),
+  );
+}
 
-function isDefault(path: string, value: unknown): boolean {
+function isDefault(path: string, value: unknown, service: Service | undefined): boolean {
   if (typeof value === 'object' && value !== null) {
-    return Object.entries(value).every(([key, item]) => isDefault(`${path}.${key}`, item));
+    return Object.entries(value).every(([key, item]) => isDefault(`${path}.${key}`, item, service));
+  }
+  // An explicit `start-first` differs from that default, which falls back to `stop-first` without spare capacity.
+  if (value === 'stop-first' && service !== undefined && /^(?:update|rollback)\.order$/.test(path)) {
+    return value === defaultOrderOf(service, path === 'update.order' ? 'update' : 'rollback');
   }
   return value === undefined || value === DEFAULTS[path.replace(/^rollback\./, 'update.')];
 }

@@ -15,7 +15,7 @@ import { canRecordDeployments } from '@skep/orchestrator';
 import { deploymentsOf } from '@skep/orchestrator/control/deployments/find';
 import type { NewObject, WriteTx } from '@skep/store';
 
-import { fieldChanges, isSignificant } from '../audit/diff.ts';
+import { significantChanges } from '../audit/diff.ts';
 import { revisionOf } from '../audit/revision.ts';
 import { storedChanges, truncate, type RawChange } from './changes.ts';
 import { releaseDigest } from './service-outcome.ts';
@@ -81,8 +81,8 @@ export function recordServiceDeployment(
   const fields =
     before === undefined
       ? imageField(after)
-      : fieldChanges(canonicalSpec(before.spec), canonicalSpec(spec)).filter(
-          (field) => isSignificant(field) && field.path !== `labels.${FILE_DIGEST_LABEL}`,
+      : significantChanges(canonicalSpec(before.spec), canonicalSpec(spec), after).filter(
+          ({ path }) => path !== `labels.${FILE_DIGEST_LABEL}`,
         );
   if (before?.specVersion === specVersion && fields.every(({ path }) => path.startsWith('mode.'))) {
     return undefined;

@@ -7,7 +7,7 @@ import { NodeSet, VolumeIndex, forecastTasks } from '@skep/orchestrator';
 import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
 
-import { fieldChanges, isSignificant } from '../audit/diff.ts';
+import { significantChanges } from '../audit/diff.ts';
 import { planEffects, trafficEffects } from './plan-effects.ts';
 import { readableSpec } from './readable-spec.ts';
 
@@ -22,21 +22,14 @@ export interface ObjectChange extends StackChange {
 /** Returns the effect of a change on one object and, for a service, on its tasks. */
 export function toPlanAction(tx: WriteTx, change: ObjectChange): PlanAction {
   const { kind, id, name, before, after } = change;
+  const service = kind === 'service' && change.op !== 'remove' ? (after as Service) : undefined;
   const current = toReadable(tx, after);
-  const changes =
-    change.op === 'remove' ? [] : fieldChanges(toReadable(tx, before), current).filter(isSignificant);
+  const changes = change.op === 'remove' ? [] : significantChanges(toReadable(tx, before), current, service);
   const drift =
     change.desired === undefined
       ? []
-      : fieldChanges(current, readableSpec(tx, change.desired)).filter(isSignificant);
-  const impact =
-    kind === 'service'
-      ? serviceImpact(
-          tx,
-          before as Service | undefined,
-          change.op === 'remove' ? undefined : (after as Service),
-        )
-      : NO_TASKS;
+      : significantChanges(current, readableSpec(tx, change.desired), service);
+  const impact = kind === 'service' ? serviceImpact(tx, before as Service | undefined, service) : NO_TASKS;
   return {
     kind,
     op: change.op === 'none' ? 'keep' : change.op,
