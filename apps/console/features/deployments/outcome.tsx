@@ -2,10 +2,11 @@
 
 import { useMemo } from 'react';
 
-import type { ViewState } from '@skep/reasons';
+import { byNewestDeployment, selectCurrentDeployment } from '@skep/model/current-deployment';
+import type { SummarisedService, ViewState } from '@skep/reasons';
 
 import { useRows } from '../../live/live.tsx';
-import type { DeploymentRow } from '../../live/rows.ts';
+import type { DeploymentRow, StackRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
@@ -23,13 +24,26 @@ export function outcomeState(state: DeploymentRow['state']): ViewState {
   return { ...STYLES[state], label: `deployment.${state}` };
 }
 
-/** Returns the latest deployment of each stack or of one of its services, by stack name. */
-export function useLatestDeployments(): ReadonlyMap<string | undefined, DeploymentRow> {
+type DeploymentLookup = (
+  stack: StackRow | undefined,
+  services: readonly SummarisedService[],
+) => DeploymentRow | undefined;
+
+/** Returns a function that finds the deployment that describes a stack now, as `swarm stack ls` shows it. */
+export function useCurrentDeployment(): DeploymentLookup {
   const rows = useRows('deployments');
-  return useMemo(
-    () => new Map(rows.toSorted((a, b) => a.sequence - b.sequence).map((row) => [row.stack, row])),
-    [rows],
-  );
+  return useMemo(() => {
+    const byTarget = Map.groupBy(rows.toSorted(byNewestDeployment), ({ kind, name }) => `${kind} ${name}`);
+    return (stack, services) =>
+      selectCurrentDeployment({
+        ofStack: byTarget.get(`stack ${stack?.name ?? services[0]?.summary.stack ?? ''}`) ?? [],
+        ofServices: services.flatMap(
+          ({ service }) => byTarget.get(`service ${service.spec.name}`)?.[0] ?? [],
+        ),
+        hasGitError: stack?.git?.error !== undefined,
+        isTracked: ({ isTracked }) => isTracked,
+      });
+  }, [rows]);
 }
 
 /** Shows the result of a deployment, as a link to it in the timeline of its stack. */

@@ -21,7 +21,7 @@ import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { DeployMenu } from '../deploy/deploy-menu.tsx';
-import { OutcomeLink, useLatestDeployments } from '../deployments/outcome.tsx';
+import { OutcomeLink, useCurrentDeployment } from '../deployments/outcome.tsx';
 
 export interface StackSummary {
   readonly name: string;
@@ -29,7 +29,7 @@ export interface StackSummary {
   readonly stack: StackRow | undefined;
   readonly services: readonly SummarisedService[];
   readonly state: ViewState;
-  /** The latest deployment of the stack or of one of its services. */
+  /** The current deployment of the stack or of one of its services. */
   readonly deployment: DeploymentRow | undefined;
 }
 
@@ -70,15 +70,17 @@ function summaryOf(
 export function useStacks(): readonly StackSummary[] {
   const stacks = useRows('stacks');
   const services = useSummaries();
-  const deployments = useLatestDeployments();
+  const deploymentOf = useCurrentDeployment();
   return useMemo(() => {
     const byName = new Map(stacks.map((stack) => [stack.name, stack]));
     const byStack = Map.groupBy(services, ({ summary }) => summary.stack);
     const names = new Set([...byName.keys(), ...byStack.keys()].filter((name) => name !== undefined));
-    return [...names]
-      .sort()
-      .map((name) => summaryOf(name, byName.get(name), byStack.get(name) ?? [], deployments.get(name)));
-  }, [stacks, services, deployments]);
+    return [...names].sort().map((name) => {
+      const stack = byName.get(name);
+      const members = byStack.get(name) ?? [];
+      return summaryOf(name, stack, members, deploymentOf(stack, members));
+    });
+  }, [stacks, services, deploymentOf]);
 }
 
 function barOf(row: StackSummary) {

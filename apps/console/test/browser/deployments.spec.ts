@@ -15,15 +15,17 @@ interface Release {
   readonly web: string;
   readonly migrate?: string;
   readonly labels?: string;
+  readonly failureAction?: string;
 }
 
 /** Deploys a site with a migration job, and waits for the result. */
 async function deploy(
   { admin }: FakeManager,
   state: string,
-  { web, migrate = 'brief:1', labels = '' }: Release,
+  { web, migrate = 'brief:1', labels = '', failureAction = 'pause' }: Release,
 ) {
-  const source = `services:
+  const source = `x-skep: {failure_action: ${failureAction}}
+services:
   migrate: {image: "${migrate}", restart: "no", deploy: {mode: replicated-job}}
   web:
     image: "${web}"
@@ -67,6 +69,13 @@ test('shows a failed migration with its log, and rolls the stack back', async ({
       .getByRole('button', { name: /^Roll back/ }),
   ).toHaveCount(0);
   expect(faults).toEqual([]);
+});
+
+test('the stack list still shows a failure after the automatic rollback', async ({ page, manager }) => {
+  await deploy(manager, 'rolledBack', { web: 'crash:2', failureAction: 'rollback' });
+  await openLive(page, '/stacks');
+  await page.locator('tr[data-row]', { hasText: 'site' }).getByRole('link', { name: 'Rolled back' }).click();
+  await expect(entriesOf(page).first()).toContainText(/^Livesite #3/);
 });
 
 test('rolls a service back past two failed releases', async ({ page, manager, faults }) => {

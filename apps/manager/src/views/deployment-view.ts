@@ -7,5 +7,9 @@ export function toDeploymentView({ pending: _pending, ...view }: Deployment): De
 
 export function toDeploymentSummary(deployment: Deployment): DeploymentSummary {
   const { changes, omittedChanges: _omitted, log: _log, ...summary } = toDeploymentView(deployment);
-  return { ...summary, serviceIds: changes.flatMap(({ serviceId }) => serviceId ?? []) };
+  return {
+    ...summary,
+    serviceIds: changes.flatMap(({ serviceId }) => serviceId ?? []),
+    isTracked: deployment.pending !== undefined,
+  };
 }

@@ -10,5 +10,7 @@ export const DeploymentSummary = z.strictObject({
   ...DeploymentView.omit({ changes: true, omittedChanges: true, log: true }).shape,
   /** The services among its changes. */
   serviceIds: z.array(z.string()),
+  /** Whether the result of one of its services can still change. */
+  isTracked: z.boolean(),
 });
 export type DeploymentSummary = z.infer<typeof DeploymentSummary>;

@@ -338,6 +338,7 @@ describe('swarm why STACK', () => {
     counts: {},
     phases: [],
     serviceIds: [],
+    isTracked: true,
   };
 
   test('explains each failing service, also in a stack that exists only as labels', async () => {

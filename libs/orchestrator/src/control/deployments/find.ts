@@ -1,16 +1,17 @@
 import { SwarmError } from '@skep/kernel';
 import { STACK_LABEL, type Deployment, type Service, type Stack } from '@skep/model';
+import {
+  byNewestDeployment,
+  isRelevantDeployment,
+  selectCurrentDeployment,
+} from '@skep/model/current-deployment';
 import type { ReadTx } from '@skep/store';
 
 import { resolveById } from '../resolve.ts';
 
-function newestFirst(a: Deployment, b: Deployment): number {
-  return b.sequence - a.sequence || (a.id < b.id ? -1 : 1);
-}
-
 /** Returns the deployments of one stack or service, newest first. */
 export function deploymentsOf(tx: ReadTx, { kind, name }: Pick<Deployment, 'kind' | 'name'>): Deployment[] {
-  return tx.deploymentsByTarget(kind, name).sort(newestFirst);
+  return tx.deploymentsByTarget(kind, name).sort(byNewestDeployment);
 }
 
 /** Returns the deployments of a service, and those of its stack that changed it, newest first. */
@@ -23,46 +24,32 @@ export function deploymentsOfService(tx: ReadTx, { id, spec }: Service): Deploym
       ({ changes, pending = [] }) =>
         changes.some(({ serviceId }) => serviceId === id) || pending.some((each) => each.id === id),
     )
-    .sort(newestFirst);
+    .sort(byNewestDeployment);
 }
 
-/** A commit that was never stored matters only while it is built, or while Git sync reports an error. */
-function relevantDeployments(tx: ReadTx, name: string): Deployment[] {
-  const hasError = tx.byName('stack', name)?.git?.error !== undefined;
-  return deploymentsOf(tx, { kind: 'stack', name }).filter(
-    ({ revision, state }) =>
-      revision !== undefined || state === 'inProgress' || (state === 'failed' && hasError),
+const hasGitError = (tx: ReadTx, stack: string): boolean =>
+  tx.byName('stack', stack)?.git?.error !== undefined;
+
+export function currentGitDeployment(tx: ReadTx, stack: string): Deployment | undefined {
+  return deploymentsOf(tx, { kind: 'stack', name: stack }).find(
+    (each) => each.trigger === 'git' && isRelevantDeployment(each, hasGitError(tx, stack)),
   );
 }
 
-export function currentGitDeployment(tx: ReadTx, stack: string): Deployment | undefined {
-  return relevantDeployments(tx, stack).find(({ trigger }) => trigger === 'git');
-}
-
-/**
- * Returns the deployment that describes a stack now: its latest one, or a later one of a service. The docker CLI
- * deploys each service separately, so among those a failure comes first, and then one that is in progress.
- */
+/** Returns the deployment that describes a stack now. */
 export function currentDeployment(
   tx: ReadTx,
   stack: string,
   services: readonly Service[],
 ): Deployment | undefined {
-  const [latest, previous] = relevantDeployments(tx, stack);
-  // The success of an automatic rollback must not hide the failure that caused it.
-  const isUndo = latest?.trigger === 'rollback' && latest.by === 'system' && latest.state !== 'failed';
-  const own = isUndo ? (previous ?? latest) : latest;
-  const later = services
-    .flatMap(({ spec }) => deploymentsOf(tx, { kind: 'service', name: spec.name })[0] ?? [])
-    .filter(({ sequence }) => sequence > (own?.sequence ?? 0))
-    .sort(newestFirst);
-  const isRepaired = own?.pending === undefined && later.some(({ name }) => name === own?.failure?.service);
-  const all = own === undefined || isRepaired ? later : [...later, own];
-  return (
-    all.find(({ state }) => state === 'failed' || state === 'rolledBack') ??
-    all.find(({ state }) => state === 'inProgress') ??
-    all[0]
-  );
+  return selectCurrentDeployment({
+    ofStack: deploymentsOf(tx, { kind: 'stack', name: stack }),
+    ofServices: services.flatMap(
+      ({ spec }) => deploymentsOf(tx, { kind: 'service', name: spec.name })[0] ?? [],
+    ),
+    hasGitError: hasGitError(tx, stack),
+    isTracked: ({ pending }) => pending !== undefined,
+  });
 }
 
 /**
