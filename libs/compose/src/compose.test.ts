@@ -272,3 +272,26 @@ describe('short syntax', () => {
     expect(splitWords(text)).toEqual(words);
   });
 });
+
+describe('x-skep', () => {
+  const withSettings = (value: string) => parse(`x-skep: ${value}\nservices: {web: {image: web}}`);
+
+  test.each([
+    '{skep.domain: a.test}',
+    '[skep.domain=a.test]',
+    'text',
+    '{on_failure: rollback}',
+    '{a: "${B:?}"}',
+  ])('accepts %s as released versions do, with a warning', (value) => {
+    const { stack, diagnostics } = withSettings(value);
+    expect(diagnostics).toMatchObject([
+      { severity: 'warning', message: expect.stringContaining('failure_action') },
+    ]);
+    expect(stack?.services).toHaveLength(1);
+  });
+
+  test('interpolates and validates failure_action', () => {
+    expect(withSettings('{failure_action: "${A:-rollback}"}').stack?.failureAction).toBe('rollback');
+    expect(withSettings('{failure_action: undo}').diagnostics).toMatchObject([{ severity: 'error' }]);
+  });
+});

@@ -37,6 +37,7 @@ import {
 import {
   anything,
   byKind,
+  extensionSettings,
   list,
   named,
   oneOf,
@@ -378,7 +379,7 @@ export const composeFile = settings(
     secrets: named(payload),
     configs: named(payload),
     models: anything,
-    'x-skep': settings({ failure_action: unlessEmpty(oneOf('pause', 'rollback')) }),
+    'x-skep': extensionSettings({ failure_action: unlessEmpty(oneOf('pause', 'rollback')) }),
   },
   FILE_NOTES,
 );

@@ -231,6 +231,22 @@ export function settings<S extends Readonly<Record<string, Shape<unknown>>>>(
   return withStructure(shape, { keys: shapes, notes });
 }
 
+/** Like {@link settings}, for an `x-` field. Compose allows any content there, so other content only gets a warning. */
+export function extensionSettings<S extends Readonly<Record<string, Shape<unknown>>>>(
+  shapes: S,
+): Shape<Parsed<S>> {
+  const shape = settings(shapes);
+  const message = `ignored, except through a YAML alias; Skep reads only these keys here: ${Object.keys(shapes).join(', ')}`;
+  return withStructure(
+    (cursor, report) =>
+      shape(cursor, (finding) => {
+        const isSetting = Object.hasOwn(shapes, finding.path[cursor.path.length] ?? '');
+        report(isSetting ? finding : { ...finding, severity: 'warning', message });
+      }),
+    shape.inside,
+  );
+}
+
 function reportNote(
   notes: Notes,
   { path, isOff }: { readonly path: DocumentPath; readonly isOff: boolean },

@@ -53,8 +53,11 @@ export function mapTree(entries: ReadonlyMap<string, Entry>, location: SourceLoc
 
 export const isNull = (tree: Tree | undefined): boolean => tree?.kind === 'scalar' && tree.value === null;
 
-/** Whether a key is an extension field. Its content has an effect only through aliases. Skep reads `x-skep`. */
+/** Whether a key is an extension field. Its content has an effect only through aliases. Skep reads a part of `x-skep`. */
 export function isExtension(path: DocumentPath, key: string): boolean {
+  if (path[0] === 'x-skep') {
+    return key !== 'failure_action';
+  }
   return (
     key.startsWith('x-') &&
     ((path.length === 0 && key !== 'x-skep') || (path.length === 2 && path[0] === 'services'))
