@@ -283,15 +283,17 @@ describe('x-skep', () => {
     '{on_failure: rollback}',
     '{a: "${B:?}"}',
   ])('accepts %s as released versions do, with a warning', (value) => {
-    const { stack, diagnostics } = withSettings(value);
+    const { ok, diagnostics } = withSettings(value);
     expect(diagnostics).toMatchObject([
       { severity: 'warning', message: expect.stringContaining('failure_action') },
     ]);
-    expect(stack?.services).toHaveLength(1);
+    expect(ok).toBe(true);
   });
 
   test('interpolates and validates failure_action', () => {
-    expect(withSettings('{failure_action: "${A:-rollback}"}').stack?.failureAction).toBe('rollback');
+    expect(withSettings('{failure_action: "${A:-rollback}"}')).toMatchObject({
+      stack: { failureAction: 'rollback' },
+    });
     expect(withSettings('{failure_action: undo}').diagnostics).toMatchObject([{ severity: 'error' }]);
   });
 });
