@@ -25,10 +25,10 @@ function app(script: string, labels: object, rest = {}, replicas = 1): object {
   };
 }
 
-function deploy(stack: string, services: object, ...flags: string[]): Promise<string> {
+function deploy(stack: string, services: object): Promise<string> {
   const file = join(fixture.folder, 'compose.json');
   writeFileSync(file, JSON.stringify({ services }));
-  return fixture.swarmOk('h1', 'stack', 'deploy', '--detach', ...flags, '-c', file, stack);
+  return fixture.swarmOk('h1', 'stack', 'deploy', '--detach', '-c', file, stack);
 }
 
 const request = (port: number, host = 'h2'): string =>
@@ -109,7 +109,7 @@ test('a domain moves to another stack and within it, on their exposed ports', as
     await docker('stack', 'rm', 'blue');
     await deploy('green', { web: app(serve('green', 3000), {}), front: green('front') });
     await untilServed('front');
-    await deploy('green', { renamed: green('renamed') }, '--prune');
+    await deploy('green', { renamed: green('renamed') });
     await untilServed('renamed');
   });
   expect(responses).toEqual(['front', 'green', 'renamed', 'v2']);
@@ -127,4 +127,41 @@ test('members that listen only after they find each other start, on the port of 
   await fixture.waitReplicas('h1', 'kv_db', '2/2');
   await untilServed('member');
   expect(await fixture.swarmOk('h1', 'domain', 'ls')).toContain('4000');
+});
+
+test('a port that moves between the mesh and host mode outlasts failed releases', async () => {
+  const release = (mode: string, script: string, rest = {}) =>
+    deploy('blue', {
+      web: app(
+        script,
+        {},
+        {
+          ports: [{ target: 1000, published: 8081, mode }],
+          deploy: { mode: 'global', restart_policy: { delay: '1s' }, update_config: { monitor: '2s' } },
+          ...rest,
+        },
+      ),
+    });
+  await release('ingress', serve('ingress', 1000));
+  await untilServed('ingress', 8081);
+  await expect.poll(() => fixture.swarmOk('h1', 'stack', 'ls'), WAIT).toMatch(/blue.*live/i);
+  for (const [from, to] of [
+    ['ingress', 'host'],
+    ['host', 'ingress'],
+  ] as const) {
+    const responses = await responsesDuring([8081], async () => {
+      await release(to, '', { entrypoint: ['/absent'] });
+      await untilUpdate('paused');
+    });
+    expect(responses).toEqual([from]);
+    // With stop-first, this release stops an old task. Its replacement needs the port back.
+    await release(to, 'exit 1');
+    await untilUpdate('paused');
+    await fixture.waitReplicas('h1', 'blue_web', '2/2');
+    await untilServed(from, 8081);
+    expect(await fixture.swarmOk('h1', 'node', 'inspect', 'h1', 'h2')).not.toContain('portConflict');
+    await release(to, serve(to, 1000));
+    await untilUpdate('completed');
+    await untilServed(to, 8081);
+  }
 });

@@ -1,7 +1,8 @@
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
+import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { NetworkRequest, PublishedPort } from '../../engine/api/network-provider.ts';
 import type { HostNetwork } from '../host/host-network.ts';
 import type { HostPorts, PortRequest } from '../ports/host-ports.ts';
+import { hasMeshPort } from '../state/preempted-ports.ts';
 import type { LocalAttachment, LocalContainer, LocalPublication } from '../state/state.ts';
 import { defaultHostAddress, hostAddressesOf, requestedPublications } from './container-plan.ts';
 import { publicationTarget, retargetPublications, type GatewayNetworks } from './container-state.ts';
@@ -88,10 +89,15 @@ export class ContainerPorts {
   }
 
   #reserve(
-    { request: { containerId }, attachments, gateways }: Connectivity,
+    { request: { containerId, labels }, attachments, gateways }: Connectivity,
     { protocol, containerPort }: Pick<PublishedPort, 'protocol' | 'containerPort'>,
     range: Pick<PortRequest, 'hostAddresses' | 'first' | 'last' | 'isService' | 'isRunning'>,
   ): LocalPublication[] {
+    const serviceId = labels[SERVICE_ID_LABEL];
+    const key = `${protocol}/${String(range.first)}`;
+    if (serviceId !== undefined && hasMeshPort(this.#host.planInput(), serviceId, key)) {
+      this.#ports.preempt(key, range.hostAddresses);
+    }
     const hostPort = this.#ports.reserve({
       ...range,
       owner: containerId,

@@ -1,7 +1,7 @@
 import { defined, parseIp, type IpFamily } from '@skep/kernel';
 import { isEncryptedNetwork } from '@skep/model';
 
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
+import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
 import { GUARDED_GATEWAY_MAC, overlayGroup } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
@@ -37,6 +37,7 @@ export function localContainer(
     name: request.containerName,
     hostname: request.hostname,
     taskId,
+    serviceId: request.labels[SERVICE_ID_LABEL],
     isStarting: taskId !== undefined && request.hasHealthcheck === true ? true : undefined,
     ...parts,
   });

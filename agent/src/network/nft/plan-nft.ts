@@ -15,6 +15,7 @@ import {
   nodeMark,
 } from '../state/naming.ts';
 import type { PlanInput } from '../state/plan-input.ts';
+import { isPreempted } from '../state/preempted-ports.ts';
 import { startingEndpoints } from '../state/starting-endpoints.ts';
 import { poolsOf } from '../state/state.ts';
 import { encryptionGuard, udpReplyGuard } from './encryption-guard.ts';
@@ -210,7 +211,6 @@ interface Sink {
   readonly serving: ServingEndpoints;
 }
 
-/** One chain per published port of the routing mesh. */
 function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Sink): void {
   const { cluster, host } = input;
   const ingress = overlays.find((overlay) => overlay.network.isIngress);
@@ -234,13 +234,20 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
     const rule = `ct original zone set ether saddr map { ${[...zones.values()].join(', ')} }`;
     sink.chains.set(ENTRY_ZONES_CHAIN, { rules: [rule] });
   }
+  planMeshPorts(input, ingress, sink);
+}
+
+/** One chain per published port of the routing mesh. */
+function planMeshPorts(input: PlanInput, ingress: ActiveOverlay, sink: Sink): void {
   for (const service of servicesById(input)) {
     for (const port of service.ingressPorts) {
       const published = port.publishedPort ?? 0;
-      if (port.publishMode !== 'ingress' || published === 0) {
+      const key = `${port.protocol}/${String(published)}`;
+      const isHeld = input.host.heldPorts.has(key);
+      if (port.publishMode !== 'ingress' || published === 0 || (isHeld && isPreempted(input, key))) {
         continue;
       }
-      if (host.heldPorts.has(`${port.protocol}/${String(published)}`)) {
+      if (isHeld) {
         sink.problems.push(
           `port ${String(published)}/${port.protocol} of service ${service.name} is in use by a process of this ` +
             'host, or reserved; free it or publish another port',

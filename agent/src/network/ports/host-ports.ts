@@ -21,6 +21,8 @@ export interface PortRequest {
   readonly isService?: boolean;
   /** The container is already running. A port that the policy forbids is suspended instead of rejected. */
   readonly isRunning?: boolean;
+  /** The owner requests the port again in each reconcile pass. */
+  readonly isPreemptible?: boolean;
   /** Whether IPv4 host addresses get a relay too. IPv6 addresses always get one. */
   readonly isIpv4Relayed?: boolean;
   /** Returns the target for traffic that the kernel cannot translate. */
@@ -120,20 +122,19 @@ export class HostPorts {
     );
   }
 
+  /** Frees a port (`tcp/8080`) on these addresses, if {@link reserveExactly} has reserved it. */
+  preempt(key: string, hostAddresses: readonly string[]): void {
+    this.#drop(
+      key,
+      ({ request, hostAddress }) =>
+        request.isPreemptible === true && hostAddresses.some((address) => overlaps(hostAddress, address)),
+    );
+  }
+
   /** Releases all ports of `owner`. Idempotent. */
   release(owner: string): void {
-    for (const [key, list] of this.#reservations) {
-      const remaining = list.filter((held) => held.owner !== owner);
-      for (const held of list) {
-        if (held.owner === owner) {
-          held.close?.();
-        }
-      }
-      if (remaining.length === 0) {
-        this.#reservations.delete(key);
-      } else {
-        this.#reservations.set(key, remaining);
-      }
+    for (const key of this.#reservations.keys()) {
+      this.#drop(key, (held) => held.owner === owner);
     }
   }
 
@@ -146,21 +147,21 @@ export class HostPorts {
     desired: ReadonlySet<string>,
     binding: Pick<PortRequest, 'hostAddresses' | 'relayTo'> = { hostAddresses: ['0.0.0.0'] },
   ): Set<string> {
-    for (const [key, list] of this.#reservations) {
-      const mine = list.find((held) => held.owner === owner);
-      if (mine !== undefined && (!desired.has(key) || mine.close === undefined)) {
-        mine.close?.();
-        this.#reservations.set(
-          key,
-          list.filter((held) => held !== mine),
-        );
-      }
+    for (const key of this.#reservations.keys()) {
+      this.#drop(key, (held) => held.owner === owner && (!desired.has(key) || held.close === undefined));
     }
     const conflicts = new Set<string>();
     for (const key of desired) {
       const isMine = this.#reservations.get(key)?.some((held) => held.owner === owner) ?? false;
       const [protocol, port] = key.split('/');
-      const request = { owner, ...binding, isService: true, first: Number(port), last: Number(port) };
+      const request = {
+        owner,
+        ...binding,
+        isService: true,
+        isPreemptible: true,
+        first: Number(port),
+        last: Number(port),
+      };
       if (
         !isMine &&
         !this.#tryReserve({ ...request, protocol: protocol as TransportProtocol }, Number(port))
@@ -176,6 +177,17 @@ export class HostPorts {
       held.close?.();
     }
     this.#reservations.clear();
+  }
+
+  #drop(key: string, matches: (held: Reservation) => boolean): void {
+    const list = this.#reservations.get(key) ?? [];
+    const remaining = list.filter((held) => !matches(held));
+    list.filter(matches).forEach((held) => held.close?.());
+    if (remaining.length === 0) {
+      this.#reservations.delete(key);
+    } else {
+      this.#reservations.set(key, remaining);
+    }
   }
 
   #reserveAny(request: PortRequest): number {

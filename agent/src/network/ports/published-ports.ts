@@ -1,5 +1,6 @@
 import type { PortConflicts } from '../api/network-api.ts';
 import type { PlanInput } from '../state/plan-input.ts';
+import { isPreempted } from '../state/preempted-ports.ts';
 import type { LocalContainer } from '../state/state.ts';
 import { HostPorts } from './host-ports.ts';
 import { relayIpv6Ports } from './ipv6-ports.ts';
@@ -29,7 +30,7 @@ export class PublishedPorts {
       const purpose = this.host.purposeOf(key, { hostAddresses: [hostAddress] });
       conflicts[purpose === undefined ? 'inUse' : 'reserved'].add(key);
     };
-    heldPorts.forEach((key) => report(key, '0.0.0.0'));
+    [...heldPorts].filter((key) => !isPreempted(desired, key)).forEach((key) => report(key, '0.0.0.0'));
     const containers = desired.containers.map((container): LocalContainer => {
       const publications = container.publications.filter(({ protocol, hostPort, hostAddress }) => {
         const key = `${protocol}/${String(hostPort)}`;

@@ -87,6 +87,7 @@ export interface LocalContainer {
   readonly hostname: string;
   /** Task the container runs, from the label `com.docker.swarm.task.id`. */
   readonly taskId?: string;
+  readonly serviceId?: string | undefined;
   /** A task with a health check that has not been seen serving yet. */
   readonly isStarting?: boolean;
   /** Published names and service endpoints count only while the container's process runs. */

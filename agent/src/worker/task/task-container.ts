@@ -16,7 +16,7 @@ import {
 } from '@skep/model';
 import { LOG_SETTINGS_ID } from '@skep/wire';
 
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
+import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type {
   ContainerConfig,
   HealthcheckConfig,
@@ -212,7 +212,7 @@ function oneOffStreamsOf({ oneOff }: Task): Pick<ContainerConfig, 'stdinOnce' | 
 function swarmLabels(task: Task, node: TaskNode): Record<string, string> {
   return {
     'com.docker.swarm.node.id': node.id,
-    'com.docker.swarm.service.id': task.serviceId,
+    [SERVICE_ID_LABEL]: task.serviceId,
     'com.docker.swarm.service.name': task.serviceName,
     'com.docker.swarm.task': '',
     [TASK_ID_LABEL]: task.id,

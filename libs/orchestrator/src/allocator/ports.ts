@@ -64,10 +64,14 @@ export function isAllocationOf(port: PortConfig, allocated: PortConfig): boolean
   );
 }
 
-/** Returns the allocated ingress ports that only the last good revision has. */
+/** Returns the allocated ingress ports that only the last good revision has, including those that move to host mode. */
 function retainedPorts({ lastGood, endpoint }: Service, current: readonly PortConfig[]): PortConfig[] {
   const good = (lastGood?.spec.endpoint?.ports ?? []).filter(({ publishMode }) => publishMode === 'ingress');
-  const used = new Set(current.map(({ protocol, publishedPort }) => keyOf(protocol, publishedPort)));
+  const used = new Set(
+    current
+      .filter(({ publishMode }) => publishMode === 'ingress')
+      .map(({ protocol, publishedPort }) => keyOf(protocol, publishedPort)),
+  );
   return (endpoint?.ports ?? []).filter(
     (allocated) =>
       !used.has(keyOf(allocated.protocol, allocated.publishedPort)) &&

@@ -184,6 +184,15 @@ describe('a release that has not proved itself', () => {
     expect(cluster.get().endpoint).toEqual({ mode, ports: [], virtualIps: [] });
   });
 
+  test('a port that moves to host mode stays in the mesh', () => {
+    const [mesh, host] = [tcp(8080, 80), { ...tcp(8080, 80), publishMode: 'host' as const }];
+    const cluster = new Cluster(aSpec('web', { endpoint: { ports: [mesh] } }));
+    cluster.release(aSpec('web', { endpoint: { ports: [host] } }));
+    expect(cluster.get().endpoint?.ports).toEqual([host, mesh]);
+    cluster.prove();
+    expect(cluster.get().endpoint?.ports).toEqual([host]);
+  });
+
   test('only an upgraded cluster gives a removed port to another service', () => {
     const endpoint = { ports: [tcp(8080, 80)] };
     const cluster = new Cluster(aSpec('web', { endpoint }));

@@ -2,10 +2,10 @@ import { posix } from 'node:path';
 
 import { defined } from '@skep/kernel';
 
+import { SERVICE_ID_LABEL } from '../../../cluster/task-label.ts';
 import type { PortPublication } from '../../api/network-provider.ts';
 import { isAlive, type ContainerRecord } from '../../state/container-record.ts';
 
-const SERVICE_LABEL = 'com.docker.swarm.service.id';
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /**
@@ -28,7 +28,7 @@ export function trialRecord(
   const siblings = others.filter(
     (other) =>
       isAlive(other.state.status) &&
-      other.effective.labels[SERVICE_LABEL] === effective.labels[SERVICE_LABEL],
+      other.effective.labels[SERVICE_ID_LABEL] === effective.labels[SERVICE_ID_LABEL],
   );
   const keyOf = ({ protocol, hostPort }: PortPublication): string => `${protocol}/${String(hostPort)}`;
   const held = new Set([

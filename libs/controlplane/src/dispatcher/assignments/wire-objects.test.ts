@@ -23,6 +23,12 @@ test('omits the fields that older agents would reject', () => {
     evenPorts: [8080],
   });
   expect(toWireService(service, { networkIds, sessionLevel: 0 })).not.toHaveProperty('evenPorts');
+  const moving: Service = {
+    ...service,
+    endpoint: { ...service.endpoint!, ports: [{ ...ports[0]!, publishMode: 'host' }, ...ports] },
+  };
+  expect(toWireService(moving, { networkIds, sessionLevel: SESSION_LEVEL })?.ingressPorts).toEqual(ports);
+  expect(toWireService(moving, { networkIds, sessionLevel: 9 })).toBeUndefined();
   const task: Task = {
     ...meta,
     serviceId: 'a',

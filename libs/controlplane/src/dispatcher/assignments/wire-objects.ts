@@ -96,6 +96,12 @@ export function ingressPortsOf(service: Service): PortConfig[] {
   return ports.filter((port) => port.publishMode === 'ingress' && (port.publishedPort ?? 0) > 0);
 }
 
+const isAlsoInHostMode = ({ protocol, publishedPort }: PortConfig, ports: readonly PortConfig[]): boolean =>
+  ports.some(
+    (each) =>
+      each.publishMode === 'host' && each.protocol === protocol && each.publishedPort === publishedPort,
+  );
+
 /** Returns the networks and aliases of the current and the last good revision. */
 function networksOf(service: Service): { target: string; aliases: string[] }[] {
   const attachments = liveSpecs(service).flatMap(({ task }) => task.networks ?? []);
@@ -142,7 +148,10 @@ export function toWireService(
   if (endpoint === undefined) {
     return undefined;
   }
-  const ingressPorts = ingressPortsOf(service);
+  // An older agent cannot give a mesh port to a task that publishes it in host mode.
+  const ingressPorts = ingressPortsOf(service).filter(
+    (port) => sessionSupports(sessionLevel, 'preflight') || !isAlsoInHostMode(port, endpoint.ports),
+  );
   const joined = networksOf(service).filter(({ target }) => networkIds.has(target));
   const virtualIps = endpoint.virtualIps
     .filter(({ networkId }) => networkIds.has(networkId))
