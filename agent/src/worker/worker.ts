@@ -38,6 +38,7 @@ import type { RunnerPorts } from './task/runner-ports.ts';
 import { listTaskContainers, removeTaskContainer } from './task/task-containers.ts';
 import { taskNodeOf, type TaskNode } from './task/task-files.ts';
 import { TaskRunner } from './task/task-runner.ts';
+import { TrialQueue } from './task/trial-queue.ts';
 import { VolumeWriters } from './task/volume-writers.ts';
 import { waitForWithdrawal } from './task/withdrawal.ts';
 import {
@@ -268,6 +269,7 @@ export class Worker {
         ...credentialsSource(this.#options),
       }),
       starts: limitConcurrency(parallelStarts),
+      trials: new TrialQueue(parallelStarts, timers),
       writers: this.#writers,
       retainedLogs: this.#options.retainedLogs,
       node: () => this.#taskNode(),

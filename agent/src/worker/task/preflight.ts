@@ -1,12 +1,12 @@
-import type { Limiter } from '@skep/io/concurrency';
 import type { WireTask } from '@skep/wire';
 
 import type { ContainerApi } from '../../engine/api/container-api.ts';
 import { injectedFilesOf, type Payloads, type TaskNode } from './task-files.ts';
+import type { TrialQueue } from './trial-queue.ts';
 
 interface Ports {
   readonly containers: Pick<ContainerApi, 'check' | 'checkLogReceiver'>;
-  readonly starts: Limiter;
+  readonly trials: TrialQueue;
   readonly node: () => TaskNode;
   readonly payloads: () => Payloads;
   networkReady(): Promise<void>;
@@ -24,6 +24,6 @@ export async function runPreflight(ports: Ports, task: WireTask, containerId: st
   if (task.desiredState === 'ready') {
     await ports.networkReady();
     const files = injectedFilesOf(task, ports.node(), ports.payloads());
-    await ports.starts(() => ports.containers.check(containerId, { files, heldPorts }));
+    await ports.trials.run(task, () => ports.containers.check(containerId, { files, heldPorts }));
   }
 }

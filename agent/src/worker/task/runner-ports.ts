@@ -5,6 +5,7 @@ import type { ImagePuller } from '../pull/image-puller.ts';
 import type { WatcherPorts } from './port-watcher.ts';
 import type { ReplicaStepPorts } from './replica-steps.ts';
 import type { HookPorts } from './task-hooks.ts';
+import type { TrialQueue } from './trial-queue.ts';
 import type { VolumeWriters } from './volume-writers.ts';
 
 export interface ReportOptions {
@@ -18,6 +19,7 @@ export interface RunnerPorts extends HookPorts, WatcherPorts, ReplicaStepPorts {
   readonly puller: ImagePuller;
   /** Limits concurrent container creations and starts. */
   readonly starts: Limiter;
+  readonly trials: TrialQueue;
   readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
   /** Resolves when the network state of the latest assignments has been applied. */
   networkReady(): Promise<void>;

@@ -22,6 +22,7 @@ import { observe } from './observe-container.ts';
 import type { RunnerPorts } from './runner-ports.ts';
 import type { ObservedContainer } from './task-machine.ts';
 import { TaskRunner } from './task-runner.ts';
+import { TrialQueue } from './trial-queue.ts';
 import { VolumeWriters } from './volume-writers.ts';
 
 const log = pino({ level: 'silent' });
@@ -128,6 +129,7 @@ class FakeHost {
       volumes: { acquire: () => Promise.resolve('') },
       puller: new ImagePuller(images as ImageApi, { log, nowMs: () => 0 }),
       starts: limitConcurrency(1),
+      trials: new TrialQueue(1, processTimers),
       writers: { busyVolume: () => undefined, changed: () => undefined },
       node: () => ({ id: 'n1', hostname: 'h1', os: 'linux', architecture: 'x86_64' }),
       payloads: () => ({ secrets: new Map(), configs: new Map() }),
@@ -198,6 +200,35 @@ describe('TaskRunner', () => {
     await until(() => host.reports.length === 3);
     expect(host.reports).toEqual(['accepted', 'preparing', 'rejected']);
     expect(host.statuses.at(-1)?.err).toBe('no such user');
+  });
+
+  test.each([
+    ['web', 1],
+    ['web{{.Task.Slot}}', 2],
+  ])('two replicas with the host name %s need %i trials, which delay no start', async (hostname, count) => {
+    const { starts, trials } = new FakeHost().ports;
+    const trial = Promise.withResolvers<void>();
+    const check = vi.fn(() => trial.promise);
+    const begin = (id: string, desiredState: 'ready' | 'running'): FakeHost => {
+      const host = new FakeHost();
+      const ports = { ...host.ports, starts, trials };
+      ports.containers.check = check;
+      const base = newTask(desiredState);
+      const spec = { container: { ...base.spec.container, hostname } };
+      const task = { ...base, id, spec, preflight: { heldPorts: [], hasNewLogReceiver: false } };
+      new TaskRunner(ports, { task, status: task.status, container: { kind: 'none' } }).reconcile();
+      return host;
+    };
+    const replicas = [begin('a', 'ready'), begin('b', 'ready')];
+    await until(() => check.mock.calls.length > 0);
+    const other = begin('c', 'running');
+    await until(() => other.reports.includes('running'));
+    trial.reject(new SwarmError('invalid_argument', 'no such user'));
+    await until(() => replicas.every(({ reports }) => reports.includes('rejected')));
+    expect(check).toHaveBeenCalledTimes(count);
+    check.mockResolvedValue();
+    const retry = begin('d', 'ready');
+    await until(() => retry.reports.includes('ready'));
   });
 
   test('proposes a digest, and runs the one that the leader assigns', async () => {

@@ -312,7 +312,7 @@ export class TaskRunner {
   }
 
   async #check(): Promise<void> {
-    await runPreflight({ ...this.#ports, starts: this.#starts }, this.#task, this.containerId ?? '');
+    await runPreflight(this.#ports, this.#task, this.containerId ?? '');
     this.#isChecked = true;
   }
 
