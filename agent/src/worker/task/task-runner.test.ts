@@ -207,7 +207,7 @@ describe('TaskRunner', () => {
     ['web{{.Task.Slot}}', 2],
   ])('two replicas with the host name %s need %i trials, which delay no start', async (hostname, count) => {
     const { starts, trials } = new FakeHost().ports;
-    const trial = Promise.withResolvers<void>();
+    const trial = Promise.withResolvers<undefined>();
     const check = vi.fn(() => trial.promise);
     const begin = (id: string, desiredState: 'ready' | 'running'): FakeHost => {
       const host = new FakeHost();
@@ -226,7 +226,7 @@ describe('TaskRunner', () => {
     trial.reject(new SwarmError('invalid_argument', 'no such user'));
     await until(() => replicas.every(({ reports }) => reports.includes('rejected')));
     expect(check).toHaveBeenCalledTimes(count);
-    check.mockResolvedValue();
+    check.mockResolvedValue(undefined);
     const retry = begin('d', 'ready');
     await until(() => retry.reports.includes('ready'));
   });
