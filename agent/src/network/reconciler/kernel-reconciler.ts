@@ -138,8 +138,7 @@ export class KernelReconciler {
       await this.#options.encryption.apply(plan.tunnel);
       const failures = await applyKernelOps(ops.additions);
       enableReceiveBatching(ops.additions, logger);
-      const isNewTable = this.#nft.isUnknown;
-      await this.#nft.apply(plan);
+      const isNewTable = (await this.#nft.apply(plan)) === 'replaced';
       await this.#firewalls.apply(plan);
       failures.push(...(await applyKernelOps(ops.removals)));
       void fastPath.attach(ops.additions);

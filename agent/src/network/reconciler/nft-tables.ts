@@ -46,18 +46,27 @@ export class NftTables {
     return isDamaged;
   }
 
-  /** Whether the content of the tables is unknown, so that the next transaction replaces them. */
-  get isUnknown(): boolean {
-    return this.#applied.size === 0;
-  }
-
   /** Invalidates the cache, so that the next transaction replaces the tables. */
   invalidate(): void {
     this.#applied = new Map();
   }
 
   /** Applies a plan. The first transaction replaces the tables, and later ones apply only the difference. */
-  async apply({ nft, nft6 }: Pick<NetworkPlan, 'nft' | 'nft6'>): Promise<void> {
+  async apply(plan: Pick<NetworkPlan, 'nft' | 'nft6'>): Promise<'replaced' | 'updated'> {
+    if (this.#applied.size > 0) {
+      try {
+        await this.#commit(plan);
+        return 'updated';
+      } catch {
+        // A firewall reload may have removed a table since the last notification. Any other error recurs below.
+        this.invalidate();
+      }
+    }
+    await this.#commit(plan);
+    return 'replaced';
+  }
+
+  async #commit({ nft, nft6 }: Pick<NetworkPlan, 'nft' | 'nft6'>): Promise<void> {
     const desired = new Map<IpFamily, NftModel>([
       [4, nft],
       ...(nft6 === undefined ? [] : ([[6, nft6]] as const)),
