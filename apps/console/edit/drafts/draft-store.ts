@@ -7,6 +7,14 @@ export interface StoredDraft<T> {
 const DATABASE = 'skep';
 const DRAFTS = 'drafts';
 
+/** It stays open, because a page that is unloading can commit a transaction, but cannot wait for a connection. */
+let connection: IDBDatabase | undefined;
+
+function disconnect(): void {
+  connection?.close();
+  connection = undefined;
+}
+
 function openDatabase(): Promise<IDBDatabase> {
   return new Promise((resolve, reject) => {
     const request = indexedDB.open(DATABASE, 1);
@@ -14,7 +22,11 @@ function openDatabase(): Promise<IDBDatabase> {
       request.result.createObjectStore(DRAFTS);
     };
     request.onsuccess = () => {
-      resolve(request.result);
+      disconnect();
+      connection = request.result;
+      connection.onclose = disconnect;
+      connection.onversionchange = disconnect;
+      resolve(connection);
     };
     request.onerror = () => {
       reject(request.error ?? new Error('no database'));
@@ -26,20 +38,17 @@ async function withDrafts<T>(
   mode: IDBTransactionMode,
   operation: (store: IDBObjectStore) => IDBRequest<T>,
 ): Promise<T> {
-  const database = await openDatabase();
-  try {
-    return await new Promise<T>((resolve, reject) => {
-      const request = operation(database.transaction(DRAFTS, mode).objectStore(DRAFTS));
-      request.onsuccess = () => {
-        resolve(request.result);
-      };
-      request.onerror = () => {
-        reject(request.error ?? new Error('draft not stored'));
-      };
-    });
-  } finally {
-    database.close();
-  }
+  const transaction = (connection ?? (await openDatabase())).transaction(DRAFTS, mode);
+  const request = operation(transaction.objectStore(DRAFTS));
+  transaction.commit();
+  return new Promise<T>((resolve, reject) => {
+    transaction.oncomplete = () => {
+      resolve(request.result);
+    };
+    transaction.onabort = () => {
+      reject(transaction.error ?? new Error('draft not stored'));
+    };
+  });
 }
 
 /** Returns the draft under `key`, or `undefined` if there is none or storage is unavailable. */

@@ -29,6 +29,17 @@ async function reload(page: Page): Promise<boolean> {
   return isGuarded;
 }
 
+test('text that is typed right before a reload is kept', async ({ page }) => {
+  await openLive(page, '/stacks/new?way=template&template=postgres');
+  page.on('dialog', (dialog) => void dialog.accept());
+  const name = page.getByLabel('Stack name');
+  for (const text of ['one', 'two', 'three', 'four', 'five']) {
+    await name.fill(text);
+    await page.reload();
+    await expect(name).toHaveValue(text);
+  }
+});
+
 test('a template keeps its draft, and never stores or silently replaces its password', async ({ page }) => {
   await openLive(page, '/stacks/new?way=template&template=postgres');
   const [name, password] = [page.getByLabel('Stack name'), page.getByRole('textbox', { name: /password/i })];
