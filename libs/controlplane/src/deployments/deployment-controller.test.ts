@@ -198,6 +198,26 @@ test('a failure stays one after the next release, and is rolled back after a rol
   expect(world.all()[2]?.failure?.retryUntilMs).toBeUndefined();
 });
 
+test.each([
+  ['missing', 20],
+  ['missing', 40],
+  ['migrate', 20],
+])(
+  'a deploy of the migration %s, %i s after one has failed, gets a full deadline',
+  async (image, seconds) => {
+    const world = new Fixture();
+    const stack = (migration: string, web: string): ServiceSpec[] => [
+      spec(web, { labels: { 'skep.after': 'migrate:completed', 'skep.update.deadline': '30s' } }),
+      { name: 'migrate', mode: JOB, task: once(migration) },
+    ];
+    await world.deploy(stack('migrate', 'v1'));
+    await world.deploy(stack('missing', 'v2'), seconds);
+    world.cluster.images.set('missing', { endsAs: 'complete', runsMs: 20_000 });
+    await world.deploy(stack(image, 'v2'));
+    expect(world.states('shop')).toEqual(['live', 'failed', 'superseded']);
+  },
+);
+
 test.each([JOB, { type: 'replicated', replicas: 1 } as const])(
   'a $type dependency is the migration phase',
   async (mode) => {

@@ -2,6 +2,7 @@ import { SwarmError, defined } from '@skep/kernel';
 import {
   FILE_DIGEST_LABEL,
   isUpdatePaused,
+  isUpdating,
   isUpdateUnfinished,
   nextCount,
   retainedSpecs,
@@ -175,12 +176,17 @@ function jobFields(
   return isNewRun && field.schedule === undefined ? { jobIteration: (service.jobIteration ?? 0) + 1 } : field;
 }
 
-/** Whether deploying the same spec again starts a new rollout. A rolled-back dependency blocks only older rollouts. */
+/**
+ * Whether deploying the same spec again starts a new rollout. A rolled-back dependency blocks only older rollouts, and
+ * the wait for a failed one must not count toward the deadline of the next attempt.
+ */
 export function isRetryable(service: Service): boolean {
+  const cause = service.waitingFor?.failure?.cause;
   return (
     isUpdatePaused(service) ||
     blockingPreStart(service)?.state === 'failed' ||
-    service.waitingFor?.failure?.cause === 'rolledBack'
+    cause === 'rolledBack' ||
+    (cause !== undefined && isUpdating(service))
   );
 }
 
