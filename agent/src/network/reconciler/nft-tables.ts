@@ -59,7 +59,6 @@ export class NftTables {
         return 'updated';
       } catch {
         // A firewall reload may have removed a table since the last notification. Any other error recurs below.
-        this.invalidate();
       }
     }
     await this.#commit(plan);

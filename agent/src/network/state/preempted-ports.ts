@@ -3,9 +3,14 @@
  * then takes the port from the mesh on its node, and the mesh gets it back when the task stops.
  */
 import type { PlanInput } from './plan-input.ts';
+import type { ClusterNetworkState } from './state.ts';
 
 /** Whether a service publishes a port (`tcp/8080`) in the routing mesh. */
-export function hasMeshPort({ cluster }: PlanInput, serviceId: string | undefined, key: string): boolean {
+export function hasMeshPort(
+  cluster: ClusterNetworkState | undefined,
+  serviceId: string | undefined,
+  key: string,
+): boolean {
   const ports = cluster?.services.find(({ id }) => id === serviceId)?.ingressPorts ?? [];
   return ports.some(({ protocol, publishedPort }) => `${protocol}/${String(publishedPort)}` === key);
 }
@@ -15,6 +20,6 @@ export function isPreempted(input: PlanInput, key: string): boolean {
   return input.containers.some(
     ({ serviceId, publications }) =>
       publications.some(({ protocol, hostPort }) => `${protocol}/${String(hostPort)}` === key) &&
-      hasMeshPort(input, serviceId, key),
+      hasMeshPort(input.cluster, serviceId, key),
   );
 }

@@ -21,6 +21,7 @@ import {
   type RetainedTask,
 } from '@skep/wire';
 
+import { SERVICE_ID_LABEL } from '../../cluster/task-label.ts';
 import type {
   ContainerApi,
   ContainerSummary,
@@ -245,7 +246,7 @@ function metadataOf({ labels, state }: ContainerSummary, taskId: string, version
   const slot = /\.(\d{1,9})\.[^.]+$/.exec(labels['com.docker.swarm.task.name'] ?? '')?.[1];
   return defined({
     taskId,
-    serviceId: labels['com.docker.swarm.service.id'] ?? '',
+    serviceId: labels[SERVICE_ID_LABEL] ?? '',
     service: labels['com.docker.swarm.service.name'] ?? '',
     stack: labels[STACK_LABEL],
     slot: Number(slot ?? 0),
