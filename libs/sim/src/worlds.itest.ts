@@ -126,12 +126,10 @@ function regressions(): (readonly [World, number])[] {
     });
 }
 
-test(
-  'all regression seeds pass',
-  async () => {
-    for (const [world, seed] of regressions()) {
-      await figuresOf(world, seed);
-    }
+test.each(regressions())(
+  'the %s world passes regression seed %i',
+  async (world, seed) => {
+    await figuresOf(world, seed);
   },
   TIMEOUT_MS,
 );
