@@ -88,12 +88,27 @@ test.each([
   },
 );
 
+test('a flow leaves its stopping task also when a rejected change replaces the table', async () => {
+  await setServing('web1');
+  expect(await request(1, 41_004)).toBe('web1');
+  // The next transaction fails, because it deletes an element of this set.
+  await hosts.host(1).shell('nft flush set ip skep udp_not_serving');
+  await setServing('web2');
+  await expect.poll(() => request(1, 41_004), { timeout: 20_000, interval: 300 }).toBe('web2');
+});
+
 test('a flow leaves its stopping task also when the rules are applied only by a retry', async () => {
   await setServing('web1');
   expect(await request(1, 41_003)).toBe('web1');
-  // The next transaction fails, because it deletes an element of this set.
-  await hosts.host(1).shell('nft flush set ip skep udp_not_serving');
+  // The kernel rejects every change to a table that another process owns. `nft` exits when `sleep` closes the pipe.
+  const takeOver = 'delete table ip skep; add table ip skep { flags owner; }';
+  const script = `exec > >(nft -i >/dev/null); echo '${takeOver}'; exec sleep infinity`;
+  const owner = hosts.host(1).serveOnHost('bash', ['-c', script]);
+  await expect
+    .poll(() => hosts.host(1).shell('nft list table ip skep'), { timeout: 20_000 })
+    .toContain('flags owner');
   await expect(setServing('web2')).rejects.toThrow('nft rejected the rules');
+  owner.kill();
   await expect.poll(() => request(1, 41_003), { timeout: 20_000, interval: 300 }).toBe('web2');
 });
 
