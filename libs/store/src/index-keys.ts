@@ -62,7 +62,8 @@ function serviceBucketKeys(service: Service): readonly BucketKey[] {
   const keys = [...liveSpecs(service).flatMap(routesOf), ...(handover?.outgoing ?? [])]
     .flatMap(claimedDomainsOf)
     .map(({ host }): BucketKey => ({ bucket: 'domain', key: host }));
-  for (const { publishMode, protocol, publishedPort } of spec.endpoint?.ports ?? []) {
+  const ports = liveSpecs(service).flatMap(({ endpoint }) => endpoint?.ports ?? []);
+  for (const { publishMode, protocol, publishedPort } of ports) {
     if (publishMode === 'host' && publishedPort !== undefined) {
       keys.push({ bucket: 'hostPort', key: portClaim(protocol, publishedPort) });
     }

@@ -31,7 +31,7 @@ export interface ReadTx {
   /** Returns the tasks assigned to a node. An empty ID returns the unassigned tasks, including terminated ones. */
   tasksByNode(nodeId: string): Task[];
   tasksBySlot(serviceId: string, slot: number): Task[];
-  /** Returns the services that publish a port in host mode, except those that are pending deletion. */
+  /** Returns the services with a live spec that publishes a port in host mode, except those that are pending deletion. */
   servicesByHostPort(protocol: string, port: number): Service[];
   /** Returns the services with a route or redirect for exactly this host, except those that are pending deletion. */
   servicesByDomain(host: string): Service[];

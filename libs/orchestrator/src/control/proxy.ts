@@ -13,6 +13,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { listedRouteOwnersOf } from '../routes/route-owners.ts';
+import { specsHoldingPorts } from '../tasks/good-revision.ts';
 import { requireCluster } from './cluster.ts';
 import { invalidField } from './env.ts';
 import { assertListenPortNotReserved } from './reserved-ports.ts';
@@ -89,9 +90,12 @@ function checkedConsoleDomain(tx: ReadTx, text: string): string {
 }
 
 function assertPortsFree(tx: ReadTx, settings: ProxySettings): void {
-  for (const { spec, pendingDelete } of listedRouteOwnersOf(tx).length > 0 ? tx.list('service') : []) {
+  const services = listedRouteOwnersOf(tx).length > 0 ? tx.list('service') : [];
+  for (const spec of services
+    .filter(({ pendingDelete }) => pendingDelete !== true)
+    .flatMap(specsHoldingPorts)) {
     const port = proxyPortPublishedBy(spec, settings);
-    if (port !== undefined && pendingDelete !== true) {
+    if (port !== undefined) {
       throw proxyPortConflict(port === settings.httpPort ? 'httpPort' : 'httpsPort', spec.name, port);
     }
   }

@@ -18,6 +18,7 @@ import { hasStaticPort } from '../allocator/ports.ts';
 import { knownReservations, type KnownReservation } from '../allocator/reserved-ports.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
+import { specsHoldingPorts } from '../tasks/good-revision.ts';
 import { invalidField } from './env.ts';
 
 export type PortFields = Pick<Cluster, 'reservedPorts' | 'portTakeoverDelayMs'>;
@@ -81,14 +82,15 @@ function reservedError(
 
 /** Rejects new reservations that would take a port from a service. */
 export function assertNotPublished(tx: ReadTx, path: string, ranges: readonly PortRange[]): void {
-  for (const { spec, endpoint } of tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true)) {
-    const port = [...(spec.endpoint?.ports ?? []), ...(endpoint?.ports ?? [])].find(
-      ({ protocol, publishedPort = 0 }) => ranges.some((range) => coversPort(range, protocol, publishedPort)),
+  for (const service of tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true)) {
+    const held = [...specsHoldingPorts(service), service].flatMap(({ endpoint }) => endpoint?.ports ?? []);
+    const port = held.find(({ protocol, publishedPort = 0 }) =>
+      ranges.some((range) => coversPort(range, protocol, publishedPort)),
     );
     if (port !== undefined) {
       throw invalidField(
         path,
-        `service ${spec.name} publishes port ${String(port.publishedPort)}/${port.protocol}; move the service to another port first`,
+        `service ${service.spec.name} publishes port ${String(port.publishedPort)}/${port.protocol}; move the service to another port first`,
         'in_use',
       );
     }

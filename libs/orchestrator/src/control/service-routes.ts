@@ -24,6 +24,7 @@ import { basicAuthUsersOf } from '../routes/basic-auth-users.ts';
 import { TAKEOVER_LABEL, mayTakeFrom, servicesSharing } from '../routes/domain-handover.ts';
 import { listedRouteOwnersOf, routeOwnersOf, type StoredRouteOwner } from '../routes/route-owners.ts';
 import { filterDomains } from '../routes/served-routes.ts';
+import { specsHoldingPorts } from '../tasks/good-revision.ts';
 import { invalidField } from './env.ts';
 
 /** With one certificate each, this many still fit into one assignments frame. */
@@ -103,10 +104,15 @@ function assertProxyPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | und
   if (ownPort !== undefined && (hasRoutes || listedRouteOwnersOf(tx).some(({ id }) => id !== ownId))) {
     throw proxyPortConflict('endpoint.ports', spec.name, ownPort);
   }
-  for (const other of hasRoutes ? servicesOnProxyPorts(tx, settings) : []) {
-    const port = proxyPortPublishedBy(other.spec, settings);
-    if (port !== undefined && other.id !== ownId) {
-      throw proxyPortConflict('labels', other.spec.name, port);
+  const others = hasRoutes ? servicesOnProxyPorts(tx, settings).filter(({ id }) => id !== ownId) : [];
+  // A proxy that already runs takes nothing from a last good revision.
+  const held = others.flatMap((other) =>
+    listedRouteOwnersOf(tx).length > 0 ? [other.spec] : specsHoldingPorts(other),
+  );
+  for (const other of held) {
+    const port = proxyPortPublishedBy(other, settings);
+    if (port !== undefined) {
+      throw proxyPortConflict('labels', other.name, port);
     }
   }
 }

@@ -21,8 +21,9 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { hasIpv6HostAddress, hasStaticPort, needsIngress } from '../allocator/ports.ts';
+import { hasIpv6HostAddress, hasStaticPort, hostModePorts, needsIngress } from '../allocator/ports.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { specsHoldingPorts } from '../tasks/good-revision.ts';
 import { assertAtMostOnce } from './at-most-once-label.ts';
 import { assertAutoscale } from './autoscale.ts';
 import { assertBooleanLabel } from './boolean-label.ts';
@@ -241,13 +242,25 @@ function assertPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | undefine
       throw portConflictError(port, index, { service: holder, use: 'an ingress' });
     }
     const hostUser =
-      port.publishMode === 'host'
-        ? undefined
-        : tx.servicesByHostPort(port.protocol, port.publishedPort ?? 0).find(({ id }) => id !== ownId);
+      port.publishMode === 'host' || owner !== undefined ? undefined : otherHostPortUser(tx, port, ownId);
     if (hostUser !== undefined) {
       throw portConflictError(port, index, { service: hostUser, use: 'a host-published' });
     }
   });
+}
+
+function otherHostPortUser(
+  tx: ReadTx,
+  { protocol, publishedPort = 0 }: PortConfig,
+  ownId: string | undefined,
+): Service | undefined {
+  const isSame = (held: PortConfig): boolean =>
+    held.protocol === protocol && held.publishedPort === publishedPort;
+  return tx
+    .servicesByHostPort(protocol, publishedPort)
+    .find(
+      (service) => service.id !== ownId && specsHoldingPorts(service).flatMap(hostModePorts).some(isSame),
+    );
 }
 
 function portConflictError(

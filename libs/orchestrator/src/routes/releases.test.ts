@@ -5,6 +5,8 @@ import { STACK_LABEL, domainClaimsOf, updateOrderOf, type PortConfig, type Servi
 import { allocateNetwork, allocateService, allocateTask } from '../allocator/allocate.ts';
 import { AddressAllocator } from '../allocator/ipam.ts';
 import { createNetwork } from '../control/network.ts';
+import { updateProxy } from '../control/proxy.ts';
+import { portSettings } from '../control/reserved-ports.ts';
 import {
   createService,
   removeService,
@@ -66,6 +68,11 @@ class Cluster extends TestStore {
     this.run((tx) => updateService(tx, { service: id, spec: next }));
     this.run((tx) => tx.patch('service', id, { lastGood }));
     this.pass();
+  }
+
+  fail() {
+    const updateStatus = { ...this.get().updateStatus!, state: 'paused' as const };
+    this.run((tx) => tx.patch('service', this.get().id, { updateStatus }));
   }
 
   prove(name = 'web') {
@@ -217,6 +224,46 @@ describe('a release that has not proved itself', () => {
     expect(cluster.start('web', []).expectedPorts).toEqual([3000]);
   });
 });
+
+describe.each(['host', 'ingress'] as const)(
+  'a failed release that removed a port in %s mode',
+  (publishMode) => {
+    const withRemovedPort = (port: number) => {
+      const cluster = new Cluster(aSpec('web', { endpoint: { ports: [{ ...tcp(port, 80), publishMode }] } }));
+      cluster.setDefaults(false);
+      cluster.release(aSpec('web', image('v2')));
+      return cluster;
+    };
+    const next = aSpec('next', { endpoint: { ports: [tcp(80, 80)] } });
+
+    test.each<[string, number, (cluster: Cluster) => unknown]>([
+      ['the routing mesh', 80, (cluster) => cluster.create(next)],
+      ['the first domain', 80, (cluster) => cluster.create(site('next'))],
+      ['a reservation', 81, (cluster) => portSettings(cluster.view, { reservedPorts: ['81'] })],
+      [
+        'the proxy',
+        81,
+        (cluster) => cluster.run((tx) => updateProxy(tx, { httpPort: 81, consoleDomain: 'c.test' })),
+      ],
+    ])('keeps it from %s', (_, port, take) => {
+      const cluster = withRemovedPort(port);
+      cluster.fail();
+      expect(() => take(cluster)).toThrow(/service '?web/);
+      cluster.prove();
+      expect(() => take(cluster)).not.toThrow();
+    });
+
+    test.each([next, site('next')])(
+      'does not block a service that took it before the failure (%#)',
+      (spec) => {
+        const cluster = withRemovedPort(80);
+        cluster.create(spec);
+        cluster.fail();
+        expect(() => cluster.change({ ...spec, ...image('v2') })).not.toThrow();
+      },
+    );
+  },
+);
 
 test('a change in place cannot point working traffic to a closed port', () => {
   const web = (port: number, target: number, labels = {}) =>

@@ -7,6 +7,7 @@ import {
   isSameSpec,
   isUpdatePaused,
   isUpdateUnfinished,
+  liveSpecs,
   rollbackTarget,
   isRunSkipped,
   blockingPreStart,
@@ -52,6 +53,10 @@ export function hasReleaseFailed(service: Service): boolean {
       (service.updateStatus?.pausedBy === undefined || service.updateStatus.failure !== undefined));
   return isFailed && fallbackOf(service) !== undefined;
 }
+
+/** Returns the specs whose ports nothing else may take. A port can move during an update, but not after its failure. */
+export const specsHoldingPorts = (service: Service): ServiceSpec[] =>
+  hasReleaseFailed(service) ? liveSpecs(service) : [service.spec];
 
 export const hasSamePlacement = (a: ServiceSpec, b: ServiceSpec): boolean =>
   isDeepEqual(a.task.placement?.constraints ?? [], b.task.placement?.constraints ?? []) &&
