@@ -21,12 +21,12 @@ const { scale } = flags;
 
 /** The measurements. A goal is either a speedup over Docker or a time limit. */
 const ROWS = {
-  many: { work: `start ${String(100 * scale)} replicas on one host`, goal: '8x' },
-  update: { work: `forced update of ${String(100 * scale)} replicas in parallel`, goal: '8x' },
-  remove: { work: `remove a service with ${String(100 * scale)} tasks`, goal: '8x' },
-  one: { work: 'start 1 replica, from request to running', goal: '4x' },
+  many: { work: `start ${String(100 * scale)} replicas on one host`, goal: '12x' },
+  update: { work: `forced update of ${String(100 * scale)} replicas in parallel`, goal: '12x' },
+  remove: { work: `remove a service with ${String(100 * scale)} tasks`, goal: '12x' },
+  one: { work: 'start 1 replica, from request to running', goal: '8x' },
   overlay: { work: `start ${String(60 * scale)} replicas on an overlay network, 3 managers`, goal: '8x' },
-  write: { work: 'leader failover, until the next write succeeds', goal: '1 s' },
+  write: { work: 'leader failover, until the next write succeeds', goal: '0.5 s' },
   everyWrite: { work: 'leader failover, until every manager accepts writes', goal: '1 s' },
   moved: { work: 'leader failover, until its tasks run on other nodes', goal: '3 s' },
   withdrawn5: { work: 'worker crash, 5 hosts, until its traffic is withdrawn', goal: '4 s' },

@@ -115,7 +115,7 @@ async function measureRun(hosts: readonly BenchHost[], size: number): Promise<vo
     report({
       name: `docker run --rm /bin/true, network ${network}${suffix}`,
       unit: 'ms',
-      goal: '6x',
+      goal: '8x',
       values,
     });
   }
