@@ -94,8 +94,8 @@ test('saturated CPUs and disks cause no election, and no node is marked as down'
   ].join('; ');
   const writer = [
     'until [ -e /start ]; do sleep 0.1; done',
-    '(while dd if=/dev/zero of=/data/file bs=1M count=64 conv=fsync; do :; done) &',
-    `sleep ${SATURATION_S}; [ -s /data/file ]`,
+    '(while dd if=/dev/zero of=/data/file bs=1M count=64 conv=fsync; do touch /data/synced; done) &',
+    `sleep ${SATURATION_S}; [ -e /data/synced ]`,
   ].join('\n');
   // All hosts share the CPUs and the disk of one machine.
   const hogs = ['h1', 'h2', 'h3'].flatMap((host) =>
