@@ -288,6 +288,32 @@ test('a step is stopped at the deadline, in a first deploy and in an update', ()
   expect([alive(), service().preStart]).toMatchObject(outcome);
 });
 
+const NO_NODE = {
+  task: { container: { image: 'v1' }, placement: { constraints: ['node.labels.zone==none'] } },
+};
+
+test.each<[string, string[], Partial<ServiceSpec>, ServiceSpec | undefined, RegExp]>([
+  ['a step without a node', ['b'], NO_NODE, undefined, /step 1 has not started.*constraint/],
+  ['a step without its image', ['absent'], {}, undefined, /step 1 failed/],
+  ['a dependency without a node', [], {}, aSpec('db', 1, NO_NODE), /waiting for db: .*constraint/],
+  [
+    "a dependency's step",
+    [],
+    {},
+    release('v1', ['absent'], { name: 'db' }),
+    /waiting for db: .*step 1 failed/,
+  ],
+])('a rollback at the deadline keeps the reason of %s', (_, steps, changes, dependency, reason) => {
+  const { cluster, update, service } = start();
+  if (dependency !== undefined) {
+    deploy(cluster, dependency);
+  }
+  const labels = { 'skep.update.deadline': '10s', [START_AFTER_LABEL]: 'db' };
+  update(release('v2', steps, { ...changes, labels, update: { failureAction: 'rollback' } }));
+  expect(service().spec.task.container.image).toBe('v1');
+  expect(service().updateStatus?.failure?.message).toMatch(reason);
+});
+
 test.each([false, true])(
   'a step on a lost node blocks others until the node is off (service recreated: %s)',
   (isRecreated) => {

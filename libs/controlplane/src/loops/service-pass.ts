@@ -63,7 +63,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   );
   const wait = blockingDependency(tx, service, tx.nowMs);
   recordWait(tx, service, wait);
-  const hold = runPreStart(tx, service, wait && dependencyHold(wait), context);
+  const hold = runPreStart(tx, service, wait && dependencyHold(tx, wait), context);
   const plan = reconcileService({
     ...input,
     tasks,

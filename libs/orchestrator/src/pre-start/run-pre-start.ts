@@ -63,11 +63,11 @@ export function runPreStart(
   return run.state === 'succeeded' || isIdle ? dependency : holdOf(run, dependency);
 }
 
-function holdOf({ state, message = '', steps }: PreStartRun, dependency: Hold | undefined): Hold {
-  const hold = { reason: { code: 'sched.prestart' }, subject: 'the pre_start steps' };
+function holdOf({ state, message, steps }: PreStartRun, dependency: Hold | undefined): Hold {
+  const hold = { reason: { code: 'sched.prestart' }, subject: 'the pre_start steps', problem: message };
   const taskId = steps.find((step) => step.state === 'failed')?.taskId;
   return state === 'failed'
-    ? { ...hold, failure: defined({ cause: 'preStart', message, taskId }) }
+    ? { ...hold, failure: defined({ cause: 'preStart', message: message ?? '', taskId }) }
     : (dependency ?? hold);
 }
 

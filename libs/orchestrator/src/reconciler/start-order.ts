@@ -277,7 +277,19 @@ export function recordWait(tx: WriteTx, service: Service, wait: DependencyWait |
   }
 }
 
-export const dependencyHold = ({ service }: DependencyWait): Hold => ({
-  reason: { code: 'sched.after', params: { service } },
-  subject: service,
-});
+export function dependencyHold(tx: ReadTx, { service }: DependencyWait): Hold {
+  const dependency = tx.byName('service', service);
+  return {
+    reason: { code: 'sched.after', params: { service } },
+    subject: service,
+    problem: dependency && (blockingPreStart(dependency)?.message ?? taskErrorOf(tx, dependency)),
+  };
+}
+
+/** Returns the latest error of a slot that has yet to start. */
+function taskErrorOf(tx: ReadTx, service: Service): string | undefined {
+  return currentSlots(tx, service)
+    .filter((attempts) => !attempts.some((task) => isRunning(task) || isComplete(task)))
+    .flat()
+    .find(({ status }) => status.err !== undefined)?.status.err;
+}

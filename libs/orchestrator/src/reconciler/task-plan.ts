@@ -102,6 +102,8 @@ export interface Hold {
   readonly reason: TaskReason;
   /** Completes "waiting for", in the message of a missed deadline. */
   readonly subject?: string;
+  /** Why the subject makes no progress. After a rollback, that message is the only record of it. */
+  readonly problem?: string | undefined;
   /** Set when the wait has failed, which triggers the update's failure action. */
   readonly failure?: UpdateStatus['failure'];
 }

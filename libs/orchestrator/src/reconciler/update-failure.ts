@@ -107,7 +107,10 @@ export function failRollout(
   rollout: Rollout,
 ): void {
   const { service, plan, nowMs, startedAtMs, rollbackTo } = rollout;
-  const failure = { ...outcome.failure, message: outcome.failure.message.slice(0, MESSAGE_CHARS_MAX) };
+  const failure = {
+    ...outcome.failure,
+    message: outcome.failure.message.slice(0, MESSAGE_CHARS_MAX).toWellFormed(),
+  };
   // Docker clients know the first wording.
   const cause =
     failure.cause === 'task'

@@ -91,12 +91,13 @@ function keepRetrying(progress: readonly SlotProgress[], { service, policy, plan
   }
 }
 
-function awaitHold({ failure, subject = 'a migration' }: Hold, rollout: Rollout): void {
+function awaitHold({ failure, subject = 'a migration', problem }: Hold, rollout: Rollout): void {
   if (!isUpdating(rollout.service)) {
     return;
   }
   if (failure === undefined) {
-    failAtDeadline({ defaultMs: DEFAULT_DEADLINE_MS.long, why: `waiting for ${subject}` }, [], rollout);
+    const why = `waiting for ${subject}${problem === undefined ? '' : `: ${problem}`}`;
+    failAtDeadline({ defaultMs: DEFAULT_DEADLINE_MS.long, why }, [], rollout);
   } else {
     failRollout({ failure }, [], rollout);
   }

@@ -54,7 +54,7 @@ export class FakeCluster extends TestStore {
       const plan = reconcileService({
         service,
         tasks,
-        hold: wait && dependencyHold(wait),
+        hold: wait && dependencyHold(tx, wait),
         eviction: (task) => evictionOf(new VolumeIndex(tx), service, task),
         node: (id) => tx.get('node', id),
         nodes: () => tx.list('node'),
