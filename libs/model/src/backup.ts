@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
+import { DataClock } from './volume.ts';
 
 /** A directory on the current leader's host: either a network mount, or a separate directory on each manager. */
 export const BackupFolder = z.strictObject({
@@ -87,6 +88,10 @@ export const SavedVolume = z.strictObject({
   /** The host name. An empty `name` means that the node's volumes could not be listed. */
   node: z.string(),
   name: z.string(),
+  /** Identifies the data across moves and restores. Absent for a copy by 0.2.0. */
+  dataId: z.string().optional(),
+  /** Absent for a copy by 0.3.0 or earlier. */
+  clock: DataClock.optional(),
   /** The size of its files. */
   sizeBytes: z.int().optional(),
   /** What this backup added to the destination. */

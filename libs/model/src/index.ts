@@ -366,7 +366,20 @@ export {
   isLoginToken,
 } from './user.ts';
 export { canonicalSpec, canonicalTaskSpec, isSameSpec } from './canonical-spec.ts';
+export { advanceLineage, commitLineage, markLineage, newLineage } from './copy-lineage.ts';
 export {
+  compareVersions,
+  generationOf,
+  mergeClocks,
+  newestData,
+  type DataCandidate,
+} from './data-versions.ts';
+export {
+  CopyLineage,
+  CopyMark,
+  DataClock,
+  DataVersion,
+  DirectoryOwner,
   ObservedVolume,
   StaleVolume,
   TransferBackup,

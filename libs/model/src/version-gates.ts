@@ -77,6 +77,8 @@ export const VERSION_GATES = {
   portReadiness: { session: 10 },
   /** `WireTask.preflight`. */
   preflight: { session: 10 },
+  /** `ObservedVolume.lineage`, the request `markVolume`, and reports, transfers and snapshots of data directories. */
+  copyLineage: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -138,6 +140,8 @@ export const VERSION_GATES = {
   /** `Service.lastGood`, and the fields of `UpdateStatus` for failures and retries. */
   goodRevisions: { manager: 8 },
   imageDigests: { manager: 8 },
+  /** `Volume.pendingMark` and `Volume.outdatedBy`, and transfers of data directories. */
+  copyMarks: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import { CLOCK_WRITERS_MAX } from './data-versions.ts';
 import { objectMetaShape } from './meta.ts';
 
 /**
@@ -9,6 +10,47 @@ import { objectMetaShape } from './meta.ts';
 export const VolumeStorage = z.enum(['local', 'device', 'network', 'disposable']);
 export type VolumeStorage = z.infer<typeof VolumeStorage>;
 
+/**
+ * A version vector: for each copy that has written to the data, the number of generations that it started. A writer ID
+ * starts with a letter, so the keys keep their order.
+ */
+export const DataClock = z
+  .record(z.string().regex(/^[a-z][a-z0-9-]{0,31}$/), z.int().positive())
+  .refine((clock) => Object.keys(clock).length <= CLOCK_WRITERS_MAX, 'has too many writers');
+export type DataClock = z.infer<typeof DataClock>;
+
+/** One state of some data. The ID stays the same through moves and restores. */
+export const DataVersion = z.strictObject({ dataId: z.string().max(128), clock: DataClock });
+export type DataVersion = z.infer<typeof DataVersion>;
+
+/** The stack that a data directory belongs to, and its path relative to the Compose file, such as `./data`. */
+export const DirectoryOwner = z.strictObject({ stack: z.string().max(255), path: z.string().max(4096) });
+export type DirectoryOwner = z.infer<typeof DirectoryOwner>;
+
+/** `moved` and `replaced`: another copy took over. `incomplete`: the target of a transfer that did not finish. */
+const StaleReason = z.enum(['moved', 'replaced', 'incomplete']);
+
+const decisionShape = {
+  /** Orders the decisions about one copy. Of the node and the cluster state, the one with the higher epoch is right. */
+  epoch: z.int().nonnegative(),
+  stale: StaleReason.optional(),
+  owner: DirectoryOwner.optional(),
+};
+
+/** What a copy records about itself on its node. It does not depend on the cluster state. */
+export const CopyLineage = DataVersion.extend(decisionShape);
+export type CopyLineage = z.infer<typeof CopyLineage>;
+
+/** A decision of the leader that a copy is current or stale. */
+export const CopyMark = z.strictObject({
+  ...decisionShape,
+  /** The copy becomes newer than this clock. */
+  supersedes: DataClock.optional(),
+  /** If the data of the copy is missing, it starts again as new, empty data. */
+  acceptsEmpty: z.boolean().optional(),
+});
+export type CopyMark = z.infer<typeof CopyMark>;
+
 /** What a node reports about one of its volumes. */
 export const ObservedVolume = z.strictObject({
   storage: VolumeStorage,
@@ -17,6 +59,10 @@ export const ObservedVolume = z.strictObject({
   hasData: z.boolean(),
   /** See `volumeOptionsDigest`; absent without driver options. The options themselves can hold a password. */
   optionsDigest: z.string().max(64).optional(),
+  /** Absent for network storage, and from agents without the gate `copyLineage`. */
+  lineage: CopyLineage.optional(),
+  /** The copy had data. Now its directory is `empty`, or is `absent`, as when its disk is not mounted. */
+  missing: z.enum(['empty', 'absent']).optional(),
 });
 export type ObservedVolume = z.infer<typeof ObservedVolume>;
 
@@ -30,8 +76,7 @@ export type VolumeUser = z.infer<typeof VolumeUser>;
 
 /** Why no task may use a copy. */
 export const StaleVolume = z.strictObject({
-  /** `moved` and `replaced`: another copy took over. `incomplete`: the target of a move that did not finish. */
-  reason: z.enum(['moved', 'replaced', 'incomplete']),
+  reason: StaleReason,
   sinceMs: z.int(),
 });
 export type StaleVolume = z.infer<typeof StaleVolume>;
@@ -52,6 +97,10 @@ export const Volume = z.strictObject({
   observed: ObservedVolume.optional(),
   users: z.array(VolumeUser).optional(),
   stale: StaleVolume.optional(),
+  /** The leader's last decision about the copy, until the node has recorded it. */
+  pendingMark: CopyMark.optional(),
+  /** A newer state that the data has had: the copy went back in time, or missed a recovery. No task may use it. */
+  outdatedBy: DataClock.optional(),
 });
 export type Volume = z.infer<typeof Volume>;
 
@@ -90,7 +139,14 @@ export type TransferBackup = z.infer<typeof TransferBackup>;
 /** A move of volumes between two nodes, or a restore from a backup. Volumes that share a task are transferred together. */
 export const VolumeTransfer = z.strictObject({
   ...objectMetaShape,
-  volumes: z.array(z.strictObject({ name: z.string(), sourceName: z.string() })),
+  volumes: z.array(
+    z.strictObject({
+      name: z.string(),
+      sourceName: z.string(),
+      /** The data that a restore continues and supersedes. Absent: the restore creates separate data. */
+      continues: DataVersion.optional(),
+    }),
+  ),
   /** The node whose bindings the target takes over. Absent for a restore that only makes a copy. */
   fromNodeId: z.string().optional(),
   toNodeId: z.string(),

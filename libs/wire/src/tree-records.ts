@@ -30,6 +30,8 @@ export interface TreeEntry {
 export interface SnapshotSummary {
   readonly labels: Labels;
   readonly dataId: string;
+  /** Absent from agents without the gate `copyLineage`. */
+  readonly clock?: Readonly<Record<string, number>> | undefined;
   readonly frozenMs: number;
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { Labels, ObservedVolume } from '@skep/model';
+import { CopyMark, DataClock, Labels, ObservedVolume } from '@skep/model';
 
 /** Maximum volumes in one report. A report of this length may be incomplete. */
 export const VOLUME_REPORT_MAX = 10_000;
@@ -8,14 +8,21 @@ export const VOLUME_REPORT_MAX = 10_000;
 /** Starts the transfer ID of an import. A client drives it, so the leader neither tracks nor discards it. */
 export const IMPORT_ID_PREFIX = 'import-';
 
-const Name = z.string().regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/);
+const VolumeName = z.string().regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/);
+/** Absolute and normalized. */
+const DirectoryPath = z
+  .string()
+  .max(4096)
+  .regex(/^(?:\/(?!\.\.?(?:\/|$))[^/\0]+)+$/);
+/** A path requires the gate `copyLineage`. */
+const Name = z.union([VolumeName, DirectoryPath]);
 const Id = z.string().regex(/^[a-zA-Z0-9-]{1,64}$/);
 const transferFields = { transferId: Id, volume: Name };
 
 export const NodeVolume = ObservedVolume.extend({ name: Name });
 export type NodeVolume = z.infer<typeof NodeVolume>;
 
-/** The named volumes of a node. The agent sends it when a session opens and after each change. */
+/** The named volumes and data directories of a node. The agent sends it when a session opens and after each change. */
 export const VolumeReport = z.strictObject({
   t: z.literal('volumes'),
   volumes: z.array(NodeVolume).max(VOLUME_REPORT_MAX),
@@ -32,6 +39,10 @@ export const BoundVolumesResponse = z.object({ t: z.literal('volumeNames'), name
 export const VOLUME_REQUESTS = [
   /** Looks for a data directory. */
   z.strictObject({ ask: z.literal('findDirectory'), path: z.string().startsWith('/').max(4096) }),
+  /** Records a decision on the copy. The node starts to track a data directory that it does not know. */
+  z.strictObject({ ask: z.literal('markVolume'), volume: Name, mark: CopyMark }),
+  /** Stops tracking a data directory. Its files stay. */
+  z.strictObject({ ask: z.literal('forgetDirectory'), path: DirectoryPath }),
   /** To the source: let one node read the volume. With `isFinal`, only while no container runs on it. */
   z.strictObject({
     ask: z.literal('offerVolume'),
@@ -52,8 +63,12 @@ export const VOLUME_REQUESTS = [
     ...transferFields,
     replace: z.boolean(),
     labels: Labels,
-    /** Absent for a restore, which starts a new history of the data. */
+    /** Absent: the files start a new history. */
     dataId: z.string().max(128).optional(),
+    clock: DataClock.optional(),
+    mark: CopyMark.optional(),
+    /** Both nodes see the same data directory. Nothing was staged, and only the lineage changes. */
+    isInPlace: z.boolean().optional(),
   }),
   /** To either node: stop work on a transfer and delete its temporary files. */
   z.strictObject({ ask: z.literal('discardTransfer'), transferId: Id }),
@@ -62,7 +77,9 @@ export type VolumeRequest = z.infer<(typeof VOLUME_REQUESTS)[number]>;
 
 export const VOLUME_RESPONSES = {
   findDirectory: ObservedVolume.nullable(),
-  offerVolume: z.object({ port: z.int(), labels: Labels, dataId: z.string() }),
+  markVolume: z.null(),
+  forgetDirectory: z.null(),
+  offerVolume: z.object({ port: z.int(), labels: Labels, dataId: z.string(), clock: DataClock.optional() }),
   pullVolume: z.object({
     isDone: z.boolean(),
     /** Received in this pass. */
@@ -97,9 +114,9 @@ export const VOLUME_STREAMS = [
   /** Input: tree records, or the tar archive of a backup by 0.2.0. `commitVolume` follows. */
   z.strictObject({ kind: z.literal('stageVolume'), ...transferFields, format: z.enum(['tree', 'tar']) }),
   /** Output: an `entry` record for each path of an import's staged copy. It starts each pass. */
-  z.strictObject({ kind: z.literal('listImport'), ...transferFields }),
+  z.strictObject({ kind: z.literal('listImport'), transferId: Id, volume: VolumeName }),
   /** Input: tree records that change that copy. `commitVolume` follows the last pass. */
-  z.strictObject({ kind: z.literal('writeImport'), ...transferFields }),
+  z.strictObject({ kind: z.literal('writeImport'), transferId: Id, volume: VolumeName }),
   /** The archive of `docker save`, as output and as input. */
   z.strictObject({ kind: z.literal('saveImage'), image: z.string().min(1).max(1024) }),
   z.strictObject({ kind: z.literal('loadImage') }),

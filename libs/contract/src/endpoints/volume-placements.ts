@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { StaleVolume, VolumeStorage } from '@skep/model';
+import { DirectoryOwner, StaleVolume, VolumeStorage } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { nodeShape } from '../schemas/host-lists.ts';
@@ -22,14 +22,25 @@ export const VolumePlacementView = z.object({
    */
   state: z.enum(['bound', 'unused', 'stale', 'unavailable']),
   stale: StaleVolume.optional(),
+  /** Copies and backups of the same data have the same ID. Absent for network storage and older nodes. */
+  dataId: z.string().optional(),
+  /** Increases when the data is used, moved, backed up or restored. */
+  generation: z.int().optional(),
+  /**
+   * Why no task starts on this copy. `empty` and `absent`: its data is missing. `outdated`: the data has had a newer
+   * state. `diverged`: another copy has different writes. `superseded`: it is stale, and its successor is not known.
+   */
+  problem: z.enum(['empty', 'absent', 'outdated', 'diverged', 'superseded']).optional(),
+  /** The stack and relative path of a data directory. */
+  owner: DirectoryOwner.optional(),
   /** Absent until the node has reported the copy. */
   hasData: z.boolean().optional(),
   /** `serviceId` is absent for a service that was removed. A service of the same name takes the binding over. */
   users: z.array(z.object({ service: z.string(), slot: z.int(), serviceId: z.string().optional() })),
   /** The active move or restore that involves it. */
   transferId: z.string().optional(),
-  /** The newest backup that contains it. */
-  lastBackup: z.object({ name: z.string(), atMs: z.int() }).optional(),
+  /** The newest intact backup of its data, on whichever node the data was at the time. */
+  lastBackup: z.object({ name: z.string(), atMs: z.int(), generation: z.int().optional() }).optional(),
 });
 export type VolumePlacementView = z.infer<typeof VolumePlacementView>;
 
@@ -69,7 +80,7 @@ export const volumePlacementEndpoints = {
       service: Ref.optional(),
       /** Required when the slots of the service are bound to different copies. */
       slot: z.int().positive().optional(),
-      /** Accept that the node has no copy, so that the tasks start with an empty one. */
+      /** Accept that the node has no copy or that its data is missing, so that the tasks start with an empty one. */
       allowEmpty: z.boolean().optional(),
     }),
     response: changed(VolumePlacementView),
