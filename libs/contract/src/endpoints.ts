@@ -23,6 +23,7 @@ import { scheduleEndpoints } from './endpoints/schedules.ts';
 import { serviceEndpoints } from './endpoints/services.ts';
 import { sessionEndpoints } from './endpoints/session.ts';
 import { stackGitEndpoints } from './endpoints/stack-git.ts';
+import { stackRestoreEndpoints } from './endpoints/stack-restores.ts';
 import { stackEndpoints } from './endpoints/stacks.ts';
 import { systemEndpoints } from './endpoints/system.ts';
 import { taskEndpoints } from './endpoints/tasks.ts';
@@ -68,6 +69,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof registryEndpoints &
   typeof stackEndpoints &
   typeof stackGitEndpoints &
+  typeof stackRestoreEndpoints &
   typeof templateEndpoints &
   typeof accessEndpoints &
   typeof dockerListenerEndpoints &
@@ -108,6 +110,7 @@ export const ENDPOINTS: Endpoints = {
   ...registryEndpoints,
   ...stackEndpoints,
   ...stackGitEndpoints,
+  ...stackRestoreEndpoints,
   ...templateEndpoints,
   ...accessEndpoints,
   ...dockerListenerEndpoints,

@@ -475,3 +475,4 @@ export {
   ignoredOptions,
   withoutOptions,
 } from './ignored-options.ts';
+export { StackDefinition, StackRestore, StackRestorePhase } from './stack-restore.ts';
