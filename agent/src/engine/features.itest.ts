@@ -236,6 +236,35 @@ test.each([
   },
 );
 
+test('only the import of a volume takes the owner and mode of the root of an archive', async () => {
+  const { containers, volumes } = fixture.engine;
+  const tar = (uid: number, mode: number): Readable =>
+    Readable.from([
+      buildTar([
+        { path: './', type: 'directory', uid, mode },
+        { path: './file', type: 'file', content: 'x' },
+      ]),
+    ]);
+  await volumes.unpack('owned', tar(70, 0o700));
+  const mounts = [
+    { type: 'volume', source: 'owned', target: '/data' },
+    { type: 'volume', target: '/tmp' },
+  ] as const;
+  const id = await fixture.start({ ...sleeper, mounts });
+  const copy = async (): Promise<void> => {
+    for (const path of ['/data', '/tmp', '/etc', '/']) {
+      await containers.putArchive(id, path, tar(33, 0o750));
+    }
+  };
+  await copy();
+  await containers.stop(id, { timeoutSeconds: 0 });
+  await copy();
+  await containers.start(id);
+  expect(await fixture.inside(id, 'stat -c %u:%a /data /tmp /etc /')).toBe('70:700\n0:1777\n0:755\n0:755\n');
+  await fixture.remove(id);
+  await volumes.remove('owned');
+});
+
 test('copies files to and from running and stopped containers without escaping the root', async () => {
   const { containers } = fixture.engine;
   const id = await fixture.start({ ...sleeper, mounts: [{ type: 'tmpfs', target: '/tmpfs' }] });

@@ -72,6 +72,16 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     expect(await run('piped', 'cat /b')).toBe('from the context');
   });
 
+  test('COPY and ADD keep the owner and mode of an existing destination', async () => {
+    await writeFiles({
+      Dockerfile: 'FROM busybox\nCOPY --chown=7 sub /tmp\nADD root.tar /tmp\nCOPY . /tmp\n',
+      'sub/file': 'x',
+    });
+    execFileSync('tar', ['-cf', 'root.tar', '--owner=7', '-C', 'sub', '.'], { cwd: context });
+    await mustBuild('-t', 'destination');
+    expect(await run('destination', 'stat -c %u:%a /tmp')).toBe('0:1777');
+  });
+
   test('applies every common instruction', async () => {
     await writeFiles({
       Dockerfile: [

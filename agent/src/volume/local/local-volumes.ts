@@ -319,7 +319,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
 
   /** Extracts the tar archive of a volume into a directory. */
   async unpackInto(root: string, tar: Readable): Promise<void> {
-    const job = { kind: 'unpack', root, directory: '/', asLayer: false } as const;
+    const job = { kind: 'unpack', root, directory: '/', asLayer: false, restoresRoot: true } as const;
     const noLimit = { bytesMax: Number.MAX_SAFE_INTEGER, entriesMax: Number.MAX_SAFE_INTEGER };
     await this.#options.pool.unpack({ ...job, ...noLimit }, { input: tar });
   }

@@ -85,6 +85,14 @@ test('keeps links and modes, except setuid', () => {
   expect(readlinkSync(at('out/link'))).toBe('sub/run');
 });
 
+test('a copy of the contents of a directory keeps the mode of the destination', () => {
+  const options = { keepsOwners: false, isWindows: false, onSkipped: () => undefined };
+  extract(packLocal(at('out'), 'src', options), '');
+  expect(statSync(root).mode).toBe(0o40700);
+  // An upload has no entry for the directory, which nodes up to 0.3.0 would apply.
+  expect(Buffer.concat([...packLocal(at('out'), '', options)]).some(Boolean)).toBe(false);
+});
+
 test('converts the modes and links of Windows', () => {
   mkdirSync(at('in'));
   writeFileSync(at('in/file'), 'text');

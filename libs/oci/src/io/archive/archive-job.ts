@@ -22,6 +22,8 @@ export interface UnpackJob {
   readonly archivePath?: string;
   readonly asLayer: boolean;
   readonly noOverwriteDirNonDir?: boolean;
+  /** Gives `directory` the owner, mode and attributes of the entry `.`. Only for an archive of a complete volume. */
+  readonly restoresRoot?: boolean;
   readonly owner?: { readonly uid: number; readonly gid: number };
   /** Maps the archive's owners from container IDs to host IDs. */
   readonly idMap?: IdMap;

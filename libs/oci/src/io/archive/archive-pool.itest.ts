@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 
 import { afterAll, expect, test } from 'vitest';
 
@@ -43,4 +44,11 @@ test('releases the file system on close, also after failed jobs', async () => {
     await pool.close();
     execFileSync('umount', [disk]);
   }
+});
+
+test.each([true, false])('keeps the owner and mode of the destination (layer: %s)', async (asLayer) => {
+  const input = Readable.from([buildTar([{ path: './', type: 'directory', uid: 7, mode: 0o777 }])]);
+  const pool = new ArchivePool();
+  await pool.unpack({ kind: 'unpack', root, directory: '', asLayer }, { input }).finally(() => pool.close());
+  expect(statSync(root)).toMatchObject({ uid: 0, mode: 0o40700 });
 });

@@ -86,6 +86,7 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
       root: directory === '' ? '' : `/${directory}`,
       asLayer: job.asLayer,
       noOverwriteDirNonDir: job.noOverwriteDirNonDir ?? false,
+      restoresRoot: job.restoresRoot ?? false,
       bytesMax: job.bytesMax ?? BYTES_MAX_DEFAULT,
       entriesMax: job.entriesMax ?? ENTRIES_MAX_DEFAULT,
       owner: job.owner,

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
@@ -21,12 +21,13 @@ afterEach(() => rmSync(root, { recursive: true }));
 
 const contents = (): string[] => readdirSync(root).map((name) => readFileSync(join(root, name), 'utf8'));
 
-function extract(chunks: readonly Uint8Array[]): void {
+function extract(chunks: readonly Uint8Array[], restoresRoot = false): void {
   const limits = { bytesMax: 100, entriesMax: 10 };
   const extractor = new ArchiveExtractor({
     root,
     asLayer: false,
     noOverwriteDirNonDir: true,
+    restoresRoot,
     owner: userInfo(),
     ...limits,
   });
@@ -34,6 +35,7 @@ function extract(chunks: readonly Uint8Array[]): void {
   try {
     chunks.forEach((chunk) => reader.push(chunk));
     reader.finish();
+    extractor.finish();
   } finally {
     extractor.abandon();
   }
@@ -44,4 +46,13 @@ test('replaces a file only when its new content is complete', () => {
   expect(contents()).toEqual(['old']);
   extract(ARCHIVE);
   expect(contents()).toEqual(['new']);
+});
+
+test.each(['.', './', '/', './.'])('applies the entry %s to the destination only in a restore', (path) => {
+  const archive = [encodeTarHeader({ path, type: 'directory', mode: 0o755, modifiedAtMs: 1000 }), tarEnd()];
+  const before = statSync(root);
+  extract(archive);
+  expect(statSync(root)).toEqual(before);
+  extract(archive, true);
+  expect(statSync(root)).toMatchObject({ mode: 0o40755, mtimeMs: 1000 });
 });

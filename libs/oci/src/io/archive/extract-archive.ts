@@ -44,6 +44,8 @@ export interface ExtractOptions {
   readonly asLayer: boolean;
   /** Fail instead of replacing a directory with a non-directory, or the reverse (`docker cp`). */
   readonly noOverwriteDirNonDir: boolean;
+  /** Apply the entry `.` to `root`. Otherwise `root` keeps its owner, mode and attributes, as in Docker. */
+  readonly restoresRoot: boolean;
   /** Overrides the owners in the archive. */
   readonly owner?: { readonly uid: number; readonly gid: number };
   /** Maps owners, including `owner`, from container IDs to host IDs. */
@@ -209,7 +211,7 @@ export class ArchiveExtractor implements TarSink {
 
   #writeEntry(entry: TarEntry, path: string): void {
     if (path === '') {
-      if (entry.type === 'directory') {
+      if (entry.type === 'directory' && this.#options.restoresRoot) {
         this.#finishDirectory(entry, path);
       }
       return;
