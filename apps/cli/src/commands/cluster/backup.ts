@@ -10,9 +10,7 @@ import {
   printList,
   type ListOptions,
 } from '../../terminal/output.ts';
-import { promptSecret } from '../../terminal/prompts.ts';
 import type { Command } from '../command.ts';
-import { readFlagFile, readSecretFile } from '../read-bytes.ts';
 import {
   addPassphraseOption,
   readPassphraseFile,
@@ -21,23 +19,20 @@ import {
   type PassphraseFlag,
 } from '../volume/backup-jobs.ts';
 import { registerVolumeRestore } from '../volume/restore.ts';
+import {
+  addDestinationOptions,
+  readSecrets,
+  toDestination,
+  type DestinationFlags,
+} from './destination-flags.ts';
 
 type Backup = ResponseOf<'listBackups'>['items'][number];
 type Schedule = BodyOf<'putBackupSchedule'>;
 
-interface ScheduleOptions {
+interface ScheduleOptions extends DestinationFlags {
   readonly interval?: string;
   readonly at?: string;
   readonly timeZone?: string;
-  readonly directory?: string;
-  readonly s3?: string;
-  readonly bucket?: string;
-  readonly region?: string;
-  readonly prefix?: string;
-  readonly accessKey?: string;
-  readonly secretKeyFile?: string;
-  readonly pathStyle?: boolean;
-  readonly s3Ca?: string;
   readonly keepLast?: string;
   readonly keepDaily?: string;
   readonly keepWeekly?: string;
@@ -124,7 +119,7 @@ function requireBackup(backup: Backup | undefined): Backup {
 }
 
 function registerSchedule(backup: Command): void {
-  backup
+  const command = backup
     .command('schedule')
     .description(
       'schedule backups to a directory or to S3-compatible storage; without options, show the schedule',
@@ -136,19 +131,11 @@ function registerSchedule(backup: Command): void {
     )
     .option('--interval <duration>', 'time between backups, such as 6h')
     .option('--at <hh:mm>', 'back up daily at this time')
-    .option('--time-zone <name>', 'time zone for --at, such as Europe/Paris (default: the local time zone)')
-    .option(
-      '--directory <path>',
-      'destination directory, which must exist on every manager, such as a network mount',
-    )
-    .option('--s3 <url>', 'S3 endpoint, such as https://s3.eu-west-1.amazonaws.com')
-    .option('--bucket <name>', 'S3 bucket')
-    .option('--region <name>', 'S3 region (default: us-east-1)')
-    .option('--prefix <text>', 'S3 key prefix, such as skep/')
-    .option('--access-key <text>', 'S3 access key ID')
-    .option('--secret-key-file <file>', 'read the S3 secret key from a file (default: prompt)')
-    .option('--path-style', 'use path-style addressing, which most self-hosted S3 servers require')
-    .option('--s3-ca <file>', 'CA certificate of the S3 server')
+    .option('--time-zone <name>', 'time zone for --at, such as Europe/Paris (default: the local time zone)');
+  addDestinationOptions(
+    command,
+    'destination directory, which must exist on every manager, such as a network mount',
+  )
     .option(
       '--keep-last <count>',
       `number of most recent backups to keep (default: ${String(DEFAULT_RETENTION.last)}, if no --keep option is set)`,
@@ -357,34 +344,6 @@ function toFrequency({ interval, at, timeZone }: ScheduleOptions): Schedule['fre
   return { type: 'interval', intervalMs: Math.round(unwrap(parseDurationMs(interval ?? ''))) };
 }
 
-function toDestination(options: ScheduleOptions): Schedule['destination'] {
-  const { directory, s3, bucket, region = 'us-east-1', prefix, accessKey, pathStyle, s3Ca } = options;
-  if ((directory === undefined) === (s3 === undefined)) {
-    throw new SwarmError(
-      'invalid_argument',
-      'specify exactly one destination: --directory /mnt/backups or --s3 https://...',
-    );
-  }
-  if (directory !== undefined) {
-    return { type: 'folder', path: directory };
-  }
-  if (bucket === undefined || accessKey === undefined) {
-    throw new SwarmError('invalid_argument', '--s3 requires --bucket and --access-key');
-  }
-  const caPem = s3Ca === undefined ? undefined : readFlagFile('--s3-ca', s3Ca);
-  return {
-    type: 's3',
-    endpoint: (s3 ?? '').replace(/\/+$/, ''),
-    region,
-    bucket,
-    accessKeyId: accessKey,
-    secretAccessKey: '',
-    ...(prefix === undefined ? {} : { prefix }),
-    ...(pathStyle === true ? { isPathStyle: true } : {}),
-    ...(caPem === undefined ? {} : { caPem }),
-  };
-}
-
 function toRetention({
   keepLast,
   keepDaily,
@@ -398,27 +357,6 @@ function toRetention({
     monthly: keepMonthly,
   }).flatMap(([rule, count]) => (count === undefined ? [] : [[rule, Number(count)] as const]));
   return rules.length === 0 ? DEFAULT_RETENTION : (Object.fromEntries(rules) as Schedule['retention']);
-}
-
-async function readSecrets(
-  { s3, passphraseFile, secretKeyFile }: ScheduleOptions,
-  hasPassphrase: boolean,
-): Promise<{ readonly passphrase: string | undefined; readonly secretKey: string | undefined }> {
-  const needsPassphrase = passphraseFile === undefined && !hasPassphrase;
-  const needsKey = s3 !== undefined && secretKeyFile === undefined;
-  if (needsPassphrase && needsKey && !process.stdin.isTTY) {
-    throw new SwarmError(
-      'invalid_argument',
-      'only one secret can be read from stdin; use --passphrase-file or --secret-key-file',
-    );
-  }
-  const secretKey = needsKey
-    ? await promptSecret('Secret key: ')
-    : secretKeyFile && readSecretFile('--secret-key-file', secretKeyFile);
-  const passphrase = needsPassphrase
-    ? await promptSecret('Backup passphrase: ')
-    : passphraseFile && readSecretFile('--passphrase-file', passphraseFile);
-  return { secretKey, passphrase };
 }
 
 export function describeSchedule(
