@@ -18,7 +18,12 @@ export const HostRequest = z.discriminatedUnion('ask', [
   z.strictObject({ ask: z.literal('containers') }),
   z.strictObject({ ask: z.literal('images') }),
   /** `measure` recomputes the volume sizes. Otherwise the response has the cached sizes. */
-  z.strictObject({ ask: z.literal('volumes'), measure: z.boolean() }),
+  z.strictObject({
+    ask: z.literal('volumes'),
+    measure: z.boolean(),
+    /** Also lists the data directories on local disks, with their paths as names. Only for agents with the gate `copyLineage`. */
+    withDirectories: z.boolean().optional(),
+  }),
   z.strictObject({ ask: z.literal('files'), volume: Name, path: Path }),
   /** The latest health check results of a container. */
   z.strictObject({ ask: z.literal('probes'), container: Name }),
