@@ -393,12 +393,24 @@ export {
   isTransferActive,
   volumeIdOf,
 } from './volume.ts';
+export {
+  DATA_DIRECTORIES_LABEL,
+  DATA_SOURCES_LABEL,
+  dataDirectoryOf,
+  dataDirectoryProblem,
+  dataSourcesOf,
+  directoryOwnerOf,
+  formatDataDirectories,
+  formatDataSources,
+  isWithinDirectory,
+  listedDataDirectories,
+  normalizeHostPath,
+  type DataSource,
+} from './data-directories.ts';
 export { volumeClaimsOf, volumeOptionsDigest, type VolumeClaim } from './volume-claims.ts';
 export {
   CONCURRENT_WRITES_LABEL,
-  DATA_DIRECTORIES_LABEL,
   DISPOSABLE_LABEL,
-  formatDataDirectories,
   isLabelSet,
   isNodeLocal,
   needsExclusiveWriter,

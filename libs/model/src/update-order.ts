@@ -1,9 +1,10 @@
 // The console imports this module, so it must not load zod.
 import { hasAtMostOnceLabel } from './at-most-once.ts';
 import type { Mount } from './container-spec.ts';
+import { dataDirectoryOf } from './data-directories.ts';
 import { hasPeerDiscovery } from './peer-discovery.ts';
 import type { Service, ServiceSpec, UpdateConfig } from './service.ts';
-import { dataDirectoryOf, mountStorageOf, needsExclusiveWriter } from './volume-storage.ts';
+import { mountStorageOf, needsExclusiveWriter } from './volume-storage.ts';
 
 type Order = NonNullable<UpdateConfig['order']>;
 export type RolloutPhase = 'update' | 'rollback';

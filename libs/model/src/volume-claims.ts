@@ -1,10 +1,11 @@
 import { isSwarmError, sha256Hex } from '@skep/kernel';
 
 import type { Mount } from './container-spec.ts';
+import { dataDirectoryOf } from './data-directories.ts';
 import type { Labels } from './meta.ts';
 import { STACK_LABEL } from './stack-label.ts';
 import { expandTemplate, type TemplateContext } from './task-template.ts';
-import { dataDirectoryOf, mountStorageOf } from './volume-storage.ts';
+import { mountStorageOf } from './volume-storage.ts';
 import type { VolumeStorage } from './volume.ts';
 
 /** A value that is equal for equal driver options; undefined without options. */

@@ -8,8 +8,6 @@ import type { VolumeStorage } from './volume.ts';
 export const DISPOSABLE_LABEL = 'skep.disposable';
 /** On a service: two of its tasks may write to one volume at the same time, so `start-first` stays in effect. */
 export const CONCURRENT_WRITES_LABEL = 'skep.concurrent-writes';
-/** On a service: the host paths that hold its data, separated by commas. Compose files set it for `./data` mounts. */
-export const DATA_DIRECTORIES_LABEL = 'skep.data-directories';
 /** On a plugin volume: where the plugin stores the data. `node` and `directory` bind tasks to the node. */
 export const PLUGIN_STORAGE_LABEL = 'skep.plugin.storage';
 
@@ -76,18 +74,6 @@ export function mountStorageOf({ volume = {} }: Mount, serviceLabels: Labels | u
   const { labels, driver } = volume;
   const storage = volumeStorageOf(driver?.options, labels, driver?.name);
   return isNodeLocal({ storage }) && isLabelSet(serviceLabels, DISPOSABLE_LABEL) ? 'disposable' : storage;
-}
-
-export function formatDataDirectories(paths: readonly string[]): string {
-  return paths.map((path) => path.replaceAll('%', '%25').replaceAll(',', '%2C')).join(',');
-}
-
-/** Returns the data directory of a service that contains a host path, if any. */
-export function dataDirectoryOf(source: string, serviceLabels: Labels | undefined): string | undefined {
-  return (serviceLabels?.[DATA_DIRECTORIES_LABEL] ?? '')
-    .split(',')
-    .map((path) => path.trim().replaceAll('%2C', ',').replaceAll('%25', '%').replace(/\/+$/, ''))
-    .find((path) => path.startsWith('/') && `${source}/`.startsWith(`${path}/`));
 }
 
 /**
