@@ -30,6 +30,7 @@ import { withTemporaryLab } from './temporary-lab.ts';
 const flags = benchOptions() as {
   readonly json: boolean;
   readonly only: readonly string[];
+  readonly moves: boolean;
   readonly mb: number;
   readonly files: number;
 };
@@ -127,11 +128,12 @@ class VolumeBench {
     this.#data.fill(this.#rootOn(this.#source));
     const tarSeconds = await this.#tar();
     const { copySeconds, downSeconds } = await this.#move();
-    const { frozenSeconds, share } = await this.#backUp();
+    rmSync(join(this.#scratch, 'tar'), { recursive: true });
+    const backups = flags.moves ? [] : await this.#backUp();
     await this.#api('DELETE', `/services/${name}`);
     await this.#waitForStep('stopping');
     this.#continue();
-    rmSync(join(this.#scratch, 'backups'), { recursive: true });
+    rmSync(join(this.#scratch, 'backups'), { recursive: true, force: true });
     const memory = Math.max(peakMemoryMb(this.#source), peakMemoryMb(this.#target));
     return [
       {
@@ -142,8 +144,7 @@ class VolumeBench {
         goal: '0.8x',
       },
       { work: `${title}: downtime of a move, 1% changed`, unit: 's', value: downSeconds, goal: '5' },
-      { work: `${title}: freeze time of a backup, 1% changed`, unit: 's', value: frozenSeconds, goal: '2' },
-      { work: `${title}: upload of a second backup`, unit: '%', value: 100 * share, goal: '5' },
+      ...backups,
       { work: `${title}: peak memory of swarmd`, unit: 'MB', value: memory },
     ];
   }
@@ -205,7 +206,7 @@ class VolumeBench {
   async #tar(): Promise<number> {
     const copy = join(this.#scratch, 'tar');
     mkdirSync(copy);
-    await settle();
+    await settle(this.#rootOn(this.#source));
     const socat = `socat -b ${String(MB)} -u`;
     const receive = `${socat} TCP-LISTEN:${String(TAR_PORT)},reuseaddr - | tar -C ${copy} -xp && sync -f ${copy}`;
     const to = `TCP:${this.#target.paths.address}:${String(TAR_PORT)},retry=100,interval=0.02`;
@@ -215,13 +216,11 @@ class VolumeBench {
       must(this.#target.enter(['sh', '-c', receive]), WAIT),
       must(this.#source.enter(['sh', '-c', send]), WAIT),
     ]);
-    const seconds = (performance.now() - startMs) / 1000;
-    rmSync(copy, { recursive: true });
-    return seconds;
+    return (performance.now() - startMs) / 1000;
   }
 
   async #move(): Promise<{ readonly copySeconds: number; readonly downSeconds: number }> {
-    await settle();
+    await settle(this.#rootOn(this.#source));
     const startMs = performance.now();
     const { item } = await this.#api<{ item: VolumeTransferView }>('POST', '/volume-transfers', {
       volume: this.#data.name,
@@ -250,7 +249,7 @@ class VolumeBench {
     }
   }
 
-  async #backUp(): Promise<{ readonly frozenSeconds: number; readonly share: number }> {
+  async #backUp(): Promise<BenchFigure[]> {
     const path = join(this.#scratch, 'backups');
     const root = this.#rootOn(this.#target);
     mkdirSync(path);
@@ -279,7 +278,16 @@ class VolumeBench {
       } while (!(await this.#wasFrozenSince(sinceSeconds)));
     });
     await this.#api('DELETE', '/cluster/backup-schedule');
-    return { frozenSeconds: frozenMs / 1000, share: uploadedBytes / sizeBytes };
+    const { title } = this.#data;
+    return [
+      { work: `${title}: freeze time of a backup, 1% changed`, unit: 's', value: frozenMs / 1000, goal: '2' },
+      {
+        work: `${title}: upload of a second backup`,
+        unit: '%',
+        value: (100 * uploadedBytes) / sizeBytes,
+        goal: '5',
+      },
+    ];
   }
 
   /** Runs a backup, and calls `inHook` while it waits in its hook. */
@@ -308,9 +316,13 @@ class VolumeBench {
   }
 }
 
-/** Flushes dirty pages and lets the files' timestamps age before a measurement. */
-async function settle(): Promise<void> {
+/**
+ * Flushes dirty pages, lets the files' timestamps age, and reads the files into the page cache. A host that reclaims idle
+ * pages would otherwise give the first measurement a warm cache, and the second a cold one.
+ */
+async function settle(root: string): Promise<void> {
   await Promise.all([must(['sync'], WAIT), delay(2_500)]);
+  await must(['sh', '-c', `tar -C ${root} -c . | cat >/dev/null; sync`], WAIT);
 }
 
 try {

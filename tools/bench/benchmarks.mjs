@@ -175,6 +175,7 @@ const SINGLE = {
     options: {
       json,
       only: only('large', 'small'),
+      moves: flag('measure only the moves, without backups'),
       mb: positive('size of the large files together, in MB', 2000),
       files: integer('number of small files', 100_000, { max: 10_000_000 }),
     },
