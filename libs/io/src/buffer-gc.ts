@@ -27,13 +27,18 @@ export function trackRelayedBytes(bytes: number): void {
 }
 
 /**
- * Like `source.pipe(target)`, with a minor GC every 2 MB. With 4 MB, the copies of an HTTP response still force full GCs
- * in a process with a small heap.
+ * Like {@link trackStreamedBytes}, with a minor GC every 2 MB. With 4 MB, the copies of an HTTP response still force full
+ * GCs in a process with a small heap.
  */
+export function trackReceivedBytes(bytes: number): void {
+  trackStreamedBytes(8 * bytes);
+}
+
+/** Like `source.pipe(target)`, with {@link trackReceivedBytes}. */
 export function pipeTracked(source: Readable, target: Writable): void {
   source.pipe(target);
   source.on('data', (chunk: Buffer) => {
-    trackStreamedBytes(8 * chunk.length);
+    trackReceivedBytes(chunk.length);
   });
 }
 

@@ -13,6 +13,7 @@ const SHA256_BYTES = 32;
 const NS_PER_SECOND = 1_000_000_000n;
 /** The type byte is the index plus one. */
 const TYPES = ['entry', 'data', 'chunk', 'hole', 'remove', 'progress', 'volume', 'summary', 'end'] as const;
+const NO_BYTES = new Uint8Array();
 const FLAG_SPARSE = 1;
 const FLAG_BEFORE_EPOCH = 2;
 /** Matches an empty, `.` or `..` component. */
@@ -235,7 +236,7 @@ export function encodeTreeRecord(record: TreeRecord): Uint8Array {
 
 /** Encodes the part of a `data` record that precedes its bytes, for callers that avoid a copy. */
 export function encodeTreeDataHeader(offset: number, length: number): Uint8Array {
-  return frame({ type: 'data', offset, bytes: new Uint8Array() }, length);
+  return frame({ type: 'data', offset, bytes: NO_BYTES }, length);
 }
 
 /** Checked without a schema, because worker threads load this module and must start quickly. */

@@ -1,6 +1,6 @@
-import { createCipheriv, createSecretKey, type KeyObject } from 'node:crypto';
 import { readSync } from 'node:fs';
 
+import type { GmacHasher } from '@skep/io/libc/gmac';
 import type { TreeEntry, TreeRecord } from '@skep/wire';
 
 import type { CatalogReader, CatalogWriter } from './catalog.ts';
@@ -11,7 +11,6 @@ const BLOCK_BYTES = 64 * 1024;
 /** Small enough to stay in the CPU cache between the read and the tag. */
 const READ_BYTES = 4 * BLOCK_BYTES;
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
-const NONCE = Buffer.alloc(12);
 
 /** Whether all of at most 64 KiB are zero. */
 export function isZero(bytes: Uint8Array): boolean {
@@ -21,6 +20,8 @@ export function isZero(bytes: Uint8Array): boolean {
 interface FileDiff {
   readonly fd: number;
   readonly entry: TreeEntry;
+  /** Another process may be writing to the file. */
+  readonly isShared: boolean;
   /** Positioned at the first block of the previous version of the file, if there is one. */
   readonly base: CatalogReader | undefined;
   /** Receives the tags of the blocks as they were read. */
@@ -29,13 +30,16 @@ interface FileDiff {
   readonly emit: (record: TreeRecord) => void;
 }
 
-/** Finds the blocks of a file that differ from a catalog. */
+/**
+ * Finds the blocks of a file that differ from a catalog. Their tags are AES-GMAC, several times faster than SHA-256. That
+ * is safe because whoever writes the files sees neither the key nor a tag, and so cannot construct a collision.
+ */
 export class BlockDiffer {
-  readonly #key: KeyObject;
-  readonly #buffer = Buffer.allocUnsafeSlow(READ_BYTES);
+  readonly #hasher: GmacHasher;
+  readonly #buffer = new Uint8Array(READ_BYTES);
 
-  constructor(key: Uint8Array) {
-    this.#key = createSecretKey(key);
+  constructor(hasher: GmacHasher) {
+    this.#hasher = hasher;
   }
 
   /** Reads exactly `entry.size` bytes, with zeros for those that were truncated meanwhile. Yields after each read. */
@@ -43,7 +47,7 @@ export class BlockDiffer {
     const { size, isSparse } = file.entry;
     let offset = 0;
     while (offset < size) {
-      if (offset === 0 || isSparse) {
+      if ((offset === 0 && file.isShared) || isSparse) {
         offset = Math.floor(seekData(file.fd, offset) / BLOCK_BYTES) * BLOCK_BYTES;
       }
       if (offset < size) {
@@ -55,7 +59,7 @@ export class BlockDiffer {
     emitHoles(file, Math.ceil(size / BLOCK_BYTES));
   }
 
-  #read(fd: number, offset: number, length: number): Buffer {
+  #read(fd: number, offset: number, length: number): Uint8Array {
     for (let done = 0; done < length;) {
       const count = readSync(fd, this.#buffer, done, length - done, offset + done);
       if (count === 0) {
@@ -67,7 +71,7 @@ export class BlockDiffer {
     return this.#buffer.subarray(0, length);
   }
 
-  #compare(file: FileDiff, offset: number, bytes: Buffer): void {
+  #compare(file: FileDiff, offset: number, bytes: Uint8Array): void {
     let changedFrom = 0;
     const emitChanged = (end: number): void => {
       if (end > changedFrom) {
@@ -85,11 +89,11 @@ export class BlockDiffer {
     emitChanged(bytes.length);
   }
 
-  #needsData(file: FileDiff, index: number, block: Buffer): boolean {
+  #needsData(file: FileDiff, index: number, block: Uint8Array): boolean {
     if (isZero(block)) {
       return false;
     }
-    const tag = this.#tag(block);
+    const tag = this.#hasher.tag(block);
     file.catalog?.addBlock(index, tag);
     emitHoles(file, index);
     if (file.base?.blockIndex !== index) {
@@ -98,17 +102,6 @@ export class BlockDiffer {
     const isChanged = !tag.equals(file.base.tag);
     file.base.nextBlock();
     return isChanged;
-  }
-
-  /**
-   * AES-GMAC as a keyed hash, several times faster than SHA-256. The fixed nonce makes tags comparable. It is safe
-   * because whoever writes the files sees neither the key nor a tag, and so cannot construct a collision.
-   */
-  #tag(block: Buffer): Buffer {
-    const cipher = createCipheriv('aes-128-gcm', this.#key, NONCE);
-    cipher.setAAD(block);
-    cipher.final();
-    return cipher.getAuthTag();
   }
 }
 

@@ -1,6 +1,6 @@
 import { PassThrough, Transform, Writable, type Readable } from 'node:stream';
 
-import { trackStreamedBytes } from '@skep/io/buffer-gc';
+import { trackReceivedBytes, trackStreamedBytes } from '@skep/io/buffer-gc';
 
 import { THREAD_CHUNK_BYTES } from './record-output.ts';
 
@@ -79,7 +79,7 @@ export function coalesceChunks(): Transform {
           flush();
         }
       }
-      trackStreamedBytes(chunk.length);
+      trackReceivedBytes(chunk.length);
       timer ??= setTimeout(flush, COALESCE_DELAY_MS);
       callback();
     },

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { trackStreamedBytes } from '@skep/io/buffer-gc';
 import { errnoOf, isDiskFull } from '@skep/io/fs';
+import { GmacHasher } from '@skep/io/libc/gmac';
 import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { ConfinedWorker } from '@skep/oci/confined';
@@ -152,17 +153,14 @@ async function update(job: PassOptions, defer: Defer, output: RecordOutput | und
     rmSync(newPath, { force: true });
   });
   const catalog = closing(defer, new CatalogWriter(newPath));
+  const hasher = closing(defer, new GmacHasher(job.key));
   chrootThread(job.root);
   const usage = new UsageCounter();
   if (output !== undefined && base.item === undefined && usage.advance(USAGE_SLICE_MS.first)) {
     output.add({ type: 'progress', totalBytes: usage.bytes });
   }
   const trustsSignatures = base.origin === origin;
-  await walk(
-    new TreeDiffer(defined({ key: job.key, base, trustsSignatures, catalog, output })),
-    output,
-    usage,
-  );
+  await walk(new TreeDiffer(defined({ hasher, base, trustsSignatures, catalog, output })), output, usage);
   const digest = catalog.finish(origin);
   worker.leaveRoot();
   await worker.checkAborted();
@@ -182,11 +180,12 @@ async function capture(job: PassOptions & CloneOptions, defer: Defer): Promise<v
   defer(() => {
     closeSync(directoryFd);
   });
+  const hasher = closing(defer, new GmacHasher(job.key));
   chrootThread(job.root);
   const output = new RecordOutput();
   const trustsSignatures = base.origin === origin;
   await walk(
-    new TreeDiffer({ key: job.key, base, trustsSignatures, output, clones: { directoryFd, list } }),
+    new TreeDiffer({ hasher, base, trustsSignatures, output, clones: { directoryFd, list } }),
     output,
   );
   list.finish(origin);
@@ -194,13 +193,14 @@ async function capture(job: PassOptions & CloneOptions, defer: Defer): Promise<v
 }
 
 async function readClones(job: CloneOptions, defer: Defer): Promise<void> {
+  const hasher = closing(defer, new GmacHasher(job.key));
   chrootThread(job.cloneDir);
   const list = closing(defer, new CatalogReader(CLONE_LIST));
   if (list.origin === '') {
     throw new SwarmError('data_loss', 'the list of reflinked files is missing or corrupt');
   }
   const output = new RecordOutput();
-  await drive(diffClones(list, new BlockDiffer(job.key), output), output);
+  await drive(diffClones(list, new BlockDiffer(hasher), output), output);
   await sendEnd(output, '');
 }
 
@@ -214,7 +214,7 @@ function* diffClones(list: CatalogReader, blocks: BlockDiffer, output: RecordOut
     const fd = openSync(path, 'r');
     try {
       emit({ type: 'entry', entry, isFresh: false });
-      yield* blocks.diff({ fd, entry, base: list, catalog: undefined, emit });
+      yield* blocks.diff({ fd, entry, isShared: false, base: list, catalog: undefined, emit });
     } finally {
       closeSync(fd);
     }

@@ -1,6 +1,7 @@
 import { closeSync, constants, openSync, readlinkSync, statfsSync } from 'node:fs';
 
 import { isErrno } from '@skep/io/fs';
+import type { GmacHasher } from '@skep/io/libc/gmac';
 import type { TreeEntry, TreeRecord } from '@skep/wire';
 import { encodeTreeEntry } from '@skep/wire/tree-codec';
 
@@ -43,7 +44,7 @@ const BLANK_ENTRY: TreeEntry = {
 };
 
 interface DiffOptions {
-  readonly key: Uint8Array;
+  readonly hasher: GmacHasher;
   readonly base: CatalogReader;
   /** The base was written for this directory and key since the last boot, so its signatures are comparable. */
   readonly trustsSignatures: boolean;
@@ -112,6 +113,8 @@ export class TreeDiffer {
   readonly #options: DiffOptions;
   readonly #base: CatalogReader;
   readonly #blocks: BlockDiffer;
+  /** Other processes may change the tree during the pass. */
+  readonly #isShared: boolean;
   readonly #directories: OpenDirectory[] = [];
   /** The first name of each hard-linked inode of which further names are expected. */
   readonly #firstNames = new Map<string, { path: string; isFresh: boolean; remaining: number }>();
@@ -121,7 +124,8 @@ export class TreeDiffer {
   constructor(options: DiffOptions) {
     this.#options = options;
     this.#base = options.base;
-    this.#blocks = new BlockDiffer(options.key);
+    this.#blocks = new BlockDiffer(options.hasher);
+    this.#isShared = options.output !== undefined;
   }
 
   /** Yields after each small step, so that the caller can send output and check for cancellation. */
@@ -169,7 +173,7 @@ export class TreeDiffer {
       const fd = openFile(path);
       if (fd !== undefined) {
         try {
-          yield* this.#visitFile(path, fd, previous);
+          yield* this.#visitFile(path, fd, stat, previous);
         } finally {
           closeSync(fd);
         }
@@ -228,9 +232,14 @@ export class TreeDiffer {
     return isChanged;
   }
 
-  *#visitFile(path: string, fd: number, previous: CatalogItem | undefined): Generator<void> {
+  *#visitFile(
+    path: string,
+    fd: number,
+    listed: FileStat,
+    previous: CatalogItem | undefined,
+  ): Generator<void> {
     const nowMs = Date.now();
-    const stat = statFile(fd);
+    const stat = this.#isShared ? statFile(fd) : listed;
     if (stat?.type !== S_IFREG) {
       return;
     }
@@ -256,7 +265,7 @@ export class TreeDiffer {
         sendEntry();
         this.#options.output?.add(record);
       };
-      yield* this.#blocks.diff({ fd, entry, base, catalog, emit });
+      yield* this.#blocks.diff({ fd, entry, isShared: this.#isShared, base, catalog, emit });
     }
     this.#skipSubtree(previous);
     this.#rememberName(path, stat, isFresh);
@@ -264,7 +273,7 @@ export class TreeDiffer {
 
   /** Returns the signature if every write after this call will change it, else an empty string. */
   #signatureOf(fd: number, stat: FileStat, nowMs: number): string {
-    const isShared = this.#options.output !== undefined;
+    const isShared = this.#isShared;
     if (
       nowMs - stat.ctimeMs < (isShared ? RACY_MS.shared : RACY_MS.exclusive) ||
       !this.#hasReliableCtime(stat)

@@ -124,7 +124,9 @@ export class TransferSource {
       }
       const send = async (): Promise<void> => {
         const { mountpoint: root } = await this.#checkMovable(grant);
-        response.writeHead(200, { trailer: HEADERS.error }).flushHeaders();
+        response
+          .writeHead(200, { trailer: HEADERS.error, [HEADERS.live]: String(!grant.isFinal) })
+          .flushHeaders();
         const changes = sync.diff({ root, catalogPath: paths.baseCatalog, key });
         const closed = new Promise((resolve) => changes.once('close', resolve));
         response.once('close', () => changes.destroy());

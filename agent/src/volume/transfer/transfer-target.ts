@@ -136,9 +136,12 @@ export class TransferTarget {
     const scan = async (): Promise<string> =>
       (await sync.scan({ root: paths.data, catalogPath: paths.catalog, key, signal })).digest;
     const base = await (isCatalogCurrent ? sync.catalogDigest(paths.catalog) : scan());
-    const expected = await this.#apply(pass, await requestChanges(client, { paths, base, key }));
+    const changes = await requestChanges(client, { paths, base, key });
+    const expected = await this.#apply(pass, changes);
+    // A scan has verified the base already. The final pass scans even an unchanged copy.
+    const isVerified = expected === base && changes.headers[HEADERS.live] === 'true';
     // The disk writes while the CPU verifies.
-    const [digest] = await Promise.all([scan(), flush(paths)]);
+    const [digest] = await Promise.all([isVerified ? base : scan(), flush(paths)]);
     if (digest !== expected) {
       throw new SwarmError('unavailable', 'the copy differs from what the source node sent');
     }
