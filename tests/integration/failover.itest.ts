@@ -1,3 +1,4 @@
+import { mustCall } from '@skep/lab';
 import { beforeAll, expect, test } from 'vitest';
 
 import { runningContainers, taskIds, waitSettled } from './cluster-view.ts';
@@ -36,6 +37,33 @@ test('a leader that most nodes cannot reach hands over, and no task is replaced'
     await lab.switch.heal();
   }
   expect((await taskIds(lab)).sort()).toEqual(before.sort());
+});
+
+test('a worker protects a bound volume, with and without a leader', async () => {
+  const { lab } = fixture;
+  const removal = async (): Promise<string> => (await fixture.docker('h3', 'volume rm kept')).stderr;
+  const mounts = ['kept', 'forced'].map((name) => `--mount source=${name},target=/${name}`).join(' ');
+  const create = `service create --name db --stop-signal KILL --constraint node.hostname==h3 ${mounts}`;
+  await fixture.swarmOk('h1', create, fixture.image, 'sleep', '99999');
+  await fixture.swarmOk('h1', 'service scale db=0');
+  await expect.poll(removal, POLL).toContain('in use by service db');
+  expect((await fixture.swarm('h3', 'volume rm kept')).stderr).toContain('in use by service db');
+  const request = { method: 'DELETE', path: '/api/v1/volumes/kept?node=h3&force=false' };
+  await expect(mustCall(lab.host('h1').paths.apiSocket, request)).rejects.toThrow('in use by service db');
+  await fixture.dockerOk('h3', 'volume prune --all --force');
+  await fixture.dockerOk('h3', 'run --rm --volume standalone:/data', fixture.image, 'true');
+  await lab.switch.partition(MANAGERS, ['h3']);
+  try {
+    const [error] = await Promise.all([removal(), fixture.dockerOk('h3', 'volume rm standalone')]);
+    expect(error).toContain('no leader is available');
+    await fixture.dockerOk('h3', 'volume rm --force forced');
+  } finally {
+    await lab.switch.heal();
+  }
+  await fixture.swarmOk('h1', 'service rm db');
+  await expect.poll(removal, POLL).toBe('');
+  expect(await fixture.dockerOk('h3', 'volume ls --quiet')).toBe('');
+  await waitSettled(lab);
 });
 
 test('a command ends a hold, and only a confirmed power-off releases an at-most-once task', async () => {

@@ -129,3 +129,30 @@ test('a volume prune without "all" keeps an anonymous volume that a service moun
   expect(await isPrunable([volume.name])).toBe(false);
   expect(await isPrunable([])).toBe(true);
 });
+
+const BOUND = { names: ['data'], bound: [{ name: 'data', services: ['db'] }] };
+
+test.each([
+  ['a bound volume', BOUND, false, /service db; remove the service.*--force/],
+  ['a stale copy', { names: ['data'], bound: [] }, true, /^$/],
+  ['a volume that a 0.3.0 leader needs', { names: ['data'] }, true, /a service or its rollback/],
+  ['the volume of a task without a leader', undefined, true, /no leader/],
+  ['a volume of an earlier version without a leader', undefined, undefined, /no leader/],
+  ['a standalone volume without a leader', undefined, false, /^$/],
+])('checks the removal of %s', async (_title, response, wasUsedByTask, error) => {
+  const { volumes } = harness.engine;
+  volumes.volumes.set('data', { ...(await volumes.create({ name: 'data' })), wasUsedByTask });
+  const call = () => (response ? Promise.resolve(response) : Promise.reject(new Error('timed out')));
+  Object.assign(harness.context, { managerClient: () => ({ call }) });
+  const { status, json } = await harness.call('DELETE', '/volumes/data');
+  expect(status === 409 ? json.message : '').toMatch(error);
+  expect(volumes.volumes.has('data')).toBe(status === 409);
+});
+
+test('force removes a bound volume, unless Compose sets it', async () => {
+  await harness.engine.volumes.create({ name: 'data' });
+  Object.assign(harness.context, { managerClient: () => ({ call: () => Promise.resolve(BOUND) }) });
+  const headers = { 'user-agent': 'compose/v2.39.1' };
+  expect((await harness.call('DELETE', '/volumes/data?force=1', { headers })).status).toBe(409);
+  expect((await harness.call('DELETE', '/volumes/data?force=1')).status).toBe(204);
+});

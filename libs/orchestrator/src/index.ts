@@ -104,7 +104,7 @@ export {
   unsearchedDirectories,
   type Inventory,
 } from './volumes/inventory.ts';
-export { neededVolumeNames, volumeNeeds, type VolumeNeed } from './volumes/needed-volumes.ts';
+export { boundVolumes, neededVolumeNames, volumeNeeds, type VolumeNeed } from './volumes/needed-volumes.ts';
 export {
   assertNotInTransfer,
   canTransfer,

@@ -100,6 +100,7 @@ export {
 export { isTaskStream, type TaskStreamOpen } from './task-streams.ts';
 export { PACKAGE_PART_BYTES } from './upgrade.ts';
 export {
+  type BoundVolumesResponse,
   BackupHooks,
   IMPORT_ID_PREFIX,
   NodeVolume,

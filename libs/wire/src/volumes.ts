@@ -33,7 +33,13 @@ export type VolumeReport = z.infer<typeof VolumeReport>;
 
 /** Requests the names of the volumes that a prune on the calling node must keep. */
 export const BoundVolumesRequest = z.object({ t: z.literal('boundVolumes') });
-export const BoundVolumesResponse = z.object({ t: z.literal('volumeNames'), names: z.array(z.string()) });
+export const BoundVolumesResponse = z.object({
+  t: z.literal('volumeNames'),
+  names: z.array(z.string()),
+  /** The volumes that only a forced removal may delete. Leaders up to 0.3.0 omit it. */
+  bound: z.array(z.object({ name: z.string(), services: z.array(z.string()) })).optional(),
+});
+export type BoundVolumesResponse = z.infer<typeof BoundVolumesResponse>;
 
 /** Requests of the leader, as members of `HostRequest`. All are idempotent. */
 export const VOLUME_REQUESTS = [

@@ -3,7 +3,6 @@ import { imagesOf, liveSpecs, retainedSpecs } from '@skep/model';
 import { familiarReference, parseReferenceParts } from '@skep/oci';
 
 import type { ImageApi, ImageDetails } from '../../engine/api/image-api.ts';
-import type { VolumeDetails } from '../../volume/local/volume-api.ts';
 import type { DockerApiContext } from '../context.ts';
 
 /**
@@ -82,22 +81,4 @@ function isReferenceTo({ id, tags, manifestDigest }: ImageDetails, text: string)
   return digest === undefined
     ? tags.includes(familiarReference({ ...parsed.value, tag }))
     : digest === manifestDigest;
-}
-
-/** Returns a predicate for the volumes that a service or its rollback needs. Without a leader, all named ones count. */
-export async function neededVolumes({
-  node,
-  managerClient,
-  log,
-}: DockerApiContext): Promise<(volume: VolumeDetails) => boolean> {
-  if ((await node.info()).state === 'inactive') {
-    return () => false;
-  }
-  const response = await managerClient?.()
-    ?.call('boundVolumes', {})
-    .catch((err: unknown) => {
-      log.warn({ err }, 'named volumes are not pruned, because their bindings could not be read');
-    });
-  const needed = new Set(response?.names);
-  return ({ name, isAnonymous }) => (response === undefined ? !isAnonymous : needed.has(name));
 }

@@ -14,7 +14,10 @@ import { volumeLabels, volumeToDocker } from '../convert/volume-json.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
 import { withFilterTimeout } from './filter-timeout.ts';
-import { neededVolumes } from './prune-protection.ts';
+import { assertUnbound, neededVolumes } from './volume-protection.ts';
+
+/** `docker compose down --volumes` always sets `force`, so that is not a decision of the user. */
+const COMPOSE_USER_AGENT = /\bcompose\//;
 
 export function volumeRoutes(context: DockerApiContext): Route[] {
   const { volumes } = context.engine;
@@ -25,10 +28,7 @@ export function volumeRoutes(context: DockerApiContext): Route[] {
     route('GET /volumes/{name}', async (exchange) => {
       exchange.sendJson(200, volumeToDocker(await volumes.inspect(exchange.param('name'))));
     }),
-    route('DELETE /volumes/{name}', async (exchange) => {
-      await volumes.remove(exchange.param('name'), { force: exchange.flag('force') });
-      exchange.sendEmpty(204);
-    }),
+    route('DELETE /volumes/{name}', (exchange) => remove(context, exchange)),
   ];
 }
 
@@ -60,6 +60,16 @@ async function create({ engine }: DockerApiContext, exchange: Exchange): Promise
     ...(body.Labels === undefined ? {} : { labels: body.Labels }),
   });
   exchange.sendJson(201, volumeToDocker(volume));
+}
+
+async function remove(context: DockerApiContext, exchange: Exchange): Promise<void> {
+  const name = exchange.param('name');
+  const force = exchange.flag('force');
+  if (!force || COMPOSE_USER_AGENT.test(exchange.header('user-agent') ?? '')) {
+    await assertUnbound(context, name);
+  }
+  await context.engine.volumes.remove(name, { force });
+  exchange.sendEmpty(204);
 }
 
 async function prune(context: DockerApiContext, exchange: Exchange): Promise<void> {

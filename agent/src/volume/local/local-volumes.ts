@@ -14,7 +14,7 @@ import type { StateDb } from '../../engine/state/state-db.ts';
 import type { PluginVolume, VolumePlugin } from '../plugin/plugin-storage.ts';
 import { PluginVolumes, type PluginOptions } from '../plugin/plugin-volumes.ts';
 import { directoryBytes } from './directory-bytes.ts';
-import { checkHostVolume, hasOptions, originOf } from './host-volumes.ts';
+import { checkHostVolume, hasOptions, isTaskContainer, originOf } from './host-volumes.ts';
 import { isMountNeeded } from './mount-options.ts';
 import { SubpathMounts } from './subpath-mounts.ts';
 import type { VolumeApi, VolumeDetails, VolumeSpec } from './volume-api.ts';
@@ -140,9 +140,13 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
   /** Creates or finds the volume of a container's mount. @throws SwarmError as {@link checkHostVolume} too. */
   async createForMount(mount: VolumeMountConfig, config: ContainerConfig): Promise<VolumeDetails> {
     const { source: name, driver, driverOptions: options, labels } = mount;
-    return this.#create(defined({ name, driver, options, labels }), 'mount', (existing) => {
+    const volume = await this.#create(defined({ name, driver, options, labels }), 'mount', (existing) => {
       checkHostVolume(existing, mount, config);
     });
+    if (isTaskContainer(config) && volume.name === name && volume.wasUsedByTask !== true) {
+      await this.#mutex.run(name, () => this.#records.put({ ...this.#get(name), wasUsedByTask: true }));
+    }
+    return volume;
   }
 
   /** Versions up to 0.2.0 did not record the origin of a volume. The containers that they left show it. */
@@ -174,7 +178,9 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       const existing = this.#records.get(name);
       if (existing === undefined) {
         const plugin = isPluginDriver(driver) ? await this.plugins.create(driver, name, options) : undefined;
-        return this.#add(defined({ name, labels, options, isAnonymous, origin, plugin }));
+        return this.#add(
+          defined({ name, labels, options, isAnonymous, origin, plugin, wasUsedByTask: false }),
+        );
       }
       const reused = reuseVolume(existing, spec);
       checkExisting?.(existing);
@@ -441,6 +447,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       labels: record.labels,
       options: record.options,
       isAnonymous: record.isAnonymous,
+      wasUsedByTask: record.wasUsedByTask,
       dataId: record.dataId ?? record.copyId,
       usedBy: this.#options.usersOf(record.name),
     };

@@ -15,6 +15,8 @@ export interface VolumeDetails {
   readonly options: Readonly<Record<string, string>>;
   /** Created for one container, without a user-specified name. */
   readonly isAnonymous: boolean;
+  /** Whether a task has mounted it by name. Unknown after a transfer, and for volumes of versions up to 0.3.0. */
+  readonly wasUsedByTask?: boolean | undefined;
   /** Identifies the data. A move keeps it; a restore changes it. */
   readonly dataId?: string;
   /** IDs of the containers that use it. */

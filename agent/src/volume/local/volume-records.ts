@@ -21,6 +21,8 @@ export interface VolumeRecord {
   readonly labels: Readonly<Record<string, string>>;
   readonly options: Readonly<Record<string, string>>;
   readonly isAnonymous: boolean;
+  /** Whether a task has mounted it by name. Unknown after a transfer, and for volumes of versions up to 0.3.0. */
+  readonly wasUsedByTask?: boolean | undefined;
   /** Absent for the `local` driver. */
   readonly plugin?: VolumePlugin;
   /**
@@ -112,6 +114,7 @@ export class VolumeRecords {
     const record: VolumeRecord = {
       ...(existing ?? { name, createdAtMs: Date.now(), options: {}, copyId: newCopyId() }),
       isAnonymous: false,
+      wasUsedByTask: undefined,
       labels,
       dataId: request.dataId ?? newCopyId(),
       transferId,

@@ -242,7 +242,9 @@ function RemoveDialog({ copy, others, onClose, onDone }: CopyDialogProps) {
       command={`swarm volume rm ${name} --node ${node}`}
       onClose={onClose}
       act={async () => {
-        await call('removeVolume', { params: { volume: name }, query: { node: nodeId } });
+        // The confirmation covers a binding only if the dialog has shown it.
+        const force = boundServices(copy.placement).length > 0;
+        await call('removeVolume', { params: { volume: name }, query: { node: nodeId, force } });
         onDone();
       }}
     >

@@ -63,10 +63,14 @@ export const volumeEndpoints = {
     method: 'DELETE',
     path: '/volumes/:volume',
     tag: 'volumes',
-    summary: 'Remove a volume and its data. Fails if a container other than an exited task uses it',
+    summary:
+      'Remove a volume and its data. Fails if a container other than an exited task uses it, and with `force=false` if a service is bound to it',
     access: 'volume.write',
     params,
-    query: NodeQuery,
+    query: NodeQuery.extend({
+      /** `false` fails if a service is bound to the volume. Default: `true`. */
+      force: QueryFlag.optional(),
+    }),
     response: z.object({ ...nodeShape, volume: z.string() }),
   }),
   listVolumeFiles: endpoint({

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 
 import { processTimers } from '@skep/io/timers';
-import { neededVolumeNames } from '@skep/orchestrator';
+import { boundVolumes, neededVolumeNames } from '@skep/orchestrator';
 
 import { notLeader } from '../leadership/leader-errors.ts';
 import { serveRpc, type RpcHandlers } from '../transport/rpc-server.ts';
@@ -29,6 +29,7 @@ export function serveChannels(components: ManagerComponents, log: Logger): void 
     boundVolumes: (_request, { nodeId }) => ({
       t: 'volumeNames',
       names: components.view((tx) => neededVolumeNames(tx, nodeId)),
+      bound: components.view((tx) => boundVolumes(tx, nodeId)),
     }),
     reportUpgrade: (request, { nodeId }) => upgrades.server.report(request, nodeId),
     readPackage: (request, { nodeId }) => upgrades.server.readPackage(request, nodeId),

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { removeService, updateService } from '../control/service.ts';
 import { VolumeCluster, mount, withMounts } from '../testing/volume-cluster.ts';
-import { neededVolumeNames, volumeNeeds } from './needed-volumes.ts';
+import { boundVolumes, neededVolumeNames, volumeNeeds } from './needed-volumes.ts';
 
 const idle = (name: string, source: string) =>
   withMounts(name, [mount(source)], { mode: { type: 'replicated', replicas: 0 } });
@@ -37,4 +37,15 @@ test('a removed service needs no volume while its tasks stop', () => {
   cluster.run((tx) => removeService(tx, 'db'));
   expect(cluster.view.list('service')).toMatchObject([{ pendingDelete: true }]);
   expect(neededVolumeNames(cluster.view, cluster.view.list('task')[0]?.nodeId ?? '')).toEqual([]);
+});
+
+test('a volume stays bound on its node until the service is removed', () => {
+  const cluster = new VolumeCluster();
+  cluster.deploy(withMounts('db', [mount('data')]));
+  const nodeId = cluster.view.list('task')[0]?.nodeId ?? '';
+  cluster.change((tx) => updateService(tx, { service: 'db', spec: idle('db', 'data') }));
+  expect(boundVolumes(cluster.view, nodeId)).toEqual([{ name: 'data', services: ['db'] }]);
+  expect(boundVolumes(cluster.view, 'other')).toEqual([]);
+  cluster.run((tx) => removeService(tx, 'db'));
+  expect(boundVolumes(cluster.view, nodeId)).toEqual([]);
 });

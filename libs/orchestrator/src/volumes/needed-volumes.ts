@@ -17,16 +17,11 @@ export function volumeNeeds(tx: ReadTx, copies: readonly Volume[] = tx.list('vol
 
 function needsOf(tx: ReadTx, copies: readonly Volume[], sources: readonly string[]): VolumeNeed {
   const index = new VolumeIndex(tx);
-  const boundTo = new Map(
-    copies.map((copy) => [
-      copy.id,
-      index.boundServices(copy).find(({ pendingDelete }) => pendingDelete !== true),
-    ]),
-  );
+  const boundTo = new Map(copies.map((copy) => [copy.id, boundServiceNames(index, copy)[0]]));
   return (nodeId, name) => {
     const service = boundTo.get(volumeIdOf(nodeId, name));
     if (service !== undefined) {
-      return `service ${service.spec.name} is bound to this volume`;
+      return `service ${service} is bound to this volume`;
     }
     return sources.some((source) => matches(source, name))
       ? 'a service or its rollback mounts this volume'
@@ -42,6 +37,23 @@ export function neededVolumeNames(tx: ReadTx, nodeId: string): string[] {
   const reported = copies.map(({ name }) => name);
   const literal = sources.filter((source) => !source.includes('{{'));
   return [...new Set([...reported, ...literal])].filter((name) => need(nodeId, name) !== undefined);
+}
+
+/** Returns the volumes of a node that hold the data of a service. A removed service binds none. */
+export function boundVolumes(tx: ReadTx, nodeId: string): { name: string; services: string[] }[] {
+  const index = new VolumeIndex(tx);
+  return tx
+    .list('volume')
+    .filter((copy) => copy.nodeId === nodeId)
+    .map((copy) => ({ name: copy.name, services: boundServiceNames(index, copy) }))
+    .filter(({ services }) => services.length > 0);
+}
+
+function boundServiceNames(index: VolumeIndex, copy: Volume): string[] {
+  return index
+    .boundServices(copy)
+    .filter(({ pendingDelete }) => pendingDelete !== true)
+    .map(({ spec }) => spec.name);
 }
 
 function mountedSources(tx: ReadTx): string[] {

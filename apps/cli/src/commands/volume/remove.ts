@@ -20,7 +20,7 @@ export function registerVolumeRemove(volume: Command): void {
     .description('remove volumes; for data directories and copies on lost nodes, remove only the record')
     .examples('swarm volume rm data', 'swarm volume rm --node worker-2 shop_pgdata')
     .option('--node <name>', 'remove the copy on this node; required when there are several')
-    .option('-f, --force', 'do not prompt for confirmation, and ignore a volume that does not exist')
+    .option('-f, --force', 'remove a bound volume without confirmation, and ignore a missing volume')
     .handle<RemoveOptions>(async ({ connection, options, args }) => {
       const nodes = options.node === undefined ? undefined : [options.node];
       const inventory = await readInventory(connection, { names: args, nodes });
@@ -73,7 +73,9 @@ async function removeFromCluster(
   if (risks.length > 0 && options.force !== true) {
     await confirmOnTerminal(`Delete ${copyTitle(copy)} and all of its files?`);
   }
-  await remove(connection, copy, isImplicit && isLocal ? options : undefined);
+  // The user has seen the warning about the binding, for which the engine would reject the removal.
+  const force = options.force === true || copy.state === 'bound';
+  await remove(connection, copy, isImplicit && isLocal ? { force } : undefined);
 }
 
 async function removeFromPlugin(

@@ -116,16 +116,17 @@ describe('volume ls and inspect', () => {
 
 describe('volume rm', () => {
   const ENGINE = 'DELETE /docker/volumes/data?force=false';
+  const FORCED = 'DELETE /docker/volumes/data?force=true';
   const REST = 'DELETE /volumes/data?node=id-h2';
 
   test.each<
     [string, VolumePlacementView[], { flags?: string; exit?: number; writes: string[]; message: RegExp }]
   >([
-    ['warns about the only copy', [placed('h1')], { writes: [ENGINE], message: /data of db.*only copy/s }],
+    ['warns about the only copy', [placed('h1')], { writes: [FORCED], message: /data of db.*only copy/s }],
     [
       'keeps meaning this host',
       [placed('h1'), placed('h2')],
-      { writes: [ENGINE], message: /several copies/ },
+      { writes: [FORCED], message: /several copies/ },
     ],
     ['does not guess', [placed('h2'), placed('h3')], { exit: 2, writes: [], message: /--node/ }],
     ['spares data on another node', [placed('h2')], { writes: [ENGINE], message: /add --node h2/ }],

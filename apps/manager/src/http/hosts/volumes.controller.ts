@@ -1,7 +1,8 @@
 import { posix } from 'node:path';
 
 import { Controller, Inject, Req, Res, type StreamableFile } from '@nestjs/common';
-import { VolumeIndex, assertNotInTransfer, canTransfer } from '@skep/orchestrator';
+import { SwarmError } from '@skep/kernel';
+import { VolumeIndex, assertNotInTransfer, boundVolumes, canTransfer } from '@skep/orchestrator';
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
@@ -49,6 +50,13 @@ export class VolumesController {
     const host = this.hosts.resolveNode(query.node);
     const canRemoveTasks = this.hosts.view((tx) => {
       assertNotInTransfer(new VolumeIndex(tx), { name: volume, nodeId: host.nodeId });
+      const bound = boundVolumes(tx, host.nodeId).find(({ name }) => name === volume);
+      if (bound !== undefined && query.force === false) {
+        throw new SwarmError(
+          'failed_precondition',
+          `volume ${volume} is in use by service ${bound.services.join(', ')}; remove the service first, or delete the data with force=true`,
+        );
+      }
       return canTransfer(tx.get('node', host.nodeId));
     });
     await this.hosts.send(host.nodeId, {
