@@ -1,10 +1,10 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import type { Client, Plan } from '@skep/contract';
+import { LINEARIZABLE, allPages, type Client, type Plan } from '@skep/contract';
 import { writeFileAtomically } from '@skep/io/fs';
-import { defined } from '@skep/kernel';
-import type { ServiceSpec } from '@skep/model';
+import { SwarmError, defined } from '@skep/kernel';
+import type { ServiceSpec, Task } from '@skep/model';
 
 import { converge } from '../../wait/converge.ts';
 import { listWithOneOffTasks, waitForTasksToStop } from '../../wait/task-stop.ts';
@@ -15,6 +15,7 @@ import type { ObjectPlan } from '../plan/objects.ts';
 import { servicesInSkep, type WorkloadPlan } from '../plan/plan.ts';
 import type { TargetState } from '../plan/target.ts';
 import type { Workload } from '../plan/workloads.ts';
+import { checkSkepWriters, isWriterOf } from '../plan/writers.ts';
 import { listServices, type Migration } from './migration.ts';
 
 /* Starts workloads in Skep, and removes them again. */
@@ -136,8 +137,10 @@ export async function removeFromSkep(
   workload: Workload,
   target: TargetState,
 ): Promise<void> {
-  const { connection, line, options } = migration;
-  const { client } = connection;
+  const {
+    connection: { client },
+    line,
+  } = migration;
   const { name, kind } = workload;
   const services = servicesInSkep(workload, target);
   if (services.length > 0) {
@@ -148,21 +151,72 @@ export async function removeFromSkep(
       `${name}: saved its definition in Skep to ${await saveFile(migration, `${name}.undone`, source)}`,
     );
   }
-  const flags = { quiet: options.isQuiet };
   if (services.length > 0) {
     await (kind === 'service'
       ? client.call('removeService', { params: { service: name } })
       : client.call('removeStack', { params: { stack: name } }));
   }
-  // After an interrupted run, the services are gone but their tasks may still hold ports and shared storage.
-  const names = [...services, ...workload.services].map(({ spec }) => `${spec.name}.`);
+}
+
+/**
+ * Waits for the tasks of a removed workload, which hold ports and shared storage.
+ * @throws SwarmError `failed_precondition` if one that writes data cannot be confirmed as stopped.
+ */
+export async function waitUntilStoppedInSkep(
+  migration: Migration,
+  workload: Workload,
+  target: TargetState,
+): Promise<void> {
+  const { connection, options } = migration;
+  const { name } = workload;
+  const specs = specsOf(workload, target);
+  let remaining: readonly Task[] = [];
   await waitForTasksToStop(
     connection,
     {
       subject: name,
-      tasks: () => listWithOneOffTasks(client, { name: [...new Set(names)] }),
+      tasks: async () => (remaining = await listTasksOf(connection.client, specs)),
       isRemoval: true,
     },
-    flags,
+    { quiet: options.isQuiet },
   );
+  const problems = await findUnreachableWriters(migration, [workload], target);
+  // A node that has just reconnected is reachable, but has not stopped its tasks yet.
+  if (
+    problems.length > 0 ||
+    remaining.some((task) => task.status.state === 'running' && isWriterOf(specs, task))
+  ) {
+    const summary = `${name} was removed from Skep, but not started in Docker; run the command again when its tasks have stopped`;
+    throw new SwarmError('failed_precondition', [summary, ...problems].join('\n'));
+  }
+}
+
+/** Describes the unreachable nodes on which the workloads may write data, whether or not their services still exist. */
+export async function findUnreachableWriters(
+  { connection: { client } }: Migration,
+  workloads: readonly Workload[],
+  target: TargetState,
+): Promise<string[]> {
+  const nodes = await allPages((query) => client.call('listNodes', { query, headers: LINEARIZABLE }));
+  const problems: string[] = [];
+  for (const specs of workloads.map((workload) => specsOf(workload, target))) {
+    problems.push(...checkSkepWriters(specs, await listTasksOf(client, specs), { ...target, nodes }));
+  }
+  return problems;
+}
+
+function specsOf(workload: Workload, target: TargetState): ServiceSpec[] {
+  const prefix = workload.kind === 'service' ? '' : `${workload.name}_`;
+  return [
+    ...servicesInSkep(workload, target).map(({ spec }) => spec),
+    // The move adds a missing stack prefix.
+    ...workload.services.map(({ spec }) =>
+      spec.name.startsWith(prefix) ? spec : { ...spec, name: prefix + spec.name },
+    ),
+  ];
+}
+
+async function listTasksOf(client: Client, specs: readonly ServiceSpec[]): Promise<readonly Task[]> {
+  const name = [...new Set(specs.map((spec) => `${spec.name}.`))];
+  return name.length === 0 ? [] : listWithOneOffTasks(client, { name });
 }

@@ -6,7 +6,7 @@ import { keyOfCopy } from '../plan/volumes.ts';
 import { startInDocker } from './docker-switch.ts';
 import type { RenewLocks } from './lock.ts';
 import { removeHelpers, type Migration, type Snapshot } from './migration.ts';
-import { removeFromSkep } from './skep-switch.ts';
+import { findUnreachableWriters, removeFromSkep, waitUntilStoppedInSkep } from './skep-switch.ts';
 import { VolumeMove } from './volumes.ts';
 
 const isTouched = ({ workload }: WorkloadPlan): boolean => workload.markers.length > 0;
@@ -50,11 +50,23 @@ export async function undoPlan(
   { source, target, plan }: Snapshot,
   renewLocks: RenewLocks,
 ): Promise<void> {
+  const touched = plan.steps
+    .flat()
+    .filter(isTouched)
+    .map(({ workload }) => workload);
+  const problems = await findUnreachableWriters(migration, touched, target);
+  if (problems.length > 0) {
+    throw new SwarmError(
+      'failed_precondition',
+      `nothing was changed, because the undo is blocked:\n${problems.join('\n')}`,
+    );
+  }
   await removeHelpers(migration, source, plan.steps.flat());
   for (const step of plan.steps.toReversed()) {
     await renewLocks();
     for (const { workload } of step.filter(isTouched)) {
       await removeFromSkep(migration, workload, target);
+      await waitUntilStoppedInSkep(migration, workload, target);
     }
     await renewLocks();
     for (const item of step) {

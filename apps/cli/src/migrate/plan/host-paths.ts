@@ -6,7 +6,7 @@ import { addConstraints, constraintsFor, matchingNodes, type Constrained, type N
 import type { SourceService } from './workloads.ts';
 
 /** Paths that every host has, and that hold no data of a service. */
-const SYSTEM_PATH =
+export const SYSTEM_PATH =
   /^\/(?:$|(?:dev|proc|sys|run|var\/run|var\/log|lib\/modules|usr\/share\/zoneinfo)(?:\/|$)|etc\/(?:localtime|timezone|hostname|machine-id|os-release)$)/;
 /** A path inside a volume is not matched, because it holds the data of a service. */
 const DOCKER_DATA = /^\/var\/lib\/docker(?:\/(?!volumes\/.)|$)/;

@@ -31,6 +31,7 @@ import type { TargetState } from './target.ts';
 import { withDeclaredVolumes } from './volume-drivers.ts';
 import { keyOfCopy, planMounts, type SourceCopy } from './volumes.ts';
 import { workloadsOf, type Workload } from './workloads.ts';
+import { checkDockerWriters } from './writers.ts';
 
 export interface PlanOptions {
   /** Empty: everything. */
@@ -195,6 +196,7 @@ function draftOf(workload: Workload, context: Context): Draft {
             ),
           ]),
       ...(phase === 'pending' && existing.length > 0 ? [blocker(`${conflict}${remedy}`)] : []),
+      ...(phase === 'pending' ? checkDockerWriters(workload, source) : []),
       ...(phase === 'moved'
         ? []
         : [
