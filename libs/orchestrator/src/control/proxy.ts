@@ -8,6 +8,7 @@ import {
   proxySettingsOf,
   type Cluster,
   type ProxySettings,
+  type ServiceSpec,
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -58,8 +59,9 @@ export function updateProxy(tx: WriteTx, patch: ProxyPatch): Cluster {
   for (const field of (['httpPort', 'httpsPort'] as const).filter((name) => proxy[name] !== before[name])) {
     assertListenPortNotReserved(tx, field, proxy[field]);
   }
+  const listening = listedRouteOwnersOf(tx).length > 0 ? before : undefined;
   const updated = tx.update('cluster', { ...cluster, proxy });
-  assertPortsFree(tx, proxy);
+  assertPortsFree(tx, proxy, listening);
   return updated;
 }
 
@@ -89,11 +91,24 @@ function checkedConsoleDomain(tx: ReadTx, text: string): string {
   return host;
 }
 
-function assertPortsFree(tx: ReadTx, settings: ProxySettings): void {
+/** Omits the ports that the proxy took before a release failed. The last good revision has already lost them. */
+function withoutTakenPorts(spec: ServiceSpec, listening: ProxySettings | undefined): ServiceSpec {
+  const ports = spec.endpoint?.ports?.filter(
+    (port) =>
+      listening === undefined ||
+      proxyPortPublishedBy({ ...spec, endpoint: { ports: [port] } }, listening) === undefined,
+  );
+  return { ...spec, endpoint: { ports } };
+}
+
+function assertPortsFree(tx: ReadTx, settings: ProxySettings, listening: ProxySettings | undefined): void {
   const services = listedRouteOwnersOf(tx).length > 0 ? tx.list('service') : [];
   for (const spec of services
     .filter(({ pendingDelete }) => pendingDelete !== true)
-    .flatMap(specsHoldingPorts)) {
+    .flatMap((service) => [
+      service.spec,
+      ...specsHoldingPorts(service).map((held) => withoutTakenPorts(held, listening)),
+    ])) {
     const port = proxyPortPublishedBy(spec, settings);
     if (port !== undefined) {
       throw proxyPortConflict(port === settings.httpPort ? 'httpPort' : 'httpsPort', spec.name, port);

@@ -253,6 +253,15 @@ describe.each(['host', 'ingress'] as const)(
       expect(() => take(cluster)).not.toThrow();
     });
 
+    test('does not block the settings of a proxy that took it before the failure', () => {
+      const cluster = withRemovedPort(80);
+      cluster.create(site('next'));
+      cluster.fail();
+      expect(() => cluster.run((tx) => updateProxy(tx, { httpsPort: 8443 }))).not.toThrow();
+      cluster.run((tx) => updateProxy(tx, { httpPort: 8080 }));
+      expect(() => cluster.run((tx) => updateProxy(tx, { httpPort: 80 }))).toThrow(/service '?web/);
+    });
+
     test.each([next, site('next')])(
       'does not block a service that took it before the failure (%#)',
       (spec) => {
