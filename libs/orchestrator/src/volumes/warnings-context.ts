@@ -1,4 +1,4 @@
-import type { Mount, Service, Volume, VolumeClaim } from '@skep/model';
+import type { Mount, Service, Task, Volume, VolumeClaim } from '@skep/model';
 
 import { claimsOf, concurrentTasks, isGlobal, type SlotSpec } from './claims.ts';
 import type { VolumeIndex } from './volume-index.ts';
@@ -59,6 +59,11 @@ export function volumeTitle(claim: VolumeClaim): string {
 
 export const isBoundTo = ({ users = [] }: Volume, { spec }: Service): boolean =>
   users.some(({ service }) => service === spec.name);
+
+export const startedTasks = ({ tx }: VolumeIndex, { id }: Service): Task[] =>
+  tx
+    .tasksByService(id)
+    .filter(({ startedAtMs, status }) => startedAtMs !== undefined || status.state === 'running');
 
 export function warning(code: string, { spec }: Service, text: string): VolumeWarning {
   return { code: `volume_${code}`, message: `${spec.name}: ${text}` };

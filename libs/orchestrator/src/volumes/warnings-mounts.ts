@@ -10,6 +10,7 @@ import {
   type Volume,
 } from '@skep/model';
 
+import { nodeTitle } from '../nodes/node-name.ts';
 import { isAlive, isActive } from '../tasks/slot.ts';
 import { specChange } from '../tasks/spec-change.ts';
 import { concurrentTasks } from './claims.ts';
@@ -19,6 +20,7 @@ import { nodeNames } from './wait-reasons.ts';
 import {
   isBoundTo,
   mountsOf,
+  startedTasks,
   usedVolumes,
   volumeTitle,
   warning,
@@ -26,6 +28,7 @@ import {
   type VolumeWarning,
   type WarningContext,
 } from './warnings-context.ts';
+import { isUntrackedData } from './warnings-directories.ts';
 
 const normalizePath = (path: string): string => `/${path.split('/').filter(Boolean).join('/')}`;
 const isSameSource = (a: Mount, b: Mount): boolean => a.type === b.type && a.source === b.source;
@@ -36,7 +39,11 @@ const subpathOf = ({ volume }: Mount): string => normalizePath(volume?.subpath ?
 function copiesWithData(service: Service, { claim, copies }: UsedVolume): readonly Volume[] {
   const local = copies.filter((copy) => isBinding(claim, copy));
   const bound = local.filter((copy) => isBoundTo(copy, service));
-  return (bound.length > 0 ? bound : local).filter(mayHaveData);
+  if (bound.length === 0) {
+    return local.filter(mayHaveData);
+  }
+  // An older node reports a directory only once, before the first task writes to it.
+  return claim.mount.type === 'bind' ? bound : bound.filter(mayHaveData);
 }
 
 /** Mounts with data that an update removes, or after which the container sees other files at the same path. */
@@ -45,6 +52,12 @@ export function changedMountWarnings(index: VolumeIndex, before: Service, after:
     const change = describeChange(mount, mountsOf(after));
     if (change === undefined) {
       return [];
+    }
+    if (isUntrackedData(before, mount)) {
+      const nodes = new Set(startedTasks(index, before).map(({ nodeId }) => nodeTitle(index.tx, nodeId)));
+      const where = nodes.size === 0 ? 'in that path' : `on ${[...nodes].sort().join(', ')}`;
+      const text = `host path ${mount.source ?? ''} ${change}. Any data stays ${where}; keep the previous mount to use it`;
+      return [warning('mount_changed', after, text)];
     }
     return usedVolumes(index, before, [mount]).flatMap((used) => {
       const copies = copiesWithData(before, used);

@@ -172,3 +172,75 @@ test('with failover enabled, a single copy is at risk unless constraints pin the
   expect(codes(db([DATA], { on: 'a' }))).toEqual([]);
   expect(text(db([DATA], { on: 'b' }))).toContain('the constraints exclude host-a');
 });
+
+const bind = (source: string): Mount => ({ type: 'bind', source, target: '/data' });
+const inStack = (name: string, mount: Mount, labels = {}): ServiceSpec =>
+  db([mount], { name, labels: { 'com.docker.stack.namespace': name.split('_')[0]!, ...labels } });
+const relative = (name: string, path: string): ServiceSpec =>
+  inStack(name, bind(path), { 'skep.data-directories': path, 'skep.data-sources': `./data=${path}` });
+
+function addShopCopy(name: string, hasData = true): void {
+  const lineage = { dataId: 'd', clock: {}, epoch: 0, owner: { stack: 'shop', path: './data' } };
+  const observed = { storage: 'local', copyId: 'c', hasData, lineage } as const;
+  const users = [{ service: 'shop_db', slot: 1 }];
+  cluster.run((tx) =>
+    tx.create('volume', {
+      id: volumeIdOf('a', name),
+      name,
+      nodeId: 'a',
+      nodeName: 'host-a',
+      observed,
+      users,
+    }),
+  );
+}
+
+test('leaving a directory warns even if it was empty at its last report', () => {
+  apply(relative('shop_db', '/a/data'));
+  addShopCopy('/a/data', false);
+  expect(text(inStack('shop_db', bind('/b/data')))).toContain(
+    '/a/data is replaced by /b/data at /data. Its data',
+  );
+});
+
+test('a host path without the label warns when it is added, loses the label or is replaced', () => {
+  expect(codes(inStack('shop_agent', bind('/var/run/docker.sock')))).toEqual([]);
+  expect(codes(inStack('shop_db', bind('/a/data')))).toEqual(['untracked']);
+  expect(codes(relative('shop_db', '/a/data'))).toEqual([]);
+  expect(text(inStack('shop_db', bind('/a/data')))).toContain('is no longer a data directory');
+  cluster.settle();
+  expect(text(inStack('shop_db', bind('/b/data')))).toMatch(/host path .a.data is replaced .* stays on /);
+});
+
+test.each([
+  ['./data', 'is not an absolute path'],
+  ['/srv/..', 'is the root directory'],
+  ['/data', 'contains no source of a bind mount'],
+])('the data directory %s is reported once', (path, problem) => {
+  const labels = { 'skep.data-directories': path };
+  expect(text(db([bind('/srv/data')], { labels }))).toContain(problem);
+  expect(codes(db([bind('/srv/data')], { labels, image: 'next' }))).toEqual([]);
+});
+
+test.each(['/a', '/a/data', '/a/data/pg'])('a second stack that writes to %s gets a warning', (path) => {
+  apply(relative('shop_db', '/a/data'));
+  expect(text(inStack('test_db', bind(path)))).toContain('/a/data, a data directory of stack shop');
+  expect(codes(inStack('test_dump', { ...bind(path), readOnly: true }))).toEqual([]);
+});
+
+test.each([DATA, bind('/a/data')])('a renamed service warns while the old one exists: $type', (mount) => {
+  apply(inStack('shop_db', mount));
+  cluster.settle();
+  expect(text(inStack('shop_pg', mount))).toContain('run "swarm service rm shop_db"');
+  remove('shop_db');
+  expect(codes(inStack('shop_sql', mount))).not.toContain('second_writer');
+});
+
+test.each([
+  ['shop_data', (name: string) => inStack(name, { ...DATA, source: 'store_data' })],
+  ['/a/data', (name: string) => relative(name, '/b/data')],
+])('a removed stack under a new name starts without %s', (name, specOf) => {
+  addShopCopy(name);
+  expect(codes(specOf('store_other'))).toEqual([]);
+  expect(text(specOf('store_db'))).toContain(`the removed stack shop left in ${name} on host-a`);
+});

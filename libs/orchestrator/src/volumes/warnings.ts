@@ -23,12 +23,14 @@ import {
   type VolumeWarning,
   type WarningContext,
 } from './warnings-context.ts';
+import { labelWarnings, untrackedWarnings } from './warnings-directories.ts';
 import {
   anonymousWarnings,
   changedMountWarnings,
   retainedVolumeWarnings,
   optionWarnings,
 } from './warnings-mounts.ts';
+import { otherStackWarnings, secondWriterWarnings, startsEmptyWarnings } from './warnings-owners.ts';
 
 /**
  * The risks to data in the creation (no `before`), update or removal (no `after`) of a service. `tx` already has the change.
@@ -57,10 +59,13 @@ export function volumeWarnings(
   return [
     ...missingWarnings(index, before, after),
     ...optionWarnings(index, before, after),
-    ...(before === undefined ? [] : changedMountWarnings(index, before, after)),
+    ...(before === undefined
+      ? [secondWriterWarnings, startsEmptyWarnings].flatMap(introduced)
+      : changedMountWarnings(index, before, after)),
+    ...untrackedWarnings(index, before, after),
     ...anonymous,
     ...[orderWarnings, failoverWarnings, copyWarnings].flatMap(onRollout),
-    ...[replicaWarnings, sharingWarnings].flatMap(introduced),
+    ...[otherStackWarnings, labelWarnings, replicaWarnings, sharingWarnings].flatMap(introduced),
   ];
 }
 

@@ -1,0 +1,87 @@
+// Warnings about host paths, and about the label that makes them data directories.
+import {
+  DATA_DIRECTORIES_LABEL,
+  DISPOSABLE_LABEL,
+  STACK_LABEL,
+  dataDirectoryOf,
+  dataDirectoryProblem,
+  isLabelSet,
+  isWithinDirectory,
+  listedDataDirectories,
+  normalizeHostPath,
+  type Mount,
+  type Service,
+} from '@skep/model';
+
+import { isGlobal } from './claims.ts';
+import type { VolumeIndex } from './volume-index.ts';
+import { isTemplated, mountsOf, warning, type VolumeWarning } from './warnings-context.ts';
+
+/** Sockets, devices and the host's own files are not the data of a service. */
+const SYSTEM_PATH = /^\/(?:$|(?:dev|proc|sys|run|etc|lib|var\/run|var\/log)(?:\/|$))|\.sock$/;
+
+const bindsOf = (service: Service): Mount[] => mountsOf(service).filter(({ type }) => type === 'bind');
+
+/** Whether a service may keep data in a host path that is not a data directory. */
+export function isUntrackedData(
+  { spec: { labels } }: Service,
+  { type, source = '', readOnly }: Mount,
+): boolean {
+  return (
+    type === 'bind' &&
+    readOnly !== true &&
+    !SYSTEM_PATH.test(source) &&
+    !isLabelSet(labels, DISPOSABLE_LABEL) &&
+    dataDirectoryOf(source, labels) === undefined
+  );
+}
+
+/** Entries of the label that have no effect. Released versions accepted any value, so they are not errors. */
+export function labelWarnings(_index: VolumeIndex, service: Service): VolumeWarning[] {
+  const isMounted = (path: string): boolean =>
+    bindsOf(service).some(
+      (mount) =>
+        isTemplated(mount) ||
+        isWithinDirectory(normalizeHostPath(mount.source ?? ''), normalizeHostPath(path)),
+    );
+  const texts = listedDataDirectories(service.spec.labels).flatMap((path) => {
+    const problem =
+      dataDirectoryProblem(path) ?? (isMounted(path) ? undefined : 'contains no source of a bind mount');
+    return problem === undefined
+      ? []
+      : [
+          `${JSON.stringify(path.slice(0, 200))} in the label ${DATA_DIRECTORIES_LABEL} ${problem}, so it is ignored; list the host paths of bind mounts, separated by commas`,
+        ];
+  });
+  if (service.spec.task.container.labels?.[DATA_DIRECTORIES_LABEL] !== undefined) {
+    texts.push(
+      `${DATA_DIRECTORIES_LABEL} has no effect as a container label; set it with --label, or under deploy.labels`,
+    );
+  }
+  return texts.map((text) => warning('directory_label', service, text));
+}
+
+/** Host paths that lose their label, and new ones that a task of a stack can leave by starting on another node. */
+export function untrackedWarnings(
+  index: VolumeIndex,
+  before: Service | undefined,
+  after: Service,
+): VolumeWarning[] {
+  const { labels, task } = after.spec;
+  const canRelocate =
+    labels?.[STACK_LABEL] !== undefined &&
+    !isGlobal(after) &&
+    (task.placement?.constraints ?? []).length === 0;
+  const remedy = `to keep the tasks with its data and back it up, list it in the service label ${DATA_DIRECTORIES_LABEL}`;
+  return bindsOf(after)
+    .filter((mount) => isUntrackedData(after, mount))
+    .flatMap(({ source = '' }) => {
+      if (dataDirectoryOf(source, before?.spec.labels) !== undefined) {
+        return [warning('directory_label', after, `${source} is no longer a data directory; ${remedy}`)];
+      }
+      const isNew = before === undefined || bindsOf(before).every((mount) => mount.source !== source);
+      return isNew && canRelocate && index.tx.list('node').length > 1
+        ? [warning('untracked', after, `host path ${source} can differ on each node; ${remedy}`)]
+        : [];
+    });
+}
