@@ -6,6 +6,8 @@ import {
   formatDataDirectories,
   formatDataSources,
 } from './data-directories.ts';
+import { addedHostRequirements } from './host-permissions.ts';
+import type { ServiceSpec } from './service.ts';
 import { STACK_LABEL } from './stack-label.ts';
 
 test.each([
@@ -31,4 +33,16 @@ test.each(['data', 'a,b=c%2C%3D'])('the labels record the owner of ./%s', (name)
   expect(directoryOwnerOf(directory, labels)).toEqual({ stack: 'shop', path });
   expect(directoryOwnerOf('/named', labels)).toBeUndefined();
   expect(directoryOwnerOf('/old', labels)).toBeUndefined();
+});
+
+test('a data directory above the mounted path requires host.paths', () => {
+  const spec = (directory: string): ServiceSpec => ({
+    name: 'db',
+    labels: { 'skep.data-directories': directory },
+    mode: { type: 'global' },
+    task: { container: { image: 'db', mounts: [{ type: 'bind', source: '/srv/data', target: '/d' }] } },
+  });
+  expect(addedHostRequirements(spec(''), spec('/srv/data'))).toEqual([]);
+  expect(addedHostRequirements(spec('/srv'), spec('/srv'))).toEqual([]);
+  expect(addedHostRequirements(spec(''), spec('/srv'))).toMatchObject([{ right: 'host.paths' }]);
 });

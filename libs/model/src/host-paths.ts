@@ -1,6 +1,7 @@
 import { isSwarmError } from '@skep/kernel';
 
 import type { Mount } from './container-spec.ts';
+import { DATA_DIRECTORIES_LABEL, dataDirectoryOf, normalizeHostPath } from './data-directories.ts';
 import { truncate, type HostRequirement } from './host-requirement.ts';
 import type { ServiceSpec } from './service.ts';
 import { expandTemplate } from './task-template.ts';
@@ -15,13 +16,28 @@ export function mountRequirements(mount: Mount, path: string, service: TemplateI
     case 'bind': {
       const source = sourceKey(mount.source ?? '', service);
       const what = `mounts host path ${truncate(displayedSource(mount.source ?? '', service))}`;
-      return [{ right: 'host.paths', what, path: `${path}.source`, grants: bindGrants(mount, source) }];
+      return [
+        { right: 'host.paths', what, path: `${path}.source`, grants: bindGrants(mount, source) },
+        ...parentRequirements(displayedSource(mount.source ?? '', service), service),
+      ];
     }
     case 'volume':
       return volumeRequirements(mount, `${path}.volume.driver.options`);
     case 'tmpfs':
       return [];
   }
+}
+
+/** Backups and moves cover an entire data directory, which can be a parent of the mounted path. */
+function parentRequirements(source: string, { labels }: TemplateInputs): HostRequirement[] {
+  const directory = dataDirectoryOf(source, labels);
+  if (directory === undefined || directory === normalizeHostPath(source)) {
+    return [];
+  }
+  const what = `uses host path ${truncate(directory)} as a data directory`;
+  return [
+    { right: 'host.paths', what, path: `labels.${DATA_DIRECTORIES_LABEL}`, grants: [`data:${directory}`] },
+  ];
 }
 
 /**
