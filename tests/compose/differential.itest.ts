@@ -70,7 +70,7 @@ const TOOLS: Readonly<Record<string, Tool>> = {
  */
 function withoutDefaults(service: StackSpecs['services'][number]): typeof service {
   const isDefault = (key: string, value: unknown): boolean =>
-    (key === 'delayNs' && value === 0) || key === 'createMountpoint' || key === 'skep.data-directories';
+    (key === 'delayNs' && value === 0) || key === 'createMountpoint' || key.startsWith('skep.data-');
   return JSON.parse(
     JSON.stringify(service, (key, value: unknown) => (isDefault(key, value) ? undefined : value))
       .replace(/,"bind":\{\}|"bind":\{\},/g, '')

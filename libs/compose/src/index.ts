@@ -36,3 +36,4 @@ export { UNCHANGED, withoutSecrets, type StoredText } from './files/stored-text.
 export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts';
 export { parseTemplate, type TemplateResult } from './template/parse-template.ts';
 export { listNames, mergeServices } from './diagnostics/warnings.ts';
+export { canonicalSource, isWithinSource, type DeployedDirectories } from './specs/directory-locations.ts';

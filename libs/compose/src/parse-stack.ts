@@ -22,14 +22,16 @@ import { UNCHANGED, toStoredText, type StoredText } from './files/stored-text.ts
 import { composeFile, type ComposeFile, type ComposeService } from './shape/compose-file.ts';
 import { BundledFiles, deployedFilesOf } from './specs/bundled-files.ts';
 import { DataDirectories } from './specs/data-directories.ts';
+import { DirectoryLocations, type DeployedDirectories } from './specs/directory-locations.ts';
 import { fieldPositionsOf, hostAccessPositionsOf, type FieldPositions } from './specs/field-positions.ts';
 import { sourceOf } from './specs/field-sources.ts';
 import { withImpliedVolumes } from './specs/implied-volumes.ts';
-import { checkVolumes, collectDataDirectories } from './specs/mounts.ts';
+import { checkVolumes, relativeBindsOf } from './specs/mounts.ts';
 import { toNetworks, type StackNetwork } from './specs/networks.ts';
 import type { PayloadSpec } from './specs/payload-spec.ts';
 import { toPayloads } from './specs/payloads.ts';
 import { relationsOf } from './specs/relations.ts';
+import { findDataDirectories } from './specs/relative-mounts.ts';
 import { oneShotCandidates, toServiceSpec } from './specs/service.ts';
 import { checkSingleService } from './specs/single-service.ts';
 import type { StackContext } from './specs/stack-context.ts';
@@ -61,6 +63,8 @@ export interface StackInput {
    * unchanged. If absent, {@link UNCHANGED} is accepted without a check.
    */
   readonly kept?: ReadonlyMap<string, string | undefined>;
+  /** Where the stack's data already is. If absent, relative paths resolve as in a first deploy. */
+  readonly directories?: DeployedDirectories;
   /** The caller builds the images, so the `build` sections are parsed and validated. */
   readonly isBuilding?: boolean;
 }
@@ -157,6 +161,7 @@ function readStack(input: StackInput): StackResult {
   return finish(() => {
     const bundled = new BundledFiles();
     const builds = isBuilding ? buildsOf({ root, file, stackName: name, variables, report }) : [];
+    const binds = relativeBindsOf(file);
     const context: StackContext = {
       relations: relationsOf(file),
       stackName: name,
@@ -168,9 +173,11 @@ function readStack(input: StackInput): StackResult {
       builtImages: builtImagesOf(file, name, variable),
       bundled,
       data: new DataDirectories(),
+      locations: new DirectoryLocations(binds, file['x-skep']?.data_directories, input.directories),
       kept,
       report,
     };
+    findDataDirectories(binds, context);
     return toStackSpecs(context, (services) => ({
       hostAccessPositions: hostAccessPositionsOf(root, [...(file.services?.keys() ?? [])], services),
       fieldPositions: fieldPositionsOf(root, [...(file.services?.keys() ?? [])], services),
@@ -267,7 +274,6 @@ function toStackSpecs(
     report({ severity: 'error', path: ['services'], message: 'a stack needs at least one service' });
   }
   checkSingleService(context);
-  collectDataDirectories(context);
   const services = [...(file.services ?? [])].map(([key, service]) => {
     checkService(key, service, context);
     return validate(ServiceSpec, toServiceSpec(key, service, context), ['services', key], report);

@@ -88,7 +88,7 @@ export { runSchedule } from './schedules/run-schedule.ts';
 export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
 export { isActive } from './tasks/slot.ts';
-export { recoverLastGood } from './tasks/good-revision.ts';
+export { hasReleaseFailed, recoverLastGood } from './tasks/good-revision.ts';
 export { isTaskCurrent } from './tasks/spec-change.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
 export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';

@@ -58,7 +58,7 @@ function read(input: Case): { result: StackResult; messages: string } {
 }
 
 /** Compose prints absolute paths, and Skep derives these from relative ones. */
-const DERIVED = new Set(['createMountpoint', 'skep.data-directories']);
+const DERIVED = new Set(['createMountpoint', 'skep.data-directories', 'skep.data-sources']);
 const UNORDERED = new Set(['env', 'hosts', 'ulimits', 'services']);
 
 /** Removes differences of spelling: zero values, which Compose does not print, order, and redundant slashes. */

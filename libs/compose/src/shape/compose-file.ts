@@ -379,7 +379,10 @@ export const composeFile = settings(
     secrets: named(payload),
     configs: named(payload),
     models: anything,
-    'x-skep': extensionSettings({ failure_action: unlessEmpty(oneOf('pause', 'rollback')) }),
+    'x-skep': extensionSettings({
+      failure_action: unlessEmpty(oneOf('pause', 'rollback')),
+      data_directories: named(unlessEmpty(text)),
+    }),
   },
   FILE_NOTES,
 );

@@ -38,6 +38,8 @@ export const keyHelp: KeyHelp = {
   secrets: 'Passwords and keys, encrypted in the cluster and mounted as files',
   configs: 'Configuration files to mount in containers',
   'x-skep': 'Settings of the stack that only Skep reads',
+  'x-skep.data_directories':
+    'The host path of each relative data directory, as in `./data: /mnt/data`; by default, that of its first deploy',
   'x-skep.failure_action':
     '`rollback` returns the entire stack to its last good revision if a deployment fails; the default is `pause`',
   models: 'Not supported; run the model as a service',

@@ -39,6 +39,8 @@ export const keyHelp: KeyHelp = {
   secrets: 'Mots de passe et clés, chiffrés dans le cluster et montés comme fichiers',
   configs: 'Fichiers de configuration à monter dans les conteneurs',
   'x-skep': 'Paramètres de la stack propres à Skep',
+  'x-skep.data_directories':
+    'Chemin sur l’hôte de chaque répertoire de données relatif, par défaut celui de son premier déploiement',
   'x-skep.failure_action':
     '`rollback` ramène toute la stack à sa dernière révision valide si un déploiement échoue, `pause` par défaut',
   models: 'Non pris en charge ; exécutez le modèle comme un service',

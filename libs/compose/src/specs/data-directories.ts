@@ -1,4 +1,12 @@
-import { DATA_DIRECTORIES_LABEL, formatDataDirectories, type Mount } from '@skep/model';
+import {
+  DATA_DIRECTORIES_LABEL,
+  DATA_SOURCES_LABEL,
+  dataSourcesOf,
+  formatDataDirectories,
+  formatDataSources,
+  type Labels,
+  type Mount,
+} from '@skep/model';
 
 import { normalizePath } from '../files/stack-files.ts';
 
@@ -7,6 +15,8 @@ export interface Writer {
   readonly service: string;
   /** Absolute and normalized. */
   readonly path: string;
+  /** The data was written under an earlier revision, and the service only reads it. */
+  readonly isReadOnly?: boolean;
 }
 
 interface PathNode {
@@ -24,6 +34,12 @@ const segmentsOf = (path: string): string[] => path.split('/').filter((segment) 
 /** The host paths that hold the data of a stack. A trie, so that a lookup does not depend on the number of mounts. */
 export class DataDirectories {
   readonly #root: PathNode = { children: new Map() };
+  /** The relative sources of each host path. */
+  readonly #sources = new Map<string, Set<string>>();
+
+  addSource(source: string, path: string): void {
+    this.#sources.set(path, (this.#sources.get(path) ?? new Set<string>()).add(source));
+  }
 
   /** The first writer of a path is the one that {@link writerOf} returns. */
   addWriter(writer: Writer): void {
@@ -54,16 +70,29 @@ export class DataDirectories {
     return above ?? (nodes.length === segments.length ? nodes.at(-1)?.writerWithin : undefined);
   }
 
-  /** Returns the label for a service with these mounts. It keeps the paths that the Compose file lists explicitly. */
-  label(mounts: readonly Mount[] | undefined, explicit: string | undefined): Record<string, string> {
-    const roots = (mounts ?? []).flatMap(({ type, source }) =>
-      type === 'bind' && source !== undefined ? (this.#rootOf(normalizePath(source)) ?? []) : [],
-    );
+  /** Returns the labels for a service with these mounts. They keep the paths that the Compose file lists explicitly. */
+  labels(mounts: readonly Mount[] | undefined, explicit: Labels): Labels {
+    const paths = (mounts ?? [])
+      .flatMap(({ type, source }) => (type === 'bind' && source !== undefined ? [normalizePath(source)] : []))
+      .filter((path) => this.#rootOf(path) !== undefined);
+    const roots = paths.flatMap((path) => this.#rootOf(path) ?? []);
     if (roots.length === 0) {
       return {};
     }
-    const all = [...formatDataDirectories(roots.sort()).split(','), ...(explicit?.split(',') ?? [])];
-    return { [DATA_DIRECTORIES_LABEL]: [...new Set(all)].filter((path) => path !== '').join(',') };
+    const all = [
+      ...formatDataDirectories(roots.sort()).split(','),
+      ...(explicit[DATA_DIRECTORIES_LABEL]?.split(',') ?? []),
+    ];
+    const sources = [...new Set([...roots, ...paths])].flatMap((directory) =>
+      [...(this.#sources.get(directory) ?? [])].map((path) => ({ path, directory })),
+    );
+    const exported = dataSourcesOf(explicit).filter(({ path }) =>
+      sources.every((each) => each.path !== path),
+    );
+    return {
+      [DATA_DIRECTORIES_LABEL]: [...new Set(all)].filter((path) => path !== '').join(','),
+      [DATA_SOURCES_LABEL]: formatDataSources([...sources, ...exported]),
+    };
   }
 
   /** The outermost data directory that contains a path. */

@@ -10,11 +10,12 @@ import {
 
 import { isImageName } from '../builds/image-name.ts';
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
-import type { ComposeService, ComposeVolume, LongVolume } from '../shape/compose-file.ts';
+import type { ComposeFile, ComposeService, ComposeVolume, LongVolume } from '../shape/compose-file.ts';
 import { toRecord } from '../shape/scalars.ts';
 import type { BundledFile } from './bundled-files.ts';
+import type { RelativeBind } from './directory-locations.ts';
 import { declaredName } from './names.ts';
-import { findDataDirectories, convertRelativeMount, type RelativeBind } from './relative-mounts.ts';
+import { convertRelativeMount } from './relative-mounts.ts';
 import {
   accessOfShort,
   ignoredTmpfsOptions,
@@ -120,16 +121,15 @@ function distinctVolumes(
   return [...byTarget.values()];
 }
 
-export function collectDataDirectories(context: StackContext): void {
-  const binds = [...(context.file.services ?? [])].flatMap(([service, { volumes = [] }]) =>
+export function relativeBindsOf(file: ComposeFile): RelativeBind[] {
+  return [...(file.services ?? [])].flatMap(([service, { volumes = [] }]) =>
     lastOfEach(volumes, targetOf).flatMap((volume): RelativeBind[] => {
       const parsed = typeof volume === 'string' ? parseShortVolume(volume) : { ok: true, value: volume };
       const { type, source } = 'value' in parsed ? parsed.value : { type: undefined, source: undefined };
       const isRelative = type === 'bind' && source !== undefined && !source.startsWith('/');
-      return isRelative ? [{ service, source, access: accessOf(volume) }] : [];
+      return isRelative ? [{ service, source, target: targetOf(volume), access: accessOf(volume) }] : [];
     }),
   );
-  findDataDirectories(binds, context);
 }
 
 /** Returns the explicit access mode. A `Mount` does not distinguish `rw` from the default. */

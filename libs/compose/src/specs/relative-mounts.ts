@@ -4,9 +4,10 @@ import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import { listNames } from '../diagnostics/warnings.ts';
 import type { ListedFile } from '../files/listing.ts';
 import { normalizePath } from '../files/stack-files.ts';
-import { HOME, STACK_FOLDER } from '../text/builtin-variables.ts';
 import { isPrivate, NOT_FOUND_REASON, type BundledFile } from './bundled-files.ts';
 import type { Writer } from './data-directories.ts';
+import { checkConfiguredDirectories, locationFinding } from './directory-findings.ts';
+import { baseVariableOf, canonicalSource, checkoutPathOf, type RelativeBind } from './directory-locations.ts';
 import type { StackContext } from './stack-context.ts';
 
 interface RelativeMount extends Mount {
@@ -17,12 +18,6 @@ interface MountRequest {
   readonly path: DocumentPath;
   /** The explicit access mode, if the Compose file has one. */
   readonly access: 'ro' | 'rw' | undefined;
-}
-
-/** A bind mount with a relative source, as written in the Compose file. */
-export interface RelativeBind extends Pick<MountRequest, 'access'> {
-  readonly service: string;
-  readonly source: string;
 }
 
 interface ConvertedMount {
@@ -48,37 +43,51 @@ export function convertRelativeMount(
 
 /** Records the paths that services write to. It runs before any service is translated, because it affects all of them. */
 export function findDataDirectories(binds: readonly RelativeBind[], context: StackContext): void {
+  const { data, files, locations } = context;
+  checkConfiguredDirectories(binds, context);
   const writers = [
     ...binds.filter(({ access }) => access === 'rw'),
     ...binds.filter(
-      ({ access, source }) => access === undefined && whyWritable(source, context) !== undefined,
+      ({ access, source }) =>
+        access === undefined && (locations.has(source) || whyWritable(source, context) !== undefined),
     ),
   ];
-  for (const { service, source } of writers) {
-    const path = hostPathOf(source, context.variable);
-    if (path !== undefined) {
-      context.data.addWriter({ service, path });
+  // Data can outlive its writer. Files in the checkout take precedence, because `:ro` asks to copy them.
+  const readers = binds.filter(
+    ({ access, source }) =>
+      access === 'ro' &&
+      (locations.isConfigured(source) ||
+        (locations.has(source) && files.list(source)?.some(({ size }) => size > 0) !== true)),
+  );
+  for (const { service, source, access } of [...writers, ...readers]) {
+    const path = hostPathOf(source, context);
+    const isReadOnly = access === 'ro';
+    if (path !== undefined && (!isReadOnly || data.writerOf(path) === undefined)) {
+      data.addWriter({ service, path, isReadOnly });
     }
   }
   // A stack without host paths must not depend on the variables.
-  for (const { source } of writers.length === 0 ? [] : binds) {
-    const path = hostPathOf(source, context.variable);
+  for (const { source } of writers.length + readers.length === 0 ? [] : binds) {
+    const path = hostPathOf(source, context);
     if (path !== undefined) {
-      context.data.addReader(path);
+      data.addReader(path);
+      data.addSource(canonicalSource(source), path);
     }
   }
 }
 
-const baseVariableOf = (source: string): string => (source.startsWith('~') ? HOME : STACK_FOLDER);
-
-/** Returns the absolute path of a relative or `~` source, or undefined if the variable with its base is not set. */
-function hostPathOf(source: string, variable: StackContext['variable']): string | undefined {
-  const base = variable(baseVariableOf(source));
-  return base === undefined ? undefined : normalizePath(`${base}/${source.replace(/^~/, '')}`);
+/** Returns the absolute path of a relative or `~` source, or undefined if it is new and has no base. */
+function hostPathOf(
+  source: string,
+  { locations, variable }: Pick<StackContext, 'locations' | 'variable'>,
+): string | undefined {
+  // Always reads the variable, so that it is stored for paths that are added later.
+  const inCheckout = checkoutPathOf(source, variable);
+  return locations.candidates(source)[0] ?? inCheckout;
 }
 
-function writerOf(source: string, { data, variables }: StackContext): Writer | undefined {
-  const path = hostPathOf(source, (name) => variables[name]);
+function writerOf(source: string, { data, locations, variables }: StackContext): Writer | undefined {
+  const path = hostPathOf(source, { locations, variable: (name) => variables[name] });
   return path === undefined ? undefined : data.writerOf(path);
 }
 
@@ -191,7 +200,7 @@ function toHostMount(
 ): Mount {
   const { source } = mount;
   const { path } = request;
-  const absolute = hostPathOf(source, context.variable);
+  const absolute = hostPathOf(source, context);
   if (absolute === undefined) {
     const reason =
       hostPathReason === '' && request.access === undefined ? whyWritable(source, context) : hostPathReason;
@@ -202,6 +211,12 @@ function toHostMount(
   if (mount.readOnly !== true) {
     // Adds only a text file that did not fit into the stack; findDataDirectories has found all others.
     context.data.addWriter({ service: String(path[1]), path: absolute });
+    context.data.addSource(canonicalSource(source), absolute);
+  }
+  const finding = locationFinding(source, path, context);
+  if (finding !== undefined) {
+    context.report(finding);
+    return { ...mount, source: absolute };
   }
   const message = describeHostPath(mount, { request, hostPathReason, absolute }, context);
   const writer = context.data.writerOf(absolute)?.service;
@@ -228,7 +243,7 @@ function describeUnsent(source: string, hostPathReason = ''): string {
     hostPathReason === '' || hostPathReason === NOT_FOUND_REASON
       ? 'it was not found (Git sync cannot use submodules)'
       : hostPathReason;
-  return `"${source}" cannot be sent with the stack: ${reason}. For a host path, write an absolute path or set the variable ${baseVariableOf(source)}`;
+  return `"${source}" cannot be sent with the stack: ${reason}. For a host path, write an absolute path or set the variable ${baseVariableOf(source)} to an absolute directory on the nodes. For data, you can also use a named volume`;
 }
 
 function describeHostPath(
@@ -251,6 +266,9 @@ function describeHostPath(
     );
   }
   const text = `${absolute} is a host path that pins ${service} to the node that has it, and ${ifMissing}`;
+  if (writer.isReadOnly === true) {
+    return text;
+  }
   if (mount.readOnly === true || writer.service !== service || writer.path !== absolute) {
     return withReason(text, `${writer.service} writes to ${writer.path === absolute ? 'it' : writer.path}`);
   }

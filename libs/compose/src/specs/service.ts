@@ -1,6 +1,5 @@
 import { defined } from '@skep/kernel';
 import {
-  DATA_DIRECTORIES_LABEL,
   EXPOSE_LABEL,
   LOG_DRIVER_NAMES,
   onlyTcpPort,
@@ -42,7 +41,7 @@ export function toServiceSpec(key: string, service: ComposeService, context: Sta
     labels: {
       ...exposeLabel(service, labels),
       ...labels,
-      ...context.data.label(task.container.mounts, labels[DATA_DIRECTORIES_LABEL]),
+      ...context.data.labels(task.container.mounts, labels),
       ...startOrder(key, service, context),
       [STACK_LABEL]: context.stackName,
       [STACK_IMAGE_LABEL]: runImageOf(key, service, context),

@@ -56,7 +56,7 @@ export const isNull = (tree: Tree | undefined): boolean => tree?.kind === 'scala
 /** Whether a key is an extension field. Its content has an effect only through aliases. Skep reads a part of `x-skep`. */
 export function isExtension(path: DocumentPath, key: string): boolean {
   if (path[0] === 'x-skep') {
-    return key !== 'failure_action';
+    return path.length === 1 && key !== 'failure_action' && key !== 'data_directories';
   }
   return (
     key.startsWith('x-') &&

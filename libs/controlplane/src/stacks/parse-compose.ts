@@ -1,4 +1,4 @@
-import { parseStack, type Diagnostic, type StackSpecs } from '@skep/compose';
+import { parseStack, type DeployedDirectories, type Diagnostic, type StackSpecs } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
@@ -13,6 +13,8 @@ export interface ComposeText {
   readonly files?: Readonly<Record<string, string>> | undefined;
   /** Also parses the `build` sections. */
   readonly isBuilding?: boolean | undefined;
+  /** Added by the manager. */
+  readonly directories?: DeployedDirectories | undefined;
 }
 
 /** The existing secrets and configs of a stack: the path of the source file, by name. */
@@ -46,6 +48,7 @@ export function parseCompose(text: ComposeText, kept: ExistingPayloads): ParsedC
       variables: text.variables,
       files: files === undefined ? undefined : Object.fromEntries(files),
       kept,
+      directories: text.directories,
       isBuilding: text.isBuilding,
     }),
   );

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 
 import {
+  DATA_SOURCES_LABEL,
   FILE_DIGEST_LABEL,
   canonicalSpec,
   type ConfigReference,
@@ -25,7 +26,7 @@ export function withNetworkNames(tx: ReadTx, spec: ServiceSpec): ServiceSpec {
 export function readableSpec(tx: ReadTx, spec: ServiceSpec): unknown {
   const { labels = {}, task, ...rest } = canonicalSpec(withNetworkNames(tx, spec));
   const { secrets, configs, ...container } = task.container;
-  const { [FILE_DIGEST_LABEL]: _digest, ...visibleLabels } = labels;
+  const { [FILE_DIGEST_LABEL]: _digest, [DATA_SOURCES_LABEL]: _sources, ...visibleLabels } = labels;
   return {
     ...rest,
     labels: visibleLabels,

@@ -14,6 +14,7 @@ import type { ReadTx } from '@skep/store';
 
 import { exportInput } from './export-input.ts';
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
+import { deployedDirectories, withCurrentDirectories } from './stack-directories.ts';
 import type { StackPorts } from './stack-ports.ts';
 import { packTexts, unpackTexts } from './stack-snapshot.ts';
 
@@ -80,16 +81,22 @@ export class StackSources {
         ? await this.#readFromHistory(name, revision)
         : await this.#readSnapshot(name, snapshot);
     const { stack } = parsed;
-    const lost =
-      stack === undefined ? [] : this.#ports.view((tx) => lostPayloads(tx, stack, snapshot?.payloads ?? {}));
+    if (stack === undefined) {
+      return { ...parsed, errors: parsed.errors.map((error) => withRevision(error, revision)), warnings: [] };
+    }
+    const lost = this.#ports.view((tx) => lostPayloads(tx, stack, snapshot?.payloads ?? {}));
+    const { services, warnings } = this.#ports.view((tx) => withCurrentDirectories(tx, stack, revision));
     return {
       ...parsed,
-      errors: parsed.errors.map((error) => withRevision(error, revision)),
-      warnings: lost.map((what) => ({
-        path: what,
-        code: 'text_gone',
-        message: `${what} keeps its current value, because the value of revision ${String(revision)} is no longer stored`,
-      })),
+      stack: { ...stack, services },
+      warnings: [
+        ...warnings,
+        ...lost.map((what) => ({
+          path: what,
+          code: 'text_gone',
+          message: `${what} keeps its current value, because the value of revision ${String(revision)} is no longer stored`,
+        })),
+      ],
     };
   }
 
@@ -117,7 +124,7 @@ export class StackSources {
 
   #read(text: ComposeText, payloads: StackSnapshot['payloads'] = {}): Promise<ParsedCompose> {
     return this.#ports.compose.read(
-      text,
+      { ...text, directories: this.#ports.view((tx) => deployedDirectories(tx, text.name)) },
       this.#ports.view(
         (tx) => new Map([...survivingPayloads(tx, payloads), ...currentPayloads(tx, text.name)]),
       ),

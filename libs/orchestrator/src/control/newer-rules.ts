@@ -1,5 +1,5 @@
 import { isDeepEqual, isSwarmError, type SwarmError } from '@skep/kernel';
-import { FILE_DIGEST_LABEL, type ServiceSpec } from '@skep/model';
+import { DATA_SOURCES_LABEL, FILE_DIGEST_LABEL, type ServiceSpec } from '@skep/model';
 
 /** A validation that a released version did not have, so that a stored spec may violate it. */
 export interface NewerRule {
@@ -44,7 +44,9 @@ function violationOf({ assert }: NewerRule, spec: ServiceSpec): SwarmError | und
 export function skepLabelsOf({ labels, task }: ServiceSpec): unknown {
   return [labels, task.container.labels].map((all = {}) =>
     Object.fromEntries(
-      Object.entries(all).filter(([name]) => name.startsWith('skep.') && name !== FILE_DIGEST_LABEL),
+      Object.entries(all).filter(
+        ([name]) => name.startsWith('skep.') && name !== FILE_DIGEST_LABEL && name !== DATA_SOURCES_LABEL,
+      ),
     ),
   );
 }

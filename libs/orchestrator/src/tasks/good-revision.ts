@@ -1,5 +1,6 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
+  DATA_SOURCES_LABEL,
   FILE_DIGEST_LABEL,
   effectiveRestartPolicy,
   effectiveUpdateConfig,
@@ -162,7 +163,7 @@ function isSameRelease(a: ServiceSpec, b: ServiceSpec): boolean {
   const release = (spec: ServiceSpec): ServiceSpec => ({
     ...spec,
     mode: a.mode,
-    labels: { ...spec.labels, [FILE_DIGEST_LABEL]: '' },
+    labels: { ...spec.labels, [FILE_DIGEST_LABEL]: '', [DATA_SOURCES_LABEL]: '' },
   });
   return isSameSpec(release(a), release(b));
 }

@@ -10,8 +10,13 @@ export interface LocalWarning extends Pick<FieldProblem, 'path' | 'message'> {
   readonly deferred?: string;
 }
 
-export function printDeferred(warnings: readonly LocalWarning[]): void {
-  for (const line of warnings.flatMap(({ deferred }) => deferred ?? [])) {
+/** Omits the warnings about mounts that the plan does not confirm: only the managers know where a stack's data is. */
+export function printDeferred(warnings: readonly LocalWarning[], plan?: Plan): void {
+  const applies = ({ path, message }: LocalWarning): boolean =>
+    plan === undefined ||
+    !/\.volumes\[\d+\]$/.test(path) ||
+    plan.warnings.some((warning) => warning.path === path && warning.message === message);
+  for (const line of warnings.filter(applies).flatMap(({ deferred }) => deferred ?? [])) {
     note(line);
   }
 }

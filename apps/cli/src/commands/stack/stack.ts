@@ -204,7 +204,7 @@ function registerDeploy(stack: Command): void {
           body: defined({ ...text, ...planOptions(options), message: options.message }),
         });
         print(renderPlan(deployed.plan, input.warnings));
-        printDeferred(input.warnings);
+        printDeferred(input.warnings, deployed.plan);
         // This is the only time that they are shown, because a secret cannot be read back.
         template?.generatedPasswords.forEach(note);
         await waitForDeploy(connection, wait, deployed);
@@ -294,7 +294,7 @@ function parseRevision(text: string): number {
 
 function printPlan(plan: Plan, { warnings = [], texts }: Partial<StackInput> = {}): void {
   print(renderPlan(plan, warnings, texts));
-  printDeferred(warnings);
+  printDeferred(warnings, plan);
   process.exitCode = plan.blockers.length === 0 ? 0 : 2;
 }
 

@@ -1,5 +1,6 @@
 import { SwarmError, encodeCbor, sha256Hex } from '@skep/kernel';
 import {
+  DATA_SOURCES_LABEL,
   FILE_DIGEST_LABEL,
   canonicalSpec,
   effectiveRestartPolicy,
@@ -176,7 +177,7 @@ function changeService(
   if (
     isRetryable(existing) ||
     hasFailedMigration ||
-    !isSameSpec(withoutDigest(resolved), withoutDigest(existing.spec))
+    !isSameSpec(withoutStamps(resolved), withoutStamps(existing.spec))
   ) {
     updateService(tx, { service: existing.id, spec: target, isStackDeploy: true, isRollback });
     return 'update';
@@ -185,20 +186,28 @@ function changeService(
 }
 
 /**
- * Stamps the file digest on up to `limit` services that match the file but were not deployed from it. The next deploy
+ * Stamps the file digest and the data sources on up to `limit` services that match the file. The next deploy
  * stamps the rest. This is not a user change, so it leaves `previousSpec` alone.
  */
 export function stampFileDigests(tx: WriteTx, specs: readonly ServiceSpec[], limit: number): void {
   let remaining = limit;
   for (const spec of specs) {
     const service = tx.byName('service', spec.name);
-    if (remaining > 0 && service !== undefined && !isFromFile(service.spec, spec)) {
-      tx.update('service', { ...service, spec: withDigest(service.spec, fileDigest(spec)) });
+    const sources = sourcesIn(spec);
+    const isStamped = (current: ServiceSpec): boolean =>
+      isFromFile(current, spec) && (sources === undefined || sources === sourcesIn(current));
+    if (remaining > 0 && service !== undefined && !isStamped(service.spec)) {
+      const labels = {
+        ...service.spec.labels,
+        ...(sources === undefined ? {} : { [DATA_SOURCES_LABEL]: sources }),
+      };
+      tx.update('service', { ...service, spec: withDigest({ ...service.spec, labels }, fileDigest(spec)) });
       remaining -= 1;
     }
   }
 }
 
+const sourcesIn = ({ labels }: ServiceSpec): string | undefined => labels?.[DATA_SOURCES_LABEL];
 const digestIn = ({ labels }: ServiceSpec): string | undefined => labels?.[FILE_DIGEST_LABEL];
 
 /** A deploy needs the digest of each spec up to three times. */
@@ -212,7 +221,7 @@ function fileDigest(spec: ServiceSpec): string {
 }
 
 const digestOf = (spec: ServiceSpec): string =>
-  sha256Hex(encodeCbor(withoutDigest(spec))).slice(0, DIGEST_LENGTH);
+  sha256Hex(encodeCbor(withoutStamps(spec))).slice(0, DIGEST_LENGTH);
 
 /** Whether a service was last deployed from this file. Versions up to 0.2.0 took the digest of the spec as written. */
 function isFromFile(current: ServiceSpec, file: ServiceSpec): boolean {
@@ -224,8 +233,9 @@ function withDigest(spec: ServiceSpec, digest: string): ServiceSpec {
   return { ...spec, labels: { ...spec.labels, [FILE_DIGEST_LABEL]: digest } };
 }
 
-function withoutDigest(spec: ServiceSpec): ServiceSpec {
-  const { [FILE_DIGEST_LABEL]: _digest, ...labels } = spec.labels ?? {};
+/** These labels record a deploy. A change of them must not revert drift or run a job again. */
+function withoutStamps(spec: ServiceSpec): ServiceSpec {
+  const { [FILE_DIGEST_LABEL]: _digest, [DATA_SOURCES_LABEL]: _sources, ...labels } = spec.labels ?? {};
   return { ...spec, labels };
 }
 
