@@ -72,13 +72,16 @@ export const BackupRetention = z
   .refine((keep) => Object.values(keep).some((count) => count !== undefined), 'must have at least one rule');
 export type BackupRetention = z.infer<typeof BackupRetention>;
 
+/** The last few backups are kept regardless of their day, because the newest may postdate an incident. */
+export const DEFAULT_BACKUP_RETENTION = { last: 3, daily: 7, weekly: 4, monthly: 6 } as const;
+
 export const BackupPassphrase = z.string().min(12).max(1024);
 
-/** The volumes to include, on all nodes: all of them, or those with the given names. */
-export const BackupVolumes = z.union([
-  z.literal('all'),
-  z.array(z.string().min(1).max(255)).min(1).max(1000),
-]);
+/** The name of a data directory is its absolute path. */
+export const BackupVolumeNames = z.array(z.string().min(1).max(4096)).min(1).max(1000);
+
+/** The volumes and data directories to include, on all nodes: all of them, or those with the given names. */
+export const BackupVolumes = z.union([z.literal('all'), BackupVolumeNames]);
 export type BackupVolumes = z.infer<typeof BackupVolumes>;
 
 /** `hook_failed`: a backup hook failed. `damaged`: a check found damage, and a later check may clear it. */
@@ -92,6 +95,12 @@ export const SavedVolume = z.strictObject({
   dataId: z.string().optional(),
   /** Absent for a copy by 0.3.0 or earlier. */
   clock: DataClock.optional(),
+  /** The stack that it belongs to. */
+  stack: z.string().optional(),
+  /** The revision of that stack whose tasks wrote it. Absent if that is unknown. */
+  revision: z.int().optional(),
+  /** When a later backup found the volume empty, or less than half as large. */
+  shrankAtMs: z.int().optional(),
   /** The size of its files. */
   sizeBytes: z.int().optional(),
   /** What this backup added to the destination. */
@@ -134,9 +143,45 @@ export const SavedHistory = z.strictObject({
 });
 export type SavedHistory = z.infer<typeof SavedHistory>;
 
+/** `failed`: the copy is damaged, or the check command failed. `inconclusive`: the drill could not run. */
+const DrillOutcome = z.enum(['passed', 'failed', 'inconclusive']);
+
+export const DrilledVolume = z.strictObject({
+  node: z.string(),
+  name: z.string(),
+  outcome: DrillOutcome,
+  /** A `skep.backup.check` command ran on the restored files. */
+  isChecked: z.boolean().optional(),
+  error: z.string().optional(),
+});
+export type DrilledVolume = z.infer<typeof DrilledVolume>;
+
+/** A test restore of a backup. `outcome` is the worst one of its volumes. */
+export const BackupDrill = z.strictObject({
+  atMs: z.int(),
+  outcome: DrillOutcome,
+  volumes: z.array(DrilledVolume),
+});
+export type BackupDrill = z.infer<typeof BackupDrill>;
+
+/** The last drill of a schedule. It outlives the record of its backup. */
+const LastDrill = BackupDrill.omit({ volumes: true }).extend({
+  backup: z.string(),
+  error: z.string().optional(),
+});
+
+/** While the stack exists, this schedule saves its volumes instead of the cluster's schedule. */
+const StackBackupPlan = z.strictObject({
+  stack: z.string(),
+  timing: BackupTiming,
+  keep: BackupRetention,
+  createdAtMs: z.int(),
+  lastDrill: LastDrill.optional(),
+});
+
 /**
- * The backup schedule, with destination (`place`) and retention (`keep`). There is at most one. It is replaced, never
- * updated.
+ * The backup schedule, with destination (`place`) and retention (`keep`). There is at most one. It is updated in place
+ * only if all managers have the gate `backupScopes`.
  */
 export const BackupPlan = z.strictObject({
   ...objectMetaShape,
@@ -147,9 +192,18 @@ export const BackupPlan = z.strictObject({
   volumes: BackupVolumes.optional(),
   /** Include the images that services need and no registry holds. */
   images: z.boolean().optional(),
+  /** A random ID that changes with the passphrase. */
+  passphraseId: z.string().optional(),
+  /** Receives a copy of each backup. */
+  secondary: BackupDestinationSpec.optional(),
+  stacks: z.array(StackBackupPlan).optional(),
+  /** How often the newest backup of each schedule is drilled. */
+  drillIntervalMs: z.int().min(300_000).max(31_536_000_000).optional(),
+  lastDrill: LastDrill.optional(),
 });
 export type BackupPlan = z.infer<typeof BackupPlan>;
 
+/** One backup in one destination, or a failed attempt. */
 export const BackupRecord = z.strictObject({
   ...objectMetaShape,
   name: z.string(),
@@ -159,6 +213,14 @@ export const BackupRecord = z.strictObject({
   nodeId: z.string(),
   /** The scheduled time. Absent for a manual backup. */
   dueAtMs: z.int().optional(),
+  /** A user requested it. It counts for no retention rule, and is kept for 30 days. */
+  isManual: z.boolean().optional(),
+  /** It has the cluster state, but only the volumes of this stack. */
+  stack: z.string().optional(),
+  /** It has the cluster state, but only these volumes and the others of their tasks. */
+  onlyVolumes: z.array(z.string()).optional(),
+  /** It was interrupted, so it can lack volumes that `volumes` does not list. */
+  isUnfinished: z.boolean().optional(),
   endedAtMs: z.int(),
   /** The log index of the backed-up state. */
   rev: z.int().optional(),
@@ -173,6 +235,20 @@ export const BackupRecord = z.strictObject({
   images: z.array(SavedImage).optional(),
   /** The retention rules have expired it. It remains because `volumes` lists the newest copies of those volumes. */
   isKeptForVolumes: z.boolean().optional(),
+  /** Retention keeps it as the last backup from before these volumes became empty or much smaller. */
+  keptForShrunk: z.array(z.string()).optional(),
+  /** The backups that retention deleted after this one. At most 100. */
+  expiredBackups: z.array(z.string()).optional(),
+  /** Why retention failed after this backup. */
+  retentionError: z.string().optional(),
+  /** The last drill. */
+  drill: BackupDrill.optional(),
+  /** The passphrase of the schedule does not open it. */
+  hasOtherPassphrase: z.boolean().optional(),
+  /** The passphrase that `hasOtherPassphrase` refers to. */
+  passphraseId: z.string().optional(),
+  /** Counts changes. Of the record and the status file in the destination, the one with the higher count is right. */
+  statusVersion: z.int().optional(),
   /** Absent if the manager has no history database. */
   history: SavedHistory.optional(),
   /** Why the backup failed or is unusable. */
@@ -182,6 +258,22 @@ export const BackupRecord = z.strictObject({
   failures: z.int().optional(),
 });
 export type BackupRecord = z.infer<typeof BackupRecord>;
+
+/** `failed`: nothing was written. `damaged`: a check, restore or drill failed. `incomplete`: a part was not saved. */
+export const BackupState = z.enum(['good', 'incomplete', 'damaged', 'failed']);
+export type BackupState = z.infer<typeof BackupState>;
+
+/** Something about backups that needs attention. */
+export const BackupProblem = z.object({
+  kind: z.enum(['failed', 'incomplete', 'damaged', 'overdue', 'retention', 'drill']),
+  /** Absent for the cluster's schedule. */
+  stack: z.string().optional(),
+  destination: z.string().optional(),
+  backup: z.string().optional(),
+  /** In English, with the stack, destination or backup that it is about. */
+  message: z.string(),
+});
+export type BackupProblem = z.infer<typeof BackupProblem>;
 
 export function isTimeZone(name: string): boolean {
   try {

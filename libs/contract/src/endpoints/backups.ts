@@ -9,6 +9,11 @@ import {
   BackupRecord,
   BackupTiming,
   BackupVolumes,
+  BackupVolumeNames,
+  BackupPlan,
+  BackupProblem,
+  BackupState,
+  ObjectName,
 } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
@@ -32,21 +37,48 @@ const timingShape = {
   retention: renamedFrom('keep', BackupRetention),
 };
 
-/** The result of one backup. */
+/** One backup in one destination. With a secondary destination, two items have the same name. */
 export const BackupRecordView = z.strictObject({
-  ...BackupRecord.omit({ place: true }).shape,
+  ...BackupRecord.omit({ place: true, passphraseId: true, statusVersion: true }).shape,
+  /** Absent from managers up to 0.3.0. */
+  state: BackupState.optional(),
   /** Such as `/mnt/backups` or `s3://bucket/prefix`. */
   destination: renamedFrom('place', BackupRecord.shape.place),
   history: SavedHistoryView.optional(),
 });
 export type BackupRecordView = z.infer<typeof BackupRecordView>;
 
-/** The backup schedule, without the passphrase and the secret access key. */
+const DestinationView = z.discriminatedUnion('type', [
+  BackupFolder,
+  BackupBucket.omit({ secretAccessKey: true }),
+]);
+
+const stackTimingShape = {
+  frequency: z.discriminatedUnion('type', [
+    z.strictObject({ type: Interval.shape.type, intervalMs: Interval.shape.everyMs }),
+    Daily,
+  ]),
+  retention: BackupRetention,
+};
+
+const StackScheduleView = z.strictObject({
+  stack: z.string(),
+  ...stackTimingShape,
+  setAtMs: z.int(),
+  /** Absent while the stack does not exist. */
+  nextAtMs: z.int().optional(),
+  lastDrill: BackupPlan.shape.lastDrill,
+});
+
+/** The backup schedule, without the passphrase and the secret access keys. */
 export const BackupScheduleView = z.strictObject({
-  destination: renamedFrom(
-    'place',
-    z.discriminatedUnion('type', [BackupFolder, BackupBucket.omit({ secretAccessKey: true })]),
-  ),
+  destination: renamedFrom('place', DestinationView),
+  /** Receives a copy of each backup. */
+  secondaryDestination: DestinationView.optional(),
+  /** Stacks with their own timing and retention. The cluster's scheduled backups omit their volumes. */
+  stacks: z.array(StackScheduleView).optional(),
+  drillIntervalMs: BackupPlan.shape.drillIntervalMs,
+  lastDrill: BackupPlan.shape.lastDrill,
   ...timingShape,
   volumes: BackupVolumes.optional(),
   images: z.boolean().optional(),
@@ -58,7 +90,7 @@ export type BackupScheduleView = z.infer<typeof BackupScheduleView>;
 /** A backup job. The leader runs one job at a time and keeps the recent ones in memory. */
 export const BackupJobView = z.object({
   id: z.string(),
-  type: z.enum(['backup', 'check', 'restore-images']),
+  type: z.enum(['backup', 'check', 'restore-images', 'drill']),
   state: z.enum(['queued', 'running', 'completed', 'failed']),
   /** The volume (`node/name`) or image in progress. */
   current: z.string().optional(),
@@ -66,6 +98,8 @@ export const BackupJobView = z.object({
   bytes: z.number(),
   /** The backup that a completed job created or read. It can still lack volumes, each with its `error`. */
   backup: BackupRecordView.optional(),
+  /** Such as the failure of one of two destinations. */
+  warnings: z.array(z.string()).optional(),
   error: z.object({ code: z.string(), message: z.string() }).optional(),
 });
 export type BackupJobView = z.infer<typeof BackupJobView>;
@@ -83,14 +117,18 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'Get the backup schedule, or null if there is none',
     access: 'cluster.read',
-    response: z.strictObject({ schedule: BackupScheduleView.nullable() }),
+    response: z.strictObject({
+      schedule: BackupScheduleView.nullable(),
+      /** What the alerts and `swarm doctor` report. Absent without a schedule, and from managers up to 0.3.0. */
+      problems: z.array(BackupProblem).optional(),
+    }),
   }),
   putBackupSchedule: endpoint({
     method: 'PUT',
     path: '/cluster/backup-schedule',
     tag: 'cluster',
     summary:
-      'Set the backup schedule. The leader first checks that it can write, read and delete at the destination',
+      'Set the backup schedule. The schedules of stacks and the secondary destination remain. The leader first checks that it can write, read and delete at the destination',
     access: 'cluster.backup',
     body: z.strictObject({
       destination: renamedFrom('place', BackupDestinationSpec),
@@ -101,6 +139,8 @@ export const backupEndpoints = {
       volumes: BackupVolumes.optional(),
       /** Include the images that services need and no registry holds. */
       images: z.boolean().optional(),
+      /** How often the newest backup of each schedule is drilled. Absent: unchanged. Null: never. */
+      drillIntervalMs: BackupPlan.shape.drillIntervalMs.unwrap().nullable().optional(),
     }),
     response: changed(BackupScheduleView),
     example: {
@@ -114,7 +154,46 @@ export const backupEndpoints = {
     method: 'DELETE',
     path: '/cluster/backup-schedule',
     tag: 'cluster',
-    summary: 'Remove the backup schedule. Existing backups are kept',
+    summary: 'Remove the backup schedule, with those of stacks. Existing backups are kept',
+    access: 'cluster.backup',
+    response: Removed,
+  }),
+  putStackBackupSchedule: endpoint({
+    method: 'PUT',
+    path: '/cluster/backup-schedule/stacks/:stack',
+    tag: 'cluster',
+    summary:
+      "Set the backup timing and retention of a stack. It uses the destinations and passphrase of the cluster's schedule",
+    access: 'cluster.backup',
+    params: z.strictObject({ stack: ObjectName }),
+    body: z.strictObject(stackTimingShape),
+    response: changed(BackupScheduleView),
+    example: { frequency: { type: 'interval', intervalMs: 3_600_000 }, retention: { last: 24, daily: 7 } },
+  }),
+  removeStackBackupSchedule: endpoint({
+    method: 'DELETE',
+    path: '/cluster/backup-schedule/stacks/:stack',
+    tag: 'cluster',
+    summary: 'Remove the backup schedule of a stack. Existing backups are kept',
+    access: 'cluster.backup',
+    params: z.strictObject({ stack: ObjectName }),
+    response: Removed,
+  }),
+  putSecondaryBackupDestination: endpoint({
+    method: 'PUT',
+    path: '/cluster/backup-schedule/secondary',
+    tag: 'cluster',
+    summary: 'Set a secondary destination, which receives a copy of each backup. The leader tests it first',
+    access: 'cluster.backup',
+    body: z.strictObject({ destination: BackupDestinationSpec }),
+    response: changed(BackupScheduleView),
+    example: { destination: { type: 'folder', path: '/mnt/offsite' } },
+  }),
+  removeSecondaryBackupDestination: endpoint({
+    method: 'DELETE',
+    path: '/cluster/backup-schedule/secondary',
+    tag: 'cluster',
+    summary: 'Stop using the secondary destination. Its files are kept',
     access: 'cluster.backup',
     response: Removed,
   }),
@@ -124,6 +203,8 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'List backups and the last failed attempt, newest first',
     access: 'cluster.read',
+    /** `stack`: only the backups of that stack, and those that have one of its volumes. */
+    query: z.strictObject({ stack: ObjectName.optional() }),
     response: page(BackupRecordView),
   }),
   makeBackup: endpoint({
@@ -149,11 +230,18 @@ export const backupEndpoints = {
     method: 'POST',
     path: '/cluster/backup-jobs',
     tag: 'cluster',
-    summary: 'Start a job that creates a backup, verifies one or restores its images',
+    summary: 'Start a job that creates a backup, verifies or drills one, or restores its images',
     access: 'cluster.backup',
     status: 201,
     body: z.discriminatedUnion('type', [
-      z.strictObject({ type: z.literal('backup') }),
+      /** With `stack` or `volumes` (not both), it has the cluster state and only those volumes, whatever the schedule includes. */
+      z.strictObject({
+        type: z.literal('backup'),
+        stack: ObjectName.optional(),
+        volumes: BackupVolumeNames.optional(),
+      }),
+      /** Restores into scratch volumes. Unless all pass, the job fails, and its `backup.drill` has the results. */
+      z.strictObject({ type: z.literal('drill'), ...backupChoice }),
       z.strictObject({ type: z.literal('check'), ...backupChoice }),
       /** `node` loads the images, and other nodes pull them from it. Defaults to the leader. */
       z.strictObject({ type: z.literal('restore-images'), ...backupChoice, node: Ref.optional() }),
@@ -177,7 +265,7 @@ export const backupEndpoints = {
     path: '/cluster/backups/:backup',
     tag: 'cluster',
     summary:
-      'Delete a backup. Requires `force` if it is the newest good backup or has the newest copy of a volume',
+      'Delete a backup from all destinations. Requires `force` if it is the newest good backup or has the newest copy of a volume',
     access: 'cluster.backup',
     params: z.strictObject({ backup: Ref }),
     query: z.strictObject({ force: QueryFlag.optional() }),

@@ -99,7 +99,7 @@ export class BackupController implements Controller {
     if (this.#queue.isIdle) {
       find();
     }
-    const node = request.type === 'check' ? undefined : request.node;
+    const node = request.type === 'restore-images' ? request.node : undefined;
     const nodeId = node === undefined ? ports.nodeId : ports.view((tx) => resolveNode(tx, node).id);
     return this.#enqueue(type, (job) =>
       this.#operate({ plan: ports.view(requireBackupPlan), passphrase, job }, async (operation) => {

@@ -1,10 +1,19 @@
 import type { Clock, Timers } from '@skep/kernel';
-import type { BackupPlan, BackupRecord } from '@skep/model';
+import type { BackupPlan, BackupRecord, DrilledVolume } from '@skep/model';
 import type { AppliedEntry, ReadTx } from '@skep/store';
 
 import type { LoopLog } from '../leadership/controller.ts';
 import type { ChangesState, EventDraft } from '../state/state-access.ts';
+import type { ArchivedVolume } from './archive/archive-catalog.ts';
 import type { BackupDestination, DestinationAccess, ImageToSave } from './backup-destination.ts';
+
+export interface DrillOptions {
+  /** Absent: the passphrase of the schedule. */
+  readonly passphrase?: string | undefined;
+  readonly signal: AbortSignal;
+  /** Reports additional bytes, and the volume in progress. */
+  readonly onProgress: (bytes: number, current?: string) => void;
+}
 
 export interface BackupLoopPorts extends ChangesState {
   readonly nodeId: string;
@@ -17,6 +26,14 @@ export interface BackupLoopPorts extends ChangesState {
   /** Rejects unless a quorum confirms that this manager still leads, and its state is current. Called before deletions. */
   confirmLeadership(): Promise<void>;
   open(access: DestinationAccess): BackupDestination;
+  /**
+   * Restores copies of one backup into scratch volumes, runs their check commands, and returns a result for each. It passes
+   * the copies unchanged to `ClusterBackups.stage`, which marks any damage.
+   */
+  readonly drill?: (
+    copies: readonly ArchivedVolume[],
+    options: DrillOptions,
+  ) => Promise<readonly DrilledVolume[]>;
   /** The images that services or their rollback need and no registry is known to hold. Absent: none. */
   readonly localImages?: (tx: ReadTx) => readonly ImageToSave[];
   /** False while a new leader waits for nodes to report their images. That takes a few seconds at most. */

@@ -1,5 +1,5 @@
 import { isFromFuture } from '@skep/kernel';
-import type { BackupRetention, BackupRecord } from '@skep/model';
+import type { BackupRetention, BackupRecord, DataClock } from '@skep/model';
 
 import { utcTime } from './calendar.ts';
 import { copyHealthOf, isGoodBackup } from './health.ts';
@@ -17,6 +17,12 @@ export interface StoredVolumeCopy extends StoredImageCopy {
   readonly node: string;
   /** Identifies the data across moves. Absent in the format of 0.2.0. */
   readonly dataId?: string | undefined;
+  readonly clock?: DataClock | undefined;
+  readonly stack?: string | undefined;
+  readonly revision?: number | undefined;
+  /** It cannot be restored. `problem` has the reason. */
+  readonly isDamaged?: boolean | undefined;
+  readonly problem?: string | undefined;
 }
 
 type RetentionRecord = Pick<

@@ -17,6 +17,7 @@ type Quiet = Pick<WaitFlags, 'quiet'>;
 const TITLES: Readonly<Record<JobRequest['type'], string>> = {
   backup: 'backup',
   check: 'backup check',
+  drill: 'drill',
   'restore-images': 'image restore',
 };
 

@@ -1,4 +1,5 @@
 import { isSwarmError } from '@skep/kernel';
+import type { DataClock } from '@skep/model';
 
 import type { ArchiveHead } from '../format/backup-file.ts';
 import { isDataLoss, type ArchiveFiles } from './archive-files.ts';
@@ -12,7 +13,16 @@ export interface ArchivedVolume {
   node: string;
   name: string;
   dataId?: string;
+  clock?: DataClock;
+  /** The stack that it belongs to, and the revision that wrote it. */
+  stack?: string;
+  revision?: number;
   sizeBytes?: number;
+  /** No destination is known to have it intact. `problem` has the reason. */
+  isDamaged?: boolean;
+  problem?: string;
+  /** The destinations that a restore tries, in order. Absent: all. */
+  places?: readonly string[];
   format: 'chunks' | 'tar';
 }
 
