@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { sourcesOf } from '../volume/copies/copy-names.ts';
 import type { ContainerLifecycle } from './container/lifecycle/container-lifecycle.ts';
 import { startsWithEngine } from './container/lifecycle/restart-policy.ts';
 import { mergeAttachments } from './container/network/references.ts';
@@ -35,6 +36,8 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
     for (const mount of entry.record.mounts.filter((each) => each.type === 'volume')) {
       context.volumes.adopt(mount.name ?? '', entry.record.id);
     }
+    context.volumes.writers.adopt(entry.record);
+    context.volumes.directories.hold(entry.record.id, sourcesOf(entry.record.mounts));
     const { pid, pidStartTicks } = entry.record.state;
     if (processStartTicks(pid) === pidStartTicks) {
       detachRootfs(pid, context, entry.record);

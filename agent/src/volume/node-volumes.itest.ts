@@ -4,87 +4,19 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
-import { processTimers } from '@skep/io/timers';
-import {
-  HOST_RESPONSES,
-  TreeRecordReader,
-  encodeTreeRecord,
-  type HostResponse,
-  type VolumeReport,
-} from '@skep/wire';
-import { pino } from 'pino';
+import { HOST_RESPONSES, TreeRecordReader, encodeTreeRecord, type HostResponse } from '@skep/wire';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import type { NodeTls } from '../cluster/identity-store.ts';
 import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import { mount, unmount } from '../engine/runtime/system-calls.ts';
 import { EngineFixture } from '../engine/testing/engine-fixture.ts';
-import { PeerImageServer } from '../images/peer-image-server.ts';
 import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
 import { FailingProxy } from '../images/testing/image-host.ts';
 import { HostQueryHandler } from '../worker/host-queries.ts';
 import { loadImage, saveImage } from './image-archives.ts';
-import { NodeVolumes } from './node-volumes.ts';
+import { TestNode } from './testing/test-node.ts';
 
 const MIB = 1024 ** 2;
-const log = pino({ level: 'silent' });
-
-/** An engine with its volume service, reachable on loopback. */
-class TestNode {
-  readonly reports: VolumeReport[] = [];
-  readonly nodeId: string;
-  readonly fixture: EngineFixture;
-  readonly #tls: NodeTls;
-  volumes: NodeVolumes;
-  #server: PeerImageServer | undefined;
-  #port: number | undefined;
-
-  constructor(nodeId: string, fixture: EngineFixture, tls: NodeTls) {
-    this.nodeId = nodeId;
-    this.fixture = fixture;
-    this.#tls = tls;
-    this.volumes = this.#newVolumes();
-  }
-
-  get addr(): string {
-    return `127.0.0.1:${String(this.#port)}`;
-  }
-
-  path(volume: string, file = ''): string {
-    return join(this.fixture.engine.volumes.mountpoint(volume), file);
-  }
-
-  async start(): Promise<void> {
-    const routes = [this.volumes.route];
-    const options = { routes, bytesPerSecond: 0, timers: processTimers, nowMs: () => Date.now(), log };
-    this.#server = new PeerImageServer(this.#tls, { ...options, images: this.fixture.engine.shared });
-    this.#port = await this.#server.listen(0, '127.0.0.1');
-    this.volumes.start((report) => report.t === 'volumes' && this.reports.push(report));
-    this.volumes.connected(9);
-  }
-
-  async stop(): Promise<void> {
-    await this.#server?.close();
-    await this.volumes.stop();
-  }
-
-  async restart(): Promise<void> {
-    await this.stop();
-    this.volumes = this.#newVolumes();
-    await this.start();
-  }
-
-  #newVolumes(): NodeVolumes {
-    return new NodeVolumes({
-      engine: this.fixture.engine,
-      nodeId: () => this.nodeId,
-      timers: processTimers,
-      log,
-      identity: () => Promise.resolve(this.#tls),
-      port: () => Promise.resolve(this.#port),
-    });
-  }
-}
 
 let certificates: ClusterCertificates;
 let source: TestNode;

@@ -1,7 +1,14 @@
 import type { Readable } from 'node:stream';
 
 import { SwarmError, errorMessage, type Timers } from '@skep/kernel';
-import type { AgentMessage, HostResponse, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
+import { isDataDirectory, sessionSupports, type ObservedVolume } from '@skep/model';
+import {
+  NodeVolume,
+  type AgentMessage,
+  type HostResponse,
+  type VolumeRequest,
+  type VolumeStreamOpen,
+} from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { NodeTls } from '../cluster/identity-store.ts';
@@ -9,8 +16,11 @@ import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { NodeRoute } from '../images/peer-image-server.ts';
 import { runBackupHook } from './backup-hook.ts';
-import { DirectoryFinder } from './find-directory.ts';
-import { isStoredElsewhere } from './local/mount-options.ts';
+import { CopyMonitor } from './copies/copy-monitor.ts';
+import { describeCopy, isWithin, sourcesOf } from './copies/copy-names.ts';
+import { openCopy, requireData } from './copies/copy-source.ts';
+import { findDirectory, listDirectories } from './directory/directory-views.ts';
+import type { VolumeDetails } from './local/volume-api.ts';
 import type { CommitRequest } from './local/volume-records.ts';
 import { snapshotVolumes, type SnapshotPorts } from './sync/snapshot.ts';
 import { TreeSync } from './sync/tree-sync.ts';
@@ -41,14 +51,17 @@ export class NodeVolumes {
   readonly #source: TransferSource;
   readonly #target: TransferTarget;
   readonly #inventory: VolumeInventory;
-  readonly #directories: DirectoryFinder;
+  readonly #monitor: CopyMonitor;
+  #session: { readonly managerLevel: number } | undefined;
+  #tracking: Promise<unknown> = Promise.resolve();
   #send: (message: AgentMessage) => void = () => undefined;
   #unsubscribe: () => void = () => undefined;
   #cleanup: Promise<void> = Promise.resolve();
 
   constructor(options: NodeVolumesOptions) {
-    const { engine, identity, port, timers, log } = options;
+    const { engine, identity, nodeId, port, timers, log } = options;
     const { volumes, events } = engine;
+    const { copies, directories } = volumes;
     const sync = this.#sync;
     const store = new TransferStore(volumes, () => {
       this.report();
@@ -66,14 +79,23 @@ export class NodeVolumes {
     this.#target = new TransferTarget({ volumes, store, sync, identity });
     this.imports = new VolumeImports(store, sync);
     const transferIds = (): string[] => store.ids().filter((id) => !isImport(id));
-    this.#inventory = new VolumeInventory({ volumes, events, timers, transferIds });
-    this.#directories = new DirectoryFinder(options.nodeId);
+    this.#inventory = new VolumeInventory({
+      volumes,
+      copies,
+      directories,
+      nodeId,
+      events,
+      timers,
+      transferIds,
+    });
+    this.#monitor = new CopyMonitor(volumes, timers, log);
     this.route = { prefix: PATH_PREFIX, serve: (...request) => this.#source.serve(...request) };
   }
 
   /** `send` delivers a message to the leader. */
   start(send: (message: AgentMessage) => void, onPluginsChanged: () => void = () => undefined): void {
     this.#send = send;
+    this.#monitor.start();
     this.#unsubscribe = this.#options.engine.volumes.plugins.registry.onChange(onPluginsChanged);
     this.#cleanup = this.#store.removeLeftovers().catch((error: unknown) => {
       this.#options.log.warn({ err: errorMessage(error) }, 'failed to delete temporary volume files');
@@ -85,15 +107,58 @@ export class NodeVolumes {
     this.#unsubscribe();
     this.disconnected();
     this.#source.revoke();
-    await Promise.all([this.#store.stop(), this.#sync.close()]);
+    await Promise.all([this.#store.stop(), this.#sync.close(), this.#monitor.stop(), this.#tracking]);
+  }
+
+  /** Resolves when {@link connected} can send the first report without delay. */
+  async ready(): Promise<void> {
+    await Promise.all([this.#tracking, this.#monitor.catchingUp]);
   }
 
   connected(managerLevel: number): void {
-    this.#inventory.connected(managerLevel, this.#send);
+    const session = { managerLevel };
+    this.#session = session;
+    this.#monitor.connected();
+    const report = (): void => {
+      if (this.#session === session) {
+        this.#inventory.connected(managerLevel, this.#send);
+      }
+    };
+    if (this.#monitor.catchingUp === undefined) {
+      report();
+    } else {
+      void this.#monitor.catchingUp.then(report);
+    }
   }
 
   disconnected(): void {
+    this.#session = undefined;
+    this.#monitor.disconnected();
     this.#inventory.disconnected();
+  }
+
+  /** Tracks the data directories among the claims of a task. Never rejects. */
+  async track(claims: readonly string[]): Promise<void> {
+    const { engine, log } = this.#options;
+    const tracked = claims
+      .filter((name) => isDataDirectory(name) && NodeVolume.shape.name.safeParse(name).success)
+      .map((path) =>
+        engine.volumes.directories.track(path).catch((error: unknown) => {
+          log.warn({ path, err: errorMessage(error) }, 'failed to track a data directory');
+        }),
+      );
+    this.#tracking = Promise.all([this.#tracking, ...tracked]).then(() => undefined);
+    await Promise.all(tracked);
+  }
+
+  /** Runs a step of a task. @throws SwarmError with the detail `isFenced` if one of its claims is stale or missing. */
+  fence<T>(taskId: string, claims: readonly string[], step: () => Promise<T>): Promise<T> {
+    return this.#options.engine.volumes.writers.fence(taskId, claims, step);
+  }
+
+  async directories(): Promise<VolumeDetails[]> {
+    const { volumes, containers } = this.#options.engine;
+    return listDirectories(volumes, await containers.list({ all: true }));
   }
 
   /** Sends the inventory now if it has changed. */
@@ -111,9 +176,21 @@ export class NodeVolumes {
   }
 
   async handle(request: VolumeRequest): Promise<HostResponse<VolumeRequest['ask']>> {
+    const { copies, directories } = this.#options.engine.volumes;
     switch (request.ask) {
       case 'findDirectory':
-        return this.#directories.find(request.path);
+        return this.#findDirectory(request.path);
+      case 'markVolume': {
+        const { volume, mark } = request;
+        await (isDataDirectory(volume) ? directories.track(volume, mark) : copies.mark(volume, mark));
+        this.report();
+        return null;
+      }
+      case 'forgetDirectory':
+        await this.#checkUnused(request.path, { allowTasks: false });
+        await directories.forget(request.path);
+        this.report();
+        return null;
       case 'offerVolume':
         return this.#source.offer(request);
       case 'pullVolume':
@@ -143,18 +220,27 @@ export class NodeVolumes {
       tempDir: await this.#store.snapshotDirectory(),
       log,
       volume: async (name) => {
-        const volume = await engine.volumes.inspect(name);
-        const { mountpoint, labels, dataId = '' } = volume;
-        if (isStoredElsewhere(volume)) {
-          const message = `volume ${name} is mounted from a device or server; back it up there`;
-          throw new SwarmError('failed_precondition', message);
-        }
-        return { root: mountpoint, labels, dataId };
+        // The leader must know a generation before a backup contains it.
+        await this.#monitor.catchingUp;
+        return openCopy(engine.volumes, name, 'snapshot').finally(() => this.report());
       },
       runHook: (container, command, timeoutMs) => runBackupHook(engine, { container, command, timeoutMs }),
-      whileFrozen: (names, timeoutMs, work) => engine.freezer.whileFrozen(names, timeoutMs, work),
+      whileFrozen: async (names, timeoutMs, work) => {
+        const result = await engine.freezer.whileFrozen(names, timeoutMs, work);
+        // A disk can disappear during the snapshot.
+        await Promise.all(names.map((name) => requireData(engine.volumes, name)));
+        return result;
+      },
     };
     return snapshotVolumes(ports, request, knownHashes, signal);
+  }
+
+  async #findDirectory(path: string): Promise<ObservedVolume | null> {
+    const found = await findDirectory(this.#options.engine.volumes, path, this.#options.nodeId());
+    // An older manager rejects unknown fields.
+    return found === null || sessionSupports(this.#session?.managerLevel ?? 0, 'copyLineage')
+      ? found
+      : { storage: found.storage, copyId: found.copyId, hasData: found.hasData };
   }
 
   async #commit(request: CommitRequest): Promise<void> {
@@ -174,13 +260,13 @@ export class NodeVolumes {
   async #checkUnused(volume: string, { allowTasks }: { readonly allowTasks: boolean }): Promise<void> {
     const user = (await this.#options.engine.containers.list()).find(
       ({ mounts, labels }) =>
-        mounts.some(({ type, name }) => type === 'volume' && name === volume) &&
+        sourcesOf(mounts).some((source) => isWithin(source, volume)) &&
         !(allowTasks && labels[TASK_ID_LABEL] !== undefined),
     );
     if (user !== undefined) {
       throw new SwarmError(
         'failed_precondition',
-        `volume ${volume} is in use by the running container ${user.name}; stop it and try again`,
+        `${describeCopy(volume)} is in use by the running container ${user.name}; stop it and try again`,
       );
     }
   }

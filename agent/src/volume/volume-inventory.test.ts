@@ -8,7 +8,8 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { EventBus } from '../engine/state/event-bus.ts';
-import { DirectoryFinder } from './find-directory.ts';
+import { HostPaths } from './directory/host-paths.ts';
+import { readRemoteFacts } from './directory/remote-probe.ts';
 import type { VolumeRecord } from './local/volume-records.ts';
 import { VolumeInventory } from './volume-inventory.ts';
 
@@ -35,7 +36,9 @@ function connect(level: number) {
   const reports: VolumeReport[] = [];
   const volumes = { records: () => records, mountpoint: (name: string) => join(root, name) };
   mkdirSync(join(root, 'db'));
-  new VolumeInventory({ volumes, events, transferIds: () => ['t1'], timers: globalTimers }).connected(
+  const copies = { get: () => undefined, isTracked: () => false, onChange: () => () => undefined };
+  const node = { volumes, copies, directories: { names: () => [] }, nodeId: () => 'n1' };
+  new VolumeInventory({ ...node, events, transferIds: () => ['t1'], timers: globalTimers }).connected(
     level,
     (report) => reports.push(VolumeReport.parse(report)),
   );
@@ -76,13 +79,14 @@ test('a data directory has the same copy id wherever its files are seen', async 
   mkdirSync(join(root, 'empty'));
   writeFileSync(join(root, 'file'), 'x');
   symlinkSync(root, join(root, 'link'));
-  const finder = new DirectoryFinder(() => 'n1');
+  const paths = new HostPaths();
   const names = ['', 'link', 'empty', 'file', 'missing', 'file/below'];
   const [full, link, empty, file, ...missing] = await Promise.all(
-    names.map((name) => finder.find(join(root, name))),
+    names.map((name) => paths.inspect(join(root, name))),
   );
   expect(link).toEqual(full);
-  expect(empty?.copyId).not.toBe(full?.copyId);
+  expect(await readRemoteFacts(root, 30_000)).toEqual(full);
+  expect(empty?.identity).not.toEqual(full?.identity);
   expect([full?.hasData, empty?.hasData, file?.hasData]).toEqual([true, false, true]);
   expect(missing).toEqual([null, null]);
 });

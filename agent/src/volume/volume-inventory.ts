@@ -4,6 +4,7 @@ import { NodeVolume, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
 
 import type { EngineEvent, EventApi } from '../engine/api/engine-api.ts';
 import { hasEntries } from '../process/optional-files.ts';
+import { observedDirectory } from './directory/directory-views.ts';
 import type { LocalVolumes } from './local/local-volumes.ts';
 import type { VolumeRecord } from './local/volume-records.ts';
 
@@ -12,18 +13,22 @@ const TRANSFERS_MAX = 1_000;
 
 export interface InventoryPorts {
   readonly volumes: Pick<LocalVolumes, 'records' | 'mountpoint'>;
+  readonly copies: Pick<LocalVolumes['copies'], 'get' | 'isTracked' | 'onChange'>;
+  readonly directories: Pick<LocalVolumes['directories'], 'names'>;
+  readonly nodeId: () => string;
   readonly events: Pick<EventApi, 'subscribe'>;
   readonly transferIds: () => readonly string[];
   readonly timers: Timers;
 }
 
-/** Reports the named volumes of this node to the leader. */
+/** Reports the named volumes and data directories of this node to the leader. */
 export class VolumeInventory {
   readonly #ports: InventoryPorts;
   /** Whether each volume had data when it was last checked. */
   readonly #hasData = new Map<string, boolean>();
   #send: ((report: VolumeReport) => void) | undefined;
   #lastSent = '';
+  #hasLineage = false;
   #cleanups: (() => void)[] = [];
   #cancelReport: (() => void) | undefined;
 
@@ -38,7 +43,9 @@ export class VolumeInventory {
       return;
     }
     this.#send = send;
+    this.#hasLineage = sessionSupports(managerLevel, 'copyLineage');
     this.#cleanups = [
+      this.#ports.copies.onChange((name) => this.#reportSoon(name)),
       this.#ports.events.subscribe((event) => {
         this.#observe(event);
       }),
@@ -70,11 +77,9 @@ export class VolumeInventory {
     }
     const report: VolumeReport = {
       t: 'volumes',
-      volumes: this.#ports.volumes
-        .records()
-        .filter(({ name, isAnonymous }) => !isAnonymous && NodeVolume.shape.name.safeParse(name).success)
-        .slice(0, VOLUME_REPORT_MAX)
-        .map((record) => this.#describe(record)),
+      volumes: this.#list()
+        .filter(({ name }) => NodeVolume.shape.name.safeParse(name).success)
+        .slice(0, VOLUME_REPORT_MAX),
       transferIds: this.#ports.transferIds().slice(0, TRANSFERS_MAX),
     };
     const text = JSON.stringify(report);
@@ -84,12 +89,40 @@ export class VolumeInventory {
     }
   }
 
+  #list(): NodeVolume[] {
+    const { volumes, copies, directories, nodeId } = this.#ports;
+    const named = volumes
+      .records()
+      .filter(({ isAnonymous }) => !isAnonymous)
+      .map((record) => this.#describe(record));
+    if (!this.#hasLineage) {
+      return named;
+    }
+    // A new copy is reported as soon as its lineage is stored.
+    return [
+      ...named.flatMap((volume) => {
+        const state = copies.get(volume.name);
+        if (state === undefined) {
+          return copies.isTracked(volume.name) ? [] : volume;
+        }
+        const { lineage, missing } = state;
+        return { ...volume, lineage, ...(missing && { missing, hasData: false }) };
+      }),
+      ...directories.names().flatMap((name) => {
+        const state = copies.get(name);
+        return state === undefined ? [] : { name, ...observedDirectory(state, nodeId()) };
+      }),
+    ];
+  }
+
+  #reportSoon(changed: string): void {
+    this.#hasData.delete(changed);
+    this.#cancelReport ??= this.#ports.timers.after(0, () => this.report());
+  }
+
   #observe({ kind, action, actorId }: EngineEvent): void {
     if (kind === 'volume') {
-      this.#hasData.delete(actorId);
-      this.#cancelReport ??= this.#ports.timers.after(0, () => {
-        this.report();
-      });
+      this.#reportSoon(actorId);
     } else if (kind === 'container' && action === 'die') {
       // The leader must know about the data before it learns that the task has ended.
       this.#checkEmpty();

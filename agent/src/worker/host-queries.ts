@@ -95,7 +95,7 @@ export class HostQueryHandler {
       case 'images':
         return this.#images();
       case 'volumes':
-        return this.#volumes(query.measure);
+        return this.#volumes(query);
       case 'files': {
         const { entries, isCut } = await volumes.files(query.volume, query.path, FILES_MAX);
         return { files: entries.map(toVolumeFile), isCut };
@@ -252,11 +252,12 @@ export class HostQueryHandler {
     );
   }
 
-  async #volumes(isMeasured: boolean): Promise<HostVolume[]> {
+  async #volumes({ measure, withDirectories }: RequestOf<'volumes'>): Promise<HostVolume[]> {
     const { containers, volumes } = this.#engine;
     const users = new Map((await containers.list({ all: true })).map((each) => [each.id, toHostUser(each)]));
-    const found = await volumes.list();
-    if (isMeasured) {
+    const directories = withDirectories === true ? await this.#worker.volumes?.directories() : undefined;
+    const found = [...(await volumes.list()), ...(directories ?? [])];
+    if (measure) {
       // After the timeout, return the sizes so far. Measuring continues for the next query.
       this.#measuring ??= this.#measureAll(found).finally(() => {
         this.#measuring = undefined;

@@ -271,6 +271,7 @@ export class Worker {
       starts: limitConcurrency(parallelStarts),
       trials: new TrialQueue(parallelStarts, timers),
       writers: this.#writers,
+      copies: this.#options.volumes,
       retainedLogs: this.#options.retainedLogs,
       node: () => this.#taskNode(),
       payloads: () => this.#assignments,
@@ -310,6 +311,7 @@ export class Worker {
       managers: () => this.#options.state().managers,
       hosts: () => [...this.#assignments.peers.values()].map(({ addr }) => addr),
       hello: async () => {
+        await this.#options.volumes?.ready();
         const { advertiseAddr, dataPathAddr, availability } = this.#options.state();
         this.#description = await this.#descriptions.forHello();
         return defined({

@@ -239,10 +239,17 @@ export function encodeTreeDataHeader(offset: number, length: number): Uint8Array
   return frame({ type: 'data', offset, bytes: NO_BYTES }, length);
 }
 
+const isClock = (value: unknown): value is Record<string, number> =>
+  typeof value === 'object' &&
+  value !== null &&
+  Object.entries(value).every(
+    ([writer, count]) => /^[a-z][a-z0-9-]{0,31}$/.test(writer) && Number.isSafeInteger(count) && count > 0,
+  );
+
 /** Checked without a schema, because worker threads load this module and must start quickly. */
 function readSummary(bytes: Uint8Array): SnapshotSummary {
   try {
-    const { labels, dataId, frozenMs } = JSON.parse(new TextDecoder().decode(bytes)) as Record<
+    const { labels, dataId, clock, frozenMs } = JSON.parse(new TextDecoder().decode(bytes)) as Record<
       string,
       unknown
     >;
@@ -250,8 +257,13 @@ function readSummary(bytes: Uint8Array): SnapshotSummary {
       typeof labels === 'object' &&
       labels !== null &&
       Object.values(labels).every((value) => typeof value === 'string');
-    if (hasLabels && typeof dataId === 'string' && typeof frozenMs === 'number') {
-      return { labels: labels as SnapshotSummary['labels'], dataId, frozenMs };
+    if (
+      hasLabels &&
+      (clock === undefined || isClock(clock)) &&
+      typeof dataId === 'string' &&
+      typeof frozenMs === 'number'
+    ) {
+      return { labels: labels as SnapshotSummary['labels'], dataId, frozenMs, ...(clock && { clock }) };
     }
   } catch {
     // Reported below.

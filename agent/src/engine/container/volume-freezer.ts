@@ -1,10 +1,12 @@
 import { Mutex } from '@skep/io/concurrency';
 import { DELAY_MAX_MS, resolvesWithin } from '@skep/io/timers';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
+import { isDataDirectory } from '@skep/model';
 
+import { isWithin, sourcesOf } from '../../volume/copies/copy-names.ts';
 import { unlessAborted } from '../../volume/local/volume-gate.ts';
 import { publishContainerEvent } from '../state/container-events.ts';
-import { isAlive, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
+import { isAlive, type ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
 import { freeze, thaw } from './process/control.ts';
@@ -77,7 +79,7 @@ export class VolumeFreezer {
     work: () => Promise<T>,
   ): Promise<{ readonly value: T; readonly frozenMs: number }> {
     const { containers, db, volumes } = this.#context;
-    for (const name of names) {
+    for (const name of names.filter((each) => !isDataDirectory(each))) {
       await volumes.inspect(name);
     }
     const running = containers
@@ -152,7 +154,7 @@ export class VolumeFreezer {
 }
 
 function mountsAny({ record }: ContainerEntry, names: readonly string[]): boolean {
-  return volumeNamesOf(record).some((name) => names.includes(name));
+  return sourcesOf(record.mounts).some((source) => names.some((name) => isWithin(source, name)));
 }
 
 function timeoutError(names: readonly string[], timeoutMs: number): SwarmError {

@@ -27,7 +27,14 @@ const SCHEMA = `
   ) WITHOUT ROWID;
 `;
 
-export type ObjectKind = 'container' | 'volume' | 'plugin-volume' | 'plugin-mount' | 'meta';
+export type ObjectKind =
+  | 'container'
+  | 'volume'
+  | 'plugin-volume'
+  | 'plugin-mount'
+  | 'directory'
+  | 'copy'
+  | 'meta';
 
 /** Syncs an open file on another thread. */
 export type SyncFile = (fd: number, done: (error: Error | null) => void) => void;

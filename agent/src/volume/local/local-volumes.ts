@@ -5,12 +5,17 @@ import type { Readable } from 'node:stream';
 import { KeyedMutex } from '@skep/io/concurrency';
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, defined, newHexId } from '@skep/kernel';
-import { isPluginDriver } from '@skep/model';
+import { isDataDirectory, isPluginDriver } from '@skep/model';
 import type { ArchivePool } from '@skep/oci';
 import type { ContainerConfig, VolumeMountConfig } from '../../engine/api/container-config.ts';
 import type { EventApi } from '../../engine/api/engine-api.ts';
 import { unmount } from '../../engine/runtime/system-calls.ts';
 import type { StateDb } from '../../engine/state/state-db.ts';
+import { volumeDisk } from '../copies/copy-disks.ts';
+import { newCopyId, type CopyRecord } from '../copies/copy-state.ts';
+import { CopyTracker } from '../copies/copy-tracker.ts';
+import { CopyWriters } from '../copies/copy-writers.ts';
+import { DataDirectories } from '../directory/data-directories.ts';
 import type { PluginVolume, VolumePlugin } from '../plugin/plugin-storage.ts';
 import { PluginVolumes, type PluginOptions } from '../plugin/plugin-volumes.ts';
 import { directoryBytes } from './directory-bytes.ts';
@@ -21,11 +26,13 @@ import type { VolumeApi, VolumeDetails, VolumeSpec } from './volume-api.ts';
 import { VolumeFiles } from './volume-files.ts';
 import { VolumeGate } from './volume-gate.ts';
 import { isMountPoint, mountVolume } from './volume-mount.ts';
-import { VolumeRecords, newCopyId, type CommitRequest, type VolumeRecord } from './volume-records.ts';
+import { VolumeRecords, type CommitRequest, type VolumeRecord } from './volume-records.ts';
 import { acceptsAnyDriver, checkVolumeSpec, isVolumeName, reuseVolume } from './volume-spec.ts';
 
 /** How long a stopping container waits for an unmount, which then continues in the background. */
 const UNMOUNT_WAIT_MS = 10_000;
+/** How long a disk that does not respond may delay the start of the engine. */
+const RECOVER_WAIT_MS = 30_000;
 
 export interface LocalVolumesOptions {
   /** Each volume is `<root>/<name>/_data`. */
@@ -49,6 +56,9 @@ const isOfPlugin = (record: VolumeRecord): record is VolumeRecord & PluginVolume
 export class LocalVolumes extends VolumeFiles implements VolumeApi {
   readonly gate = new VolumeGate();
   readonly plugins: PluginVolumes;
+  readonly copies: CopyTracker;
+  readonly writers: CopyWriters;
+  readonly directories: DataDirectories;
   readonly #options: LocalVolumesOptions;
   readonly #records: VolumeRecords;
   readonly #subpaths: SubpathMounts;
@@ -61,6 +71,19 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
     this.#options = options;
     this.#records = new VolumeRecords(options.root, options.db);
     this.#subpaths = new SubpathMounts(options.root);
+    this.copies = new CopyTracker({
+      db: options.db,
+      log: options.plugins.log,
+      hasWriter: (name) => this.writers.has(name),
+      diskOf: (name) => {
+        const record = this.#records.get(name);
+        return record === undefined
+          ? this.directories.diskOf(name)
+          : volumeDisk(record, options.root, this.directories.paths);
+      },
+    });
+    this.directories = new DataDirectories(options.root, options.db, this.copies);
+    this.writers = new CopyWriters(this.copies, () => this.directories.names());
     this.plugins = new PluginVolumes({
       ...options.plugins,
       db: options.db,
@@ -80,9 +103,32 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
   static async open(options: LocalVolumesOptions): Promise<LocalVolumes> {
     await mkdir(options.root, { recursive: true, mode: 0o711 });
     const volumes = new LocalVolumes(options);
-    // The engine must start even if a repair fails. `acquire` retries it and reports the error.
-    await Promise.allSettled(volumes.records().map(({ name }) => volumes.#records.repair(name)));
+    await resolvesWithin(volumes.recover(), RECOVER_WAIT_MS);
     return volumes;
+  }
+
+  /** Finishes interrupted commits, and adopts the volumes of an attached disk. A failure shows when the volume is used. */
+  async recover(): Promise<void> {
+    await Promise.allSettled(this.#interrupted().map(({ name }) => this.#repair(name)));
+    const unknown = (await readdir(this.root)).filter((name) => isVolumeName(name) && !this.has(name));
+    await Promise.allSettled(unknown.map((name) => this.#mutex.run(name, () => this.#adoptFromDisk(name))));
+  }
+
+  async #adoptFromDisk(name: string): Promise<void> {
+    if (await this.#records.adopt(name)) {
+      await this.copies.update(name);
+      this.#publish('create', { name });
+    }
+  }
+
+  #interrupted(): CopyRecord[] {
+    return [...this.records(), ...this.directories.records()].filter(({ swapId }) => swapId !== undefined);
+  }
+
+  #repair(name: string): Promise<void> {
+    return isDataDirectory(name)
+      ? this.directories.repair(name)
+      : this.#mutex.run(name, () => this.#records.repair(name));
   }
 
   get root(): string {
@@ -96,6 +142,10 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
   /** Turns the staged copy of a transfer into the volume. Idempotent. `checkUnused` throws if a container runs on it. */
   async commit(request: CommitRequest, checkUnused: () => Promise<void>): Promise<void> {
     const { volume: name } = request;
+    if (isDataDirectory(name)) {
+      await this.gate.alone(name, () => this.directories.commit(request, checkUnused));
+      return;
+    }
     await this.#exclusive(name, async () => {
       await this.#records.repair(name);
       if (this.#records.isCommitted(request)) {
@@ -106,7 +156,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
         throw new SwarmError('unavailable', `volume ${name} is still in use on the target node`);
       }
       const isNew = !this.has(name);
-      await this.#records.commit(request);
+      await this.copies.commit(request, (committed) => this.#records.commit(request, committed));
       if (isNew) {
         this.#publish('create', { name });
       }
@@ -115,10 +165,8 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
 
   /** Finishes the interrupted commits of a transfer. Its staging directory must not change before that. */
   async finishCommits(transferId: string): Promise<void> {
-    for (const record of this.records()) {
-      if (record.transferId === transferId && record.swapId !== undefined) {
-        await this.#mutex.run(record.name, () => this.#records.repair(record.name));
-      }
+    for (const { name } of this.#interrupted().filter((record) => record.transferId === transferId)) {
+      await this.#repair(name);
     }
   }
 
@@ -171,6 +219,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
     checkVolumeSpec(name, spec);
     const { driver = '', options = {}, labels = {} } = spec;
     return this.#mutex.run(name, async () => {
+      await this.#adoptFromDisk(name);
       if (!isAnonymous && acceptsAnyDriver(spec)) {
         // A request with labels declares the volume, as a stack does, so it does not refer to another node's volume.
         await this.#discover(name, () => this.plugins.find(name, { isStrict: !hasOptions(labels) }));
@@ -187,6 +236,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       const hasNewOrigin = origin !== undefined && origin !== existing.origin && existing.origin !== 'user';
       if (hasNewOrigin || reused !== existing) {
         await this.#records.put(hasNewOrigin ? { ...reused, origin } : reused);
+        await this.copies.update(name);
       }
       return this.#details(reused);
     });
@@ -198,6 +248,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       await mkdir(this.mountpoint(record.name), { recursive: true, mode: 0o755 });
     }
     await this.#records.put(record);
+    await this.copies.update(record.name);
     this.#publish('create', record);
     return this.#details(record);
   }
@@ -212,7 +263,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
 
   async #delete(record: VolumeRecord): Promise<void> {
     const directory = join(this.#options.root, record.name);
-    await this.#records.delete(record.name);
+    await this.copies.remove(record.name, () => this.#records.delete(record.name));
     if (record.plugin === undefined) {
       await rm(directory, { recursive: true, force: true });
     } else {
@@ -304,6 +355,9 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
   }
 
   async sizeBytes(name: string): Promise<number> {
+    if (isDataDirectory(name) && this.copies.isTracked(name)) {
+      return directoryBytes(await this.directories.open(name));
+    }
     return isOfPlugin(this.#get(name)) ? 0 : await directoryBytes(this.mountpoint(name));
   }
 
@@ -312,7 +366,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
     const isNew = !this.has(name) && (await this.create({ name })).driver === 'local';
     const holder = newHexId(randomBytes);
     try {
-      await this.acquire(name, holder, (root) => this.#fill(name, root, tar));
+      await this.acquire(name, holder, (root) => this.fill(name, root, tar));
     } catch (error) {
       if (isNew) {
         await this.remove(name).catch(() => undefined);
@@ -320,30 +374,6 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       throw error;
     } finally {
       await this.release(name, holder);
-    }
-  }
-
-  /** Extracts the tar archive of a volume into a directory. */
-  async unpackInto(root: string, tar: Readable): Promise<void> {
-    const job = { kind: 'unpack', root, directory: '/', asLayer: false, restoresRoot: true } as const;
-    const noLimit = { bytesMax: Number.MAX_SAFE_INTEGER, entriesMax: Number.MAX_SAFE_INTEGER };
-    await this.#options.pool.unpack({ ...job, ...noLimit }, { input: tar });
-  }
-
-  async #fill(name: string, root: string, tar: Readable): Promise<void> {
-    if ((await readdir(root)).length > 0) {
-      throw new SwarmError(
-        'already_exists',
-        `volume ${name} is not empty: use another name, or remove it first`,
-      );
-    }
-    try {
-      await this.unpackInto(root, tar);
-    } catch (error) {
-      for (const entry of await readdir(root)) {
-        await rm(join(root, entry), { recursive: true, force: true });
-      }
-      throw error;
     }
   }
 
@@ -448,7 +478,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       options: record.options,
       isAnonymous: record.isAnonymous,
       wasUsedByTask: record.wasUsedByTask,
-      dataId: record.dataId ?? record.copyId,
+      dataId: this.copies.get(record.name)?.lineage.dataId ?? record.dataId ?? record.copyId,
       usedBy: this.#options.usersOf(record.name),
     };
   }

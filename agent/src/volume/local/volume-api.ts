@@ -17,7 +17,7 @@ export interface VolumeDetails {
   readonly isAnonymous: boolean;
   /** Whether a task has mounted it by name. Unknown after a transfer, and for volumes of versions up to 0.3.0. */
   readonly wasUsedByTask?: boolean | undefined;
-  /** Identifies the data. A move keeps it; a restore changes it. */
+  /** Identifies the data across moves and restores. */
   readonly dataId?: string;
   /** IDs of the containers that use it. */
   readonly usedBy: readonly string[];

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { posix } from 'node:path';
+import { readdir, rm } from 'node:fs/promises';
+import { join, posix } from 'node:path';
 import type { Readable } from 'node:stream';
 
 import { SwarmError, newHexId } from '@skep/kernel';
@@ -47,6 +48,30 @@ export abstract class VolumeFiles {
 
   async writeFile(name: string, path: string, source: Readable): Promise<void> {
     await this.#whileHeld(name, (root) => this.pool.replace({ kind: 'replace', root, path }, source));
+  }
+
+  /** Extracts the tar archive of a volume into a directory. */
+  async unpackInto(root: string, tar: Readable): Promise<void> {
+    const job = { kind: 'unpack', root, directory: '/', asLayer: false, restoresRoot: true } as const;
+    const noLimit = { bytesMax: Number.MAX_SAFE_INTEGER, entriesMax: Number.MAX_SAFE_INTEGER };
+    await this.pool.unpack({ ...job, ...noLimit }, { input: tar });
+  }
+
+  protected async fill(name: string, root: string, tar: Readable): Promise<void> {
+    if ((await readdir(root)).length > 0) {
+      throw new SwarmError(
+        'already_exists',
+        `volume ${name} is not empty: use another name, or remove it first`,
+      );
+    }
+    try {
+      await this.unpackInto(root, tar);
+    } catch (error) {
+      for (const entry of await readdir(root)) {
+        await rm(join(root, entry), { recursive: true, force: true });
+      }
+      throw error;
+    }
   }
 
   /** Holds a volume while `work` accesses its files. */

@@ -1,5 +1,7 @@
+import { isWithin } from '../copies/copy-names.ts';
+
 /**
- * Blocks container starts on a volume while a snapshot or the final pass of a move reads it.
+ * Blocks container starts on a volume or directory while a snapshot or the final pass of a move reads it.
  * Any number of operations can pass at one time, and any number of callers can block.
  */
 export class VolumeGate {
@@ -16,6 +18,20 @@ export class VolumeGate {
       return await work();
     } finally {
       release();
+    }
+  }
+
+  /** Runs `work` while nothing else passes or blocks the volume. */
+  async alone<T>(name: string, work: () => Promise<T>): Promise<T> {
+    const findOther = (): Holder | undefined => find(this.#blocking, [name]) ?? find(this.#passing, [name]);
+    for (let other = findOther(); other !== undefined; other = findOther()) {
+      await other.released;
+    }
+    const releases = [hold(this.#blocking, [name]), hold(this.#passing, [name])];
+    try {
+      return await work();
+    } finally {
+      releases.forEach((release) => release());
     }
   }
 
@@ -40,7 +56,9 @@ interface Holder {
 }
 
 function find(holders: ReadonlySet<Holder>, names: readonly string[]): Holder | undefined {
-  return [...holders].find((holder) => holder.names.some((name) => names.includes(name)));
+  return [...holders].find((holder) =>
+    holder.names.some((name) => names.some((other) => isWithin(name, other) || isWithin(other, name))),
+  );
 }
 
 function hold(holders: Set<Holder>, names: readonly string[]): () => void {

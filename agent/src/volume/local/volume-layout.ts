@@ -1,8 +1,10 @@
+import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 import { syncDirectory } from '@skep/io/fs';
+import { isDataDirectory } from '@skep/model';
 
 /** Identifies one volume of one move or restore. */
 export interface TransferredVolume {
@@ -29,11 +31,16 @@ export interface StagingPaths {
 /** Transfers are stored beside the volumes, so a commit is a rename. No volume name starts with a dot. */
 export const transfersDirectory = (root: string): string => join(root, '.transfers');
 
+/** In the directory of a transferred data directory: a symbolic link to its staging directory. */
+export const STAGING_LINK = 'staging';
+
 export function stagingPaths(root: string, { transferId, volume }: TransferredVolume): StagingPaths {
-  const directory = join(transfersDirectory(root), transferId, volume);
+  const isPath = isDataDirectory(volume);
+  const name = isPath ? `_${createHash('sha256').update(volume).digest('hex')}` : volume;
+  const directory = join(transfersDirectory(root), transferId, name);
   return {
     directory,
-    data: join(directory, 'data'),
+    data: join(directory, isPath ? STAGING_LINK : '', 'data'),
     complete: join(directory, 'complete'),
     catalog: join(directory, 'catalog'),
     key: join(directory, 'key'),

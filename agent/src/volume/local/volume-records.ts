@@ -1,10 +1,14 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
+import type { CopyMark, DataClock } from '@skep/model';
 
 import type { StateDb } from '../../engine/state/state-db.ts';
 import { hasEntries } from '../../process/optional-files.ts';
+import { newCopyId, type CommittedLineage, type CopyRecord } from '../copies/copy-state.ts';
+import { lineagePath, readLineageFile } from '../copies/saved-lineage.ts';
 import type { VolumePlugin } from '../plugin/plugin-storage.ts';
 import {
   completeSwap,
@@ -15,9 +19,7 @@ import {
   type TransferredVolume,
 } from './volume-layout.ts';
 
-export interface VolumeRecord {
-  readonly name: string;
-  readonly createdAtMs: number;
+export interface VolumeRecord extends CopyRecord {
   readonly labels: Readonly<Record<string, string>>;
   readonly options: Readonly<Record<string, string>>;
   readonly isAnonymous: boolean;
@@ -30,14 +32,6 @@ export interface VolumeRecord {
    * options, and in records of versions up to 0.2.0.
    */
   readonly origin?: 'mount' | 'user';
-  /** Identifies this copy among all hosts. */
-  readonly copyId: string;
-  /** Identifies the data across moves. Absent: the same as `copyId`. */
-  readonly dataId?: string;
-  /** The transfer that the files came from. */
-  readonly transferId?: string;
-  /** Present while the commit of that transfer is incomplete. */
-  readonly swapId?: string;
 }
 
 /** Versions up to 0.2.0 did not store a copy id. */
@@ -47,13 +41,14 @@ export interface CommitRequest extends TransferredVolume {
   readonly replace: boolean;
   readonly labels: Readonly<Record<string, string>>;
   readonly dataId?: string | undefined;
+  readonly clock?: DataClock | undefined;
+  readonly mark?: CopyMark | undefined;
+  readonly isInPlace?: boolean | undefined;
 }
 
 /** Versions up to 0.2.0 would treat the record of a plugin volume as an empty local volume, so they must not see it. */
 const kindOf = (record: VolumeRecord | undefined): 'volume' | 'plugin-volume' =>
   record?.plugin === undefined ? 'volume' : 'plugin-volume';
-
-export const newCopyId = (): string => randomBytes(16).toString('hex');
 
 /** The durable records of the volumes, and the commit of staged copies. The caller locks the volume. */
 export class VolumeRecords {
@@ -95,7 +90,27 @@ export class VolumeRecords {
     this.#records.set(record.name, record);
   }
 
+  /** Restores the record of a volume from its lineage file, as on a disk from another host. Returns whether it did. */
+  async adopt(name: string): Promise<boolean> {
+    const file = this.#records.has(name) ? undefined : readLineageFile(this.#root, name);
+    if (file !== undefined) {
+      const { createdAtMs, labels, copyId, lineage } = file;
+      await this.put({
+        name,
+        createdAtMs,
+        labels,
+        copyId,
+        dataId: lineage.dataId,
+        options: {},
+        isAnonymous: false,
+      });
+    }
+    return file !== undefined;
+  }
+
   async delete(name: string): Promise<void> {
+    // First, or a crash would bring a partly deleted volume back.
+    await rm(lineagePath(this.#root, name), { force: true });
     await this.#db.remove(kindOf(this.get(name)), name);
     this.#records.delete(name);
   }
@@ -107,7 +122,7 @@ export class VolumeRecords {
   }
 
   /** Turns the staged copy into the volume. The record is written first, so {@link repair} can finish after a crash. */
-  async commit(request: CommitRequest): Promise<void> {
+  async commit(request: CommitRequest, committed: CommittedLineage): Promise<void> {
     const { volume: name, transferId, labels } = request;
     const existing = this.get(name);
     this.#checkCommit(request, existing);
@@ -116,7 +131,8 @@ export class VolumeRecords {
       isAnonymous: false,
       wasUsedByTask: undefined,
       labels,
-      dataId: request.dataId ?? newCopyId(),
+      dataId: committed.lineage.dataId,
+      committed,
       transferId,
       swapId: newCopyId(),
     };

@@ -10,7 +10,7 @@ import type { Logger } from 'pino';
 
 import { isDiskFull } from '@skep/io/fs';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import type { Labels } from '@skep/model';
+import type { DataClock, Labels } from '@skep/model';
 import {
   TreeRecordReader,
   encodeTreeRecord,
@@ -35,6 +35,7 @@ interface SnapshotSource {
   readonly root: string;
   readonly labels: Labels;
   readonly dataId: string;
+  readonly clock?: DataClock | undefined;
 }
 
 /** What a snapshot needs from the agent. */
@@ -148,8 +149,8 @@ class Snapshot {
         cloneDir: `${prefix}.clones`,
       };
       await mkdir(paths.cloneDir);
-      const { root, labels, dataId } = await this.#ports.volume(name);
-      this.#volumes.push({ root, labels, dataId, name, key: randomBytes(16), ...paths });
+      const { root, labels, dataId, clock } = await this.#ports.volume(name);
+      this.#volumes.push({ root, labels, dataId, clock, name, key: randomBytes(16), ...paths });
     }
     const frozenMs = await this.#freezeBetweenHooks(await this.#livePass());
     for (const volume of this.#volumes) {
@@ -158,7 +159,7 @@ class Snapshot {
       await this.#forward(volume, this.#ports.sync.readClones(volume));
       this.#records.add({
         type: 'summary',
-        summary: { labels: volume.labels, dataId: volume.dataId, frozenMs },
+        summary: { labels: volume.labels, dataId: volume.dataId, clock: volume.clock, frozenMs },
       });
     }
     this.#records.flush();

@@ -37,9 +37,9 @@ const FICLONE = 0x40049409;
 const O_CLOEXEC = 0o2000000;
 const UTIME_OMIT = (1n << 30n) - 2n;
 const NS_PER_SECOND = 1_000_000_000n;
-/** SELinux labels belong to the host. XFS lists each ACL a second time as `trusted.SGI_ACL_*`. */
+/** SELinux labels and lineages belong to the host. XFS lists each ACL a second time as `trusted.SGI_ACL_*`. */
 const COPIED_XATTR =
-  /^(?:user\.|trusted\.(?!SGI_ACL_)|security\.capability$|system\.posix_acl_(?:access|default)$)/;
+  /^(?:user\.|trusted\.(?!SGI_ACL_|skep\.lineage$)|security\.capability$|system\.posix_acl_(?:access|default)$)/;
 const NON_ASCII = /[\u0080-\u00ff]/;
 const VANISHED = new Set(['ENOENT', 'ENOTDIR', 'ELOOP']);
 

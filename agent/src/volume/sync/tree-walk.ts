@@ -2,12 +2,16 @@ import { constants, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
 
 import type { TreeEntry } from '@skep/wire';
 
+import { isStagingName } from '../directory/staging-name.ts';
 import { fsPath, hasVanished, inodeKey, mtimeNsOf, statFile } from './syscalls.ts';
 
 /** Returns the paths in a directory in descending order, so that `pop` yields them sorted. */
 export function listChildren(path: string): string[] {
   try {
-    const names = readdirSync(fsPath(path), 'latin1').sort().reverse();
+    const names = readdirSync(fsPath(path), 'latin1')
+      .filter((name) => !isStagingName(name))
+      .sort()
+      .reverse();
     return path === '' ? names : names.map((name) => `${path}/${name}`);
   } catch (error: unknown) {
     if (path !== '' && hasVanished(error)) {

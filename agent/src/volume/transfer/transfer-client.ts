@@ -27,7 +27,7 @@ export class TransferClient {
 
   constructor(node: ImagePeer, { transferId, volume }: TransferredVolume, signal: AbortSignal) {
     this.#node = node;
-    this.#path = `${PATH_PREFIX}${transferId}/${volume}`;
+    this.#path = `${PATH_PREFIX}${transferId}/${encodeURIComponent(volume)}`;
     this.#signal = signal;
   }
 

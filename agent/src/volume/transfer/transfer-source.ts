@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { unescape } from 'node:querystring';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 
@@ -8,8 +9,8 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { HostResponse, VolumeRequest } from '@skep/wire';
 import type { Logger } from 'pino';
 
+import { openCopy, type CopySource } from '../copies/copy-source.ts';
 import type { LocalVolumes } from '../local/local-volumes.ts';
-import type { VolumeDetails } from '../local/volume-api.ts';
 import type { StagingPaths, TransferredVolume } from '../local/volume-layout.ts';
 import { freeingWriter } from '../sync/streams.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
@@ -26,7 +27,7 @@ import { keyOf, type TransferStore } from './transfer-store.ts';
 type Offer = Extract<VolumeRequest, { readonly ask: 'offerVolume' }>;
 
 export interface SourcePorts {
-  readonly volumes: Pick<LocalVolumes, 'inspect' | 'gate'>;
+  readonly volumes: LocalVolumes;
   readonly store: TransferStore;
   readonly sync: Pick<TreeSync, 'diff' | 'catalogDigest'>;
   readonly port: () => Promise<number | undefined>;
@@ -52,11 +53,11 @@ export class TransferSource {
         'the source node does not accept connections from other nodes; check its image-port setting and its log',
       );
     }
-    const { labels, dataId = '' } = await this.#checkMovable(offer);
+    const { labels, dataId, clock } = await this.#checkMovable(offer);
     this.#grants.set(keyOf(offer), offer);
     // The directory makes the node report the transfer, so the leader also discards a forgotten grant.
     await this.#ports.store.prepare(offer);
-    return { port, labels: { ...labels }, dataId };
+    return { port, labels, dataId, clock };
   }
 
   /** Revokes the grants of one transfer, or all grants. */
@@ -70,7 +71,7 @@ export class TransferSource {
 
   async serve(nodeId: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [transferId = '', volume = '', resource] = (request.url ?? '').slice(PATH_PREFIX.length).split('/');
-    const grant = this.#grants.get(keyOf({ transferId, volume }));
+    const grant = this.#grants.get(keyOf({ transferId, volume: unescape(volume) }));
     if (grant?.toNodeId !== nodeId) {
       // Temporary: grants are lost in a restart, and the leader repeats the offer.
       const error = new SwarmError('unavailable', 'the volume is not offered to this node');
@@ -99,14 +100,8 @@ export class TransferSource {
     response.end();
   }
 
-  async #checkMovable({ volume: name, isFinal }: Offer): Promise<VolumeDetails> {
-    const volume = await this.#ports.volumes.inspect(name);
-    if (volume.driver !== 'local' || Object.keys(volume.options).length > 0) {
-      throw new SwarmError(
-        'failed_precondition',
-        `volume ${name} has ${volume.driver === 'local' ? 'driver options' : `driver ${volume.driver}`}, so its files are not in the node's data directory and cannot be moved`,
-      );
-    }
+  async #checkMovable({ volume: name, isFinal }: Offer): Promise<CopySource> {
+    const volume = await openCopy(this.#ports.volumes, name, 'move');
     await this.#ports.checkUnused(name, { allowTasks: !isFinal });
     return volume;
   }
@@ -123,7 +118,7 @@ export class TransferSource {
         return;
       }
       const send = async (): Promise<void> => {
-        const { mountpoint: root } = await this.#checkMovable(grant);
+        const { root } = await this.#checkMovable(grant);
         response
           .writeHead(200, { trailer: HEADERS.error, [HEADERS.live]: String(!grant.isFinal) })
           .flushHeaders();

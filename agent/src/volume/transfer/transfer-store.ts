@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 import { KeyedMutex } from '@skep/io/concurrency';
 import { isDiskFull, isErrno, syncDirectory } from '@skep/io/fs';
@@ -9,6 +9,8 @@ import { syncFilesystem } from '@skep/io/syscalls';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
+import { describeCopy } from '../copies/copy-names.ts';
+import { removeStaging } from '../directory/directory-staging.ts';
 import type { LocalVolumes } from '../local/local-volumes.ts';
 import {
   stagingPaths,
@@ -132,15 +134,22 @@ export class TransferStore {
       for (const volume of readdirSync(path)) {
         await rm(stagingPaths(this.#volumes.root, { transferId: name, volume }).complete, { force: true });
       }
-      await rm(path, { recursive: true, force: true });
+      await removeTransfer(path);
     }
     this.#changed();
-    await rm(trash, { recursive: true, force: true });
+    await removeTransfer(trash);
   }
 
   #entries(): string[] {
     return readDirectoryOrEmpty(this.#directory).toSorted();
   }
+}
+
+async function removeTransfer(path: string): Promise<void> {
+  for (const volume of readDirectoryOrEmpty(path)) {
+    await removeStaging(join(path, volume));
+  }
+  await rm(path, { recursive: true, force: true });
 }
 
 /** Must be on disk before the staged copy changes. */
@@ -150,19 +159,21 @@ export async function markIncomplete({ complete, directory }: StagingPaths): Pro
 }
 
 /** Flushes the staged copy to disk and allows its commit. */
-export async function markComplete({ complete, directory }: StagingPaths): Promise<void> {
-  await flush({ directory });
+export async function markComplete({ complete, directory, data }: StagingPaths): Promise<void> {
+  await flush({ directory, data });
   await writeFile(complete, '');
   await syncDirectory(directory);
 }
 
-/** Writes the staged copy to disk. */
-export async function flush({ directory }: Pick<StagingPaths, 'directory'>): Promise<void> {
-  const handle = await open(directory, 'r');
-  try {
-    await syncFilesystem(handle.fd);
-  } finally {
-    await handle.close();
+/** Writes the staged copy and its catalog to disk. For a data directory, they can be on different file systems. */
+export async function flush({ directory, data }: Pick<StagingPaths, 'directory' | 'data'>): Promise<void> {
+  for (const path of new Set([dirname(data), directory])) {
+    const handle = await open(path, 'r');
+    try {
+      await syncFilesystem(handle.fd);
+    } finally {
+      await handle.close();
+    }
   }
 }
 
@@ -175,7 +186,7 @@ function describeDiskError(error: unknown, volume: string): unknown {
   }
   return new SwarmError(
     'resource_exhausted',
-    `no space left on the disk for the transfer of volume ${volume}; free some space on the node and try again`,
+    `no space left on the disk for the transfer of ${describeCopy(volume)}; free some space on the node and try again`,
     { cause: error, temporary: false },
   );
 }

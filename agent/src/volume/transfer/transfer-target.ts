@@ -7,12 +7,13 @@ import type { Readable } from 'node:stream';
 import { writeFileAtomically } from '@skep/io/fs';
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
+import { isDataDirectory } from '@skep/model';
 import type { HostResponse, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 
 import type { NodeTls } from '../../cluster/identity-store.ts';
 import { sourceNode } from '../../images/node-identity.ts';
 import type { LocalVolumes } from '../local/local-volumes.ts';
-import { isStaged, type StagingPaths } from '../local/volume-layout.ts';
+import { isStaged, type StagingPaths, type TransferredVolume } from '../local/volume-layout.ts';
 import type { ApplyProgress } from '../sync/sync-job.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
 import { TransferClient } from './transfer-client.ts';
@@ -49,7 +50,7 @@ interface PassContext {
 }
 
 export interface TargetPorts {
-  readonly volumes: Pick<LocalVolumes, 'unpackInto'>;
+  readonly volumes: Pick<LocalVolumes, 'unpackInto' | 'directories'>;
   readonly store: TransferStore;
   readonly sync: Pick<TreeSync, 'scan' | 'apply' | 'catalogDigest'>;
   readonly identity: () => Promise<NodeTls>;
@@ -84,8 +85,8 @@ export class TransferTarget {
 
   /** Replaces the staged copy with the content of a backup. */
   async stage(request: StageRequest, input: Readable): Promise<void> {
-    const { store, sync, volumes } = this.#ports;
-    await store.replaceJob(request, async (paths, signal) => {
+    const { sync, volumes } = this.#ports;
+    await this.#replaceJob(request, async (paths, signal) => {
       await markIncomplete(paths);
       await rm(paths.catalog, { force: true });
       await rm(paths.data, { recursive: true, force: true });
@@ -110,9 +111,21 @@ export class TransferTarget {
     }
   }
 
+  #replaceJob(
+    id: TransferredVolume,
+    work: (paths: StagingPaths, signal: AbortSignal) => Promise<void>,
+  ): Promise<void> {
+    return this.#ports.store.replaceJob(id, async (paths, signal) => {
+      if (isDataDirectory(id.volume)) {
+        await this.#ports.volumes.directories.prepareStaging(id);
+      }
+      await work(paths, signal);
+    });
+  }
+
   #begin(request: PullRequest, former: Pass | undefined): Pass {
     const progress: Progress = { bytes: 0, totalBytes: former?.progress.totalBytes };
-    const done = this.#ports.store.replaceJob(request, async (paths, aborted) => {
+    const done = this.#replaceJob(request, async (paths, aborted) => {
       const node = sourceNode(request.from, await this.#ports.identity(), () => Date.now());
       const ended = new AbortController();
       const signal = AbortSignal.any([aborted, ended.signal]);

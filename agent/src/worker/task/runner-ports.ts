@@ -6,6 +6,7 @@ import type { WatcherPorts } from './port-watcher.ts';
 import type { ReplicaStepPorts } from './replica-steps.ts';
 import type { HookPorts } from './task-hooks.ts';
 import type { TrialQueue } from './trial-queue.ts';
+import type { FencePorts } from './volume-fence.ts';
 import type { VolumeWriters } from './volume-writers.ts';
 
 export interface ReportOptions {
@@ -15,7 +16,7 @@ export interface ReportOptions {
 }
 
 /** Dependencies that all task runners of a node share. */
-export interface RunnerPorts extends HookPorts, WatcherPorts, ReplicaStepPorts {
+export interface RunnerPorts extends HookPorts, WatcherPorts, ReplicaStepPorts, Pick<FencePorts, 'copies'> {
   readonly puller: ImagePuller;
   /** Limits concurrent container creations and starts. */
   readonly starts: Limiter;

@@ -580,3 +580,27 @@ test('starts a task only after a removed task with the same volume has exited', 
   oldHost.end(0);
   await until(() => newHost.reports.includes('running'));
 });
+
+test('waits without a pull or a container while a local volume is fenced', async () => {
+  const volume = { labels: { 'skep.disposable': '' } };
+  const mounts = [
+    { type: 'volume' as const, source: 'db', target: '/data' },
+    { type: 'volume' as const, source: 'cache', target: '/cache', volume },
+  ];
+  const task = { ...newTask('running'), spec: { container: { image: 'busybox@sha256:1', mounts } } };
+  const host = new FakeHost();
+  let isFenced = true;
+  const fence = <T>(_id: string, claims: readonly string[], step: () => Promise<T>): Promise<T> =>
+    isFenced
+      ? Promise.reject(
+          new SwarmError('failed_precondition', `${claims.join()} is stale`, { details: { isFenced } }),
+        )
+      : step();
+  const ports = { ...host.ports, copies: { fence, track: () => Promise.resolve() } };
+  const runner = new TaskRunner(ports, { task, status: task.status, container: { kind: 'none' } });
+  runner.reconcile();
+  await until(() => runner.status.message === 'waiting: db is stale');
+  expect(host.calls).toEqual([]);
+  isFenced = false;
+  await until(() => host.reports.includes('running'));
+});

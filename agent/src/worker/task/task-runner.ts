@@ -15,6 +15,7 @@ import { runPreflight } from './preflight.ts';
 import { ReplicaSteps } from './replica-steps.ts';
 import type { RunnerPorts } from './runner-ports.ts';
 import { startSlotsOf } from './start-slots.ts';
+import { StepRetries } from './step-retries.ts';
 import { toContainerConfig } from './task-container.ts';
 import { injectedFilesOf } from './task-files.ts';
 import { TaskHooks } from './task-hooks.ts';
@@ -27,12 +28,8 @@ import {
   type TaskSnapshot,
   type TaskStep,
 } from './task-machine.ts';
+import { fenced, trackDirectories } from './volume-fence.ts';
 
-/** Retry interval while a secret or config has not arrived. */
-const PAYLOAD_RETRY_MS = 500;
-/** Retry interval and limit for a host port that Docker may be about to release. */
-const PORT_RETRY_MS = 1_000;
-const PORT_RETRIES_MAX = 60;
 /** Retry interval after a failure to stop or remove a container. */
 const REMOVE_RETRY_MS = 2_000;
 
@@ -51,7 +48,7 @@ export class TaskRunner {
   #isStarting = false;
   #isChecked = false;
   #isPrepared = false;
-  #portRetries = 0;
+  readonly #retries = new StepRetries();
   #health: HealthState | undefined;
   readonly #hooks: TaskHooks;
   readonly #images: TaskImages;
@@ -86,6 +83,7 @@ export class TaskRunner {
     this.#steps = new ReplicaSteps(ports, () => this.#isClosed || this.#isObsolete());
     if (options.container.kind === 'running') {
       this.#watch(options.container.id);
+      void trackDirectories(ports, options.task);
     }
   }
 
@@ -205,9 +203,9 @@ export class TaskRunner {
         this.#report(step.status);
         return true;
       case 'prepare':
-        return this.#try('prepare', () => this.#prepare());
+        return this.#try('prepare', () => this.#fenced(() => this.#prepare()));
       case 'check':
-        return this.#try('prepare', () => this.#check());
+        return this.#try('prepare', () => this.#fenced(() => this.#check()));
       case 'makeReady':
         await this.#makeReady();
         return true;
@@ -263,22 +261,10 @@ export class TaskRunner {
     try {
       return (await action()) !== 'wait';
     } catch (error) {
-      if (step === 'prepare' && isSwarmError(error, 'unavailable') && error.details['isPayload'] === true) {
-        this.#retryAfter(PAYLOAD_RETRY_MS);
-        return false;
-      }
-      if (
-        isSwarmError(error) &&
-        error.details['isHandover'] === true &&
-        this.#portRetries < PORT_RETRIES_MAX
-      ) {
-        this.#portRetries += 1;
-        const port = String(error.details['port']);
-        this.#reportWait({
-          message: `waiting for port ${port}`,
-          reason: { code: 'start.port', params: { port } },
-        });
-        this.#retryAfter(PORT_RETRY_MS);
+      const retry = this.#retries.after(step, error);
+      if (retry !== undefined) {
+        this.#reportWait(retry.wait ?? this.#status);
+        this.#retryAfter(retry.delayMs);
         return false;
       }
       const failure =
@@ -293,6 +279,10 @@ export class TaskRunner {
     }
   }
 
+  #fenced<T>(step: () => Promise<T>): Promise<T> {
+    return fenced(this.#ports, this.#task, step);
+  }
+
   async #prepare(): Promise<'wait' | undefined> {
     injectedFilesOf(this.#task, this.#ports.node(), this.#ports.payloads());
     if (!(await this.#images.pull())) {
@@ -302,7 +292,10 @@ export class TaskRunner {
       return undefined;
     }
     const config = toContainerConfig(this.#task, this.#ports.node(), this.#ports.payloads());
-    const { id, warnings } = await this.#starts(() => this.#ports.containers.create(config));
+    // Again, because a pull can take long and the creation makes missing directories.
+    const { id, warnings } = await this.#fenced(() =>
+      this.#starts(() => this.#ports.containers.create(config)),
+    );
     const ignored = [...ignoredOptions({ task: this.#task.spec }).map(({ problem }) => problem), ...warnings];
     if (ignored.length > 0) {
       this.#log.warn({ ignored }, 'ignoring options of a task');
@@ -323,7 +316,7 @@ export class TaskRunner {
     await this.#ports.networkReady();
     const setup = this.#starts(async () => {
       if (!this.#isObsolete() && this.#task.desiredState === 'ready') {
-        await this.#ports.containers.prepare(id);
+        await this.#fenced(() => this.#ports.containers.prepare(id));
       }
     });
     await setup.catch((error: unknown) => {
@@ -346,7 +339,7 @@ export class TaskRunner {
       return false;
     }
     this.#isStarting = true;
-    const canContinue = await this.#try('start', () => this.#start());
+    const canContinue = await this.#try('start', () => this.#fenced(() => this.#start()));
     this.#isStarting = false;
     writers.changed();
     return canContinue;
@@ -358,6 +351,7 @@ export class TaskRunner {
       return;
     }
     await this.#ports.networkReady();
+    await trackDirectories(this.#ports, this.#task);
     await this.#steps.run(this.#task, container.id);
     const files = injectedFilesOf(this.#task, this.#ports.node(), this.#ports.payloads());
     await this.#starts(async () => {

@@ -1,15 +1,9 @@
-import {
-  CONCURRENT_WRITES_LABEL,
-  isDataDirectory,
-  isLabelSet,
-  isNodeLocal,
-  volumeClaimsOf,
-  type Task,
-  type VolumeClaim,
-} from '@skep/model';
+import { CONCURRENT_WRITES_LABEL, isLabelSet, isNodeLocal, type Task, type VolumeClaim } from '@skep/model';
 
 import type { ContainerApi, MountPoint } from '../../engine/api/container-api.ts';
+import { isWithin } from '../../volume/copies/copy-names.ts';
 import type { TaskNode } from './task-files.ts';
+import { claimsOfTask } from './volume-fence.ts';
 
 export interface VolumeWriterPorts {
   readonly containers: Pick<ContainerApi, 'wait'>;
@@ -60,8 +54,7 @@ export class VolumeWriters {
   }
 
   #isBusy(name: string): boolean {
-    const overlaps = (source: string): boolean =>
-      source === name || (isDataDirectory(name) && source.startsWith(`${name}/`));
+    const overlaps = (source: string): boolean => isWithin(source, name);
     for (const [id, stray] of this.#strays) {
       if (stray.sources.some(overlaps)) {
         if (!stray.isWatched) {
@@ -88,16 +81,7 @@ export class VolumeWriters {
     return [...binds, ...this.#writableClaims(task).map(({ name }) => name)];
   }
 
-  #writableClaims({ serviceId, serviceName, labels, spec, slot }: Task): VolumeClaim[] {
-    const { mounts } = spec.container;
-    const claimant = {
-      serviceId,
-      serviceName,
-      serviceLabels: labels,
-      mounts,
-      slot,
-      node: this.#ports.node(),
-    };
-    return volumeClaimsOf(claimant).filter(({ isWritable }) => isWritable);
+  #writableClaims(task: Task): VolumeClaim[] {
+    return claimsOfTask(task, this.#ports.node()).filter(({ isWritable }) => isWritable);
   }
 }

@@ -3,10 +3,11 @@ import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, errorMessage, unwrap } from '@skep/kernel';
 import { isPluginDriver } from '@skep/model';
 
+import { sourcesOf } from '../../../volume/copies/copy-names.ts';
 import type { RemoveOptions, StopOptions } from '../../api/container-api.ts';
 import type { InjectedFile } from '../../api/container-config.ts';
 import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
-import { isAlive, volumeNamesOf, type ContainerEntry } from '../../state/container-record.ts';
+import { isAlive, type ContainerEntry } from '../../state/container-record.ts';
 import type { EngineContext } from '../../state/engine-context.ts';
 import { parseSignal } from '../../state/signals.ts';
 import { LogCollector } from '../logs/log-collector.ts';
@@ -90,7 +91,7 @@ export class ContainerLifecycle {
 
   /** Like {@link exclusive}, but first waits until no snapshot or move blocks starts on the container's volumes. */
   #withStartLock<T>(entry: ContainerEntry, work: () => Promise<T>): Promise<T> {
-    return this.#context.volumes.gate.pass(volumeNamesOf(entry.record), () => this.exclusive(entry, work));
+    return this.#context.volumes.gate.pass(sourcesOf(entry.record.mounts), () => this.exclusive(entry, work));
   }
 
   /** Creates the process of a container that was never started. Rolls back if `until` aborts before the start. */
@@ -327,7 +328,8 @@ export class ContainerLifecycle {
   }
 
   async #startNow(entry: ContainerEntry, restartCount: number): Promise<void> {
-    const { containers } = this.#context;
+    const { containers, volumes } = this.#context;
+    await volumes.writers.starting(entry.record);
     const startedAtMs = Date.now();
     // A start that waits for a volume plugin must not hold a slot that other containers need.
     const limit: Limiter = usesPlugin(entry) ? (work) => work() : this.#limitStarts;
@@ -369,6 +371,7 @@ export class ContainerLifecycle {
   }
 
   async #startFailed(entry: ContainerEntry, error: unknown): Promise<void> {
+    await this.#context.volumes.writers.stopped(entry.record.id);
     await teardown(this.#context, entry);
     const wasCreated = entry.record.state.startedAtMs === 0;
     await this.#context.containers
@@ -398,6 +401,7 @@ export class ContainerLifecycle {
   }
 
   async #recordExit(entry: ContainerEntry, exitCode: number, finishedAtMs: number): Promise<void> {
+    await this.#context.volumes.writers.stopped(entry.record.id);
     const { record } = entry;
     const { state } = record;
     const unreportedMs = unreportedOomMs(this.#context, entry, finishedAtMs);

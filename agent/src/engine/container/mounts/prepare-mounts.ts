@@ -4,6 +4,7 @@ import { release } from 'node:os';
 import { SwarmError, unwrap } from '@skep/kernel';
 import { isPluginDriver } from '@skep/model';
 
+import { sourcesOf } from '../../../volume/copies/copy-names.ts';
 import { mountAt } from '../../../volume/plugin/bind-mounts.ts';
 import type { OciMount } from '../../runtime/oci-types.ts';
 import { KEPT_FLAGS, mountFlagsOf } from '../../runtime/system-calls.ts';
@@ -25,6 +26,7 @@ export async function prepareMounts(
 ): Promise<{ readonly binds: OciMount[]; readonly guards: (() => void)[] }> {
   const binds: OciMount[] = [];
   const guards: (() => void)[] = [];
+  context.volumes.directories.hold(record.id, sourcesOf(record.mounts));
   for (const mount of record.mounts) {
     if (mount.type === 'volume') {
       const { bind, guard } = await prepareVolume(context, record, mount, rootfs);

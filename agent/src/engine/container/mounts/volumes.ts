@@ -37,6 +37,7 @@ export async function acquireVolume(
 }
 
 export async function releaseVolumes(context: EngineContext, { id, mounts }: ContainerRecord): Promise<void> {
+  context.volumes.directories.release(id);
   const volumes = mounts.filter(({ type }) => type === 'volume');
   for (const name of new Set(volumes.map((mount) => mount.name ?? ''))) {
     if (await context.volumes.release(name, id)) {

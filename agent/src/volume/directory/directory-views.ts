@@ -1,0 +1,67 @@
+import { defined } from '@skep/kernel';
+import type { ObservedVolume } from '@skep/model';
+
+import type { ContainerSummary } from '../../engine/api/container-api.ts';
+import { readDirectoryState } from '../copies/copy-disks.ts';
+import { isWithin, sourcesOf } from '../copies/copy-names.ts';
+import type { CopyState } from '../copies/copy-state.ts';
+import type { LocalVolumes } from '../local/local-volumes.ts';
+import type { VolumeDetails } from '../local/volume-api.ts';
+import { directoryCopyId } from './path-facts.ts';
+
+type Volumes = Pick<LocalVolumes, 'copies' | 'directories'>;
+
+export function observedDirectory(
+  { identity, hadData, missing, lineage }: Partial<CopyState>,
+  nodeId: string,
+): ObservedVolume {
+  const isNetwork = identity?.isNetwork === true && missing === undefined;
+  return defined<ObservedVolume>({
+    storage: isNetwork ? 'network' : 'local',
+    copyId: identity === undefined ? `absent-${nodeId}` : directoryCopyId(identity, nodeId),
+    hasData: hadData === true && missing === undefined,
+    lineage: isNetwork ? undefined : lineage,
+    missing,
+  });
+}
+
+/** Returns null if the path does not exist. @throws SwarmError `unavailable` if that cannot be determined. */
+export async function findDirectory(
+  { copies, directories: { paths } }: Volumes,
+  path: string,
+  nodeId: string,
+): Promise<ObservedVolume | null> {
+  const facts = await paths.inspect(path);
+  const tracked = (await copies.update(path))?.state;
+  if (facts === null) {
+    return null;
+  }
+  const known = tracked ?? (await readDirectoryState(paths, path, facts));
+  const current = { ...known, identity: facts.identity, hadData: facts.hasData };
+  return observedDirectory(tracked?.missing === undefined ? current : tracked, nodeId);
+}
+
+/** Lists the tracked directories on local disks that exist, or whose data is missing. */
+export function listDirectories(
+  { copies, directories }: Volumes,
+  containers: readonly ContainerSummary[],
+): VolumeDetails[] {
+  return directories.records().flatMap(({ name, createdAtMs }) => {
+    const state = copies.get(name);
+    if (state?.identity?.isNetwork !== false) {
+      return [];
+    }
+    const users = containers.filter(({ mounts }) =>
+      sourcesOf(mounts).some((source) => isWithin(source, name)),
+    );
+    const plain = { driver: 'local', labels: {}, options: {}, isAnonymous: false };
+    return {
+      ...plain,
+      name,
+      mountpoint: name,
+      createdAtMs,
+      dataId: state.lineage.dataId,
+      usedBy: users.map(({ id }) => id),
+    };
+  });
+}
