@@ -8,7 +8,7 @@ import type { LabFixture } from '../integration/lab-fixture.ts';
 
 const COMPOSE_FILE = join(import.meta.dirname, 'shop/compose.yaml');
 export const TEMPLATE_IMAGES = join(import.meta.dirname, '../integration/templates/images');
-const FETCH_TRAEFIK = join(import.meta.dirname, '../../tools/fetch-traefik.ts');
+const FETCH_PROGRAM = join(import.meta.dirname, '../../tools/fetch-program.ts');
 
 const POSTGRES = '/usr/lib/postgresql/15';
 export const PYTHON_MODULE = `cpython-311-${machine()}-linux-gnu.so`;
@@ -60,7 +60,7 @@ export class Shop {
 
   /** Builds the base images on h1. The other hosts get them from there. */
   async buildImages(): Promise<void> {
-    this.#traefik = (await must([process.execPath, FETCH_TRAEFIK])).trim();
+    this.#traefik = (await must([process.execPath, FETCH_PROGRAM, 'traefik'])).trim();
     await this.#fixture.dockerOk('h1', 'import', debianLayer(PROGRAMS), 'debian-programs');
     for (const stage of ['base', 'postgres', 'redis']) {
       await this.#fixture.swarmOk('h1', `build --tag shop-${stage} --target ${stage}`, TEMPLATE_IMAGES);
