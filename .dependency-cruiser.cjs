@@ -67,6 +67,8 @@ const mayImport = {
     'oci',
     'docker-api',
     'wire',
+    // See cli-imports-the-backup-reader-only.
+    'controlplane',
   ],
   'apps/console': ['kernel', 'contract', 'model', 'reasons', 'compose', 'templates'],
   'packaging/machine': ['kernel', 'io'],
@@ -336,6 +338,13 @@ module.exports = {
       severity: 'error',
       from: { path: '^libs/sim/' },
       to: { path: '^agent/src/', pathNot: '^agent/src/worker/index\\.ts$' },
+    },
+    {
+      name: 'cli-imports-the-backup-reader-only',
+      comment: 'The CLI reads backups without a cluster. For everything else, it uses the API.',
+      severity: 'error',
+      from: { path: '^apps/cli/', pathNot: TESTS },
+      to: { path: '^libs/controlplane/', pathNot: '^libs/controlplane/src/offline/index\\.ts$' },
     },
     {
       name: 'controlplane-core-without-compose',

@@ -1,10 +1,11 @@
 import { chmodSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { mustCall } from '@skep/lab';
+import { serveS3 } from '@skep/controlplane/testing';
+import { must, mustCall } from '@skep/lab';
 import { beforeAll, expect, test, vi } from 'vitest';
 
-import { LabFixture } from './lab-fixture.ts';
+import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /**
  * Every host loses its disk and is reinstalled with the same name and address. The tests run in order and share state.
@@ -47,14 +48,18 @@ async function reinstall(name: string): Promise<void> {
   await fixture.lab.start(name);
 }
 
+async function joinWorker(): Promise<void> {
+  const token = await fixture.swarmOk('h1', 'join-token', '-q', 'worker');
+  await fixture.dockerOk('h2', 'swarm', 'join', '--token', token, '10.88.0.1:2377');
+  await fixture.lab.waitReady(2);
+}
+
 test('a restored cluster suspends its services and backups until the volumes are restored', async () => {
   const newest = (await fixture.swarmOk('h1', 'backup', 'ls', '--quiet')).split('\n')[0] ?? '';
   await Promise.all(['h1', 'h2'].map(reinstall));
   const file = join(folder, 'backups', newest);
   await fixture.swarmOk('h1', 'restore', file, ...passphrase(), '--advertise-addr', '10.88.0.1');
-  const token = await fixture.swarmOk('h1', 'join-token', '-q', 'worker');
-  await fixture.dockerOk('h2', 'swarm', 'join', '--token', token, '10.88.0.1:2377');
-  await fixture.lab.waitReady(2);
+  await joinWorker();
 
   await fixture.waitReplicas('h1', 'shop_db', '0/1');
   await expect
@@ -85,4 +90,46 @@ test('the endpoint of 0.2.0 restores a volume', async () => {
   expect(restored).toMatchObject({ isDone: true, volume: 'copy' });
   const read = ['run', '--rm', '--volume', 'copy:/data', fixture.image, 'cat', '/data/orders'];
   expect(await fixture.dockerOk('h1', ...read)).toBe('orders');
+});
+
+/** Serves the same bucket with a new endpoint and new credentials each time, in the client's namespace. */
+async function serveBucket(): Promise<{ flags: string[]; stop: () => Promise<void> }> {
+  const { bucket, stop } = await serveS3(join(folder, 's3'), {
+    address: '10.88.0.200',
+    prefix: fixture.lab.client([]),
+  });
+  writeFileSync(join(folder, 'secret'), bucket.secretAccessKey);
+  const credentials = ['--access-key', bucket.accessKeyId, '--secret-key-file', join(folder, 'secret')];
+  return {
+    flags: ['--s3', bucket.endpoint, '--bucket', bucket.bucket, '--prefix', 'skep/', ...credentials],
+    stop,
+  };
+}
+
+test('a lost cluster needs only the bucket and the passphrase', async () => {
+  const former = await serveBucket();
+  const schedule = ['--interval', '24h', '--volumes', 'shop_data', '--images', ...former.flags];
+  await fixture.swarmOk('h1', 'backup', 'schedule', ...schedule);
+  await fixture.swarmOk('h1', 'backup', 'run');
+  await fixture.swarmOk('h1', 'exec', 'shop_db', 'sh', '-c', 'echo newest >/data/orders');
+  await fixture.swarmOk('h1', 'backup', 'run');
+  await Promise.all(['h1', 'h2'].map(reinstall));
+  await former.stop();
+  rmSync(join(folder, 'backups'), { recursive: true });
+
+  const { flags } = await serveBucket();
+  const swarm = [process.execPath, SWARM_CLI, '--host', `unix://${fixture.lab.host('h1').paths.apiSocket}`];
+  const withBucket = (...args: string[]): Promise<string> =>
+    must(fixture.lab.client([...swarm, ...args, ...flags]));
+  expect(await withBucket('backup', 'browse')).toMatch(/\.backup .* 1 +unknown/);
+  await withBucket('backup', 'extract', 'shop_data', '-o', join(folder, 'data.tar'), ...passphrase());
+  expect(await must(['tar', '-xOf', join(folder, 'data.tar'), './orders'])).toContain('newest');
+
+  await withBucket('restore', '--advertise-addr', '10.88.0.1', ...passphrase());
+  await joinWorker();
+  await fixture.swarmOk('h1', 'recover', '--yes');
+  expect(await fixture.swarmOk('h1', 'exec', 'shop_db', 'cat', '/built', '/data/orders')).toBe(
+    'built\nnewest',
+  );
+  expect(await fixture.swarmOk('h1', 'backup', 'run')).toContain('h2/shop_data');
 });

@@ -40,12 +40,13 @@ export const UnlockRequest = z.strictObject({ key: z.string().max(200).exactOpti
 const RestoreQuery = InitRequest.pick({ advertiseAddr: true, listenAddr: true, dataPathAddr: true });
 
 /**
- * Parses a restore request: addresses in the query, the passphrase (base64) in a header. The body is the backup.
+ * Parses a restore request: addresses in the query, the passphrase (base64) and the destination in headers. The body is the backup.
  * @throws SwarmError `invalid_argument` naming the missing field.
  */
 export function parseRestoreRequest(request: IncomingMessage): {
   readonly options: z.infer<typeof RestoreQuery>;
   readonly passphrase: string;
+  readonly destination: string | undefined;
 } {
   const { searchParams } = new URL(request.url ?? '', 'http://localhost');
   const passphrase = request.headers['x-skep-passphrase'];
@@ -58,6 +59,7 @@ export function parseRestoreRequest(request: IncomingMessage): {
   return {
     options: validate(RestoreQuery, Object.fromEntries(searchParams)),
     passphrase: Buffer.from(passphrase, 'base64').toString(),
+    destination: request.headers['x-skep-destination']?.toString(),
   };
 }
 

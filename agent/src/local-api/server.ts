@@ -47,6 +47,8 @@ export interface LocalApiOptions {
 
 const NOT_MANAGER =
   'This node is not a swarm manager. Use "swarm init" or "swarm join" to connect this node to a cluster, or run the command on a manager.';
+/** The destination of a restore can include 64 KiB of CA certificates. */
+const HEADER_BYTES_MAX = 128 * 1024;
 
 /**
  * HTTP server on the host's native socket. swarmd handles `/local/v1/...` itself, also outside a cluster, and proxies
@@ -58,7 +60,7 @@ export class LocalApiServer {
 
   constructor(options: LocalApiOptions) {
     this.#options = options;
-    this.#server = createServer((request, response) => {
+    this.#server = createServer({ maxHeaderSize: HEADER_BYTES_MAX }, (request, response) => {
       this.#handle(request, response).catch((error: unknown) => {
         if (response.headersSent) {
           response.destroy();
@@ -150,8 +152,8 @@ export class LocalApiServer {
         return { nodeId };
       }
       case 'POST /restore': {
-        const { options, passphrase } = parseRestoreRequest(request);
-        const nodeId = await node.restore(options, { file: request, passphrase });
+        const { options, ...secrets } = parseRestoreRequest(request);
+        const nodeId = await node.restore(options, { file: request, ...secrets });
         log.info({ nodeId }, 'cluster restored');
         return { nodeId };
       }

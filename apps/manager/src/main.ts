@@ -113,9 +113,9 @@ async function originOf(
     case 'force':
       return { kind: 'forceNewCluster' };
     case 'restore': {
-      const { header, data, history } = await startupServer.waitForBackup();
+      const { header, data, history, source } = await startupServer.waitForBackup();
       await RestoredHistory.stage(join(dataRoot, 'raft'), header.logIndex, history);
-      return { kind: 'restore', logIndex: header.logIndex, data };
+      return { kind: 'restore', logIndex: header.logIndex, data, source };
     }
     case 'run':
       return { kind: 'restart' };

@@ -7,11 +7,16 @@ import type { Logger } from 'pino';
 
 import { PROBLEM_MEDIA_TYPE, toProblem } from '@skep/contract';
 import { isLocked, openBackup, unlockDirectory } from '@skep/controlplane';
-import { SwarmError, isSwarmError } from '@skep/kernel';
+import { SwarmError, isSwarmError, tryParseJson } from '@skep/kernel';
+import { BackupDestinationSpec } from '@skep/model';
 
-type OpenedBackup = Awaited<ReturnType<typeof openBackup>>;
+type OpenedBackup = Awaited<ReturnType<typeof openBackup>> & {
+  readonly source: BackupDestinationSpec | undefined;
+};
 
 const KEY_BYTES_MAX = 4096;
+/** The destination of a restore can include 64 KiB of CA certificates. */
+const HEADER_BYTES_MAX = 128 * 1024;
 const BACKUP_BYTES_MAX = 2 * 1024 ** 3;
 
 /** Docker's message, which clients match on. */
@@ -62,7 +67,11 @@ export class StartupServer {
     return this.#wait('/restore', RESTORING, async (request) => {
       const passphrase = request.headers['x-skep-passphrase'];
       const file = await readBody(request, BACKUP_BYTES_MAX);
-      return openBackup(file, Buffer.from(String(passphrase ?? ''), 'base64').toString());
+      const source = parseDestination(request.headers['x-skep-destination']?.toString());
+      return {
+        ...(await openBackup(file, Buffer.from(String(passphrase ?? ''), 'base64').toString())),
+        source,
+      };
     });
   }
 
@@ -75,7 +84,7 @@ export class StartupServer {
   #wait<T>(path: string, message: string, handle: (request: IncomingMessage) => Promise<T>): Promise<T> {
     const { socketPath } = this.#options;
     return new Promise((resolve, reject) => {
-      const server = createServer((request, response) => {
+      const server = createServer({ maxHeaderSize: HEADER_BYTES_MAX }, (request, response) => {
         if (request.method !== 'POST' || request.url !== path) {
           sendProblem(response, new SwarmError('unavailable', message, { details: { isLocked: true } }));
           return;
@@ -104,6 +113,20 @@ export class StartupServer {
       });
     });
   }
+}
+
+function parseDestination(header: string | undefined): BackupDestinationSpec | undefined {
+  if (header === undefined) {
+    return undefined;
+  }
+  const { data } = BackupDestinationSpec.safeParse(tryParseJson(Buffer.from(header, 'base64').toString()));
+  if (data === undefined) {
+    throw new SwarmError(
+      'invalid_argument',
+      'x-skep-destination: must be a backup destination, as JSON in base64',
+    );
+  }
+  return data;
 }
 
 async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer> {

@@ -37,6 +37,8 @@ export interface SwarmInitOptions extends AddressOptions {
 export interface BackupSource {
   readonly file: Readable;
   readonly passphrase: string;
+  /** Where the file was read from. Only the manager decodes it. */
+  readonly destination?: string | undefined;
 }
 
 export interface SwarmJoinOptions extends AddressOptions {

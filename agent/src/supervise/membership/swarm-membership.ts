@@ -176,13 +176,16 @@ export class SwarmMembership implements NodeControl {
     }
   }
 
-  async #sendBackup(state: MembershipState, { file, passphrase }: BackupSource): Promise<void> {
+  async #sendBackup(state: MembershipState, { file, passphrase, destination }: BackupSource): Promise<void> {
     const manager = this.#requireManager();
     this.#startManager(state);
     await manager.waitReady(INIT_TIMEOUT_MS);
     await postToManager(manager.socketPath, '/restore', {
       body: file,
-      headers: { 'x-skep-passphrase': Buffer.from(passphrase).toString('base64') },
+      headers: {
+        'x-skep-passphrase': Buffer.from(passphrase).toString('base64'),
+        ...(destination === undefined ? {} : { 'x-skep-destination': destination }),
+      },
     });
   }
 

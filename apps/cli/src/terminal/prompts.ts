@@ -39,7 +39,7 @@ export async function promptSecret(message: string): Promise<string> {
   if (!process.stdin.isTTY) {
     return (await buffer(process.stdin)).toString().split('\n')[0]?.trim() ?? '';
   }
-  const response = await promptPassword({ message });
+  const response = await promptPassword({ message, output: process.stderr });
   if (isCancel(response)) {
     throw new SwarmError('cancelled', 'cancelled at the prompt');
   }

@@ -1,4 +1,5 @@
 import type { Clock } from '@skep/kernel';
+import type { BackupDestinationSpec } from '@skep/model';
 import type { BootstrapSettings } from '@skep/wire';
 import type { Logger } from 'pino';
 
@@ -18,8 +19,8 @@ export interface ControlPlaneOptions {
   readonly apiUrl?: string;
   /** Called when the node advertises another IP address. Returns the new `apiUrl`. */
   readonly onAddressChanged?: (ip: string) => string;
-  /** What to do when there is no state on disk. */
-  readonly origin: RaftOrigin;
+  /** What to do when there is no state on disk. `source` is the destination that a restored state was read from. */
+  readonly origin: RaftOrigin & { readonly source?: BackupDestinationSpec | undefined };
   /** Decrypts the data key of a locked manager. */
   readonly keyEncryptionKey?: Uint8Array;
   /** Settings of a new cluster. Defaults to `<data root>/node/bootstrap.json`. */

@@ -320,6 +320,6 @@ async function finishStart(
     await finishForcedStart(manager, options);
   }
   if (bootstrap !== undefined && (origin.kind === 'bootstrap' || origin.kind === 'restore')) {
-    await finishBootstrap(manager, { ...options, ...bootstrap });
+    await finishBootstrap(manager, { ...options, ...bootstrap, source: origin.source });
   }
 }

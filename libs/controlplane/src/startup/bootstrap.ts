@@ -9,10 +9,12 @@ import {
   DEFAULT_NODE_CERT_EXPIRY_NS,
   DEFAULT_SUBNET_PREFIX_LENGTH,
   defaultClusterSpec,
+  type BackupDestinationSpec,
 } from '@skep/model';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 import { repeatCaRotationPhase } from '@skep/orchestrator/control/ca-rotation';
 import { createCluster } from '@skep/orchestrator/control/cluster';
+import { adoptRestoreSource } from '@skep/orchestrator/control/restore-source';
 import { beginRecovery } from '@skep/orchestrator/control/volumes/volume';
 import type { WriteTx } from '@skep/store';
 import { caDigest, newJoinToken, type BootstrapIdentity, type BootstrapSettings } from '@skep/wire';
@@ -213,6 +215,7 @@ export async function finishBootstrap(
   manager: Pick<ControlPlane, 'status' | 'view' | 'update'>,
   options: Pick<BootstrapOptions, 'raftDir' | 'advertiseAddr' | 'settings' | 'newId'> & {
     readonly identity: BootstrapIdentity;
+    readonly source: BackupDestinationSpec | undefined;
     readonly log: Logger;
   },
 ): Promise<void> {
@@ -247,6 +250,7 @@ async function takeOverRestored(
   manager: Pick<ControlPlane, 'update'>,
   options: Pick<BootstrapOptions, 'advertiseAddr' | 'settings' | 'newId'> & {
     readonly identity: BootstrapIdentity;
+    readonly source: BackupDestinationSpec | undefined;
     readonly log: Logger;
   },
 ): Promise<void> {
@@ -260,6 +264,9 @@ async function takeOverRestored(
     (tx) => {
       demoteLostManagers(tx, identity.nodeId);
       createFirstNode(tx, options);
+      if (options.source !== undefined) {
+        adoptRestoreSource(tx, options.source, options);
+      }
       beginRecovery(tx);
       repeatCaRotationPhase(tx, options);
     },

@@ -1,3 +1,7 @@
 export { TestAcme } from './test-acme.ts';
 export { TinyS3 } from './tiny-s3.ts';
 export { GitServer } from './git-server.ts';
+export { serveS3 } from './rclone-s3.ts';
+export { ArchiveFixture, backupOf } from '../backups/archive/testing/archive-fixture.ts';
+export { entryOf, treeOf } from '../backups/archive/testing/fake-node.ts';
+export { encryptBackup } from '../backups/format/backup-file.ts';

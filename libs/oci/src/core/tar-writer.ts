@@ -11,13 +11,17 @@ export type TarEntryInput = Pick<TarEntry, 'path' | 'type'> & Partial<TarEntry>;
 
 /**
  * Encodes the ustar header of an entry. A pax header precedes it for long names, large numbers, fractional times and
- * extended attributes.
+ * extended attributes. `extra` has further pax records.
  */
-export function encodeTarHeader(input: TarEntryInput): Uint8Array {
+export function encodeTarHeader(
+  input: TarEntryInput,
+  extra: Readonly<Record<string, string>> = {},
+): Uint8Array {
   const entry = withDefaults(input);
   const path = encodeFileName(entry.path);
   const link = encodeFileName(entry.linkPath);
   const records = paxRecords(entry, path, link);
+  records.push(...Object.entries(extra).map(([key, value]) => encodePaxRecord(key, encodeFileName(value))));
   const header = encodeUstar({
     path: path.subarray(0, 100),
     letter: TYPE_LETTERS[entry.type],
@@ -95,7 +99,7 @@ function paxRecords(entry: TarEntry, path: Uint8Array, link: Uint8Array): Uint8A
 
 /** The length prefix includes its own digits. */
 function encodePaxRecord(key: string, value: Uint8Array): Uint8Array {
-  const rest = encoder.encode(` ${key}=`);
+  const rest = encodeFileName(` ${key}=`);
   const bare = rest.length + value.length + 1;
   let length = bare + String(bare).length;
   if (bare + String(length).length !== length) {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { createReadStream, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 
@@ -7,19 +7,17 @@ import type { Connection } from '../../connection/connection.ts';
 import { print } from '../../terminal/output.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
 import type { Command } from '../command.ts';
+import { registerBrowse } from '../offline/browse.ts';
+import { registerExtract } from '../offline/extract.ts';
+import { registerRestore } from '../offline/restore.ts';
 import { readPassphraseFile, type PassphraseFlag } from '../volume/backup-jobs.ts';
 import { describeHistory, registerScheduledBackups } from './backup.ts';
-
-interface RestoreOptions extends PassphraseFlag {
-  readonly advertiseAddr: string;
-  readonly listenAddr?: string;
-  readonly dataPathAddr?: string;
-}
 
 /** Registers `swarm unlock`, `unlock-key`, `backup` and `restore`. */
 export function registerRecovery(program: Command): void {
   registerLock(program);
   registerBackup(program);
+  registerRestore(program);
 }
 
 function registerLock(program: Command): void {
@@ -95,32 +93,8 @@ function registerBackup(program: Command): void {
       }
     });
   registerScheduledBackups(backup);
-  program
-    .command('restore <file>')
-    .description('restore a cluster from a backup, with this host as its only manager')
-    .examples('swarm restore --advertise-addr 10.0.0.1 --passphrase-file passphrase.txt cluster.backup')
-    .option('--passphrase-file <file>', 'read the passphrase from a file (default: prompt, or read stdin)')
-    .requiredOption('--advertise-addr <ip>', 'address to advertise to other nodes')
-    .option('--listen-addr <ip:port>', 'listen address for cluster traffic (default: 0.0.0.0:2377)')
-    .option('--data-path-addr <ip>', 'address for overlay traffic (default: the advertised address)')
-    .handle<RestoreOptions>(async ({ connection, options, args }) => {
-      const [path = ''] = args;
-      const { passphraseFile: _file, ...addresses } = options;
-      const passphrase = await readPassphrase(options);
-      const query = new URLSearchParams({ ...addresses });
-      await connection.localFile(`/local/v1/restore?${query.toString()}`, createReadStream(path), {
-        'x-skep-passphrase': Buffer.from(passphrase).toString('base64'),
-      });
-      print('Cluster restored. This host is its only manager. Next steps:');
-      print('  - Existing nodes reconnect automatically if this host has the address of a previous manager.');
-      print(
-        '    Otherwise, run "swarm leave --force" on each node and join it again (swarm join-token worker).',
-      );
-      print('  - Add two managers for fault tolerance: swarm join-token manager');
-      print('  - Services with data wait for their volumes, and scheduled backups are suspended until then.');
-      print('    When the nodes have joined, restore the volumes and images of lost nodes: swarm recover');
-      print('    (--dry-run shows the plan; --finish ends the recovery without the remaining volumes)');
-    });
+  registerBrowse(backup);
+  registerExtract(backup);
 }
 
 async function readPassphrase(options: PassphraseFlag): Promise<string> {
