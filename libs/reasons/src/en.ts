@@ -371,6 +371,7 @@ export const en = {
     'backup.incomplete': 'Backup {name} is incomplete: {why}',
     'backup.damaged': 'Backup {name} is damaged: {why}',
     'backup.failed': 'Backup failed: {why}',
+    'volume.warning': 'Data at risk: {why}',
     'volume.failover': '{name} started on {node} without the data of volume {volume}, which is on {from}.',
     'volume.removed':
       'Volume {name} was removed from {node}. New tasks of {services} start without its data.',

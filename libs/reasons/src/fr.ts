@@ -384,6 +384,7 @@ export const fr: Texts = {
     'backup.incomplete': 'La sauvegarde {name} est incomplète : {why}',
     'backup.damaged': 'La sauvegarde {name} est endommagée : {why}',
     'backup.failed': 'La sauvegarde a échoué : {why}',
+    'volume.warning': 'Données en danger : {why}',
     'volume.failover': '{name} a démarré sur {node} sans les données du volume {volume}, qui est sur {from}.',
     'volume.removed':
       'Le volume {name} a été supprimé de {node}. Les nouvelles tâches de {services} démarrent sans ses données.',

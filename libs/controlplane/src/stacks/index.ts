@@ -13,6 +13,7 @@ export type { ImageProblems } from './image-warnings.ts';
 export { ignoredNetworkWarnings, socketWarnings } from './stack-warnings.ts';
 export {
   assertNoBlockers,
+  recordVolumeWarnings,
   volumeProblems,
   type ServiceUpdate,
   type VolumeProblems,

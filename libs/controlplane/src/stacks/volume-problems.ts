@@ -2,7 +2,7 @@ import type { FieldProblem } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import type { Service } from '@skep/model';
 import { VolumeIndex, volumeWarnings } from '@skep/orchestrator';
-import type { ReadTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 
 /** A service before and after a change. `after` is absent for a removal. */
 export interface ServiceUpdate {
@@ -65,5 +65,27 @@ export function assertNoBlockers({ blockers }: VolumeProblems): void {
   if (blockers.length > 0) {
     const message = blockers.map((blocker) => blocker.message).join('\n');
     throw new SwarmError('failed_precondition', message, { fields: blockers });
+  }
+}
+
+const RECORDED: ReadonlySet<string> = new Set([
+  'volume_second_writer',
+  'volume_other_stack',
+  'volume_starts_empty',
+]);
+
+/** Records the warnings about the data of others as events: `docker stack deploy` prints none for a new service. */
+export function recordVolumeWarnings(tx: WriteTx, { id, spec }: Service, { warnings }: VolumeProblems): void {
+  for (const { code, message } of warnings.filter((warning) => RECORDED.has(warning.code))) {
+    const target = { kind: 'service', id, name: spec.name } as const;
+    tx.record({
+      type: 'event',
+      atMs: tx.nowMs,
+      action: 'volume.warning',
+      severity: 'warning',
+      target,
+      message,
+      attributes: { warning: code, why: message },
+    });
   }
 }

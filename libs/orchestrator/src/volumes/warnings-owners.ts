@@ -148,11 +148,15 @@ function formerStackFinder(service: Service, { name }: VolumeClaim): (copy: Volu
       : undefined;
   return ({ name: other, observed, users = [] }) => {
     const owner = observed?.lineage?.owner;
+    const userStacks = users.flatMap((user) => stackIn(user.service, service.spec.name) ?? []);
+    if (isDataDirectory(other) && owner === undefined) {
+      return isDataDirectory(name) && other.endsWith(name.slice(name.lastIndexOf('/')))
+        ? userStacks[0]
+        : undefined;
+    }
     const ofDirectory = owner?.path === path ? owner?.stack : undefined;
     const former = isDataDirectory(other) ? ofDirectory : stackIn(other, name);
     // Keys such as `data` are common, so the service must match too. A new cluster has no bindings.
-    return users.length === 0 || users.some((user) => stackIn(user.service, service.spec.name) === former)
-      ? former
-      : undefined;
+    return users.length === 0 || userStacks.includes(former ?? '') ? former : undefined;
   };
 }

@@ -244,3 +244,10 @@ test.each([
   expect(codes(specOf('store_other'))).toEqual([]);
   expect(text(specOf('store_db'))).toContain(`the removed stack shop left in ${name} on host-a`);
 });
+
+test('a directory without an owner matches by its service and name', () => {
+  addShopCopy('/a/data');
+  cluster.run((tx) => tx.patch('volume', volumeIdOf('a', '/a/data'), { observed: undefined }));
+  expect(codes(relative('other_db', '/b/logs'))).toEqual([]);
+  expect(codes(relative('store_db', '/b/data'))).toEqual(['starts_empty']);
+});

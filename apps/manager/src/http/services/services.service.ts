@@ -13,7 +13,7 @@ import {
   type ServiceChange,
 } from '@skep/controlplane/audit';
 import { recordServiceDeployment } from '@skep/controlplane/deployments';
-import { assertNoBlockers, ignoredNetworkWarnings } from '@skep/controlplane/stacks';
+import { assertNoBlockers, ignoredNetworkWarnings, recordVolumeWarnings } from '@skep/controlplane/stacks';
 import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
 import { isRollbackRollout, ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
 import { imageDigestOf } from '@skep/orchestrator';
@@ -257,6 +257,7 @@ export class ServicesService {
         const replaced = fn(tx);
         const problems = this.pins.volumes.problems(tx, [replaced]);
         assertNoBlockers(problems);
+        recordVolumeWarnings(tx, replaced.after, problems);
         recordRevision(tx, replaced.after, caller);
         const deploymentId = recordServiceDeployment(tx, replaced, {
           id: this.ids.newId(),
