@@ -6,7 +6,7 @@ import { volumeStorageOf } from '@skep/model';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { EngineFixture } from '../engine/testing/engine-fixture.ts';
-import { DirectoryFinder } from './find-directory.ts';
+import { HostPaths } from './directory/host-paths.ts';
 
 /** The test starts the kernel's NFS server, so it only runs in the virtual machine of `npm run vm`. */
 const isInVirtualMachine = process.env['SKEP_BOOT'] !== undefined;
@@ -75,8 +75,8 @@ describe.skipIf(!isInVirtualMachine)('a volume on an NFS server', () => {
     system(`mount -t nfs4 127.0.0.1:/ ${mountPoint}`);
     try {
       expect(existsSync(join(mountPoint, 'orders'))).toBe(true);
-      expect(await new DirectoryFinder(() => 'node').find(mountPoint)).toMatchObject({
-        storage: 'network',
+      expect(await new HostPaths().inspect(mountPoint)).toMatchObject({
+        identity: { isNetwork: true },
         hasData: true,
       });
     } finally {

@@ -2,9 +2,11 @@ import { randomUUID } from 'node:crypto';
 import {
   chmodSync,
   chownSync,
+  closeSync,
   existsSync,
   lstatSync,
   mkdirSync,
+  openSync,
   readdirSync,
   renameSync,
   rmSync,
@@ -206,4 +208,27 @@ test('a single file and the data root are refused', async () => {
   const link = join(directory(), 'link');
   symlinkSync(join(a.fixture.root, 'data/engine'), link);
   await expect(stage(link)).rejects.toThrow('overlaps the data root');
+});
+
+test('a mount that does not respond blocks no other directory', async () => {
+  const [target, healthy] = [directory(), directory('rows')];
+  const links = ['a', 'b', 'c', 'd', 'e'].map((name) => join(dirname(target), name));
+  links.forEach((link) => symlinkSync(target, link));
+  await a.volumes.track([...links, healthy]);
+  // A FUSE mount without a server.
+  const fd = openSync('/dev/fuse', 'r+');
+  mount({
+    source: 'dead',
+    target,
+    type: 'fuse',
+    data: `fd=${String(fd)},rootmode=40000,user_id=0,group_id=0`,
+  });
+  try {
+    await expect(a.volumes.handle({ ask: 'findDirectory', path: target })).rejects.toThrow('did not respond');
+    rmSync(join(healthy, 'rows'));
+    await expect.poll(() => a.reported(healthy)?.missing, POLL).toBe('empty');
+  } finally {
+    closeSync(fd);
+    unmount(target);
+  }
 });
