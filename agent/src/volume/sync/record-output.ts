@@ -1,8 +1,11 @@
 import type { TreeRecord } from '@skep/wire';
 import { encodeTreeDataHeader, encodeTreeRecord } from '@skep/wire/tree-codec';
 
-/** The size of the chunks that pass between threads: 1 MiB of data and its record headers. */
-export const THREAD_CHUNK_BYTES = 1024 * 1024 + 4096;
+/**
+ * The size of the chunks that pass between threads: 512 KiB of data and its record headers. From 1 MiB on, malloc
+ * would map new pages for each.
+ */
+export const THREAD_CHUNK_BYTES = 512 * 1024 + 4096;
 
 /** Packs encoded records into chunks. Each chunk has its own buffer, so it can be moved to another thread. */
 export class RecordOutput {

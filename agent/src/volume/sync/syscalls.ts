@@ -16,7 +16,7 @@ export type FileRef = number | string;
 
 type Call<File> = (file: File, ...values: unknown[]) => number;
 
-function byFileRef(byFd: Call<number>, byPath: Call<Buffer>): Call<FileRef> {
+function byFileRef(byFd: Call<number>, byPath: Call<string | Buffer>): Call<FileRef> {
   return (file, ...values) =>
     typeof file === 'number' ? byFd(file, ...values) : byPath(cPath(file), ...values);
 }
@@ -46,11 +46,15 @@ const VANISHED = new Set(['ENOENT', 'ENOTDIR', 'ELOOP']);
 /** Longer than PATH_MAX, so that the kernel rejects a path that was truncated to fit. */
 const pathBuffer = Buffer.alloc(8192);
 const statBuffer = Buffer.alloc(256);
+const statView = new DataView(statBuffer.buffer);
 const xattrBuffer = Buffer.alloc(65_536);
 const times = new BigInt64Array([0n, UTIME_OMIT, 0n, 0n]);
 const EMPTY_STRING = Buffer.alloc(1);
 
-function cPath(path: string): Buffer {
+function cPath(path: string): string | Buffer {
+  if (path !== '' && !NON_ASCII.test(path)) {
+    return path;
+  }
   pathBuffer[pathBuffer.write(path === '' ? '.' : path, 0, pathBuffer.length - 1, 'latin1')] = 0;
   return pathBuffer;
 }
@@ -97,11 +101,14 @@ export interface FileStat {
 }
 
 function int64(offset: number): number {
-  return statBuffer.readInt32LE(offset + 4) * 2 ** 32 + statBuffer.readUInt32LE(offset);
+  return statView.getInt32(offset + 4, true) * 2 ** 32 + statView.getUint32(offset, true);
 }
 
 function deviceAt(offset: number): number {
-  return encodeDevice({ major: statBuffer.readUInt32LE(offset), minor: statBuffer.readUInt32LE(offset + 4) });
+  return encodeDevice({
+    major: statView.getUint32(offset, true),
+    minor: statView.getUint32(offset + 4, true),
+  });
 }
 
 /** statx(2), whose result has the same layout on every architecture. Returns undefined for a missing path. */
@@ -117,20 +124,20 @@ export function statFile(file: FileRef): FileStat | undefined {
     }
     throw systemError('statx', code);
   }
-  const mode = statBuffer.readUInt16LE(28);
+  const mode = statView.getUint16(28, true);
   // Moves inode number and size next to ctime and mtime, over the unused birth time.
   statBuffer.copyWithin(80, 32, 48);
   return {
     type: mode & constants.S_IFMT,
     mode,
-    uid: statBuffer.readUInt32LE(20),
-    gid: statBuffer.readUInt32LE(24),
-    linkCount: statBuffer.readUInt32LE(16),
+    uid: statView.getUint32(20, true),
+    gid: statView.getUint32(24, true),
+    linkCount: statView.getUint32(16, true),
     size: int64(40),
     diskBytes: int64(48) * 512,
-    ctimeMs: int64(96) * 1000 + statBuffer.readUInt32LE(104) / 1e6,
+    ctimeMs: int64(96) * 1000 + statView.getUint32(104, true) / 1e6,
     mtimeSeconds: int64(112),
-    mtimeNanos: statBuffer.readUInt32LE(120),
+    mtimeNanos: statView.getUint32(120, true),
     fileSystem: deviceAt(136),
     device: deviceAt(128),
     signature: statBuffer.toString('latin1', 80, 128),

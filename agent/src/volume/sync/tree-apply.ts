@@ -24,11 +24,13 @@ import {
   fsPath,
   makeNode,
   punchHole,
+  readXattrs,
   setMtime,
   statFile,
   writeBehind,
   writeXattrs,
   type FileRef,
+  type FileStat,
 } from './syscalls.ts';
 import { UsageCounter, isBelow, removeTree } from './tree-walk.ts';
 
@@ -40,8 +42,17 @@ const ALLOCATE_BYTES_MIN = 1024 * 1024;
 const WRITE_BEHIND_BYTES = 8 * 1024 * 1024;
 const ZEROS = Buffer.alloc(64 * 1024);
 
+/** The metadata that the kernel gives to each new file of one mode in one directory. */
+interface InitialMetadata {
+  readonly directory: string;
+  readonly requestedMode: number;
+  readonly stat: Pick<FileStat, 'uid' | 'gid' | 'mode'> | undefined;
+  readonly hasXattrs: boolean;
+}
+
 interface OpenFile {
   readonly fd: number;
+  readonly isNew: boolean;
   readonly entry: TreeEntry;
   /** Below this offset the file may hold earlier data; the rest is known to be zero. */
   readonly keptBytes: number;
@@ -56,15 +67,17 @@ function invalid(reason: string): SwarmError {
 }
 
 /** The order matters: writes and chown clear setuid bits and capabilities, and an ACL changes the mode. */
-function setMetadata(file: FileRef, entry: TreeEntry): void {
-  const stat = statFile(file);
+function setMetadata(file: FileRef, entry: TreeEntry, initial?: InitialMetadata): void {
+  const stat = initial?.stat ?? statFile(file);
   const needsOwner = stat?.uid !== entry.uid || stat.gid !== entry.gid;
   if (needsOwner && typeof file === 'number') {
     fchownSync(file, entry.uid, entry.gid);
   } else if (needsOwner) {
     lchownSync(fsPath(entry.path), entry.uid, entry.gid);
   }
-  writeXattrs(file, entry.xattrs);
+  if (initial?.hasXattrs !== false || entry.xattrs.length > 0) {
+    writeXattrs(file, entry.xattrs);
+  }
   const mayDiffer = entry.xattrs.length > 0 || (needsOwner && (entry.mode & 0o6000) !== 0);
   if ((mayDiffer || stat?.mode !== entry.mode) && (entry.mode & S_IFMT) !== S_IFLNK) {
     if (typeof file === 'number') {
@@ -100,6 +113,7 @@ export class TreeApplier {
   /** Nested directories that get their metadata when the records have left them. */
   readonly #directories: TreeEntry[] = [];
   #file: OpenFile | undefined;
+  #initial: InitialMetadata | undefined;
 
   apply(record: TreeRecord): void {
     switch (record.type) {
@@ -155,17 +169,18 @@ export class TreeApplier {
   /** Completes the open file and the directories that do not contain `path`. */
   #moveTo(path: string): void {
     if (this.#file !== undefined) {
-      const { fd, entry, size } = this.#file;
+      const { fd, isNew, entry, size } = this.#file;
       if (size !== entry.size) {
         ftruncateSync(fd, entry.size);
       }
-      setMetadata(fd, entry);
+      setMetadata(fd, entry, isNew ? this.#initialMetadata(fd, entry) : undefined);
       this.close();
     }
     let top = this.#directories.at(-1);
     while (top !== undefined && !isBelow(path, top.path)) {
       this.path = top.path;
       setMetadata(top.path, top);
+      this.#initial = undefined;
       this.#directories.pop();
       top = this.#directories.at(-1);
     }
@@ -221,7 +236,7 @@ export class TreeApplier {
           openSync(target, O_WRONLY | constants.O_CREAT | constants.O_EXCL, entry.mode & 0o777),
         );
     const size = isKept ? existing.size : 0;
-    const file = { fd, entry, size, keptBytes: size, allocatedFrom: Infinity };
+    const file = { fd, isNew: !isKept, entry, size, keptBytes: size, allocatedFrom: Infinity };
     this.#file = file;
     if (!entry.isSparse && entry.size >= ALLOCATE_BYTES_MIN && entry.size > size) {
       this.#space.consume(entry.size - size);
@@ -230,6 +245,20 @@ export class TreeApplier {
         file.allocatedFrom = size;
       }
     }
+  }
+
+  /** Inspects only the first of a series of new files, which saves two of six system calls for a small one. */
+  #initialMetadata(fd: number, { path, mode }: TreeEntry): InitialMetadata {
+    const directory = path.slice(0, path.lastIndexOf('/') + 1);
+    if (this.#initial?.directory !== directory || this.#initial.requestedMode !== mode) {
+      this.#initial = {
+        directory,
+        requestedMode: mode,
+        stat: statFile(fd),
+        hasXattrs: readXattrs(fd).length > 0,
+      };
+    }
+    return this.#initial;
   }
 
   #fileFor(offset: number, length: number): OpenFile {

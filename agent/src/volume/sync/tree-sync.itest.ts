@@ -85,6 +85,21 @@ test.each(SEEDS)('a copy follows random changes and interrupted passes (seed %i)
   expect(new TreeRecordReader().push(await buffer(sync.diff(copy.source)))).toMatchObject([{ type: 'end' }]);
 });
 
+test('new files do not keep the group that they inherit from their directory', async () => {
+  const copy = new Copy();
+  const at = (path: string): string => join(copy.source.root, path);
+  fs.mkdirSync(at('b'));
+  fs.chownSync(at('b'), 0, 7);
+  fs.chmodSync(at('b'), 0o2775);
+  await copy.pass();
+  for (const [index, path] of ['a', 'b/1', 'b/2', 'b/3', 'c', 'd'].entries()) {
+    fs.writeFileSync(at(path), path);
+    fs.chownSync(at(path), 0, index < 3 ? 0 : 7);
+    fs.chmodSync(at(path), 0o666);
+  }
+  await copy.pass();
+});
+
 test('finds writes through a dirty mapping, and writes that restore the mtime', async () => {
   const libc = koffi.load('libc.so.6');
   const mmap = libc.func(
