@@ -101,6 +101,8 @@ export const Volume = z.strictObject({
   pendingMark: CopyMark.optional(),
   /** A newer state that the data has had: the copy went back in time, or missed a recovery. No task may use it. */
   outdatedBy: DataClock.optional(),
+  /** In a restored cluster state: the data that the slots had, until the node confirms it. Empty if its ID is unknown. */
+  expectedDataId: z.string().optional(),
 });
 export type Volume = z.infer<typeof Volume>;
 
@@ -156,6 +158,9 @@ export const VolumeTransfer = z.strictObject({
   replace: z.boolean().optional(),
   /** Drain the source node when all of its moves have completed. */
   drainSource: z.boolean().optional(),
+  /** Restores with the same ID stop their tasks when all are staged, hold them until all have ended, and fail together. */
+  groupId: z.string().optional(),
+  isStaged: z.boolean().optional(),
   phase: TransferPhase,
   isCancelRequested: z.boolean().optional(),
   /** Why it failed, or why the last attempt is being retried. */

@@ -129,6 +129,8 @@ export const volumeTransferEndpoints = {
         .optional(),
       /** Overwrite a volume that has data. Its services stop for the switch. */
       replace: z.boolean().optional(),
+      /** Leave out the other volumes of its tasks. By default they are restored from the same backup. */
+      only: z.boolean().optional(),
       passphrase,
     }),
     response: changed(VolumeTransferView),
@@ -154,6 +156,8 @@ export const volumeTransferEndpoints = {
       node: Ref.optional(),
       /** Defaults to a ready node with the name of the lost one, then the scheduler's choice. */
       to: Ref.optional(),
+      /** Overwrite a stale copy on the target. */
+      replace: z.boolean().optional(),
       /** Return what would be started, and change nothing. */
       dryRun: z.boolean().optional(),
       passphrase,

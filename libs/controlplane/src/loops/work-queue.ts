@@ -11,6 +11,7 @@ import {
 } from '@skep/model';
 import {
   NodeSet,
+  faultOf,
   heldNodeOf,
   isActive,
   type PendingScaleUp,
@@ -288,7 +289,9 @@ export class WorkQueue {
 
   #onVolume(tx: ReadTx, before: Volume | undefined, after: Volume | undefined): void {
     this.isRetryDue = true;
-    if (after?.stale !== undefined && before?.stale === undefined) {
+    const evicts = (copy: Volume | undefined): unknown =>
+      copy && (copy.stale?.reason ?? faultOf(copy) ?? copy.expectedDataId);
+    if (after !== undefined && evicts(after) !== undefined && evicts(after) !== evicts(before)) {
       this.addNodeTasks(tx, after.nodeId);
     }
   }

@@ -6,6 +6,7 @@ import {
   applyInventories,
   canTransfer,
   dropSearchResults,
+  followData,
   isRecovered,
   recordDirectory,
   restoreBindings,
@@ -19,6 +20,7 @@ import { VOLUME_REPORT_MAX } from '@skep/wire';
 
 import type { Controller, Term } from '../leadership/controller.ts';
 import { leaderContext } from '../state/state-access.ts';
+import { MarkSender } from './mark-sender.ts';
 import type { VolumePorts } from './volume-ports.ts';
 
 const RETRY_MS = 1_000;
@@ -47,11 +49,13 @@ export class InventoryController implements Controller {
   readonly #term: Term;
   readonly #searching = new Set<string>();
   readonly #subscriptions: readonly (() => void)[];
+  readonly #marks: MarkSender;
   #work: Work;
 
   constructor(ports: InventoryPorts, term: Term) {
     this.#ports = ports;
     this.#term = term;
+    this.#marks = new MarkSender(ports);
     this.#work = { ...noWork(), nodeIds: new Set(ports.reports.nodeIds()) };
     this.#subscriptions = [
       ports.reports.onReport((nodeId) => {
@@ -76,7 +80,7 @@ export class InventoryController implements Controller {
         this.#decide(tx, work),
       );
       waiting.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
-      return waiting.length > 0 ? RESERVATION_MS : undefined;
+      return this.#marks.sendDue() ?? (waiting.length > 0 ? RESERVATION_MS : undefined);
     } catch (error) {
       ports.log.debug({ err: errorMessage(error) }, 'failed to write volume records');
       work.nodeIds.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
@@ -105,6 +109,10 @@ export class InventoryController implements Controller {
         return true;
       case 'node':
         return this.#onNodeEvent(event.old, event.new);
+      case 'backup':
+        // A backup that is found in the destination can show that a copy is outdated.
+        this.#ports.reports.nodeIds().forEach((nodeId) => this.#work.nodeIds.add(nodeId));
+        return true;
       case 'volumeTransfer':
         return true;
       default:
@@ -147,6 +155,10 @@ export class InventoryController implements Controller {
         : [{ ...report, nodeId, isComplete: report.volumes.length < VOLUME_REPORT_MAX }];
     });
     const waiting = applyInventories(tx, inventories);
+    followData(
+      tx,
+      new Set(this.#ports.reports.nodeIds().filter((nodeId) => !this.#work.nodeIds.has(nodeId))),
+    );
     dropSearchResults(tx);
     if (tx.cluster()?.recovery !== undefined && isRecovered(tx, new Set(this.#ports.connectedNodeIds()))) {
       endRecovery(tx);

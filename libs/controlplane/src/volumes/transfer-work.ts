@@ -1,5 +1,14 @@
-import { SwarmError, formatHostPort, hostOf } from '@skep/kernel';
-import type { Labels, TransferBackup, VolumeTransfer } from '@skep/model';
+import { SwarmError, defined, formatHostPort, hostOf } from '@skep/kernel';
+import {
+  isDataDirectory,
+  supports,
+  volumeIdOf,
+  type CopyMark,
+  type Labels,
+  type TransferBackup,
+  type VolumeTransfer,
+} from '@skep/model';
+import type { HostResponse } from '@skep/wire';
 
 import type { VolumePorts } from './volume-ports.ts';
 
@@ -33,6 +42,7 @@ export class TransferWork {
   readonly #transfer: VolumeTransfer;
   readonly #staged = new Map<string, StagedVolume>();
   readonly #totals = new Map<string, number>();
+  readonly #shared = new Map<string, boolean>();
   #bytes = 0;
 
   constructor(ports: TransferPorts, transfer: VolumeTransfer) {
@@ -76,18 +86,69 @@ export class TransferWork {
 
   async commit(signal: AbortSignal): Promise<void> {
     const { id: transferId, backup, volumes, toNodeId, replace = false } = this.#transfer;
-    for (const { name: volume } of volumes) {
+    const hasLineage = this.#ports.view((tx) => supports(tx.get('node', toNodeId), 'copyLineage'));
+    for (const { name: volume, continues } of volumes) {
       const staged = this.#staged.get(volume);
-      const offer = backup === undefined ? await this.#offer(volume, true) : undefined;
+      const mark = this.#staleMarkOn(toNodeId, volume);
+      const isInPlace = backup === undefined && (await this.#isShared(volume)) ? true : undefined;
+      const {
+        labels = {},
+        dataId,
+        clock,
+      } = backup === undefined ? await this.#release(volume, signal) : { ...staged, ...continues };
       signal.throwIfAborted();
       if (staged?.needsCommit !== false) {
-        const origin =
-          offer === undefined
-            ? { labels: staged?.labels ?? {} }
-            : { labels: offer.labels, dataId: offer.dataId };
-        await this.#ports.request(toNodeId, { ask: 'commitVolume', transferId, volume, replace, ...origin });
+        const data = defined({ dataId, ...(hasLineage ? { clock, mark, isInPlace } : {}) });
+        await this.#ports.request(toNodeId, {
+          ask: 'commitVolume',
+          transferId,
+          volume,
+          replace,
+          labels,
+          ...data,
+        });
       }
     }
+  }
+
+  /** Marks the source of a move as stale on its own disk, and returns the version of its data. */
+  async #release(volume: string, signal: AbortSignal): Promise<HostResponse<'offerVolume'>> {
+    const { fromNodeId = '' } = this.#transfer;
+    const mark = this.#staleMarkOn(fromNodeId, volume);
+    signal.throwIfAborted();
+    if (mark !== undefined) {
+      await this.#ports.request(fromNodeId, { ask: 'markVolume', volume, mark });
+    }
+    return this.#offer(volume, true);
+  }
+
+  #staleMarkOn(nodeId: string, volume: string): CopyMark | undefined {
+    const copy = this.#ports.view((tx) => tx.get('volume', volumeIdOf(nodeId, volume)));
+    const { epoch = 0, stale, owner } = copy?.pendingMark ?? copy?.observed?.lineage ?? {};
+    return stale && defined<CopyMark>({ epoch, stale, owner });
+  }
+
+  /**
+   * Whether both nodes see the same data directory, so that there is nothing to copy.
+   * @throws SwarmError `already_exists` if the path has other files on the target. The services still run at that time.
+   */
+  async #isShared(path: string): Promise<boolean> {
+    if (!isDataDirectory(path) || this.#shared.has(path)) {
+      return this.#shared.get(path) ?? false;
+    }
+    const { fromNodeId = '', toNodeId, replace } = this.#transfer;
+    const [source, target] = await Promise.all(
+      [fromNodeId, toNodeId].map((nodeId) => this.#ports.request(nodeId, { ask: 'findDirectory', path })),
+    );
+    const isShared = source?.copyId !== undefined && source.copyId === target?.copyId;
+    if (!isShared && replace !== true && target?.hasData === true && target.lineage === undefined) {
+      throw new SwarmError(
+        'already_exists',
+        `${path} is not empty on the target node; overwrite it with --replace`,
+      );
+    }
+    this.#shared.set(path, isShared);
+    return isShared;
   }
 
   async #stage(backup: TransferBackup, signal: AbortSignal): Promise<void> {
@@ -104,7 +165,7 @@ export class TransferWork {
     }
   }
 
-  #offer(volume: string, isFinal: boolean): Promise<{ port: number; labels: Labels; dataId: string }> {
+  #offer(volume: string, isFinal: boolean): Promise<HostResponse<'offerVolume'>> {
     const { id: transferId, fromNodeId = '', toNodeId } = this.#transfer;
     return this.#ports.request(fromNodeId, { ask: 'offerVolume', transferId, volume, toNodeId, isFinal });
   }
@@ -112,6 +173,9 @@ export class TransferWork {
   async #pass(isFinal: boolean, signal: AbortSignal): Promise<void> {
     const { id: transferId, volumes, fromNodeId = '', toNodeId } = this.#transfer;
     for (const { name: volume } of volumes) {
+      if (await this.#isShared(volume)) {
+        continue;
+      }
       const { port } = await this.#offer(volume, isFinal);
       const source = this.#ports.view((tx) => tx.get('node', fromNodeId));
       if (source === undefined) {

@@ -79,7 +79,7 @@ function isLevelPending({ manager, description }: Node): boolean {
   );
 }
 
-function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
+export function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
   return tx
     .list('node')
     .filter((node) => isManagerWithout(node, feature))

@@ -5,6 +5,7 @@ import {
   type Service,
   type Task,
   type TaskReason,
+  type Volume,
   type VolumeTransfer,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
@@ -12,6 +13,7 @@ import type { ReadTx } from '@skep/store';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isAlive } from '../tasks/slot.ts';
 import { claimsOf, identityOf } from './claims.ts';
+import { faultOf, hasUsers } from './copy-problems.ts';
 import type { VolumeIndex } from './volume-index.ts';
 
 /** Whether a transfer has reached the phases in which no task may use its volumes. */
@@ -44,6 +46,11 @@ export function liveTasksOn(tx: ReadTx, nodeId: string, names: readonly string[]
     .filter((task) => isAlive(task) && volumesInUse(tx, task).some((name) => names.includes(name)));
 }
 
+/** A task from a restored cluster state that has yet to start would create a volume that has since moved. */
+const isUnsafe = (copy: Volume, { status }: Task): boolean =>
+  hasUsers(copy) &&
+  (faultOf(copy) !== undefined || (copy.expectedDataId !== undefined && status.state !== 'running'));
+
 /** Why a task must stop because of one of its volumes; undefined when it may continue. */
 export function evictionOf(index: VolumeIndex, service: Service, task: Task): TaskReason | undefined {
   const { tx } = index;
@@ -60,7 +67,11 @@ export function evictionOf(index: VolumeIndex, service: Service, task: Task): Ta
     if (transfer !== undefined) {
       return { code: 'volume.transfer', params: { volume, node: nodeTitle(tx, transfer.toNodeId) } };
     }
-    if (tx.get('volume', volumeIdOf(nodeId, volume))?.stale !== undefined) {
+    const copy = tx.get('volume', volumeIdOf(nodeId, volume));
+    if (copy !== undefined && copy.stale === undefined && isUnsafe(copy, task)) {
+      return { code: 'volume.held', params: { volume, node: nodeTitle(tx, nodeId) } };
+    }
+    if (copy?.stale !== undefined) {
       return { code: 'volume.replaced', params: { volume, node: nodeTitle(tx, nodeId) } };
     }
   }

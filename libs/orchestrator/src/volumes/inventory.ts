@@ -1,8 +1,8 @@
-import { isDeepEqual } from '@skep/kernel';
 import {
   isDataDirectory,
   isNodeLocal,
   isTransferActive,
+  supports,
   volumeIdOf,
   type ObservedVolume,
   type Volume,
@@ -12,9 +12,10 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isGlobal, serviceClaims } from './claims.ts';
+import { hasUsers, isSuperseded } from './copy-problems.ts';
 import { liveTasksOn } from './holds.ts';
+import { observe } from './observe.ts';
 import { VolumeIndex } from './volume-index.ts';
-import { isCopyLost } from './wait-reasons.ts';
 
 /** How long a binding outlives its task if the node has never reported the volume. The report may be in flight. */
 export const RESERVATION_MS = 5_000;
@@ -43,7 +44,8 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
     }
     const reported = new Set(volumes.map(({ name }) => name));
     const absent = (byNode.get(nodeId) ?? []).filter(
-      ({ name }) => !reported.has(name) && !isDataDirectory(name),
+      // A node reports only the directories that it tracks. The others are results of a search.
+      (copy) => !reported.has(copy.name) && (!isDataDirectory(copy.name) || wasTracked(tx, copy)),
     );
     for (const copy of isComplete ? absent : []) {
       if (incoming.has(copy.name) || !dropAbsent(tx, index, copy)) {
@@ -53,6 +55,11 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
   }
   return [...waiting];
 }
+
+const wasTracked = (tx: ReadTx, copy: Volume): boolean =>
+  copy.observed?.lineage !== undefined &&
+  supports(tx.get('node', copy.nodeId), 'copyLineage') &&
+  (hasUsers(copy) || copy.stale !== undefined || new VolumeIndex(tx).servicesOf(copy.name).length === 0);
 
 /** Returns the volumes that a transfer to the node may create or replace at about the time of this report. */
 function incomingVolumes(
@@ -74,39 +81,20 @@ function incomingVolumes(
 
 const isRecent = (tx: WriteTx, atMs: number): boolean => Math.abs(tx.nowMs - atMs) < RESERVATION_MS;
 
-interface Observation extends Pick<Volume, 'name' | 'nodeId'> {
-  readonly observed: ObservedVolume;
-  /** A transfer decides whether this copy is current. */
-  readonly isIncoming: boolean;
-}
-
-function observe(tx: WriteTx, index: VolumeIndex, { name, nodeId, observed, isIncoming }: Observation): void {
-  const id = volumeIdOf(nodeId, name);
-  const nodeName = nodeTitle(tx, nodeId);
-  const existing = tx.get('volume', id) ?? tx.create('volume', { id, name, nodeId, nodeName });
-  if (existing.nodeName !== nodeName || !isDeepEqual(existing.observed, observed)) {
-    const isRecreated = existing.observed !== undefined && existing.observed.copyId !== observed.copyId;
-    tx.patch('volume', id, {
-      nodeName,
-      observed,
-      ...(isRecreated && !isIncoming ? { stale: undefined } : {}),
-      ...(isNodeLocal(observed) ? {} : { users: undefined }),
-    });
-  }
-  // A host that has rejoined has a new node ID but the same files.
-  const previous = index
-    .copies(name)
-    .find(
-      (copy) => copy.nodeId !== nodeId && copy.observed?.copyId === observed.copyId && isCopyLost(tx, copy),
-    );
-  if (previous !== undefined && tx.remove('volume', previous.id)) {
-    tx.patch('volume', id, { users: previous.users ?? existing.users, stale: previous.stale });
-  }
-}
-
 /** Removes the record of a volume that its node does not have. Returns false while the volume may still appear. */
 function dropAbsent(tx: WriteTx, index: VolumeIndex, copy: Volume): boolean {
   const { name, nodeId, nodeName, observed } = copy;
+  if (isSuperseded(copy) || (copy.expectedDataId !== undefined && hasUsers(copy))) {
+    // The data may have moved since the state was saved, so the slots wait for it.
+    if (copy.stale === undefined || observed?.missing !== 'absent') {
+      tx.patch('volume', copy.id, {
+        observed: { storage: 'local', copyId: '', ...observed, hasData: false, missing: 'absent' },
+        stale: copy.stale ?? { reason: 'moved', sinceMs: tx.nowMs },
+        pendingMark: undefined,
+      });
+    }
+    return true;
+  }
   const isExpected =
     liveTasksOn(tx, nodeId, [name]).length > 0 || (observed === undefined && isRecent(tx, copy.updatedAtMs));
   if (isExpected) {
@@ -156,13 +144,12 @@ export function recordDirectory(tx: WriteTx, name: string, found: ReadonlyMap<st
 /** Removes search results that no longer matter, so that the next service with such a directory searches again. */
 export function dropSearchResults(tx: WriteTx): void {
   const index = new VolumeIndex(tx);
-  for (const { id, name, nodeId, users = [], stale } of tx.list('volume')) {
-    if (!isDataDirectory(name) || users.length > 0 || stale !== undefined) {
+  for (const { id, name, nodeId, users = [], stale, observed: self } of tx.list('volume')) {
+    if (!isDataDirectory(name) || users.length > 0 || stale !== undefined || self?.lineage !== undefined) {
       continue;
     }
     const copies = index.copies(name);
     const bound = copies.filter((copy) => copy.users !== undefined && copy.users.length > 0);
-    const self = copies.find((copy) => copy.id === id)?.observed;
     // Several nodes see one directory when it is on a shared file system.
     const isDuplicate = bound.some(
       ({ observed }) => observed !== undefined && observed.copyId === self?.copyId,
@@ -173,12 +160,12 @@ export function dropSearchResults(tx: WriteTx): void {
   }
 }
 
-/** Whether every copy that a replicated service or job is bound to is on a connected node. */
+/** Whether every copy that a replicated service or job is bound to is current, and on a connected node. */
 export function isRecovered(tx: ReadTx, connectedNodeIds: ReadonlySet<string>): boolean {
+  const isConfirmed = ({ nodeId, stale, expectedDataId }: Volume): boolean =>
+    connectedNodeIds.has(nodeId) && stale === undefined && expectedDataId === undefined;
   const index = new VolumeIndex(tx);
-  return tx
-    .list('volume')
-    .every((copy) => connectedNodeIds.has(copy.nodeId) || index.boundServices(copy).every(isGlobal));
+  return tx.list('volume').every((copy) => isConfirmed(copy) || index.boundServices(copy).every(isGlobal));
 }
 
 /** Rewrites every record unchanged, for a manager that is missing some. */

@@ -13,9 +13,11 @@ import type { ReadTx } from '@skep/store';
 import { nodeTitle } from '../nodes/node-name.ts';
 import type { Explanation } from '../scheduler/explain.ts';
 import { concurrentTasks, isGlobal, type SlotSpec } from './claims.ts';
+import { hasUsers, isSuperseded, problemOf } from './copy-problems.ts';
 import { heldNodeOf, isStoppingTasks } from './holds.ts';
+import { siblingsOf } from './transfer-groups.ts';
 import { hasUser, isFailoverEnabled, type VolumeIndex } from './volume-index.ts';
-import { WAIT } from './wait-reasons.ts';
+import { WAIT, isCopyLost } from './wait-reasons.ts';
 
 /** The placement restrictions that one volume imposes on a task. If no field is set, any node is allowed. */
 export interface Location {
@@ -43,6 +45,8 @@ export const isBinding = (claim: VolumeClaim, copy: Volume | undefined): boolean
 /** A copy that its node has not reported yet may have data. */
 export const mayHaveData = ({ observed }: Volume): boolean => observed?.hasData !== false;
 
+const hadData = (copy: Volume): boolean => mayHaveData(copy) || copy.observed?.missing !== undefined;
+
 export function meetsConstraints(tx: ReadTx, service: Service, nodeId: string): boolean {
   const node = tx.get('node', nodeId);
   return (
@@ -62,8 +66,36 @@ export function locate(index: VolumeIndex, slotClaim: SlotClaim): Location {
   const excluded = copies.filter(({ stale }) => stale !== undefined);
   const location =
     current.length === 0 ? locateAbsent(index, slotClaim, excluded) : choose(index, slotClaim, current);
-  const wait = transferWait(index, slotClaim, location) ?? location.wait;
+  const needed = isNodeLocal(claim) ? neededCopies(slotClaim, copies, location) : [];
+  const wait = transferWait(index, slotClaim, location) ?? dataWait(index, needed) ?? location.wait;
   return wait === undefined ? { ...location, excluded } : { wait };
+}
+
+/** The copies whose problems block a slot. A slot without a binding could belong to any data that is unaccounted for. */
+function neededCopies(
+  { service, task }: SlotClaim,
+  copies: readonly Volume[],
+  location: Location,
+): readonly Volume[] {
+  const own = copies.filter((copy) => hasUser(copy, { service: service.spec.name, slot: task.slot }));
+  if (own.length > 0 || isGlobal(service)) {
+    return own.length > 0 ? own : copies;
+  }
+  return [
+    ...copies.filter(isSuperseded),
+    ...(location.required ?? location.preferred ?? copies.filter((copy) => !hasUsers(copy))),
+  ];
+}
+
+function dataWait(index: VolumeIndex, copies: readonly Volume[]): Explanation | undefined {
+  for (const copy of copies) {
+    const problem = problemOf(index, copy);
+    if (problem !== undefined) {
+      return WAIT.problem(copy, problem);
+    }
+  }
+  const unconfirmed = copies.find((copy) => copy.expectedDataId !== undefined && !isCopyLost(index.tx, copy));
+  return unconfirmed && WAIT.searching(unconfirmed.name);
 }
 
 /** A task waits for a transfer unless it must use a copy that the transfer does not touch. */
@@ -73,7 +105,7 @@ function transferWait(
   location: Location,
 ): Explanation | undefined {
   const nodeIds = task.nodeId === undefined ? location.required?.map(({ nodeId }) => nodeId) : [task.nodeId];
-  for (const transfer of index.activeTransfers()) {
+  for (const transfer of index.activeTransfers().flatMap((each) => [each, ...siblingsOf(index.tx, each)])) {
     const isRestore = transfer.backup !== undefined;
     const isAffected =
       transfer.volumes.some(({ name }) => name === claim.name) &&
@@ -166,7 +198,7 @@ function chooseAmongUnbound(
   { service, claim }: SlotClaim,
   copies: readonly Volume[],
 ): Location {
-  const withData = copies.filter(mayHaveData);
+  const withData = copies.filter(hadData);
   if (withData.length === 0) {
     const isSpecial = claim.isExternal || copies.some(({ observed }) => observed?.storage === 'device');
     return isSpecial ? { required: copies } : { preferred: copies };

@@ -18,9 +18,10 @@ import { demandOf } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup } from '../scheduler/schedule.ts';
 import { claimsOf, isGlobal } from './claims.ts';
+import { hasUsers, problemOf } from './copy-problems.ts';
 import { mayHaveData } from './locate.ts';
 import type { VolumeIndex } from './volume-index.ts';
-import { isCopyLost } from './wait-reasons.ts';
+import { describeProblem, isCopyLost } from './wait-reasons.ts';
 
 export const precondition = (message: string): SwarmError => new SwarmError('failed_precondition', message);
 
@@ -41,7 +42,7 @@ export function colocatedCopies(index: VolumeIndex, first: Volume): Volume[] {
         const other = index.tx.get('volume', volumeIdOf(first.nodeId, name));
         if (
           other !== undefined &&
-          other.stale === undefined &&
+          (other.stale === undefined || hasUsers(other)) &&
           (other.observed === undefined || isNodeLocal(other.observed))
         ) {
           copies.set(name, other);
@@ -74,8 +75,15 @@ function boundSlots(index: VolumeIndex, copies: readonly Volume[]): BoundSlot[] 
 /** Why a copy cannot be transferred to another node; undefined when it can. */
 export function transferBlockerOf(index: VolumeIndex, copy: Volume): string | undefined {
   const { name, nodeName, observed } = copy;
-  if (isDataDirectory(name)) {
-    return `${name} is a host directory on ${nodeName}; stop its services, copy it to the other node, then run "swarm volume use ${name} --node NODE"`;
+  const problem = problemOf(index, copy);
+  if (problem !== undefined) {
+    return `${describeProblem(copy, problem)}; see "swarm volume inspect ${name}"`;
+  }
+  if (copy.expectedDataId !== undefined && !isCopyLost(index.tx, copy)) {
+    return `${nodeName} has not reported volume ${name} since the cluster was restored; try again`;
+  }
+  if (isDataDirectory(name) && !supports(index.tx.get('node', copy.nodeId), 'copyLineage')) {
+    return `${nodeName} runs a version of Skep that cannot send the directory ${name}; upgrade it`;
   }
   if (
     observed !== undefined &&
@@ -133,7 +141,7 @@ export interface TargetRequest {
 
 /** Why a node cannot be the target of a transfer; undefined when it can. */
 function targetProblem(request: TargetRequest, node: Node, isRequested: boolean): SwarmError | undefined {
-  const { index, names, isMove, replace } = request;
+  const { index, names, isMove } = request;
   const title = nodeTitle(index.tx, node.id);
   if (node.status.state !== 'ready') {
     return precondition(`${title} is ${node.status.state}`);
@@ -141,6 +149,23 @@ function targetProblem(request: TargetRequest, node: Node, isRequested: boolean)
   if (isMove && !canTransfer(node)) {
     return precondition(`${title} runs a version of Skep that cannot receive volumes; upgrade it`);
   }
+  if (names.some(isDataDirectory) && !supports(node, 'copyLineage')) {
+    return precondition(`${title} runs a version of Skep that cannot receive directories; upgrade it`);
+  }
+  const conflict = conflictOn(request, node, isRequested);
+  if (conflict !== undefined) {
+    return conflict;
+  }
+  const rejection = reserve(request, node);
+  return rejection && precondition(`${rejection.name} cannot run on ${title}: ${rejection.why}`);
+}
+
+/** Why a transfer may not overwrite the copies that a node has. */
+function conflictOn(request: TargetRequest, node: Node, isRequested: boolean): SwarmError | undefined {
+  const { index, names, sources, isMove, replace } = request;
+  const title = nodeTitle(index.tx, node.id);
+  const isSharedDirectory = ({ name, observed }: Volume): boolean =>
+    isMove && isDataDirectory(name) && sources.some((source) => source.observed?.copyId === observed?.copyId);
   for (const copy of names.flatMap((name) => index.tx.get('volume', volumeIdOf(node.id, name)) ?? [])) {
     const [service] = isMove ? index.boundServices(copy) : [];
     if (service !== undefined) {
@@ -150,7 +175,7 @@ function targetProblem(request: TargetRequest, node: Node, isRequested: boolean)
     }
     // A current copy is only overwritten on a node that the user has named.
     const mayReplace = replace && (isRequested || copy.stale !== undefined);
-    if (copy.observed !== undefined && mayHaveData(copy) && !mayReplace) {
+    if (copy.observed !== undefined && mayHaveData(copy) && !mayReplace && !isSharedDirectory(copy)) {
       const conflict =
         copy.stale === undefined
           ? `volume ${copy.name} is not empty`
@@ -161,8 +186,7 @@ function targetProblem(request: TargetRequest, node: Node, isRequested: boolean)
       );
     }
   }
-  const rejection = reserve(request, node);
-  return rejection && precondition(`${rejection.name} cannot run on ${title}: ${rejection.why}`);
+  return undefined;
 }
 
 const reservationId = ({ service, slot }: BoundSlot): string => `transfer/${service.id}/${String(slot)}`;
@@ -277,13 +301,14 @@ export function repinWarnings(index: VolumeIndex, transfer: VolumeTransfer): str
   });
 }
 
-/** The lost copies that replicated services or jobs are bound to. */
+/** The lost or unusable copies that replicated services or jobs are bound to. */
 export function lostCopies(index: VolumeIndex): Volume[] {
   return index.tx
     .list('volume')
     .filter(
       (copy) =>
-        copy.stale === undefined && isCopyLost(index.tx, copy) && boundSlots(index, [copy]).length > 0,
+        (isCopyLost(index.tx, copy) || problemOf(index, copy) !== undefined) &&
+        boundSlots(index, [copy]).length > 0,
     )
     .sort((a, b) => (a.id < b.id ? -1 : 1));
 }

@@ -2,21 +2,19 @@ import { backoffMs } from '@skep/kernel';
 import {
   isTransferActive,
   volumeIdOf,
-  retainedSpecs,
   type EventRecord,
-  type Node,
   type TransferPhase,
-  type Volume,
   type VolumeTransfer,
-  type ServiceSpec,
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isNodeReachable } from '../tasks/slot.ts';
 import { heldNodeOf, liveTasksOn } from './holds.ts';
-import { lastNodeName, overlappingTransfer, repinned } from './transfer-plan.ts';
-import { VolumeIndex, isSameUser } from './volume-index.ts';
+import { areSiblingsStaged, groupFailureOf, siblingsOf } from './transfer-groups.ts';
+import { lastNodeName, overlappingTransfer } from './transfer-plan.ts';
+import { abortSwitch, beginSwitch, completeSwitch, holdUnrestored } from './transfer-switch.ts';
+import { VolumeIndex } from './volume-index.ts';
 
 /** How long a finished transfer stays in the store. */
 const HISTORY_MS = 86_400_000;
@@ -64,13 +62,9 @@ export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): Transfer
       : { kind: 'enter', phase: 'copying', error: waiting };
   }
   if (phase === 'copying') {
-    // One transfer per node at a time limits the disk load and keeps each downtime short.
-    const isQueued = earlier.some(
-      (other) => other.error === undefined && nodesOf(other).some((id) => nodesOf(transfer).includes(id)),
-    );
-    return isQueued ? WAIT : { kind: 'copy' };
+    return copyStep(tx, transfer, earlier);
   }
-  if (hasLiveTasks(tx, transfer)) {
+  if (hasLiveTasks(tx, transfer) || (phase === 'stopping' && !hasGroupStopped(tx, transfer))) {
     // A task that was assigned just before the hold may have written since the last pass.
     return phase === 'stopping' ? WAIT : { kind: 'enter', phase: 'stopping' };
   }
@@ -79,6 +73,20 @@ export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): Transfer
     ? { kind: 'enter', phase: 'syncing' }
     : { kind: phase === 'syncing' ? 'sync' : 'commit' };
 }
+
+function copyStep(tx: ReadTx, transfer: VolumeTransfer, earlier: readonly VolumeTransfer[]): TransferStep {
+  if (transfer.isStaged === true) {
+    return areSiblingsStaged(tx, transfer) ? { kind: 'enter', phase: 'stopping' } : WAIT;
+  }
+  // One transfer per node at a time limits the disk load and keeps each downtime short. One that waits for its group is idle.
+  const isQueued = earlier
+    .filter(({ error, isStaged }) => error === undefined && isStaged !== true)
+    .some((other) => nodesOf(other).some((id) => nodesOf(transfer).includes(id)));
+  return isQueued ? WAIT : { kind: 'copy' };
+}
+
+const hasGroupStopped = (tx: ReadTx, transfer: VolumeTransfer): boolean =>
+  siblingsOf(tx, transfer).every((other) => other.phase !== 'copying' && !hasLiveTasks(tx, other));
 
 /** Maximum consecutive attempts without progress: while services run, and while they are stopped. */
 const COPY_ATTEMPTS_MAX = 8;
@@ -131,7 +139,7 @@ function failureOf(
     return 'another transfer of the same volume started first';
   }
   if (transfer.backup !== undefined) {
-    return undefined;
+    return groupFailureOf(tx, transfer);
   }
   for (const { name } of transfer.volumes) {
     const source = tx.get('volume', volumeIdOf(transfer.fromNodeId ?? '', name));
@@ -153,69 +161,35 @@ export function enterPhase(
   phase: TransferPhase,
   error?: string,
 ): void {
+  if (transfer.groupId !== undefined && transfer.isStaged !== true && phase === 'stopping') {
+    tx.patch('volumeTransfer', transfer.id, { isStaged: true, error: undefined });
+  } else {
+    changePhase(tx, transfer, phase, error);
+  }
+}
+
+function changePhase(tx: WriteTx, transfer: VolumeTransfer, phase: TransferPhase, error?: string): void {
   const hasEnded = !isTransferActive({ phase });
   const { backup } = transfer;
   tx.patch('volumeTransfer', transfer.id, {
     phase,
     error,
-    ...(phase === 'copying' ? { stoppedAtMs: undefined } : {}),
+    ...(phase === 'copying' ? { stoppedAtMs: undefined, isStaged: undefined } : {}),
     ...(phase === 'stopping' ? { stoppedAtMs: transfer.stoppedAtMs ?? tx.nowMs } : {}),
     ...(hasEnded ? { endedAtMs: tx.nowMs, backup: backup && { name: backup.name, node: backup.node } } : {}),
   });
-  if (phase === 'switching' && backup === undefined) {
-    // If the move stops here, the copy on the target must not appear current.
-    for (const { name } of transfer.volumes) {
-      const target = ensureCopy(tx, transfer.toNodeId, name);
-      tx.patch('volume', target.id, { stale: target.stale ?? { reason: 'incomplete', sinceMs: tx.nowMs } });
-    }
+  if (phase === 'switching') {
+    beginSwitch(tx, transfer);
+  } else if (transfer.phase === 'switching' && phase !== 'completed') {
+    abortSwitch(tx, transfer);
   }
   if (phase === 'completed') {
-    transfer.volumes.forEach(({ name }) => moveBindings(tx, transfer, name));
+    completeSwitch(tx, transfer);
     drainIfDone(tx, transfer);
   }
   if (hasEnded) {
+    holdUnrestored(tx, [{ ...transfer, phase }, ...siblingsOf(tx, transfer)]);
     tx.record(endEvent(tx, transfer, phase, error));
-  }
-}
-
-/** Returns the record of a copy, creating it if needed. */
-export function ensureCopy(tx: WriteTx, nodeId: string, name: string): Volume {
-  const id = volumeIdOf(nodeId, name);
-  return tx.get('volume', id) ?? tx.create('volume', { id, name, nodeId, nodeName: nodeTitle(tx, nodeId) });
-}
-
-/** Moves the bindings from the source to the target. The source keeps its files. */
-function moveBindings(tx: WriteTx, transfer: VolumeTransfer, name: string): void {
-  const target = ensureCopy(tx, transfer.toNodeId, name);
-  const source = tx.get('volume', volumeIdOf(transfer.fromNodeId ?? '', name));
-  const to = tx.get('node', transfer.toNodeId);
-  if (source === undefined || to === undefined) {
-    tx.patch('volume', target.id, { stale: undefined });
-    return;
-  }
-  repinServices(tx, source, to);
-  const moved = (source.users ?? []).filter(({ slot }) => slot > 0);
-  const existingUsers = (target.users ?? []).filter((user) => !moved.some((each) => isSameUser(each, user)));
-  tx.patch('volume', target.id, { stale: undefined, users: [...existingUsers, ...moved] });
-  const reason = transfer.backup === undefined ? 'moved' : 'replaced';
-  tx.patch('volume', source.id, { users: undefined, stale: { reason, sinceMs: tx.nowMs } });
-}
-
-/** A constraint that names the old node would keep a service from following its data, also after a rollback. */
-export function repinServices(tx: WriteTx, source: Volume, to: Node): void {
-  for (const service of new VolumeIndex(tx).boundServices(source)) {
-    const repin = (spec: ServiceSpec): ServiceSpec => repinned(spec, source, to);
-    const { previousSpec, lastGood, priorGood } = service;
-    if (retainedSpecs(service).some((spec) => repin(spec) !== spec)) {
-      tx.update('service', {
-        ...service,
-        ...(previousSpec && { previousSpec: repin(previousSpec) }),
-        ...(lastGood && { lastGood: { ...lastGood, spec: repin(lastGood.spec) } }),
-        ...(priorGood && { priorGood: { ...priorGood, spec: repin(priorGood.spec) } }),
-        spec: repin(service.spec),
-        changedFrom: service.version,
-      });
-    }
   }
 }
 

@@ -2,6 +2,7 @@ import type { Volume } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import type { Explanation } from '../scheduler/explain.ts';
+import type { CopyProblem } from './copy-problems.ts';
 
 /** Whether the node of a copy can run a task, and why not. */
 export type CopyNodeState = 'ready' | 'paused' | 'drained' | 'down' | 'removed';
@@ -39,6 +40,17 @@ const UNAVAILABLE = {
   removed: ['volumeNodeRemoved', 'was removed'],
 } as const;
 
+const PROBLEMS = {
+  empty: ['volumeEmpty', 'had data, but is empty'],
+  absent: ['volumeAbsent', 'had data, but its directory or disk is missing'],
+  outdated: ['volumeOutdated', 'is not the newest state of its data'],
+  diverged: ['volumeDiverged', 'has diverged from a copy on another node'],
+  superseded: ['volumeSuperseded', 'was moved or replaced, and no node has reported the current copy'],
+} as const;
+
+export const describeProblem = ({ name, nodeName }: Volume, problem: CopyProblem): string =>
+  `volume ${name} on ${nodeName} ${PROBLEMS[problem][1]}`;
+
 /** Builders for the reasons why a task waits for a volume. Each names the volume and, if applicable, the node. */
 export const WAIT = {
   nodeUnavailable({ name, nodeName }: Volume, state: keyof typeof UNAVAILABLE): Explanation {
@@ -60,6 +72,8 @@ export const WAIT = {
     const nodes = nodeNames(copies);
     return waiting('volumeStale', { volume, nodes }, `the copy of volume ${volume} on ${nodes} is stale`);
   },
+  problem: (copy: Volume, problem: CopyProblem): Explanation =>
+    waiting(PROBLEMS[problem][0], { volume: copy.name, node: copy.nodeName }, describeProblem(copy, problem)),
   missing: (volume: string): Explanation =>
     waiting('volumeMissing', { volume }, `external volume ${volume} does not exist`),
   notShared(volume: string, copies: readonly Volume[]): Explanation {

@@ -13,7 +13,7 @@ import { Writer } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { lastBackups, toPlacementView } from './volume-views.ts';
+import { toPlacementView } from './volume-views.ts';
 
 /** REST endpoints for the locations of volume copies and the services bound to them. */
 @Controller()
@@ -27,12 +27,12 @@ export class PlacementsController {
   list(@Input() { query }: RequestOf<'listVolumePlacements'>): ResponseOf<'listVolumePlacements'> {
     const node = query.node?.map((ref) => (ref === 'self' ? this.controlPlane.nodeId : ref));
     return this.controlPlane.view((tx) => {
-      const [index, backups] = [new VolumeIndex(tx), lastBackups(tx)];
+      const index = new VolumeIndex(tx);
       const copies = select(tx, { ...query, node }).sort(
         (a, b) => a.name.localeCompare(b.name, 'en') || a.nodeName.localeCompare(b.nodeName, 'en'),
       );
       return defined({
-        items: copies.map((copy) => toPlacementView(index, copy, backups)),
+        items: copies.map((copy) => toPlacementView(index, copy)),
         rev: tx.logIndex,
         isFailoverEnabled: isFailoverEnabled(tx),
         recoverySinceMs: tx.cluster()?.recovery?.sinceMs,
@@ -57,7 +57,7 @@ export class PlacementsController {
     );
     return {
       rev,
-      item: this.controlPlane.view((tx) => toPlacementView(new VolumeIndex(tx), value, lastBackups(tx))),
+      item: this.controlPlane.view((tx) => toPlacementView(new VolumeIndex(tx), value)),
     };
   }
 

@@ -48,7 +48,7 @@ export class RestoresController {
         detail: ({ item }: { readonly item: VolumeTransferView }) =>
           `${item.volumes.join(', ')} to ${item.to.node} from ${item.backup ?? ''}`,
       },
-      (tx) => transferResponse(tx, restoreVolume(tx, { ...body, copies }, this.ids)),
+      (tx) => transferResponse(tx, restoreVolume(tx, { ...body, copies }, this.ids), copies),
     );
     return { ...value, rev };
   }
@@ -102,7 +102,7 @@ export class RestoresController {
     const hasSchedule = this.controlPlane.view((tx) => tx.count('backupPlan') > 0);
     const copies = hasSchedule ? await this.controlPlane.backups.listCopies() : [];
     const start = (tx: WriteTx): ReturnType<typeof startedResponse> =>
-      startedResponse(tx, recoverVolumes(tx, { ...body, copies }, this.ids));
+      startedResponse(tx, recoverVolumes(tx, { ...body, copies }, this.ids), copies);
     if (body.dryRun === true) {
       const value = await dryRun(this.controlPlane, caller, start);
       return { ...value, rev: this.controlPlane.appliedRev() };

@@ -1,37 +1,48 @@
 import type { SkippedVolume, VolumePlacementView, VolumeTransferView } from '@skep/contract';
 import { defined } from '@skep/kernel';
-import { isDataDirectory, type Volume, type VolumeTransfer } from '@skep/model';
+import { generationOf, isDataDirectory, type Volume, type VolumeTransfer } from '@skep/model';
 import {
   VolumeIndex,
   copyNodeState,
   lastNodeName,
+  newestBackupsOf,
   overlappingTransfer,
+  problemOf,
+  recordedBackups,
   repinWarnings,
+  restoreWarnings,
   servicesOfTransfer,
+  type BackedUpVolume,
 } from '@skep/orchestrator';
 import type { StartedTransfers } from '@skep/orchestrator/control/volumes/volume-transfer';
 import type { ReadTx } from '@skep/store';
 
-type LastBackup = NonNullable<VolumePlacementView['lastBackup']>;
-
-/** The newest backup of each volume, by `<node>/<name>` as backups name them. */
-export function lastBackups(tx: ReadTx): ReadonlyMap<string, LastBackup> {
-  const newest = new Map<string, LastBackup>();
-  for (const { name, endedAtMs, volumes = [] } of tx
-    .list('backup')
-    .sort((a, b) => (a.name < b.name ? -1 : 1))) {
-    for (const volume of volumes.filter(({ error }) => error === undefined)) {
-      newest.set(`${volume.node}/${volume.name}`, { name, atMs: endedAtMs });
-    }
-  }
-  return newest;
+function lastBackupOf(index: VolumeIndex, copy: Volume): VolumePlacementView['lastBackup'] {
+  const [newest] = newestBackupsOf(index, copy, recordedBackups(index.tx, copy.name));
+  return (
+    newest &&
+    defined({
+      name: newest.backup,
+      atMs: newest.atMs,
+      generation: newest.clock && generationOf(newest.clock),
+    })
+  );
 }
 
-export function toPlacementView(
-  index: VolumeIndex,
-  copy: Volume,
-  backups: ReadonlyMap<string, LastBackup>,
-): VolumePlacementView {
+function dataOf({
+  name,
+  observed,
+  users = [],
+}: Volume): Pick<VolumePlacementView, 'dataId' | 'generation' | 'owner' | 'hasData'> {
+  if (observed?.lineage === undefined) {
+    // An older node examines a directory only before its first use.
+    return { hasData: isDataDirectory(name) && users.length > 0 ? undefined : observed?.hasData };
+  }
+  const { dataId, clock, owner } = observed.lineage;
+  return { dataId, generation: generationOf(clock), owner, hasData: observed.hasData };
+}
+
+export function toPlacementView(index: VolumeIndex, copy: Volume): VolumePlacementView {
   const { name, nodeId, nodeName, observed, stale } = copy;
   const nodeState = copyNodeState(index.tx, copy);
   const bound = new Map(index.boundServices(copy).map(({ id, spec }) => [spec.name, id]));
@@ -47,11 +58,11 @@ export function toPlacementView(
     storage: observed?.storage ?? 'local',
     state: stale === undefined ? used : 'stale',
     stale,
-    // A directory is only examined before its first use.
-    hasData: isDataDirectory(name) && bound.size > 0 ? undefined : observed?.hasData,
+    ...dataOf(copy),
+    problem: problemOf(index, copy),
     users: (copy.users ?? []).map((user) => defined({ ...user, serviceId: bound.get(user.service) })),
     transferId: overlappingTransfer(index.activeTransfers(), { volumes, fromNodeId: nodeId })?.id,
-    lastBackup: backups.get(`${nodeId}/${name}`) ?? backups.get(`${nodeName}/${name}`),
+    lastBackup: lastBackupOf(index, copy),
   });
 }
 
@@ -83,19 +94,27 @@ export function toTransferView(
   });
 }
 
+const warningsOf = (
+  index: VolumeIndex,
+  transfer: VolumeTransfer,
+  backups: readonly BackedUpVolume[],
+): string[] => [...restoreWarnings(index, transfer, backups), ...repinWarnings(index, transfer)];
+
 /** The response to a request that started one transfer. */
 export function transferResponse(
   tx: ReadTx,
   transfer: VolumeTransfer,
+  backups: readonly BackedUpVolume[] = [],
 ): { readonly item: VolumeTransferView; readonly warnings: string[] } {
   const index = new VolumeIndex(tx);
-  return { item: toTransferView(index, transfer), warnings: repinWarnings(index, transfer) };
+  return { item: toTransferView(index, transfer), warnings: warningsOf(index, transfer, backups) };
 }
 
 /** The response to a request for many volumes. */
 export function startedResponse(
   tx: ReadTx,
   { transfers, skipped }: StartedTransfers,
+  backups: readonly BackedUpVolume[] = [],
 ): { readonly items: VolumeTransferView[]; readonly skipped: SkippedVolume[]; readonly warnings: string[] } {
   const index = new VolumeIndex(tx);
   return {
@@ -106,6 +125,6 @@ export function startedResponse(
       node: copy.nodeName,
       reason,
     })),
-    warnings: transfers.flatMap((transfer) => repinWarnings(index, transfer)),
+    warnings: transfers.flatMap((transfer) => warningsOf(index, transfer, backups)),
   };
 }

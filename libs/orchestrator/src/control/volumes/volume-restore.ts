@@ -1,6 +1,7 @@
-import { SwarmError, defined } from '@skep/kernel';
+import { defined } from '@skep/kernel';
 import {
-  isDataDirectory,
+  mergeClocks,
+  type DataVersion,
   type Node,
   type TransferBackup,
   type Volume,
@@ -10,10 +11,13 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { NodeSet } from '../../scheduler/node-set.ts';
+import { isBackupOf, type BackedUpVolume } from '../../volumes/copy-backups.ts';
+import { hasUsers, problemOf } from '../../volumes/copy-problems.ts';
 import { chooseTarget, colocatedCopies, lostCopies, precondition } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
-import { isCopyLost } from '../../volumes/wait-reasons.ts';
+import { describeProblem, isCopyLost } from '../../volumes/wait-reasons.ts';
 import type { ControlEnv } from '../env.ts';
+import { backupForLost, findBackup, type BackupQuery } from './choose-backup.ts';
 import {
   createTransfer,
   readyNodesNamed,
@@ -23,153 +27,167 @@ import {
 } from './volume-transfer.ts';
 import { copiesOnNode } from './volume.ts';
 
-/** A volume in a backup. Backup names end in their time, so they sort by age. */
-export interface BackedUpVolume {
-  readonly backup: string;
-  /** The name of its node, or the ID if the name was not unique. */
-  readonly node: string;
+export type { BackedUpVolume };
+
+interface RestoreOptions {
+  /** All volume copies in the backup destinations. */
+  readonly copies: readonly BackedUpVolume[];
+  readonly toNode?: string | undefined;
+  readonly replace?: boolean | undefined;
+  readonly passphrase?: string | undefined;
+  readonly groupId?: string | undefined;
+}
+
+/** A volume in a backup, and the name or path to restore it under. */
+interface RestoredVolume {
+  readonly copy: BackedUpVolume;
   readonly name: string;
 }
 
-export interface RestoreVolumeInput {
-  readonly volume: string;
-  /** All volume copies in the backup destination. */
-  readonly copies: readonly BackedUpVolume[];
-  readonly node?: string | undefined;
-  readonly backup?: string | undefined;
-  readonly toNode?: string | undefined;
+interface Part extends RestoredVolume {
+  /** The copy in the cluster that the restore replaces. */
+  readonly origin: Volume | undefined;
+}
+
+type PlanEnv = ControlEnv & { readonly nodes: NodeSet };
+
+export interface RestoreVolumeInput extends RestoreOptions, BackupQuery {
   readonly toVolume?: string | undefined;
-  readonly replace?: boolean | undefined;
-  readonly passphrase?: string | undefined;
-}
-
-const newestFirst = (a: BackedUpVolume, b: BackedUpVolume): number =>
-  Number(a.backup < b.backup) - Number(a.backup > b.backup);
-
-const isFrom = ({ node }: Pick<BackedUpVolume, 'node'>, { nodeId, nodeName }: Volume): boolean =>
-  node === nodeId || node === nodeName;
-
-/**
- * Finds the newest copy that matches a request.
- * @throws SwarmError `not_found`, or `invalid_argument` if volumes of several nodes match.
- */
-function findCopy(index: VolumeIndex, { copies, volume, node, backup }: RestoreVolumeInput): BackedUpVolume {
-  const matching = copies
-    .filter(
-      (copy) =>
-        copy.name === volume && (node ?? copy.node) === copy.node && (backup ?? copy.backup) === copy.backup,
-    )
-    .sort(newestFirst);
-  const [newest] = matching;
-  if (newest === undefined) {
-    const onNode = node === undefined ? '' : ` on ${node}`;
-    throw new SwarmError(
-      'not_found',
-      `volume ${volume}${onNode} not found in ${backup === undefined ? 'any backup' : `backup ${backup}`}`,
-    );
-  }
-  // The newest backup lacks the volume of a lost node, which is usually the one that the user means.
-  const lost = index.copies(volume).filter((copy) => copy.stale === undefined && isCopyLost(index.tx, copy));
-  const candidates = matching.filter(
-    (copy) => copy.backup === newest.backup || lost.some((each) => isFrom(copy, each)),
-  );
-  const nodes = [...new Set(candidates.map((copy) => copy.node))];
-  if (nodes.length > 1) {
-    const choice = nodes.map((each) => `${each}/${volume}`).join(', ');
-    throw new SwarmError(
-      'invalid_argument',
-      `volume: this name exists on several nodes; specify one of: ${choice}`,
-    );
-  }
-  return newest;
+  /** Leave out the other volumes of its tasks. */
+  readonly only?: boolean | undefined;
 }
 
 /**
- * Starts the restore of a volume. If the volume's node is lost, the restore includes the other volumes of its tasks,
- * and their services follow. Repeating the request returns the same restore.
- * @throws SwarmError `not_found`, `invalid_argument`, `failed_precondition`.
+ * Starts the restore of a volume. If it replaces the data of tasks, it includes their other volumes from the same backup.
+ * The services of a lost node follow. Repeating the request returns the same restore.
+ * @throws SwarmError `not_found`, `invalid_argument`, `failed_precondition`, `already_exists`.
  */
 export function restoreVolume(tx: WriteTx, input: RestoreVolumeInput, env: ControlEnv): VolumeTransfer {
   const index = new VolumeIndex(tx);
-  const copy = findCopy(index, input);
-  const isRenamed = (input.toVolume ?? copy.name) !== copy.name;
-  const origin = isRenamed ? undefined : originOf(index, copy);
-  return startRestore(tx, { ...input, copy, origin }, { ...env, nodes: NodeSet.fromStore(tx) });
+  const copy = findBackup(index, input);
+  const name = input.toVolume ?? copy.name;
+  const part = { copy, name, origin: name === copy.name ? originOf(index, { copy, name }) : undefined };
+  const isAlone = input.only === true || !replacesData(tx, part.origin, resolveTarget(tx, input.toNode));
+  const others = isAlone ? [] : savedWith(index, part, input.copies);
+  return startRestore(tx, [part, ...others], input, { ...env, nodes: NodeSet.fromStore(tx) });
 }
 
-interface Restore extends Pick<
-  RestoreVolumeInput,
-  'copies' | 'toNode' | 'toVolume' | 'replace' | 'passphrase'
-> {
-  readonly copy: BackedUpVolume;
-  /** The copy in the cluster that was backed up. */
-  readonly origin: Volume | undefined;
+/** A volume that is normally empty, such as one for dumps, has no state that the others must match. */
+function replacesData(tx: ReadTx, origin: Volume | undefined, requested: Node | undefined): boolean {
+  if (origin === undefined) {
+    return false;
+  }
+  const { hasData = true, missing } = origin.observed ?? {};
+  const isInPlace = (requested?.id ?? origin.nodeId) === origin.nodeId;
+  return isCopyLost(tx, origin) || (isInPlace && (hasData || missing !== undefined));
+}
+
+/** Starts one restore for each node. `toNode` applies to the volumes that no available node has. */
+export function restoreVolumes(
+  tx: WriteTx,
+  input: RestoreOptions & { readonly restores: readonly RestoredVolume[] },
+  env: ControlEnv,
+): VolumeTransfer[] {
+  const index = new VolumeIndex(tx);
+  const nodes = NodeSet.fromStore(tx);
+  const parts = input.restores.map((restore): Part => ({ ...restore, origin: originOf(index, restore) }));
+  // A volume that no longer exists returns to the node of those that were saved with it.
+  const anchorOf = ({ copy, origin }: Part): Volume | undefined =>
+    origin ?? parts.find((other) => other.copy.node === copy.node && other.origin !== undefined)?.origin;
+  const groups = Map.groupBy(
+    parts,
+    (part) => `${part.copy.backup}/${part.copy.node}/${anchorOf(part)?.nodeId ?? ''}`,
+  );
+  return [...groups.values()].flatMap(([first, ...others]) => {
+    const anchor = first && anchorOf(first);
+    const toNode = anchor === undefined || isCopyLost(tx, anchor) ? input.toNode : anchor.nodeId;
+    return first === undefined
+      ? []
+      : startRestore(tx, [first, ...others], { ...input, toNode }, { ...env, nodes });
+  });
 }
 
 function startRestore(
   tx: WriteTx,
-  restore: Restore,
-  env: ControlEnv & { readonly nodes: NodeSet },
+  parts: readonly [Part, ...Part[]],
+  options: RestoreOptions,
+  env: PlanEnv,
 ): VolumeTransfer {
-  const { copy, origin, toVolume: name = copy.name, replace = false, passphrase } = restore;
+  const { replace = false, passphrase, groupId } = options;
+  const [{ copy }] = parts;
   const index = new VolumeIndex(tx);
-  const requested = resolveTarget(tx, restore.toNode);
-  const active = index
-    .activeTransfers()
-    .filter(
-      ({ backup, toNodeId }) => backup?.name === copy.backup && (requested?.id ?? toNodeId) === toNodeId,
-    )
-    .find(
-      ({ backup, volumes }) =>
-        backup?.node === copy.node &&
-        volumes.some((each) => each.name === name && each.sourceName === copy.name),
-    );
+  const requested = resolveTarget(tx, options.toNode);
+  const active = groupId === undefined ? activeRestore(index, parts[0], requested) : undefined;
   if (active !== undefined) {
     return active;
   }
   if (replace) {
     assertManagersSupport(tx, 'volumeRecords', 'restores that replace a volume');
   }
-  const lost = origin !== undefined && isCopyLost(tx, origin) ? origin : undefined;
-  const sources = lost === undefined ? [] : lostGroup(index, lost, restore);
-  const volumes =
-    lost === undefined
-      ? [{ name, sourceName: copy.name }]
-      : sources.map((each) => ({ name: each.name, sourceName: each.name }));
-  const defaultTarget = defaultTargetOf(tx, origin, copy.node);
-  const request = {
-    index,
-    nodes: env.nodes,
-    names: volumes.map((each) => each.name),
-    sources,
-    isMove: false,
-    replace,
-  };
+  const origins = parts.flatMap(({ origin }) => origin ?? []);
+  const sources = origins.filter((origin) => isCopyLost(tx, origin));
+  const defaultTarget = defaultTargetOf(tx, origins[0], copy.node);
   const target = chooseTarget(
-    request,
-    requested ?? (lost === undefined ? defaultTarget : undefined),
+    { index, nodes: env.nodes, names: parts.map(({ name }) => name), sources, isMove: false, replace },
+    requested ?? (sources.length === 0 ? defaultTarget : undefined),
     defaultTarget && [defaultTarget],
   );
   return createTransfer(tx, {
     id: env.newId(),
-    volumes,
+    volumes: parts.map((part) =>
+      defined({
+        name: part.name,
+        sourceName: part.copy.name,
+        continues: continuedData(index, part, target, options.copies),
+      }),
+    ),
     toNodeId: target.id,
     backup: defined<TransferBackup>({ name: copy.backup, node: copy.node, passphrase }),
-    ...defined<Pick<VolumeTransfer, 'fromNodeId' | 'replace'>>({
-      fromNodeId: lost?.nodeId,
+    ...defined<Pick<VolumeTransfer, 'fromNodeId' | 'replace' | 'groupId'>>({
+      fromNodeId: sources[0]?.nodeId,
       replace: replace || undefined,
+      groupId,
     }),
   });
 }
 
-/** Returns the current copy that was backed up. After a move, that is the only copy in use. */
-function originOf(index: VolumeIndex, copy: BackedUpVolume): Volume | undefined {
-  const current = index.copies(copy.name).filter(({ stale }) => stale === undefined);
-  const named = current.filter((each) => isFrom(copy, each));
-  const bound = current.filter(({ users = [] }) => users.length > 0);
-  return (
-    named.find((each) => bound.includes(each)) ?? named[0] ?? (bound.length === 1 ? bound[0] : undefined)
-  );
+function activeRestore(
+  index: VolumeIndex,
+  { copy, name }: Part,
+  requested: Node | undefined,
+): VolumeTransfer | undefined {
+  return index
+    .activeTransfers()
+    .filter(({ backup }) => backup?.name === copy.backup && backup.node === copy.node)
+    .filter(({ toNodeId }) => (requested?.id ?? toNodeId) === toNodeId)
+    .find(({ volumes }) => volumes.some((each) => each.name === name && each.sourceName === copy.name));
+}
+
+/** A restore that replaces a copy is newer than all that is known of its data. One beside it is separate data. */
+function continuedData(
+  index: VolumeIndex,
+  { copy, name, origin }: Part,
+  target: Node,
+  backups: readonly BackedUpVolume[],
+): DataVersion | undefined {
+  const { dataId } = copy;
+  const isBeside = origin !== undefined && origin.nodeId !== target.id && !isCopyLost(index.tx, origin);
+  if (dataId === undefined || name !== copy.name || isBeside) {
+    return undefined;
+  }
+  const known = [...backups, ...index.copies(name).flatMap(({ observed }) => observed?.lineage ?? [])];
+  return {
+    dataId,
+    clock: mergeClocks(known.flatMap((each) => (each.dataId === dataId ? (each.clock ?? []) : []))),
+  };
+}
+
+/** Returns the copy with the data of a backup, or else the only copy in use under that name. */
+function originOf(index: VolumeIndex, { copy, name }: RestoredVolume): Volume | undefined {
+  const all = index.copies(name).filter((each) => each.stale === undefined || hasUsers(each));
+  const same = all.filter((each) => isBackupOf(each, copy));
+  const bound = all.filter(hasUsers);
+  return same.find(hasUsers) ?? same[0] ?? (bound.length === 1 ? bound[0] : undefined);
 }
 
 /** Returns the default target of a restore: the volume's node, or a ready node with the same name. */
@@ -180,14 +198,16 @@ function defaultTargetOf(tx: ReadTx, origin: Volume | undefined, backupNode: str
     : readyNodesNamed(tx, origin?.nodeName ?? backupNode)[0];
 }
 
-/** The lost volumes to restore together. Those that the backup lacks stay lost, and their tasks keep waiting. */
-function lostGroup(index: VolumeIndex, lost: Volume, { copy, copies }: Restore): Volume[] {
-  return colocatedCopies(index, lost).filter(({ name }) =>
-    copies.some((each) => each.backup === copy.backup && each.node === copy.node && each.name === name),
-  );
+/** The other volumes of the same tasks, as far as the backup has them. */
+function savedWith(index: VolumeIndex, { copy, origin }: Part, copies: readonly BackedUpVolume[]): Part[] {
+  const saved = copies.filter(({ backup, node }) => backup === copy.backup && node === copy.node);
+  return (origin === undefined ? [] : colocatedCopies(index, origin).slice(1)).flatMap((other) => {
+    const found = saved.find(({ name }) => name === other.name);
+    return found === undefined ? [] : { copy: found, name: other.name, origin: other };
+  });
 }
 
-export interface RecoverVolumesInput extends Pick<RestoreVolumeInput, 'copies' | 'passphrase'> {
+export interface RecoverVolumesInput extends Pick<RestoreOptions, 'copies' | 'passphrase' | 'replace'> {
   /** Defaults to all lost nodes. */
   readonly node?: string | undefined;
   readonly to?: string | undefined;
@@ -199,7 +219,7 @@ export interface RecoverVolumesInput extends Pick<RestoreVolumeInput, 'copies' |
  */
 export function recoverVolumes(tx: WriteTx, input: RecoverVolumesInput, env: ControlEnv): StartedTransfers {
   const index = new VolumeIndex(tx);
-  const { copies, passphrase, node, to: toNode } = input;
+  const { copies, node, to: toNode } = input;
   resolveTarget(tx, toNode);
   const lost = node === undefined ? lostCopies(index) : copiesOnNode(lostCopies(index), tx, node);
   if (node !== undefined && lost.length === 0 && readyNodesNamed(tx, node).length > 0) {
@@ -209,31 +229,20 @@ export function recoverVolumes(tx: WriteTx, input: RecoverVolumesInput, env: Con
   }
   const nodes = NodeSet.fromStore(tx);
   return startEach(lost, (origin) => {
-    const copy = newestBackupOf(index, origin, copies);
-    return startRestore(tx, { copy, origin, copies, toNode, passphrase }, { ...env, nodes });
+    const { name } = origin;
+    const problem = problemOf(index, origin);
+    // Newer data may be on a disk that is not mounted, or on another node.
+    if (problem === 'diverged' || (problem !== undefined && !isCopyLost(tx, origin))) {
+      throw precondition(
+        `${describeProblem(origin, problem)}; see "swarm volume inspect ${name}", or run "swarm volume restore ${name} --replace"`,
+      );
+    }
+    const part = { copy: backupForLost(index, origin, copies), name, origin };
+    return startRestore(
+      tx,
+      [part, ...savedWith(index, part, copies)],
+      { ...input, toNode },
+      { ...env, nodes },
+    );
   });
-}
-
-/** @throws SwarmError `not_found` with a remedy. */
-function newestBackupOf(index: VolumeIndex, lost: Volume, copies: readonly BackedUpVolume[]): BackedUpVolume {
-  const { name, nodeName } = lost;
-  if (isDataDirectory(name)) {
-    const remedy = `copy its files to another node, then run "swarm volume use ${name} --node NODE"`;
-    throw new SwarmError('not_found', `backups do not include bind-mounted directories; ${remedy}`);
-  }
-  const all = index.copies(name);
-  // Earlier backups list a moved volume under its previous node. That match is safe only if no other copy is in use.
-  const isOnlyOne = !all.some(
-    (other) => other !== lost && other.stale === undefined && (other.users ?? []).length > 0,
-  );
-  const matching = copies.filter((copy) => copy.name === name).sort(newestFirst);
-  const beforeMove = matching.filter(
-    (copy) => !all.some((other) => other.stale?.reason !== 'moved' && isFrom(copy, other)),
-  );
-  const copy = matching.find((each) => isFrom(each, lost)) ?? (isOnlyOne ? beforeMove[0] : undefined);
-  if (copy === undefined) {
-    const remedy = `bring ${nodeName} back online, or choose another copy or an empty one with "swarm volume use ${name}"`;
-    throw new SwarmError('not_found', `volume ${name} on ${nodeName} not found in any backup; ${remedy}`);
-  }
-  return copy;
 }

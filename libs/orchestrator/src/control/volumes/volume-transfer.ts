@@ -1,5 +1,5 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import { isTransferActive, type Node, type Volume, type VolumeTransfer } from '@skep/model';
+import { isDataDirectory, isTransferActive, type Node, type Volume, type VolumeTransfer } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
@@ -145,6 +145,9 @@ export function createTransfer(
   const active = overlappingTransfer(new VolumeIndex(tx).activeTransfers(), transfer);
   if (active !== undefined) {
     throw transferInProgressError(tx, active);
+  }
+  if (transfer.groupId !== undefined || transfer.volumes.some(({ name }) => isDataDirectory(name))) {
+    assertManagersSupport(tx, 'copyMarks', 'transfers of directories and stacks');
   }
   return tx.create('volumeTransfer', { ...transfer, phase: 'copying' });
 }

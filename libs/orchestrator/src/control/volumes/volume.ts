@@ -4,12 +4,17 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { nodeTitle } from '../../nodes/node-name.ts';
+import { ensureCopy, mergeUsers, repinServices } from '../../volumes/bindings.ts';
 import { concurrentTasks, isGlobal } from '../../volumes/claims.ts';
+import { hasUsers, isSuperseded, problemOf } from '../../volumes/copy-problems.ts';
 import { liveTasksOn } from '../../volumes/holds.ts';
+import { promoteCopy, retireCopy } from '../../volumes/marks.ts';
+import { doubtBindings } from '../../volumes/succession.ts';
 import { assertNotInTransfer, precondition } from '../../volumes/transfer-plan.ts';
-import { ensureCopy, repinServices } from '../../volumes/transfer-steps.ts';
+import { enterPhase } from '../../volumes/transfer-steps.ts';
+import { movedCopies } from '../../volumes/transfer-switch.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
-import { isCopyLost, nodeNames } from '../../volumes/wait-reasons.ts';
+import { describeProblem, isCopyLost, nodeNames } from '../../volumes/wait-reasons.ts';
 import { requireCluster } from '../cluster.ts';
 import { resolveNode, resolveService } from '../resolve.ts';
 
@@ -46,17 +51,20 @@ export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
   const copies = index.copies(name);
   const services = servicesToBind(index, input);
   const chosen = copies.find(({ nodeId }) => nodeId === node.id);
-  if (chosen === undefined && input.allowEmpty !== true && !isDataDirectory(name)) {
-    const where = copies.length === 0 ? '' : ` (it is on ${nodeNames(copies)})`;
-    throw precondition(
-      `${title} has no volume ${name}${where}; move it there with "swarm volume move", or pass --empty to start without its data`,
-    );
+  if (input.allowEmpty !== true) {
+    assertHasData({ name, nodeName: title }, chosen, copies);
   }
   [...copies, { name, nodeId: node.id }].forEach((copy) => assertNotInTransfer(index, copy));
+  const promotion = { acceptsEmpty: input.allowEmpty };
+  if (chosen !== undefined && isConfirmation(index, chosen, input)) {
+    return promoteCopy(tx, chosen, promotion);
+  }
   const users = services.flatMap((service) => slotsToBind(index, service, input));
   const isRebound = (user: VolumeUser): boolean =>
     users.some(({ service, slot }) => service === user.service && slot === user.slot);
-  for (const copy of copies.filter((each) => each !== chosen && each.stale === undefined)) {
+  for (const copy of copies.filter(
+    (each) => each !== chosen && (each.stale === undefined || hasUsers(each)),
+  )) {
     const remaining = (copy.users ?? []).filter((user) => !isRebound(user));
     const hasLostUsers = remaining.length < (copy.users ?? []).length;
     const isAbandoned = index.boundServices({ ...copy, users: remaining }).length === 0;
@@ -64,14 +72,42 @@ export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
       repinServices(tx, { ...copy, users: (copy.users ?? []).filter(isRebound) }, node);
     }
     if (isAbandoned && (hasLostUsers || input.service === undefined)) {
-      tx.patch('volume', copy.id, { users: undefined, stale: { reason: 'replaced', sinceMs: tx.nowMs } });
+      retireCopy(tx, copy, 'replaced');
     } else if (hasLostUsers) {
       tx.patch('volume', copy.id, { users: remaining });
     }
   }
   const target = ensureCopy(tx, node.id, name);
-  const existingUsers = (target.users ?? []).filter((user) => !isRebound(user));
-  return tx.patch('volume', target.id, { stale: undefined, users: [...existingUsers, ...users] });
+  return promoteCopy(
+    tx,
+    tx.patch('volume', target.id, { users: mergeUsers(target.users, users) }),
+    promotion,
+  );
+}
+
+/** Whether the request accepts the copy that holds some replicas, while the others keep their own copies. */
+function isConfirmation(index: VolumeIndex, chosen: Volume, { slot }: UseVolumeInput): boolean {
+  const bound = index.copies(chosen.name).filter(hasUsers);
+  return slot === undefined && bound.length > 1 && hasUsers(chosen) && problemOf(index, chosen) !== undefined;
+}
+
+function assertHasData(
+  { name, nodeName }: Pick<Volume, 'name' | 'nodeName'>,
+  chosen: Volume | undefined,
+  copies: readonly Volume[],
+): void {
+  const orEmpty = 'or pass --empty to start without its data';
+  if (chosen === undefined && !isDataDirectory(name)) {
+    const where = copies.length === 0 ? '' : ` (it is on ${nodeNames(copies)})`;
+    throw precondition(
+      `${nodeName} has no volume ${name}${where}; move it there with "swarm volume move", ${orEmpty}`,
+    );
+  }
+  if (chosen?.observed?.missing !== undefined) {
+    throw precondition(
+      `${describeProblem(chosen, chosen.observed.missing)}; mount its disk, run "swarm volume restore ${name}", ${orEmpty}`,
+    );
+  }
 }
 
 function servicesToBind(index: VolumeIndex, { volume, service }: UseVolumeInput): Service[] {
@@ -127,7 +163,7 @@ export function forgetVolume(tx: WriteTx, input: { readonly volume: string; read
   if (copy === undefined) {
     throw new SwarmError('not_found', `volume ${name} not found on ${input.node}`);
   }
-  if (!isCopyLost(tx, copy) && !isDataDirectory(name)) {
+  if (!isCopyLost(tx, copy) && !isDataDirectory(name) && !isSuperseded(copy)) {
     throw precondition(`${copy.nodeName} is up and has volume ${name}; remove the volume instead`);
   }
   const [task] = isCopyLost(tx, copy) ? [] : liveTasksOn(tx, copy.nodeId, [name]);
@@ -142,8 +178,13 @@ export function forgetVolume(tx: WriteTx, input: { readonly volume: string; read
 /** Starts the recovery of a cluster that was restored from a backup: its services wait for their data. */
 export function beginRecovery(tx: WriteTx): void {
   tx.patch('cluster', requireCluster(tx).id, { recovery: { sinceMs: tx.nowMs } });
-  for (const { id } of new VolumeIndex(tx).activeTransfers()) {
-    tx.patch('volumeTransfer', id, { isCancelRequested: true });
+  doubtBindings(tx);
+  for (const transfer of new VolumeIndex(tx).activeTransfers()) {
+    // Only the disks know whether the move has completed, so this must not return the data to the source.
+    for (const { id } of transfer.phase === 'switching' ? movedCopies(tx, transfer) : []) {
+      tx.patch('volume', id, { stale: { reason: 'moved', sinceMs: tx.nowMs } });
+    }
+    enterPhase(tx, { ...transfer, phase: 'copying' }, 'cancelled', 'the cluster was restored from a backup');
   }
 }
 

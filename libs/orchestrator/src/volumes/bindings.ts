@@ -1,0 +1,54 @@
+import {
+  retainedSpecs,
+  volumeIdOf,
+  type Node,
+  type ServiceSpec,
+  type Volume,
+  type VolumeUser,
+} from '@skep/model';
+import type { WriteTx } from '@skep/store';
+
+import { nodeTitle } from '../nodes/node-name.ts';
+import { repinned } from './transfer-plan.ts';
+import { VolumeIndex, isSameUser } from './volume-index.ts';
+
+/** Returns the record of a copy, creating it if needed. */
+export function ensureCopy(tx: WriteTx, nodeId: string, name: string): Volume {
+  const id = volumeIdOf(nodeId, name);
+  return tx.get('volume', id) ?? tx.create('volume', { id, name, nodeId, nodeName: nodeTitle(tx, nodeId) });
+}
+
+export function mergeUsers(
+  existing: readonly VolumeUser[] = [],
+  added: readonly VolumeUser[] = [],
+): VolumeUser[] {
+  return [...existing.filter((user) => !added.some((each) => isSameUser(each, user))), ...added];
+}
+
+/** Binds the slots of `source` to `target`. The caller removes them from `source`. */
+export function handOver(tx: WriteTx, source: Volume, target: Volume): void {
+  const to = tx.get('node', target.nodeId);
+  if (to !== undefined) {
+    repinServices(tx, source, to);
+  }
+  const moved = (source.users ?? []).filter(({ slot }) => slot > 0);
+  tx.patch('volume', target.id, { users: mergeUsers(target.users, moved) });
+}
+
+/** A constraint that names the old node would keep a service from following its data, also after a rollback. */
+export function repinServices(tx: WriteTx, source: Volume, to: Node): void {
+  for (const service of new VolumeIndex(tx).boundServices(source)) {
+    const repin = (spec: ServiceSpec): ServiceSpec => repinned(spec, source, to);
+    const { previousSpec, lastGood, priorGood } = service;
+    if (retainedSpecs(service).some((spec) => repin(spec) !== spec)) {
+      tx.update('service', {
+        ...service,
+        ...(previousSpec && { previousSpec: repin(previousSpec) }),
+        ...(lastGood && { lastGood: { ...lastGood, spec: repin(lastGood.spec) } }),
+        ...(priorGood && { priorGood: { ...priorGood, spec: repin(priorGood.spec) } }),
+        spec: repin(service.spec),
+        changedFrom: service.version,
+      });
+    }
+  }
+}

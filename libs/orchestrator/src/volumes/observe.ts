@@ -1,0 +1,151 @@
+// Merges what a node reports about one copy into its record. Either side can be the one that went back in time.
+import { isDeepEqual } from '@skep/kernel';
+import {
+  compareVersions,
+  isDataDirectory,
+  isNodeLocal,
+  type DataClock,
+  type ObservedVolume,
+  type Volume,
+} from '@skep/model';
+import type { WriteTx } from '@skep/store';
+
+import { nodeTitle } from '../nodes/node-name.ts';
+import { ensureCopy, mergeUsers } from './bindings.ts';
+import { recordedBackups } from './copy-backups.ts';
+import { faultOf, hasUsers } from './copy-problems.ts';
+import { epochOf, markCopy } from './marks.ts';
+import type { VolumeIndex } from './volume-index.ts';
+import { describeProblem, isCopyLost } from './wait-reasons.ts';
+
+interface Observation extends Pick<Volume, 'name' | 'nodeId'> {
+  readonly observed: ObservedVolume;
+  /** A transfer decides whether this copy is current. */
+  readonly isIncoming: boolean;
+}
+
+export function observe(tx: WriteTx, index: VolumeIndex, observation: Observation): void {
+  const { name, nodeId, observed } = observation;
+  const known = inheritRecord(tx, index, ensureCopy(tx, nodeId, name), observed);
+  const decision = decisionAfter(known, observation, tx.nowMs);
+  const isCurrent = decision.stale === undefined && decision.pendingMark === undefined;
+  const isConfirmed = ['', observed.lineage?.dataId].includes(known.expectedDataId);
+  const changes = {
+    ...decision,
+    observed,
+    nodeName: nodeTitle(tx, nodeId),
+    outdatedBy: decision.outdatedBy ?? (isCurrent ? newerState(index, known, observed) : undefined),
+    ...(isConfirmed || observed.lineage === undefined ? { expectedDataId: undefined } : {}),
+    ...(isNodeLocal(observed) ? {} : { users: undefined }),
+  };
+  const isSame = Object.entries(changes).every(([key, value]) =>
+    isDeepEqual(known[key as keyof Volume], value),
+  );
+  const copy = isSame ? known : tx.patch('volume', known.id, changes);
+  repeatDecision(tx, index, copy);
+  recordFault(tx, known, copy);
+}
+
+function recordFault(tx: WriteTx, before: Volume, copy: Volume): void {
+  const problem = faultOf(copy);
+  if (problem !== undefined && faultOf(before) === undefined && hasUsers(copy)) {
+    tx.record({
+      type: 'event',
+      atMs: tx.nowMs,
+      action: 'volume.held',
+      severity: 'error',
+      target: { kind: 'volume', name: copy.name },
+      message: `Tasks are held: ${describeProblem(copy, problem)}`,
+      attributes: { node: copy.nodeName, problem },
+    });
+  }
+}
+
+/** A host that has rejoined has a new node ID but the same files. */
+function inheritRecord(tx: WriteTx, index: VolumeIndex, copy: Volume, reported: ObservedVolume): Volume {
+  // Several nodes see one directory on a shared file system, and each has its own lineage of it.
+  const isSameHost = ({ nodeName }: Volume): boolean =>
+    !isDataDirectory(copy.name) || nodeName === copy.nodeName || copy.observed === undefined;
+  const previous = index
+    .copies(copy.name)
+    .filter(({ id, observed }) => id !== copy.id && observed?.copyId === reported.copyId)
+    .find(
+      (other) =>
+        isCopyLost(tx, other) && isSameHost(other) && epochOf(other) >= (copy.pendingMark?.epoch ?? 0),
+    );
+  if (previous === undefined || !tx.remove('volume', previous.id)) {
+    return copy;
+  }
+  const { observed, stale, pendingMark, outdatedBy, expectedDataId } = previous;
+  const users = mergeUsers(copy.users, previous.users);
+  return tx.patch('volume', copy.id, { users, observed, stale, pendingMark, outdatedBy, expectedDataId });
+}
+
+type Decision = Pick<Volume, 'stale' | 'pendingMark' | 'outdatedBy'>;
+
+function decisionAfter(known: Volume, { observed, isIncoming }: Observation, nowMs: number): Decision {
+  const { stale, pendingMark, outdatedBy } = known;
+  const { epoch = 0, stale: reason } = observed.lineage ?? {};
+  if (epoch > epochOf(known) || (!isIncoming && isRecreated(known.observed, observed))) {
+    const onDisk = reason && { reason, sinceMs: stale?.sinceMs ?? nowMs };
+    return { stale: onDisk, pendingMark: undefined, outdatedBy: undefined };
+  }
+  const isRecorded = epoch === pendingMark?.epoch || (observed.lineage === undefined && !isIncoming);
+  return { stale, pendingMark: isRecorded ? undefined : pendingMark, outdatedBy };
+}
+
+/** The copy ID of a directory also changes when its disk is mounted again, so the data must differ too. */
+function isRecreated(before: ObservedVolume | undefined, { copyId, lineage }: ObservedVolume): boolean {
+  const isSameData = lineage !== undefined && lineage.dataId === before?.lineage?.dataId;
+  return before !== undefined && before.copyId !== copyId && !isSameData;
+}
+
+/** Returns a state of the data that is newer than the reported copy: its own earlier report, or a backup of a successor. */
+function newerState(
+  index: VolumeIndex,
+  known: Volume,
+  { lineage, copyId, missing }: ObservedVolume,
+): DataClock | undefined {
+  if (lineage === undefined || missing !== undefined) {
+    return undefined;
+  }
+  const earlier = known.observed?.lineage;
+  if (earlier !== undefined && compareVersions(lineage, earlier) === 'older') {
+    return earlier.clock;
+  }
+  if (index.copies(known.name).some(({ id, observed }) => id !== known.id && observed?.copyId === copyId)) {
+    return undefined;
+  }
+  // A backup of this copy can overtake its report, so only the generations of other writers count.
+  const self = Object.keys(lineage.clock).at(-1);
+  return recordedBackups(index.tx, known.name).find(
+    ({ dataId = '', clock = {} }) =>
+      compareVersions(lineage, { dataId, clock }) === 'older' &&
+      Object.entries(clock).some(
+        ([writer, count]) => writer !== self && count > (lineage.clock[writer] ?? 0),
+      ),
+  )?.clock;
+}
+
+/** Sends a decision that the node lacks, such as one from before an upgrade. */
+function repeatDecision(tx: WriteTx, index: VolumeIndex, copy: Volume): void {
+  const { name, nodeId, stale, pendingMark, observed } = copy;
+  const lineage = observed?.lineage;
+  if (
+    lineage === undefined ||
+    pendingMark !== undefined ||
+    (stale === undefined) === (lineage.stale === undefined)
+  ) {
+    return;
+  }
+  // The source of a move is marked before the move completes.
+  const isHandingOver = index
+    .activeTransfers()
+    .some(
+      ({ phase, fromNodeId, volumes }) =>
+        phase === 'switching' && fromNodeId === nodeId && volumes.some((each) => each.name === name),
+    );
+  if (!isHandingOver) {
+    markCopy(tx, copy, { stale: stale?.reason });
+  }
+}
