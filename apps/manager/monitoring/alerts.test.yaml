@@ -103,6 +103,7 @@ tests:
       - { series: 'skep_certificate_state{certificate="a", state="failed"}', values: '1x90' }
       - { series: 'skep_certificate_state{certificate="b", state="expiring"}', values: '1x90' }
       - { series: 'skep_backup_failures{instance="a"}', values: '1x90' }
+      - { series: 'skep_backup_problems{instance="a", kind="overdue"}', values: '1x90' }
       - { series: 'skep_history_database_up{instance="a"}', values: '0x90' }
       - { series: 'skep_http_refusals_total{instance="a", code="internal"}', values: '0+1x90' }
       - {
@@ -163,6 +164,7 @@ tests:
           - { labels: '{alertname="SkepDomainCertificateMissing"}', value: 1 }
           - { labels: '{alertname="SkepDomainCertificateExpiring"}', value: 1 }
           - { labels: '{alertname="SkepBackupsFail"}', value: 1 }
+          - { labels: '{alertname="SkepBackupProblem"}', value: 1 }
           - { labels: '{alertname="SkepHistoryDown"}', value: 1 }
           - { labels: '{alertname="SkepInternalErrors"}', value: 1 }
     alert_rule_test:

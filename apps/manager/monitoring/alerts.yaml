@@ -202,6 +202,14 @@ groups:
           summary: Scheduled backups are failing
           description: '{{ $value }} attempts have failed. Run "swarm backup ls" to see the cause.'
 
+      - alert: SkepBackupProblem
+        expr: max by (kind) (skep_backup_problems) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Backups need attention ({{ $labels.kind }})
+          description: Run "swarm doctor" to see the schedule, the destination and the cause.
+
       - alert: SkepHistoryDown
         expr: skep_history_database_up == 0
         for: 15m

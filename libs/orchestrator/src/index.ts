@@ -5,22 +5,41 @@ export { evaluateAutoscale, type AutoscaleEvaluation } from './autoscale/evaluat
 export type { AutoscaleSamples } from './autoscale/observe.ts';
 export type { AutoscaleHistory } from './autoscale/stabilize.ts';
 export {
-  copyHealthOf,
   hookFailure,
   isGoodBackup,
+  backupErrorOf,
+  backupStateOf,
+  damageOf,
+  drillErrors,
+  withDamage,
   missingBackupParts,
   withCheckResult,
   type BackupDamage,
   type BackupResult,
 } from './backups/health.ts';
 export { backupNamePrefix, backupTimeOf, isOwnBackup, newBackupName } from './backups/names.ts';
+export { lastCopiesIn, planRetention, type RetentionInput, type RetentionPlan } from './backups/retention.ts';
+export { backupProblems } from './backups/problems.ts';
 export {
-  lastCopiesIn,
-  planRetention,
-  type RetentionInput,
+  activeSchedules,
+  destinationsOf,
+  isDrillDue,
+  isSameScope,
+  stackExists,
+  type BackupScope,
+} from './backups/schedules.ts';
+export {
+  backupNamesIn,
+  backupStatusOf,
+  describeBackups,
+  newerBackupResult,
+  withStoredFiles,
+  type BackupStatus,
+  type DestinationContents,
   type StoredImageCopy,
   type StoredVolumeCopy,
-} from './backups/retention.ts';
+} from './backups/status.ts';
+export { writingRevision } from './backups/writing-revision.ts';
 export { dueBackup, newestBackupsFirst, nextBackupTime } from './backups/timing.ts';
 export { certificateConfigOf, patchCertificateConfig } from './certificates/config.ts';
 export { certificateUsage } from './certificates/demand.ts';
@@ -46,6 +65,7 @@ export {
   canRecordDeployments,
   canRepairTimes,
   canStoreRolloutState,
+  canReadBackupClocks,
 } from './nodes/manager-level.ts';
 export { nodeTitle } from './nodes/node-name.ts';
 export {

@@ -175,6 +175,7 @@ const PHRASES: Readonly<Record<string, Localized>> = {
     'Envoyer les identifiants d’un registre à un nœud',
   ),
   'secret.use': text('Send a secret to a Git server', 'Envoyer un secret à un serveur Git'),
+  'backup.drill': text('Drill a backup', 'Tester la restauration d’une sauvegarde'),
   'cluster.backup': text('Create a backup', 'Créer une sauvegarde'),
   'cluster.force-new': text('Force a new cluster', 'Forcer un nouveau cluster'),
   'cluster.init': text('Initialise the cluster', 'Initialiser le cluster'),

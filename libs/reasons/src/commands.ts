@@ -111,6 +111,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'certificate.rejected': ['swarm certificate settings'],
   'certificate.unavailable': ['swarm certificate settings'],
   'cluster.backup': ['swarm backup run'],
+  'cluster.backupDamaged': ['swarm backup ls'],
   'cluster.recovery': ['swarm recover --dry-run'],
   'usage.cpu': ['swarm top'],
   'usage.memory': ['swarm top'],

@@ -161,7 +161,8 @@ export const en = {
     'cluster.quorum':
       'Quorum lost, {reachable} of {managers} managers reachable. Tasks keep running, but no changes are possible.',
     'cluster.quorumUncounted': 'Quorum lost. Tasks keep running, but no changes are possible.',
-    'cluster.backup': 'The last backup failed or is incomplete: {why}',
+    'cluster.backup': 'Backups need attention: {why}',
+    'cluster.backupDamaged': 'A backup may not be restorable: {why}',
     'cluster.recovery': 'Scheduled backups are paused until the cluster recovery is finished.',
     'cluster.certificate': 'The certificate of {node} expires in {days} days and has not been renewed.',
     'cluster.root': 'The root CA certificate of the cluster expires in {days} days.',
@@ -320,6 +321,8 @@ export const en = {
     'cluster.quorum':
       'Bring the unreachable managers back online. Quorum requires more than half of the managers.',
     'cluster.backup': 'Fix the cause, then run a new backup.',
+    'cluster.backupDamaged':
+      'Fix the cause and run a new backup. Then repeat the drill, or remove the damaged backup.',
     'cluster.recovery': 'Restore the remaining volumes, or finish the recovery without them.',
     'cluster.certificate':
       'Check that the host can reach the managers. It then renews its certificate automatically.',
@@ -387,6 +390,12 @@ export const en = {
     'backup.made': 'Backup {name} was created and verified.',
     'backup.incomplete': 'Backup {name} is incomplete: {why}',
     'backup.damaged': 'Backup {name} is damaged: {why}',
+    'backup.expired': 'Retention deleted backup {name}.',
+    'backup.kept': 'Backup {name} is kept because these volumes became empty or much smaller: {why}',
+    'backup.missing': 'Backups are no longer in {name}: {why}',
+    'backup.retentionFailed': 'Expired backups were not deleted from {name}: {why}',
+    'backup.drillPassed': 'Backup {name} passed its drill.',
+    'backup.drillFailed': 'Backup {name} did not pass its drill: {why}',
     'backup.failed': 'Backup failed: {why}',
     'volume.warning': 'Data at risk: {why}',
     'volume.failover': '{name} started on {node} without the data of volume {volume}, which is on {from}.',

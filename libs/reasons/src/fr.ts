@@ -167,7 +167,8 @@ export const fr: Texts = {
       'Quorum perdu, managers joignables : {reachable} sur {managers}. Les tâches continuent, mais aucune modification n’est possible.',
     'cluster.quorumUncounted':
       'Quorum perdu. Les tâches continuent, mais aucune modification n’est possible.',
-    'cluster.backup': 'La dernière sauvegarde a échoué ou est incomplète : {why}',
+    'cluster.backup': 'Les sauvegardes nécessitent une intervention : {why}',
+    'cluster.backupDamaged': 'Une sauvegarde risque de ne pas être restaurable : {why}',
     'cluster.recovery':
       'Les sauvegardes planifiées sont en pause jusqu’à la fin de la reprise après sinistre.',
     'cluster.certificate': 'Le certificat de {node} expire dans {days} jours et n’a pas été renouvelé.',
@@ -336,6 +337,8 @@ export const fr: Texts = {
     'cluster.quorum':
       'Remettez en ligne les managers injoignables. Le quorum exige plus de la moitié des managers.',
     'cluster.backup': 'Corrigez la cause, puis lancez une nouvelle sauvegarde.',
+    'cluster.backupDamaged':
+      'Corrigez la cause et lancez une sauvegarde. Relancez ensuite le test de restauration, ou supprimez la sauvegarde endommagée.',
     'cluster.recovery': 'Restaurez les volumes restants, ou terminez la reprise sans eux.',
     'cluster.certificate':
       'Vérifiez que l’hôte peut joindre les managers. Il renouvellera alors son certificat automatiquement.',
@@ -403,6 +406,13 @@ export const fr: Texts = {
     'backup.made': 'La sauvegarde {name} a été créée et vérifiée.',
     'backup.incomplete': 'La sauvegarde {name} est incomplète : {why}',
     'backup.damaged': 'La sauvegarde {name} est endommagée : {why}',
+    'backup.expired': 'La rétention a supprimé la sauvegarde {name}.',
+    'backup.kept':
+      'La sauvegarde {name} est conservée, car ces volumes sont devenus vides ou bien plus petits : {why}',
+    'backup.missing': 'Des sauvegardes ne sont plus dans {name} : {why}',
+    'backup.retentionFailed': 'Les sauvegardes expirées n’ont pas été supprimées de {name} : {why}',
+    'backup.drillPassed': 'La sauvegarde {name} a réussi son test de restauration.',
+    'backup.drillFailed': 'La sauvegarde {name} n’a pas réussi son test de restauration : {why}',
     'backup.failed': 'La sauvegarde a échoué : {why}',
     'volume.warning': 'Données en danger : {why}',
     'volume.failover': '{name} a démarré sur {node} sans les données du volume {volume}, qui est sur {from}.',

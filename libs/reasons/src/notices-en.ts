@@ -28,7 +28,7 @@ export const noticesEn = {
   'over.rollout': 'Update of {name} is no longer stalled',
   'over.node': 'Node {name} has recovered',
   'over.manager': 'Manager {name} is reachable again',
-  'over.backup': 'Backups are working again',
+  'over.backup': 'Alert resolved: {name}',
   'over.certificate': 'The certificate of {name} was renewed',
   'over.disk': 'Disk usage on {name} is back to normal',
   'overAll.service': '{count} services are healthy again',

@@ -28,7 +28,7 @@ export const noticesFr = {
   'over.rollout': 'La mise à jour de {name} n’est plus bloquée',
   'over.node': 'Le nœud {name} est rétabli',
   'over.manager': 'Le manager {name} est de nouveau joignable',
-  'over.backup': 'Les sauvegardes fonctionnent de nouveau',
+  'over.backup': 'Alerte résolue : {name}',
   'over.certificate': 'Le certificat de {name} a été renouvelé',
   'over.disk': 'L’utilisation du disque de {name} est revenue à la normale',
   'overAll.service': '{count} services sont rétablis',

@@ -133,6 +133,10 @@ const ACTIONS: Partial<Record<Operation, string>> = {
   moveNodeVolumes: 'volume.move',
   pullService: 'service.update',
   putBackupSchedule: 'backupSchedule.set',
+  putSecondaryBackupDestination: 'backupSchedule.set',
+  putStackBackupSchedule: 'backupSchedule.set',
+  removeSecondaryBackupDestination: 'backupSchedule.remove',
+  removeStackBackupSchedule: 'backupSchedule.remove',
   recoverVolumes: 'cluster.recover',
   setUp: 'setup',
   signIn: 'session.create',
@@ -144,11 +148,10 @@ const ACTIONS: Partial<Record<Operation, string>> = {
 
 /** Returns the audit action of an operation: `createService` is `service.create`. */
 export function actionOf(operation: Operation, body?: unknown): string {
-  if (
-    operation === 'startBackupJob' &&
-    (body as { type?: unknown } | null | undefined)?.type === 'restore-images'
-  ) {
-    return 'backupImages.restore';
+  const job =
+    operation === 'startBackupJob' ? (body as { type?: unknown } | null | undefined)?.type : undefined;
+  if (job === 'restore-images' || job === 'drill') {
+    return job === 'drill' ? 'backup.drill' : 'backupImages.restore';
   }
   const explicit = ACTIONS[operation];
   if (explicit !== undefined) {

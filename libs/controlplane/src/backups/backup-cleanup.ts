@@ -1,127 +1,113 @@
-import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { isTransferActive, type BackupRecord } from '@skep/model';
+import { SwarmError, defined, isDeepEqual, isSwarmError } from '@skep/kernel';
+import { isTransferActive } from '@skep/model';
 import {
-  backupTimeOf,
+  backupNamesIn,
+  damageOf,
   lastCopiesIn,
   planRetention,
   type BackupResult,
+  type DestinationContents,
   type RetentionInput,
+  type RetentionPlan,
 } from '@skep/orchestrator';
-import { BACKUP_RECORDS_MAX, backupResultOf, updateBackupRecords } from '@skep/orchestrator/control/backup';
 import type { ReadTx } from '@skep/store';
 
 import { type UpdateContext, leaderContext } from '../state/state-access.ts';
-import type { DestinationContents, PruneRequest } from './backup-destination.ts';
-import { isRecovering, recordsIn, type BackupOperation } from './backup-ports.ts';
+import type { PruneRequest } from './backup-destination.ts';
+import type { JobContext } from './backup-operator.ts';
+import { backupEvent, isRecovering, type BackupOperation } from './backup-ports.ts';
+import { amendBackup, changeRecords, findBackup, recordOf, resultsIn } from './backup-records.ts';
 
-/**
- * Reconciles the records with the destination: deletes the records of missing backups and adds those that are absent.
- */
-export async function reconcileRecords(operation: BackupOperation): Promise<DestinationContents> {
-  const { ports, plan, place, destination } = operation;
-  const contents = await destination.list();
-  const stored = namesIn(contents);
-  const records = ports.view((tx) => recordsIn(tx, place));
-  // A folder can be local to each manager, so a backup that another manager made may exist only there.
-  const isElsewhere = ({ nodeId }: BackupRecord): boolean =>
-    plan.place.type === 'folder' &&
-    nodeId !== ports.nodeId &&
-    ports.view((tx) => tx.get('node', nodeId)?.spec.role === 'manager');
-  const forget = records
-    .filter((each) => !stored.has(each.name) && !isElsewhere(each))
-    .map(({ name }) => name);
-  if (forget.length > 0) {
-    await changeRecords(operation, { forget });
-  }
-  const recorded = new Set(records.map(({ name }) => name));
-  const capacity = Math.max(0, BACKUP_RECORDS_MAX - ports.view((tx) => tx.count('backup')));
-  const unrecorded = [...stored].filter((name) => !recorded.has(name));
-  for (const name of unrecorded.sort().reverse().slice(0, capacity)) {
-    await changeRecords(operation, { put: [await describe(operation, name, contents)] });
-  }
-  return contents;
-}
+const REPORTED_MAX = 100;
 
-/** The record of a backup that was found in the destination. Its `rev` is 0 if the state file cannot be opened. */
-async function describe(
-  { ports, plan, place, destination }: BackupOperation,
-  name: string,
-  contents: DestinationContents,
-): Promise<BackupResult> {
-  const volumes = contents.volumes.filter(({ backup }) => backup === name);
-  const images = contents.images.filter(({ backup }) => backup === name);
-  const found: BackupResult = defined({
-    name,
-    place,
-    nodeId: ports.nodeId,
-    endedAtMs: backupTimeOf(name),
-    rev: 0,
-    volumes:
-      volumes.length === 0 && plan.volumes === undefined
-        ? undefined
-        : volumes.map((copy) => defined({ node: copy.node, name: copy.name, sizeBytes: copy.sizeBytes })),
-    images:
-      images.length === 0
-        ? undefined
-        : images.map((copy) => defined({ name: copy.name, sizeBytes: copy.sizeBytes })),
-  });
-  try {
-    const { createdAtMs: _createdAtMs, history: _history, ...state } = await destination.checkState(name);
-    return { ...found, ...state, checkedAtMs: ports.clock.nowMs() };
-  } catch (error) {
-    if (isSwarmError(error, 'data_loss') || isSwarmError(error, 'not_found')) {
-      return { ...found, error: errorMessage(error) };
-    }
-    // It has another passphrase, or a newer version wrote it.
-    if (isSwarmError(error, 'invalid_argument') || isSwarmError(error, 'unimplemented')) {
-      return found;
-    }
-    throw error;
-  }
-}
-
-/** Deletes what the retention rules have expired. Does nothing during recovery. */
+/** Deletes what the retention rules have expired, and returns the names of the deleted backups. Does nothing during recovery. */
 export async function applyRetention(
   operation: BackupOperation,
   contents: DestinationContents,
-): Promise<void> {
-  const { ports } = operation;
+): Promise<readonly string[]> {
+  const { ports, place } = operation;
   if (ports.view(isRecovering)) {
-    return;
+    return [];
   }
-  const { remove, trim, volumes, images } = planRetention(retentionInput(operation, contents));
+  const input = retentionInput(operation, contents);
+  const plan = planRetention(input);
+  const { remove, trim, volumes, images } = plan;
+  const remaining = input.records.filter(({ name }) => !remove.includes(name));
+  // The marks go first, because the smaller copy that they stand for can be deleted next.
+  for (const result of remaining) {
+    await markShrinkages(operation, result, plan);
+  }
   const kept = new Set([...volumes, ...images]);
   const dropped = [...contents.volumes, ...contents.images].filter((copy) => !kept.has(copy));
+  const stored = backupNamesIn(contents);
   await deleteFiles(operation, {
-    backups: [...namesIn(contents)].filter((name) => !remove.includes(name) && !trim.includes(name)),
+    backups: remaining.map(({ name }) => name).filter((name) => !trim.includes(name)),
     volumes,
     images,
-    remove,
+    remove: [...remove, ...[...contents.statuses.keys()].filter((name) => !stored.has(name))],
     affected: [...remove, ...dropped.map(({ backup }) => backup)],
   });
-  const put = ports
-    .view((tx) => recordsIn(tx, operation.place))
-    .filter(({ name }) => trim.includes(name))
-    .flatMap((record): BackupResult[] => {
-      const has =
-        (copies: readonly { backup: string; node?: string; name: string }[]) =>
-        (part: { node?: string; name: string }): boolean =>
-          copies.some(
-            ({ backup, node, name }) => backup === record.name && node === part.node && name === part.name,
-          );
-      const remaining = {
-        volumes: record.volumes?.filter(has(volumes)),
-        images: record.images?.filter(has(images)),
-      };
-      const isSame =
-        record.isKeptForVolumes === true &&
-        remaining.volumes?.length === record.volumes?.length &&
-        remaining.images?.length === record.images?.length;
-      return isSame ? [] : [defined({ ...backupResultOf(record), ...remaining, isKeptForVolumes: true })];
-    });
-  if (remove.length + put.length > 0) {
-    await changeRecords(operation, { forget: remove, put });
+  for (const result of remaining.filter(({ name }) => trim.includes(name))) {
+    if (!isDeepEqual(trimmed(result, plan), result)) {
+      await amendBackup(operation, result.name, (current) => trimmed(current, plan));
+    }
   }
+  if (remove.length > 0) {
+    const events = remove.map((name) =>
+      backupEvent('backup.expired', name, `Retention deleted backup ${name} from ${place}`),
+    );
+    await changeRecords(operation, { forget: remove }, leaderContext(ports, events.slice(-REPORTED_MAX)));
+  }
+  return remove.slice(-REPORTED_MAX);
+}
+
+async function markShrinkages(
+  operation: BackupOperation,
+  result: BackupResult,
+  plan: RetentionPlan,
+): Promise<void> {
+  const own = plan.shrinkages.filter(({ copy }) => copy.backup === result.name);
+  const names = [...new Set(own.filter(({ isKept }) => isKept).map(({ copy }) => copy.name))].sort();
+  const mark = (current: BackupResult): BackupResult =>
+    defined({
+      ...current,
+      keptForShrunk: names.length === 0 ? undefined : names,
+      volumes: current.volumes?.map((volume) => {
+        const found = own.find(({ copy }) => copy.node === volume.node && copy.name === volume.name);
+        return found === undefined ? volume : { ...volume, shrankAtMs: found.atMs };
+      }),
+    });
+  if (!isDeepEqual(mark(result), result)) {
+    const added = names.filter((name) => result.keptForShrunk?.includes(name) !== true).join(', ');
+    const event = backupEvent(
+      'backup.kept',
+      result.name,
+      `Backup ${result.name} is kept because these volumes became empty or much smaller: ${added}`,
+      added,
+    );
+    await amendBackup(operation, result.name, mark, added === '' ? [] : [{ ...event, severity: 'warning' }]);
+  }
+}
+
+/** The damage of a deleted copy goes with it. */
+function trimmed(result: BackupResult, plan: RetentionPlan): BackupResult {
+  const copies: readonly { backup: string; node?: string; name: string }[] = [
+    ...plan.volumes,
+    ...plan.images,
+  ];
+  const remains = (part: { node?: string; name: string }): boolean =>
+    copies.some(
+      ({ backup, node, name }) => backup === result.name && node === part.node && name === part.name,
+    );
+  const { error, volumes, images, ...rest } = result;
+  const next = defined<BackupResult>({
+    ...rest,
+    volumes: volumes?.filter(remains),
+    images: images?.filter(remains),
+    isKeptForVolumes: true,
+  });
+  const isOfPart = [...(volumes ?? []), ...(images ?? [])].some((part) => part.error === error);
+  return defined({ ...next, error: isOfPart ? damageOf(next) : error });
 }
 
 export interface RemoveBackupOptions {
@@ -131,19 +117,49 @@ export interface RemoveBackupOptions {
   readonly context: UpdateContext<void>;
 }
 
-/** Deletes one backup and returns the revision at which its record is gone. @throws SwarmError `failed_precondition`. */
+/**
+ * Deletes a backup from all destinations, and returns the revision at which its records are gone.
+ * @throws SwarmError `failed_precondition`.
+ */
 export async function removeBackup(
-  operation: BackupOperation,
+  job: JobContext,
   name: string,
   { force, context }: RemoveBackupOptions,
 ): Promise<number> {
+  const places = job.ports.view((tx) => findBackup(tx, name)).map(({ place }) => place);
+  for (const place of places.slice(1)) {
+    await job.operator.run(place, job, (operation) => listForRemoval(operation, name, force));
+  }
+  let rev = 0;
+  for (const place of places) {
+    rev = await job.operator.run(place, job, async (operation) => {
+      const contents = await listForRemoval(operation, name, force);
+      await deleteFiles(operation, {
+        backups: [...backupNamesIn(contents)].filter((each) => each !== name),
+        volumes: contents.volumes.filter(({ backup }) => backup !== name),
+        images: contents.images.filter(({ backup }) => backup !== name),
+        remove: [name],
+        affected: [name],
+      });
+      return changeRecords(operation, { forget: [name] }, place === places[0] ? context : undefined);
+    });
+  }
+  return rev;
+}
+
+/** @throws SwarmError `failed_precondition` if the backup must stay. */
+async function listForRemoval(
+  operation: BackupOperation,
+  name: string,
+  force: boolean,
+): Promise<DestinationContents> {
   const { ports, destination } = operation;
   ports.view((tx) => {
     assertDeletable(tx, operation, [name]);
   });
   const contents = await destination.list();
-  const record = ports.view((tx) => recordsIn(tx, operation.place)).find((each) => each.name === name);
-  if (!force && !namesIn(contents).has(name) && record?.nodeId !== ports.nodeId) {
+  const record = recordOf(operation, name);
+  if (!force && !backupNamesIn(contents).has(name) && record?.nodeId !== ports.nodeId) {
     throw precondition(
       `backup ${name} is not in ${operation.place} on the leader; another manager created it. Use --force to remove only its record`,
     );
@@ -152,14 +168,7 @@ export async function removeBackup(
   if (lost.length > 0) {
     throw precondition(`backup ${name} contains ${lost.join(', ')}; use --force to delete it anyway`);
   }
-  await deleteFiles(operation, {
-    backups: [...namesIn(contents)].filter((each) => each !== name),
-    volumes: contents.volumes.filter(({ backup }) => backup !== name),
-    images: contents.images.filter(({ backup }) => backup !== name),
-    remove: [name],
-    affected: [name],
-  });
-  return changeRecords(operation, { forget: [name] }, context);
+  return contents;
 }
 
 interface Deletion extends Omit<PruneRequest, 'confirm'> {
@@ -190,17 +199,17 @@ async function deleteFiles(operation: BackupOperation, deletion: Deletion): Prom
 
 function assertDeletable(tx: ReadTx, { plan }: BackupOperation, names: readonly string[]): void {
   if (isRecovering(tx)) {
-    throw precondition(
+    throw deferred(
       'backups cannot be deleted during disaster recovery; run "swarm recover" or "swarm recover --finish" first',
     );
   }
-  if (tx.get('backupPlan', plan.id) === undefined) {
-    throw precondition('the backup schedule has changed; try again');
+  if (tx.get('backupPlan', plan.id)?.version !== plan.version) {
+    throw deferred('the backup schedule has changed; try again');
   }
   const inUse = backupsInUse(tx);
   const busy = names.find((name) => inUse.has(name));
   if (busy !== undefined) {
-    throw precondition(`a volume is being restored from backup ${busy}; see "swarm volume transfers"`);
+    throw deferred(`a volume is being restored from backup ${busy}; see "swarm volume transfers"`);
   }
 }
 
@@ -210,33 +219,25 @@ function backupsInUse(tx: ReadTx): Set<string> {
 }
 
 function retentionInput(
-  { ports, plan, place }: BackupOperation,
+  operation: BackupOperation,
   contents: DestinationContents,
-): RetentionInput {
+): Omit<RetentionInput, 'records'> & { readonly records: readonly BackupResult[] } {
+  const { ports, plan } = operation;
   return ports.view((tx) => ({
     ...contents,
     keep: plan.keep,
-    records: recordsIn(tx, place),
+    stacks: plan.stacks,
+    records: resultsIn(operation, contents),
     inUse: backupsInUse(tx),
     neededImages: new Set(ports.localImages?.(tx).map(({ name }) => name)),
   }));
 }
 
-async function changeRecords(
-  { ports, place, signal }: BackupOperation,
-  { forget = [], put = [] }: { readonly forget?: readonly string[]; readonly put?: readonly BackupResult[] },
-  context: UpdateContext<void> = leaderContext(ports),
-): Promise<number> {
-  signal.throwIfAborted();
-  const { rev } = await ports.update(context, (tx) => {
-    updateBackupRecords(tx, { place, forget, put }, ports);
-  });
-  return rev;
-}
-
-/** The names of all backups of which any part is stored. */
-export function namesIn({ backups, volumes, images }: DestinationContents): Set<string> {
-  return new Set([...backups, ...[...volumes, ...images].map(({ backup }) => backup)]);
-}
-
 const precondition = (message: string): SwarmError => new SwarmError('failed_precondition', message);
+
+const deferred = (message: string): SwarmError =>
+  new SwarmError('failed_precondition', message, { details: { isDeferred: true } });
+
+/** Whether a deletion only gave way to a restore or a new schedule. */
+export const isDeferred = (error: unknown): boolean =>
+  isSwarmError(error) && error.details['isDeferred'] === true;

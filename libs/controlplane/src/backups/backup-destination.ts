@@ -1,12 +1,20 @@
 import type {
   BackupDestinationSpec,
-  BackupVolumes,
   SavedHistory,
   SavedImage,
   SavedVolume,
   SkippedVolume,
 } from '@skep/model';
-import type { BackupDamage, StoredImageCopy, StoredVolumeCopy } from '@skep/orchestrator';
+import type {
+  BackupDamage,
+  BackupStatus,
+  DestinationContents,
+  StoredImageCopy,
+  StoredVolumeCopy,
+} from '@skep/orchestrator';
+
+import type { CopyId } from './archive/archive-names.ts';
+import type { VolumeSelection } from './archive/volume-selection.ts';
 
 /** A state file that was read from the destination, decrypted and loaded. */
 export interface VerifiedState {
@@ -17,13 +25,6 @@ export interface VerifiedState {
   /** Number of objects by kind. */
   readonly contents: Readonly<Record<string, number>>;
   readonly history?: SavedHistory;
-}
-
-export interface DestinationContents {
-  /** Names of the state files. */
-  readonly backups: readonly string[];
-  readonly volumes: readonly StoredVolumeCopy[];
-  readonly images: readonly StoredImageCopy[];
 }
 
 /** An image to back up, with the ready nodes that have it. */
@@ -44,12 +45,14 @@ export interface PruneRequest {
 
 /** All I/O of the backup loop, for one operation. The simulator has a fake of it. Methods throw SwarmError. */
 export interface BackupDestination {
+  /** A request has failed, so another destination may be able to store what this one lacks. */
+  readonly hasFailed?: boolean;
   /** Writes the cluster state and its history, and verifies the stored file. */
   saveState(backup: string): Promise<VerifiedState>;
   /** A volume that cannot be saved has an `error` in the result. */
   saveVolumes(
     backup: string,
-    selection: BackupVolumes,
+    selection: VolumeSelection,
     state: VerifiedState,
   ): Promise<{
     readonly volumes: readonly SavedVolume[];
@@ -61,7 +64,13 @@ export interface BackupDestination {
     images: readonly ImageToSave[],
     state: VerifiedState,
   ): Promise<readonly SavedImage[]>;
+  /** Copies the files of a backup from another destination, and verifies them. */
+  copyFrom(source: BackupDestinationSpec, backup: string): Promise<void>;
   list(): Promise<DestinationContents>;
+  readStatus(backup: string): Promise<BackupStatus | undefined>;
+  writeStatus(status: BackupStatus): Promise<void>;
+  /** The copies, in any backup, that need a file. */
+  copiesUsing(file: string): Promise<readonly CopyId[]>;
   /**
    * Verifies a state file. `history` is what it should hold, if that is known.
    * @throws SwarmError `data_loss`, `not_found`, or `invalid_argument` for a wrong passphrase.
@@ -75,6 +84,7 @@ export interface BackupDestination {
   /** Loads the images of a backup on a node. */
   restoreImages(backup: string, nodeId: string): Promise<void>;
   prune(request: PruneRequest): Promise<void>;
+  /** Deletes the state file and then the status. */
   removeState(backup: string): Promise<void>;
 }
 

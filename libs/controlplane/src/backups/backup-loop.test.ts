@@ -3,8 +3,13 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
-import { defaultClusterSpec } from '@skep/model';
-import type { StoredVolumeCopy } from '@skep/orchestrator';
+import { defaultClusterSpec, formatBackupDestination, type DrilledVolume } from '@skep/model';
+import { backupProblems, backupStateOf, type BackupStatus, type StoredVolumeCopy } from '@skep/orchestrator';
+import {
+  setBackupPlan,
+  setSecondaryDestination,
+  setStackBackupPlan,
+} from '@skep/orchestrator/control/backup';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 
@@ -16,13 +21,21 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const CONTEXT = { actor: { name: 'admin', from: 'test', via: 'system' }, requestId: 'r' } as const;
 
-/** A store, a clock and a destination in memory. */
-class World {
+class Files {
+  backups: string[] = [];
+  volumes: StoredVolumeCopy[] = [];
+  statuses = new Map<string, BackupStatus>();
+  isDown = false;
+}
+
+/** A store, a clock and two destinations in memory. */
+class World extends Files {
+  readonly secondary = new Files();
+  readonly selections: unknown[] = [];
+  drillOutcome: DrilledVolume['outcome'] = 'passed';
   readonly store = new Store();
   readonly events: string[] = [];
   nowMs = Date.parse('2026-12-01T00:00:00Z');
-  backups: string[] = [];
-  volumes: StoredVolumeCopy[] = [];
   /** The names of the volumes on the nodes. */
   names = ['db'];
   hookError: string | undefined;
@@ -36,6 +49,7 @@ class World {
   readonly newId = (): string => `id${String((this.#ids += 1))}`;
 
   constructor() {
+    super();
     this.commit((tx) => {
       const ca = { certificatePem: 'c', keyPem: 'k', fingerprint: 'sha256:00' };
       const network = { addressPools: ['10.0.0.0/8'], subnetPrefixLength: 24, dataPathPort: 4789 };
@@ -80,6 +94,18 @@ class World {
       .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
+  get problems(): string[] {
+    return backupProblems(this.store.view(), this.nowMs).map(({ kind, destination = '' }) =>
+      `${kind} ${destination}`.trim(),
+    );
+  }
+
+  async failOver(): Promise<void> {
+    this.loop.stop();
+    this.loop.start();
+    await this.advance(0);
+  }
+
   async advance(ms: number): Promise<void> {
     const endMs = this.nowMs + ms;
     for (;;) {
@@ -119,11 +145,13 @@ class World {
       },
       onApplied: (callback) => this.store.onApplied(callback),
       confirmLeadership: () => Promise.resolve(),
-      open: () => this.#destination(),
+      open: ({ place }) => this.#destination(formatBackupDestination(place) === '/b' ? this : this.secondary),
+      drill: (copies) =>
+        Promise.resolve(copies.map(({ node, name }) => ({ node, name, outcome: this.drillOutcome }))),
     });
   }
 
-  #destination(): BackupDestination {
+  #destination(files: Files): BackupDestination {
     const state = {
       rev: this.store.logIndex,
       createdAtMs: this.nowMs,
@@ -134,27 +162,45 @@ class World {
     return {
       saveState: async (backup) => {
         await this.onSave();
-        this.backups.push(backup);
+        files.backups.push(backup);
         return state;
       },
-      saveVolumes: (backup) => {
+      saveVolumes: (backup, selection) => {
+        this.selections.push(selection);
         const volumes = this.names.map((name) => ({ node: 'a', name }));
-        this.volumes.push(...volumes.map((each) => ({ ...each, backup, dataId: 'x' })));
+        files.volumes.push(...volumes.map((each) => ({ ...each, backup, dataId: 'x' })));
         return Promise.resolve({ volumes, hookError: this.hookError });
       },
       saveImages: () => Promise.resolve([]),
       restoreImages: () => Promise.resolve(),
-      list: () => Promise.resolve({ backups: [...this.backups], volumes: [...this.volumes], images: [] }),
+      list: () =>
+        files.isDown
+          ? Promise.reject(new SwarmError('unavailable', 'down'))
+          : Promise.resolve({
+              backups: [...files.backups],
+              volumes: [...files.volumes],
+              images: [],
+              statuses: new Map(files.statuses),
+            }),
+      readStatus: (backup) => Promise.resolve(files.statuses.get(backup)),
+      writeStatus: (status) => Promise.resolve(void files.statuses.set(status.name, status)),
+      copiesUsing: () => Promise.resolve(files.volumes.map((copy) => ({ ...copy, kind: 'volume' }))),
+      copyFrom: (_source, backup) => {
+        files.backups.push(backup);
+        files.volumes.push(...this.volumes.filter((copy) => copy.backup === backup));
+        return Promise.resolve();
+      },
       checkState: () => Promise.resolve(state),
       checkCopies: () =>
         Promise.resolve(this.damaged.map((name) => ({ node: 'a', name, message: 'bad chunk' }))),
       prune: async ({ volumes, confirm }) => {
         this.onPrune();
         await confirm();
-        this.volumes = [...volumes];
+        files.volumes = [...volumes];
       },
       removeState: (backup) => {
-        this.backups = this.backups.filter((name) => name !== backup);
+        files.statuses.delete(backup);
+        files.backups = files.backups.filter((name) => name !== backup);
         return Promise.resolve();
       },
     };
@@ -213,7 +259,7 @@ test('a request during a backup waits, gets a newer state and its own name, and 
   expect((await done).rev).toBeGreaterThanOrEqual(rev);
   await world.advance(MINUTE);
   expect(world.loop.job(job.id).state).toBe('completed');
-  expect(timesOf(world.backups)).toEqual(['000001']);
+  expect(timesOf(world.backups)).toEqual(['000000', '000001']);
 });
 
 test('the queue is bounded, and stop() ends its jobs without a record', async () => {
@@ -283,7 +329,7 @@ test('suspends the schedule and deletion during recovery, and reconciles the rec
   expect(timesOf(world.backups)).toEqual(['001000', '020000']);
   world.setRecovery(false);
   await world.advance(0);
-  expect(timesOf(world.backups)).toEqual(['020001']);
+  expect(timesOf(world.backups)).toEqual(['020000', '020001']);
 });
 
 test('a restore that starts during a prune keeps its backup', async () => {
@@ -308,4 +354,138 @@ test('a restore that starts during a prune keeps its backup', async () => {
   world.commit((tx) => tx.patch('volumeTransfer', 't', { phase: 'completed' }));
   await world.loop.remove(name, { force: false, context: CONTEXT });
   expect(timesOf(world.backups)).toEqual(['020000']);
+});
+
+test('damage marks the backups that share the file, and survives a rewound or lost state', async () => {
+  const world = new World();
+  await world.schedule(3);
+  await world.loop.startJob({ type: 'backup' }).done;
+  const [earlier] = world.records;
+  await world.loop.markDamage('/b', earlier!.name, { node: 'a', name: 'db', message: 'bad', file: 'pack' });
+  world.commit((tx) => {
+    world.records.forEach(({ id }) => tx.remove('backup', id));
+    tx.create('backup', { ...earlier!, id: 'rewound' });
+  });
+  await world.failOver();
+  expect(world.records.map(backupStateOf)).toEqual(['damaged', 'damaged']);
+  expect(world.records[1]?.isManual).toBe(true);
+  expect(world.problems).toEqual(['damaged /b', 'damaged /b']);
+  await world.loop.startJob({ type: 'check' }).done;
+  expect(world.records.map(backupStateOf)).toEqual(['damaged', 'good']);
+});
+
+test('backups return with their marks after a run on an empty mount point', async () => {
+  const world = new World();
+  await world.schedule(3);
+  await world.loop.markDamage('/b', world.backups[0]!, { node: 'a', name: 'db', message: 'bad' });
+  const { backups, volumes, statuses } = world;
+  Object.assign(world, new Files());
+  await world.advance(HOUR);
+  expect(world.events).toContain('backup.missing');
+  Object.assign(world, { backups, volumes, statuses });
+  await world.advance(HOUR);
+  expect(world.records.map(backupStateOf)).toEqual(['damaged', 'good']);
+});
+
+test('a new leader gives the backups of 0.3.0 their identity and a status, and marks files only while they are missing', async () => {
+  const world = new World();
+  await world.schedule(3);
+  world.statuses.clear();
+  world.commit((tx) =>
+    tx.patch('backup', world.records[0]!.id, {
+      volumes: [{ node: 'a', name: 'db' }],
+      statusVersion: undefined,
+    }),
+  );
+  await world.failOver();
+  expect([...world.records, ...world.statuses.values()].map(({ volumes }) => volumes?.[0]?.dataId)).toEqual([
+    'x',
+    'x',
+  ]);
+  const removed = world.volumes.splice(0);
+  await world.failOver();
+  expect(world.problems).toEqual(['damaged /b']);
+  world.volumes = removed;
+  await world.failOver();
+  expect(world.problems).toEqual([]);
+});
+
+test('a status does not quote the output of a hook', async () => {
+  const world = new World();
+  world.hookError = 'password hunter2';
+  await world.schedule(1);
+  expect(JSON.stringify([...world.statuses])).not.toContain('hunter2');
+  expect(world.records[0]?.error).toContain('hunter2');
+});
+
+test('reports a failed retention, what the next one deleted, and an overdue backup', async () => {
+  const world = new World();
+  world.onPrune = () => {
+    throw new SwarmError('failed_precondition', 'access denied');
+  };
+  await world.schedule(1);
+  const first = [...world.backups];
+  expect(world.problems).toEqual(['retention /b']);
+  world.onPrune = () => undefined;
+  await world.advance(HOUR);
+  expect(world.records).toMatchObject([{ expiredBackups: first }]);
+  expect(world.events).toEqual(['backup.made', 'backup.retentionFailed', 'backup.made', 'backup.expired']);
+  world.loop.stop();
+  await world.advance(2 * HOUR);
+  expect(world.problems).toEqual([]);
+  await world.advance(MINUTE);
+  expect(world.problems).toEqual(['overdue']);
+});
+
+test('both destinations get one snapshot, and one that fails is retried alone', async () => {
+  const world = new World();
+  await world.schedule(1);
+  world.commit((tx) => setSecondaryDestination(tx, { type: 'folder', path: '/c' }));
+  await world.advance(HOUR);
+  expect(world.secondary.backups).toEqual(world.backups);
+  expect(world.selections).toHaveLength(3);
+  world.isDown = true;
+  await world.advance(HOUR + 15 * MINUTE);
+  expect(world.problems).toEqual(['failed /b']);
+  world.isDown = false;
+  await world.advance(10 * MINUTE);
+  expect(timesOf([...world.backups, ...world.secondary.backups])).toEqual(['022000', '020000']);
+  expect(world.problems).toEqual([]);
+});
+
+test('a stack has its own schedule while it exists, which a new schedule of the cluster keeps', async () => {
+  const world = new World();
+  await world.schedule(1);
+  world.commit((tx) => {
+    tx.create('stack', { id: 's', name: 'shop', revision: 1, deployedBy: 'ada' });
+    const { place, timing, keep, volumes } = setStackBackupPlan(tx, 'shop', {
+      timing: { type: 'interval', everyMs: 10 * MINUTE },
+      keep: { last: 2 },
+    });
+    setBackupPlan(tx, { place, timing, keep, volumes }, world);
+  });
+  await world.advance(HOUR + 20 * MINUTE);
+  expect(world.records.map(({ stack }) => stack)).toEqual([undefined, 'shop', 'shop']);
+  expect(world.selections).toContainEqual({ volumes: 'all', exceptStacks: ['shop'] });
+  world.commit((tx) => tx.remove('stack', 's'));
+  await world.advance(2 * HOUR);
+  expect([world.selections.at(-1), world.problems]).toEqual([{ volumes: 'all', exceptStacks: [] }, []]);
+});
+
+test('a failed drill marks its backup, and is reported until a drill passes, also after that backup has expired', async () => {
+  const world = new World();
+  await world.schedule(1);
+  world.drillOutcome = 'failed';
+  world.commit((tx) => tx.patch('backupPlan', 'plan', { drillIntervalMs: 2 * HOUR }));
+  await world.advance(MINUTE);
+  expect([...world.records, ...world.statuses.values()].map(backupStateOf)).toEqual(['damaged', 'damaged']);
+  world.drillOutcome = 'passed';
+  await world.advance(HOUR);
+  expect(world.problems).toEqual(['drill']);
+  await world.advance(HOUR);
+  expect(world.problems).toEqual([]);
+  expect(world.events.filter((action) => action.includes('drill'))).toEqual([
+    'backup.drillFailed',
+    'backup.drillPassed',
+  ]);
 });

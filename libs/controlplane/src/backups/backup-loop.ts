@@ -1,11 +1,12 @@
-import { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError } from '@skep/kernel';
+import type { BackupDamage } from '@skep/orchestrator';
 
 import { ControllerLoop } from '../leadership/controller.ts';
 import type { RemoveBackupOptions } from './backup-cleanup.ts';
 import { BackupController, type BackupJobRequest } from './backup-controller.ts';
+import { BackupOperator } from './backup-operator.ts';
 import type { BackupLoopPorts } from './backup-ports.ts';
-import { HangGuard } from './hang-guard.ts';
+import type { HangGuard } from './hang-guard.ts';
 import type { BackupJob, StartedJob } from './job-queue.ts';
 
 /** Runs a {@link BackupController} per term, and routes requests to the current one. */
@@ -14,9 +15,9 @@ export class BackupLoop extends ControllerLoop<BackupController> {
   readonly guard: HangGuard;
 
   constructor(ports: BackupLoopPorts) {
-    const shared = { guard: new HangGuard(ports.clock, ports.timers), locks: new KeyedMutex() };
-    super(ports, (term) => new BackupController(ports, term, shared));
-    this.guard = shared.guard;
+    const operator = new BackupOperator(ports);
+    super(ports, (term) => new BackupController(ports, term, operator));
+    this.guard = operator.guard;
   }
 
   /** Queues a job. @throws SwarmError `not_found`, `failed_precondition`, `unavailable`. */
@@ -39,6 +40,11 @@ export class BackupLoop extends ControllerLoop<BackupController> {
   /** Deletes a backup after the jobs that are already queued. Returns the revision of the change. */
   async remove(name: string, options: RemoveBackupOptions): Promise<number> {
     return this.#controller().remove(name, options);
+  }
+
+  /** Records the damage that a restore has found. It does not wait for queued jobs. */
+  async markDamage(place: string, backup: string, damage: BackupDamage): Promise<void> {
+    return this.#controller().markDamage(place, backup, damage);
   }
 
   #controller(): BackupController {

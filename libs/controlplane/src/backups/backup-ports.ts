@@ -40,7 +40,7 @@ export interface BackupLoopPorts extends ChangesState {
   readonly areImagesKnown?: () => boolean;
 }
 
-/** One operation of the loop on the destination of a plan. */
+/** One operation of the loop on one destination of a plan. */
 export interface BackupOperation {
   readonly ports: BackupLoopPorts;
   readonly plan: BackupPlan;
@@ -49,6 +49,8 @@ export interface BackupOperation {
   readonly destination: BackupDestination;
   /** Aborts when leadership ends or the destination hangs. Nothing may be recorded or deleted after that. */
   readonly signal: AbortSignal;
+  /** Serializes the changes of records and status files, which a restore makes outside the job queue. */
+  readonly withStatusLock: <T>(change: () => Promise<T>) => Promise<T>;
 }
 
 /** An event about a backup. With `why`, it reports an error. */

@@ -1,20 +1,31 @@
-import { SwarmError } from '@skep/kernel';
+import { KeyedMutex } from '@skep/io/concurrency';
+import { withTimeout } from '@skep/io/timers';
+import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupDestinationSpec } from '@skep/model';
-import { backupNamePrefix, copyHealthOf } from '@skep/orchestrator';
+import { backupNamePrefix, destinationsOf } from '@skep/orchestrator';
+import { backupResultOf, requireBackupPlan } from '@skep/orchestrator/control/backup';
 
 import { systemCredentialAudit } from '../credentials/credential-audit.ts';
 import type { ImageIndex } from '../images/image-index.ts';
 import type { LeaderDuty } from '../leadership/leadership.ts';
+import type { ArchiveContents } from './archive/stored-backups.ts';
 import type { ArchivedVolume, VolumeArchive } from './archive/volume-archive.ts';
 import { auditedStorage } from './audited-storage.ts';
-import { requireBackupPlan } from './backup-jobs.ts';
 import { BackupLoop } from './backup-loop.ts';
-import { recordsIn, type BackupLoopPorts } from './backup-ports.ts';
+import { isRecovering, recordsIn, type BackupLoopPorts } from './backup-ports.ts';
+import { mergeListings } from './copy-listing.ts';
 import { localImages } from './local-images.ts';
-import { StorageDestination, type BackupHostPorts, type BackupSource } from './storage-destination.ts';
+import {
+  StorageDestination,
+  toDamage,
+  type BackupHostPorts,
+  type BackupSource,
+} from './storage-destination.ts';
 
 /** A user waits for the probe, so a wrong endpoint must fail within seconds. */
 const PROBE_ATTEMPTS = 3;
+/** How long a restore waits for a destination after the other one has responded. */
+const LISTING_GRACE_MS = 10_000;
 
 interface Ports extends BackupSource, Omit<BackupLoopPorts, 'open' | 'localImages' | 'areImagesKnown'> {
   readonly imageIndex: ImageIndex;
@@ -37,7 +48,8 @@ export class ClusterBackups implements LeaderDuty {
   readonly #loop: BackupLoop;
   /** Probes and listings in progress. Each one that blocks on a folder holds a thread, so they do not pile up. */
   readonly #probes = new Set<string>();
-  readonly #listings = new Map<string, Promise<ArchivedVolume[]>>();
+  readonly #listings = new Map<string, Promise<ArchiveContents>>();
+  readonly #listingLocks = new KeyedMutex();
   #host: BackupHostPorts | undefined;
   #isLeading = false;
 
@@ -110,33 +122,97 @@ export class ClusterBackups implements LeaderDuty {
   }
 
   /**
-   * The volume copies in the destination, oldest first, without those that a check found damaged.
+   * The volume copies in all destinations, oldest first, including those that are damaged or unavailable.
    * @throws SwarmError `failed_precondition` without a schedule, `unavailable`.
    */
   async listCopies(): Promise<ArchivedVolume[]> {
-    const { id, place } = this.#ports.view(requireBackupPlan);
-    const options = { signal: new AbortController().signal, onProgress: () => undefined };
-    const listing =
-      this.#listings.get(id) ??
-      this.#withArchive(options, (archive) => archive.list()).finally(() => this.#listings.delete(id));
-    this.#listings.set(id, listing);
-    const copies = await listing;
-    const records = this.#ports.view((tx) => recordsIn(tx, formatBackupDestination(place)));
-    const byName = new Map(records.map((record) => [record.name, record]));
-    return copies.filter((copy) => copyHealthOf(byName.get(copy.backup), copy) !== 'damaged');
+    const ports = this.#ports;
+    const plan = ports.view(requireBackupPlan);
+    const needsAll = ports.view(isRecovering);
+    const pending = [...destinationsOf(plan)].map(([place, spec]) => ({
+      place,
+      records: ports.view((tx) => recordsIn(tx, place)).map(backupResultOf),
+      contents: this.#list(`${plan.id} ${place}`, spec),
+    }));
+    await Promise.any(pending.map(({ contents }) => contents)).catch(() => undefined);
+    const listings = pending.map(async ({ place, records, contents }) => {
+      const [result] = await Promise.allSettled([
+        needsAll ? contents : withTimeout(contents, LISTING_GRACE_MS, 'it did not respond in time'),
+      ]);
+      return { place, records, result };
+    });
+    return mergeListings(await Promise.all(listings), needsAll);
   }
 
-  /** Sends a copy to a node. The caller's `volumeTransfer` protects the backup from retention meanwhile. */
+  #list(key: string, spec: BackupDestinationSpec): Promise<ArchiveContents> {
+    const options = { signal: new AbortController().signal, onProgress: () => undefined };
+    // A listing that is in progress can predate the newest backup, so callers share the one that follows it.
+    const contents =
+      this.#listings.get(key) ??
+      this.#listingLocks.run(key, async () => {
+        await Promise.resolve();
+        this.#listings.delete(key);
+        return this.#open(spec, options, (destination) => destination.list());
+      });
+    this.#listings.set(key, contents);
+    return contents;
+  }
+
+  /**
+   * Sends a copy to a node, from the first destination that has it intact, and marks the damage that it finds. The caller's
+   * `volumeTransfer` protects the backup from retention meanwhile.
+   */
   async stage(
     copy: ArchivedVolume,
     to: Parameters<VolumeArchive['stage']>[1],
     options: StageOptions,
   ): ReturnType<VolumeArchive['stage']> {
-    return this.#withArchive(options, (archive) => archive.stage(copy, to));
+    return this.#readFrom(copy, options, (destination) => destination.archive.stage(copy, to));
   }
 
-  async #withArchive<T>(options: StageOptions, work: (archive: VolumeArchive) => Promise<T>): Promise<T> {
-    const { place, passphrase } = this.#ports.view(requireBackupPlan);
+  /** Tries each destination of a part of a backup in turn. Without `name`, the part is the state file. */
+  async #readFrom<T>(
+    { backup, places, problem, node, name }: Pick<ArchivedVolume, 'backup'> & Partial<ArchivedVolume>,
+    options: StageOptions,
+    read: (destination: StorageDestination) => Promise<T>,
+  ): Promise<T> {
+    const destinations = destinationsOf(this.#ports.view(requireBackupPlan));
+    const errors: unknown[] = [];
+    for (const spec of [...(places ?? destinations.keys())].flatMap(
+      (place) => destinations.get(place) ?? [],
+    )) {
+      try {
+        return await this.#open(spec, options, read);
+      } catch (error) {
+        options.signal.throwIfAborted();
+        errors.push(error);
+        if (isSwarmError(error, 'data_loss')) {
+          await this.#loop
+            .markDamage(formatBackupDestination(spec), backup, defined({ node, name, ...toDamage(error) }))
+            .catch((cause: unknown) => {
+              this.#ports.log.warn(
+                { reason: errorMessage(cause), backup },
+                'failed to mark a damaged backup',
+              );
+            });
+        }
+      }
+    }
+    if (errors.length === 0) {
+      throw new SwarmError(
+        'failed_precondition',
+        `${backup}: ${problem ?? 'the backup schedule has changed; try again'}`,
+      );
+    }
+    throw errors.find((error) => !isSwarmError(error, 'not_found')) ?? errors[0];
+  }
+
+  async #open<T>(
+    place: BackupDestinationSpec,
+    options: StageOptions,
+    work: (destination: StorageDestination) => Promise<T>,
+  ): Promise<T> {
+    const { passphrase } = this.#ports.view(requireBackupPlan);
     return this.#loop.guard.run(formatBackupDestination(place), options.signal, async (signal, keepAlive) => {
       const onProgress = (bytes: number): void => {
         keepAlive();
@@ -145,7 +221,7 @@ export class ClusterBackups implements LeaderDuty {
         }
       };
       const access = { place, passphrase: options.passphrase ?? passphrase, signal, onProgress };
-      return work(new StorageDestination(this.#ports, this.#requireHost(), access).archive);
+      return work(new StorageDestination(this.#ports, this.#requireHost(), access));
     });
   }
 

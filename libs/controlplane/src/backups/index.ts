@@ -1,4 +1,3 @@
 export type { BackupJob } from './job-queue.ts';
-export { requireBackupPlan } from './backup-jobs.ts';
 export { ClusterBackups } from './cluster-backups.ts';
 export { openStorage } from './storage/open-storage.ts';

@@ -18,7 +18,7 @@ export interface StartedJob {
 /** Runs tasks one at a time, in order, for one term of leadership. Remembers the most recent jobs. */
 export class JobQueue {
   readonly #signal: AbortSignal;
-  readonly #jobs = new Map<string, StartedJob>();
+  readonly #jobs = new Map<string, StartedJob & { readonly key: string | undefined }>();
   readonly #mutex = new Mutex();
   #length = 0;
 
@@ -51,8 +51,19 @@ export class JobQueue {
       });
   }
 
-  /** Queues a job. The task may update the job's progress. */
-  start(id: string, type: BackupJob['type'], task: (job: BackupJob) => Promise<BackupRecord>): StartedJob {
+  /** Queues a job, unless one with the same `key` has not started yet. The task may update the job's progress. */
+  start(
+    id: string,
+    type: BackupJob['type'],
+    task: (job: BackupJob) => Promise<BackupRecord>,
+    key?: string,
+  ): StartedJob {
+    const same = [...this.#jobs.values()].find(
+      (each) => key !== undefined && each.key === key && each.job.state === 'queued',
+    );
+    if (same !== undefined) {
+      return { job: { ...same.job }, done: same.done };
+    }
     const job: BackupJob = { id, type, state: 'queued', bytes: 0 };
     const done = this.run(() => {
       job.state = 'running';
@@ -67,19 +78,13 @@ export class JobQueue {
         this.#finish(job, { state: 'failed', error: { code, message: errorMessage(error) } });
       },
     );
-    this.#jobs.set(id, { job, done });
+    this.#jobs.set(id, { job, done, key });
     return { job: { ...job }, done };
   }
 
   get(id: string): BackupJob | undefined {
     const found = this.#jobs.get(id);
     return found && defined({ ...found.job });
-  }
-
-  /** A job of this type that has not started yet. */
-  queued(type: BackupJob['type']): StartedJob | undefined {
-    const found = [...this.#jobs.values()].find(({ job }) => job.type === type && job.state === 'queued');
-    return found && { job: { ...found.job }, done: found.done };
   }
 
   #finish(job: BackupJob, result: Partial<BackupJob>): void {

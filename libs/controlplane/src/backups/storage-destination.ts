@@ -1,18 +1,21 @@
 import { createHash } from 'node:crypto';
 
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import type { BackupDestinationSpec, BackupVolumes, SavedHistory, SavedImage } from '@skep/model';
-import { backupNamePrefix, isOwnBackup, type BackupDamage } from '@skep/orchestrator';
+import type { BackupDestinationSpec, SavedHistory, SavedImage } from '@skep/model';
+import { isOwnBackup, type BackupDamage, type BackupStatus } from '@skep/orchestrator';
 
 import type { NodeVolumes } from '../broker/node-volumes.ts';
 import type { ReadsState } from '../state/state-access.ts';
+import { copiesUsing, copyKey } from './archive/archive-catalog.ts';
 import { headerOf } from './archive/archive-files.ts';
-import { headNames } from './archive/archive-names.ts';
+import type { CopyId } from './archive/archive-names.ts';
+import { replicate } from './archive/replicate.ts';
+import { listContents, readStatus, statusFileName, type ArchiveContents } from './archive/stored-backups.ts';
 import { VolumeArchive } from './archive/volume-archive.ts';
+import type { VolumeSelection } from './archive/volume-selection.ts';
 import type {
   BackupDestination,
   DestinationAccess,
-  DestinationContents,
   ImageToSave,
   PruneRequest,
   VerifiedState,
@@ -43,6 +46,7 @@ export interface BackupSource extends ReadsState {
 /** The backups of a cluster in a folder or bucket: state files, and the archive of volumes and images beside them. */
 export class StorageDestination implements BackupDestination {
   readonly archive: VolumeArchive;
+  hasFailed = false;
   readonly #source: BackupSource;
   readonly #host: BackupHostPorts;
   readonly #access: DestinationAccess;
@@ -52,7 +56,9 @@ export class StorageDestination implements BackupDestination {
     this.#source = source;
     this.#host = host;
     this.#access = access;
-    this.#storage = withProgress(host.openStorage(access.place, { signal: access.signal }), access);
+    this.#storage = withProgress(host.openStorage(access.place, { signal: access.signal }), access, () => {
+      this.hasFailed = true;
+    });
     this.archive = this.#archiveOn(this.#storage);
   }
 
@@ -60,19 +66,13 @@ export class StorageDestination implements BackupDestination {
     const { file: history, saved } = await this.#host.copyHistory();
     const { file } = await this.#source.encryptState(this.#access.passphrase, history);
     await this.#storage.write(backup, file);
-    const stored = await this.#storage.read(backup);
-    try {
-      const state = await this.#verify(backup, stored, saved);
-      return saved === undefined ? state : { ...state, history: saved };
-    } catch (error) {
-      await this.#storage.remove(backup).catch(() => undefined);
-      throw error;
-    }
+    const state = await this.checkState(backup, saved);
+    return saved === undefined ? state : { ...state, history: saved };
   }
 
   saveVolumes(
     backup: string,
-    selection: BackupVolumes,
+    selection: VolumeSelection,
     state: VerifiedState,
   ): ReturnType<BackupDestination['saveVolumes']> {
     return this.archive.saveVolumes(backup, selection, {
@@ -85,25 +85,25 @@ export class StorageDestination implements BackupDestination {
     return this.archive.saveImages(backup, images, { logIndex: state.rev, createdAtMs: state.createdAtMs });
   }
 
-  async list(): Promise<DestinationContents> {
-    const { clusterId } = this.#source;
-    const names = await this.#storage.list(backupNamePrefix(clusterId));
-    // One listing serves all of the archive's requests.
-    const archive = this.#archiveOn({
-      ...this.#storage,
-      list: (prefix) => Promise.resolve(names.filter((name) => name.startsWith(prefix))),
-    });
-    const withImages = headNames(names).flatMap(({ kind, backup }) => (kind === 'image' ? [backup] : []));
-    const images = [];
-    for (const backup of new Set(withImages)) {
-      images.push(...(await archive.listImages(backup)).map((name) => ({ backup, name })));
-    }
-    const isOwn = ({ backup }: { readonly backup: string }): boolean => isOwnBackup(clusterId, backup);
-    return {
-      backups: names.filter((name) => isOwnBackup(clusterId, name)),
-      volumes: (await archive.list()).filter(isOwn),
-      images: images.filter(isOwn),
-    };
+  copyFrom(place: BackupDestinationSpec, backup: string): Promise<void> {
+    const source = new StorageDestination(this.#source, this.#host, { ...this.#access, place });
+    return replicate(source.archive.files, this.archive.files, backup);
+  }
+
+  list(): Promise<ArchiveContents> {
+    return listContents(this.archive.files);
+  }
+
+  readStatus(backup: string): Promise<BackupStatus | undefined> {
+    return readStatus(this.archive.files, backup);
+  }
+
+  writeStatus(status: BackupStatus): Promise<void> {
+    return this.archive.files.write(statusFileName(status.name), Buffer.from(JSON.stringify(status)));
+  }
+
+  copiesUsing(file: string): Promise<CopyId[]> {
+    return copiesUsing(this.archive.files, file);
   }
 
   async checkState(backup: string, history?: Pick<SavedHistory, 'records'>): Promise<VerifiedState> {
@@ -124,7 +124,7 @@ export class StorageDestination implements BackupDestination {
         if (!isSwarmError(error, 'data_loss')) {
           throw error;
         }
-        damage.push({ ...id, message: errorMessage(error) });
+        damage.push({ ...id, ...toDamage(error) });
       });
     }
     return damage;
@@ -137,22 +137,21 @@ export class StorageDestination implements BackupDestination {
   }
 
   prune({ backups, volumes, images, confirm }: PruneRequest): Promise<void> {
-    const keyOf = (copy: { backup: string; node: string; name: string }): string =>
-      JSON.stringify([copy.backup, copy.node, copy.name]);
     const complete = new Set(backups);
-    const kept = new Set(volumes.map(keyOf));
+    const kept = new Set(volumes.map(copyKey));
     const withImages = new Set(images.map(({ backup }) => backup));
     const staysComplete = (backup: string): boolean =>
       complete.has(backup) || !isOwnBackup(this.#source.clusterId, backup);
     return this.archive.prune({
-      keep: (copy) => staysComplete(copy.backup) || kept.has(keyOf(copy)),
+      keep: (copy) => staysComplete(copy.backup) || kept.has(copyKey(copy)),
       keepImages: (backup) => staysComplete(backup) || withImages.has(backup),
       confirm,
     });
   }
 
-  removeState(backup: string): Promise<void> {
-    return this.#storage.remove(backup);
+  async removeState(backup: string): Promise<void> {
+    await this.#storage.remove(backup);
+    await this.#storage.remove(statusFileName(backup));
   }
 
   async #verify(
@@ -198,11 +197,25 @@ export class StorageDestination implements BackupDestination {
   }
 }
 
+/** Describes a `data_loss` error of the archive. */
+export function toDamage({ message, details: { file } }: SwarmError): BackupDamage {
+  return { message, file: typeof file === 'string' ? file : undefined };
+}
+
 /** Counts every response as progress, and starts no request after the abort. */
-function withProgress(storage: BackupStorage, { signal, onProgress }: DestinationAccess): BackupStorage {
+function withProgress(
+  storage: BackupStorage,
+  { signal, onProgress }: DestinationAccess,
+  onFailure: () => void,
+): BackupStorage {
   const call = async <T>(request: () => Promise<T>): Promise<T> => {
     signal.throwIfAborted();
-    const result = await request();
+    const result = await request().catch((error: unknown) => {
+      if (!isSwarmError(error, 'not_found')) {
+        onFailure();
+      }
+      throw error;
+    });
     onProgress(0);
     return result;
   };

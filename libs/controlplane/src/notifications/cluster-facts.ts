@@ -1,5 +1,5 @@
 import { failoverSettingsOf } from '@skep/model';
-import { missingBackupParts, newestBackupsFirst, usedCertificates } from '@skep/orchestrator';
+import { backupProblems, usedCertificates } from '@skep/orchestrator';
 import { ownerNameOf } from '@skep/orchestrator/control/access';
 import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
 import { activeDockerListener, isCurrentCertificate } from '@skep/orchestrator/control/docker-listener';
@@ -21,7 +21,6 @@ export function clusterFacts(
   nowMs: number,
 ): ClusterFacts {
   const cluster = tx.cluster();
-  const [backup] = newestBackupsFirst(tx.list('backup'), nowMs);
   const isScheduled = tx.list('backupPlan').length > 0;
   return {
     nodes: tx.list('node'),
@@ -38,10 +37,7 @@ export function clusterFacts(
     caRotationPending: caRotationProgress(tx).flatMap(({ name, state }) => (state === 'done' ? [] : name)),
     domainCertificates: usedCertificates(tx, nowMs),
     dockerListener: dockerListenerFacts(tx),
-    backup:
-      backup === undefined || !isScheduled
-        ? undefined
-        : { rev: backup.rev, error: backup.error, missing: missingBackupParts(backup) },
+    backup: isScheduled ? backupProblems(tx, nowMs) : undefined,
     isRecovering: isScheduled && cluster?.recovery !== undefined,
     incidents: events.map((event) => incidentOf(tx, event)),
     nowMs,

@@ -1,7 +1,7 @@
 import type {
   AlertThresholds,
   AutoscaleStatus,
-  BackupRecord,
+  BackupProblem,
   Deployment,
   FailoverSettings,
   NotificationKind,
@@ -76,10 +76,8 @@ export interface ClusterFacts {
   readonly dockerListener?:
     | { readonly caExpiryMs: number | undefined; readonly clients: readonly ClientCertificateFacts[] }
     | undefined;
-  /** The newest scheduled backup and its missing parts. */
-  readonly backup:
-    | (Pick<BackupRecord, 'rev' | 'error'> & { readonly missing: readonly string[] })
-    | undefined;
+  /** Undefined without a backup schedule. */
+  readonly backup: readonly BackupProblem[] | undefined;
   /** The cluster was restored from a backup, and scheduled backups are paused. */
   readonly isRecovering: boolean;
   readonly incidents: readonly VolumeIncident[];

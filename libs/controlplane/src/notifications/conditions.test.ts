@@ -143,18 +143,26 @@ test('reports expiring certificates, full disks and failed backups', () => {
   expect(alerts(disk(9))).toEqual(['warning disk:w1 cluster.disk']);
   expect(alerts(disk(2))).toEqual(['error disk:w1 cluster.disk']);
   expect([...evaluate({ nodes: [node('w1')], diskOf: () => undefined }).indeterminate]).toEqual(['disk:w1']);
-  const backup = { rev: 5, error: undefined, missing: [] };
-  expect(alerts({ backup })).toEqual([]);
-  expect(alerts({ backup: { ...backup, missing: ['volume data: gone'] } })).toEqual([
-    'warning backup cluster.backup',
-  ]);
-  expect(alerts({ backup: { ...backup, rev: undefined, error: 'no room' } })).toEqual([
+  expect(alerts({ backup: [] })).toEqual([]);
+  const message = 'why';
+  expect(alerts({ backup: [{ kind: 'incomplete', message }] })).toEqual(['warning backup cluster.backup']);
+  expect(
+    alerts({
+      backup: [
+        { kind: 'failed', message },
+        { kind: 'damaged', message },
+        { kind: 'overdue', stack: 'shop', message },
+      ],
+    }),
+  ).toEqual([
     'error backup cluster.backup',
+    'error backup:damaged cluster.backupDamaged',
+    'error backup:overdue:stack:shop cluster.backup',
   ]);
 });
 
 test('during a recovery, the paused schedule is reported instead of the last backup', () => {
-  const backup = { rev: undefined, error: 'no room', missing: [] };
+  const backup = [{ kind: 'failed', message: 'no space' }] as const;
   expect(evaluate({ backup, isRecovering: true }).conditions).toMatchObject([
     { severity: 'warning', finding: { code: 'cluster.recovery' }, holdMs: 3_600_000 },
   ]);

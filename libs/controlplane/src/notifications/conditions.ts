@@ -28,6 +28,7 @@ import {
   type SummarisedService,
 } from '@skep/reasons';
 
+import { backupConditions, backupSubject } from './backup-conditions.ts';
 import type { ClusterFacts, Condition, Evaluation, Subject, VolumeIncident } from './condition-types.ts';
 import { withRollouts } from './deployment-conditions.ts';
 import { dockerConditions, dockerSubject } from './docker-conditions.ts';
@@ -57,7 +58,6 @@ const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
 const DEGRADED_HOLD_MS = 5 * MINUTE_MS;
 /** The leader retries a failed issuance, and new DNS records take time to appear. */
 const ISSUANCE_HOLD_MS = 15 * MINUTE_MS;
-const RECOVERY_HOLD_MS = 60 * MINUTE_MS;
 const AUTOSCALE_HOLD_MS = 15 * MINUTE_MS;
 
 const CA_SUBJECTS: ReadonlyMap<string, Subject> = new Map([
@@ -138,7 +138,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
         case 'tls':
           return domainCertificateSubject(facts, id);
         case 'backup':
-          return backupSubject(facts);
+          return backupSubject(facts, key);
         default:
           return subjects.get(key);
       }
@@ -429,41 +429,4 @@ function diskCondition(node: NodeFacts, facts: ClusterFacts): Condition | 'unkno
     return { ...common, severity: severityOf(filesFree / files), finding };
   }
   return undefined;
-}
-
-function backupSubject({ backup, isRecovering }: ClusterFacts): Subject | undefined {
-  return backup === undefined && !isRecovering ? undefined : { kind: 'backup', name: 'backup' };
-}
-
-function backupConditions({ backup, isRecovering }: ClusterFacts): readonly Condition[] {
-  if (isRecovering) {
-    // The newest record predates the restore. The only risk now is a recovery that nobody finishes.
-    const finding = { code: 'cluster.recovery', params: {} };
-    return [
-      {
-        key: 'backup',
-        kind: 'backup',
-        name: 'backup',
-        severity: 'warning',
-        finding,
-        holdMs: RECOVERY_HOLD_MS,
-      },
-    ];
-  }
-  if (backup === undefined) {
-    return [];
-  }
-  const why = backup.error ?? (backup.missing.length > 0 ? backup.missing.join('; ') : undefined);
-  return why === undefined
-    ? []
-    : [
-        {
-          key: 'backup',
-          kind: 'backup',
-          name: 'backup',
-          severity: backup.rev === undefined || backup.error !== undefined ? 'error' : 'warning',
-          finding: { code: 'cluster.backup', params: { why: why.slice(0, 500) } },
-          holdMs: 0,
-        },
-      ];
 }

@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import type { BackupRecord, SavedImage } from '@skep/model';
+import type { BackupDrill, BackupRecord, BackupState, SavedImage } from '@skep/model';
 
 export type BackupResult = Omit<BackupRecord, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs' | 'failures'>;
 
@@ -8,9 +8,49 @@ export function hookFailure(message: string): { error: string; errorCode: 'hook_
   return { error: `backup hook failed: ${message}`, errorCode: 'hook_failed' };
 }
 
-/** Whether the backup was written, no hook failed, and no check found damage. */
-export function isGoodBackup({ rev, error }: Pick<BackupRecord, 'rev' | 'error'>): boolean {
-  return rev !== undefined && error === undefined;
+type Outcome = Pick<BackupRecord, 'rev' | 'error' | 'drill' | 'isUnfinished'>;
+
+/** Whether the backup was written to its end, no hook failed, and no check or drill has failed. */
+export function isGoodBackup(record: Outcome): boolean {
+  return record.rev !== undefined && backupErrorOf(record) === undefined;
+}
+
+/** Why a backup is not good. */
+export function backupErrorOf({ error, drill, isUnfinished }: Outcome): string | undefined {
+  if (drill?.outcome === 'failed') {
+    return error ?? `drill failed: ${drillErrors(drill)}`;
+  }
+  return error ?? (isUnfinished === true ? 'the backup was interrupted' : undefined);
+}
+
+/** Describes the volumes that did not pass. */
+export function drillErrors({ volumes }: BackupDrill): string {
+  return volumes
+    .filter(({ outcome }) => outcome !== 'passed')
+    .map(({ name, outcome, error = outcome }) => `volume ${name}: ${error}`)
+    .join('; ')
+    .slice(0, 2_000);
+}
+
+/** The first damage that was found in the files of a backup. */
+export function damageOf({
+  error,
+  errorCode,
+  volumes = [],
+  images = [],
+}: Omit<BackupResult, 'place'>): string | undefined {
+  const part = [...volumes, ...images].find((each) => each.errorCode === 'damaged');
+  return (errorCode === 'hook_failed' ? undefined : error) ?? part?.error;
+}
+
+export function backupStateOf(record: Omit<BackupResult, 'place'>): BackupState {
+  if (record.rev === undefined) {
+    return 'failed';
+  }
+  if (damageOf(record) !== undefined || record.drill?.outcome === 'failed') {
+    return 'damaged';
+  }
+  return isGoodBackup(record) && missingBackupParts(record).length === 0 ? 'good' : 'incomplete';
 }
 
 /** Lists the parts that are missing from a backup, each with its error. */
@@ -26,7 +66,7 @@ export function missingBackupParts(record: Pick<BackupRecord, 'volumes' | 'image
   ].flatMap(({ part, error }) => (error === undefined ? [] : [`${part}: ${error}`]));
 }
 
-/** `suspect`: the backup is damaged, but not known to be in this copy. It may restore, but supersedes no other. */
+/** `suspect`: it failed a drill, or another part of its backup is damaged. It may restore, but supersedes no other. */
 type CopyHealth = 'good' | 'suspect' | 'damaged';
 
 /**
@@ -34,12 +74,19 @@ type CopyHealth = 'good' | 'suspect' | 'damaged';
  * copy becomes visible only after it was read back.
  */
 export function copyHealthOf(
-  record: Pick<BackupRecord, 'volumes' | 'images' | 'error' | 'errorCode'> | undefined,
+  record: Pick<BackupRecord, 'volumes' | 'images' | 'error' | 'errorCode' | 'drill'> | undefined,
   { node, name }: { readonly node?: string; readonly name: string },
 ): CopyHealth {
   const parts = node === undefined ? record?.images : record?.volumes?.filter((each) => each.node === node);
   if (parts?.some((part) => part.name === name && part.error !== undefined) === true) {
     return 'damaged';
+  }
+  if (
+    record?.drill?.volumes.some(
+      (each) => each.node === node && each.name === name && each.outcome === 'failed',
+    ) === true
+  ) {
+    return 'suspect';
   }
   return record?.error === undefined || record.errorCode === 'hook_failed' ? 'good' : 'suspect';
 }
@@ -49,24 +96,48 @@ export interface BackupDamage {
   readonly node?: string;
   readonly name?: string;
   readonly message: string;
+  /** The damaged file, which other backups may share. */
+  readonly file?: string | undefined;
 }
 
-/** Replaces the findings of earlier checks with those of a new one. Errors from the time of the backup remain. */
-export function withCheckResult(result: BackupResult, damage: readonly BackupDamage[]): BackupResult {
-  const mark = <T extends SavedImage & { node?: string }>(part: T): T => {
-    if (part.error !== undefined && part.errorCode !== 'damaged') {
-      return part;
-    }
+type Part = SavedImage & { readonly node?: string };
+
+/** Marks the damaged parts. The error of each starts with `prefix`. Earlier errors remain. */
+export function withDamage(
+  result: BackupResult,
+  damage: readonly BackupDamage[],
+  prefix = 'damaged: ',
+): BackupResult {
+  const mark = <T extends Part>(part: T): T => {
     const found = damage.find(({ node, name }) => node === part.node && name === part.name);
-    const { error: _earlier, errorCode: _code, ...clean } = part;
-    return (
-      found === undefined ? clean : { ...clean, error: `damaged: ${found.message}`, errorCode: 'damaged' }
-    ) as T;
+    return found === undefined || part.error !== undefined
+      ? part
+      : { ...part, error: prefix + found.message, errorCode: 'damaged' };
   };
   return defined({
     ...result,
     volumes: result.volumes?.map(mark),
     images: result.images?.map(mark),
-    error: result.errorCode === 'hook_failed' ? result.error : damage[0]?.message,
+    error: result.error ?? (damage[0] && prefix + damage[0].message),
   });
+}
+
+/** Clears the damage whose error starts with `prefix`. Errors from the time of the backup remain. */
+export function withoutDamage(result: BackupResult, prefix = ''): BackupResult {
+  const clear = <T extends Part>(part: T): T => {
+    const { error = '', errorCode, ...clean } = part;
+    return errorCode === 'damaged' && error.startsWith(prefix) ? (clean as T) : part;
+  };
+  const { error = '', ...cleared } = defined<BackupResult>({
+    ...result,
+    volumes: result.volumes?.map(clear),
+    images: result.images?.map(clear),
+  });
+  const remains = result.errorCode === 'hook_failed' || !error.startsWith(prefix);
+  return defined({ ...cleared, error: remains ? result.error : damageOf(cleared) });
+}
+
+/** Replaces the findings of earlier checks with those of a new one. */
+export function withCheckResult(result: BackupResult, damage: readonly BackupDamage[]): BackupResult {
+  return withDamage(withoutDamage(result), damage);
 }

@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { utcInstant, utcTime } from './calendar.ts';
 import { hookFailure, withCheckResult } from './health.ts';
 import { backupName, backupTimeOf, isOwnBackup, newBackupName } from './names.ts';
-import { lastCopiesIn, planRetention, type RetentionInput, type StoredVolumeCopy } from './retention.ts';
+import { lastCopiesIn, planRetention, type RetentionInput } from './retention.ts';
+import type { StoredVolumeCopy } from './status.ts';
 
 const ID = 'abc123';
 const HOUR = 3_600_000;
@@ -105,6 +106,7 @@ describe('the newest good copy of a volume', () => {
       trim: [nameOf(1)],
       volumes: [volumes[1], volumes[3]],
       images: [],
+      shrinkages: [],
     });
     expect(lastCopiesIn(nameOf(1), input(4, { volumes }))).toEqual(['the newest copy of volume a/db']);
     expect(lastCopiesIn(nameOf(0), input(4, { volumes }))).toEqual([]);
@@ -127,6 +129,13 @@ describe('the newest good copy of a volume', () => {
     expect(remaining(volumes, { 0: damaged, 1: damaged })).toEqual([1]);
     // Version 0.2.0 did not record which copy was damaged.
     expect(remaining(volumes, { 1: { error: 'bad' } })).toEqual([0, 1]);
+  });
+
+  test('is not replaced by a later backup of an older or diverged copy', () => {
+    const newest = { ...copy(0, 'a', 'x'), clock: { a: 2 } };
+    const later = (clock: Record<string, number>): number[] =>
+      remaining([newest, { ...copy(3, 'a', 'x'), clock }]);
+    expect([later({ a: 1 }), later({ a: 1, b: 5 }), later({ a: 2 })]).toEqual([[0, 1], [0, 1], [1]]);
   });
 
   test('can be in a backup whose hook failed', () => {
@@ -161,4 +170,58 @@ test('daily backups remain after one that was made with a clock far ahead', () =
   });
   const { remove } = planRetention(input(0, { backups, records, keep: { last: 1, daily: 3 } }));
   expect(remove).toEqual(backups.slice(0, 2));
+});
+
+describe('manual backups', () => {
+  test('never cause another backup to be deleted', () => {
+    const volumes = [copy(0, 'a', 'x'), copy(1, 'a', 'x'), copy(2, 'a', 'y'), copy(199, 'a', 'y')];
+    for (const manual of [1, 2, 195, 199]) {
+      const all = input(200, { volumes, keep: { last: 1, daily: 2 } }, { [manual]: { isManual: true } });
+      const isOther = (name: string): boolean => name !== nameOf(manual);
+      const without = planRetention({
+        ...all,
+        backups: all.backups.filter(isOther),
+        volumes: volumes.filter(({ backup }) => isOther(backup)),
+      });
+      expect(planRetention(all).remove.filter(isOther)).toEqual(without.remove);
+    }
+  });
+
+  test('expire after 30 days', () => {
+    const expires = (count: number): boolean =>
+      planRetention(input(count, {}, { 0: { isManual: true } })).remove.includes(nameOf(0));
+    expect([expires(121), expires(122)]).toEqual([false, true]);
+  });
+});
+
+test('each schedule expires only its own backups, and an interrupted one fills no rule', () => {
+  const [shop, gone] = [{ stack: 'shop' }, { stack: 'gone' }];
+  const fields = { 1: gone, 2: gone, 3: shop, 4: shop, 5: shop, 6: { ...shop, isUnfinished: true } };
+  expect(planRetention(input(7, { stacks: [{ ...shop, keep: { last: 2 } }] }, fields)).remove).toEqual(
+    [3, 6].map(nameOf),
+  );
+});
+
+describe('the backup before a volume shrank', () => {
+  const kept = (sizes: number[], fields: Record<number, RecordFields> = {}): number[] => {
+    const volumes: StoredVolumeCopy[] = sizes.map((sizeBytes, index) => ({
+      ...copy(index, 'a', 'x'),
+      sizeBytes,
+    }));
+    return planRetention(input(sizes.length, { volumes }, fields)).volumes.map((each) =>
+      volumes.indexOf(each),
+    );
+  };
+
+  test('remains, also after the smaller copy has expired', () => {
+    expect(kept([9, 9, 0, 0])).toEqual([1, 3]);
+    expect(kept([10, 5, 5])).toEqual([2]);
+    expect(kept([9, 9], { 0: { volumes: [{ node: 'a', name: 'db', shrankAtMs: START }] } })).toEqual([0, 1]);
+  });
+
+  test('is limited to two per volume, and to 90 days unless the volume is empty', () => {
+    expect(kept([99, 1, 9, 1, 9, 1, 9, 1])).toEqual([0, 6, 7]);
+    expect(kept([9, ...Array<number>(370).fill(1)])).toEqual([370]);
+    expect(kept([9, ...Array<number>(370).fill(0)])).toEqual([0, 370]);
+  });
 });

@@ -57,9 +57,6 @@ test('keeps the last failure and a failure count until a new backup succeeds', (
     ['a', undefined],
     ['c', 3],
   ]);
-  // Verifying an old backup does not clear the failure.
-  good('a', 5);
-  expect(listed()).toHaveLength(2);
   good('c', 6);
   expect(listed()).toEqual([
     ['a', undefined],

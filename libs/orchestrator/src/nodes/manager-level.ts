@@ -38,8 +38,14 @@ export const canDeferFailover = (tx: ReadTx): boolean => allManagersSupport(tx, 
 /** Whether all managers maintain `Service.lastGood`. */
 export const canStoreGoodRevisions = (tx: ReadTx): boolean => allManagersSupport(tx, 'goodRevisions');
 
+/** Whether all managers read backup files of format 4. */
+export const canReadBackupClocks = (tx: ReadTx): boolean => allManagersSupport(tx, 'backupScopes');
+
 /** A manager that is still joining counts if its agent is recent enough. */
-const allManagersSupport = (tx: ReadTx, feature: 'failover' | 'goodRevisions' | 'deployments'): boolean =>
+const allManagersSupport = (
+  tx: ReadTx,
+  feature: 'failover' | 'goodRevisions' | 'deployments' | 'backupScopes',
+): boolean =>
   tx
     .list('node')
     .every(

@@ -1,6 +1,7 @@
 import { BackupLoop, type BackupDestination, type TransferPorts } from '@skep/controlplane/parts';
 import { SwarmError, errorMessage, isSwarmError, type Prng } from '@skep/kernel';
 import { volumeIdOf, type SavedVolume } from '@skep/model';
+import type { BackupStatus } from '@skep/orchestrator';
 import type { StoreEvent } from '@skep/store';
 
 import { AnytimeBackupsRestore, type BackupCopy } from '../checkers/anytime-backups-restore.ts';
@@ -36,6 +37,7 @@ export class SimBackups {
   readonly #checker = new AnytimeBackupsRestore();
   readonly #loops = new Map<string, BackupLoop>();
   readonly #states = new Map<string, State>();
+  readonly #statuses = new Map<string, BackupStatus>();
   #copies: BackupCopy[] = [];
   readonly #recorded = new Set<string>();
   #expiredCount = 0;
@@ -136,7 +138,12 @@ export class SimBackups {
           backups: [...this.#states.keys()],
           volumes: [...this.#copies],
           images: [],
+          statuses: new Map(this.#statuses),
         })),
+      readStatus: (backup) => this.#operate(access, () => this.#statuses.get(backup)),
+      writeStatus: (status) => this.#operate(access, () => void this.#statuses.set(status.name, status)),
+      copyFrom: () => Promise.reject(new SwarmError('unimplemented', 'the simulator has one destination')),
+      copiesUsing: () => Promise.resolve([]),
       checkState: (backup) =>
         this.#operate(access, () => {
           const state = this.#states.get(backup);
@@ -146,7 +153,11 @@ export class SimBackups {
           return state;
         }),
       prune: (request) => this.#prune(access, request),
-      removeState: (backup) => this.#operate(access, () => void this.#states.delete(backup)),
+      removeState: (backup) =>
+        this.#operate(access, () => {
+          this.#states.delete(backup);
+          this.#statuses.delete(backup);
+        }),
       saveImages: () => Promise.resolve([]),
       checkCopies: () => Promise.resolve([]),
       restoreImages: () => Promise.resolve(),
@@ -162,7 +173,12 @@ export class SimBackups {
     try {
       for (const { source, writes } of await sessions.call(manager, { nodeId: node, workMs: 0, effect })) {
         const { name, dataId } = source;
-        if (manager.ports.view((tx) => tx.get('volume', volumeIdOf(node, name))?.stale) !== undefined) {
+        const record = manager.ports.view((tx) => tx.get('volume', volumeIdOf(node, name)));
+        if (record?.stale !== undefined) {
+          continue;
+        }
+        if ((record?.observed?.missing ?? record?.outdatedBy) !== undefined) {
+          saved.push({ node, name, error: 'its data is missing or outdated' });
           continue;
         }
         const hasFailed = world.isSafetyPhase && random.chance(scenario.snapshotFailureShare);

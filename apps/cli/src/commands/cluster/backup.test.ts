@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { describeHistory, describeSchedule, toSchedule } from './backup.ts';
+import { describeSchedule, toSchedule } from './backup-schedule.ts';
+import { describeHistory } from './backup.ts';
 
 test('parses a nightly schedule to a directory, with the default retention', () => {
   expect(toSchedule({ at: '03:30', timeZone: 'Europe/Paris', directory: '/mnt/backups' })).toEqual({
@@ -36,6 +37,13 @@ test('includes all volumes or the named ones', () => {
 });
 
 test.each([
+  ['7d', 604_800_000],
+  ['0', null],
+])('parses the drill interval %s', (drillInterval, expected) => {
+  expect(toSchedule({ interval: '6h', directory: '/b', drillInterval }).drillIntervalMs).toBe(expected);
+});
+
+test.each([
   [{ directory: '/a' }, /--interval 6h or --at/],
   [{ directory: '/a', interval: '6h', at: '03:30' }, /--interval 6h or --at/],
   [{ interval: '6h' }, /--directory .* or --s3/],
@@ -50,6 +58,7 @@ test('describes a schedule', () => {
   const at = Date.parse('2026-12-01T03:30:00Z');
   const view = {
     ...toSchedule({ interval: '6h', directory: '/mnt/b', keepDaily: '7' }),
+    drillIntervalMs: undefined,
     setAtMs: 0,
     nextAtMs: at,
   };

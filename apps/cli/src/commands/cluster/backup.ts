@@ -1,16 +1,8 @@
-import type { BackupScheduleView, BodyOf, ResponseOf } from '@skep/contract';
-import { SwarmError, defined, formatBytes, formatDurationMs, parseDurationMs, unwrap } from '@skep/kernel';
+import type { BodyOf, ResponseOf } from '@skep/contract';
+import { SwarmError, defined, formatBytes, formatDurationMs } from '@skep/kernel';
 
-import {
-  ago,
-  note,
-  noteWarnings,
-  print,
-  printJson,
-  printList,
-  type ListOptions,
-} from '../../terminal/output.ts';
-import type { Command } from '../command.ts';
+import { ago, noteWarnings, print, printJson, printList, type ListOptions } from '../../terminal/output.ts';
+import { collect, type Command } from '../command.ts';
 import {
   addPassphraseOption,
   readPassphraseFile,
@@ -19,56 +11,38 @@ import {
   type PassphraseFlag,
 } from '../volume/backup-jobs.ts';
 import { registerVolumeRestore } from '../volume/restore.ts';
-import {
-  addDestinationOptions,
-  readSecrets,
-  toDestination,
-  type DestinationFlags,
-} from './destination-flags.ts';
+import { registerSchedule, registerUnschedule } from './backup-schedule.ts';
 
 type Backup = ResponseOf<'listBackups'>['items'][number];
-type Schedule = BodyOf<'putBackupSchedule'>;
-
-interface ScheduleOptions extends DestinationFlags {
-  readonly interval?: string;
-  readonly at?: string;
-  readonly timeZone?: string;
-  readonly keepLast?: string;
-  readonly keepDaily?: string;
-  readonly keepWeekly?: string;
-  readonly keepMonthly?: string;
-  readonly passphraseFile?: string;
-  readonly volumes?: string | true;
-  readonly images?: boolean;
-}
-
-/** The last few backups are kept regardless of their day, because the newest may postdate an incident. */
-const DEFAULT_RETENTION = { last: 3, daily: 7, weekly: 4, monthly: 6 };
-
-/** Registers `swarm backup schedule|unschedule|run|ls|check|rm|restore-*`. */
+/** Registers `swarm backup schedule|unschedule|run|ls|check|drill|rm|restore-*`. */
 export function registerScheduledBackups(backup: Command): void {
   registerSchedule(backup);
-  backup
-    .command('unschedule')
-    .description('remove the backup schedule and keep the existing backups')
-    .examples('swarm backup unschedule')
-    .handle(async ({ connection }) => {
-      await connection.client.call('removeBackupSchedule', {});
-      print('Backup schedule removed.');
-    });
+  registerUnschedule(backup);
   registerRun(backup);
   backup
     .command('ls')
     .description('list scheduled backups and the last failure')
-    .examples('swarm backup ls')
+    .examples('swarm backup ls', 'swarm backup ls --stack shop')
+    .option('--stack <name>', 'list only the backups with data of this stack')
     .listOptions('names')
-    .handle<ListOptions>(async ({ connection, options }) => {
-      const { items } = await connection.client.call('listBackups', {});
+    .handle<ListOptions & { stack?: string }>(async ({ connection, options }) => {
+      const { items } = await connection.client.call('listBackups', { query: { stack: options.stack } });
       const nowMs = Date.now();
       printList<Backup>(
         {
-          items,
-          header: ['NAME', 'CREATED', 'SIZE', 'VOLUMES', 'UPLOADED', 'CHECKED', 'DESTINATION', 'STATE'],
+          items:
+            options.quiet === true ? [...new Map(items.map((item) => [item.name, item])).values()] : items,
+          header: [
+            'NAME',
+            'CREATED',
+            'SIZE',
+            'VOLUMES',
+            'UPLOADED',
+            'CHECKED',
+            'DESTINATION',
+            'NOTES',
+            'STATE',
+          ],
           row: (item) => [
             item.name,
             ago(item.endedAtMs, nowMs),
@@ -77,6 +51,7 @@ export function registerScheduledBackups(backup: Command): void {
             describeUploaded(item),
             ago(item.checkedAtMs, nowMs),
             item.destination,
+            describeNotes(item, nowMs),
             backupState(item),
           ],
           id: ({ name }) => name,
@@ -87,6 +62,7 @@ export function registerScheduledBackups(backup: Command): void {
       );
     });
   registerCheck(backup);
+  registerDrill(backup);
   registerRemove(backup);
   registerVolumeRestore(backup, 'restore-volume', [
     'swarm backup restore-volume data',
@@ -99,15 +75,28 @@ function registerRun(backup: Command): void {
   backup
     .command('run')
     .description('create a backup now, at the destination of the schedule')
-    .examples('swarm backup run')
+    .examples('swarm backup run', 'swarm backup run --volume data --volume /srv/uploads')
+    .option(
+      '--volume <name>',
+      'save only this volume or data directory, and the others of its tasks (repeatable)',
+      collect,
+    )
     .option('-q, --quiet', 'suppress progress output')
-    .handle<{ quiet?: boolean }>(async ({ connection: { client }, options }) => {
+    .handle<{ quiet?: boolean; volume?: string[] }>(async ({ connection: { client }, options }) => {
+      const { volume: volumes = [] } = options;
       const fallback = (): Promise<{ item: Backup }> => client.call('makeBackup', {});
-      const item = requireBackup(await runBackupJob(client, { type: 'backup' }, { ...options, fallback }));
+      const item = requireBackup(
+        await (volumes.length === 0
+          ? runBackupJob(client, { type: 'backup' }, { ...options, fallback })
+          : runBackupJob(client, { type: 'backup', volumes }, options)),
+      );
       const outcome =
         missingParts(item).length === 0 ? 'Created and verified backup' : 'Created incomplete backup';
       print(`${outcome} ${item.name} in ${item.destination} (${formatBytes(item.sizeBytes ?? 0)}).`);
       printContents(item, '');
+      if (volumes.length > 0 && item.volumes?.some(({ error }) => error !== undefined) === true) {
+        throw new SwarmError('failed_precondition', 'not all volumes were saved');
+      }
     });
 }
 
@@ -116,72 +105,6 @@ function requireBackup(backup: Backup | undefined): Backup {
     throw new SwarmError('internal', 'the job completed without a backup; see "swarm backup ls"');
   }
   return backup;
-}
-
-function registerSchedule(backup: Command): void {
-  const command = backup
-    .command('schedule')
-    .description(
-      'schedule backups to a directory or to S3-compatible storage; without options, show the schedule',
-    )
-    .examples(
-      'swarm backup schedule',
-      'swarm backup schedule --at 03:30 --directory /mnt/backups --volumes --images',
-      'swarm backup schedule --interval 6h --s3 https://s3.eu-west-1.amazonaws.com --region eu-west-1 --bucket skep --access-key AKIA...',
-    )
-    .option('--interval <duration>', 'time between backups, such as 6h')
-    .option('--at <hh:mm>', 'back up daily at this time')
-    .option('--time-zone <name>', 'time zone for --at, such as Europe/Paris (default: the local time zone)');
-  addDestinationOptions(
-    command,
-    'destination directory, which must exist on every manager, such as a network mount',
-  )
-    .option(
-      '--keep-last <count>',
-      `number of most recent backups to keep (default: ${String(DEFAULT_RETENTION.last)}, if no --keep option is set)`,
-    )
-    .option(
-      '--keep-daily <count>',
-      `number of daily backups to keep (default: ${String(DEFAULT_RETENTION.daily)}, if no --keep option is set)`,
-    )
-    .option(
-      '--keep-weekly <count>',
-      `number of weekly backups to keep (default: ${String(DEFAULT_RETENTION.weekly)}, if no --keep option is set)`,
-    )
-    .option(
-      '--keep-monthly <count>',
-      `number of monthly backups to keep (default: ${String(DEFAULT_RETENTION.monthly)}, if no --keep option is set)`,
-    )
-    .option(
-      '--volumes [names]',
-      'include the volumes of all nodes, or only the named ones, such as data,uploads',
-    )
-    .option('--images', 'include service images that are not in a registry')
-    .option(
-      '--passphrase-file <file>',
-      'read the encryption passphrase from a file (default: keep the current passphrase, or prompt)',
-    )
-    .handle<ScheduleOptions>(async ({ connection: { client }, options }) => {
-      const { schedule } = await client.call('getBackupSchedule', {});
-      if (Object.keys(options).length === 0) {
-        print(schedule === null ? 'No backups are scheduled.' : describeSchedule(schedule, Date.now()));
-        return;
-      }
-      const plain = toSchedule(options);
-      const secrets = await readSecrets(options, schedule !== null);
-      const { destination } = plain;
-      const body: Schedule = {
-        ...plain,
-        ...(secrets.passphrase === undefined ? {} : { passphrase: secrets.passphrase }),
-        destination:
-          destination.type === 's3'
-            ? { ...destination, secretAccessKey: secrets.secretKey ?? '' }
-            : destination,
-      };
-      const { item } = await client.call('putBackupSchedule', { body });
-      print(describeSchedule(item, Date.now()));
-      note('The destination is writable and the first backup has started. Check it with: swarm backup ls');
-    });
 }
 
 function registerCheck(backup: Command): void {
@@ -209,6 +132,37 @@ function registerCheck(backup: Command): void {
         print(`${item.name} can be restored. Contents at Raft index ${String(item.rev)}:`);
         Object.entries(item.contents ?? {}).forEach(([kind, count]) => print(`  ${kind}: ${String(count)}`));
         printContents(item, 'volume ');
+      },
+    );
+}
+
+function registerDrill(backup: Command): void {
+  const drill = backup
+    .command('drill [name]')
+    .description('restore a backup into scratch volumes and run its check commands (default: the newest)')
+    .examples('swarm backup drill');
+  addPassphraseOption(drill)
+    .option('--json', 'print the result as JSON')
+    .option('-q, --quiet', 'suppress progress output')
+    .handle<PassphraseFlag & { json?: boolean; quiet?: boolean }>(
+      async ({ connection: { client }, options, args }) => {
+        const item = requireBackup(
+          await runBackupJob(
+            client,
+            { type: 'drill', name: args[0], passphrase: readPassphraseFile(options) },
+            options,
+          ),
+        );
+        if (options.json === true) {
+          printJson(item);
+          return;
+        }
+        print(`${item.name} passed the drill:`);
+        for (const { node, name, isChecked } of item.drill?.volumes ?? []) {
+          print(
+            `  ${node}/${name}: ${isChecked === true ? 'restored and checked' : 'restored, no check command'}`,
+          );
+        }
       },
     );
 }
@@ -294,6 +248,22 @@ function printContents(backup: Backup, volumePrefix: string): void {
   noteWarnings(missing.length === 0 ? [] : [`the backup is incomplete: missing ${missing.join(', ')}`]);
 }
 
+function describeNotes(
+  { stack, onlyVolumes, isManual, drill, hasOtherPassphrase, keptForShrunk }: Backup,
+  nowMs: number,
+): string {
+  return [
+    isManual === true && 'manual',
+    stack !== undefined && `stack ${stack}`,
+    onlyVolumes !== undefined && 'selected volumes',
+    drill !== undefined && `drill ${drill.outcome} ${ago(drill.atMs, nowMs)}`,
+    hasOtherPassphrase === true && 'needs an earlier passphrase',
+    keptForShrunk !== undefined && `kept because ${keptForShrunk.join(' and ')} shrank`,
+  ]
+    .filter((text) => text !== false)
+    .join(', ');
+}
+
 function backupState(backup: Backup): string {
   const missing = missingParts(backup);
   const more = missing.length > 2 ? ` and ${String(missing.length - 2)} more` : '';
@@ -314,70 +284,4 @@ export function describeHistory({
   }
   const since = sinceMs === undefined ? '' : `, since ${new Date(sinceMs).toISOString()}`;
   return `${String(records)} records${since}${isTruncated === true ? '; older records were omitted' : ''}`;
-}
-
-type PlainSchedule = Pick<Schedule, 'frequency' | 'retention' | 'volumes' | 'images' | 'destination'>;
-
-/** Converts flags to a schedule, without secrets. @throws SwarmError `invalid_argument` that names the flag. */
-export function toSchedule(options: ScheduleOptions): PlainSchedule {
-  const { volumes } = options;
-  return defined<PlainSchedule>({
-    destination: toDestination(options),
-    frequency: toFrequency(options),
-    retention: toRetention(options),
-    volumes: volumes === true ? 'all' : volumes?.split(',').filter((name) => name !== ''),
-    images: options.images === true ? true : undefined,
-  });
-}
-
-function toFrequency({ interval, at, timeZone }: ScheduleOptions): Schedule['frequency'] {
-  if ((interval === undefined) === (at === undefined)) {
-    throw new SwarmError(
-      'invalid_argument',
-      'specify exactly one of --interval and --at, such as --interval 6h or --at 03:30',
-    );
-  }
-  if (at !== undefined) {
-    const zone = timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
-    return { type: 'daily', at, timeZone: zone };
-  }
-  return { type: 'interval', intervalMs: Math.round(unwrap(parseDurationMs(interval ?? ''))) };
-}
-
-function toRetention({
-  keepLast,
-  keepDaily,
-  keepWeekly,
-  keepMonthly,
-}: ScheduleOptions): Schedule['retention'] {
-  const rules = Object.entries({
-    last: keepLast,
-    daily: keepDaily,
-    weekly: keepWeekly,
-    monthly: keepMonthly,
-  }).flatMap(([rule, count]) => (count === undefined ? [] : [[rule, Number(count)] as const]));
-  return rules.length === 0 ? DEFAULT_RETENTION : (Object.fromEntries(rules) as Schedule['retention']);
-}
-
-export function describeSchedule(
-  { destination, frequency, retention, volumes, images, nextAtMs }: BackupScheduleView,
-  nowMs: number,
-): string {
-  const where =
-    destination.type === 'folder'
-      ? `${destination.path} on the leader`
-      : `s3://${destination.bucket}/${destination.prefix ?? ''} at ${destination.endpoint}`;
-  const when =
-    frequency.type === 'daily'
-      ? `daily at ${frequency.at} (${frequency.timeZone})`
-      : `every ${formatDurationMs(frequency.intervalMs)}`;
-  const rules = Object.entries(retention).map(([rule, count]) => `${String(count)} ${rule}`);
-  return [
-    `Destination: ${where}`,
-    `Schedule:    ${when}`,
-    ...(volumes === undefined ? [] : [`Volumes:     ${volumes === 'all' ? 'all' : volumes.join(', ')}`]),
-    ...(images === true ? ['Images:      those that are not in a registry'] : []),
-    `Retention:   ${rules.join(', ')}`,
-    `Next backup: ${new Date(nextAtMs).toISOString()} (in ${formatDurationMs(Math.max(0, nextAtMs - nowMs))})`,
-  ].join('\n');
 }

@@ -238,21 +238,23 @@ function isUnderReplicated(service: ResponseOf<'getService'>): boolean {
 const BACKUP_GRACE_MS = 3 * 86_400_000;
 
 async function checkBackups({ client }: Connection): Promise<readonly Finding[]> {
-  const [{ schedule }, { items }, cluster] = await Promise.all([
+  const [{ schedule, problems }, { items }, cluster] = await Promise.all([
     client.call('getBackupSchedule', {}),
     client.call('listBackups', {}),
     client.call('getCluster', {}),
   ]);
   return evaluateBackups(
-    { isScheduled: schedule !== null, items, createdAtMs: cluster.createdAtMs },
+    { isScheduled: schedule !== null, problems, items, createdAtMs: cluster.createdAtMs },
     Date.now(),
   );
 }
 
-/** Reports failed or incomplete backups, and the age or absence of the last good one. */
+/** Reports the problems of backups, and the age or absence of the last good one. */
 export function evaluateBackups(
   state: {
     readonly isScheduled: boolean;
+    /** Managers up to 0.3.0 do not report them. */
+    readonly problems?: ResponseOf<'getBackupSchedule'>['problems'];
     readonly items: ResponseOf<'listBackups'>['items'];
     readonly createdAtMs: number;
   },
@@ -265,10 +267,12 @@ export function evaluateBackups(
   const failed = (isScheduled ? items : []).flatMap(({ name, error }) =>
     error === undefined ? [] : `${name}: ${error}`,
   );
-  const problems = [...failed, ...missingParts(last)].map((text) => ({
-    isOk: false,
-    text: `backups: ${text}`,
-  }));
+  const problems = (state.problems?.map(({ message }) => message) ?? [...failed, ...missingParts(last)]).map(
+    (text) => ({
+      isOk: false,
+      text: `backups: ${text}`,
+    }),
+  );
   if (last !== undefined) {
     return [
       ...problems,

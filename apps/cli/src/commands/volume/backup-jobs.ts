@@ -2,7 +2,7 @@ import type { BackupJobView, BodyOf, Client, ResponseOf } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
 
 import { isMissingEndpoint } from '../../connection/errors.ts';
-import { print } from '../../terminal/output.ts';
+import { noteWarnings, print } from '../../terminal/output.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import { pollUntilDone } from '../../wait/poll.ts';
@@ -43,18 +43,19 @@ export function readPassphraseFile({ passphraseFile }: PassphraseFlag): string |
 export async function runBackupJob(
   client: Client,
   body: JobRequest,
-  { quiet, fallback }: Quiet & { readonly fallback: (error: unknown) => Promise<{ readonly item: Backup }> },
+  { quiet, fallback }: Quiet & { readonly fallback?: (error: unknown) => Promise<{ readonly item: Backup }> },
 ): Promise<Backup | undefined> {
   let started: BackupJobView;
   try {
     started = (await client.call('startBackupJob', { body })).item;
   } catch (error) {
-    if (!isMissingEndpoint(error)) {
+    if (fallback === undefined || !isMissingEndpoint(error)) {
       throw error;
     }
     return (await fallback(error)).item;
   }
-  const { state, error, backup } = await waitForJob(client, started, quiet === true);
+  const { state, error, backup, warnings = [] } = await waitForJob(client, started, quiet === true);
+  noteWarnings(warnings);
   if (state === 'failed') {
     const code = Object.hasOwn(ERROR_MAPPINGS, error?.code ?? '') ? (error?.code as ErrorCode) : 'internal';
     throw new SwarmError(code, error?.message ?? `the ${TITLES[body.type]} failed`);

@@ -8,6 +8,8 @@ import type {
   BackupTiming,
   SavedHistory,
 } from '@skep/model';
+import { backupErrorOf, backupStateOf, nextBackupTime, stackExists } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 type Frequency = BackupScheduleView['frequency'];
 
@@ -20,6 +22,27 @@ export function toScheduleSettings(plan: BackupPlan): Omit<BackupScheduleView, '
     retention: keep,
     volumes,
     images,
+  });
+}
+
+export function toScheduleView(tx: ReadTx, plan: BackupPlan, nowMs: number): BackupScheduleView {
+  return defined({
+    ...toScheduleSettings(plan),
+    secondaryDestination: plan.secondary && withoutSecret(plan.secondary),
+    stacks: plan.stacks?.map((each) =>
+      defined({
+        stack: each.stack,
+        frequency: toFrequency(each.timing),
+        retention: each.keep,
+        setAtMs: each.createdAtMs,
+        nextAtMs: stackExists(tx, each.stack) ? nextBackupTime(each, nowMs) : undefined,
+        lastDrill: each.lastDrill,
+      }),
+    ),
+    drillIntervalMs: plan.drillIntervalMs,
+    lastDrill: plan.lastDrill,
+    setAtMs: plan.createdAtMs,
+    nextAtMs: nextBackupTime(plan, nowMs),
   });
 }
 
@@ -43,8 +66,16 @@ export function toHistoryView({ isCut, ...history }: SavedHistory): SavedHistory
   return defined({ ...history, isTruncated: isCut });
 }
 
-export function toRecordView({ place, history, ...record }: BackupRecord): BackupRecordView {
-  return defined({ ...record, destination: place, history: history && toHistoryView(history) });
+/** Released clients call a backup good unless it has an `error`, so a failed drill and an interruption set one. */
+export function toRecordView(record: BackupRecord): BackupRecordView {
+  const { place, history, passphraseId: _id, statusVersion: _version, ...shown } = record;
+  return defined({
+    ...shown,
+    state: backupStateOf(record),
+    error: backupErrorOf(record),
+    destination: place,
+    history: history && toHistoryView(history),
+  });
 }
 
 export function toJobView({ backup, ...job }: BackupJob): BackupJobView {

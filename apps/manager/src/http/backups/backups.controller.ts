@@ -1,24 +1,21 @@
 import { Controller, Inject } from '@nestjs/common';
 
-import type { BackupScheduleView, RequestOf, ResponseOf } from '@skep/contract';
-import { assertVolumeBackupsSupported, type ControlPlane, type UpdateContext } from '@skep/controlplane';
-import { requireBackupPlan } from '@skep/controlplane/backups';
+import type { RequestOf, ResponseOf } from '@skep/contract';
+import type { ControlPlane, UpdateContext } from '@skep/controlplane';
 import { withTimeout } from '@skep/io/timers';
 import { defined, type Clock } from '@skep/kernel';
-import { formatBackupDestination, type BackupPlan } from '@skep/model';
-import { newestBackupsFirst, nextBackupTime } from '@skep/orchestrator';
-import { removeBackupPlan, setBackupPlan } from '@skep/orchestrator/control/backup';
+import { destinationsOf, newestBackupsFirst } from '@skep/orchestrator';
+import { requireBackupPlan } from '@skep/orchestrator/control/backup';
 
 import { AuditLog } from '../../audit/audit-log.ts';
-import { Writer, toUpdateContext } from '../../audit/writer.ts';
-import { Ids } from '../../core/ids.ts';
+import { toUpdateContext } from '../../audit/writer.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { toJobView, toRecordView, toScheduleSettings, toStoredTiming } from './backup-views.ts';
+import { toJobView, toRecordView } from './backup-views.ts';
 
 /** Shorter than the 30 seconds for which a follower waits for the leader. */
-const RESPONSE_MS = 25_000;
+export const RESPONSE_MS = 25_000;
 const STILL_RUNNING =
   'the operation is still running after 25 seconds and continues; "swarm backup ls" shows the result';
 
@@ -26,61 +23,19 @@ const STILL_RUNNING =
 export class BackupsController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(Writer) private readonly writer: Writer,
     @Inject(AuditLog) private readonly auditLog: AuditLog,
-    @Inject(Ids) private readonly ids: Ids,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
-  @Handles('getBackupSchedule')
-  schedule(): ResponseOf<'getBackupSchedule'> {
-    const [plan] = this.controlPlane.view((tx) => tx.list('backupPlan'));
-    return { schedule: plan === undefined ? null : this.#toView(plan) };
-  }
-
-  @Handles('putBackupSchedule')
-  async set(
-    @Input() { body }: RequestOf<'putBackupSchedule'>,
-    @From() caller: Caller,
-  ): Promise<ResponseOf<'putBackupSchedule'>> {
-    const { destination, frequency, retention, ...rest } = body;
-    if (body.volumes !== undefined) {
-      this.controlPlane.view(assertVolumeBackupsSupported);
-    }
-    const warnings = await withTimeout(
-      this.controlPlane.backups.probe(destination),
-      RESPONSE_MS,
-      `${formatBackupDestination(destination)} did not respond within 25 seconds; nothing was changed`,
-    );
-    const { value, rev } = await this.writer.write(
-      caller,
-      {
-        action: 'backupSchedule.set',
-        target,
-        detail: ({ place }: BackupPlan) => `to ${formatBackupDestination(place)}`,
-      },
-      (tx) =>
-        setBackupPlan(
-          tx,
-          { ...rest, place: destination, timing: toStoredTiming(frequency), keep: retention },
-          this.ids,
-        ),
-    );
-    return { rev, item: this.#toView(value), ...(warnings.length === 0 ? {} : { warnings }) };
-  }
-
-  @Handles('removeBackupSchedule')
-  async remove(@From() caller: Caller): Promise<ResponseOf<'removeBackupSchedule'>> {
-    const { rev } = await this.writer.write(caller, { action: 'backupSchedule.remove', target }, (tx) =>
-      removeBackupPlan(tx),
-    );
-    return { rev };
-  }
-
   @Handles('listBackups')
-  list(): ResponseOf<'listBackups'> {
+  list(@Input() { query: { stack } }: RequestOf<'listBackups'>): ResponseOf<'listBackups'> {
     return this.controlPlane.view((tx) => ({
-      items: newestBackupsFirst(tx.list('backup'), this.clock.nowMs()).map(toRecordView),
+      items: newestBackupsFirst(tx.list('backup'), this.clock.nowMs())
+        .filter(
+          (record) =>
+            stack === undefined || [record, ...(record.volumes ?? [])].some((each) => each.stack === stack),
+        )
+        .map(toRecordView),
       rev: tx.logIndex,
     }));
   }
@@ -115,6 +70,13 @@ export class BackupsController {
         detail: `to ${body.node ?? 'the leader'}`,
       });
     }
+    if (body.type === 'drill') {
+      await this.auditLog.record(caller, {
+        action: 'backup.drill',
+        target: defined({ kind: 'backup', name: body.name }),
+        outcome: 'ok',
+      });
+    }
     return { item: toJobView(job) };
   }
 
@@ -140,14 +102,7 @@ export class BackupsController {
 
   /** A backup holds every secret, so the request is audited before the backup starts. */
   async #auditBackup(caller: Caller): Promise<void> {
-    const { place } = this.controlPlane.view(requireBackupPlan);
-    await this.auditLog.recordDisclosure(caller, 'cluster.backup', `to ${formatBackupDestination(place)}`);
-  }
-
-  #toView(plan: BackupPlan): BackupScheduleView {
-    const nextAtMs = nextBackupTime(plan, this.clock.nowMs());
-    return { ...toScheduleSettings(plan), setAtMs: plan.createdAtMs, nextAtMs };
+    const places = [...destinationsOf(this.controlPlane.view(requireBackupPlan)).keys()];
+    await this.auditLog.recordDisclosure(caller, 'cluster.backup', `to ${places.join(' and ')}`);
   }
 }
-
-const target = { kind: 'backupSchedule' };

@@ -1,5 +1,20 @@
-import { NodeAvailability, NodeRole, NodeState, TaskState, UpdateState, type Node } from '@skep/model';
-import { isGoodBackup, missingBackupParts, newestBackupsFirst } from '@skep/orchestrator';
+import {
+  BackupProblem,
+  NodeAvailability,
+  NodeRole,
+  NodeState,
+  TaskState,
+  UpdateState,
+  type Node,
+} from '@skep/model';
+import {
+  activeSchedules,
+  backupProblems,
+  isSameScope,
+  isGoodBackup,
+  missingBackupParts,
+  newestBackupsFirst,
+} from '@skep/orchestrator';
 import { expectedTasks, isHeldNode } from '@skep/reasons';
 import type { Kind, ReadTx } from '@skep/store';
 
@@ -35,10 +50,11 @@ export function clusterSamples(tx: ReadTx, nowMs: number): Sample[] {
 
 /** Returns no samples if backups are not scheduled. */
 function backupSamples(tx: ReadTx, nowMs: number): Sample[] {
-  if (tx.count('backupPlan') === 0) {
+  const [plan] = tx.list('backupPlan');
+  if (plan === undefined) {
     return [];
   }
-  const records = newestBackupsFirst(tx.list('backup'), nowMs);
+  const records = newestBackupsFirst(tx.list('backup'), nowMs).filter((record) => isSameScope(record, {}));
   const last = records.find(isGoodBackup);
   const failures = Math.max(0, ...records.map((record) => record.failures ?? 0));
   const seconds: Sample[] =
@@ -49,7 +65,21 @@ function backupSamples(tx: ReadTx, nowMs: number): Sample[] {
   const newest = records.find(({ rev }) => rev !== undefined);
   const isIncomplete =
     newest !== undefined && (!isGoodBackup(newest) || missingBackupParts(newest).length > 0);
-  return [{ name: 'skep_backup_failures', value: failures + (isIncomplete ? 1 : 0) }, ...seconds];
+  const problems = backupProblems(tx, nowMs);
+  return [
+    { name: 'skep_backup_failures', value: failures + (isIncomplete ? 1 : 0) },
+    ...seconds,
+    ...BackupProblem.shape.kind.options.map((kind): Sample => ({
+      name: 'skep_backup_problems',
+      labels: { kind },
+      value: problems.filter((each) => each.kind === kind).length,
+    })),
+    ...activeSchedules(tx, plan).map(({ stack }): Sample => ({
+      name: 'skep_backup_overdue',
+      labels: { stack: stack ?? '' },
+      value: Number(problems.some((each) => each.kind === 'overdue' && each.stack === stack)),
+    })),
+  ];
 }
 
 function nodeSamples(nodes: readonly Node[]): Sample[] {

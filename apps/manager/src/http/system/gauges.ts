@@ -52,6 +52,11 @@ const GAUGES = {
     'Time of the last successful scheduled backup, in seconds since the Unix epoch.',
   ],
   skep_backup_failures: ['Number of scheduled backups that failed since the last successful one.'],
+  skep_backup_problems: ['Number of backup problems in all schedules and destinations.', 'kind'],
+  skep_backup_overdue: [
+    'Whether a scheduled backup is overdue (1) or not (0). The stack is empty for the cluster.',
+    'stack',
+  ],
   skep_manager_ready: [
     'Whether this manager has a leader and accepts changes (1) or not (0), as in /readyz.',
   ],

@@ -1,9 +1,9 @@
-import { isSwarmError } from '@skep/kernel';
+import { defined, errorMessage, isSwarmError } from '@skep/kernel';
 import type { DataClock } from '@skep/model';
 
 import type { ArchiveHead } from '../format/backup-file.ts';
 import { isDataLoss, type ArchiveFiles } from './archive-files.ts';
-import { dataFilesOf, headFileName, headNames, scopeOfDataFile, type HeadName } from './archive-names.ts';
+import { dataFilesOf, headFileName, headNames, scopeOfDataFile, type CopyId } from './archive-names.ts';
 import { isTarCopyComplete } from './tar-copies.ts';
 import { tarCopies } from './tar-names.ts';
 
@@ -33,59 +33,107 @@ export interface PruneOptions {
   confirm(): Promise<void>;
 }
 
-/** The copies whose files all exist, oldest first. */
-export async function listVolumes(files: ArchiveFiles): Promise<ArchivedVolume[]> {
-  const listing = await files.list();
-  const heads = await completeHeads(files, listing, ({ kind }) => kind === 'volume');
-  const copies = heads.map(archivedVolume);
-  const committed = new Set(heads.map(headFileName));
+/** All copies, oldest first. One with a missing file or an unreadable head is damaged. */
+export async function listVolumes(files: ArchiveFiles, names?: readonly string[]): Promise<ArchivedVolume[]> {
+  const listing = names ?? (await files.list());
+  const copies = await readHeads(files, listing, 'volume');
+  const present = new Set(listing);
   for (const tar of tarCopies(listing)) {
-    if (
-      !committed.has(headFileName({ ...tar.copy, kind: 'volume' })) &&
-      (await isTarCopyComplete(files, tar))
-    ) {
-      copies.push({ ...tar.copy, format: 'tar' });
+    if (!present.has(headFileName({ ...tar.copy, kind: 'volume' }))) {
+      const copy = { ...tar.copy, format: 'tar' } as const;
+      copies.push((await isTarCopyComplete(files, tar)) ? copy : damagedCopy(copy, 'a part is missing'));
     }
   }
-  const key = ({ backup, node, name }: ArchivedVolume): string => `${backup}\0${node}\0${name}`;
-  return copies.sort((a, b) => (key(a) < key(b) ? -1 : 1));
+  return copies.sort(compareCopies);
 }
 
-export async function listImages(files: ArchiveFiles, backup: string): Promise<string[]> {
-  const heads = await completeHeads(
-    files,
-    await files.list(),
-    (head) => head.kind === 'image' && head.backup === backup,
-  );
-  return heads.map(({ name }) => name).sort();
+export const copyKey = ({ backup, node, name }: Omit<CopyId, 'kind'>): string =>
+  `${backup}\0${node}\0${name}`;
+
+export const compareCopies = (a: ArchivedVolume, b: ArchivedVolume): number =>
+  copyKey(a) < copyKey(b) ? -1 : 1;
+
+export const damagedCopy = (copy: ArchivedVolume, problem: string): ArchivedVolume => ({
+  ...copy,
+  isDamaged: true,
+  problem,
+});
+
+/** The images whose files all exist. */
+export async function listImages(
+  files: ArchiveFiles,
+  listing: readonly string[],
+): Promise<Pick<CopyId, 'backup' | 'name'>[]> {
+  const copies = await readHeads(files, listing, 'image');
+  return copies
+    .filter(({ isDamaged }) => isDamaged !== true)
+    .sort(compareCopies)
+    .map(({ backup, name }) => ({ backup, name }));
 }
 
 /** An unreachable destination is an error, so that a caller never mistakes it for the absence of a copy. */
-async function completeHeads(
+async function readHeads(
   files: ArchiveFiles,
   listing: readonly string[],
-  isWanted: (name: HeadName) => boolean,
-): Promise<ArchiveHead[]> {
+  kind: CopyId['kind'],
+): Promise<ArchivedVolume[]> {
   const present = new Set(listing);
-  const heads: ArchiveHead[] = [];
-  for (const { file } of headNames(listing).filter(isWanted)) {
+  const copies: ArchivedVolume[] = [];
+  for (const { file, backup, node, name } of headNames(listing).filter((each) => each.kind === kind)) {
     try {
       const head = await files.peekHead(file);
-      if (dataFilesOf(files.clusterId, head).every((needed) => present.has(needed))) {
-        heads.push({ ...head, packs: [], manifest: [] });
-      }
+      const missing = dataFilesOf(files.clusterId, head).find((needed) => !present.has(needed));
+      const copy = archivedVolume(head);
+      copies.push(missing === undefined ? copy : damagedCopy(copy, `${missing} is missing`));
     } catch (error) {
-      // After a downgrade, the destination can hold copies in a newer format.
-      if (!isDataLoss(error) && !isSwarmError(error, 'unimplemented')) {
-        throw error;
-      }
+      assertUnreadable(error);
+      copies.push(damagedCopy({ backup, node, name, format: 'chunks' }, `${file}: ${errorMessage(error)}`));
     }
   }
-  return heads;
+  return copies;
 }
 
-function archivedVolume({ backup, node, name, dataId, sizeBytes }: ArchiveHead): ArchivedVolume {
-  return { backup, node, name, ...(dataId === '' ? {} : { dataId }), sizeBytes, format: 'chunks' };
+/** After a downgrade, the destination can hold copies in a newer format. */
+function assertUnreadable(error: unknown): undefined {
+  if (!isDataLoss(error) && !isSwarmError(error, 'unimplemented')) {
+    throw error;
+  }
+}
+
+/** The copies that need a pack or manifest part. */
+export async function copiesUsing(files: ArchiveFiles, dataFile: string): Promise<CopyId[]> {
+  const scope = scopeOfDataFile(files.clusterId, dataFile);
+  const copies: CopyId[] = [];
+  for (const { file } of headNames(await files.list()).filter((each) => each.scope === scope)) {
+    const head = await files.peekHead(file).catch(assertUnreadable);
+    if (head !== undefined && dataFilesOf(files.clusterId, head).includes(dataFile)) {
+      copies.push({ kind: head.kind, backup: head.backup, node: head.node, name: head.name });
+    }
+  }
+  return copies;
+}
+
+function archivedVolume({
+  backup,
+  node,
+  name,
+  dataId,
+  clock,
+  stack,
+  revision,
+  sizeBytes,
+}: ArchiveHead): ArchivedVolume {
+  return defined<ArchivedVolume>({
+    backup,
+    node,
+    name,
+    dataId: dataId === '' ? undefined : dataId,
+    clock,
+    stack,
+    revision,
+    sizeBytes,
+    format: 'chunks',
+  });
 }
 
 /** Mark and sweep. Heads are deleted before packs, so an interrupted prune leaves no head without its data. */

@@ -177,6 +177,7 @@ export async function wrapDataLoss<T>(copy: CopyId, file: string, reading: Promi
     throw isDataLoss(error)
       ? new SwarmError('data_loss', `${describeCopy(copy)}: ${file}: ${errorMessage(error)}`, {
           cause: error,
+          details: { file },
         })
       : error;
   }

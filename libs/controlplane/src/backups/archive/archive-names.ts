@@ -16,7 +16,7 @@ export interface HeadName extends CopyId {
  * Returns a short, portable form of a name. File names are limited to 255 bytes, and some network file systems ignore
  * case, so other names get a hash.
  */
-function nameSegment(name: string): string {
+export function nameSegment(name: string): string {
   if (/^[a-z0-9_.-]{0,60}$/.test(name)) {
     return name;
   }

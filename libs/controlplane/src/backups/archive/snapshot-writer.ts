@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 import {
   CHUNK_BYTES,
   decodeTreeEntry,
@@ -19,7 +19,10 @@ export interface SnapshotSource extends CopyId {
   readonly dataId?: string | undefined;
 }
 
-export interface CommittedCopy {
+/** The stack of a volume, and the revision that wrote it. */
+export type CopyOrigin = Pick<ArchiveHead, 'stack' | 'revision'>;
+
+export interface CommittedCopy extends CopyOrigin, Pick<ArchiveHead, 'dataId' | 'clock'> {
   readonly sizeBytes: number;
   readonly uploadedBytes: number;
   readonly frozenMs: number;
@@ -107,8 +110,11 @@ export class SnapshotWriter {
     await this.#packs.flush();
   }
 
-  /** Writes the manifest and then the head of one copy. Call {@link finish} first. */
-  async commit(name: string): Promise<CommittedCopy> {
+  /**
+   * Writes the manifest and then the head of one copy. Call {@link finish} first. Without `origin`, the head also has no
+   * clock, so that 0.3.0 can read it.
+   */
+  async commit(name: string, origin?: CopyOrigin): Promise<CommittedCopy> {
     const target = this.#targetNamed(name);
     const summary = this.#summaries.get(target);
     if (summary === undefined) {
@@ -121,10 +127,11 @@ export class SnapshotWriter {
       const { id, bytes } = this.#packs.pack(number);
       return [id, usedBytes, bytes];
     });
+    const identity = { dataId: summary.dataId, ...(origin && defined({ ...origin, clock: summary.clock })) };
     const head: ArchiveHead = {
       type: 'head',
       ...target.copy,
-      dataId: summary.dataId,
+      ...identity,
       sizeBytes,
       packs,
       manifest,
@@ -147,7 +154,12 @@ export class SnapshotWriter {
       await this.#files.discard([headFileName(head)]);
       throw error;
     }
-    return { sizeBytes, uploadedBytes: target.uploadedBytes, frozenMs: Math.round(summary.frozenMs) };
+    return {
+      ...identity,
+      sizeBytes,
+      uploadedBytes: target.uploadedBytes,
+      frozenMs: Math.round(summary.frozenMs),
+    };
   }
 
   #targetNamed(name: string): Target {

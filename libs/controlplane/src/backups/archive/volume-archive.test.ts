@@ -6,6 +6,8 @@ import { describe, expect, test } from 'vitest';
 import { testSize } from '@skep/kernel/testing';
 import { CHUNK_BYTES, type TreeRecord } from '@skep/wire';
 
+import { listImages, listVolumes } from './archive-catalog.ts';
+import { listStoredBackups } from './stored-backups.ts';
 import { tarCopies } from './tar-names.ts';
 import { ArchiveFixture, STAMP, backupOf } from './testing/archive-fixture.ts';
 import { digestOf, entryOf, treeOf, type FakeTree } from './testing/fake-node.ts';
@@ -56,11 +58,13 @@ describe('saving and restoring', () => {
     const sizeBytes = 14 + 3 * CHUNK_BYTES + 9 + 100_000;
     const stored = Buffer.concat([...storage.files.values()]);
     const origin = { node: 'h1', name: 'data', sizeBytes };
-    expect(result).toEqual({ volumes: [{ ...origin, uploadedBytes: stored.length, frozenMs: 12 }] });
+    expect(result).toEqual({
+      volumes: [{ ...origin, dataId: 'd1', uploadedBytes: stored.length, frozenMs: 12 }],
+    });
     expect(['secret', 'symlink', 'shop'].filter((text) => stored.includes(text))).toEqual([]);
 
     const copy = { ...origin, backup: backupOf(1), dataId: 'd1', format: 'chunks' } as const;
-    expect(await fixture.open({ passphrase: '' }).list()).toEqual([copy]);
+    expect(await listVolumes(fixture.open({ passphrase: '' }).files)).toEqual([copy]);
     await archive.check(backupOf(1), result);
     expect(await archive.stage(copy, TARGET)).toEqual({ labels: { owner: 'shop' }, needsCommit: true });
     expect(digestOf(fixture.node.staged.get('restored'))).toEqual(digestOf(everyKindOfEntry()));
@@ -175,7 +179,7 @@ describe('saving and restoring', () => {
     expect(new Set(files.map((file) => file.toLowerCase())).size).toBe(12);
     expect(files.filter((file) => file.length > 150 || file.endsWith('.backup'))).toEqual([]);
     expect(tarCopies(files)).toEqual([]);
-    expect((await fixture.archive.list()).map(({ name }) => name)).toEqual(names);
+    expect((await listVolumes(fixture.archive.files)).map(({ name }) => name)).toEqual(names);
   });
 });
 
@@ -195,7 +199,9 @@ describe('failures', () => {
       } else {
         storage.files.delete(pack);
       }
-      expect(await archive.list()).toHaveLength(fault === 'missing' ? 0 : 1);
+      expect((await listVolumes(archive.files)).map(({ isDamaged = false }) => isDamaged)).toEqual([
+        fault === 'missing',
+      ]);
       await expect(archive.check(backupOf(1), first)).rejects.toMatchObject({
         code: 'data_loss',
         message: expect.stringContaining('volume data on h1') as string,
@@ -256,7 +262,7 @@ describe('failures', () => {
     const fixture = withVolume(treeOf({}));
     const abort = new AbortController();
     fixture.node.isHanging = true;
-    const saving = fixture.open({ signal: abort.signal }).saveVolumes(backupOf(1), 'all', STAMP);
+    const saving = fixture.open({ signal: abort.signal }).saveVolumes(backupOf(1), { volumes: 'all' }, STAMP);
     await expect.poll(() => fixture.node.requests.at(-1)?.kind, { interval: 5 }).toBe('snapshotVolumes');
     abort.abort(new Error('leadership lost'));
     await expect(saving).rejects.toThrow('leadership lost');
@@ -279,7 +285,7 @@ describe('prune', () => {
     fixture.node.volumes.set('data', tree);
     await fixture.save(2);
     await archive.prune(keepDay(2));
-    expect(await archive.list()).toMatchObject([{ backup: backupOf(2) }]);
+    expect(await listVolumes(archive.files)).toMatchObject([{ backup: backupOf(2) }]);
     expect(await fixture.restore(2)).toEqual(digestOf(tree));
     expect(storedBytes()).toBeGreaterThan(400_000);
 
@@ -300,7 +306,7 @@ describe('prune', () => {
 
     fixture.node.volumes.set('data', treeOf({ file: Buffer.from('hello') }));
     await archive.prune({ ...keepDay(9), confirm: async () => void (await fixture.save(2)) });
-    expect(await archive.list()).toMatchObject([{ backup: backupOf(2) }]);
+    expect(await listVolumes(archive.files)).toMatchObject([{ backup: backupOf(2) }]);
     expect([...storage.files.keys()].slice(0, -3)).toEqual(foreign);
   });
 
@@ -311,7 +317,7 @@ describe('prune', () => {
     storage.damage(storage.named('.head')[0] ?? '');
     await archive.prune(keepDay(1));
     expect(storage.files.size).toBe(3);
-    expect(await archive.list()).toEqual([]);
+    expect(await listVolumes(archive.files)).toMatchObject([{ isDamaged: true }]);
     await archive.prune(keepDay(2));
     await archive.prune(keepDay(2));
     expect(storage.files.size).toBe(0);
@@ -335,10 +341,9 @@ describe('prune', () => {
 
     await archive.prune(keepDay(2));
     await archive.check(backupOf(2), { images });
-    expect(await archive.list()).toEqual([]);
-    expect([await archive.listImages(backupOf(1)), await archive.listImages(backupOf(2))]).toEqual([
-      [],
-      [name],
+    expect(await listVolumes(archive.files)).toEqual([]);
+    expect(await listImages(archive.files, await archive.files.list())).toEqual([
+      { backup: backupOf(2), name },
     ]);
     expect(await archive.restoreImages(backupOf(2), 'n1')).toEqual([name]);
     expect(fixture.node.loaded.map((loaded) => loaded.equals(tar))).toEqual([true]);
@@ -356,7 +361,7 @@ describe('compatibility', () => {
     const { archive, storage } = fixture;
     const old = fixture.addNode('n2', 'h2', { level: 8 });
     const record = { volumes: [{ node: 'h1', name: 'data', sizeBytes: 24 }] };
-    expect(await archive.list()).toEqual([copy]);
+    expect(await listVolumes(archive.files)).toEqual([copy]);
     await archive.check(copy.backup, record);
     expect(await archive.stage(copy, TARGET)).toEqual({ labels: {}, needsCommit: true });
     expect(await archive.stage(copy, { ...TARGET, nodeId: 'n2' })).toEqual({
@@ -372,11 +377,15 @@ describe('compatibility', () => {
     );
 
     storage.files.delete(storage.named('000001')[0] ?? '');
-    expect(await archive.list()).toEqual([]);
+    expect(await listVolumes(archive.files)).toMatchObject([{ isDamaged: true }]);
     await expect(archive.check(copy.backup, record)).rejects.toMatchObject({ code: 'data_loss' });
   });
 
-  test('files written by 0.3.0 are restored', async () => {
+  test('files written by 0.3.0 are listed with their data ID, and restored', async () => {
+    const [backup] = await listStoredBackups(withStoredFiles('format-3.json').storage, 'c1');
+    expect(backup?.copies).toEqual([
+      { ...copy, format: 'chunks', dataId: 'd1', sizeBytes: expect.any(Number) as number },
+    ]);
     expect(await withStoredFiles('format-3.json').restore(1)).toEqual(digestOf(everyKindOfEntry()));
   });
 
@@ -387,7 +396,7 @@ describe('compatibility', () => {
     expect(result.volumes).toEqual([
       { node: 'h1', name: 'data', sizeBytes: 11, uploadedBytes: expect.any(Number) as number },
     ]);
-    expect(await fixture.archive.list()).toEqual([copy]);
+    expect(await listVolumes(fixture.archive.files)).toEqual([copy]);
     await fixture.archive.check(copy.backup, result);
     await expect(fixture.restore(1)).rejects.toThrow('the agent on h1 is too old');
   });

@@ -1,12 +1,12 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
-import type { BackupRecord, BackupVolumes, Labels, SavedImage } from '@skep/model';
+import type { BackupRecord, Labels, SavedImage } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import { encodeTreeRecord, type TreeRecord } from '@skep/wire';
 
 import type { NodeVolumes } from '../../broker/node-volumes.ts';
 import type { ReadsState } from '../../state/state-access.ts';
 import { BackupKey } from '../format/backup-file.ts';
-import { listImages, listVolumes, prune, type ArchivedVolume, type PruneOptions } from './archive-catalog.ts';
+import { prune, type ArchivedVolume, type PruneOptions } from './archive-catalog.ts';
 import { ArchiveFiles, type ArchiveFilesOptions, type BackupStamp } from './archive-files.ts';
 import { describeCopy, headNames, type CopyId } from './archive-names.ts';
 import { CopyReader } from './copy-reader.ts';
@@ -15,7 +15,7 @@ import { NodeClient } from './node-client.ts';
 import { checkTarCopy, readTarCopy } from './tar-copies.ts';
 import { volumeFileName } from './tar-names.ts';
 import { saveVolumes, type ArchivePorts, type SavedVolumes } from './volume-saver.ts';
-import { supportsSnapshots } from './volume-selection.ts';
+import { supportsSnapshots, type VolumeSelection } from './volume-selection.ts';
 
 export type { ArchivedVolume };
 
@@ -40,8 +40,12 @@ export class VolumeArchive {
     this.#ports = { files, nodes, view, client: new NodeClient(nodes, options.signal) };
   }
 
+  get files(): ArchiveFiles {
+    return this.#ports.files;
+  }
+
   /** Throws only when the signal aborts. */
-  saveVolumes(backup: string, selection: BackupVolumes, stamp: BackupStamp): Promise<SavedVolumes> {
+  saveVolumes(backup: string, selection: VolumeSelection, stamp: BackupStamp): Promise<SavedVolumes> {
     return saveVolumes({ ...this.#ports, backup, selection, stamp });
   }
 
@@ -56,15 +60,6 @@ export class VolumeArchive {
       saved.push(await saveImage(this.#ports, imageCopy(backup, name), nodeIds, stamp));
     }
     return saved;
-  }
-
-  /** The copies that were verified when they were written and whose files all exist, oldest first. It needs no passphrase. */
-  list(): Promise<ArchivedVolume[]> {
-    return listVolumes(this.#ports.files);
-  }
-
-  listImages(backup: string): Promise<string[]> {
-    return listImages(this.#ports.files, backup);
   }
 
   /** Reads the copies as a restore does. @throws SwarmError `data_loss` that names the first damaged volume or image. */

@@ -2,6 +2,8 @@ import { expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
 
+import { listVolumes } from './archive-catalog.ts';
+import { headerOf } from './archive-files.ts';
 import { ArchiveFixture } from './testing/archive-fixture.ts';
 import { treeOf } from './testing/fake-node.ts';
 
@@ -19,7 +21,7 @@ function addTask(fixture: ArchiveFixture, labels: Record<string, string>): { tas
   return { taskId: 't1' };
 }
 
-test('skips anonymous, network, moved and disposable volumes, but saves a disposable one by name', async () => {
+test('skips anonymous, network, stale and disposable volumes, but saves a disposable one by name', async () => {
   const fixture = withVolumes('anonymous', 'cache', 'data', 'moved', 'nfs', 'replaced', 'scratch');
   const { node } = fixture;
   node.details.set('anonymous', { isAnonymous: true });
@@ -30,7 +32,7 @@ test('skips anonymous, network, moved and disposable volumes, but saves a dispos
     fixture.put('volume', { id: `n1/${reason}`, stale: { reason } });
   }
   expect(await fixture.save(1)).toMatchObject({
-    volumes: [{ name: 'data' }, { name: 'replaced' }],
+    volumes: [{ name: 'data' }],
     skippedVolumes: [{ name: 'nfs', mountedFrom: 'nfs :/share' }],
   });
   expect((await fixture.save(2, ['cache', 'nfs', 'typo'])).volumes).toMatchObject([
@@ -90,4 +92,88 @@ test('a node that is down reports its known volumes, and a ready node keeps a sh
     { node: 'h3', name: '', error: 'h3 is down' },
     { node: 'n2', name: 'db', error: 'h1 is down' },
   ]);
+});
+
+/** The stack `shop` has one task with `/srv/data` and `db`. */
+function withStack(level = 10): ArchiveFixture {
+  const fixture = new ArchiveFixture();
+  const node = fixture.addNode('n1', 'h1', { level });
+  for (const name of [...(level < 10 ? [] : ['/srv/data', '/srv/unbound']), 'db', 'other']) {
+    node.volumes.set(name, treeOf({}));
+  }
+  const spec = (digest: string) => ({
+    name: 'app',
+    labels: { 'com.docker.stack.namespace': 'shop', 'skep.deployed': digest },
+  });
+  fixture.put('service', {
+    id: 'app',
+    spec: spec('new'),
+    specVersion: 2,
+    lastGood: { spec: spec('old'), specVersion: 1 },
+  });
+  const good = [{ revision: 4, services: [{ name: 'app', fileDigest: 'old' }] }];
+  fixture.put('stack', { id: 'shop', revision: 5, releases: { good, unproven: [5] } });
+  bind(fixture, '/srv/data');
+  bind(fixture, 'db');
+  return fixture;
+}
+
+function bind(fixture: ArchiveFixture, name: string, fields: object = {}): void {
+  fixture.put('volume', {
+    id: `n1/${name}`,
+    nodeId: 'n1',
+    name,
+    users: [{ service: 'app', slot: 1 }],
+    ...fields,
+  });
+}
+
+test('a scope includes bound directories and the other volumes of a task', async () => {
+  const fixture = withStack();
+  const names = async (...args: Parameters<ArchiveFixture['save']>): Promise<string[]> =>
+    (await fixture.save(...args)).volumes.map(({ name, error }) => error ?? name);
+  expect(await names(1, ['db'])).toEqual(['/srv/data', 'db']);
+  expect(await names(2, 'all', { stack: 'shop' })).toEqual(['/srv/data', 'db']);
+  expect(await names(3, 'all', { exceptStacks: ['shop'] })).toEqual(['other']);
+  expect(await names(4, ['db'], { exceptStacks: ['shop'] })).toEqual([]);
+});
+
+test('records the revision of the running task, not the newest one', async () => {
+  const fixture = withStack();
+  for (const [specVersion, revision] of [
+    [1, 4],
+    [2, 5],
+  ] as const) {
+    fixture.put('task', { id: 't1', nodeId: 'n1', slot: 1, specVersion, status: { state: 'running' } });
+    expect((await fixture.save(revision, ['db'])).volumes[0]).toMatchObject({ stack: 'shop', revision });
+  }
+});
+
+test.each([
+  [{ observed: { missing: 'empty' } }, /data is missing/],
+  [{ outdatedBy: { a: 2 } }, /outdated/],
+])('reports a directory on an old node, and a bound copy with %j, as not saved', async (fields, error) => {
+  const fixture = withStack(9);
+  bind(fixture, 'db', fields);
+  const { volumes } = await fixture.save(1, 'all', { stack: 'shop' });
+  expect(volumes.map((each) => each.error)).toEqual([
+    expect.stringMatching(/upgrade Skep/),
+    expect.stringMatching(error),
+  ]);
+  expect(fixture.storage.files.size).toBe(0);
+});
+
+test('a head has the clock, unless a manager could not read it', async () => {
+  const fixture = withVolumes('data');
+  const clock = { a: 3 };
+  fixture.node.tamper = (records) =>
+    records.map((each) =>
+      each.type === 'summary' ? { ...each, summary: { ...each.summary, clock } } : each,
+    );
+  await fixture.save(1);
+  fixture.put('node', { id: 'n2', spec: { name: 'h2' }, status: { state: 'down' }, manager: { level: 7 } });
+  await fixture.save(2);
+  expect((await listVolumes(fixture.archive.files)).map((copy) => copy.clock)).toEqual([clock, undefined]);
+  const { storage } = fixture;
+  expect(storage.named('.head').map((file) => headerOf(storage.files.get(file)!).version)).toEqual([4, 3]);
 });

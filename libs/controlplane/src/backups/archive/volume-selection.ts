@@ -1,6 +1,7 @@
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import {
   DISPOSABLE_LABEL,
+  STACK_LABEL,
   isDataDirectory,
   isLabelSet,
   parseBackupHooks,
@@ -10,13 +11,31 @@ import {
   type Labels,
   type Volume,
 } from '@skep/model';
-import { canTransfer, nodeTitle } from '@skep/orchestrator';
+import { canTransfer, nodeTitle, writingRevision } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostContainer, HostVolume, VolumeStreamOpen } from '@skep/wire';
+
+import type { CopyOrigin } from './snapshot-writer.ts';
 
 const DEFAULT_FREEZE_TIMEOUT_MS = 60_000;
 
 export type SnapshotRequest = Extract<VolumeStreamOpen, { kind: 'snapshotVolumes' }>;
+
+/** The volumes and data directories of a backup. The other volumes of their tasks are saved with them. */
+export interface VolumeSelection {
+  readonly volumes: BackupVolumes;
+  /** Only those of this stack. */
+  readonly stack?: string | undefined;
+  /** Not those of these stacks, which have their own schedules. */
+  readonly exceptStacks?: readonly string[] | undefined;
+}
+
+/** A volume or data directory on a node, as the store and the node describe it. */
+export interface Candidate {
+  readonly name: string;
+  readonly record?: Volume | undefined;
+  readonly listed?: HostVolume | undefined;
+}
 
 export interface BackupNode {
   readonly nodeId: string;
@@ -24,9 +43,9 @@ export interface BackupNode {
   readonly node: string;
 }
 
-/** Volumes that share running containers, directly or through each other. They are saved at one instant. */
+/** Volumes that share tasks or running containers, directly or through each other. They are saved at one instant. */
 export interface VolumeGroup {
-  readonly volumes: readonly HostVolume[];
+  readonly volumes: readonly Candidate[];
   readonly containers: readonly HostContainer[];
 }
 
@@ -50,60 +69,144 @@ export function supportsSnapshots(tx: ReadTx, nodeId: string): boolean {
   return canTransfer(tx.get('node', nodeId));
 }
 
-/** Whether a backup includes a volume, based on its name and its record. */
-export function isSelected(tx: ReadTx, nodeId: string, name: string, selection: BackupVolumes): boolean {
-  const record = tx.get('volume', volumeIdOf(nodeId, name));
-  if (record?.stale?.reason === 'moved' || record?.stale?.reason === 'incomplete') {
-    return false;
-  }
-  return selection === 'all' ? !isDisposable(tx, record) : selection.includes(name);
+/** Joins the records of a node with the volumes that it lists. */
+export function candidatesOn(
+  tx: ReadTx,
+  nodeId: string,
+  names: readonly string[],
+  listed: readonly HostVolume[] = [],
+): Candidate[] {
+  const byName = new Map(listed.map((volume) => [volume.name, volume]));
+  const recorded = tx
+    .list('volume')
+    .filter((record) => record.nodeId === nodeId)
+    .map(({ name }) => name);
+  return [...new Set([...names, ...recorded])].map((name) => ({
+    name,
+    record: tx.get('volume', volumeIdOf(nodeId, name)),
+    listed: byName.get(name),
+  }));
 }
 
-function isDisposable(tx: ReadTx, record: Volume | undefined): boolean {
-  const users = record?.users ?? [];
+/** The labels of each service or container that uses a volume. */
+function userLabels(tx: ReadTx, { record, listed }: Candidate): (Labels | undefined)[][] {
+  return [
+    (record?.users ?? []).map(({ service }) => tx.byName('service', service)?.spec.labels),
+    (listed?.usedBy ?? []).map(({ taskId }) => serviceLabels(tx, taskId)),
+  ];
+}
+
+/** The stacks that use a volume, or else the one that created it. That one comes first. */
+function stacksOf(tx: ReadTx, candidate: Candidate): string[] {
+  const owner = candidate.record?.observed?.lineage?.owner?.stack ?? candidate.listed?.labels[STACK_LABEL];
+  const users = userLabels(tx, candidate)
+    .flat()
+    .flatMap((labels) => labels?.[STACK_LABEL] ?? []);
+  return owner !== undefined && (users.length === 0 || users.includes(owner)) ? [owner, ...users] : users;
+}
+
+function isDisposable(tx: ReadTx, candidate: Candidate): boolean {
+  const isMarked = (labels: Labels | undefined): boolean => isLabelSet(labels, DISPOSABLE_LABEL);
   return (
-    record?.observed?.storage === 'disposable' ||
-    (users.length > 0 &&
-      users.every(({ service }) => isLabelSet(tx.byName('service', service)?.spec.labels, DISPOSABLE_LABEL)))
+    candidate.record?.observed?.storage === 'disposable' ||
+    isMarked(candidate.listed?.labels) ||
+    userLabels(tx, candidate).some((users) => users.length > 0 && users.every(isMarked))
   );
 }
 
-/**
- * Returns the volumes that a backup misses if a node does not respond. Undefined if the store has no volume records for
- * the node.
- */
-export function expectedVolumes(tx: ReadTx, nodeId: string, selection: BackupVolumes): string[] | undefined {
-  const records = tx
-    .list('volume')
-    .filter((record) => record.nodeId === nodeId && !isDataDirectory(record.name));
-  if (records.length === 0) {
-    return undefined;
+export const isBound = ({ record }: Candidate): boolean => (record?.users ?? []).length > 0;
+
+/** Several nodes can see one directory, so only a binding makes it the data of a node. */
+function isCurrent(candidate: Candidate): boolean {
+  const { name, record, listed } = candidate;
+  const needsBinding = isDataDirectory(name) || faultOf(candidate) !== undefined;
+  return listed?.isAnonymous !== true && record?.stale === undefined && (!needsBinding || isBound(candidate));
+}
+
+/** Why the files of a copy must not become its newest backup. */
+export function faultOf({ record }: Candidate): string | undefined {
+  if (record?.observed?.missing !== undefined) {
+    return 'its data is missing; see "swarm doctor"';
   }
-  return records
-    .filter(({ observed }) => observed?.storage !== 'network' && observed?.storage !== 'device')
-    .map(({ name }) => name)
-    .filter((name) => isSelected(tx, nodeId, name, selection))
-    .sort();
+  return record?.outdatedBy === undefined ? undefined : 'this copy is outdated; see "swarm doctor"';
+}
+
+/** The source of a volume that a server, device or plugin stores. */
+export function remoteSourceOf({ record, listed }: Candidate): string | undefined {
+  const storage = record?.observed?.storage;
+  return listed === undefined && (storage === 'network' || storage === 'device')
+    ? `${storage} storage`
+    : listed?.mountedFrom;
+}
+
+/** Identifies the tasks that use a volume. A slot counts without a container, because one can start at any time. */
+const usesOf = ({ record, listed }: Candidate): string[] => [
+  ...(record?.users ?? []).map(({ service, slot }) => `${service}.${String(slot)}`),
+  ...(listed?.usedBy ?? []).filter(({ isRunning }) => isRunning).map(({ containerId }) => containerId),
+];
+
+export function isLeftToStack(
+  tx: ReadTx,
+  candidate: Candidate,
+  { exceptStacks = [] }: VolumeSelection,
+): boolean {
+  const stacks = stacksOf(tx, candidate);
+  return (
+    stacks.length > 0 && stacks.every((stack) => exceptStacks.includes(stack)) && !isDisposable(tx, candidate)
+  );
+}
+
+/** Returns the candidates of one node that belong in a backup, by name. */
+export function selectVolumes(
+  tx: ReadTx,
+  candidates: readonly Candidate[],
+  selection: VolumeSelection,
+): Candidate[] {
+  const { volumes, stack } = selection;
+  const current = candidates.filter(isCurrent);
+  const chosen = new Set(
+    current
+      .filter((each) => (volumes === 'all' ? !isDisposable(tx, each) : volumes.includes(each.name)))
+      .filter((each) =>
+        stack === undefined ? !isLeftToStack(tx, each, selection) : stacksOf(tx, each).includes(stack),
+      ),
+  );
+  const uses = new Set([...chosen].flatMap(usesOf));
+  return current
+    .filter(
+      (each) => chosen.has(each) || (usesOf(each).some((use) => uses.has(use)) && !isDisposable(tx, each)),
+    )
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+export function originOf(tx: ReadTx, candidate: Candidate, selection: VolumeSelection): CopyOrigin {
+  const stacks = stacksOf(tx, candidate);
+  const stack = stacks.find((each) => each === selection.stack) ?? stacks[0];
+  if (stack === undefined) {
+    return {};
+  }
+  const { nodeId, users = [] } = candidate.record ?? {};
+  const bound = users.flatMap(({ service: name, slot }) => {
+    const service = tx.byName('service', name);
+    return service === undefined ? [] : [{ service, slot }];
+  });
+  // A rollout can replace the containers that the node listed at the start of the backup.
+  const running = bound.flatMap(({ service, slot }) =>
+    tx
+      .tasksByService(service.id)
+      .filter((task) => task.nodeId === nodeId && task.slot === slot && task.status.state === 'running')
+      .map(({ specVersion }) => ({ service, specVersion })),
+  );
+  const writers = running.length > 0 ? running : bound;
+  return defined({ stack, revision: writingRevision(tx, stack, writers) });
 }
 
 export function volumeGroups(
-  tx: ReadTx,
-  { nodeId, wanted }: { nodeId: string; wanted: BackupVolumes },
-  host: VolumeGroup,
+  selected: readonly Candidate[],
+  containers: readonly HostContainer[],
 ): VolumeGroup[] {
-  const isMarkedDisposable = ({ labels, usedBy }: HostVolume): boolean =>
-    isLabelSet(labels, DISPOSABLE_LABEL) ||
-    (usedBy.length > 0 &&
-      usedBy.every(({ taskId }) => isLabelSet(serviceLabels(tx, taskId), DISPOSABLE_LABEL)));
-  const selected = host.volumes
-    .filter((volume) => !volume.isAnonymous && volume.mountedFrom === undefined)
-    .filter((volume) => isSelected(tx, nodeId, volume.name, wanted))
-    .filter((volume) => wanted !== 'all' || !isMarkedDisposable(volume))
-    .sort((a, b) => (a.name < b.name ? -1 : 1));
-  const running = (volume: HostVolume): string[] =>
-    volume.usedBy.filter(({ isRunning }) => isRunning).map(({ containerId }) => containerId);
-  const byContainer = Map.groupBy(
-    selected.flatMap((volume) => running(volume).map((id) => ({ id, volume }))),
+  const byUse = Map.groupBy(
+    selected.flatMap((volume) => usesOf(volume).map((id) => ({ id, volume }))),
     ({ id }) => id,
   );
   const remaining = new Set(selected);
@@ -114,12 +217,12 @@ export function volumeGroups(
     // The iteration of a set also visits the members that are added during it.
     for (const volume of volumes) {
       remaining.delete(volume);
-      for (const id of running(volume)) {
+      for (const id of usesOf(volume)) {
         ids.add(id);
-        byContainer.get(id)?.forEach((use) => volumes.add(use.volume));
+        byUse.get(id)?.forEach((use) => volumes.add(use.volume));
       }
     }
-    groups.push({ volumes: [...volumes], containers: host.containers.filter(({ id }) => ids.has(id)) });
+    groups.push({ volumes: [...volumes], containers: containers.filter(({ id }) => ids.has(id)) });
   }
   return groups;
 }

@@ -6,6 +6,7 @@ import { zstdCompress, zstdDecompress, type ZstdOptions } from 'node:zlib';
 import { z } from 'zod';
 
 import { SwarmError } from '@skep/kernel';
+import { DataClock } from '@skep/model';
 
 import { encodeHistoryFrame, splitHistory } from './history-frame.ts';
 
@@ -22,6 +23,8 @@ const MAGIC = Buffer.from('SKEPBACKUP');
 const STATE_VERSION = 1;
 const VOLUME_VERSION = 2;
 const ARCHIVE_VERSION = 3;
+/** A head with fields that 0.3.0 rejects. That version skips such a head, and keeps the packs of its volume. */
+const LINEAGE_VERSION = 4;
 const KEY_BYTES = 32;
 const SALT_BYTES = 16;
 const NONCE_BYTES = 12;
@@ -56,6 +59,10 @@ const archiveHead = z.strictObject({
   node: z.string(),
   name: z.string(),
   dataId: z.string(),
+  clock: DataClock.optional(),
+  /** The stack of the volume, and the revision that wrote it. */
+  stack: z.string().optional(),
+  revision: z.int().optional(),
   sizeBytes: z.int().nonnegative(),
   /** For each pack: its ID, the bytes of the chunks that this copy uses, and the bytes of all its chunks. */
   packs: z.array(z.tuple([FileId, z.int(), z.int()])),
@@ -78,7 +85,7 @@ const backupHeader = z.strictObject({
   createdAtMs: z.int(),
   kdf: z.strictObject({ name: z.literal('scrypt'), N: z.int(), r: z.int(), p: z.int(), salt: z.base64() }),
   nonce: z.base64(),
-  /** A file with neither `part` (version 2) nor `archive` (version 3) holds the cluster's state. */
+  /** A file with neither `part` (version 2) nor `archive` (versions 3 and 4) holds the cluster's state. */
   part: volumePart.optional(),
   archive: archiveRole.optional(),
 });
@@ -235,7 +242,9 @@ export function readBackupHeader(file: Uint8Array): BackupHeader {
 
 function versionOf({ part, archive }: Pick<BackupHeader, 'part' | 'archive'>): number {
   if (archive !== undefined) {
-    return ARCHIVE_VERSION;
+    return archive.type === 'head' && (archive.clock ?? archive.stack) !== undefined
+      ? LINEAGE_VERSION
+      : ARCHIVE_VERSION;
   }
   return part === undefined ? STATE_VERSION : VOLUME_VERSION;
 }
@@ -290,11 +299,12 @@ function readHeader(head: Buffer): BackupHeader {
   if (
     value.version !== STATE_VERSION &&
     value.version !== VOLUME_VERSION &&
-    value.version !== ARCHIVE_VERSION
+    value.version !== ARCHIVE_VERSION &&
+    value.version !== LINEAGE_VERSION
   ) {
     throw new SwarmError(
       'unimplemented',
-      `file: the backup has format ${String(value.version)}, but this version of Skep supports format ${String(ARCHIVE_VERSION)}; use the version that created it`,
+      `file: the backup has format ${String(value.version)}, but this version of Skep supports format ${String(LINEAGE_VERSION)}; use the version that created it`,
     );
   }
   return backupHeader.parse(value);

@@ -5,6 +5,7 @@ import type { ReadTx } from '@skep/store';
 import { nodeVolumes } from '../../../broker/node-volumes.ts';
 import type { BackupStorage } from '../../backup-storage.ts';
 import { VolumeArchive } from '../volume-archive.ts';
+import type { VolumeSelection } from '../volume-selection.ts';
 import { FakeNode, digestOf } from './fake-node.ts';
 
 export const STAMP = { logIndex: 5, createdAtMs: 7 };
@@ -77,7 +78,8 @@ export class ArchiveFixture {
     const get = (kind: string, id: string): unknown => this.#objects.get(`${kind} ${id}`);
     const list = (kind: string): unknown[] =>
       [...this.#objects].filter(([key]) => key.startsWith(`${kind} `)).map(([, object]) => object);
-    const view = <T>(fn: (tx: ReadTx) => T): T => fn({ get, list, byName: get } as unknown as ReadTx);
+    const view = <T>(fn: (tx: ReadTx) => T): T =>
+      fn({ get, list, byName: get, tasksByService: () => list('task') } as unknown as ReadTx);
     const nodes = nodeVolumes({
       view,
       openOnNode: (id, open) => (this.#nodes.get(id) ?? this.node).streams.open(open),
@@ -92,8 +94,12 @@ export class ArchiveFixture {
     });
   }
 
-  save(day: number, selection: BackupVolumes = 'all'): ReturnType<VolumeArchive['saveVolumes']> {
-    return this.archive.saveVolumes(backupOf(day), selection, STAMP);
+  save(
+    day: number,
+    volumes: BackupVolumes = 'all',
+    scope: Omit<VolumeSelection, 'volumes'> = {},
+  ): ReturnType<VolumeArchive['saveVolumes']> {
+    return this.archive.saveVolumes(backupOf(day), { volumes, ...scope }, STAMP);
   }
 
   /** Returns the digest of the restored tree. */
