@@ -54,7 +54,9 @@ export function changedMountWarnings(index: VolumeIndex, before: Service, after:
       return [];
     }
     if (isUntrackedData(before, mount)) {
-      const nodes = new Set(startedTasks(index, before).map(({ nodeId }) => nodeTitle(index.tx, nodeId)));
+      const nodes = new Set(
+        startedTasks(index, before).map(({ nodeId = '' }) => nodeTitle(index.tx, nodeId)),
+      );
       const where = nodes.size === 0 ? 'in that path' : `on ${[...nodes].sort().join(', ')}`;
       const text = `host path ${mount.source ?? ''} ${change}. Any data stays ${where}; keep the previous mount to use it`;
       return [warning('mount_changed', after, text)];
