@@ -53,6 +53,13 @@ export function databaseService(image: string): object {
   return { image, command: shell(SERVER), stop_signal: 'SIGINT', volumes: [...HOST_MOUNTS, 'data:/data'] };
 }
 
+/** Returns a value for `skep.backup.check` that starts the server and then runs `script`. */
+export function databaseCheck(script: string): string {
+  const start =
+    'rm -f /data/postmaster.pid; pg_ctl start -s -w -l /data/log -D /data -o "-k /data -c shared_buffers=1MB -c fsync=off"';
+  return asPostgres(`${start}; ${script}`).replaceAll('$', '$$$$');
+}
+
 export interface DatabaseStack {
   readonly image: string;
   /** Host directory for the file `acknowledged`. */

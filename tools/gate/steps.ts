@@ -206,6 +206,12 @@ const SUITES: readonly Suite[] = [
   {
     ...IN_LAB,
     step: 'cluster',
+    id: 'cluster-stack-backups',
+    paths: itests('tests/integration', 'stack-backups'),
+  },
+  {
+    ...IN_LAB,
+    step: 'cluster',
     inputs: [...LAB_INPUTS, 'docs/getting-started.md'],
     paths: itests('tests/integration', 'tutorial'),
   },

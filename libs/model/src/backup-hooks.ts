@@ -5,6 +5,7 @@ import type { Labels } from './meta.ts';
 
 const BEFORE_LABEL = 'skep.backup.before';
 const AFTER_LABEL = 'skep.backup.after';
+const CHECK_LABEL = 'skep.backup.check';
 const TIMEOUT_LABEL = 'skep.backup.timeout';
 const FREEZE_TIMEOUT_LABEL = 'skep.backup.freeze-timeout';
 
@@ -31,6 +32,18 @@ export function parseBackupHooks(labels: Labels = {}): BackupHookSettings {
   const freezeTimeoutMs = parseTimeout(labels, FREEZE_TIMEOUT_LABEL);
   const timeoutMs = parseTimeout(labels, TIMEOUT_LABEL) ?? DEFAULT_TIMEOUT_MS;
   return defined({ before, after, timeoutMs, freezeTimeoutMs });
+}
+
+/** The command that a restore drill runs on the restored data of a service. */
+export interface BackupCheck {
+  readonly command: string[];
+  readonly timeoutMs: number;
+}
+
+/** Separate from the hooks, so that an invalid check fails no backup. Throws like {@link parseBackupHooks}. */
+export function parseBackupCheck(labels: Labels): BackupCheck | undefined {
+  const command = parseCommand(labels, CHECK_LABEL);
+  return command && { command, timeoutMs: parseTimeout(labels, TIMEOUT_LABEL) ?? DEFAULT_TIMEOUT_MS };
 }
 
 function parseCommand(labels: Labels, label: string): string[] | undefined {

@@ -35,7 +35,12 @@ export {
   formatBackupDestination,
   isTimeZone,
 } from './backup.ts';
-export { parseBackupHooks, type BackupHookSettings } from './backup-hooks.ts';
+export {
+  parseBackupCheck,
+  type BackupCheck,
+  parseBackupHooks,
+  type BackupHookSettings,
+} from './backup-hooks.ts';
 export { BIND_PROPAGATIONS, isBindPropagation, type BindPropagation } from './bind-propagation.ts';
 export { BIND_RECURSIVE, bindRecursion } from './bind-recursive.ts';
 export {

@@ -60,7 +60,7 @@ export const StackRestore = z.strictObject({
   start: z.boolean(),
   /** Whether the stack was stopped before the restore stopped it. */
   wasStopped: z.boolean().optional(),
-  /** The restore ended while it was switching. The stack may have mixed data, and cannot start. */
+  /** This restore or its predecessor ended while switching. The stack may have mixed data, and cannot start. */
   isPartial: z.boolean().optional(),
   error: z.string().optional(),
   endedAtMs: z.int().optional(),

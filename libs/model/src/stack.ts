@@ -72,6 +72,8 @@ export const Stack = z.strictObject({
   releases: StackReleases.optional(),
   /** Present if the entire stack rolls back when a deployment fails. */
   failureAction: z.literal('rollback').optional(),
+  /** The backup that this revision was restored from. Git sync deploys nothing over it automatically. */
+  restoredFrom: z.string().optional(),
   /** Present while Git sync is enabled. */
   git: StackGit.optional(),
   /**

@@ -142,6 +142,7 @@ export const VERSION_GATES = {
   imageDigests: { manager: 8 },
   /** Backups and schedules of stacks, the secondary destination, drills, and backup files of format 4. */
   backupScopes: { manager: 8 },
+  stackRestores: { manager: 8 },
   /** `Volume.pendingMark` and `Volume.outdatedBy`, and transfers of data directories. */
   copyMarks: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;

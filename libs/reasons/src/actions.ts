@@ -191,6 +191,8 @@ const PHRASES: Readonly<Record<string, Localized>> = {
   'schedule.run': text('Run a scheduled job', 'Lancer un job planifié'),
   'schedule.suspend': text('Suspend a schedule', 'Suspendre une planification'),
   'stack.start': text('Start a stack', 'Démarrer une stack'),
+  'stack.restore': text('Restore a stack', 'Restaurer une stack'),
+  'stack.cancelRestore': text('Cancel a stack restore', 'Annuler la restauration d’une stack'),
   'stack.stop': text('Stop a stack', 'Arrêter une stack'),
   'buildCache.remove': text('Prune the build cache', 'Nettoyer le cache de build'),
   'diskUsage.get': text('View the disk usage', 'Consulter l’utilisation du disque'),

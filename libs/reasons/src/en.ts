@@ -380,6 +380,8 @@ export const en = {
     'service.imageSkipped': 'The image watch of service {name} skipped {image}, because it was rolled back.',
     'stack.deployed': '{by} deployed revision {revision} of stack {name}.',
     'stack.rollbackFailed': 'The automatic rollback of stack {name} failed: {why}',
+    'stack.restored': '{by} restored stack {name} from {backup}.',
+    'stack.restoreFailed': 'The restore of stack {name} did not complete: {why}',
     'stack.removed': '{by} removed stack {name}.',
     'stack.gitFailed': 'Git sync of stack {name} failed: {why}',
     'task.moved': '{place} moved from {from} to {to}.',

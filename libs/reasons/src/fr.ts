@@ -396,6 +396,8 @@ export const fr: Texts = {
       'La surveillance de l’image du service {name} a ignoré {image}, qui a fait l’objet d’un rollback.',
     'stack.deployed': '{by} a déployé la révision {revision} de la stack {name}.',
     'stack.rollbackFailed': 'Le rollback automatique de la stack {name} a échoué : {why}',
+    'stack.restored': '{by} a restauré la stack {name} depuis {backup}.',
+    'stack.restoreFailed': 'La restauration de la stack {name} n’a pas abouti : {why}',
     'stack.removed': '{by} a supprimé la stack {name}.',
     'stack.gitFailed': 'La synchronisation Git de la stack {name} a échoué : {why}',
     'task.moved': '{place} a été déplacée de {from} vers {to}.',

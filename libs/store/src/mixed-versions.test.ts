@@ -99,6 +99,7 @@ test('marks the kinds that older managers do not know as ignorable', () => {
     'serviceWebhook',
     'jobRun',
     'deployment',
+    'stackRestore',
   ]);
 });
 

@@ -17,6 +17,7 @@ import type {
   ServiceWebhook,
   Session,
   Stack,
+  StackRestore,
   Task,
   Upgrade,
   User,
@@ -49,6 +50,7 @@ export interface ObjectOf {
   serviceWebhook: ServiceWebhook;
   jobRun: JobRunRecord;
   deployment: Deployment;
+  stackRestore: StackRestore;
 }
 
 export type Kind = keyof ObjectOf;
@@ -78,6 +80,7 @@ export const KINDS = [
   'serviceWebhook',
   'jobRun',
   'deployment',
+  'stackRestore',
 ] as const satisfies readonly Kind[];
 
 /**
@@ -104,6 +107,7 @@ const MERGED: ReadonlySet<string> = new Set<Kind>([
   'certificate',
   'certificateConfig',
   'deployment',
+  'stackRestore',
 ]);
 
 export function isIgnorable(kind: string): boolean {
@@ -160,6 +164,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   serviceWebhook: 'webhook',
   jobRun: 'job run',
   deployment: 'deployment',
+  stackRestore: 'stack restore',
 };
 
 /** Returns an object's name for messages, or its ID if it has none. */

@@ -71,7 +71,7 @@ export const stackRestoreEndpoints = {
       backup: Ref.optional(),
       /** Restore an isolated copy under this name. The original is not affected. */
       as: ObjectName.optional(),
-      /** Defaults to the node of each volume, or another node if that one is lost. */
+      /** The node for a new copy, and for the data of lost nodes. Other data is replaced where it is. */
       toNode: Ref.optional(),
       /** Confirms that existing services and data are overwritten. A dry run does not need it. */
       replace: z.boolean().optional(),

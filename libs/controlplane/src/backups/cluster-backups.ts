@@ -2,7 +2,7 @@ import { KeyedMutex } from '@skep/io/concurrency';
 import { withTimeout } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupDestinationSpec } from '@skep/model';
-import { backupNamePrefix, destinationsOf } from '@skep/orchestrator';
+import { backupNamePrefix, destinationsOf, isOwnBackup } from '@skep/orchestrator';
 import { backupResultOf, requireBackupPlan } from '@skep/orchestrator/control/backup';
 
 import { systemCredentialAudit } from '../credentials/credential-audit.ts';
@@ -14,6 +14,7 @@ import { auditedStorage } from './audited-storage.ts';
 import { BackupLoop } from './backup-loop.ts';
 import { isRecovering, recordsIn, type BackupLoopPorts } from './backup-ports.ts';
 import { mergeListings } from './copy-listing.ts';
+import type { SavedState } from './format/inspect-backup.ts';
 import { localImages } from './local-images.ts';
 import {
   StorageDestination,
@@ -168,6 +169,15 @@ export class ClusterBackups implements LeaderDuty {
     options: StageOptions,
   ): ReturnType<VolumeArchive['stage']> {
     return this.#readFrom(copy, options, (destination) => destination.archive.stage(copy, to));
+  }
+
+  /** Loads the cluster state of a backup. @throws SwarmError `not_found`, `data_loss`, `invalid_argument`. */
+  async readState(backup: string, passphrase?: string): Promise<SavedState> {
+    if (!isOwnBackup(this.#ports.clusterId, backup)) {
+      throw new SwarmError('not_found', `backup ${backup} not found; see "swarm backup ls"`);
+    }
+    const options = { passphrase, signal: new AbortController().signal, onProgress: () => undefined };
+    return this.#readFrom({ backup }, options, (destination) => destination.readState(backup));
   }
 
   /** Tries each destination of a part of a backup in turn. Without `name`, the part is the state file. */

@@ -22,7 +22,7 @@ import type {
 } from './backup-destination.ts';
 import type { BackupStorage } from './backup-storage.ts';
 import type { Backup } from './create-backup.ts';
-import { inspectBackup } from './format/inspect-backup.ts';
+import { inspectBackup, readSavedState, type SavedState } from './format/inspect-backup.ts';
 
 /** What the manager process provides for backups. */
 export interface BackupHostPorts {
@@ -108,6 +108,10 @@ export class StorageDestination implements BackupDestination {
 
   async checkState(backup: string, history?: Pick<SavedHistory, 'records'>): Promise<VerifiedState> {
     return this.#verify(backup, await this.#storage.read(backup), history);
+  }
+
+  async readState(backup: string): Promise<SavedState> {
+    return readSavedState(await this.#storage.read(backup), this.#access.passphrase);
   }
 
   async checkCopies(

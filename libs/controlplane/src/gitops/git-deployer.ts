@@ -244,6 +244,9 @@ export function conflictOf<C>(
   current: Stack | undefined,
 ): SwarmError | undefined {
   const { name, settings, isForced } = request;
+  if (current?.restoredFrom !== undefined && current.revision !== stored?.revision) {
+    return new SwarmError('cancelled', `stack ${name} was restored from a backup during the sync`);
+  }
   // Builds run without the lock of the stack, so anything may have happened to it.
   const hasBuilds = plans.length > 0;
   if (isReplaced(stored, current) && (settings === undefined || hasBuilds)) {

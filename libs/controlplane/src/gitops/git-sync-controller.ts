@@ -2,6 +2,7 @@ import type { Plan, PlanAction } from '@skep/contract';
 import { withTimeout } from '@skep/io/timers';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
+import { isGitSyncPaused } from '@skep/orchestrator/control/stack-restore/hold';
 import { requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
 import { GitAttempt } from '../deployments/git-attempt.ts';
@@ -144,6 +145,9 @@ export class GitSyncController<C extends Requester> implements Controller {
 
   async #sync(request: GitDeployRequest<C>): Promise<DeployResult | undefined> {
     const { name } = request;
+    if (request.isPoll === true && this.#ports.view((tx) => isGitSyncPaused(tx, name))) {
+      return undefined;
+    }
     const prepared = await this.#deployer.prepare(request);
     this.#abort.signal.throwIfAborted();
     const previous = this.#building.get(name);

@@ -13,6 +13,7 @@ import { AttachmentService } from '../attachments/attachment-service.ts';
 import { Autolock } from '../autolock/autolock.ts';
 import { ClusterBackups } from '../backups/cluster-backups.ts';
 import { createBackup } from '../backups/create-backup.ts';
+import type { DrillRunner } from '../backups/drill/drill-runner.ts';
 import type { ForwardedRequestHandler } from '../broker/channel-messages.ts';
 import { FollowerServer } from '../broker/follower-server.ts';
 import { Forwarder } from '../broker/forwarder.ts';
@@ -58,6 +59,7 @@ import { UpgradeService } from '../upgrades/upgrade-service.ts';
 import type { TransferController } from '../volumes/transfer-controller.ts';
 import { caRotationDuty } from './ca-rotation-duty.ts';
 import { deploymentDuty } from './deployment-duty.ts';
+import { restoreDuties } from './restore-duties.ts';
 import { streamDuties } from './stream-duties.ts';
 import { volumeDuties } from './volume-duties.ts';
 
@@ -87,6 +89,7 @@ export class ManagerComponents {
   readonly forwarder: Forwarder;
   readonly leadership: Leadership;
   readonly backups: ClusterBackups;
+  readonly drills: DrillRunner;
   readonly transfers: ControllerLoop<TransferController>;
   readonly onStatus = new Listeners<ControlPlaneStatus>();
   readonly #options: ManagerConfig['options'];
@@ -155,14 +158,7 @@ export class ManagerComponents {
     });
     const { streams, oneOffTasks } = streamDuties({ ...ports, log: log.child({ component: 'run' }) }, this);
     this.streams = streams;
-    this.leaderLink = new LeaderLink({
-      log: log.child({ component: 'broker' }),
-      dial: (leader) => this.dial(leader, 'forward'),
-      apiUrl: options.apiUrl,
-      diverged: (logIndex, digest) => {
-        this.#guard.diverged(logIndex, digest);
-      },
-    });
+    this.leaderLink = this.#newLeaderLink();
     this.forwarder = new Forwarder({
       link: this.leaderLink,
       outcomes: this.#outcomes,
@@ -172,10 +168,12 @@ export class ManagerComponents {
     this.#keyLock = new Autolock({ log, raft: this.raft, replica: this.replica }, keyEncryptionKey);
     this.followers = this.#newFollowerServer();
     this.backups = this.#newBackups(ports);
+    const restores = restoreDuties({ ...ports, log: log.child({ component: 'restores' }) }, this);
+    this.drills = restores.drills;
     const volumes = volumeDuties({ ...ports, log: log.child({ component: 'volumes' }) }, this);
     this.transfers = volumes.transfers;
     this.leadership = new Leadership([...this.#leaderDuties(ports), volumes.inventory, volumes.transfers]);
-    this.leadership.add(oneOffTasks);
+    [oneOffTasks, ...restores.duties].forEach((duty) => this.leadership.add(duty));
     this.leadership.add(deploymentDuty(ports, this.replica.store, log.child({ component: 'deployments' })));
     this.leadership.add(caRotationDuty(caPorts, this));
     this.#guard = this.#newStateGuard();
@@ -223,6 +221,17 @@ export class ManagerComponents {
     });
   }
 
+  #newLeaderLink(): LeaderLink {
+    return new LeaderLink({
+      log: this.#log.child({ component: 'broker' }),
+      dial: (leader) => this.dial(leader, 'forward'),
+      apiUrl: this.#options.apiUrl,
+      diverged: (logIndex, digest) => {
+        this.#guard.diverged(logIndex, digest);
+      },
+    });
+  }
+
   #newBackups(ports: ComponentPorts): ClusterBackups {
     const { raft, replica, dispatcher, nodeId } = this;
     const { clusterId } = this.identity;
@@ -232,6 +241,7 @@ export class ManagerComponents {
       clusterId,
       timers: processTimers,
       log: this.#log.child({ component: 'backups' }),
+      drill: (copies, options) => this.drills.run(copies, options),
       imageIndex: dispatcher.images,
       onApplied: (callback) => replica.store.onApplied(callback),
       // A deposed leader learns of its successor here, which stops the loop.

@@ -1,5 +1,6 @@
 import { processTimers } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
+import { restoredLabels } from '@skep/orchestrator/control/stack-restore/stack-copy';
 import type { Logger } from 'pino';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
@@ -19,6 +20,7 @@ interface Parts {
   readonly replica: Replica;
   readonly dispatcher: Dispatcher;
   readonly streams: LeaderStreams;
+  readonly drills: { readonly activeIds: ReadonlySet<string> };
   readonly backups: Pick<ControlPlane['backups'], 'listCopies' | 'stage'>;
 }
 
@@ -35,16 +37,36 @@ export function volumeDuties(
   const ports: InventoryPorts & TransferPorts = {
     ...base,
     timers: processTimers,
-    reports: dispatcher.volumes,
+    reports: withoutDrills(parts),
     onApplied: (callback) => replica.store.onApplied(callback),
     onRestored: (callback) => replica.store.onRestored(callback),
     request: (nodeId, request) => client.request(nodeId, request, REQUEST_TIMEOUT_MS),
     connectedNodeIds: () => dispatcher.connectedNodeIds(),
-    stage: (request) => stage(parts.backups, request),
+    stage: async (request) => {
+      const staged = await stage(parts.backups, request);
+      return {
+        ...staged,
+        labels: base.view((tx) => restoredLabels(tx, request.to.transferId, staged.labels)),
+      };
+    },
   };
   return {
     inventory: new ControllerLoop(ports, (term) => new InventoryController(ports, term)),
     transfers: new ControllerLoop(ports, (term) => new TransferController(ports, term)),
+  };
+}
+
+/** The staged files of a running drill have no transfer, and must not be discarded as leftovers. */
+function withoutDrills({ dispatcher: { volumes }, drills }: Parts): TransferPorts['reports'] {
+  return {
+    nodeIds: () => volumes.nodeIds(),
+    onReport: (callback) => volumes.onReport(callback),
+    get: (nodeId) => {
+      const report = volumes.get(nodeId);
+      return report?.transferIds.some((id) => drills.activeIds.has(id)) === true
+        ? { ...report, transferIds: report.transferIds.filter((id) => !drills.activeIds.has(id)) }
+        : report;
+    },
   };
 }
 

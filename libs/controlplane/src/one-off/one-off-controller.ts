@@ -28,7 +28,13 @@ export interface OneOffPorts
 const ONE_OFF_TASKS_MAX = 100;
 
 /** Changes of these kinds can end a one-off task. */
-const WATCHED_KINDS: ReadonlySet<Kind> = new Set(['service', 'node', 'volume', 'volumeTransfer']);
+const WATCHED_KINDS: ReadonlySet<Kind> = new Set([
+  'service',
+  'node',
+  'volume',
+  'volumeTransfer',
+  'stackRestore',
+]);
 
 /** Starts the tasks of `swarm run`, connects them to their clients, and removes those that have no client. */
 export class OneOffController implements Controller {

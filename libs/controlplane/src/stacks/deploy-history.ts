@@ -71,7 +71,11 @@ export function recordServiceChanges(
 /** Records the revision of the stack, and what the deploy did to each service. */
 export function recordHistory(
   tx: WriteTx,
-  { stack, actions, toRevision }: Deployed & Rollback,
+  {
+    stack,
+    actions,
+    toRevision,
+  }: Rollback & { readonly stack: Stack; readonly actions: readonly ObjectChange[] },
   caller: Requester,
 ): void {
   recordServiceChanges(tx, { ...stack, toRevision }, actions, caller);

@@ -2,6 +2,7 @@ import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@ske
 import { defined, isSwarmError, runSteps, type Steps } from '@skep/kernel';
 import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
+import { assertNotBeingRestored } from '@skep/orchestrator/control/stack-restore/hold';
 import {
   deployStackBatch,
   deployStackInSteps,
@@ -327,6 +328,7 @@ export class StackDeployer<C extends Requester> {
         remove,
       );
     this.#batches.assertUnlocked(name);
+    this.#ports.view((tx) => assertNotBeingRestored(tx, name));
     const { rev } = await write((tx) => removeStack(tx, name)).catch((error: unknown) => {
       if (!isSwarmError(error, 'too_large')) {
         throw error;
@@ -389,6 +391,7 @@ export class StackDeployer<C extends Requester> {
   ): Generator<StackChange | undefined, Outcome, undefined> {
     // The caller may have lost the permission while the file was parsed.
     this.#ports.authorizer.assertMayDeploy(tx, caller);
+    assertNotBeingRestored(tx, stack.name);
     const before = snapshotOf(tx, stack.name);
     const result = yield* deployStackInSteps(tx, this.#input(tx, stack, { options, caller }), this.#ports);
     const actions: PlanAction[] = [];

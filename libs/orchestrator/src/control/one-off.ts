@@ -1,5 +1,13 @@
 import { SwarmError, defined } from '@skep/kernel';
-import { supports, type Actor, type OneOffOptions, type Service, type Task } from '@skep/model';
+import {
+  STACK_LABEL,
+  supports,
+  type Actor,
+  type OneOffOptions,
+  type Service,
+  type Task,
+  type TaskSpec,
+} from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { AddressAllocator } from '../allocator/ipam.ts';
@@ -8,10 +16,12 @@ import { nameOfNode } from '../nodes/node-name.ts';
 import { oneOffNetworks } from '../one-off/one-off-networks.ts';
 import { oneOffSpecOf } from '../one-off/one-off-spec.ts';
 import { placeOneOff } from '../one-off/place-one-off.ts';
+import type { Placement } from '../scheduler/schedule.ts';
 import { isActive, isAlive } from '../tasks/slot.ts';
 import { concurrentTasks, exclusiveClaims, isGlobal } from '../volumes/claims.ts';
 import { invalidField } from './env.ts';
 import { resolveNode, resolveService } from './resolve.ts';
+import { assertNotHeld } from './stack-restore/hold.ts';
 
 export interface OneOffRequest {
   /** An ID or name. */
@@ -19,6 +29,8 @@ export interface OneOffRequest {
   readonly options: OneOffOptions;
   readonly actor: Actor;
   readonly requestId: string;
+  /** For the check of a restore drill: the task has this spec and node, and joins no network of the service. */
+  readonly sandbox?: { readonly task: TaskSpec; readonly nodeId: string; readonly slot: number };
 }
 
 /** @throws SwarmError `failed_precondition` that names the managers to upgrade. */
@@ -32,20 +44,30 @@ export function assertOneOffSupport(tx: ReadTx): void {
  */
 export function createOneOff(
   tx: WriteTx,
-  { service: ref, options, actor, requestId }: OneOffRequest,
+  { service: ref, options, actor, requestId, sandbox }: OneOffRequest,
   { id, allocator }: { readonly id: string; readonly allocator: AddressAllocator },
 ): Task {
   assertOneOffSupport(tx);
   const service = resolveService(tx, ref);
-  const selected = options.node === undefined ? undefined : resolveNode(tx, options.node);
+  assertNotHeld(tx, service.spec.labels?.[STACK_LABEL]);
+  const node = sandbox?.nodeId ?? options.node;
+  const selected = node === undefined ? undefined : resolveNode(tx, node);
   if (selected !== undefined && !supports(selected, 'oneOffStreams')) {
     const message = `Skep on ${nameOfNode(selected)} is too old for one-off tasks; upgrade that node`;
     throw new SwarmError('failed_precondition', message);
   }
-  assertNoSecondWriter(tx, service, options);
-  const spec = oneOffSpecOf(service, options);
-  const slot = slotOf(tx, service, { slot: options.slot, nodeId: selected?.id });
-  const { nodeId, generic } = placeOneOff(tx, { service, task: { id, spec, slot }, nodeId: selected?.id });
+  const { spec, slot, nodeId, generic, networks } =
+    sandbox === undefined
+      ? {
+          ...placeWithService(tx, service, options, { id, nodeId: selected?.id }),
+          networks: oneOffNetworks(tx, service, allocator),
+        }
+      : {
+          ...sandbox,
+          spec: oneOffSpecOf({ ...service, spec: { ...service.spec, task: sandbox.task } }, options),
+          generic: [],
+          networks: [],
+        };
   const { cols, rows, env, timeoutMs } = options;
   const terminalSize = cols === undefined || rows === undefined ? undefined : { cols, rows };
   return tx.create(
@@ -62,11 +84,23 @@ export function createOneOff(
       labels: service.spec.labels,
       status: { state: 'assigned' as const, atMs: tx.nowMs, message: 'scheduler assigned task to node' },
       desiredState: 'running' as const,
-      networks: oneOffNetworks(tx, service, allocator),
+      networks,
       assignedGenericResources: generic.length === 0 ? undefined : [...generic],
       requestId,
     }),
   );
+}
+
+function placeWithService(
+  tx: WriteTx,
+  service: Service,
+  options: OneOffOptions,
+  { id, nodeId }: { readonly id: string; readonly nodeId: string | undefined },
+): Placement & Pick<Task, 'spec' | 'slot'> {
+  assertNoSecondWriter(tx, service, options);
+  const spec = oneOffSpecOf(service, options);
+  const slot = slotOf(tx, service, { slot: options.slot, nodeId });
+  return { ...placeOneOff(tx, { service, task: { id, spec, slot }, nodeId }), spec, slot };
 }
 
 /** Without a command, the task would run the service's own program on data that another instance has open. */

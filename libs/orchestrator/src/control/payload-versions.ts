@@ -19,6 +19,12 @@ const NAME_LENGTH_MAX = 64;
 export const originalNameOf = ({ spec }: Secret | Config): string | undefined =>
   spec.labels?.[ORIGINAL_NAME_LABEL];
 
+/** Returns the spec that a secret or config had while it was the newest version. */
+export function originalSpecOf({ spec }: Secret | Config): Secret['spec'] {
+  const { [ORIGINAL_NAME_LABEL]: name, ...labels } = spec.labels ?? {};
+  return name === undefined ? spec : { ...spec, name, labels };
+}
+
 /** Renames a secret or config to `name.N` to free its name. Services and rollbacks can still use it. */
 export function retirePayload(tx: WriteTx, kind: PayloadKind, payload: Secret | Config): void {
   const { labels } = payload.spec;

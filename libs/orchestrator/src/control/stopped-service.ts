@@ -2,6 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import { STACK_LABEL, type Service, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { holdingRestore } from './stack-restore/hold.ts';
+
 const stackOf = ({ labels }: ServiceSpec): string | undefined => labels?.[STACK_LABEL];
 
 /** @throws SwarmError `failed_precondition` if the service's stack is stopped. */
@@ -25,6 +27,10 @@ export function assertStaysInStack(service: Service, spec: ServiceSpec): void {
 /** Returns the field `stopped` of a new service, which is stopped if its stack is. */
 export function stoppedField(tx: ReadTx, spec: ServiceSpec): Pick<Service, 'stopped'> {
   const stack = stackOf(spec);
+  const restore = holdingRestore(tx, stack);
+  if (restore !== undefined) {
+    return { stopped: { by: restore.actor.name, sinceMs: restore.updatedAtMs } };
+  }
   const [sibling] = stack === undefined ? [] : tx.stoppedServices(stack);
   return sibling === undefined ? {} : { stopped: sibling.stopped };
 }

@@ -1,6 +1,7 @@
-import { compareTaskStates, type Task } from '@skep/model';
+import { STACK_LABEL, compareTaskStates, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { holdingRestore } from '../control/stack-restore/hold.ts';
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isActive, isAlive } from '../tasks/slot.ts';
@@ -22,6 +23,7 @@ const STOP_REASONS = {
   nodeDrained: 'its node was drained',
   nodeLost: 'its node is down or unreachable',
   volume: 'one of its volumes is being moved or restored',
+  restore: 'its stack is being restored',
   timeout: 'it exceeded its timeout',
   startTimeout: 'it did not start within 15 minutes',
 } as const;
@@ -69,6 +71,9 @@ function interruptionOf(tx: ReadTx, task: Task, isDrained: boolean): StopReason 
   const service = tx.get('service', task.oneOff?.serviceId ?? '');
   if (service === undefined || service.pendingDelete === true) {
     return 'serviceRemoved';
+  }
+  if (holdingRestore(tx, task.labels?.[STACK_LABEL]) !== undefined) {
+    return 'restore';
   }
   if (isDrained) {
     return 'nodeDrained';

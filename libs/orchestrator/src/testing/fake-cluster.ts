@@ -20,8 +20,8 @@ const isPending = ({ status }: Task): boolean => status.state === 'pending';
 /** A store with the control loops and fake agents that reach the desired state instantly. Does not support networks. */
 export class FakeCluster extends TestStore {
   /** Runs the loops and agents until the cluster has converged. */
-  settle(): void {
-    for (let round = 0; round < ROUNDS; round += 1) {
+  settle(rounds = ROUNDS): void {
+    for (let round = 0; round < rounds; round += 1) {
       this.nowMs += ROUND_MS;
       this.run((tx) => {
         this.#runLoops(tx);

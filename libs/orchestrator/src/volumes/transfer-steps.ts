@@ -8,6 +8,7 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { awaitsStackStop } from '../control/stack-restore/hold.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isNodeReachable } from '../tasks/slot.ts';
 import { heldNodeOf, liveTasksOn } from './holds.ts';
@@ -86,6 +87,7 @@ function copyStep(tx: ReadTx, transfer: VolumeTransfer, earlier: readonly Volume
 }
 
 const hasGroupStopped = (tx: ReadTx, transfer: VolumeTransfer): boolean =>
+  !awaitsStackStop(tx, transfer) &&
   siblingsOf(tx, transfer).every((other) => other.phase !== 'copying' && !hasLiveTasks(tx, other));
 
 /** Maximum consecutive attempts without progress: while services run, and while they are stopped. */

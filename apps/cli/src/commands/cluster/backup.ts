@@ -85,19 +85,25 @@ function registerRun(backup: Command): void {
     .handle<{ quiet?: boolean; volume?: string[] }>(async ({ connection: { client }, options }) => {
       const { volume: volumes = [] } = options;
       const fallback = (): Promise<{ item: Backup }> => client.call('makeBackup', {});
-      const item = requireBackup(
+      const item = printCreatedBackup(
         await (volumes.length === 0
           ? runBackupJob(client, { type: 'backup' }, { ...options, fallback })
           : runBackupJob(client, { type: 'backup', volumes }, options)),
       );
-      const outcome =
-        missingParts(item).length === 0 ? 'Created and verified backup' : 'Created incomplete backup';
-      print(`${outcome} ${item.name} in ${item.destination} (${formatBytes(item.sizeBytes ?? 0)}).`);
-      printContents(item, '');
       if (volumes.length > 0 && item.volumes?.some(({ error }) => error !== undefined) === true) {
         throw new SwarmError('failed_precondition', 'not all volumes were saved');
       }
     });
+}
+
+/** Prints the result of a backup job, and returns its backup. */
+export function printCreatedBackup(backup: Backup | undefined): Backup {
+  const item = requireBackup(backup);
+  const outcome =
+    missingParts(item).length === 0 ? 'Created and verified backup' : 'Created incomplete backup';
+  print(`${outcome} ${item.name} in ${item.destination} (${formatBytes(item.sizeBytes ?? 0)}).`);
+  printContents(item, '');
+  return item;
 }
 
 function requireBackup(backup: Backup | undefined): Backup {

@@ -14,6 +14,7 @@ import { serviceNotes, printServices } from '../service/service.ts';
 import { registerLogs } from '../task/logs.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
 import { noteRemainingVolumes } from '../volume/placements.ts';
+import { registerStackBackup } from './backup.ts';
 import { printPlannedBuilds, withBuiltImages, withExistingImages } from './builds.ts';
 import { REBUILD_HELP, followSync, parseRebuild, withBuildSetting } from './git-builds.ts';
 import { explainOldManager, storedGit, withStoredSource } from './git-settings.ts';
@@ -29,6 +30,7 @@ import {
 import { registerHistory } from './history.ts';
 import { readInput, type FileOptions, type StackInput } from './input.ts';
 import { printDeferred, renderPlan } from './plan.ts';
+import { registerStackRestore } from './restore.ts';
 import { registerStopAndStart } from './stop.ts';
 import { readTemplate, type TemplateInput, type TemplateOptions } from './template.ts';
 
@@ -50,6 +52,8 @@ export function registerStack(program: Command): void {
   registerDeploy(stack);
   registerRollback(stack);
   registerStopAndStart(stack);
+  registerStackBackup(stack);
+  registerStackRestore(stack);
   registerLists(stack);
   registerHistory(stack);
   registerRevisions(stack);

@@ -7,6 +7,7 @@ import { PlanningModule } from '../../planning/planning.module.ts';
 import { ServicesModule } from '../services/services.module.ts';
 import { gitSyncProvider, templateCatalogProvider } from './git-sync.provider.ts';
 import { StackGitController } from './stack-git.controller.ts';
+import { StackRestoreController } from './stack-restore.controller.ts';
 import { StackStopController } from './stack-stop.controller.ts';
 import { StacksController } from './stacks.controller.ts';
 import { TemplateRepositoriesController } from './template-repositories.controller.ts';
@@ -16,6 +17,7 @@ import { WebhookController } from './webhook.controller.ts';
   imports: [AgentsModule, HistoryModule, PlanningModule, ServicesModule],
   controllers: [
     StackGitController,
+    StackRestoreController,
     StackStopController,
     StacksController,
     TemplateRepositoriesController,

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 
 import { runStepsInSlices } from '@skep/io/concurrency';
 import { defined } from '@skep/kernel';
-import { KINDS, Store } from '@skep/store';
+import { KINDS, Store, type ReadTx } from '@skep/store';
 
 import { openBackup } from './backup-file.ts';
 
@@ -22,9 +22,7 @@ export interface BackupContents {
  */
 export async function inspectBackup(file: Uint8Array, passphrase: string): Promise<BackupContents> {
   const { header, data, history } = await openBackup(file, passphrase);
-  const store = new Store();
-  await runStepsInSlices(store.restoreInSteps(data), 1, setImmediate);
-  const tx = store.view();
+  const tx = await loadState(data);
   const counts = KINDS.map((kind): [string, number] => [kind, tx.count(kind)]);
   return defined({
     clusterId: header.clusterId,
@@ -33,4 +31,22 @@ export async function inspectBackup(file: Uint8Array, passphrase: string): Promi
     objects: Object.fromEntries(counts.filter(([, count]) => count > 0)),
     history,
   });
+}
+
+/** The cluster state at the time of a backup. */
+export interface SavedState {
+  readonly state: ReadTx;
+  readonly createdAtMs: number;
+}
+
+/** Throws like {@link inspectBackup}. */
+export async function readSavedState(file: Uint8Array, passphrase: string): Promise<SavedState> {
+  const { header, data } = await openBackup(file, passphrase);
+  return { state: await loadState(data), createdAtMs: header.createdAtMs };
+}
+
+async function loadState(data: Uint8Array): Promise<ReadTx> {
+  const store = new Store();
+  await runStepsInSlices(store.restoreInSteps(data), 1, setImmediate);
+  return store.view();
 }

@@ -7,6 +7,7 @@ import { dependencyIdsOf } from '../../reconciler/reconcile-stopped.ts';
 import { cancelRuns } from '../../schedules/advance.ts';
 import { scheduleFacts, writeSchedule } from '../../schedules/run-schedule.ts';
 import { withNextTick } from '../schedule-labels.ts';
+import { assertNotHeld } from '../stack-restore/hold.ts';
 import { objectsOfStack } from './stack.ts';
 
 /** The services that one call changes, so that the change fits into one Raft entry. */
@@ -36,9 +37,10 @@ export function stopStack(tx: WriteTx, name: string, by: string): StackBatch {
 
 /**
  * Starts the stopped services of a stack, dependencies first. Schedules continue with their next tick.
- * @throws SwarmError `not_found`.
+ * @throws SwarmError `not_found`, or `failed_precondition` while a restore holds the stack.
  */
 export function startStack(tx: WriteTx, name: string): StackBatch {
+  assertNotHeld(tx, name);
   const pending = inStartOrder(tx, name).filter(({ stopped }) => stopped !== undefined);
   return changeBatch(pending, (service) => {
     if (service.schedule !== undefined) {

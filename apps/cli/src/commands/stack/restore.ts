@@ -1,0 +1,191 @@
+import { LINEARIZABLE, type BodyOf, type StackRestorePlan, type StackRestoreView } from '@skep/contract';
+import { SwarmError, defined, formatBytes } from '@skep/kernel';
+
+import type { Connection } from '../../connection/connection.ts';
+import { retryWhileNoLeader } from '../../connection/retry.ts';
+import { ago, noteWarnings, print } from '../../terminal/output.ts';
+import { requireConfirmation } from '../../terminal/prompts.ts';
+import { ByteProgress } from '../../wait/byte-progress.ts';
+import { timeoutMs, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
+import { pollUntilDone } from '../../wait/poll.ts';
+import { servicesOf } from '../../wait/stack-deploy.ts';
+import type { Command } from '../command.ts';
+import { addPassphraseOption, readPassphraseFile, type PassphraseFlag } from '../volume/backup-jobs.ts';
+
+interface RestoreOptions extends WaitFlags, PassphraseFlag {
+  readonly from?: string;
+  readonly as?: string;
+  readonly to?: string;
+  readonly allowMissing?: boolean;
+  readonly start: boolean;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  readonly status?: boolean;
+  readonly cancel?: boolean;
+  readonly abandon?: boolean;
+}
+
+/** Registers `swarm stack restore`. */
+export function registerStackRestore(parent: Command): void {
+  const command = parent
+    .command('restore <stack>')
+    .description('restore the data of a stack, and the revision that wrote it, from one backup')
+    .examples(
+      'swarm stack restore shop --dry-run',
+      'swarm stack restore shop',
+      'swarm stack restore shop --as staging',
+    )
+    .option('--from <backup>', 'backup to restore from (default: the one with the newest data)')
+    .option('--as <name>', 'restore an isolated copy under another name')
+    .option('--to <node>', 'node for a new copy, and for the data of lost nodes')
+    .option('--allow-missing', 'accept a backup that lacks some volumes')
+    .option('--no-start', 'leave the stack stopped')
+    .option('--dry-run', 'show the plan, and change nothing')
+    .option('-y, --yes', 'overwrite services and data without a prompt')
+    .option('--status', 'wait for the latest restore, and show its result')
+    .option('--cancel', 'cancel the restore that is in progress')
+    .option('--abandon', 'allow a partly restored stack to start');
+  addPassphraseOption(command)
+    .waitOptions('for the stack to be restored and to start')
+    .handle<RestoreOptions>(async ({ connection, options, args: [stack = ''] }) => {
+      const { dryRun, status, cancel, abandon, as: target = stack } = options;
+      if ([dryRun, status, cancel, abandon].filter(Boolean).length > 1) {
+        throw new SwarmError(
+          'invalid_argument',
+          'use only one of --dry-run, --status, --cancel and --abandon',
+        );
+      }
+      if (status === true) {
+        await follow(connection, target, options);
+      } else if (cancel === true || abandon === true) {
+        await end(connection, target, options);
+      } else {
+        await restore(connection, stack, options);
+      }
+    });
+}
+
+async function restore(connection: Connection, stack: string, options: RestoreOptions): Promise<void> {
+  const { client } = connection;
+  const { from: backup, as, to: toNode, allowMissing, start } = options;
+  const params = { stack };
+  const body = defined<BodyOf<'restoreStack'>>({
+    backup,
+    as,
+    toNode,
+    allowMissing,
+    start,
+    passphrase: readPassphraseFile(options),
+  });
+  const { plan } = await client.call('restoreStack', { params, body: { ...body, dryRun: true } });
+  planLines(plan).forEach((line) => print(line));
+  noteWarnings(plan.warnings);
+  if (options.dryRun === true) {
+    return;
+  }
+  if (plan.needsReplace) {
+    await requireConfirmation(`Overwrite stack ${plan.stack}? Its current data will be lost.`, options);
+  }
+  const replace = plan.needsReplace || options.yes === true;
+  await client.call('restoreStack', { params, body: { ...body, backup: plan.backup, replace } });
+  if (options.detach === true) {
+    print(continuesHint(plan.stack));
+  } else {
+    await follow(connection, plan.stack, options);
+  }
+}
+
+function planLines({
+  stack,
+  backup,
+  backupAtMs,
+  revision,
+  volumes,
+  services,
+  omitted,
+}: StackRestorePlan): string[] {
+  const line = (verb: string, text: string): string => `  ${verb.padEnd(10)}${text}`;
+  return [
+    `Restore of stack ${stack} from ${backup} (${ago(backupAtMs)}${revision === undefined ? '' : `, revision ${String(revision)}`}):`,
+    ...volumes.map(({ name, node, sizeBytes, overwrites }) =>
+      line(
+        overwrites ? 'overwrite' : 'create',
+        `volume ${name} on ${node}${sizeBytes === undefined ? '' : ` (${formatBytes(sizeBytes)})`}`,
+      ),
+    ),
+    ...services.map(({ op, name, image }) => line(op, `service ${name} (${image.replace(/@.*/, '')})`)),
+    ...omitted.map(({ kind, name, reason }) => line('leave out', `${kind} ${name}: ${reason}`)),
+  ];
+}
+
+const continuesHint = (stack: string): string =>
+  `The restore continues.\n  Progress: swarm stack restore ${stack} --status\n  Cancel:   swarm stack restore ${stack} --cancel`;
+
+async function follow(connection: Connection, stack: string, flags: WaitFlags): Promise<void> {
+  const { phase, backup, error = phase } = await waitForEnd(connection, stack, flags);
+  if (phase !== 'completed') {
+    throw new SwarmError('failed_precondition', `the restore of stack ${stack} did not complete: ${error}`);
+  }
+  print(`Stack ${stack} was restored from ${backup}.`);
+  const services = await retryWhileNoLeader(() => servicesOf(connection, stack));
+  if (services.some(({ stopped }) => stopped !== undefined)) {
+    print(`To start it: swarm stack start ${stack}`);
+  } else {
+    await waitForConvergence(connection, services, flags);
+  }
+}
+
+async function end(connection: Connection, stack: string, options: RestoreOptions): Promise<void> {
+  const abandon = options.abandon === true;
+  await connection.client.call('cancelStackRestore', { params: { stack }, body: { abandon } });
+  if (abandon) {
+    print(
+      `The restore was abandoned. To start the stack with the data that it has: swarm stack start ${stack}`,
+    );
+  } else if (options.detach !== true) {
+    const { error } = await waitForEnd(connection, stack, options);
+    if (error === undefined) {
+      throw new SwarmError(
+        'failed_precondition',
+        `the restore of stack ${stack} completed before it could be cancelled`,
+      );
+    }
+    print(`The restore of stack ${stack} has ended: ${error}`);
+  }
+}
+
+async function waitForEnd(
+  { client }: Connection,
+  stack: string,
+  flags: WaitFlags,
+): Promise<StackRestoreView> {
+  const progress = new ByteProgress(flags.quiet !== true);
+  try {
+    return await pollUntilDone({
+      limitMs: timeoutMs(flags),
+      detachHint: continuesHint(stack),
+      onOutage: (error) => progress.showOutage(error),
+      check: async (signal) => {
+        const { item } = await client.call('getStackRestore', {
+          params: { stack },
+          headers: LINEARIZABLE,
+          signal,
+        });
+        if (item === undefined) {
+          throw new SwarmError('not_found', `stack ${stack} has no recent restore`);
+        }
+        if (item.endedAtMs !== undefined) {
+          return item;
+        }
+        progress.show({
+          title: `restore of ${stack}: ${item.phase}`,
+          bytes: item.transfers.reduce((sum, { bytes }) => sum + bytes, 0),
+          retryReason: item.transfers.find(({ error }) => error !== undefined)?.error,
+        });
+        return undefined;
+      },
+    });
+  } finally {
+    progress.line.clear();
+  }
+}

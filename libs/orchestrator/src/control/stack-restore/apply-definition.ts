@@ -1,0 +1,133 @@
+import { defined } from '@skep/kernel';
+import type { Service, Stack, StackDefinition, StackRestore } from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { restoreImageDigest } from '../../tasks/image-digests.ts';
+import { skipRun } from '../../tasks/skipped-run.ts';
+import { precondition } from '../../volumes/transfer-plan.ts';
+import type { ControlEnv } from '../env.ts';
+import { assertStackDomains } from '../service-routes.ts';
+import { createService, removeService, updateService } from '../service.ts';
+import { objectsOfStack, removalOf } from '../stacks/stack-prune.ts';
+import type { StackChange } from '../stacks/stack-service.ts';
+import { deployStackBatch, putStack, type DeployStackResult } from '../stacks/stack.ts';
+import { belongsTo } from './saved-stack.ts';
+
+type Restore = Pick<StackRestore, 'stack' | 'backup' | 'actor'> & { readonly definition: StackDefinition };
+
+/** Restores up to `limit` networks, secrets and configs. External ones are only created, if they are missing. */
+export function applyObjects(
+  tx: WriteTx,
+  { stack, actor, definition }: Restore,
+  env: ControlEnv,
+  limit = Infinity,
+): StackChange[] {
+  const payloads = (kind: 'secret' | 'config'): StackDefinition['secrets'] =>
+    definition[`${kind}s`].filter(
+      ({ spec }) => belongsTo(stack, spec) || tx.byName(kind, spec.name) === undefined,
+    );
+  const objects = { networks: definition.networks, secrets: payloads('secret'), configs: payloads('config') };
+  return deployStackBatch(tx, { ...objects, name: stack, services: [], deployedBy: actor.name, limit }, env);
+}
+
+/**
+ * Makes a saved definition the next revision of its stack. No later revision remains as the target of a rollback.
+ * @throws SwarmError the errors of a deploy.
+ */
+export function applyDefinition(tx: WriteTx, restore: Restore, env: ControlEnv): DeployStackResult {
+  const { stack, definition } = restore;
+  assertNamesFree(tx, restore);
+  const isKept = ({ spec: { name, mode } }: Service): boolean =>
+    definition.services.some(({ spec }) => spec.name === name && spec.mode.type === mode.type);
+  const changes = [
+    ...applyObjects(tx, restore, env),
+    ...objectsOfStack(tx, stack)
+      .services.filter((service) => !isKept(service))
+      .map(({ id }) => removalOf(removeService(tx, id))),
+    ...definition.services.map((service) => applyService(tx, service, env)),
+  ];
+  assertStackDomains(tx, stack, []);
+  return { stack: putRevision(tx, restore, env), changes };
+}
+
+function assertNamesFree(tx: ReadTx, { stack, definition }: Restore): void {
+  const specs = {
+    service: definition.services.map(({ spec }) => spec),
+    network: definition.networks,
+    secret: definition.secrets.map(({ spec }) => spec),
+    config: definition.configs.map(({ spec }) => spec),
+  };
+  for (const kind of ['service', 'network', 'secret', 'config'] as const) {
+    for (const spec of specs[kind]) {
+      const existing = tx.byName(kind, spec.name);
+      if (existing !== undefined && belongsTo(stack, spec) && !belongsTo(stack, existing.spec)) {
+        throw precondition(
+          `${kind} ${spec.name} exists and does not belong to stack ${stack}; remove it, or choose another name with --as`,
+        );
+      }
+    }
+  }
+}
+
+function applyService(
+  tx: WriteTx,
+  { spec, digest, isOneShot }: StackDefinition['services'][number],
+  env: ControlEnv,
+): StackChange {
+  const existing = tx.byName('service', spec.name);
+  const { id } =
+    existing === undefined
+      ? createService(tx, spec, env, true)
+      : updateService(tx, { service: existing.id, spec, isStackDeploy: true, isRollback: true });
+  // The data has the migrations of this revision, and of no later one.
+  const service = tx.patch('service', id, {
+    preStart: undefined,
+    updateStatus: undefined,
+    previousSpec: undefined,
+    previousSpecVersion: undefined,
+    isPreviousUnserved: undefined,
+    lastGood: undefined,
+    priorGood: undefined,
+  });
+  if (digest !== undefined) {
+    restoreImageDigest(tx, service, digest);
+  }
+  if (isOneShot) {
+    skipRun(tx, service);
+  }
+  return { kind: 'service', op: existing === undefined ? 'create' : 'update', id, name: spec.name };
+}
+
+function putRevision(
+  tx: WriteTx,
+  { stack: name, backup, actor, definition }: Restore,
+  env: ControlEnv,
+): Stack {
+  const { source, variables, packed, failureAction } = definition;
+  const ids = (['secret', 'config'] as const).flatMap((kind) =>
+    definition[`${kind}s`]
+      .filter(({ spec }) => belongsTo(name, spec))
+      .map(({ spec }) => [`${kind}/${spec.name}`, tx.byName(kind, spec.name)?.id ?? ''] as const),
+  );
+  const revision = {
+    name,
+    payloads: Object.fromEntries(ids),
+    deployedBy: actor.name,
+    message: `restore of ${backup}`,
+  };
+  const stack = putStack(tx, defined({ ...revision, source, variables, packed, failureAction }), env);
+  const others = (stack.copies ?? []).map((copy) => copy.revision).filter((each) => each !== stack.revision);
+  return tx.update(
+    'stack',
+    defined<Stack>({
+      ...stack,
+      restoredFrom: backup,
+      // A deploy of one of the other revisions must run its migrations.
+      releases: { good: [], unproven: others },
+      git: stack.git && { ...stack.git, error: { message: gitPauseMessage(name), sinceMs: tx.nowMs } },
+    }),
+  );
+}
+
+const gitPauseMessage = (stack: string): string =>
+  `paused by the restore of a backup; to deploy the newest commit and resume, run "swarm stack git --sync ${stack}"`;

@@ -1,0 +1,109 @@
+// Reads a stack from the cluster state in a backup.
+import { defined } from '@skep/kernel';
+import { STACK_LABEL, type Service, type ServiceSpec, type StackDefinition } from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { runsOnce } from '../../tasks/good-revision.ts';
+import { imageDigestOf } from '../../tasks/image-digests.ts';
+import { originalNameOf, originalSpecOf, type PayloadKind } from '../payload-versions.ts';
+import { objectIdsOf } from '../retained-objects.ts';
+import { objectsOfStack } from '../stacks/stack-prune.ts';
+
+/** Something that a restore leaves out. */
+export interface Omission {
+  readonly kind: 'volume' | 'mount' | 'port' | 'label' | 'network' | 'host-access' | 'git';
+  readonly name: string;
+  readonly reason: string;
+}
+
+export const belongsTo = (stack: string, { labels }: Pick<ServiceSpec, 'labels'>): boolean =>
+  labels?.[STACK_LABEL] === stack;
+
+/** Returns the revision that wrote a service's data. An update counts only if one of its tasks is running. */
+export function writingSpecOf(saved: ReadTx, { id, spec, lastGood }: Service): ServiceSpec {
+  const isUpdated =
+    lastGood === undefined ||
+    saved
+      .tasksByService(id)
+      .some(({ specVersion, status }) => specVersion > lastGood.specVersion && status.state === 'running');
+  return isUpdated ? spec : lastGood.spec;
+}
+
+/** Returns the services of a stack, and the objects that they use, including external ones. */
+export function savedDefinition(saved: ReadTx, name: string): StackDefinition {
+  const owned = objectsOfStack(saved, name);
+  const services = owned.services.map((service) => ({ service, spec: writingSpecOf(saved, service) }));
+  const usedIds = [...new Set(services.flatMap(({ spec }) => objectIdsOf(spec)))];
+  const secrets = payloadsOf(saved, 'secret', usedIds);
+  const configs = payloadsOf(saved, 'config', usedIds);
+  const nameOf = (id: string): string =>
+    (secrets.get(id) ?? configs.get(id) ?? saved.get('network', id))?.spec.name ?? id;
+  const stack = saved.byName('stack', name);
+  // The Compose file of a release that was not running does not describe these services.
+  const file = services.every(({ service, spec }) => spec === service.spec) ? stack : undefined;
+  return defined<StackDefinition>({
+    services: services.map(({ service, spec }) =>
+      defined({
+        spec: withReferences(spec, (_kind, { id }) => nameOf(id)),
+        digest: imageDigestOf(service, spec),
+        isOneShot: runsOnce(saved, service),
+      }),
+    ),
+    networks: usedIds.flatMap((id) => saved.get('network', id)?.spec ?? []),
+    secrets: [...secrets.values()],
+    configs: [...configs.values()],
+    source: file?.source,
+    variables: file?.variables,
+    packed: file?.copies?.find(({ revision }) => revision === file.revision)?.packed,
+    failureAction: stack?.failureAction,
+  });
+}
+
+/** A previous version gets its original name back, unless another version is in use too. */
+function payloadsOf(
+  saved: ReadTx,
+  kind: PayloadKind,
+  ids: readonly string[],
+): Map<string, StackDefinition['secrets'][number]> {
+  const used = ids.flatMap((id) => saved.get(kind, id) ?? []);
+  const versions = Map.groupBy(used, (payload) => originalNameOf(payload) ?? payload.spec.name);
+  return new Map(
+    used.map((payload) => {
+      const original = originalSpecOf(payload);
+      const spec = versions.get(original.name)?.length === 1 ? original : payload.spec;
+      return [payload.id, { spec, data: payload.data }];
+    }),
+  );
+}
+
+/** Replaces each reference to a network, secret or config with a reference by name. */
+export function withReferences(
+  spec: ServiceSpec,
+  nameOf: (
+    kind: PayloadKind | 'network',
+    reference: { readonly id: string; readonly name: string },
+  ) => string,
+): ServiceSpec {
+  const { container, networks } = spec.task;
+  const task = defined({
+    ...spec.task,
+    networks: networks?.map((each) => ({
+      ...each,
+      target: nameOf('network', { id: each.target, name: each.target }),
+    })),
+    container: defined({
+      ...container,
+      secrets: container.secrets?.map(({ secretId: id, secretName: name, file }) => ({
+        secretId: '',
+        secretName: nameOf('secret', { id, name }),
+        file,
+      })),
+      configs: container.configs?.map(({ configId: id, configName: name, file }) => ({
+        configId: '',
+        configName: nameOf('config', { id, name }),
+        file,
+      })),
+    }),
+  });
+  return { ...spec, task };
+}

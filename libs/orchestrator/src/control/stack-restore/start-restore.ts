@@ -1,0 +1,329 @@
+import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
+import {
+  FILE_DIGEST_LABEL,
+  IMAGE_WATCH_LABEL,
+  StackDefinition,
+  volumeIdOf,
+  type Actor,
+  type ServiceSpec,
+  type StackRestore,
+} from '@skep/model';
+import { ENTRY_CHANGES_MAX, type ReadTx, type WriteTx } from '@skep/store';
+
+import { assertManagersSupport } from '../../nodes/manager-level.ts';
+import { matchesPlacement } from '../../nodes/node-fitness.ts';
+import { nodeTitle } from '../../nodes/node-name.ts';
+import { mayHaveData } from '../../volumes/locate.ts';
+import { volumeSourcesOf } from '../../volumes/needed-volumes.ts';
+import { precondition, repinned } from '../../volumes/transfer-plan.ts';
+import { VolumeIndex } from '../../volumes/volume-index.ts';
+import { invalidField, type ControlEnv } from '../env.ts';
+import { objectsOfStack } from '../stacks/stack-prune.ts';
+import { restoreVolumes } from '../volumes/volume-restore.ts';
+import { assertNewest } from './choose-backup.ts';
+import { assertNotBeingRestored, holdingRestore } from './hold.ts';
+import { planData, type DataRequest, type PlannedData } from './plan-data.ts';
+import { belongsTo, savedDefinition, type Omission } from './saved-stack.ts';
+import { StackCopy } from './stack-copy.ts';
+
+/** The last entry of a restore also writes the stack, the deployment and the restore. */
+const CHANGES_MAX = ENTRY_CHANGES_MAX - 3;
+
+export interface StackRestoreRequest extends DataRequest {
+  readonly as?: string | undefined;
+  readonly toNode?: string | undefined;
+  readonly replace?: boolean | undefined;
+  readonly start?: boolean | undefined;
+  readonly passphrase?: string | undefined;
+  readonly actor: Actor;
+}
+
+interface PlacedData extends PlannedData {
+  readonly nodeId: string;
+  readonly overwrites: boolean;
+}
+
+export interface StartedRestore {
+  readonly restore: StackRestore & { readonly definition: StackDefinition };
+  readonly volumes: readonly PlacedData[];
+  readonly needsReplace: boolean;
+  readonly omitted: Omission[];
+  readonly warnings: string[];
+}
+
+/**
+ * Starts the restore of a stack. Nothing that runs changes yet.
+ * @throws SwarmError `not_found`, `invalid_argument`, `failed_precondition`, `already_exists`, `too_large`.
+ */
+export function startStackRestore(
+  tx: WriteTx,
+  request: StackRestoreRequest,
+  env: ControlEnv,
+): StartedRestore {
+  const { stack: sourceStack, as, saved, backup, actor, start = true } = request;
+  const stack = as ?? sourceStack;
+  assertManagersSupport(tx, 'stackRestores', 'restores of stacks');
+  assertNotBeingRestored(tx, stack);
+  const source = savedDefinition(saved, sourceStack);
+  const stackCopy = as === undefined ? undefined : new StackCopy(source, sourceStack, as);
+  const unplaced = stackCopy?.definition ?? source;
+  const { restores, omitted } = planData(tx, request, stackCopy);
+  assertConsistent(request, restores);
+  assertTarget(tx, request, unplaced, restores);
+  const exists = objectsOfStack(tx, stack).services.length > 0;
+  if (exists && request.replace !== true) {
+    throw invalidField(
+      'replace',
+      `stack ${stack} exists; set "replace" to overwrite its services and data`,
+      'required',
+    );
+  }
+  const id = env.newId();
+  const volumes = startTransfers(tx, { ...request, groupId: id }, restores, env);
+  const services = unplaced.services.map((each) => ({
+    ...each,
+    spec: withoutImageWatch(followData(tx, each.spec, volumes)),
+  }));
+  const definition = { ...unplaced, services };
+  const isPartial = holdingRestore(tx, stack)?.isPartial;
+  tx.list('stackRestore')
+    .filter((each) => each.stack === stack)
+    .forEach((each) => tx.remove('stackRestore', each.id));
+  const bindings = volumes.map(({ name, nodeId, users }) => ({ name, nodeId, users }));
+  const restore = tx.create(
+    'stackRestore',
+    defined({
+      id,
+      stack,
+      sourceStack,
+      backup,
+      actor,
+      phase: 'copying' as const,
+      definition,
+      bindings,
+      start,
+      isPartial,
+    }),
+  );
+  return {
+    restore: { ...restore, definition },
+    volumes,
+    needsReplace: exists || volumes.some(({ overwrites }) => overwrites),
+    omitted: [...omitted, ...(stackCopy?.omitted ?? []), ...automationOf(tx, request, unplaced)],
+    warnings: warningsOf(tx, request, unplaced, volumes),
+  };
+}
+
+/** Checks that the backup has one state of the stack, and that it is the newest unless the user selected it. */
+function assertConsistent(request: StackRestoreRequest, restores: readonly PlannedData[]): void {
+  const { stack, saved, backup } = request;
+  const remedy = 'select another backup from "swarm backup ls" with --from';
+  if (objectsOfStack(saved, stack).services.length === 0) {
+    throw new SwarmError('not_found', `stack ${stack} not found in ${backup}; ${remedy}`);
+  }
+  if (holdingRestore(saved, stack) !== undefined) {
+    throw precondition(`stack ${stack} was partly restored at the time of ${backup}; ${remedy}`);
+  }
+  const { revision = Infinity } = saved.byName('stack', stack) ?? {};
+  if (restores.some(({ copy }) => copy.stack === stack && (copy.revision ?? 0) > revision)) {
+    throw precondition(
+      `stack ${stack} was deployed during ${backup}, which lacks the revision that wrote its data; ${remedy}, or use "swarm volume restore"`,
+    );
+  }
+  if (!request.isSelected) {
+    assertNewest(
+      restores.map(({ copy }) => copy),
+      request.copies,
+    );
+  }
+}
+
+function assertTarget(
+  tx: ReadTx,
+  request: StackRestoreRequest,
+  definition: StackDefinition,
+  restores: readonly PlannedData[],
+): void {
+  const { as, stack, saved } = request;
+  const specs = definition.services.map(({ spec }) => spec);
+  const dropped = objectsOfStack(tx, as ?? stack).services.filter(
+    ({ spec }) => !specs.some(({ name }) => name === spec.name),
+  );
+  if (specs.length + 2 * (dropped.length + restores.length) > CHANGES_MAX) {
+    throw new SwarmError(
+      'too_large',
+      `stack ${stack} has too many services and volumes for one atomic restore; stop it, and use "swarm volume restore"`,
+    );
+  }
+  for (const spec of specs.filter((each) =>
+    volumeSourcesOf(each).some((name) => name.includes('.Service.ID')),
+  )) {
+    if (as !== undefined || tx.byName('service', spec.name)?.id !== saved.byName('service', spec.name)?.id) {
+      throw precondition(
+        `a volume name of ${spec.name} contains the service ID, which the restore would change; use "swarm volume restore --as"`,
+      );
+    }
+  }
+  if (as !== undefined) {
+    assertSeparate(tx, { ...request, as }, definition, restores);
+  }
+}
+
+/** Checks that the names of a copy are valid, and that they are not those of another stack's data. */
+function assertSeparate(
+  tx: ReadTx,
+  { as, stack }: { readonly as: string; readonly stack: string },
+  definition: StackDefinition,
+  restores: readonly PlannedData[],
+): void {
+  if (as.toLowerCase() === stack.toLowerCase() || (tx.byName('stack', as)?.name ?? as) !== as) {
+    throw invalidField(
+      'as',
+      `the name ${as} is taken by the original, or differs from a stack's name only in case; choose another name`,
+    );
+  }
+  const issue = StackDefinition.safeParse(definition).error?.issues.find(
+    ({ path }) => path.at(-1) === 'name',
+  );
+  if (issue !== undefined) {
+    throw invalidField('as', `the name ${as} is too long for the objects of the stack: ${issue.message}`);
+  }
+  const index = new VolumeIndex(tx);
+  for (const name of [
+    ...restores.map((each) => each.name),
+    ...definition.services.flatMap(({ spec }) => volumeSourcesOf(spec)),
+  ]) {
+    const user =
+      outsideUsers(index, as, name)[0] ??
+      (restores.some(({ copy }) => copy.name === name) ? stack : undefined);
+    if (user !== undefined) {
+      throw invalidField(
+        'as',
+        `the copy would use volume ${name}, which belongs to ${user}; choose another name`,
+      );
+    }
+  }
+}
+
+function outsideUsers(index: VolumeIndex, stack: string, volume: string): string[] {
+  const users = new Set([
+    ...index.servicesOf(volume),
+    ...index.copies(volume).flatMap((copy) => index.boundServices(copy)),
+  ]);
+  return [...users].filter(({ spec }) => !belongsTo(stack, spec)).map(({ spec }) => spec.name);
+}
+
+function startTransfers(
+  tx: WriteTx,
+  request: StackRestoreRequest & { readonly groupId: string },
+  restores: readonly PlannedData[],
+  env: ControlEnv,
+): PlacedData[] {
+  const { copies, toNode, replace, passphrase, groupId } = request;
+  const transfers = restoreVolumes(tx, { copies, restores, toNode, replace, passphrase, groupId }, env);
+  return restores.map((restore) => {
+    const { name, copy } = restore;
+    const transfer = transfers.find(
+      ({ backup, volumes }) => backup?.node === copy.node && volumes.some((each) => each.name === name),
+    );
+    if (transfer?.groupId !== groupId) {
+      throw precondition(`volume ${name} is being restored; wait for that restore to finish, or cancel it`);
+    }
+    const target = tx.get('volume', volumeIdOf(transfer.toNodeId, name));
+    return { ...restore, nodeId: transfer.toNodeId, overwrites: target !== undefined && mayHaveData(target) };
+  });
+}
+
+/** A constraint that names the node of the data at the time of the backup follows the data. */
+function followData(tx: ReadTx, spec: ServiceSpec, volumes: readonly PlacedData[]): ServiceSpec {
+  const data = volumes.find(({ users }) => users.some(({ service }) => service === spec.name));
+  const node = data && tx.get('node', data.nodeId);
+  if (data === undefined || node === undefined) {
+    return spec;
+  }
+  const moved = repinned(spec, data.origin, node);
+  if (node.spec.availability !== 'active' || !matchesPlacement(node, moved.task)) {
+    throw invalidField(
+      'toNode',
+      `${data.name} would be restored to ${nodeTitle(tx, node.id)}, where ${spec.name} cannot run; activate or label that node, or select another with --to`,
+    );
+  }
+  return moved;
+}
+
+/** The watch would deploy a newer image at once. Without the file digest, the next deploy turns it on again. */
+function withoutImageWatch(spec: ServiceSpec): ServiceSpec {
+  const { [IMAGE_WATCH_LABEL]: watch, [FILE_DIGEST_LABEL]: _digest, ...labels } = spec.labels ?? {};
+  return watch === undefined ? spec : { ...spec, labels };
+}
+
+/** Returns the automatic updates that do not apply to the restored stack. */
+function automationOf(
+  tx: ReadTx,
+  { stack, as = stack, saved }: StackRestoreRequest,
+  { services }: StackDefinition,
+): Omission[] {
+  const current = tx.byName('stack', as)?.git;
+  const git = current ?? saved.byName('stack', stack)?.git;
+  const reason =
+    current === undefined
+      ? 'Git sync would replace the restored revision'
+      : `Git sync pauses until the next deploy or "swarm stack git --sync ${as}"`;
+  const watches = services
+    .filter(({ spec }) => spec.labels?.[IMAGE_WATCH_LABEL] !== undefined)
+    .map(({ spec }): Omission => ({
+      kind: 'label',
+      name: `${IMAGE_WATCH_LABEL} of ${spec.name}`,
+      reason: 'the image watch is off until the next deploy',
+    }));
+  return git === undefined ? watches : [{ kind: 'git', name: git.address, reason }, ...watches];
+}
+
+function warningsOf(
+  tx: ReadTx,
+  request: StackRestoreRequest,
+  definition: StackDefinition,
+  volumes: readonly PlacedData[],
+): string[] {
+  const { as, stack: source, saved, backup } = request;
+  const stack = as ?? source;
+  const index = new VolumeIndex(tx);
+  const error = tx.list('backup').find(({ name }) => name === backup)?.error;
+  return [
+    ...(error === undefined ? [] : [`${backup} has an error: ${error}`]),
+    ...volumes
+      .filter(({ copy }) => copy.isDamaged === true)
+      .map(({ copy }) => `the copy of ${copy.name} is marked as damaged`),
+    ...(as === undefined
+      ? []
+      : [`the copy has the environment and secrets of ${source}, so it can reach the same external systems`]),
+    ...objectsOfStack(saved, source)
+      .services.filter(({ lastGood }) => lastGood !== undefined)
+      .map(
+        ({ spec }) =>
+          `an update of ${spec.name} was unfinished at the time of the backup; the revision that was running is restored`,
+      ),
+    ...volumes.flatMap(({ name }) =>
+      outsideUsers(index, stack, name).map(
+        (user) => `service ${user} also uses ${name}, and restarts on the restored data`,
+      ),
+    ),
+    ...volumes
+      .filter(({ origin, nodeId }) => origin.nodeId !== nodeId)
+      .map(
+        ({ name, origin, nodeId }) =>
+          `${name} was on ${origin.nodeName}; its services and their node constraints follow it to ${nodeTitle(tx, nodeId)}`,
+      ),
+    ...(['secret', 'config'] as const).flatMap((kind) =>
+      definition[`${kind}s`]
+        .filter(
+          ({ spec, data }) => !belongsTo(stack, spec) && !isDeepEqual(tx.byName(kind, spec.name)?.data, data),
+        )
+        .map(({ spec: { name } }) =>
+          tx.byName(kind, name) === undefined
+            ? `the external ${kind} ${name} no longer exists, and is created from the backup`
+            : `the external ${kind} ${name} has changed since the backup, and keeps its current value`,
+        ),
+    ),
+  ];
+}
