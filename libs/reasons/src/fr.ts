@@ -215,15 +215,15 @@ export const fr: Texts = {
     'sched.volumeStale':
       'Retrouvez la copie à jour, ou restaurez le volume depuis une sauvegarde. « swarm volume use » sélectionne une copie obsolète, sans les écritures ultérieures.',
     'sched.volumeEmpty':
-      'Montez son disque, ou restaurez le volume. Pour démarrer sans les données, lancez « swarm volume use » avec --empty.',
+      'Montez son disque, ou restaurez le volume. Pour démarrer sans les données, lancez « swarm volume use » avec --empty.',
     'sched.volumeAbsent':
-      'Montez son disque, ou restaurez le volume. Pour démarrer sans les données, lancez « swarm volume use » avec --empty.',
+      'Montez son disque, ou restaurez le volume. Pour démarrer sans les données, lancez « swarm volume use » avec --empty.',
     'sched.volumeOutdated':
-      'Restaurez la dernière sauvegarde, ou acceptez cette copie avec « swarm volume use ».',
+      'Restaurez la dernière sauvegarde, ou acceptez cette copie avec « swarm volume use ».',
     'sched.volumeDiverged':
-      'Chaque copie contient des écritures absentes de l’autre. Comparez-les, puis choisissez-en une avec « swarm volume use ».',
+      'Chaque copie contient des écritures absentes de l’autre. Comparez-les, puis choisissez-en une avec « swarm volume use ».',
     'sched.volumeSuperseded':
-      'Démarrez le nœud qui a la copie à jour. S’il est perdu, restaurez le volume, ou choisissez une copie avec « swarm volume use ».',
+      'Démarrez le nœud qui a la copie à jour. S’il est perdu, restaurez le volume, ou choisissez une copie avec « swarm volume use ».',
     'volume.held': 'Une nouvelle tâche démarre dès que les données sont disponibles.',
     'sched.volumeMissing': 'Créez le volume sur un nœud, ou restaurez-le depuis une sauvegarde.',
     'sched.volumeNotShared': 'Ajoutez le pilote et ses options au montage, ou créez le volume sur ce nœud.',

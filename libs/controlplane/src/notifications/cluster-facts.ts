@@ -11,6 +11,7 @@ import { serviceSummary } from '../state/service-summary.ts';
 import type { ClusterFacts } from './condition-types.ts';
 import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
 import { usageReadings } from './usage-conditions.ts';
+import { boundCopies } from './volume-conditions.ts';
 import { incidentOf, type VolumeEvent } from './volume-events.ts';
 
 /** Collects the inputs of the alert conditions from the store and the node reports. */
@@ -39,6 +40,7 @@ export function clusterFacts(
     dockerListener: dockerListenerFacts(tx),
     backup: isScheduled ? backupProblems(tx, nowMs) : undefined,
     isRecovering: isScheduled && cluster?.recovery !== undefined,
+    copies: boundCopies(tx),
     incidents: events.map((event) => incidentOf(tx, event)),
     nowMs,
   };

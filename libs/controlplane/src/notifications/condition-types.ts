@@ -80,6 +80,7 @@ export interface ClusterFacts {
   readonly backup: readonly BackupProblem[] | undefined;
   /** The cluster was restored from a backup, and scheduled backups are paused. */
   readonly isRecovering: boolean;
+  readonly copies?: readonly BoundCopy[];
   readonly incidents: readonly VolumeIncident[];
   readonly nowMs: number;
 }
@@ -90,4 +91,11 @@ export interface VolumeIncident extends Omit<Subject, 'kind'> {
   readonly id: string;
   readonly severity: NotificationSeverity;
   readonly finding: Finding;
+}
+
+/** A copy that services are bound to. It has a condition while it holds their tasks, even if none is due to start. */
+export interface BoundCopy {
+  readonly key: string;
+  readonly subject: Subject;
+  readonly condition: Condition | undefined;
 }

@@ -74,7 +74,7 @@ function isOpen({ sentOf }: ClusterFacts, key: string): boolean {
 }
 
 export function evaluateConditions(facts: ClusterFacts): Evaluation {
-  const { nodes, services, autoscalers = [] } = facts;
+  const { nodes, services, autoscalers = [], copies = [] } = facts;
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const summaries = new Map(services.map((each) => [each.service.id, each]));
   // Only a leader evaluates, so there is a quorum.
@@ -84,7 +84,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
   const readings = (facts.readings ?? []).filter(({ subject }) => thresholds[`${subject.metric}Percent`] > 0);
   const subjects = new Map<string, Subject>([
     ['failover', FAILOVER_SUBJECT],
-    ...readings.map(({ key, subject }) => [key, subject] as const),
+    ...[...readings, ...copies].map(({ key, subject }) => [key, subject] as const),
   ]);
   const nodeOf: NodeLookup = (id) => byId.get(id);
   const outages = services.flatMap((each) => outageCondition(each, nodeOf) ?? []);
@@ -96,6 +96,7 @@ export function evaluateConditions(facts: ClusterFacts): Evaluation {
       ...services.flatMap((each) => unreportedRun(each, facts) ?? []).filter(({ key }) => !current.has(key)),
       ...autoscalers.flatMap((status) => autoscaleCondition(status, summaries.get(status.id)) ?? []),
       ...services.flatMap(({ service }) => missedRunEvent(service, facts.nowMs) ?? []),
+      ...copies.flatMap(({ condition }) => condition ?? []),
       ...facts.incidents.map(incidentCondition),
       ...nodes.flatMap(nodeConditions),
       ...certificateConditions(facts),

@@ -5,13 +5,18 @@ import {
   type ObservedVolume,
   type ServiceSpec,
   type TaskReason,
+  type VolumeTransfer,
 } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { createService } from '../control/service.ts';
+import { resolveTransfer } from '../control/volumes/volume-transfer.ts';
 import { applyInventories } from '../volumes/inventory.ts';
+import { enterPhase, nextTransferStep } from '../volumes/transfer-steps.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { aSpec } from './test-store.ts';
+
+const NEXT = { copy: 'stopping', sync: 'switching', commit: 'completed' } as const;
 
 export const mount = (source: string, changes: Partial<Mount> = {}): Mount => ({
   type: 'volume',
@@ -42,9 +47,13 @@ export class VolumeCluster extends FakeCluster {
     }
   }
 
+  protected get sessionLevel(): string {
+    return '9';
+  }
+
   override addNode(id: string): Node {
     const { description } = super.addNode(id);
-    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: '9' } };
+    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: this.sessionLevel } };
     return this.run((tx) => tx.patch('node', id, { description: description && { ...description, engine } }));
   }
 
@@ -82,6 +91,23 @@ export class VolumeCluster extends FakeCluster {
       ...observed,
     }));
     this.run((tx) => applyInventories(tx, [{ nodeId, volumes, transferIds, isComplete: true }]));
+  }
+
+  /** Runs a transfer as if all work on the nodes succeeded, until it is in phase `until` or can go no further. */
+  drive({ id }: VolumeTransfer, until = 'completed'): VolumeTransfer {
+    for (;;) {
+      const transfer = resolveTransfer(this.view, id);
+      const isDone = transfer.phase === until || transfer.endedAtMs !== undefined;
+      const step = isDone ? undefined : nextTransferStep(this.view, transfer);
+      if (step === undefined || step.kind === 'wait') {
+        return transfer;
+      }
+      this.change((tx) =>
+        step.kind === 'enter'
+          ? enterPhase(tx, transfer, step.phase, step.error)
+          : enterPhase(tx, transfer, NEXT[step.kind]),
+      );
+    }
   }
 
   /** The nodes on which the slots of a service run, in the order of the slots. */

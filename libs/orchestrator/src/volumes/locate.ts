@@ -17,7 +17,7 @@ import { hasUsers, isSuperseded, problemOf } from './copy-problems.ts';
 import { heldNodeOf, isStoppingTasks } from './holds.ts';
 import { siblingsOf } from './transfer-groups.ts';
 import { hasUser, isFailoverEnabled, type VolumeIndex } from './volume-index.ts';
-import { WAIT, isCopyLost } from './wait-reasons.ts';
+import { WAIT, explainProblem, isCopyLost } from './wait-reasons.ts';
 
 /** The placement restrictions that one volume imposes on a task. If no field is set, any node is allowed. */
 export interface Location {
@@ -91,11 +91,15 @@ function dataWait(index: VolumeIndex, copies: readonly Volume[]): Explanation | 
   for (const copy of copies) {
     const problem = problemOf(index, copy);
     if (problem !== undefined) {
-      return WAIT.problem(copy, problem);
+      return explainProblem(copy, problem);
     }
   }
-  const unconfirmed = copies.find((copy) => copy.expectedDataId !== undefined && !isCopyLost(index.tx, copy));
-  return unconfirmed && WAIT.searching(unconfirmed.name);
+  const reachable = copies.filter((copy) => copy.stale === undefined && !isCopyLost(index.tx, copy));
+  const unconfirmed = reachable.find(({ expectedDataId }) => expectedDataId !== undefined);
+  const unmarked = reachable.find(({ pendingMark }) => pendingMark !== undefined);
+  return unconfirmed === undefined
+    ? unmarked && WAIT.moving(unmarked.name, unmarked.nodeName)
+    : WAIT.searching(unconfirmed.name);
 }
 
 /** A task waits for a transfer unless it must use a copy that the transfer does not touch. */

@@ -1,30 +1,10 @@
-import type { VolumeTransfer } from '@skep/model';
 import { describe, expect, test } from 'vitest';
 
 import { scaleService } from '../control/service.ts';
 import { recoverVolumes, restoreVolume } from '../control/volumes/volume-restore.ts';
 import { cancelTransfer, moveNodeVolumes, moveVolume } from '../control/volumes/volume-transfer.ts';
 import { VolumeCluster, mount, withMounts } from '../testing/volume-cluster.ts';
-import { enterPhase, nextTransferStep, stepAfterFailure } from './transfer-steps.ts';
-
-const NEXT = { copy: 'stopping', sync: 'switching', commit: 'completed' } as const;
-
-/** Runs a transfer as if all work on the nodes succeeded, until it is in phase `until` or can go no further. */
-function drive(cluster: VolumeCluster, { id }: VolumeTransfer, until = 'completed'): VolumeTransfer {
-  for (;;) {
-    const transfer = cluster.view.get('volumeTransfer', id)!;
-    const step =
-      transfer.phase === until || transfer.endedAtMs ? undefined : nextTransferStep(cluster.view, transfer);
-    if (step === undefined || step.kind === 'wait') {
-      return transfer;
-    }
-    cluster.change((tx) =>
-      step.kind === 'enter'
-        ? enterPhase(tx, transfer, step.phase, step.error)
-        : enterPhase(tx, transfer, NEXT[step.kind]),
-    );
-  }
-}
+import { enterPhase, stepAfterFailure } from './transfer-steps.ts';
 
 /** A database with two volumes, pinned to node `a`, and a service that shares one of them. */
 function withDatabase(): VolumeCluster {
@@ -47,11 +27,11 @@ describe('a move', () => {
     expect(transfer.volumes.map(({ name }) => name)).toEqual(['data', 'wal']);
     expect(move(cluster).id).toBe(transfer.id);
 
-    drive(cluster, transfer, 'syncing');
+    cluster.drive(transfer, 'syncing');
     expect([...cluster.nodesOf('db'), ...cluster.nodesOf('archiver')]).toEqual([]);
     expect(cluster.reasonOf('db')?.code).toBe('sched.volumeMoving');
 
-    expect(drive(cluster, transfer).phase).toBe('completed');
+    expect(cluster.drive(transfer).phase).toBe('completed');
     expect([...cluster.nodesOf('db'), ...cluster.nodesOf('archiver')]).toEqual(['b', 'b']);
     expect(cluster.view.byName('service', 'db')?.spec.task.placement?.constraints).toEqual([
       'node.hostname == host-b',
@@ -61,7 +41,7 @@ describe('a move', () => {
     expect(cluster.errorOf((tx) => moveVolume(tx, { volume: 'data', to: 'a' }, cluster))).toContain(
       '--replace',
     );
-    drive(cluster, move(cluster, 'a', true));
+    cluster.drive(move(cluster, 'a', true));
     expect(cluster.nodesOf('db')).toEqual(['a']);
   });
 
@@ -69,31 +49,31 @@ describe('a move', () => {
     'restarts the service when the target fails in %s',
     (phase) => {
       const cluster = withDatabase();
-      const transfer = drive(cluster, move(cluster), phase);
+      const transfer = cluster.drive(move(cluster), phase);
       cluster.setNode('b', 'down');
-      expect(drive(cluster, transfer)).toMatchObject({
+      expect(cluster.drive(transfer)).toMatchObject({
         phase: 'copying',
         error: 'waiting for host-b, which is down',
       });
       expect(cluster.nodesOf('db')).toEqual(['a']);
       cluster.setNode('b', 'ready');
-      drive(cluster, transfer);
+      cluster.drive(transfer);
       expect(cluster.nodesOf('db')).toEqual(['b']);
     },
   );
 
   test('restarts the service when the target is disconnected', () => {
     const cluster = withDatabase();
-    const transfer = drive(cluster, move(cluster), 'syncing');
+    const transfer = cluster.drive(move(cluster), 'syncing');
     cluster.run((tx) => tx.patch('node', 'b', { status: { state: 'disconnected', addr: '' } }));
-    expect(drive(cluster, transfer).error).toBe('waiting for host-b, which is disconnected');
+    expect(cluster.drive(transfer).error).toBe('waiting for host-b, which is disconnected');
     expect(cluster.nodesOf('db')).toEqual(['a']);
   });
 
   test('does not delay the removal of a copy that it has created', () => {
     const cluster = new VolumeCluster();
     cluster.report('a', { data: {} });
-    const transfer = drive(cluster, move(cluster), 'switching');
+    const transfer = cluster.drive(move(cluster), 'switching');
     cluster.run((tx) => enterPhase(tx, transfer, 'completed'));
     cluster.report('b', { data: {} });
     cluster.report('b', {});
@@ -102,9 +82,9 @@ describe('a move', () => {
 
   test('that is cancelled changes nothing', () => {
     const cluster = withDatabase();
-    const transfer = drive(cluster, move(cluster), 'syncing');
+    const transfer = cluster.drive(move(cluster), 'syncing');
     cluster.run((tx) => cancelTransfer(tx, transfer.id));
-    expect(drive(cluster, transfer).phase).toBe('cancelled');
+    expect(cluster.drive(transfer).phase).toBe('cancelled');
     expect(cluster.nodesOf('db')).toEqual(['a']);
     expect(
       cluster.view
@@ -118,7 +98,7 @@ describe('a move', () => {
     const cluster = withDatabase();
     const { id, spec } = cluster.view.byName('service', 'db')!;
     cluster.run((tx) => tx.patch('service', id, { priorGood: { spec, specVersion: 0 } }));
-    drive(cluster, move(cluster));
+    cluster.drive(move(cluster));
     const { placement } = cluster.view.get('service', id)!.priorGood!.spec.task;
     expect(placement?.constraints).toEqual(['node.hostname == host-b']);
   });
@@ -138,9 +118,9 @@ describe('a move', () => {
     const { transfers } = cluster.run((tx) => moveNodeVolumes(tx, { node: 'a', drain: true }, cluster));
     const availability = () => cluster.view.get('node', 'a')?.spec.availability;
     expect(transfers).toHaveLength(2);
-    drive(cluster, transfers[0]!);
+    cluster.drive(transfers[0]!);
     expect(availability()).toBe('active');
-    drive(cluster, transfers[1]!);
+    cluster.drive(transfers[1]!);
     expect(availability()).toBe('drain');
     expect(['db', 'archiver', 'redis'].flatMap((name) => cluster.nodesOf(name))).toHaveLength(3);
   });
@@ -163,7 +143,7 @@ describe('a move to a node whose old copy is deleted during the move', () => {
 
   test('keeps the bindings until the node has reported its state after the move', () => {
     const { cluster, transfer, target } = setUp();
-    drive(cluster, transfer, 'switching');
+    cluster.drive(transfer, 'switching');
     cluster.run((tx) => enterPhase(tx, transfer, 'completed'));
     cluster.report('b', {});
     expect(target()?.users).toEqual([{ service: 'db', slot: 1 }]);
@@ -178,7 +158,7 @@ describe('a move to a node whose old copy is deleted during the move', () => {
     'does not make the new copy current in the phase %s',
     (phase) => {
       const { cluster, transfer, target } = setUp();
-      drive(cluster, transfer, 'switching');
+      cluster.drive(transfer, 'switching');
       cluster.change((tx) => enterPhase(tx, transfer, phase));
       cluster.report('b', { data: { copyId: 'created-by-the-move' } }, [transfer.id]);
       expect(target()?.stale?.reason).toBe('incomplete');
@@ -199,7 +179,7 @@ describe('a restore', () => {
     expect(transfers).toMatchObject([
       { backup: { name: '2' }, volumes: [{ name: 'data' }, { name: 'wal' }] },
     ]);
-    drive(cluster, transfers[0]!);
+    cluster.drive(transfers[0]!);
     cluster.setNode('a', 'ready');
     expect([...cluster.nodesOf('db'), ...cluster.nodesOf('archiver')]).toEqual(['c', 'c']);
     expect(cluster.view.get('volume', 'a/data')?.stale?.reason).toBe('replaced');
@@ -223,15 +203,15 @@ describe('a restore', () => {
     const renamed = cluster.run((tx) =>
       restoreVolume(tx, { volume: 'data', toVolume: 'peek', copies }, cluster),
     );
-    drive(cluster, renamed, 'syncing');
+    cluster.drive(renamed, 'syncing');
     expect(cluster.nodesOf('db')).toEqual(['a']);
-    drive(cluster, renamed);
+    cluster.drive(renamed);
     const replacing = cluster.run((tx) =>
       restoreVolume(tx, { volume: 'data', replace: true, copies }, cluster),
     );
-    drive(cluster, replacing, 'syncing');
+    cluster.drive(replacing, 'syncing');
     expect(cluster.nodesOf('db')).toEqual([]);
-    drive(cluster, replacing);
+    cluster.drive(replacing);
     expect(cluster.nodesOf('db')).toEqual(['a']);
   });
 

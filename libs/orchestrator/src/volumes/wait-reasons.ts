@@ -51,6 +51,9 @@ const PROBLEMS = {
 export const describeProblem = ({ name, nodeName }: Volume, problem: CopyProblem): string =>
   `volume ${name} on ${nodeName} ${PROBLEMS[problem][1]}`;
 
+export const explainProblem = (copy: Volume, problem: CopyProblem): Explanation =>
+  waiting(PROBLEMS[problem][0], { volume: copy.name, node: copy.nodeName }, describeProblem(copy, problem));
+
 /** Builders for the reasons why a task waits for a volume. Each names the volume and, if applicable, the node. */
 export const WAIT = {
   nodeUnavailable({ name, nodeName }: Volume, state: keyof typeof UNAVAILABLE): Explanation {
@@ -72,8 +75,6 @@ export const WAIT = {
     const nodes = nodeNames(copies);
     return waiting('volumeStale', { volume, nodes }, `the copy of volume ${volume} on ${nodes} is stale`);
   },
-  problem: (copy: Volume, problem: CopyProblem): Explanation =>
-    waiting(PROBLEMS[problem][0], { volume: copy.name, node: copy.nodeName }, describeProblem(copy, problem)),
   missing: (volume: string): Explanation =>
     waiting('volumeMissing', { volume }, `external volume ${volume} does not exist`),
   notShared(volume: string, copies: readonly Volume[]): Explanation {

@@ -26,6 +26,7 @@ const countMissing = (acknowledged: readonly number[], { writes }: Copy): number
 /**
  * The checkers for the data of volumes. They see what the hosts do, not what the cluster has recorded.
  *
+ * - anytime_newestCopyIsUsed: no task starts on a copy of its data while a host has a newer one.
  * - anytime_taskHasItsData: a task starts only on a copy with every write that was acknowledged before.
  * - anytime_oneWriterPerSlot: two tasks of one slot never write a volume at the same time.
  * - anytime_lastCopyIsKept: a complete copy is deleted or overwritten only while another one exists.
@@ -41,10 +42,24 @@ export class AnytimeDataIsKept {
     return this.#writeCount;
   }
 
-  onStarted(writer: Writer, copy: Copy): void {
+  /** Whether a copy has every write that was acknowledged for a slot. */
+  isComplete(writer: Pick<Writer, 'slot' | 'hasOwnCopy'>, copy: Copy): boolean {
+    return countMissing(this.#historyOf(writer, copy.name), copy) === 0;
+  }
+
+  /** `all` are the copies of that name on all hosts. */
+  onStarted(writer: Writer, copy: Copy, all: readonly Copy[]): void {
     const { taskId, slot } = writer;
     const task = `task ${taskId} of ${slot} on ${copy.nodeId}`;
     const missing = countMissing(this.#historyOf(writer, copy.name), copy);
+    const newer =
+      missing > 0 && copy.writes.length > 0 ? all.find((each) => this.isComplete(writer, each)) : undefined;
+    if (newer !== undefined) {
+      throw new Violation(
+        'anytime_newestCopyIsUsed',
+        `${task} starts on a copy of ${copy.name} that is ${String(missing)} writes behind the one on ${newer.nodeId}`,
+      );
+    }
     if (missing > 0) {
       throw new Violation(
         'anytime_taskHasItsData',
@@ -90,7 +105,7 @@ export class AnytimeDataIsKept {
     }
   }
 
-  #historyOf({ slot, hasOwnCopy }: Writer, volume: string): number[] {
+  #historyOf({ slot, hasOwnCopy }: Pick<Writer, 'slot' | 'hasOwnCopy'>, volume: string): number[] {
     const bySlot = this.#acknowledged.get(volume) ?? new Map<string, number[]>();
     const key = hasOwnCopy ? slot : '';
     const history = bySlot.get(key) ?? [];

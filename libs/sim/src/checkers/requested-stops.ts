@@ -48,6 +48,7 @@ function affectedTasks(tx: ReadTx, event: StoreEvent): readonly Task[] {
       return tx.tasksByService(event.id);
     case 'node':
       return tx.tasksByNode(event.id);
+    case 'cluster':
     case 'volumeTransfer':
       return tx.list('task');
     default:
@@ -65,8 +66,9 @@ function isStopRequested(tx: ReadTx, task: Task): boolean {
   ) {
     return true;
   }
+  const isRestored = tx.cluster()?.recovery !== undefined && task.spec.container.mounts !== undefined;
   const isDrained = tx.get('node', task.nodeId ?? '')?.spec.availability === 'drain';
-  return isDrained || isRunCancelled(service, task) || isVolumeMoving(tx, task);
+  return isDrained || isRunCancelled(service, task) || isVolumeMoving(tx, task) || isRestored;
 }
 
 /** Whether the run of a job has reached its timeout, or the next run replaces it. */

@@ -88,6 +88,8 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
   const managers = random.pick([1, 3]);
   return {
     ...storage,
+    // Copies get no marks while a manager runs an earlier version.
+    stateRestoresPerMinute: 0,
     managers,
     hosts,
     safetyMs: 70_000 + random.nextInt(40_000),

@@ -37,6 +37,7 @@ export const PLANTS = {
   storage: [
     'forgetVolumes',
     'skipFinalPass',
+    'forgetLineage',
     'allowConcurrentWrites',
     'discardDeletesSource',
     'stallPull',

@@ -1,4 +1,13 @@
-import { SwarmError, type Prng } from '@skep/kernel';
+import { SwarmError, defined, type Prng } from '@skep/kernel';
+import {
+  advanceLineage,
+  commitLineage,
+  isDataDirectory,
+  markLineage,
+  newLineage,
+  type CopyLineage,
+  type ObservedVolume,
+} from '@skep/model';
 import type { HostResponse, VolumeReport, VolumeRequest } from '@skep/wire';
 
 import type { Copy } from '../checkers/anytime-data-is-kept.ts';
@@ -9,8 +18,8 @@ type RequestOf<K extends VolumeRequest['ask']> = Extract<VolumeRequest, { ask: K
 
 export interface SimVolume extends Copy {
   readonly copyId: string;
-  /** Identifies the data across moves. */
-  readonly dataId: string;
+  readonly writer: string;
+  lineage: CopyLineage;
   readonly writes: number[];
   /** The transfer that created it. */
   readonly transferId?: string;
@@ -58,17 +67,13 @@ export class HostVolumes {
 
   constructor(ports: HostVolumesPorts) {
     this.#ports = ports;
+    ports.host.agent.engine.isFenced = (name) => this.#lineageOf(name)?.stale !== undefined;
   }
 
   get report(): VolumeReport {
     return {
       t: 'volumes',
-      volumes: [...this.volumes.values()].map(({ name, copyId, writes }) => ({
-        name,
-        copyId,
-        storage: 'local',
-        hasData: writes.length > 0,
-      })),
+      volumes: [...this.volumes.values()].map((volume) => ({ name: volume.name, ...this.#observe(volume) })),
       transferIds: [...this.#staged.keys()],
     };
   }
@@ -76,6 +81,14 @@ export class HostVolumes {
   /** Returns a volume, and creates an empty one if there is none, as the engine does for a mount. */
   open(name: string): SimVolume {
     return this.volumes.get(name) ?? this.#put({ name, writes: [] });
+  }
+
+  /** Starts a new generation, as the agent does for a container and for a snapshot. */
+  advance(name: string): SimVolume {
+    const volume = this.open(name);
+    volume.lineage = advanceLineage(volume.lineage, volume.writer);
+    this.#ports.onChanged();
+    return volume;
   }
 
   append(name: string, write: number): void {
@@ -112,7 +125,14 @@ export class HostVolumes {
 
   handle(request: VolumeRequest): HostResponse<VolumeRequest['ask']> {
     switch (request.ask) {
-      case 'findDirectory':
+      case 'findDirectory': {
+        const found = this.volumes.get(request.path);
+        return found === undefined ? null : this.#observe(found);
+      }
+      case 'forgetDirectory':
+        throw new Error('no simulated user forgets a directory');
+      case 'markVolume':
+        this.#mark(request);
         return null;
       case 'offerVolume':
         return this.#offer(request);
@@ -135,13 +155,49 @@ export class HostVolumes {
     return this.#memory;
   }
 
-  #put(content: Omit<SimVolume, 'nodeId' | 'copyId' | 'dataId'>, dataId?: string): SimVolume {
+  /** Planted bug: the disk has no lineage, so only the cluster state knows which copy is current. */
+  #lineageOf(name: string): CopyLineage | undefined {
+    return this.#ports.plant === 'forgetLineage' ? undefined : this.volumes.get(name)?.lineage;
+  }
+
+  #observe({ name, copyId, writes }: SimVolume): ObservedVolume {
+    return defined<ObservedVolume>({
+      copyId,
+      storage: 'local',
+      hasData: writes.length > 0,
+      lineage: this.#lineageOf(name),
+    });
+  }
+
+  #require(name: string): SimVolume {
+    const volume = this.volumes.get(name);
+    if (volume === undefined) {
+      throw new SwarmError('not_found', `no such volume: ${name}`);
+    }
+    return volume;
+  }
+
+  #mark({ volume: name, mark }: RequestOf<'markVolume'>): void {
+    const volume = isDataDirectory(name) ? this.open(name) : this.#require(name);
+    volume.lineage = markLineage(volume.lineage, mark, volume.writer);
+    this.#ports.onChanged();
+  }
+
+  #put(
+    content: Pick<SimVolume, 'name' | 'writes' | 'transferId'>,
+    commit?: RequestOf<'commitVolume'>,
+  ): SimVolume {
     const { nodeId } = this.#ports.host;
     this.#created += 1;
-    const id = `${nodeId}-${String(this.#created)}`;
-    // As on a real agent, a volume keeps its copy ID when a transfer replaces its files.
-    const copyId = this.volumes.get(content.name)?.copyId ?? id;
-    const volume = { ...content, nodeId, copyId, dataId: dataId ?? id };
+    const writer = `${nodeId}-${String(this.#created)}`;
+    const old = this.volumes.get(content.name);
+    const lineage =
+      commit === undefined
+        ? newLineage(writer, writer)
+        : commitLineage(old?.lineage, { ...commit, dataId: commit.dataId ?? writer }, writer);
+    // As on a real agent, a transfer that replaces the files changes the copy ID of a directory, but not of a volume.
+    const copyId = old === undefined || isDataDirectory(content.name) ? writer : old.copyId;
+    const volume = { ...content, nodeId, copyId, writer, lineage };
     this.volumes.set(volume.name, volume);
     this.#ports.onChanged();
     return volume;
@@ -149,15 +205,12 @@ export class HostVolumes {
 
   #offer(request: RequestOf<'offerVolume'>): HostResponse<'offerVolume'> {
     const { volume, isFinal } = request;
-    const dataId = this.volumes.get(volume)?.dataId;
-    if (dataId === undefined) {
-      throw new SwarmError('not_found', `no such volume: ${volume}`);
-    }
+    const { dataId, clock } = this.#require(volume).lineage;
     if (isFinal && this.isInUse(volume)) {
       throw new SwarmError('failed_precondition', `volume ${volume} is in use`);
     }
     this.#volatile.offers.set(keyOf(request), isFinal);
-    return { port: 1, labels: {}, dataId };
+    return { port: 1, labels: {}, dataId, clock };
   }
 
   #pull(request: RequestOf<'pullVolume'>): HostResponse<'pullVolume'> {
@@ -189,7 +242,8 @@ export class HostVolumes {
     return { isDone, bytes: isDone ? pass.writes.length : 0, totalBytes: pass.writes.length };
   }
 
-  #commit({ transferId, volume: name, replace, dataId }: RequestOf<'commitVolume'>): void {
+  #commit(request: RequestOf<'commitVolume'>): void {
+    const { transferId, volume: name, replace } = request;
     const writes = this.#staged.get(transferId)?.get(name);
     const old = this.volumes.get(name);
     const isOwn = old?.transferId === transferId;
@@ -202,8 +256,8 @@ export class HostVolumes {
     if (this.isInUse(name) || (old !== undefined && old.writes.length > 0 && !replace && !isOwn)) {
       throw new SwarmError('failed_precondition', `volume ${name} is in use or has data`);
     }
+    this.#put({ name, writes: [...writes], transferId }, request);
     this.#staged.get(transferId)?.delete(name);
-    this.#put({ name, writes: [...writes], transferId }, dataId);
     if (old !== undefined) {
       this.#ports.onDeleted(old);
     }

@@ -168,11 +168,21 @@ export class SimBackups {
     const { world, sessions, diskOf, random, scenario, plant } = this.#ports;
     const { manager } = access;
     const effect = () =>
-      [...diskOf(node).volumes.values()].map((source) => ({ source, writes: [...source.writes] }));
+      [...diskOf(node).volumes.values()]
+        .filter(({ lineage }) => lineage.stale === undefined)
+        .map((source) => ({
+          source,
+          ...diskOf(node).advance(source.name).lineage,
+          writes: [...source.writes],
+        }));
     const saved: SavedVolume[] = [];
     try {
-      for (const { source, writes } of await sessions.call(manager, { nodeId: node, workMs: 0, effect })) {
-        const { name, dataId } = source;
+      for (const { source, writes, dataId, clock } of await sessions.call(manager, {
+        nodeId: node,
+        workMs: 0,
+        effect,
+      })) {
+        const { name } = source;
         const record = manager.ports.view((tx) => tx.get('volume', volumeIdOf(node, name)));
         if (record?.stale !== undefined) {
           continue;
@@ -187,12 +197,12 @@ export class SimBackups {
           continue;
         }
         // Planted bug: after a failure, the live pass is stored although it missed an early write.
-        const copy = { backup, node, name, dataId, writes: hasFailed ? writes.slice(1) : writes };
+        const copy = { backup, node, name, dataId, clock, writes: hasFailed ? writes.slice(1) : writes };
         await this.#operate(access, () => {
           this.#copies.push(copy);
           this.#checker.onStored(copy, source);
         });
-        saved.push({ node, name });
+        saved.push({ node, name, dataId, clock });
       }
     } catch (error) {
       access.signal.throwIfAborted();

@@ -10,6 +10,7 @@ export interface StorageScenario extends SwarmScenario {
   /** The share of volume requests whose response is lost after they took effect. */
   readonly lostResponseShare: number;
   readonly fullDiskPerMinute: number;
+  readonly stateRestoresPerMinute: number;
   /** The shares of snapshots, and of operations on the backup destination, that fail. */
   readonly snapshotFailureShare: number;
   readonly destinationFailureShare: number;
@@ -35,5 +36,6 @@ export function drawStorageScenario(random: Prng): StorageScenario {
     fullDiskPerMinute: optionalRate(0.4, 4),
     snapshotFailureShare: optionalRate(0.6, 0.6),
     destinationFailureShare: optionalRate(0.4, 0.1),
+    stateRestoresPerMinute: optionalRate(0.7, 5),
   };
 }

@@ -1,6 +1,7 @@
 import { newObjectId, type Prng } from '@skep/kernel';
 import {
   CONCURRENT_WRITES_LABEL,
+  DATA_DIRECTORIES_LABEL,
   isTransferActive,
   volumeIdOf,
   type UpdateConfig,
@@ -30,10 +31,12 @@ import type { Command } from '../swarm/requests.ts';
 /** Its replicas mount one name, and each keeps its own copy. Its size is fixed, so that a slot always means one copy. */
 export const POOL = 'pool';
 
-/** `app` and `sidecar` share a volume, and `app` has a second one that must move with it. */
+const DIRECTORY = '/srv/app/data';
+
+/** `app` and `sidecar` share a volume, and `app` has a data directory that must move with it. */
 const SERVICES = [
   { name: 'db', volumes: ['db-data'], replicas: [0, 1, 1] },
-  { name: 'app', volumes: ['app-data', 'shared'], replicas: [0, 1, 1] },
+  { name: 'app', volumes: [DIRECTORY, 'shared'], replicas: [0, 1, 1] },
   { name: 'sidecar', volumes: ['shared'], replicas: [0, 1, 1] },
   { name: 'shard', volumes: ['shard-{{.Task.Slot}}'], replicas: [0, 1, 2, 3] },
   { name: POOL, volumes: ['pool-data'], replicas: [2] },
@@ -70,7 +73,7 @@ export class StorageWorkload {
       [1, () => (tx) => restartService(tx, { service })],
       [1, () => (tx) => removeService(tx, service)],
       [2, () => this.#availability()],
-      [4, () => this.#move()],
+      [6, () => this.#move()],
       [1, () => this.#moveAll()],
       [1, () => this.#cancel()],
       [2, () => this.#schedule()],
@@ -97,14 +100,17 @@ export class StorageWorkload {
 
   #create({ name, volumes }: Template, replicas: number): Command {
     const mounts = volumes.map((source, at) => ({
-      type: 'volume' as const,
+      type: source === DIRECTORY ? ('bind' as const) : ('volume' as const),
       source,
       target: `/data${String(at)}`,
     }));
     const spec = {
       name,
       // Planted bug: start-first stays in effect for a service that cannot share its files.
-      labels: this.#plant === 'allowConcurrentWrites' ? { [CONCURRENT_WRITES_LABEL]: 'true' } : {},
+      labels: {
+        [CONCURRENT_WRITES_LABEL]: String(this.#plant === 'allowConcurrentWrites'),
+        ...(name === 'app' && { [DATA_DIRECTORIES_LABEL]: DIRECTORY }),
+      },
       mode: { type: 'replicated', replicas } as const,
       update: this.#policy(),
       rollback: this.#policy(),
@@ -165,7 +171,7 @@ export class StorageWorkload {
   /** Overwrites the target only where its copy is stale. */
   #startMove(tx: WriteTx, { name, nodeId }: Pick<Volume, 'name' | 'nodeId'>, to: string): void {
     const target = tx.get('volume', volumeIdOf(to, name));
-    // `app-data` and `shared` move together, and either can have left a stale copy.
+    // The directory and `shared` move together, and either can have left a stale copy.
     const replace = name === 'pool-data' ? target?.stale !== undefined : true;
     moveVolume(tx, { volume: name, from: nodeId, to, replace }, this.env);
   }

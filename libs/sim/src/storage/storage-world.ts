@@ -10,7 +10,8 @@ import {
   type Volume,
   type VolumeTransfer,
 } from '@skep/model';
-import { overlappingTransfer } from '@skep/orchestrator';
+import { VolumeIndex, overlappingTransfer, problemOf } from '@skep/orchestrator';
+import { useVolume } from '@skep/orchestrator/control/volumes/volume';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 import type { HostResponse, VolumeRequest } from '@skep/wire';
 
@@ -25,8 +26,9 @@ import type { SimHost } from '../swarm/sim-host.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { SwarmWorld, ExtensionContext, Extensions } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
-import { HostVolumes } from './host-volumes.ts';
+import { HostVolumes, type SimVolume } from './host-volumes.ts';
 import { SimBackups } from './sim-backups.ts';
+import { StateRestores } from './state-restores.ts';
 import type { StorageScenario } from './storage-scenario.ts';
 import { POOL, StorageWorkload, pickAt } from './storage-workload.ts';
 import { VolumeSessions } from './volume-sessions.ts';
@@ -56,7 +58,10 @@ class StorageExtension implements WorldExtension {
   /** The latest committed version of every task and transfer. */
   readonly #tasks = new Map<string, Task>();
   readonly #transfers = new Map<string, VolumeTransfer>();
+  readonly #restores = new StateRestores();
+  readonly #dispatchers = new Map<string, ManagerParts['dispatcher']>();
   #copies: readonly Volume[] = [];
+  #restoreCount = 0;
 
   constructor({ world, random, plant }: ExtensionContext, scenario: StorageScenario) {
     const root = new Prng(world.seed);
@@ -99,12 +104,16 @@ class StorageExtension implements WorldExtension {
     world.queue.every(REMEDY_MS, () => {
       if (!world.isSafetyPhase) {
         world.guard(world.requests.command(this.#workload.remedy));
+        world.guard(world.requests.command((tx) => this.#selectCopy(tx)));
       }
     });
     schedulePoisson(schedule, this.#scenario.fullDiskPerMinute, () => {
       const disk = this.#disk(this.#random.pick(world.hosts).nodeId);
       disk.isDiskFull = true;
       world.queue.after(this.#random.nextInt(15_000), () => (disk.isDiskFull = false));
+    });
+    schedulePoisson(schedule, this.#scenario.stateRestoresPerMinute, () => {
+      world.guard(world.requests.command(this.#restores.command(this.#random.nextFloat())));
     });
     schedulePoisson(schedule, CLEANUPS_PER_MINUTE, () => this.#removeStaleCopy());
     schedulePoisson(schedule, BACKUPS_PER_MINUTE, () => this.#backups.runNow());
@@ -117,12 +126,13 @@ class StorageExtension implements WorldExtension {
       ...this.#backups.figures,
       writes: this.#checker.writeCount,
       moves,
+      stateRestores: this.#restoreCount,
       restores: completed.length - moves,
     };
   }
 
   engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(levelOf('volumeInventory')) } };
+    return { labels: { [SESSION_LEVEL_LABEL]: String(levelOf('copyLineage')) } };
   }
 
   setUp(tx: WriteTx): void {
@@ -131,6 +141,7 @@ class StorageExtension implements WorldExtension {
 
   duties(manager: ManagerParts): Duties {
     const { ports, dispatcher } = manager;
+    this.#dispatchers.set(manager.nodeId, dispatcher);
     const volumePorts: TransferPorts = {
       ...ports,
       reports: dispatcher.volumes,
@@ -170,7 +181,8 @@ class StorageExtension implements WorldExtension {
       }
       const copy = this.#disk(nodeId).open(name);
       if (container.state === 'running') {
-        this.#checker.onStarted(writer, copy);
+        this.#checker.onStarted(writer, copy, this.#copiesOnDisks(name));
+        this.#disk(nodeId).advance(name);
       }
     }
     if (container.state !== 'created') {
@@ -186,10 +198,17 @@ class StorageExtension implements WorldExtension {
         this.#tasks.set(event.id, event.new);
       } else if (event.kind === 'volumeTransfer' && event.new !== undefined) {
         this.#transfers.set(event.id, event.new);
+      } else if (
+        event.kind === 'cluster' &&
+        event.new?.recovery &&
+        event.new.recovery.sinceMs !== event.old?.recovery?.sinceMs
+      ) {
+        this.#onStateRestored();
       }
     }
     if (events.some(({ kind }) => kind === 'volume')) {
       this.#copies = tx.list('volume');
+      this.#restores.save(tx);
     }
   }
 
@@ -203,6 +222,35 @@ class StorageExtension implements WorldExtension {
     return nodeId === undefined
       ? undefined
       : { property: 'finally_stagingIsGone', text: `${nodeId} still has the files of a transfer` };
+  }
+
+  /** The manager of a restored cluster has no reports yet. */
+  #onStateRestored(): void {
+    this.#restoreCount += 1;
+    this.#dispatchers.forEach(({ volumes }) => volumes.clear());
+    this.#world.hosts.forEach(({ nodeId }) => this.#sessions.report(nodeId));
+  }
+
+  /** A user selects a copy only where Skep cannot know it: a restore interrupted its move, or predates its first report. */
+  #selectCopy(tx: WriteTx): void {
+    const index = new VolumeIndex(tx);
+    for (const { name, users = [], expectedDataId } of tx
+      .list('volume')
+      .filter((copy) => problemOf(index, copy) === 'superseded')) {
+      for (const user of users.filter(({ service }) => tx.byName('service', service) !== undefined)) {
+        const writer = { slot: `${user.service}.${String(user.slot)}`, hasOwnCopy: user.service === POOL };
+        const complete = this.#copiesOnDisks(name).filter((copy) => this.#checker.isComplete(writer, copy));
+        const current = complete.find(({ lineage }) => lineage.stale === undefined);
+        const node = (current ?? complete[0] ?? this.#world.hosts[0])?.nodeId ?? '';
+        if (current === undefined || expectedDataId === '') {
+          useVolume(tx, { ...user, volume: name, node, allowEmpty: complete.length === 0 });
+        }
+      }
+    }
+  }
+
+  #copiesOnDisks(name: string): SimVolume[] {
+    return [...this.#disks.values()].flatMap(({ volumes }) => volumes.get(name) ?? []);
   }
 
   #activeTransfers(): VolumeTransfer[] {
@@ -226,8 +274,7 @@ class StorageExtension implements WorldExtension {
       },
       onChanged: () => this.#sessions.report(host.nodeId),
       onDeleted: (copy) => {
-        const remaining = [...this.#disks.values()].flatMap(({ volumes }) => volumes.get(copy.name) ?? []);
-        this.#checker.onDeleted(copy, remaining);
+        this.#checker.onDeleted(copy, this.#copiesOnDisks(copy.name));
       },
     });
   }
@@ -279,7 +326,16 @@ class StorageExtension implements WorldExtension {
     });
     const copy = pickAt(stale, this.#random.nextFloat());
     const isUp = this.#world.hosts.some(({ nodeId, agent }) => nodeId === copy?.nodeId && agent.isConnected);
-    if (copy !== undefined && isUp && !this.#disk(copy.nodeId).isInUse(copy.name)) {
+    // A restored state can be wrong about it, and `swarm doctor` suggests no removal while the current copy is missing.
+    const hasSuccessor = ({ name, nodeId }: Volume): boolean =>
+      this.#restoreCount === 0 ||
+      (this.#disk(nodeId).volumes.get(name)?.lineage.stale !== undefined &&
+        this.#copiesOnDisks(name).some(
+          ({ lineage }) =>
+            lineage.stale === undefined &&
+            lineage.dataId === this.#disk(nodeId).volumes.get(name)?.lineage.dataId,
+        ));
+    if (copy !== undefined && isUp && hasSuccessor(copy) && !this.#disk(copy.nodeId).isInUse(copy.name)) {
       this.#disk(copy.nodeId).remove(copy.name);
     }
   }

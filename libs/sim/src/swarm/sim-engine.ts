@@ -31,7 +31,7 @@ export interface SimContainer {
   readonly taskId: string;
   readonly image: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** The names of the local volumes that it mounts. */
+  /** The names of the local volumes and data directories that it mounts. */
   readonly volumes: readonly string[];
   state: 'created' | 'running' | 'exited';
   exitCode: number;
@@ -73,6 +73,8 @@ export class SimEngine {
   readonly containers = new Map<string, SimContainer>();
   /** The `absent` images that have reached the registry. They run forever. */
   readonly pushedImages = new Set<string>();
+  /** Whether the node refuses to start a task on its copy of a volume. */
+  isFenced: (volume: string) => boolean = () => false;
   readonly #options: SimEngineOptions;
   readonly #images = new Set<string>();
   readonly #listeners = new Set<Listener>();
@@ -236,7 +238,9 @@ export class SimEngine {
       image,
       labels,
       volumes: mounts.flatMap((mount) =>
-        mount.type === 'volume' && mount.driverOptions?.['type'] === undefined ? (mount.source ?? []) : [],
+        mount.type === 'bind' || (mount.type === 'volume' && mount.driverOptions?.['type'] === undefined)
+          ? (mount.source ?? [])
+          : [],
       ),
       state: 'created',
       exitCode: 0,
@@ -255,7 +259,7 @@ export class SimEngine {
       return false;
     }
     const isBroken = container.image.startsWith('nostart:') || container.image.endsWith('-nostart');
-    if (isBroken || this.#fails(this.#options.startFailureShare)) {
+    if (isBroken || container.volumes.some(this.isFenced) || this.#fails(this.#options.startFailureShare)) {
       container.exitCode = START_FAILED_EXIT_CODE;
       container.error = 'the runtime could not start the container';
       throw new SwarmError('internal', container.error);

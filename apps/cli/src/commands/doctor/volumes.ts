@@ -22,8 +22,10 @@ export function checkVolumes(
     ...(recoverySinceMs === undefined ? [] : [recoveryFinding(recoverySinceMs, nowMs)]),
     ...(atRisk.length === 0 ? [] : [failoverFinding(atRisk)]),
     ...copies.filter(({ state }) => state === 'unavailable').map(unavailableFinding),
-    ...duplicateFindings(copies),
+    ...copies.flatMap(heldFindings),
+    ...duplicateFindings(copies.filter((copy) => copy.problem === undefined)),
     ...copies
+      .filter((copy) => !copies.some((other) => other.name === copy.name && isAtRisk(other)))
       .filter((copy) => copy.state === 'stale' && copy.hasData !== false && !isNodeLost(copy))
       .map(staleFinding),
     ...backupHints(bound.filter(({ lastBackup }) => lastBackup === undefined)),
@@ -35,6 +37,9 @@ export function checkVolumes(
       ]
     : findings;
 }
+
+/** A stale copy of such data may be the best one that is left. */
+const isAtRisk = (copy: Copy): boolean => copy.state === 'unavailable' || copy.problem !== undefined;
 
 function recoveryFinding(sinceMs: number, nowMs: number): Finding {
   return problem(
@@ -86,19 +91,22 @@ function duplicateFindings(copies: readonly Copy[]): Finding[] {
 }
 
 function backupHints(copies: readonly Copy[]): Finding[] {
-  const namesOf = (type: Copy['type']): string =>
-    [...new Set(copies.filter((copy) => copy.type === type).map(({ name }) => name))].join(', ');
-  const [volumes, directories] = [namesOf('volume'), namesOf('directory')];
-  return [
-    ...(volumes === ''
-      ? []
-      : [hint(`no backup includes ${volumes}; add --volumes to "swarm backup schedule"`)]),
-    ...(directories === ''
-      ? []
-      : [
-          hint(
-            `backups do not include the data directories ${directories}; back them up separately, or use named volumes`,
-          ),
-        ]),
-  ];
+  const names = [...new Set(copies.map(({ name }) => name))].join(', ');
+  return names === '' ? [] : [hint(`no backup includes ${names}; add --volumes to "swarm backup schedule"`)];
+}
+
+function heldFindings(copy: Copy): Finding[] {
+  const { name, node, generation = 0 } = copy;
+  const use = `swarm volume use ${name} --node ${node}`;
+  const restore = `swarm volume restore ${name} --replace`;
+  const missing = `mount its disk, run "${restore}", or start without the data with "${use} --empty"`;
+  const texts = {
+    empty: `had data, but is empty; ${missing}`,
+    absent: `had data, but its directory or disk is missing; ${missing}`,
+    outdated: `is not the newest state of its data; run "${restore}", or accept it with "${use}"`,
+    diverged: `(generation ${String(generation)}) has diverged from another copy; to keep this one, run "${use}"`,
+    superseded: `was moved or replaced, and no node has reported the current copy; start that node, or run "${restore}"`,
+  };
+  const report = copy.problem === 'diverged' || boundServices(copy).length > 0 ? problem : hint;
+  return copy.problem === undefined ? [] : [report(`${copyTitle(copy)} ${texts[copy.problem]}`)];
 }

@@ -157,7 +157,11 @@ function mergeCopies(
   const unreported = records
     .filter((record) => !reported.has(keyOf(record)))
     .filter(
-      (record) => record.type === 'directory' || isNodeLost(record) || unresponsiveNodeIds.has(record.nodeId),
+      (record) =>
+        record.type === 'directory' ||
+        record.problem !== undefined ||
+        isNodeLost(record) ||
+        unresponsiveNodeIds.has(record.nodeId),
     )
     .map((record): Copy => ({ ...record, services: boundServices(record) }));
   return [...present, ...unreported].sort(

@@ -131,9 +131,19 @@ function copyRow(copy: Copy): string[] {
   ];
 }
 
-function stateText({ state, stale, nodeState = 'ready', transferId }: Copy): string {
+const PROBLEM_NOTES = {
+  empty: 'data missing',
+  absent: 'data missing',
+  outdated: 'outdated',
+  diverged: 'diverged',
+  superseded: 'current copy not found',
+} as const;
+
+function stateText({ state, stale, nodeState = 'ready', transferId, problem, generation }: Copy): string {
   const notes = [
     ...(stale === undefined ? [] : [stale.reason]),
+    ...(problem === undefined ? [] : [PROBLEM_NOTES[problem]]),
+    ...(problem === 'diverged' ? [`generation ${String(generation)}`] : []),
     ...(nodeState === 'ready' ? [] : [`node ${nodeState}`]),
     ...(transferId === undefined ? [] : ['in transfer']),
   ];
@@ -148,7 +158,7 @@ async function inspectVolume(
 ): Promise<unknown> {
   const all = copies.filter((copy) => copy.name === name);
   const local = all.find(
-    (copy) => copy.nodeId === localNodeId && copy.type === 'volume' && !isNodeLost(copy),
+    (copy) => copy.nodeId === localNodeId && copy.driver !== undefined && !isNodeLost(copy),
   );
   const main = local ?? all.find(({ state }) => state === 'bound') ?? all[0];
   if (main === undefined) {

@@ -23,13 +23,14 @@ import {
 } from './backup-jobs.ts';
 import { resolveNodes } from './copies.ts';
 import { followTransfers } from './follow.ts';
-import { copyTitle, requirePlacements, type Placements } from './placements.ts';
+import { boundServices, copyTitle, requirePlacements, type Placements } from './placements.ts';
 
 type Plan = ResponseOf<'recoverVolumes'>;
 type Backups = ResponseOf<'listBackups'>['items'];
 
 interface RecoverOptions extends WaitFlags, PassphraseFlag {
   readonly to?: string;
+  readonly replace?: boolean;
   readonly dryRun?: boolean;
   readonly finish?: boolean;
   readonly yes?: boolean;
@@ -41,12 +42,13 @@ export function registerRecover(program: Command): void {
     .description('restore the volumes of lost nodes from backups, and start their services on other nodes')
     .examples('swarm recover --dry-run', 'swarm recover worker-2 --to worker-3', 'swarm recover --finish')
     .option('--to <node>', 'target node (default: a ready node of the same name, or chosen by the scheduler)')
+    .option('--replace', 'overwrite a stale copy on the target node')
     .option('--dry-run', 'show the plan without applying it')
     .addOption(
       new Option(
         '--finish',
         'end the recovery of a restored cluster even if volumes are still unavailable',
-      ).conflicts(['to', 'dryRun']),
+      ).conflicts(['to', 'replace', 'dryRun']),
     )
     .option('-y, --yes', 'do not prompt for confirmation');
   addPassphraseOption(command)
@@ -63,12 +65,15 @@ export function registerRecover(program: Command): void {
     });
 }
 
+const isUnavailable = (copy: VolumePlacementView): boolean =>
+  copy.state === 'unavailable' || (copy.problem !== undefined && boundServices(copy).length > 0);
+
 async function finish(
   client: Client,
   { items, recoverySinceMs }: Placements,
   { yes }: RecoverOptions,
 ): Promise<void> {
-  const lost = recoverySinceMs === undefined ? [] : items.filter(({ state }) => state === 'unavailable');
+  const lost = recoverySinceMs === undefined ? [] : items.filter(isUnavailable);
   noteWarnings(lost.map((copy) => `${copyTitle(copy)} is still unavailable`));
   if (lost.length > 0 && yes !== true) {
     await confirmOnTerminal('End the recovery without this data?');
@@ -85,7 +90,12 @@ async function recover(
 ): Promise<void> {
   const { client } = connection;
   const passphrase = readPassphraseFile(options);
-  const body = defined<BodyOf<'recoverVolumes'>>({ node, to: options.to, passphrase });
+  const body = defined<BodyOf<'recoverVolumes'>>({
+    node,
+    to: options.to,
+    replace: options.replace,
+    passphrase,
+  });
   const plan = await client.call('recoverVolumes', { body: { ...body, dryRun: true } });
   const { items: backups } = await client.call('listBackups', {});
   const images = placements.recoverySinceMs === undefined ? undefined : await imageBackupOf(client, backups);
@@ -185,9 +195,7 @@ async function checkResult(
   const after = await retryWhileNoLeader(() =>
     client.call('listVolumePlacements', { headers: LINEARIZABLE }),
   );
-  const lost = after.items.filter(
-    ({ state, nodeId }) => state === 'unavailable' && (nodes?.all.has(nodeId) ?? true),
-  );
+  const lost = after.items.filter((copy) => isUnavailable(copy) && (nodes?.all.has(copy.nodeId) ?? true));
   // A global service keeps a separate copy on each node, and no task waits for that of a lost node.
   const awaited = lost.filter(({ users }) => users.some(({ slot }) => slot > 0));
   failIfLost(

@@ -52,7 +52,11 @@ async function removeFromCluster(
     checkAbsent(inventory, name, options);
     return;
   }
-  if (copy.type === 'directory' || isNodeLost(copy)) {
+  if (
+    copy.type === 'directory' ||
+    isNodeLost(copy) ||
+    (copy.problem === 'superseded' && copy.driver === undefined)
+  ) {
     await removeRecord(connection, copy, options);
     return;
   }

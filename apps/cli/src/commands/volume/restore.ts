@@ -14,6 +14,7 @@ interface RestoreOptions extends WaitFlags, PassphraseFlag {
   readonly to?: string;
   readonly as?: string;
   readonly replace?: boolean;
+  readonly only?: boolean;
 }
 
 /** Registers `swarm volume restore` or its alias `swarm backup restore-volume`. */
@@ -21,19 +22,20 @@ export function registerVolumeRestore(parent: Command, verb: string, examples: r
   const command = parent
     .command(`${verb} <volume>`)
     .description(
-      'restore a volume from a backup; use NODE/VOLUME if several nodes had a volume with this name',
+      'restore a volume or data directory from a backup; use NODE/VOLUME if several nodes had this name',
     )
     .examples(...examples)
     .option('--from <backup>', 'backup to restore from (default: the newest that contains the volume)')
     .option('--to <node>', 'target node (default: the original node, or another node if it is lost)')
     .option('--as <name>', 'restore under another name, without affecting services')
-    .option('--replace', 'overwrite a volume that has data; its services stop for the switch');
+    .option('--replace', 'overwrite a volume that has data; its services stop for the switch')
+    .option('--only', 'do not restore the other volumes of its tasks from the same backup');
   addPassphraseOption(command)
     .waitOptions('for the volume to be restored and its services to start')
     .handle<RestoreOptions>(async ({ connection, options, args }) => {
       const { client } = connection;
       const [name = ''] = args;
-      const [volume = '', node] = name.startsWith('/') ? [name] : name.split('/').reverse();
+      const [, node, volume = name] = /^([^/]+)\/(.+)$/.exec(name) ?? [];
       const body = defined<BodyOf<'restoreVolume'>>({
         volume,
         node,
@@ -44,7 +46,9 @@ export function registerVolumeRestore(parent: Command, verb: string, examples: r
       });
       const replace = options.replace === true;
       const started = await client
-        .call('startVolumeRestore', { body: replace ? { ...body, replace } : body })
+        .call('startVolumeRestore', {
+          body: defined({ ...body, replace: options.replace, only: options.only }),
+        })
         .catch(async (error: unknown) => {
           if (!isMissingEndpoint(error)) {
             throw error;
@@ -58,6 +62,12 @@ export function registerVolumeRestore(parent: Command, verb: string, examples: r
       if (started === undefined) {
         await restoreOnOlderManager(client, body, options);
         return;
+      }
+      const others = started.item.volumes.filter((each) => each !== (options.as ?? volume));
+      if (others.length > 0) {
+        note(
+          `Also restoring ${others.join(', ')}, which the same tasks use. To restore one volume, pass --only.`,
+        );
       }
       noteWarnings(started.warnings);
       await followTransfers(connection, [started.item], options);

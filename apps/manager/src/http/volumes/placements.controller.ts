@@ -6,9 +6,15 @@ import { defined } from '@skep/kernel';
 import type { Volume } from '@skep/model';
 import { VolumeIndex, isFailoverEnabled } from '@skep/orchestrator';
 import { resolveService } from '@skep/orchestrator/control/resolve';
-import { copiesOnNode, forgetVolume, useVolume } from '@skep/orchestrator/control/volumes/volume';
+import {
+  copiesOnNode,
+  copyToForget,
+  forgetVolume,
+  useVolume,
+} from '@skep/orchestrator/control/volumes/volume';
 import type { ReadTx } from '@skep/store';
 
+import { HostsService } from '../../agents/hosts.service.ts';
 import { Writer } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
@@ -21,6 +27,7 @@ export class PlacementsController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
+    @Inject(HostsService) private readonly hosts: HostsService,
   ) {}
 
   @Handles('listVolumePlacements')
@@ -66,6 +73,11 @@ export class PlacementsController {
     @Input() { query }: RequestOf<'forgetVolume'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'forgetVolume'>> {
+    const { copy, isTracked } = this.controlPlane.view((tx) => copyToForget(tx, query));
+    if (isTracked) {
+      // Otherwise the next report of the node would bring the record back.
+      await this.hosts.send(copy.nodeId, { ask: 'forgetDirectory', path: copy.name });
+    }
     const { rev } = await this.writer.write<Volume>(
       caller,
       {
@@ -73,7 +85,7 @@ export class PlacementsController {
         target: { kind: 'volume', name: query.volume },
         detail: ({ nodeName }) => coded('onNode', nodeName),
       },
-      (tx) => forgetVolume(tx, query),
+      (tx) => (tx.get('volume', copy.id) === undefined ? copy : forgetVolume(tx, query)),
     );
     return { rev };
   }

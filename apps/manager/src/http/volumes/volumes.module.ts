@@ -1,8 +1,12 @@
 import { Module } from '@nestjs/common';
 
+import { AgentsModule } from '../../agents/agents.module.ts';
 import { PlacementsController } from './placements.controller.ts';
 import { RestoresController } from './restores.controller.ts';
 import { TransfersController } from './transfers.controller.ts';
 
-@Module({ controllers: [PlacementsController, TransfersController, RestoresController] })
+@Module({
+  imports: [AgentsModule],
+  controllers: [PlacementsController, TransfersController, RestoresController],
+})
 export class VolumesModule {}

@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { isDataDirectory, volumeIdOf, type Service, type Volume, type VolumeUser } from '@skep/model';
+import { isDataDirectory, supports, type Service, type Volume, type VolumeUser } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
@@ -151,11 +151,26 @@ function slotsToBind(index: VolumeIndex, service: Service, { volume, slot }: Use
   return bound.length > 0 ? bound : [{ service: name, slot: live.length === 0 ? 1 : Math.min(...live) }];
 }
 
+interface CopyRef {
+  readonly volume: string;
+  readonly node: string;
+}
+
+/** Removes the record of a copy that no node can delete. Its services then start without its data. */
+export function forgetVolume(tx: WriteTx, input: CopyRef): Volume {
+  const { copy } = copyToForget(tx, input);
+  tx.remove('volume', copy.id);
+  return copy;
+}
+
 /**
- * Removes the record of a copy that no node can delete. Its services then start without its data.
+ * `isTracked`: it is a data directory that its node reports.
  * @throws SwarmError `not_found`, `failed_precondition`.
  */
-export function forgetVolume(tx: WriteTx, input: { readonly volume: string; readonly node: string }): Volume {
+export function copyToForget(
+  tx: ReadTx,
+  input: CopyRef,
+): { readonly copy: Volume; readonly isTracked: boolean } {
   const { volume: name } = input;
   const index = new VolumeIndex(tx);
   const copies = copiesOnNode(index.copies(name), tx, input.node);
@@ -171,8 +186,8 @@ export function forgetVolume(tx: WriteTx, input: { readonly volume: string; read
     throw precondition(`${name} is in use by service ${task.serviceName}`);
   }
   assertNotInTransfer(index, copy);
-  tx.remove('volume', volumeIdOf(copy.nodeId, name));
-  return copy;
+  const canTrack = !isCopyLost(tx, copy) && supports(tx.get('node', copy.nodeId), 'copyLineage');
+  return { copy, isTracked: canTrack && isDataDirectory(name) };
 }
 
 /** Starts the recovery of a cluster that was restored from a backup: its services wait for their data. */
