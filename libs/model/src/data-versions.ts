@@ -34,7 +34,7 @@ export function mergeClocks(clocks: readonly DataClock[]): DataClock {
   return Object.fromEntries([...merged].slice(-CLOCK_WRITERS_MAX));
 }
 
-/** Starts a new generation. The writer moves to the end, so that the limit drops the least recent one. */
+/** Starts a new generation. The writer moves to the end, so that the limit drops another one. */
 export function advanceClock(clock: DataClock, writer: string): DataClock {
   const { [writer]: count = 0, ...others } = clock;
   return mergeClocks([others, { [writer]: count + 1 }]);

@@ -10,10 +10,7 @@ import { objectMetaShape } from './meta.ts';
 export const VolumeStorage = z.enum(['local', 'device', 'network', 'disposable']);
 export type VolumeStorage = z.infer<typeof VolumeStorage>;
 
-/**
- * A version vector: for each copy that has written to the data, the number of generations that it started. A writer ID
- * starts with a letter, so the keys keep their order.
- */
+/** A version vector: for each copy that has written to the data, the number of generations that it started. */
 export const DataClock = z
   .record(z.string().regex(/^[a-z][a-z0-9-]{0,31}$/), z.int().positive())
   .refine((clock) => Object.keys(clock).length <= CLOCK_WRITERS_MAX, 'has too many writers');

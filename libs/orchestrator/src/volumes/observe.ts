@@ -12,7 +12,7 @@ import type { WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
 import { ensureCopy, mergeUsers } from './bindings.ts';
-import { recordedBackups } from './copy-backups.ts';
+import { recordedBackups, type BackedUpVolume } from './copy-backups.ts';
 import { faultOf, hasUsers } from './copy-problems.ts';
 import { epochOf, markCopy } from './marks.ts';
 import type { VolumeIndex } from './volume-index.ts';
@@ -116,15 +116,13 @@ function newerState(
   if (index.copies(known.name).some(({ id, observed }) => id !== known.id && observed?.copyId === copyId)) {
     return undefined;
   }
-  // A backup of this copy can overtake its report, so only the generations of other writers count.
-  const self = Object.keys(lineage.clock).at(-1);
-  return recordedBackups(index.tx, known.name).find(
-    ({ dataId = '', clock = {} }) =>
-      compareVersions(lineage, { dataId, clock }) === 'older' &&
-      Object.entries(clock).some(
-        ([writer, count]) => writer !== self && count > (lineage.clock[writer] ?? 0),
-      ),
-  )?.clock;
+  // A backup of this very copy can overtake its report.
+  const mayBeOwn = ({ node, clock = {} }: BackedUpVolume): boolean =>
+    [known.nodeId, known.nodeName].includes(node) &&
+    Object.keys(clock).every((writer) => writer in lineage.clock);
+  return recordedBackups(index.tx, known.name)
+    .filter(({ dataId = '', clock = {} }) => compareVersions(lineage, { dataId, clock }) === 'older')
+    .find((saved) => !mayBeOwn(saved))?.clock;
 }
 
 /** Sends a decision that the node lacks, such as one from before an upgrade. */
