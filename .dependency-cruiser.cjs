@@ -233,7 +233,7 @@ const folderLayers = {
     'container',
     'attachable',
   ],
-  'agent/src/volume': ['plugin', 'local', 'sync', 'transfer'],
+  'agent/src/volume': ['plugin', 'disk', 'sync', 'copies', 'local', 'transfer'],
 };
 const folderOf = (name) => (name === 'agent' || name.includes('/') ? name : `libs/${name}`);
 const allFolders = [...Object.keys(mayImport), 'tests', 'tools'];

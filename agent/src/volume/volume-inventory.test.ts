@@ -8,8 +8,8 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { EventBus } from '../engine/state/event-bus.ts';
-import { HostPaths } from './directory/host-paths.ts';
-import { readRemoteFacts } from './directory/remote-probe.ts';
+import { HostPaths } from './disk/host-paths.ts';
+import { readRemoteFacts } from './disk/remote-probe.ts';
 import type { VolumeRecord } from './local/volume-records.ts';
 import { VolumeInventory } from './volume-inventory.ts';
 

@@ -4,7 +4,7 @@ import { NodeVolume, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
 
 import type { EngineEvent, EventApi } from '../engine/api/engine-api.ts';
 import { hasEntries } from '../process/optional-files.ts';
-import { observedDirectory } from './directory/directory-views.ts';
+import { observedDirectory } from './local/directory/directory-views.ts';
 import type { LocalVolumes } from './local/local-volumes.ts';
 import type { VolumeRecord } from './local/volume-records.ts';
 

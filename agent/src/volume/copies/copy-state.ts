@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { defined, isDeepEqual } from '@skep/kernel';
 import { newLineage, type CopyLineage, type ObservedVolume } from '@skep/model';
 
-import type { PathFacts, PathIdentity } from '../directory/path-facts.ts';
+import type { PathFacts, PathIdentity } from '../disk/path-facts.ts';
 import { describeCopy } from './copy-names.ts';
 
 /** The lineage of committed files. It is part of the record that starts the swap, so both take effect together. */
@@ -45,6 +45,23 @@ export interface CopyState {
 
 /** The part of the state that is also stored on the disk of the data. */
 export type SavedState = Pick<CopyState, 'lineage' | 'hadData' | 'revision'>;
+
+export interface DiskReading {
+  /** Null: the directory is absent. Undefined: it was not inspected. */
+  readonly facts?: PathFacts | null | undefined;
+  readonly saved?: SavedState | undefined;
+}
+
+/** Access to the disk that holds the files of one copy. */
+export interface CopyDisk {
+  readonly record: CopyRecord;
+  /** The engine has created the directory, so its absence is a fault even without data. */
+  readonly mustExist?: boolean;
+  read(known: CopyState | undefined, isPoll: boolean): Promise<DiskReading> | DiskReading;
+  /** Stores the state with the data. Returns the new revision, if there is one. */
+  save?(state: CopyState, known: CopyState | undefined): Promise<string | undefined>;
+  recreate?(state: CopyState): Promise<void>;
+}
 
 export const newCopyId = (): string => randomBytes(16).toString('hex');
 export const newWriter = (): string => `w${randomBytes(6).toString('hex')}`;

@@ -7,12 +7,11 @@ import {
   markLineage,
   newLineage,
   type CopyMark,
+  type DataClock,
 } from '@skep/model';
 import type { Logger } from 'pino';
 
 import type { StateDb } from '../../engine/state/state-db.ts';
-import type { CommitRequest } from '../local/volume-records.ts';
-import type { CopyDisk, DiskReading } from './copy-disks.ts';
 import { describeCopy } from './copy-names.ts';
 import {
   describeMissing,
@@ -21,7 +20,9 @@ import {
   observeFiles,
   reconcileState,
   type CommittedLineage,
+  type CopyDisk,
   type CopyState,
+  type DiskReading,
 } from './copy-state.ts';
 
 interface TrackerPorts {
@@ -36,6 +37,15 @@ export interface CheckedCopy {
   readonly state: CopyState;
   /** Why the files cannot be used: they are missing, unreadable or being replaced. */
   readonly problem: string | undefined;
+}
+
+export interface LineageCommit {
+  readonly transferId: string;
+  readonly volume: string;
+  /** Absent: the files start a new history. */
+  readonly dataId?: string | undefined;
+  readonly clock?: DataClock | undefined;
+  readonly mark?: CopyMark | undefined;
 }
 
 interface UpdateOptions {
@@ -103,7 +113,7 @@ export class CopyTracker {
   }
 
   /** Computes the lineage of a commit. `swap` must store it in the copy's record, and then replace the files. */
-  commit(request: CommitRequest, swap: (committed: CommittedLineage) => Promise<void>): Promise<void> {
+  commit(request: LineageCommit, swap: (committed: CommittedLineage) => Promise<void>): Promise<void> {
     const { volume: name, transferId, dataId = newCopyId(), clock, mark } = request;
     return this.#mutex.run(name, async () => {
       const replaced = (await this.#update(name))?.state;

@@ -8,7 +8,7 @@ import { lgetxattr, lsetxattr } from '@skep/io/libc/file';
 import { CopyLineage } from '@skep/model';
 import { z } from 'zod';
 
-import { nullIfAbsent } from '../directory/path-facts.ts';
+import { isAbsent } from '../disk/path-facts.ts';
 
 /** Containers cannot read or write the `trusted` namespace. */
 const ATTRIBUTE = 'trusted.skep.lineage';
@@ -46,7 +46,10 @@ export function readLineageFile(root: string, name: string): LineageFile | undef
   try {
     return parse(LineageFile, name, readFileSync(lineagePath(root, name), 'utf8'));
   } catch (error) {
-    return nullIfAbsent(error) ?? undefined;
+    if (isAbsent(error)) {
+      return undefined;
+    }
+    throw error;
   }
 }
 

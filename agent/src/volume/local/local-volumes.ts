@@ -11,14 +11,14 @@ import type { ContainerConfig, VolumeMountConfig } from '../../engine/api/contai
 import type { EventApi } from '../../engine/api/engine-api.ts';
 import { unmount } from '../../engine/runtime/system-calls.ts';
 import type { StateDb } from '../../engine/state/state-db.ts';
-import { volumeDisk } from '../copies/copy-disks.ts';
 import { newCopyId, type CopyRecord } from '../copies/copy-state.ts';
 import { CopyTracker } from '../copies/copy-tracker.ts';
 import { CopyWriters } from '../copies/copy-writers.ts';
-import { DataDirectories } from '../directory/data-directories.ts';
 import type { PluginVolume, VolumePlugin } from '../plugin/plugin-storage.ts';
 import { PluginVolumes, type PluginOptions } from '../plugin/plugin-volumes.ts';
+import { volumeDisk } from './copy-disks.ts';
 import { directoryBytes } from './directory-bytes.ts';
+import { DataDirectories } from './directory/data-directories.ts';
 import { checkHostVolume, hasOptions, isTaskContainer, originOf } from './host-volumes.ts';
 import { isMountNeeded } from './mount-options.ts';
 import { SubpathMounts } from './subpath-mounts.ts';

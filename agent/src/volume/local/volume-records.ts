@@ -3,11 +3,11 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
-import type { CopyMark, DataClock } from '@skep/model';
 
 import type { StateDb } from '../../engine/state/state-db.ts';
 import { hasEntries } from '../../process/optional-files.ts';
 import { newCopyId, type CommittedLineage, type CopyRecord } from '../copies/copy-state.ts';
+import type { LineageCommit } from '../copies/copy-tracker.ts';
 import { lineagePath, readLineageFile } from '../copies/saved-lineage.ts';
 import type { VolumePlugin } from '../plugin/plugin-storage.ts';
 import {
@@ -37,12 +37,9 @@ export interface VolumeRecord extends CopyRecord {
 /** Versions up to 0.2.0 did not store a copy id. */
 type StoredRecord = Omit<VolumeRecord, 'copyId'> & { readonly copyId?: string };
 
-export interface CommitRequest extends TransferredVolume {
+export interface CommitRequest extends LineageCommit {
   readonly replace: boolean;
   readonly labels: Readonly<Record<string, string>>;
-  readonly dataId?: string | undefined;
-  readonly clock?: DataClock | undefined;
-  readonly mark?: CopyMark | undefined;
   readonly isInPlace?: boolean | undefined;
 }
 

@@ -2,7 +2,7 @@ import { constants, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
 
 import type { TreeEntry } from '@skep/wire';
 
-import { isStagingName } from '../directory/staging-name.ts';
+import { isStagingName } from '../disk/staging-name.ts';
 import { fsPath, hasVanished, inodeKey, mtimeNsOf, statFile } from './syscalls.ts';
 
 /** Returns the paths in a directory in descending order, so that `pop` yields them sorted. */

@@ -9,11 +9,11 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { HostResponse, VolumeRequest } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { openCopy, type CopySource } from '../copies/copy-source.ts';
 import type { LocalVolumes } from '../local/local-volumes.ts';
 import type { StagingPaths, TransferredVolume } from '../local/volume-layout.ts';
 import { freeingWriter } from '../sync/streams.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
+import { openCopy, type CopySource } from './copy-source.ts';
 import {
   CATALOG_PART_BYTES,
   HEADERS,

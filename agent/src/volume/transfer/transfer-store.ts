@@ -10,7 +10,7 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
 import { describeCopy } from '../copies/copy-names.ts';
-import { removeStaging } from '../directory/directory-staging.ts';
+import { removeStaging } from '../local/directory/directory-staging.ts';
 import type { LocalVolumes } from '../local/local-volumes.ts';
 import {
   stagingPaths,

@@ -24,9 +24,11 @@ export function directoryCopyId({ inode, birthNs, isNetwork }: PathIdentity, nod
   return `${inode}-${birthNs === '0' && !isNetwork ? nodeId : birthNs}`;
 }
 
+export const isAbsent = (error: unknown): boolean => ['ENOENT', 'ENOTDIR'].includes(errnoOf(error));
+
 /** Returns null for the error of a path that does not exist, and throws any other. */
 export function nullIfAbsent(error: unknown): null {
-  if (['ENOENT', 'ENOTDIR'].includes(errnoOf(error))) {
+  if (isAbsent(error)) {
     return null;
   }
   throw error;

@@ -1,4 +1,4 @@
-import { isWithin } from '../copies/copy-names.ts';
+import { isWithin } from '../../copies/copy-names.ts';
 
 const KERNEL_TREES = /^\/(?:proc|sys|dev)(?:\/|$)/;
 const SYSTEM_PATHS = [

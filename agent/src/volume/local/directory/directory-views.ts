@@ -1,13 +1,13 @@
 import { defined } from '@skep/kernel';
 import type { ObservedVolume } from '@skep/model';
 
-import type { ContainerSummary } from '../../engine/api/container-api.ts';
-import { readDirectoryState } from '../copies/copy-disks.ts';
-import { isWithin, sourcesOf } from '../copies/copy-names.ts';
-import type { CopyState } from '../copies/copy-state.ts';
-import type { LocalVolumes } from '../local/local-volumes.ts';
-import type { VolumeDetails } from '../local/volume-api.ts';
-import { directoryCopyId } from './path-facts.ts';
+import type { ContainerSummary } from '../../../engine/api/container-api.ts';
+import { isWithin, sourcesOf } from '../../copies/copy-names.ts';
+import type { CopyState } from '../../copies/copy-state.ts';
+import { directoryCopyId } from '../../disk/path-facts.ts';
+import { readDirectoryState } from '../copy-disks.ts';
+import type { LocalVolumes } from '../local-volumes.ts';
+import type { VolumeDetails } from '../volume-api.ts';
 
 type Volumes = Pick<LocalVolumes, 'copies' | 'directories'>;
 

@@ -5,20 +5,20 @@ import { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError } from '@skep/kernel';
 import { generationOf, mergeClocks, type CopyMark } from '@skep/model';
 
-import type { StateDb } from '../../engine/state/state-db.ts';
-import { directoryDisk, type CopyDisk } from '../copies/copy-disks.ts';
-import { isWithin } from '../copies/copy-names.ts';
-import { newCopyId, type CommittedLineage, type CopyRecord } from '../copies/copy-state.ts';
-import type { CopyTracker } from '../copies/copy-tracker.ts';
-import { isStaged, stagingPaths, type TransferredVolume } from '../local/volume-layout.ts';
-import type { CommitRequest } from '../local/volume-records.ts';
+import type { StateDb } from '../../../engine/state/state-db.ts';
+import { isWithin } from '../../copies/copy-names.ts';
+import { newCopyId, type CommittedLineage, type CopyDisk, type CopyRecord } from '../../copies/copy-state.ts';
+import type { CopyTracker } from '../../copies/copy-tracker.ts';
+import { HostPaths, type LocalPath } from '../../disk/host-paths.ts';
+import { directoryDisk } from '../copy-disks.ts';
+import { isStaged, stagingPaths, type TransferredVolume } from '../volume-layout.ts';
+import type { CommitRequest } from '../volume-records.ts';
 import {
   completeDirectorySwap,
   createStaging,
   directorySwap,
   revertDirectorySwap,
 } from './directory-staging.ts';
-import { HostPaths, type LocalPath } from './host-paths.ts';
 import { protectedPathProblem } from './protected-paths.ts';
 
 interface DirectoryRecord extends CopyRecord {

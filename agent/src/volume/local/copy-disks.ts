@@ -5,34 +5,24 @@ import { syncDirectory } from '@skep/io/fs';
 import { isDeepEqual } from '@skep/kernel';
 import { isNodeLocal, volumeStorageOf } from '@skep/model';
 
-import type { HostPaths } from '../directory/host-paths.ts';
-import { readVolumeFacts, type PathFacts } from '../directory/path-facts.ts';
-import { isMountNeeded } from '../local/mount-options.ts';
-import type { VolumeRecord } from '../local/volume-records.ts';
-import { newCopyId, type CopyRecord, type CopyState, type SavedState } from './copy-state.ts';
+import {
+  newCopyId,
+  type CopyDisk,
+  type CopyRecord,
+  type CopyState,
+  type DiskReading,
+  type SavedState,
+} from '../copies/copy-state.ts';
 import {
   readLineageAttribute,
   readLineageFile,
   writeLineageAttribute,
   writeLineageFile,
-} from './saved-lineage.ts';
-
-export interface DiskReading {
-  /** Null: the directory is absent. Undefined: it was not inspected. */
-  readonly facts?: PathFacts | null | undefined;
-  readonly saved?: SavedState | undefined;
-}
-
-/** Access to the disk that holds the files of one copy. */
-export interface CopyDisk {
-  readonly record: CopyRecord;
-  /** The engine has created the directory, so its absence is a fault even without data. */
-  readonly mustExist?: boolean;
-  read(known: CopyState | undefined, isPoll: boolean): Promise<DiskReading> | DiskReading;
-  /** Stores the state with the data. Returns the new revision, if there is one. */
-  save?(state: CopyState, known: CopyState | undefined): Promise<string | undefined>;
-  recreate?(state: CopyState): Promise<void>;
-}
+} from '../copies/saved-lineage.ts';
+import type { HostPaths } from '../disk/host-paths.ts';
+import { readVolumeFacts } from '../disk/path-facts.ts';
+import { isMountNeeded } from './mount-options.ts';
+import type { VolumeRecord } from './volume-records.ts';
 
 /** Returns undefined for a volume that has no lineage. */
 export function volumeDisk(record: VolumeRecord, root: string, paths: HostPaths): CopyDisk | undefined {

@@ -19,11 +19,11 @@ import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 
-import { STAGING_LINK, completeSwap, revertSwap, type Swap } from '../local/volume-layout.ts';
-import { readXattrs, writeXattrs } from '../sync/syscalls.ts';
-import type { LocalPath } from './host-paths.ts';
-import { nullIfAbsent } from './path-facts.ts';
-import { STAGING_PREFIX, isStagingName } from './staging-name.ts';
+import type { LocalPath } from '../../disk/host-paths.ts';
+import { nullIfAbsent } from '../../disk/path-facts.ts';
+import { STAGING_PREFIX, isStagingName } from '../../disk/staging-name.ts';
+import { readXattrs, writeXattrs } from '../../sync/syscalls.ts';
+import { STAGING_LINK, completeSwap, revertSwap, type Swap } from '../volume-layout.ts';
 
 const exists = async (path: string): Promise<boolean> => (await lstat(path).catch(nullIfAbsent)) !== null;
 

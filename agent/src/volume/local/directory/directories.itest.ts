@@ -20,14 +20,14 @@ import { Readable } from 'node:stream';
 import { encodeTreeRecord } from '@skep/wire';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-import { mount, unmount } from '../../engine/runtime/system-calls.ts';
-import { StateDb } from '../../engine/state/state-db.ts';
-import { EngineFixture } from '../../engine/testing/engine-fixture.ts';
-import { ClusterCertificates } from '../../images/testing/cluster-certificates.ts';
-import { HostQueryHandler } from '../../worker/host-queries.ts';
-import { stagingPaths } from '../local/volume-layout.ts';
-import { containerOn, copyTo, snapshot, startTask, type Commit } from '../testing/copy-steps.ts';
-import { TestNode } from '../testing/test-node.ts';
+import { mount, unmount } from '../../../engine/runtime/system-calls.ts';
+import { StateDb } from '../../../engine/state/state-db.ts';
+import { EngineFixture } from '../../../engine/testing/engine-fixture.ts';
+import { ClusterCertificates } from '../../../images/testing/cluster-certificates.ts';
+import { HostQueryHandler } from '../../../worker/host-queries.ts';
+import { containerOn, copyTo, snapshot, startTask, type Commit } from '../../testing/copy-steps.ts';
+import { TestNode } from '../../testing/test-node.ts';
+import { stagingPaths } from '../volume-layout.ts';
 
 const POLL = { timeout: 20_000 };
 const certificates = new ClusterCertificates();
