@@ -223,6 +223,7 @@ const SUITES: readonly Suite[] = [
     // It then has 30 hosts.
     inSoak: { load: 'exclusive' },
   },
+  { ...IN_LAB, step: 'cluster', id: 'cluster-copies', paths: itests('tests/integration', 'copies') },
   // It saturates the machine's CPUs and disk.
   { ...IN_LAB, step: 'cluster', load: 'exclusive', paths: itests('tests/integration', 'saturation') },
   { ...IN_LAB, step: 'compatibility', paths: ['tests/compatibility'] },

@@ -18,13 +18,8 @@ import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { describeProblem, isCopyLost } from '../../volumes/wait-reasons.ts';
 import type { ControlEnv } from '../env.ts';
 import { backupForLost, findBackup, type BackupQuery } from './choose-backup.ts';
-import {
-  createTransfer,
-  readyNodesNamed,
-  resolveTarget,
-  startEach,
-  type StartedTransfers,
-} from './volume-transfer.ts';
+import { readyNodesNamed, resolveTarget } from './target-node.ts';
+import { createTransfer, startEach, type StartedTransfers } from './volume-transfer.ts';
 import { copiesOnNode } from './volume.ts';
 
 export type { BackedUpVolume };

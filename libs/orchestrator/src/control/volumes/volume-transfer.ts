@@ -19,6 +19,7 @@ import { isCopyLost, nodeNames } from '../../volumes/wait-reasons.ts';
 import type { ControlEnv } from '../env.ts';
 import { updateNode } from '../node.ts';
 import { notFound, resolveNode } from '../resolve.ts';
+import { resolveTarget } from './target-node.ts';
 import { copiesOnNode } from './volume.ts';
 
 export interface MoveVolumeInput {
@@ -37,19 +38,6 @@ export interface SkippedCopy {
 export interface StartedTransfers {
   readonly transfers: readonly VolumeTransfer[];
   readonly skipped: readonly SkippedCopy[];
-}
-
-/** Resolves the target of a transfer. If several nodes have the name, chooses the one that is ready. */
-export function resolveTarget(tx: ReadTx, ref: string | undefined): Node | undefined {
-  if (ref === undefined) {
-    return undefined;
-  }
-  const [ready, ...others] = readyNodesNamed(tx, ref);
-  return ready !== undefined && others.length === 0 ? ready : resolveNode(tx, ref);
-}
-
-export function readyNodesNamed(tx: ReadTx, name: string): Node[] {
-  return tx.list('node').filter(({ id, status }) => status.state === 'ready' && nodeTitle(tx, id) === name);
 }
 
 /**

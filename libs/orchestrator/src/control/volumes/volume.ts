@@ -17,6 +17,7 @@ import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { describeProblem, isCopyLost, nodeNames } from '../../volumes/wait-reasons.ts';
 import { requireCluster } from '../cluster.ts';
 import { resolveNode, resolveService } from '../resolve.ts';
+import { resolveTarget } from './target-node.ts';
 
 /** Returns the copies on the referenced node, which may be a removed node or several nodes with the same name. */
 export function copiesOnNode(copies: readonly Volume[], tx: ReadTx, ref: string): Volume[] {
@@ -45,7 +46,7 @@ export interface UseVolumeInput {
 export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
   assertManagersSupport(tx, 'volumeRecords', 'volume bindings');
   const { volume: name } = input;
-  const node = resolveNode(tx, input.node);
+  const node = resolveTarget(tx, input.node) ?? resolveNode(tx, input.node);
   const title = nodeTitle(tx, node.id);
   const index = new VolumeIndex(tx);
   const copies = index.copies(name);
