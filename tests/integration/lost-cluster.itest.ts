@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { serveS3 } from '@skep/controlplane/testing';
@@ -93,7 +93,7 @@ test('the endpoint of 0.2.0 restores a volume', async () => {
 });
 
 /** Serves the same bucket with a new endpoint and new credentials each time, in the client's namespace. */
-async function serveBucket(): Promise<{ flags: string[]; stop: () => Promise<void> }> {
+async function serveBucket(prefix: string): Promise<{ flags: string[]; stop: () => Promise<void> }> {
   const { bucket, stop } = await serveS3(join(folder, 's3'), {
     address: '10.88.0.200',
     prefix: fixture.lab.client([]),
@@ -101,13 +101,13 @@ async function serveBucket(): Promise<{ flags: string[]; stop: () => Promise<voi
   writeFileSync(join(folder, 'secret'), bucket.secretAccessKey);
   const credentials = ['--access-key', bucket.accessKeyId, '--secret-key-file', join(folder, 'secret')];
   return {
-    flags: ['--s3', bucket.endpoint, '--bucket', bucket.bucket, '--prefix', 'skep/', ...credentials],
+    flags: ['--s3', bucket.endpoint, '--bucket', bucket.bucket, '--prefix', prefix, ...credentials],
     stop,
   };
 }
 
 test('a lost cluster needs only the bucket and the passphrase', async () => {
-  const former = await serveBucket();
+  const former = await serveBucket('skep/');
   const schedule = ['--interval', '24h', '--volumes', 'shop_data', '--images', ...former.flags];
   await fixture.swarmOk('h1', 'backup', 'schedule', ...schedule);
   await fixture.swarmOk('h1', 'backup', 'run');
@@ -117,11 +117,12 @@ test('a lost cluster needs only the bucket and the passphrase', async () => {
   await former.stop();
   rmSync(join(folder, 'backups'), { recursive: true });
 
-  const { flags } = await serveBucket();
+  renameSync(join(folder, 's3/backups/skep'), join(folder, 's3/backups/moved'));
+  const { flags } = await serveBucket('moved/');
   const swarm = [process.execPath, SWARM_CLI, '--host', `unix://${fixture.lab.host('h1').paths.apiSocket}`];
   const withBucket = (...args: string[]): Promise<string> =>
     must(fixture.lab.client([...swarm, ...args, ...flags]));
-  expect(await withBucket('backup', 'browse')).toMatch(/\.backup .* 1 +unknown/);
+  expect(await withBucket('backup', 'browse')).toMatch(/\.backup .* 1 +good/);
   await withBucket('backup', 'extract', 'shop_data', '-o', join(folder, 'data.tar'), ...passphrase());
   expect(await must(['tar', '-xOf', join(folder, 'data.tar'), './orders'])).toContain('newest');
 

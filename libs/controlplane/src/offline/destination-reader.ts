@@ -3,7 +3,6 @@ import { hostname } from 'node:os';
 import { SwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupDestinationSpec } from '@skep/model';
 
-import { ArchiveFiles } from '../backups/archive/archive-files.ts';
 import { BackupKey } from '../backups/format/backup-file.ts';
 import { openStorage } from '../backups/storage/open-storage.ts';
 import { StoredCluster } from './stored-cluster.ts';
@@ -27,7 +26,7 @@ export class DestinationReader {
     const listing = await openStorage(destination, { ...user, attempts: LIST_ATTEMPTS }).list('skep-');
     const access = { storage: openStorage(destination, user), key: new BackupKey(passphrase) };
     const clusters = [...Map.groupBy(listing.sort(), (file) => file.split('-')[1] ?? '')]
-      .map(([clusterId, names]) => new StoredCluster(new ArchiveFiles({ ...access, clusterId }), names))
+      .map(([clusterId, names]) => new StoredCluster({ ...access, clusterId }, names))
       .filter(({ names }) => names.length > 0);
     return new DestinationReader(formatBackupDestination(destination), clusters);
   }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
+import type { StoredCopy } from './backup-summary.ts';
 import { selectCopy } from './select-copy.ts';
-import type { StoredCopy } from './stored-backups.ts';
 
 const name = 'data';
 const copy = (backup: string, node: string, fields: Partial<StoredCopy> = {}): StoredCopy => ({

@@ -1,7 +1,7 @@
 import { SwarmError, formatBytes } from '@skep/kernel';
 import { newestData } from '@skep/model';
 
-import type { StoredCopy } from './stored-backups.ts';
+import type { StoredCopy } from './backup-summary.ts';
 
 export interface VolumeQuery {
   readonly name: string;

@@ -1,34 +1,54 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
+import { isOwnBackup } from '@skep/orchestrator';
 
-import { headerOf, isDataLoss, type ArchiveFiles } from '../backups/archive/archive-files.ts';
+import {
+  ArchiveFiles,
+  headerOf,
+  isDataLoss,
+  type ArchiveFilesOptions,
+} from '../backups/archive/archive-files.ts';
+import { nameSegment } from '../backups/archive/archive-names.ts';
+import { listStoredBackups } from '../backups/archive/stored-backups.ts';
 import { readTarCopy } from '../backups/archive/tar-copies.ts';
 import { openBackupFile } from '../backups/format/backup-file.ts';
+import { summarize, type BackupSummary, type StoredCopy } from './backup-summary.ts';
 import { selectCopy, type VolumeQuery } from './select-copy.ts';
-import { StoredBackups, type StoredBackup, type StoredCopy } from './stored-backups.ts';
 import { readTree, type TreeFile } from './tree-reader.ts';
 
 /** The backups of one cluster in a destination. */
 export class StoredCluster {
   readonly id: string;
-  /** Newest first. */
+  /** Newest first, including backups that have lost their state file. */
   readonly names: readonly string[];
   readonly #files: ArchiveFiles;
-  readonly #backups: StoredBackups;
+  readonly #listing: readonly string[];
 
-  constructor(files: ArchiveFiles, listing: readonly string[]) {
-    this.id = files.clusterId;
-    this.#files = files;
-    this.#backups = new StoredBackups(files, listing);
-    this.names = this.#backups.names;
+  constructor(options: ArchiveFilesOptions, listing: readonly string[]) {
+    this.id = options.clusterId;
+    this.#files = new ArchiveFiles(options);
+    this.#listing = listing;
+    const names = new Set(listing.map((file) => file.split('~')[0] ?? ''));
+    this.names = [...names]
+      .filter((name) => isOwnBackup(this.id, name))
+      .sort()
+      .reverse();
   }
 
-  /** Returns all backups, newest first, or the named one. */
-  async backups(only?: string): Promise<StoredBackup[]> {
-    const backups: StoredBackup[] = [];
-    for (const name of only === undefined ? this.names : [only]) {
-      backups.push(await this.#backups.describe(name));
-    }
-    return backups;
+  /** Returns all backups, newest first, or the named one. It reads no packs, and needs no passphrase. */
+  async backups(only = ''): Promise<BackupSummary[]> {
+    const listing = this.#listing.filter((file) => file.startsWith(only) || file.endsWith('.pack'));
+    const readOnly = (): Promise<void> =>
+      Promise.reject(new SwarmError('internal', 'the destination is open for reading'));
+    const stored = await listStoredBackups(
+      {
+        list: () => Promise.resolve(listing),
+        read: (file) => this.#files.read(file),
+        write: readOnly,
+        remove: readOnly,
+      },
+      this.id,
+    );
+    return stored.reverse().map((each) => summarize(each, this.id));
   }
 
   /** Returns a state file that the passphrase opens. It never falls back to an older backup. */
@@ -37,20 +57,23 @@ export class StoredCluster {
   ): Promise<{ readonly name: string; readonly file: Uint8Array; readonly warnings: string[] }> {
     const [newest = name] = this.names;
     const file = await this.#openState(name);
-    const { state, reason } = await this.#backups.describe(name);
+    const [backup] = await this.backups(name);
     const warnings = [
       ...(name === newest ? [] : [`a newer backup exists: ${newest}`]),
-      ...(reason === undefined ? [] : [`the cluster state is intact, but the backup is ${state}: ${reason}`]),
+      ...(backup?.reason === undefined
+        ? []
+        : [`the cluster state is intact, but the backup is ${backup.state}: ${backup.reason}`]),
     ];
     return { name, file, warnings };
   }
 
   /** @throws SwarmError as {@link selectCopy}. */
   async findVolume(query: VolumeQuery): Promise<{ readonly copy: StoredCopy; readonly warnings: string[] }> {
-    const copies: StoredCopy[] = [];
-    for (const backup of query.backup === undefined ? this.names : [query.backup]) {
-      copies.push(...(await this.#backups.copiesOf(backup, query.name)));
-    }
+    // An unreadable head has only the shortened name.
+    const names = [query.name, nameSegment(query.name)];
+    const copies = (await this.backups(query.backup)).flatMap((backup) =>
+      backup.copies.filter(({ kind, name }) => kind === 'volume' && names.includes(name)),
+    );
     const copy = selectCopy(copies, query);
     const isFromEarlier = query.backup === undefined && copy.backup !== this.names[0];
     const warnings = [

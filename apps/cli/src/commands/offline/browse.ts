@@ -1,4 +1,4 @@
-import type { StoredBackup } from '@skep/controlplane/offline';
+import type { BackupSummary } from '@skep/controlplane/offline';
 import { formatBytes } from '@skep/kernel';
 import { generationOf } from '@skep/model';
 
@@ -19,7 +19,7 @@ export function registerBrowse(backup: Command): void {
     .listOptions('names')
     .action(async (name: string | undefined, options: SourceFlags & ListOptions) => {
       const { reader } = await openDestination(options, { needsPassphrase: false });
-      const backups: StoredBackup[] = [];
+      const backups: BackupSummary[] = [];
       for (const cluster of reader.clusters({ id: options.cluster, backup: name })) {
         backups.push(...(await cluster.backups(name)));
       }
@@ -39,7 +39,7 @@ const describeState = ({
   readonly reason?: string | undefined;
 }): string => (reason === undefined ? state : `${state}: ${reason}`);
 
-function printBackups(items: readonly StoredBackup[], options: ListOptions): void {
+function printBackups(items: readonly BackupSummary[], options: ListOptions): void {
   printList(
     {
       items,
@@ -60,7 +60,7 @@ function printBackups(items: readonly StoredBackup[], options: ListOptions): voi
   );
 }
 
-function printContents(backup: StoredBackup, options: ListOptions): void {
+function printContents(backup: BackupSummary, options: ListOptions): void {
   note(`${backup.name}: ${describeState(backup)}`);
   printList(
     {

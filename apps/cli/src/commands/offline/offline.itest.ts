@@ -166,3 +166,26 @@ test('lists all clusters of a destination, and requires a choice to restore one'
   expect(shell(RESTORE).stderr).toMatch(/--cluster c1.*--cluster c2/s);
   expect(shell(`${RESTORE} --cluster c1`).stderr).toContain(`Restoring ${backupOf(1)}`);
 });
+
+test('shows and respects the states that the cluster recorded', async () => {
+  const volume = { node: 'h1', name: 'data' };
+  const statuses = [
+    {},
+    { volumes: [{ node: 'h2', name: 'uploads', error: 'the node is down' }] },
+    { volumes: [{ ...volume, error: 'damaged: checksum mismatch', errorCode: 'damaged' }] },
+    { drill: { atMs: 1, outcome: 'failed', volumes: [{ ...volume, outcome: 'failed' }] } },
+  ];
+  await save(1, {});
+  for (const [index, fields] of statuses.entries()) {
+    await save(index + 2, {});
+    const status = { name: backupOf(index + 2), nodeId: 'n1', endedAtMs: 1, rev: 1, ...fields };
+    fixture.storage.files.set(`${status.name}.status`, Buffer.from(JSON.stringify(status)));
+  }
+  expect(output('swarm backup browse')).toMatch(
+    /damaged: drill.* damaged: checksum.*incomplete: volume h2.*good.*unknown/s,
+  );
+  expect(shell('swarm backup extract data').stderr).toMatch(
+    new RegExp(`failed a drill.*--from ${backupOf(3)}`, 's'),
+  );
+  expect(shell(RESTORE).stderr).toContain('the cluster state is intact, but the backup is damaged');
+});

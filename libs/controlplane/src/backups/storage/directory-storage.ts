@@ -58,7 +58,7 @@ export class DirectoryStorage implements BackupStorage {
     } catch (error) {
       throw errnoOf(error) === 'ENOENT'
         ? new SwarmError('not_found', `${name} not found in ${this.#path} on ${this.#hostname}`)
-        : this.#toError(error);
+        : this.#toError(error, 'readable');
     }
   }
 
@@ -66,7 +66,7 @@ export class DirectoryStorage implements BackupStorage {
     try {
       return (await readdir(this.#path)).filter((name) => name.startsWith(prefix));
     } catch (error) {
-      throw this.#toError(error);
+      throw this.#toError(error, 'readable');
     }
   }
 
@@ -92,14 +92,15 @@ export class DirectoryStorage implements BackupStorage {
     }
   }
 
-  #toError(error: unknown): SwarmError {
+  #toError(error: unknown, access = 'writable'): SwarmError {
     const where = `${this.#path} on ${this.#hostname}`;
     const user = userInfo().username;
+    const files = access === 'readable' ? ' and its files' : '';
     const messages: Readonly<Record<string, string>> = {
-      ENOENT: `directory ${where} does not exist; create or mount it, and make it writable for the user ${user}`,
+      ENOENT: `directory ${where} does not exist; create or mount it, and make it ${access} for the user ${user}`,
       ENOTDIR: `${where} is not a directory`,
-      EACCES: `permission denied for ${where}; make the directory writable for the user ${user}`,
-      EPERM: `permission denied for ${where}; make the directory writable for the user ${user}`,
+      EACCES: `permission denied for ${where}; make the directory${files} ${access} for the user ${user}`,
+      EPERM: `permission denied for ${where}; make the directory${files} ${access} for the user ${user}`,
       EROFS: `${where} is mounted read-only`,
       ENOSPC: `no space left in ${where}`,
       EDQUOT: `disk quota exceeded in ${where} for the user ${user}`,
