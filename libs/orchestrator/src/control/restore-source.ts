@@ -5,7 +5,7 @@ import type { WriteTx } from '@skep/store';
 import type { ControlEnv } from './env.ts';
 
 /**
- * Makes the destination that a cluster was restored from the first one of its schedule. It is the only one that is known to
+ * Makes the destination that a cluster was restored from the primary one of its schedule. It is the only one that is known to
  * work: the endpoint, credentials or directory in the restored state may have been lost with the cluster.
  */
 export function adoptRestoreSource(tx: WriteTx, source: BackupDestinationSpec, env: ControlEnv): void {
