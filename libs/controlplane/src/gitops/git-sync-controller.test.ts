@@ -394,3 +394,19 @@ describe('with builds', () => {
     expect([sync.builds, sync.deployed]).toEqual([[], ['b']]);
   });
 });
+
+test('after the restore of a backup, only a user deploys a commit', async () => {
+  const sync = new Fixture();
+  const request = { name: 'shop', caller: CALLER, timeoutMs: 1000 };
+  sync.head = 'b';
+  const release = sync.holdNextSync();
+  const overlapping = sync.controller.deploy({ ...request, isPoll: true });
+  await vi.advanceTimersByTimeAsync(0);
+  sync.stacks.set('shop', { ...sync.stacks.get('shop')!, revision: 2, restoredFrom: 'backup' });
+  release();
+  await expect(overlapping).rejects.toThrow('restored from a backup');
+  await sync.controller.deploy({ ...request, isPoll: true });
+  expect(sync.deployed).toEqual([]);
+  await sync.controller.deploy(request);
+  expect(sync.deployed).toEqual(['b']);
+});

@@ -288,8 +288,11 @@ function warningsOf(
   const { as, stack: source, saved, backup } = request;
   const stack = as ?? source;
   const index = new VolumeIndex(tx);
-  const error = tx.list('backup').find(({ name }) => name === backup)?.error;
+  const { error, drill } = tx.list('backup').find(({ name }) => name === backup) ?? {};
   return [
+    ...(drill?.volumes ?? [])
+      .filter(({ name, outcome }) => outcome === 'failed' && volumes.some(({ copy }) => copy.name === name))
+      .map((each) => `${each.name} failed its restore drill: ${each.error ?? ''}`),
     ...(error === undefined ? [] : [`${backup} has an error: ${error}`]),
     ...volumes
       .filter(({ copy }) => copy.isDamaged === true)
