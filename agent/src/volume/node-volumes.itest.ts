@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chownSync, existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -14,6 +14,7 @@ import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
 import { FailingProxy } from '../images/testing/image-host.ts';
 import { HostQueryHandler } from '../worker/host-queries.ts';
 import { loadImage, saveImage } from './image-archives.ts';
+import { stagingPaths } from './local/volume-layout.ts';
 import { TestNode } from './testing/test-node.ts';
 
 const MIB = 1024 ** 2;
@@ -123,6 +124,20 @@ test('a move resumes after a broken connection and a restart of both nodes', asy
   expect(readFileSync(target.path('resumed', 'large')).equals(content)).toBe(true);
 });
 
+test('the final pass verifies the copy even if the source has not changed', async () => {
+  const content = await create('idle', 10);
+  await offer('idle', false);
+  await pull('idle');
+  expect((await pull('idle')).bytes).toBe(0);
+  const { data } = stagingPaths(target.fixture.engine.volumes.root, idOf('idle'));
+  writeFileSync(join(data, 'large'), randomBytes(10));
+  await offer('idle', true);
+  await expect(pull('idle')).rejects.toThrow('the copy differs');
+  await pull('idle');
+  await commit('idle');
+  expect(readFileSync(target.path('idle', 'large'))).toEqual(content);
+});
+
 test('both ends check which node the other one is', async () => {
   await create('private', 10);
   await offer('private', false, 'another');
@@ -170,6 +185,7 @@ test('only tasks may run on a volume that is moved, and none during the final pa
 
 test('a snapshot runs its hooks and can be staged, as can a tar archive', async () => {
   const content = await create('saved', 100_000);
+  chownSync(source.path('saved'), 70, 71);
   const container = await startOn('saved', 'hooked');
   const snapshot = async (script: string): Promise<Buffer> => {
     const hooks = [{ container, before: ['sh', '-c', script], timeoutMs: 10_000 }];
@@ -189,6 +205,7 @@ test('a snapshot runs its hooks and can be staged, as can a tar archive', async 
   for (const format of ['tar', 'tree'] as const) {
     await target.volumes.stage({ kind: 'stageVolume', ...idOf(format), format }, inputs[format]);
     await commit(format);
+    expect(statSync(target.path(format))).toMatchObject({ uid: 70, gid: 71 });
     expect(readFileSync(target.path(format, 'large')).equals(content)).toBe(true);
     expect(readFileSync(target.path(format, 'dump'), 'utf8')).toBe('dump\n');
   }
