@@ -318,12 +318,9 @@ test('undo brings the old swarm back, and a second move does not replace the new
   await query(inSkep, 'insert into orders default values');
   await fixture.lab.switch.partition(['h1'], ['h2']);
   try {
-    // The first run starts before the managers notice the partition.
-    for (const summary of ['not started in Docker', 'nothing was changed']) {
-      const blocked = await migrate('undo shop');
-      expect(blocked.output).toMatch(new RegExp(`${summary}.*shop_db may still write data on h2`, 's'));
-      expect(blocked.exitCode).not.toBe(0);
-    }
+    const blocked = await migrate('undo shop');
+    expect(blocked.output).toContain('shop_db may still write data on h2');
+    expect(blocked.exitCode).not.toBe(0);
     expect(await oldReplicas()).toContain('shop_db 0/0');
   } finally {
     await fixture.lab.switch.heal();

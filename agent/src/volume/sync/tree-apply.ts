@@ -66,25 +66,35 @@ function invalid(reason: string): SwarmError {
   return new SwarmError('invalid_argument', `malformed volume data: ${reason}`);
 }
 
+function setOwner(file: FileRef, { uid, gid }: TreeEntry): void {
+  if (typeof file === 'number') {
+    fchownSync(file, uid, gid);
+  } else {
+    lchownSync(fsPath(file), uid, gid);
+  }
+}
+
+function setMode(file: FileRef, mode: number): void {
+  if (typeof file === 'number') {
+    fchmodSync(file, mode);
+  } else {
+    chmodSync(fsPath(file), mode);
+  }
+}
+
 /** The order matters: writes and chown clear setuid bits and capabilities, and an ACL changes the mode. */
 function setMetadata(file: FileRef, entry: TreeEntry, initial?: InitialMetadata): void {
   const stat = initial?.stat ?? statFile(file);
   const needsOwner = stat?.uid !== entry.uid || stat.gid !== entry.gid;
-  if (needsOwner && typeof file === 'number') {
-    fchownSync(file, entry.uid, entry.gid);
-  } else if (needsOwner) {
-    lchownSync(fsPath(entry.path), entry.uid, entry.gid);
+  if (needsOwner) {
+    setOwner(file, entry);
   }
   if (initial?.hasXattrs !== false || entry.xattrs.length > 0) {
     writeXattrs(file, entry.xattrs);
   }
   const mayDiffer = entry.xattrs.length > 0 || (needsOwner && (entry.mode & 0o6000) !== 0);
   if ((mayDiffer || stat?.mode !== entry.mode) && (entry.mode & S_IFMT) !== S_IFLNK) {
-    if (typeof file === 'number') {
-      fchmodSync(file, entry.mode & 0o7777);
-    } else {
-      chmodSync(fsPath(file), entry.mode & 0o7777);
-    }
+    setMode(file, entry.mode & 0o7777);
   }
   setMtime(file, entry.mtimeNs);
 }

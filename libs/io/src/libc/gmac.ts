@@ -27,7 +27,7 @@ const outputLength = new Int32Array(1);
  */
 export class GmacHasher {
   readonly #tag = Buffer.alloc(TAG_BYTES);
-  #context: unknown;
+  #context: unknown = null;
 
   constructor(key: Uint8Array) {
     assert(key.length === KEY_BYTES, 'a GMAC key must have 16 bytes');

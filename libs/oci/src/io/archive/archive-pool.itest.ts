@@ -49,6 +49,7 @@ test('releases the file system on close, also after failed jobs', async () => {
 test.each([true, false])('keeps the owner and mode of the destination (layer: %s)', async (asLayer) => {
   const input = Readable.from([buildTar([{ path: './', type: 'directory', uid: 7, mode: 0o777 }])]);
   const pool = new ArchivePool();
-  await pool.unpack({ kind: 'unpack', root, directory: '', asLayer }, { input }).finally(() => pool.close());
+  await pool.unpack({ kind: 'unpack', root, directory: '', asLayer }, { input });
+  await pool.close();
   expect(statSync(root)).toMatchObject({ uid: 0, mode: 0o40700 });
 });

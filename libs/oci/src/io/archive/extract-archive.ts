@@ -195,7 +195,11 @@ export class ArchiveExtractor implements TarSink {
         setXattr(this.#absolute(classified.path), OPAQUE_XATTR, Buffer.from('y'));
         return;
       case 'plain':
-        this.#writeEntry(entry, path);
+        if (path !== '') {
+          this.#writeEntry(entry, path);
+        } else if (entry.type === 'directory' && this.#options.restoresRoot) {
+          this.#finishDirectory(entry, path);
+        }
     }
   }
 
@@ -210,12 +214,6 @@ export class ArchiveExtractor implements TarSink {
   }
 
   #writeEntry(entry: TarEntry, path: string): void {
-    if (path === '') {
-      if (entry.type === 'directory' && this.#options.restoresRoot) {
-        this.#finishDirectory(entry, path);
-      }
-      return;
-    }
     this.#ensureParent(path);
     if (entry.type === 'file' && !this.#options.asLayer && this.#lstat(path)?.isFile() === true) {
       this.#assertNotMounted(path);
