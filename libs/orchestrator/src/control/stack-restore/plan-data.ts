@@ -8,7 +8,7 @@ import { mayHaveData } from '../../volumes/locate.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';
-import { readyNodesNamed } from '../volumes/volume-transfer.ts';
+import { readyNodesNamed } from '../volumes/target-node.ts';
 import type { StackVolumeCopy } from './choose-backup.ts';
 import { claimsOn, savedData, type SavedData, type SavedUse } from './saved-data.ts';
 import { belongsTo, writingSpecOf, type Omission } from './saved-stack.ts';
