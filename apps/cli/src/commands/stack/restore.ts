@@ -106,7 +106,7 @@ function planLines({
 }: StackRestorePlan): string[] {
   const line = (verb: string, text: string): string => `  ${verb.padEnd(10)}${text}`;
   return [
-    `Restore of stack ${stack} from ${backup} (${ago(backupAtMs)}${revision === undefined ? '' : `, revision ${String(revision)}`}):`,
+    `Restore of stack ${stack} from ${backup} (${ago(backupAtMs, Date.now())}${revision === undefined ? '' : `, revision ${String(revision)}`}):`,
     ...volumes.map(({ name, node, sizeBytes, overwrites }) =>
       line(
         overwrites ? 'overwrite' : 'create',

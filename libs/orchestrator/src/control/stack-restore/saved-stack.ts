@@ -85,7 +85,7 @@ export function withReferences(
   ) => string,
 ): ServiceSpec {
   const { container, networks } = spec.task;
-  const task = defined({
+  const task = defined<ServiceSpec['task']>({
     ...spec.task,
     networks: networks?.map((each) => ({
       ...each,

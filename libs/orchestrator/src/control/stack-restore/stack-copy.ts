@@ -112,7 +112,7 @@ export class StackCopy {
     for (const option of Object.keys(task.container.hostAccess ?? {}).filter((key) => key !== 'gpus')) {
       this.#omit('host-access', `${option} of ${name}`, 'it could reach the data of the original');
     }
-    const container = defined({
+    const container = defined<TaskSpec['container']>({
       ...withoutHostAccess(task.container),
       labels: this.#labels(name, task.container.labels),
       mounts: task.container.mounts?.flatMap((mount) => this.#mount(name, mount)),

@@ -60,6 +60,8 @@ class Shop extends VolumeCluster {
   }
 
   override settle(): void {
+    // The nodes record the marks.
+    this.run((tx) => tx.list('volume').map(({ id }) => tx.patch('volume', id, { pendingMark: undefined })));
     super.settle(5);
   }
 
@@ -107,7 +109,7 @@ class Shop extends VolumeCluster {
   }
 
   /** Runs the controllers. `failAt` is the work that fails on node b. Returns the tasks that ran during a commit. */
-  drive(failAt?: keyof typeof NEXT): string[] {
+  runControllers(failAt?: keyof typeof NEXT): string[] {
     const seen: string[] = [];
     for (let round = 0; round < 10; round += 1) {
       for (const { id } of this.view.list('volumeTransfer')) {
@@ -145,7 +147,7 @@ test('replaces the data while no task runs, and starts the saved revision withou
   expect(() => shop.start({ replace: false })).toThrow('stack shop exists');
   expect(shop.start().omitted).toMatchObject([{ name: '/srv/log of shop_db' }]);
   expect(() => shop.start()).toThrow('is being restored');
-  expect(shop.drive()).toEqual([]);
+  expect(shop.runControllers()).toEqual([]);
   expect(shop.running()).toEqual(VERSION_1);
   expect([...shop.view.byName('secret', 'shop_pw')!.data]).toEqual([1]);
   expect(restoreOf(shop.view, 'shop')).not.toHaveProperty('definition');
@@ -163,7 +165,7 @@ test.each(['failed', 'cancelled'])('a restore that has %s while staging stops no
   if (phase === 'cancelled') {
     shop.run((tx) => cancelStackRestore(tx, 'shop', false));
   }
-  shop.drive('copy');
+  shop.runControllers('copy');
   expect(shop.view.list('task')).toEqual(tasks);
   expect(restoreOf(shop.view, 'shop')?.phase).toBe(phase);
 });
@@ -171,15 +173,15 @@ test.each(['failed', 'cancelled'])('a restore that has %s while staging stops no
 test.each(['completes', 'is abandoned'])('a partly restored stack is held until a restore %s', (end) => {
   const shop = new Shop();
   shop.start();
-  shop.drive('commit');
+  shop.runControllers('commit');
   shop.start();
-  shop.drive('copy');
+  shop.runControllers('copy');
   shop.change((tx) => createService(tx, withMounts('shop_late', [], { labels }), shop));
   expect(shop.running()).toEqual([]);
   expect(() => shop.run((tx) => startStack(tx, 'shop'))).toThrow('partly restored');
   if (end === 'completes') {
     shop.start();
-    shop.drive();
+    shop.runControllers();
   } else {
     shop.change((tx) => [cancelStackRestore(tx, 'shop', true), startStack(tx, 'shop')]);
   }
@@ -191,7 +193,7 @@ test.each([false, true])('restores the data of a lost node elsewhere (stack remo
   shop.change((tx) => isRemoved && removeStack(tx, 'shop'));
   shop.setNode('a', 'down');
   const { volumes } = shop.start();
-  shop.drive();
+  shop.runControllers();
   expect(shop.running()).toEqual(VERSION_1);
   expect(shop.nodesOf('shop_db')).toEqual([volumes[0]?.nodeId]);
 });
@@ -221,7 +223,7 @@ test('a copy runs next to the original', () => {
   expect(() => shop.start({ as: 'taken' })).toThrow('belongs to other');
   const { volumes } = shop.start({ as: 'old', replace: false });
   expect(volumes.map(({ name }) => name).sort()).toEqual(['old-wal-1', 'old_data', 'old_files']);
-  shop.drive();
+  shop.runControllers();
   expect(shop.running()).toContain('old_db app:1');
   expect(shop.view.list('task')).toEqual(expect.arrayContaining(tasks));
 });
