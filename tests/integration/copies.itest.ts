@@ -20,14 +20,18 @@ const PASSPHRASE = ['--passphrase-file', join(folder, 'passphrase')];
 const swarm = (...args: string[]): Promise<string> => fixture.swarmOk('h1', ...args);
 
 async function onHost(host: string, ...argv: string[]): Promise<void> {
-  expect(await run(fixture.lab.host(host).(argv))).toMatchObject({ exitCode: 0 });
+  expect(await run(fixture.lab.host(host).enter(argv))).toMatchObject({ exitCode: 0 });
 }
 
-const mountDisk = (host: string): Promise<void> => onHost(host, 'mount', '--bind', join(folder, host), CHECKOUT);
+const mountDisk = (host: string): Promise<void> =>
+  onHost(host, 'mount', '--bind', join(folder, host), CHECKOUT);
 
 async function waitForOutput(pattern: RegExp, ...args: string[]): Promise<void> {
   const matches = async () => pattern.test((await fixture.swarm('h1', ...args)).stdout);
-  await waitUntil(`swarm ${args.join(' ')} prints ${String(pattern)}`, matches, { timeoutMs: 90_000, everyMs: 500 });
+  await waitUntil(`swarm ${args.join(' ')} prints ${String(pattern)}`, matches, {
+    timeoutMs: 90_000,
+    everyMs: 500,
+  });
 }
 
 const write = (value: string) => swarm('exec', 'shop_db', 'sh', '-c', `echo ${value} | tee /d/rows /v/rows`);
@@ -55,7 +59,16 @@ beforeAll(async () => {
   writeFileSync(join(CHECKOUT, 'compose.yaml'), JSON.stringify({ services: { db }, volumes: { log: {} } }));
   await swarm('stack', 'deploy', '-c', join(CHECKOUT, 'compose.yaml'), 'shop');
   await write('first');
-  await swarm('backup', 'schedule', '--interval', '6h', '--volumes', '--directory', join(folder, 'backups'), ...PASSPHRASE);
+  await swarm(
+    'backup',
+    'schedule',
+    '--interval',
+    '6h',
+    '--volumes',
+    '--directory',
+    join(folder, 'backups'),
+    ...PASSPHRASE,
+  );
   await swarm('backup', 'run');
   await swarm('backup', STATE, ...PASSPHRASE);
 }, 180_000);

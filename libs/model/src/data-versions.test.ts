@@ -1,14 +1,8 @@
 import { expect, test } from 'vitest';
 
 import { commitLineage, markLineage, newLineage } from './copy-lineage.ts';
-import {
-  CLOCK_WRITERS_MAX,
-  advanceClock,
-  compareVersions,
-  newestData,
-  type DataCandidate,
-} from './data-versions.ts';
-import { DataClock } from './volume.ts';
+import { advanceClock, compareVersions, newestData, type DataCandidate } from './data-versions.ts';
+import { CLOCK_WRITERS_MAX, DataClock } from './volume.ts';
 
 test.each<[string, DataCandidate[], number[]]>([
   ['a moved copy supersedes its source', [{ clock: { a: 9 } }, { clock: { a: 9, b: 1 } }], [1]],

@@ -1,8 +1,5 @@
 // Decides which copy of some data is current, and which backup of it is the newest. Node names play no part.
-import type { DataClock, DataVersion } from './volume.ts';
-
-/** The maximum number of writers in a clock. Dropping one can only make a newer version look diverged. */
-export const CLOCK_WRITERS_MAX = 64;
+import { CLOCK_WRITERS_MAX, type DataClock, type DataVersion } from './volume.ts';
 
 /** How one version relates to another. `diverged`: each has writes that the other lacks. */
 export type VersionOrder = 'same' | 'newer' | 'older' | 'diverged' | 'unrelated';

@@ -1,6 +1,5 @@
 import { z } from 'zod';
 
-import { CLOCK_WRITERS_MAX } from './data-versions.ts';
 import { objectMetaShape } from './meta.ts';
 
 /**
@@ -9,6 +8,9 @@ import { objectMetaShape } from './meta.ts';
  */
 export const VolumeStorage = z.enum(['local', 'device', 'network', 'disposable']);
 export type VolumeStorage = z.infer<typeof VolumeStorage>;
+
+/** The maximum number of writers in a clock. Dropping one can only make a newer version look diverged. */
+export const CLOCK_WRITERS_MAX = 64;
 
 /** A version vector: for each copy that has written to the data, the number of generations that it started. */
 export const DataClock = z
