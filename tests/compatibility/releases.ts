@@ -96,6 +96,11 @@ export const RELEASES: readonly Release[] = [
     unknownAgentFlags: [],
     unbundledPackages: [],
     raisedRoles: {},
-    knownDifferences: [],
+    knownDifferences: [
+      {
+        pattern: /^(start|get)BackupJob response\.item\.type: enum$/,
+        reason: 'only the client that starts a drill learns the ID of its job',
+      },
+    ],
   },
 ];

@@ -199,7 +199,14 @@ const SUITES: readonly Suite[] = [
     step: 'cluster',
     id: 'cluster-three-managers',
     inputs: [...LAB_INPUTS, 'docs/services/clustered-applications.md'],
-    paths: itests('tests/integration', 'backups', 'database', 'clustered-applications', 'big-lists'),
+    paths: itests(
+      'tests/integration',
+      'backups',
+      'backup-destinations',
+      'database',
+      'clustered-applications',
+      'big-lists',
+    ),
     // At its full size, big-lists needs all CPUs of a small machine.
     inSoak: { load: 'exclusive' },
   },

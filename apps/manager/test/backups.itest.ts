@@ -57,7 +57,7 @@ test('a new schedule creates a readable backup immediately and never exposes the
   expect(item).toMatchObject({ place: { path: dir }, keep: { last: 3 }, nextAtMs: item.setAtMs + HOUR });
   await until('the first backup is there', async () => (await completedBackups()).length === 1);
   const [backup] = await completedBackups();
-  expect(readdirSync(dir)).toEqual([backup?.name]);
+  expect(readdirSync(dir)).toEqual([backup?.name, `${backup!.name}.status`]);
   expect(backup?.contents).toMatchObject({ cluster: 1, node: 2 });
   const { header } = await openBackup(readFileSync(join(dir, backup!.name)), PASSPHRASE);
   expect(header).toMatchObject({ clusterId: cluster.clusterId, logIndex: backup?.rev });
@@ -70,7 +70,7 @@ test('a new schedule creates a readable backup immediately and never exposes the
   expect(text).toMatch(/^skep_backup_failures 0$/m);
   await admin.call('removeBackupSchedule', {});
   expect((await admin.call('getBackupSchedule', {})).schedule).toBeNull();
-  expect(readdirSync(dir)).toHaveLength(1);
+  expect(readdirSync(dir)).toHaveLength(2);
 });
 
 test('rejects a missing directory or passphrase and stores no schedule', async () => {
@@ -122,7 +122,7 @@ test('backs up without history while the database is unavailable, and reports it
   await admin.call('putBackupSchedule', { body: schedule() });
   await until('the first backup is there', async () => (await completedBackups()).length === 1);
   expect(await completedBackups()).toMatchObject([{ history: { records: 0, error: reason } }]);
-  expect(events()).toEqual(['backup.made', 'backup.incomplete']);
+  expect(events()).toEqual(['backup.incomplete']);
   await admin.call('checkBackup', { body: {} });
 });
 
@@ -185,9 +185,9 @@ test('retains the last copy of a lost volume until a user deletes it', async () 
   await until('the first backup is there', async () => (await completedBackups()).length === 1);
   const first = (await completedBackups())[0]?.name ?? '';
   volumes.delete('manager-2/data');
-  const job = await runJob({ type: 'backup' });
-  expect(job).toMatchObject({ state: 'completed', bytes: 3 });
-  const second = job.backup?.name ?? '';
+  await admin.call('putBackupSchedule', { body });
+  await until('retention has run', async () => (await completedBackups())[1]?.isKeptForVolumes === true);
+  const second = (await completedBackups())[0]?.name ?? '';
   expect(await completedBackups()).toMatchObject([
     { name: second },
     { name: first, isKeptForVolumes: true, volumes: [{ node: 'manager-2', name: 'data' }] },
@@ -208,7 +208,7 @@ test('retains the last copy of a lost volume until a user deletes it', async () 
   expect(cluster.first.historyAfter(0).at(-1)?.record).toMatchObject({ action: 'backup.remove' });
 });
 
-test('a check marks only the corrupt volume and excludes that copy from restores', async () => {
+test('a check marks only the corrupt volume and lists that copy as damaged', async () => {
   stubVolumes(new Map(['a', 'b'].map((name) => [`manager-1/${name}`, Buffer.from(name)])));
   upgradeAgents();
   await admin.call('putBackupSchedule', { body: { ...schedule(), volumes: 'all' } });
@@ -222,9 +222,16 @@ test('a check marks only the corrupt volume and excludes that copy from restores
     false,
   ]);
   writeFileSync(volumeFile, intact);
-  expect(await cluster.first.backups.listCopies()).toMatchObject([{ name: 'b' }]);
+  expect(await cluster.first.backups.listCopies()).toMatchObject([
+    { name: 'a', isDamaged: true },
+    { name: 'b' },
+  ]);
   expect((await runJob({ type: 'check' })).backup).not.toHaveProperty('error');
-  expect(await cluster.first.backups.listCopies()).toHaveLength(2);
+  expect((await cluster.first.backups.listCopies()).map(({ isDamaged }) => isDamaged)).toEqual([
+    undefined,
+    undefined,
+  ]);
+  expect(await runJob({ type: 'backup' })).toMatchObject({ state: 'completed', bytes: 2 });
 });
 
 test('rejects requests for a missing job, backup or image', async () => {
@@ -282,6 +289,30 @@ test('a bucket with versioning is accepted with a warning, and a backup survives
     const { item } = await admin.call('makeBackup', {});
     expect(s3.objects.has(`skep/${item.name}`)).toBe(true);
     expect(events()).not.toContain('backup.failed');
+  } finally {
+    s3.stop();
+  }
+});
+
+test('a secondary bucket gets each backup, hides its key, and survives the request of a released client', async () => {
+  const s3 = new TinyS3();
+  try {
+    const destination = await s3.start();
+    await admin.call('putBackupSchedule', { body: { ...schedule(), drillIntervalMs: HOUR } });
+    await expect(
+      admin.call('putSecondaryBackupDestination', { body: { destination: schedule(`${dir}/`).place } }),
+    ).rejects.toThrow(/must have another path/);
+    await admin.call('putSecondaryBackupDestination', { body: { destination } });
+    const { item } = await admin.call('putBackupSchedule', { body: schedule() });
+    expect(item).toMatchObject({ drillIntervalMs: HOUR, secondaryDestination: { type: 's3' } });
+    expect(item.secondaryDestination).not.toHaveProperty('secretAccessKey');
+    const { name } = (await admin.call('makeBackup', {})).item;
+    expect(s3.objects.has(`skep/${name}`)).toBe(true);
+    await admin.call('removeSecondaryBackupDestination', {});
+    await expect(admin.call('removeStackBackupSchedule', { params: { stack: 'none' } })).rejects.toThrow(
+      /no backup schedule/,
+    );
+    await expect(runJob({ type: 'backup', stack: 'none' })).rejects.toThrow('stack none not found');
   } finally {
     s3.stop();
   }

@@ -80,8 +80,14 @@ export const BackupPassphrase = z.string().min(12).max(1024);
 /** The name of a data directory is its absolute path. */
 export const BackupVolumeNames = z.array(z.string().min(1).max(4096)).min(1).max(1000);
 
-/** The volumes and data directories to include, on all nodes: all of them, or those with the given names. */
-export const BackupVolumes = z.union([z.literal('all'), BackupVolumeNames]);
+/**
+ * The volumes and data directories to include, on all nodes: all of them, or those with the given names. Released clients
+ * reject longer names in a schedule.
+ */
+export const BackupVolumes = z.union([
+  z.literal('all'),
+  z.array(z.string().min(1).max(255)).min(1).max(1000),
+]);
 export type BackupVolumes = z.infer<typeof BackupVolumes>;
 
 /** `hook_failed`: a backup hook failed. `damaged`: a check found damage, and a later check may clear it. */

@@ -7,7 +7,7 @@ import type { ArchiveHead } from '../format/backup-file.ts';
 export type CopyId = Pick<ArchiveHead, 'kind' | 'backup' | 'node' | 'name'>;
 
 /** A head, as far as its file name describes it. `node` and `name` are shortened as in {@link nameSegment}. */
-export interface HeadName extends CopyId {
+interface HeadName extends CopyId {
   readonly file: string;
   readonly scope: string;
 }
