@@ -120,7 +120,9 @@ test.each<[string, Entry[]]>([
   ['a directory over a link', [parentLink, { path: 'src/up', type: 'directory' }]],
   ['a hard link through a link', [parentLink, { path: 'src/twin', type: 'link', linkPath: 'src/up/kept' }]],
 ])('rejects %s', (_title, entries) => {
-  expect(() => extract(entries.map(encodeTarHeader))).toThrow(/outside the destination|cannot replace/);
+  expect(() => extract(entries.map((entry) => encodeTarHeader(entry)))).toThrow(
+    /outside the destination|cannot replace/,
+  );
   expect(readFileSync(at('kept'), 'utf8')).toBe('good');
   expect(readdirSync(root).sort()).toEqual(['kept', 'out']);
 });
