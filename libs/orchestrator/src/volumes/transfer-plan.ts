@@ -74,7 +74,7 @@ function boundSlots(index: VolumeIndex, copies: readonly Volume[]): BoundSlot[] 
 
 /** Why a copy cannot be transferred to another node; undefined when it can. */
 export function transferBlockerOf(index: VolumeIndex, copy: Volume): string | undefined {
-  const { name, nodeName, observed } = copy;
+  const { name, nodeName } = copy;
   const problem = problemOf(index, copy);
   if (problem !== undefined) {
     return `${describeProblem(copy, problem)}; see "swarm volume inspect ${name}"`;
@@ -82,14 +82,9 @@ export function transferBlockerOf(index: VolumeIndex, copy: Volume): string | un
   if (copy.expectedDataId !== undefined && !isCopyLost(index.tx, copy)) {
     return `${nodeName} has not reported volume ${name} since the cluster was restored; try again`;
   }
-  if (isDataDirectory(name) && !supports(index.tx.get('node', copy.nodeId), 'copyLineage')) {
-    return `${nodeName} runs a version of Skep that cannot send the directory ${name}; upgrade it`;
-  }
-  if (
-    observed !== undefined &&
-    (['network', 'device'].includes(observed.storage) || observed.optionsDigest !== undefined)
-  ) {
-    return `volume ${name} has driver options or a plugin, so its files are not in the data directory of ${nodeName}`;
+  const storageProblem = storageBlockerOf(index.tx, copy);
+  if (storageProblem !== undefined) {
+    return storageProblem;
   }
   const perNode = boundSlots(index, [copy]).find(({ service, slot }) =>
     claimsOf(service, { spec: service.spec.task, slot }, { id: copy.nodeId, hostname: nodeName }).some(
@@ -103,6 +98,19 @@ export function transferBlockerOf(index: VolumeIndex, copy: Volume): string | un
   return global === undefined
     ? undefined
     : `volume ${name} belongs to the global service ${global.spec.name}, which keeps one copy on each node`;
+}
+
+function storageBlockerOf(tx: ReadTx, { name, nodeId, nodeName, observed }: Volume): string | undefined {
+  const isElsewhere =
+    ['network', 'device'].includes(observed?.storage ?? '') || observed?.optionsDigest !== undefined;
+  if (isElsewhere) {
+    return isDataDirectory(name)
+      ? `${name} is a single file or is on a network file system; stop its services, provide it on the other node, then run "swarm volume use ${name} --node NODE"`
+      : `volume ${name} has driver options or a plugin, so its files are not in the data directory of ${nodeName}`;
+  }
+  return isDataDirectory(name) && !supports(tx.get('node', nodeId), 'copyLineage')
+    ? `${nodeName} runs a version of Skep that cannot send the directory ${name}; upgrade it`
+    : undefined;
 }
 
 /** Rewrites constraints that pin a spec to the node of `from` to name `to`. Returns `spec` itself if there are none. */

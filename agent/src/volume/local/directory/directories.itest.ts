@@ -205,6 +205,9 @@ test('a single file and the data root are refused', async () => {
   const file = join(directory('app.db'), 'app.db');
   await expect(snapshot(a, file)).rejects.toThrow('is a single file');
   await expect(stage(file)).rejects.toThrow('is a single file');
+  await a.volumes.track([file]);
+  expect(await a.volumes.handle({ ask: 'findDirectory', path: file })).toMatchObject({ storage: 'device' });
+  expect((await a.volumes.directories()).map(({ name }) => name)).not.toContain(file);
   const link = join(directory(), 'link');
   symlinkSync(join(a.fixture.root, 'data/engine'), link);
   await expect(stage(link)).rejects.toThrow('overlaps the data root');

@@ -1,3 +1,5 @@
+import { dirname } from 'node:path';
+
 import { defined } from '@skep/kernel';
 import type { ObservedVolume } from '@skep/model';
 
@@ -8,16 +10,19 @@ import { directoryCopyId } from '../../disk/path-facts.ts';
 import { readDirectoryState } from '../copy-disks.ts';
 import type { LocalVolumes } from '../local-volumes.ts';
 import type { VolumeDetails } from '../volume-api.ts';
+import { protectedPathProblem } from './protected-paths.ts';
 
-type Volumes = Pick<LocalVolumes, 'copies' | 'directories'>;
+type Volumes = Pick<LocalVolumes, 'copies' | 'directories' | 'root'>;
 
 export function observedDirectory(
   { identity, hadData, missing, lineage }: Partial<CopyState>,
   nodeId: string,
 ): ObservedVolume {
   const isNetwork = identity?.isNetwork === true && missing === undefined;
+  // Like a device, a single file binds its tasks, but is neither moved nor backed up.
+  const local = identity?.isDirectory === false ? 'device' : 'local';
   return defined<ObservedVolume>({
-    storage: isNetwork ? 'network' : 'local',
+    storage: isNetwork ? 'network' : local,
     copyId: identity === undefined ? `absent-${nodeId}` : directoryCopyId(identity, nodeId),
     hasData: hadData === true && missing === undefined,
     lineage: isNetwork ? undefined : lineage,
@@ -41,14 +46,15 @@ export async function findDirectory(
   return observedDirectory(tracked?.missing === undefined ? current : tracked, nodeId);
 }
 
-/** Lists the tracked directories on local disks that exist, or whose data is missing. */
+/** Lists the tracked directories that a snapshot may include. Any other would fail it for all volumes of its task. */
 export function listDirectories(
-  { copies, directories }: Volumes,
+  { copies, directories, root }: Volumes,
   containers: readonly ContainerSummary[],
 ): VolumeDetails[] {
   return directories.records().flatMap(({ name, createdAtMs }) => {
     const state = copies.get(name);
-    if (state?.identity?.isNetwork !== false) {
+    const isProtected = protectedPathProblem(name, dirname(root), 'read') !== undefined;
+    if (state?.identity?.isNetwork !== false || !state.identity.isDirectory || isProtected) {
       return [];
     }
     const users = containers.filter(({ mounts }) =>

@@ -132,8 +132,11 @@ export function faultOf({ record }: Candidate): string | undefined {
 }
 
 /** The source of a volume that a server, device or plugin stores. */
-export function remoteSourceOf({ record, listed }: Candidate): string | undefined {
+export function remoteSourceOf({ name, record, listed }: Candidate): string | undefined {
   const storage = record?.observed?.storage;
+  if (isDataDirectory(name) && storage === 'device') {
+    return 'a single file on the host';
+  }
   return listed === undefined && (storage === 'network' || storage === 'device')
     ? `${storage} storage`
     : listed?.mountedFrom;
