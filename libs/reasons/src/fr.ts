@@ -66,6 +66,7 @@ export const fr: Texts = {
     'volume.removed':
       'Le volume {volume} a été supprimé de {node}. Les nouvelles tâches démarrent sans ses données.',
     'volume.move-failed': 'Le déplacement du volume {volume} vers {node} a échoué : {why}',
+    'stack.restoreFailed': 'La restauration de la stack {self} n’a pas abouti : {why}',
     'volume.restore-failed': 'La restauration du volume {volume} sur {node} a échoué : {why}',
     'image.notfound': 'L’image {ref} est introuvable sur {registry}.',
     'image.auth': '{registry} a refusé les identifiants pour {ref}.',
@@ -238,6 +239,7 @@ export const fr: Texts = {
       'Quand {from} sera disponible, sélectionnez sa copie pour retrouver les données. Pour que les tâches attendent leurs données, lancez « swarm update --volume-failover=false ».',
     'volume.removed': 'S’il s’agit d’une erreur, restaurez le volume depuis une sauvegarde.',
     'volume.move-failed': 'La copie source est intacte. Corrigez la cause, puis relancez le déplacement.',
+    'stack.restoreFailed': 'Corrigez la cause, puis relancez la restauration.',
     'volume.restore-failed': 'Corrigez la cause, puis relancez la restauration.',
     'image.notfound': 'Vérifiez le nom et le tag de l’image.',
     'image.auth': 'Mettez à jour les identifiants du registre.',

@@ -135,7 +135,7 @@ function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeT
   // All items of a one-time event have the same code.
   const code = items[0]?.finding?.code ?? '';
   const eventKey =
-    /^(?:volume|deployment)\./.test(code) || code === 'service.runMissed'
+    /^(?:volume|deployment|stack)\./.test(code) || code === 'service.runMissed'
       ? code
       : code === 'service.rolledBack'
         ? 'rolledBack'

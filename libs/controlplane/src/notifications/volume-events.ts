@@ -13,6 +13,7 @@ const ACTIONS: ReadonlySet<string> = new Set([
   'volume.removed',
   'volume.move-failed',
   'volume.restore-failed',
+  'stack.restoreFailed',
 ]);
 
 const EVENTS_MAX = 1000;
@@ -76,7 +77,8 @@ export function incidentOf(tx: ReadTx, { id, record }: VolumeEvent): VolumeIncid
   return {
     id,
     name,
-    stack: stackOf(tx.byName('service', services[0] ?? '')?.spec.labels),
+    stack:
+      target.kind === 'stack' ? target.name : stackOf(tx.byName('service', services[0] ?? '')?.spec.labels),
     severity,
     finding: { code: action, params: { ...attributes, volume, self: name }, sinceMs: atMs },
   };

@@ -60,7 +60,7 @@ export function promoteCopy(
     ...recordedBackups(tx, name),
   ]
     .filter(({ dataId }) => dataId === observed?.lineage?.dataId)
-    .flatMap(({ clock }) => clock ?? []);
+    .map(({ clock = {} }) => clock);
   const current = tx.patch('volume', id, { ...NO_DOUBTS, stale: undefined });
   return observed === undefined && copy.pendingMark === undefined
     ? current

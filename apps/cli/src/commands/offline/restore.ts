@@ -41,7 +41,11 @@ export function registerRestore(program: Command): void {
     const hasDestination = Object.keys(flags).some((flag) => flag !== 'passphraseFile');
     const { file, passphrase, destination } = await (hasDestination ? download : readLocal)(args[0], flags);
     const query = new URLSearchParams(
-      defined<Record<string, string>>({ advertiseAddr, listenAddr, dataPathAddr }),
+      defined<Partial<Record<'advertiseAddr' | 'listenAddr' | 'dataPathAddr', string>>>({
+        advertiseAddr,
+        listenAddr,
+        dataPathAddr,
+      }),
     );
     const base64 = (text: string): string => Buffer.from(text).toString('base64');
     await connection.localFile(

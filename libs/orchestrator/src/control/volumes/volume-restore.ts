@@ -173,7 +173,7 @@ function continuedData(
   const known = [...backups, ...index.copies(name).flatMap(({ observed }) => observed?.lineage ?? [])];
   return {
     dataId,
-    clock: mergeClocks(known.flatMap((each) => (each.dataId === dataId ? (each.clock ?? []) : []))),
+    clock: mergeClocks(known.filter((each) => each.dataId === dataId).map(({ clock = {} }) => clock)),
   };
 }
 
