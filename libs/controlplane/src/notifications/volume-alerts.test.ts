@@ -11,6 +11,7 @@ import { decide, type AlertState } from './decide.ts';
 import { renderMessage, type Message } from './message.ts';
 import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
 import { readerFor } from './utc-reader.ts';
+import { boundCopies } from './volume-conditions.ts';
 import { VolumeEvents, incidentOf } from './volume-events.ts';
 
 const START = 1_800_000_000_000;
@@ -86,6 +87,27 @@ test.each<[string, Service]>([
       command: 'swarm recover h3',
     },
   ]);
+});
+
+test('missing data is reported at once, even without a task, and resolved when it is back', () => {
+  const container = { image: 'db', mounts: [{ type: 'volume', source: 'shop_data', target: '/d' }] };
+  const service = { ...db, spec: { ...db.spec, task: { container } } };
+  const copy = {
+    id: 'n/shop_data',
+    name: 'shop_data',
+    nodeName: 'h3',
+    users: [{ service: 'shop_db', slot: 1 }],
+  };
+  const sent = messages((nowMs) => {
+    const observed = nowMs < START + 300_000 ? { missing: 'empty' } : {};
+    const tx = { get: () => undefined, byName: () => service, list: () => [{ ...copy, observed }] };
+    return { copies: boundCopies(tx as unknown as ReadTx) };
+  });
+  expect(sent).toMatchObject([
+    { severity: 'error', title: 'shop_db: Volume shop_data on h3 had data, but is empty.' },
+    { state: 'over' },
+  ]);
+  expect(sent[0]?.afterS).toBeLessThan(30);
 });
 
 test('a move is reported only when it keeps the service stopped for more than 15 minutes', () => {

@@ -5,7 +5,7 @@ import { colocatedCopies } from './transfer-plan.ts';
 import type { VolumeIndex } from './volume-index.ts';
 import { isCopyLost } from './wait-reasons.ts';
 
-/** Names the newer data that a restore passes over, and the volumes of its tasks that it leaves as they are. */
+/** Names the newer data that a restore passes over, failed drills, and the volumes of its tasks that it leaves as they are. */
 export function restoreWarnings(
   index: VolumeIndex,
   transfer: VolumeTransfer,
@@ -26,7 +26,15 @@ export function restoreWarnings(
     .map(({ name }) => `volume ${name} is not restored, so its tasks will see data from different times`);
   return backup === undefined
     ? []
-    : [...new Set([...restored.flatMap((saved) => newerThan(index, saved, backups)), ...omitted])];
+    : [
+        ...new Set([
+          ...restored.flatMap((saved) => [
+            ...newerThan(index, saved, backups),
+            ...failedDrills(index, saved),
+          ]),
+          ...omitted,
+        ]),
+      ];
 }
 
 function newerThan(index: VolumeIndex, saved: BackedUpVolume, backups: readonly BackedUpVolume[]): string[] {
@@ -49,4 +57,12 @@ function newerThan(index: VolumeIndex, saved: BackedUpVolume, backups: readonly 
         `the stale copy of volume ${name} on ${nodeName} may be newer than the backup; to use it instead, run "swarm volume use ${name} --node ${nodeName}"`,
     );
   return [...later, ...stale];
+}
+
+function failedDrills({ tx }: VolumeIndex, { backup, node, name }: BackedUpVolume): string[] {
+  return tx
+    .list('backup')
+    .flatMap((record) => (record.name === backup ? (record.drill?.volumes ?? []) : []))
+    .filter((each) => each.node === node && each.name === name && each.outcome === 'failed')
+    .map(({ error = '' }) => `volume ${name} in ${backup} failed its restore drill: ${error}`);
 }

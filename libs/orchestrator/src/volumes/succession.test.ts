@@ -178,6 +178,22 @@ describe('a restore', () => {
     ).toBe('2');
   });
 
+  test('warns about a backup that failed its drill', () => {
+    const { cluster } = setUp();
+    const copies = cluster.backUp('1', 'a');
+    const outcome = 'failed' as const;
+    const drill = { atMs: 1, outcome, volumes: [{ node: 'host-a', name: 'data', outcome }] };
+    cluster.run((tx) =>
+      tx.create('backup', { id: '1', name: '1', place: '/', nodeId: 'a', endedAtMs: 1, drill }),
+    );
+    const transfer = cluster.run((tx) =>
+      restoreVolume(tx, { copies, volume: 'data', replace: true }, cluster),
+    );
+    expect(restoreWarnings(new VolumeIndex(cluster.view), transfer, copies)).toEqual([
+      expect.stringContaining('failed its restore drill'),
+    ]);
+  });
+
   test('does not guess if the newest backup is damaged or has diverged', () => {
     const { cluster } = setUp();
     const [first, second] = [cluster.backUp('1', 'a')[0]!, cluster.backUp('2', 'a')[0]!];
