@@ -65,7 +65,7 @@ describe('a target', () => {
 
   test('selects a step or a job, and adds only its dependencies', () => {
     expect(steps(select('engine'))).toEqual(['engine']);
-    expect(ids(select('lint', 'e2e'))).toEqual(['generate', 'programs', 'lint', 'e2e-browser']);
+    expect(ids(select('lint', 'e2e'))).toEqual(['generate', 'programs', 'lint', 'e2e-console', 'e2e-data']);
   });
 
   test('names a path, and reduces a job to the files below it', () => {

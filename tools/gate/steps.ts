@@ -369,18 +369,18 @@ function browserJobs(specs: readonly string[]): readonly Job[] {
   const within = (folder: string): readonly string[] => specs.filter((file) => isWithin(file, folder));
   return [
     ...consoleJobs(within('apps/console')),
-    {
+    ...within('tests/e2e').map((file): Job => ({
       ...IN_LAB,
-      id: 'e2e-browser',
+      id: `e2e-${basename(file, '.spec.ts')}`,
       step: 'e2e',
       runner: {
         kind: 'playwright',
-        argv: [...NODE, 'tests/e2e/run.ts'],
+        argv: [...NODE, 'tests/e2e/run.ts', `--output=test-results/e2e/${basename(file, '.spec.ts')}`],
         cwd: '.',
-        files: within('tests/e2e'),
+        files: [file],
       },
       inputs: [...LAB_INPUTS, 'apps/console'],
-    },
+    })),
   ];
 }
 

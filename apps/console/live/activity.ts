@@ -15,6 +15,10 @@ export const ACTIVITY_ACTIONS = [
   'backup.failed',
   'backup.damaged',
   'backup.incomplete',
+  'backup.missing',
+  'backup.retentionFailed',
+  'backup.drillFailed',
+  'volume.held',
   'upgrade.',
   'notification.',
 ] as const;

@@ -72,9 +72,6 @@ export const BackupRetention = z
   .refine((keep) => Object.values(keep).some((count) => count !== undefined), 'must have at least one rule');
 export type BackupRetention = z.infer<typeof BackupRetention>;
 
-/** The last few backups are kept regardless of their day, because the newest may postdate an incident. */
-export const DEFAULT_BACKUP_RETENTION = { last: 3, daily: 7, weekly: 4, monthly: 6 } as const;
-
 export const BackupPassphrase = z.string().min(12).max(1024);
 
 /** The name of a data directory is its absolute path. */

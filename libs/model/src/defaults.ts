@@ -71,3 +71,6 @@ export const DEFAULT_ALERT_THRESHOLDS = {
   serviceMemoryPercent: 90,
   durationMs: 600_000,
 };
+
+/** The last few backups are kept regardless of their day, because the newest may postdate an incident. */
+export const DEFAULT_BACKUP_RETENTION = { last: 3, daily: 7, weekly: 4, monthly: 6 } as const;

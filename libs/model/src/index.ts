@@ -26,7 +26,6 @@ export {
   BackupDrill,
   BackupProblem,
   BackupState,
-  DEFAULT_BACKUP_RETENTION,
   DrilledVolume,
   SavedHistory,
   SavedImage,
@@ -144,6 +143,7 @@ export {
 export { ContainerTuning, DiskLimit } from './container-tuning.ts';
 export { CRASH_LOOP_COUNT_FAILED, CRASH_LOOP_COUNT_MIN, crashLoopOf, recordExit } from './crash-loop.ts';
 export {
+  DEFAULT_BACKUP_RETENTION,
   DEFAULT_ADDRESS_POOLS,
   DEFAULT_DATA_PATH_PORT,
   DEFAULT_ALERT_THRESHOLDS,

@@ -6,9 +6,10 @@ import type { BackupJobView } from '@skep/contract';
 
 import type { BackupJob } from '../../api/use-backup-job.ts';
 import { useBytesText } from '../../ui/format/quantity.tsx';
-import { Banner } from '../../ui/layout/panel.tsx';
+import { Banner, Warnings } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { contentsOf, failedParts, type Backup } from './backup-state.ts';
+import { DrilledVolumes } from './drill-result.tsx';
 
 export function BackupJobStatus({ job: { job, error, isLost } }: { readonly job: BackupJob }) {
   const t = useTranslations('backups');
@@ -21,15 +22,15 @@ export function BackupJobStatus({ job: { job, error, isLost } }: { readonly job:
         </Banner>
       ) : null}
       {job === undefined ? null : <JobBanner job={job} />}
+      <Warnings warnings={job?.warnings} />
     </>
   );
 }
 
 function JobBanner({ job }: { readonly job: BackupJobView }) {
   const t = useTranslations('backups');
-  const format = useFormatter();
   const bytes = useBytesText();
-  const { type, state, backup, current } = job;
+  const { type, state, current } = job;
   if (state === 'queued' || state === 'running') {
     return (
       <Banner tone="go">
@@ -43,24 +44,35 @@ function JobBanner({ job }: { readonly job: BackupJobView }) {
       </Banner>
     );
   }
+  return <JobResult job={job} />;
+}
+
+function JobResult({ job }: { readonly job: BackupJobView }) {
+  const t = useTranslations('backups');
+  const format = useFormatter();
+  const { type, state, backup } = job;
+  const drilled =
+    type === 'drill' && backup?.drill !== undefined ? <DrilledVolumes drill={backup.drill} /> : null;
   const failure = job.error?.message ?? backup?.error;
   if (state === 'failed' || failure !== undefined) {
     return (
       <Banner tone="bad" role="alert">
         <p className="font-semibold">{t(`jobs.${type}.failed`)}</p>
         <p className="break-words text-muted">{failure}</p>
+        {drilled}
       </Banner>
     );
   }
-  if (backup === undefined || type === 'restore-images') {
+  if (backup === undefined || type === 'restore-images' || type === 'drill') {
     return (
       <Banner tone="ok" role="status">
-        {t(`jobs.${type}.completed`)}
+        <p className="font-semibold">{t(`jobs.${type}.completed`)}</p>
+        {drilled}
       </Banner>
     );
   }
   const list = format.list(contentsOf(backup).map(({ kind, count }) => t(`contents.${kind}`, { count })));
-  return failedParts(backup).length > 0 ? (
+  return failedParts(backup).length > 0 || backup.state === 'incomplete' ? (
     <IncompleteBanner backup={backup} />
   ) : (
     <Banner tone="ok" role="status">
@@ -71,7 +83,7 @@ function JobBanner({ job }: { readonly job: BackupJobView }) {
 }
 
 /** Lists the volumes and images that a backup lacks. */
-export function IncompleteBanner({ backup }: { readonly backup: Backup }) {
+function IncompleteBanner({ backup }: { readonly backup: Backup }) {
   const t = useTranslations('backups');
   return (
     <Banner tone="warn" role="alert">
@@ -81,6 +93,7 @@ export function IncompleteBanner({ backup }: { readonly backup: Backup }) {
           <li key={part}>{part}</li>
         ))}
       </ul>
+      <p className="break-words text-muted">{backup.history?.error}</p>
     </Banner>
   );
 }

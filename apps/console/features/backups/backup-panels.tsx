@@ -1,15 +1,17 @@
 'use client';
 
-import { ShieldCheck } from 'lucide-react';
+import { FlaskConical, ShieldCheck } from 'lucide-react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { BackupScheduleView } from '@skep/contract';
 
+import type { BackupJob } from '../../api/use-backup-job.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
-import { contentsOf, type Backup } from './backup-state.ts';
+import { contentsOf, hasVolumes, type Backup, type StackSchedule } from './backup-state.ts';
+import { DrillResult } from './drill-result.tsx';
 import { RETENTION_RULES } from './schedule-form.ts';
 
 interface SchedulePanelProps {
@@ -49,39 +51,71 @@ export function SchedulePanel({ schedule, blocked, onChange, onDisable }: Schedu
 
 function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) {
   const t = useTranslations('backups');
-  const format = useFormatter();
   const duration = useDuration();
-  const { destination, frequency, retention, volumes = 'none', images, nextAtMs } = schedule;
-  const retentionRules = RETENTION_RULES.flatMap((rule) => {
-    const count = retention[rule];
-    return count === undefined ? [] : [t(`retained.${rule}`, { count })];
-  });
+  const { destination, volumes = 'none', images, drillIntervalMs } = schedule;
   return (
     <Facts>
-      <Fact name={t('frequency')}>
-        {frequency.type === 'daily'
-          ? t('everyDay', { at: frequency.at, zone: frequency.timeZone })
-          : t('every', { time: duration(frequency.intervalMs) })}
-      </Fact>
-      <Fact name={t('next')}>
-        <NextTime atMs={nextAtMs} />
-      </Fact>
       <Fact name={t('destination')}>
-        <code className="break-all">
-          {destination.type === 'folder'
-            ? destination.path
-            : `s3://${destination.bucket}/${destination.prefix ?? ''}`}
-        </code>
-        {destination.type === 'folder' ? null : (
-          <span className="block text-xs break-all text-muted">{destination.endpoint}</span>
-        )}
+        <Destination destination={destination} />
       </Fact>
-      <Fact name={t('retention')}>{format.list(retentionRules)}</Fact>
+      <TimingFacts schedule={schedule} />
+      <Fact name={t('drills')}>
+        {drillIntervalMs === undefined
+          ? t('noDrills')
+          : t('drillInterval', { time: duration(drillIntervalMs) })}
+      </Fact>
       <Fact name={t('volumes')}>
         {Array.isArray(volumes) ? volumes.join(', ') : t(`volumeChoices.${volumes}`)}
       </Fact>
       <Fact name={t('images')}>{images === true ? t('imagesIncluded') : t('volumeChoices.none')}</Fact>
     </Facts>
+  );
+}
+
+export function TimingFacts({ schedule }: { readonly schedule: BackupScheduleView | StackSchedule }) {
+  const t = useTranslations('backups');
+  const format = useFormatter();
+  const duration = useDuration();
+  const { frequency, retention, nextAtMs, lastDrill } = schedule;
+  const retentionRules = RETENTION_RULES.flatMap((rule) => {
+    const count = retention[rule];
+    return count === undefined ? [] : [t(`retained.${rule}`, { count })];
+  });
+  return (
+    <>
+      <Fact name={t('frequency')}>
+        {frequency.type === 'daily'
+          ? t('everyDay', { at: frequency.at, zone: frequency.timeZone })
+          : t('every', { time: duration(frequency.intervalMs) })}
+      </Fact>
+      {nextAtMs === undefined ? null : (
+        <Fact name={t('next')}>
+          <NextTime atMs={nextAtMs} />
+        </Fact>
+      )}
+      <Fact name={t('retention')}>{format.list(retentionRules)}</Fact>
+      {lastDrill === undefined ? null : (
+        <Fact name={t('lastDrill')}>
+          <DrillResult drill={lastDrill} />
+        </Fact>
+      )}
+    </>
+  );
+}
+
+export function Destination({ destination }: Pick<BackupScheduleView, 'destination'>) {
+  return (
+    <>
+      {' '}
+      <code className="break-all">
+        {destination.type === 'folder'
+          ? destination.path
+          : `s3://${destination.bucket}/${destination.prefix ?? ''}`}
+      </code>
+      {destination.type === 'folder' ? null : (
+        <span className="block text-xs break-all text-muted">{destination.endpoint}</span>
+      )}
+    </>
   );
 }
 
@@ -107,12 +141,11 @@ interface LatestBackupPanelProps {
   /** The newest valid backup. */
   readonly backup: Backup | undefined;
   readonly blocked: string | undefined;
-  readonly isBusy: boolean;
-  readonly onCheck: (name: string) => void;
+  readonly job: BackupJob;
 }
 
 /** Panel that shows the contents of the newest valid backup and offers to verify it. */
-export function LatestBackupPanel({ backup, blocked, isBusy, onCheck }: LatestBackupPanelProps) {
+export function LatestBackupPanel({ backup, blocked, job }: LatestBackupPanelProps) {
   const t = useTranslations('backups');
   const format = useFormatter();
   if (backup === undefined) {
@@ -122,20 +155,31 @@ export function LatestBackupPanel({ backup, blocked, isBusy, onCheck }: LatestBa
       </Panel>
     );
   }
+  const isBusy = job.activeType === 'check';
   const list = contentsOf(backup).map(({ kind, count }) => t(`contents.${kind}`, { count }));
   return (
     <Panel
       title={t('newest')}
       isSpaced
       actions={
-        <Button
-          icon={<ShieldCheck size={14} strokeWidth={1.75} />}
-          blocked={blocked}
-          busy={isBusy}
-          onClick={() => onCheck(backup.name)}
-        >
-          {isBusy ? t('checking') : t('check')}
-        </Button>
+        <>
+          <Button
+            icon={<FlaskConical size={14} strokeWidth={1.75} />}
+            blocked={blocked ?? (hasVolumes(backup) ? undefined : t('nothingToDrill'))}
+            busy={job.activeType === 'drill'}
+            onClick={() => job.start({ type: 'drill', name: backup.name })}
+          >
+            {t('drill')}
+          </Button>
+          <Button
+            icon={<ShieldCheck size={14} strokeWidth={1.75} />}
+            blocked={blocked}
+            busy={isBusy}
+            onClick={() => job.start({ type: 'check', name: backup.name })}
+          >
+            {isBusy ? t('checking') : t('check')}
+          </Button>
+        </>
       }
     >
       <Facts>
@@ -146,6 +190,11 @@ export function LatestBackupPanel({ backup, blocked, isBusy, onCheck }: LatestBa
         <Fact name={t('lastCheck')}>
           {backup.checkedAtMs === undefined ? '–' : <RelTime atMs={backup.checkedAtMs} />}
         </Fact>
+        {backup.drill === undefined ? null : (
+          <Fact name={t('lastDrill')}>
+            <DrillResult drill={backup.drill} />
+          </Fact>
+        )}
       </Facts>
       <CopyField hasVisibleLabel label={t('restore')} text={`swarm restore ${backup.name}`} />
     </Panel>

@@ -1,16 +1,34 @@
-import type { ResponseOf } from '@skep/contract';
+import type { BackupScheduleView, ResponseOf } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
 export type Backup = ResponseOf<'listBackups'>['items'][number];
 
-/** Whether the backup has a file that passed its last check. */
-export function isValid({ rev, error }: Backup): boolean {
-  return rev !== undefined && error === undefined;
+export type StackSchedule = NonNullable<BackupScheduleView['stacks']>[number];
+
+/** Managers up to 0.3.0 do not report the state. */
+function stateOf(backup: Backup): NonNullable<Backup['state']> {
+  if (backup.state !== undefined || backup.rev === undefined) {
+    return backup.state ?? 'failed';
+  }
+  if (backup.error !== undefined) {
+    return 'damaged';
+  }
+  return failedParts(backup).length > 0 ? 'incomplete' : 'good';
+}
+
+export const isGood = (backup: Backup): boolean => stateOf(backup) === 'good';
+
+export const hasVolumes = ({ volumes = [] }: Backup): boolean => volumes.length > 0;
+
+/** The stacks whose data a backup has. */
+export function stacksOf({ rev, stack, volumes = [] }: Backup): readonly string[] {
+  const names = [stack, ...volumes.map((each) => each.stack)].filter((name) => name !== undefined);
+  return rev === undefined ? [] : [...new Set(names)];
 }
 
 /** The volumes and images that a backup lacks, each with its error. */
 export function failedParts({ volumes = [], images = [] }: Backup): readonly string[] {
-  return [...volumes.map((each) => ({ ...each, name: `${each.node}/${each.name}` })), ...images].flatMap(
+  return [...volumes.map((each) => ({ ...each, name: `${each.name} (${each.node})` })), ...images].flatMap(
     ({ name, error }) => (error === undefined ? [] : [`${name}: ${error}`]),
   );
 }
@@ -23,20 +41,17 @@ export function bytesOf(backup: Backup, kind: 'sizeBytes' | 'uploadedBytes'): nu
   return sizeBytes === undefined ? undefined : parts.reduce((sum, bytes) => sum + bytes, sizeBytes);
 }
 
-/** Returns a backup's status: damaged if its file is unreadable, failed if it has no file. */
+const STATES = {
+  good: { family: 'ok', glyph: 'complete', label: 'backup.good' },
+  incomplete: { family: 'warn', glyph: 'attention', label: 'backup.incomplete' },
+  damaged: { family: 'bad', glyph: 'rejected', label: 'backup.damaged' },
+  failed: { family: 'bad', glyph: 'failed', label: 'backup.failed' },
+} as const satisfies Record<string, ViewState>;
+
 export function backupState(backup: Backup): ViewState {
-  if (backup.isKeptForVolumes === true && backup.error === undefined) {
-    return { family: 'off', glyph: 'paused', label: 'backup.keptForVolumes' };
-  }
-  if (isValid(backup) && failedParts(backup).length > 0) {
-    return { family: 'warn', glyph: 'attention', label: 'backup.incomplete' };
-  }
-  if (isValid(backup)) {
-    return { family: 'ok', glyph: 'complete', label: 'backup.good' };
-  }
-  return backup.rev === undefined
-    ? { family: 'bad', glyph: 'failed', label: 'backup.failed' }
-    : { family: 'bad', glyph: 'rejected', label: 'backup.damaged' };
+  return backup.isKeptForVolumes === true && isGood(backup)
+    ? { family: 'off', glyph: 'paused', label: 'backup.keptForVolumes' }
+    : STATES[stateOf(backup)];
 }
 
 /** Object kinds in a backup's summary, in display order. */
@@ -64,4 +79,9 @@ export function contentsOf({ contents = {}, volumes = [], images = [] }: Backup)
     const count = counts[kind] ?? 0;
     return count === 0 ? [] : [{ kind, count }];
   });
+}
+
+/** Indexes backups by name. Of the records for two destinations, it prefers a good one. */
+export function bestByName(backups: readonly Backup[]): ReadonlyMap<string, Backup> {
+  return new Map([...backups, ...backups.filter(isGood)].map((backup) => [backup.name, backup]));
 }

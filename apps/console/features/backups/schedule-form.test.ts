@@ -64,7 +64,7 @@ test('the default form needs a destination and a passphrase, and then passes API
   expect(ENDPOINTS.putBackupSchedule.body.parse(body)).toEqual(body);
 });
 
-test.each<[BackupScheduleView['volumes']]>([['all'], [['shop_pgdata', 'uploads']]])(
+test.each<[BackupScheduleView['volumes']]>([['all'], [['shop_pgdata', '/srv/my shop/data', 'uploads']]])(
   'saving keeps images and the volumes %j',
   (volumes) => {
     expect(bodyOf(formOf({ ...folder, volumes, images: true }, 'UTC'))).toMatchObject({
@@ -73,3 +73,14 @@ test.each<[BackupScheduleView['volumes']]>([['all'], [['shop_pgdata', 'uploads']
     });
   },
 );
+
+test('a new schedule keeps the latest backups, as in the CLI', () => {
+  expect(bodyOf(formOf(undefined, 'UTC')).retention).toEqual({ last: 3, daily: 7, weekly: 4, monthly: 6 });
+});
+
+test('sends the drill interval only if it changed', () => {
+  const saved = { ...folder, drillIntervalMs: 600_000 };
+  const sent = (drillIntervalMs: number) =>
+    bodyOf({ ...formOf(saved, 'UTC'), drillIntervalMs }, saved).drillIntervalMs;
+  expect([600_000, 900_000, 0].map(sent)).toEqual([undefined, 900_000, null]);
+});

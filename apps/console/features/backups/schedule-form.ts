@@ -1,4 +1,5 @@
 import type { BackupScheduleView, BodyOf } from '@skep/contract';
+import { DEFAULT_BACKUP_RETENTION } from '@skep/model/defaults';
 
 /** Interval units, largest first. */
 const UNITS_MS = { days: 86_400_000, hours: 3_600_000, minutes: 60_000 } as const;
@@ -7,7 +8,7 @@ export const UNITS = ['minutes', 'hours', 'days'] as const satisfies readonly Un
 export const VOLUME_CHOICES = ['none', 'all', 'named'] as const;
 export const RETENTION_RULES = ['last', 'daily', 'weekly', 'monthly'] as const;
 
-interface DestinationForm {
+export interface DestinationForm {
   readonly type: 'folder' | 's3';
   readonly path: string;
   readonly endpoint: string;
@@ -32,9 +33,11 @@ interface TimingForm {
 export interface ScheduleForm extends DestinationForm, TimingForm {
   readonly keep: Readonly<Record<(typeof RETENTION_RULES)[number], string>>;
   readonly volumes: (typeof VOLUME_CHOICES)[number];
-  /** Separated by commas or spaces. */
+  /** Separated by commas or spaces. A path can contain spaces, so only a comma ends it. */
   readonly volumeNames: string;
   readonly images: boolean;
+  /** 0: no scheduled drills. */
+  readonly drillIntervalMs: number;
   readonly passphrase: string;
 }
 
@@ -51,7 +54,9 @@ const EMPTY_DESTINATION: DestinationForm = {
   caPem: '',
 };
 
-function destinationFormOf(destination: BackupScheduleView['destination'] | undefined): DestinationForm {
+export function destinationFormOf(
+  destination: BackupScheduleView['destination'] | undefined,
+): DestinationForm {
   if (destination?.type !== 's3') {
     return { ...EMPTY_DESTINATION, path: destination?.path ?? '' };
   }
@@ -78,13 +83,14 @@ function timingFormOf(frequency: BackupScheduleView['frequency'] | undefined, ti
 }
 
 /** Returns the form state of a schedule, or the defaults. Secrets are write-only, so they start empty. */
-export function formOf(schedule: BackupScheduleView | undefined, timeZone: string): ScheduleForm {
+export function formOf(schedule: Partial<BackupScheduleView> | undefined, timeZone: string): ScheduleForm {
   const {
     destination,
     frequency,
     volumes,
     images = false,
-    retention = { daily: 7, weekly: 4, monthly: 6 },
+    retention = DEFAULT_BACKUP_RETENTION,
+    drillIntervalMs = 0,
   } = schedule ?? {};
   const text = (count: number | undefined) => (count === undefined ? '' : String(count));
   return {
@@ -99,20 +105,18 @@ export function formOf(schedule: BackupScheduleView | undefined, timeZone: strin
     volumes: Array.isArray(volumes) ? 'named' : (volumes ?? 'none'),
     volumeNames: Array.isArray(volumes) ? volumes.join(', ') : '',
     images,
+    drillIntervalMs,
     passphrase: '',
   };
 }
 
 function namesOf({ volumeNames }: ScheduleForm): string[] {
-  return volumeNames.split(/[\s,]+/).filter((name) => name !== '');
+  return (volumeNames.match(/\/[^,]*|[^\s,]+/g) ?? []).map((name) => name.trim());
 }
 
-/** Returns the first required field that is empty. The managers validate the rest. */
-export function firstMissingField(
-  form: ScheduleForm,
-  hasPassphrase: boolean,
-): 'path' | 'bucket' | 'key' | 'every' | 'keep' | 'volumes' | 'passphrase' | undefined {
-  const isBlank = (...texts: readonly string[]) => texts.some((text) => text.trim() === '');
+const isBlank = (...texts: readonly string[]) => texts.some((text) => text.trim() === '');
+
+export function missingDestinationField(form: DestinationForm): 'path' | 'bucket' | 'key' | undefined {
   if (form.type === 'folder' && isBlank(form.path)) {
     return 'path';
   }
@@ -122,11 +126,27 @@ export function firstMissingField(
   if (form.type === 's3' && isBlank(form.accessKeyId, form.secretAccessKey)) {
     return 'key';
   }
+  return undefined;
+}
+
+export function missingTimingField(form: ScheduleForm): 'every' | 'keep' | undefined {
   if (form.frequencyType === 'interval' && !(Number(form.every) > 0)) {
     return 'every';
   }
   if (Object.values(form.keep).every((count) => isBlank(count))) {
     return 'keep';
+  }
+  return undefined;
+}
+
+/** Returns the first required field that is empty. The managers validate the rest. */
+export function firstMissingField(
+  form: ScheduleForm,
+  hasPassphrase: boolean,
+): 'path' | 'bucket' | 'key' | 'every' | 'keep' | 'volumes' | 'passphrase' | undefined {
+  const missing = missingDestinationField(form) ?? missingTimingField(form);
+  if (missing !== undefined) {
+    return missing;
   }
   if (form.volumes === 'named' && namesOf(form).length === 0) {
     return 'volumes';
@@ -134,23 +154,25 @@ export function firstMissingField(
   return !hasPassphrase && isBlank(form.passphrase) ? 'passphrase' : undefined;
 }
 
-export function bodyOf(form: ScheduleForm): BodyOf<'putBackupSchedule'> {
+export function destinationOf(form: DestinationForm): BodyOf<'putSecondaryBackupDestination'>['destination'] {
   const optional = (name: string, value: string) => (value.trim() === '' ? {} : { [name]: value.trim() });
+  return form.type === 'folder'
+    ? { type: 'folder', path: form.path.trim() }
+    : {
+        type: 's3',
+        endpoint: form.endpoint.trim().replace(/\/+$/, ''),
+        region: form.region.trim(),
+        bucket: form.bucket.trim(),
+        accessKeyId: form.accessKeyId.trim(),
+        secretAccessKey: form.secretAccessKey,
+        ...optional('prefix', form.prefix),
+        ...optional('caPem', form.caPem),
+        ...(form.isPathStyle ? { isPathStyle: true } : {}),
+      };
+}
+
+export function timingOf(form: ScheduleForm): BodyOf<'putStackBackupSchedule'> {
   return {
-    destination:
-      form.type === 'folder'
-        ? { type: 'folder', path: form.path.trim() }
-        : {
-            type: 's3',
-            endpoint: form.endpoint.trim().replace(/\/+$/, ''),
-            region: form.region.trim(),
-            bucket: form.bucket.trim(),
-            accessKeyId: form.accessKeyId.trim(),
-            secretAccessKey: form.secretAccessKey,
-            ...optional('prefix', form.prefix),
-            ...optional('caPem', form.caPem),
-            ...(form.isPathStyle ? { isPathStyle: true } : {}),
-          },
     frequency:
       form.frequencyType === 'daily'
         ? { type: 'daily', at: form.at, timeZone: form.timeZone.trim() }
@@ -160,6 +182,17 @@ export function bodyOf(form: ScheduleForm): BodyOf<'putBackupSchedule'> {
         form.keep[rule].trim() === '' ? [] : [[rule, Number(form.keep[rule])] as const],
       ),
     ),
+  };
+}
+
+/** Omits an unchanged drill interval, because managers up to 0.3.0 reject the field. */
+export function bodyOf(form: ScheduleForm, saved?: BackupScheduleView): BodyOf<'putBackupSchedule'> {
+  return {
+    destination: destinationOf(form),
+    ...timingOf(form),
+    ...(form.drillIntervalMs === (saved?.drillIntervalMs ?? 0)
+      ? {}
+      : { drillIntervalMs: form.drillIntervalMs === 0 ? null : form.drillIntervalMs }),
     ...(form.volumes === 'none' ? {} : { volumes: form.volumes === 'all' ? 'all' : namesOf(form) }),
     ...(form.images ? { images: true } : {}),
     ...(form.passphrase === '' ? {} : { passphrase: form.passphrase }),

@@ -7,6 +7,7 @@ import { useTranslations } from 'use-intl';
 import { call, useSyncedCall } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { usePlacements } from '../../api/use-volumes.ts';
+import { TargetNode, withFlags } from '../../components/cluster/transfer-fields.tsx';
 import { useRows } from '../../live/live.tsx';
 import { nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -17,7 +18,6 @@ import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { offerUndo } from '../undo/offer.ts';
-import { TargetNode, withFlags } from '../volumes/transfer-fields.tsx';
 import { DrainImpact } from './drain-impact.tsx';
 
 interface DrainDialogProps {

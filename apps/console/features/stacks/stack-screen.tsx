@@ -24,6 +24,7 @@ import { StackStopButton } from './stack-stop-button.tsx';
 import { useStacks, type StackSummary } from './stacks-screen.tsx';
 import { useStackDrift } from './use-stack-drift.ts';
 
+const StackBackups = lazyNamed(async () => (await import('../backups/stack-backups.tsx')).StackBackups);
 const StackDeployments = lazyNamed(async () => (await import('./stack-deployments.tsx')).StackDeployments);
 const StackGit = lazyNamed(async () => (await import('./git/stack-git.tsx')).StackGit);
 const StackOverview = lazyPanel(async () => (await import('./overview/stack-overview.tsx')).StackOverview);
@@ -31,7 +32,7 @@ const StackRevisions = lazyNamed(async () => (await import('./stack-revisions.ts
 const StackSource = lazyNamed(async () => (await import('./stack-source.tsx')).StackSource);
 
 const PANELS = [StackOverview];
-const TABS = ['overview', 'deployments', 'source', 'revisions', 'git'] as const;
+const TABS = ['overview', 'deployments', 'source', 'revisions', 'git', 'backups'] as const;
 type TabKey = (typeof TABS)[number];
 
 export function StackScreen() {
@@ -42,6 +43,15 @@ export function StackScreen() {
   usePreload(PANELS);
   const summary = useStacks().find((each) => each.name === name);
   const crumbs = [{ label: t('title'), href: routes.stacks() }];
+  if (isLoaded && summary === undefined && name !== '' && search.get('tab') === 'backups') {
+    return (
+      <Page title={name} crumbs={crumbs} aside={<span className="text-muted">{t('notDeployed')}</span>}>
+        <LazyBoundary fallback={<Loading />}>
+          <StackBackups key={name} stack={name} exists={false} />
+        </LazyBoundary>
+      </Page>
+    );
+  }
   if (!isLoaded || summary === undefined) {
     return (
       <AbsentPage
@@ -143,6 +153,7 @@ function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly 
         {tab === 'deployments' ? <StackDeployments key={name} name={name} stack={stack} /> : null}
         {tab === 'revisions' ? <StackRevisions key={name} name={name} current={stack?.revision} /> : null}
         {tab === 'git' ? <StackGit key={name} name={name} stack={stack} /> : null}
+        {tab === 'backups' ? <StackBackups key={name} stack={name} exists /> : null}
       </LazyBoundary>
       {removal.dialog}
     </Page>

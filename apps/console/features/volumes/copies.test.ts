@@ -2,7 +2,14 @@ import { expect, test } from 'vitest';
 
 import type { VolumePlacementView, VolumeView } from '@skep/contract';
 
-import { copyStateName, isOnlyCopy, mergeCopies, restorePoints, type VolumeCopy } from './copies.ts';
+import {
+  blockingContainers,
+  copyStateName,
+  isOnlyCopy,
+  mergeCopies,
+  restorePoints,
+  type VolumeCopy,
+} from './copies.ts';
 
 const record = (node: string, part: Partial<VolumePlacementView> = {}): VolumePlacementView => ({
   name: 'data',
@@ -44,5 +51,27 @@ test('offers backups from before a move, but not failed ones or those of another
   });
   const backups = [backup('4', 'a', 'full'), backup('3', 'replica'), backup('2', 'a'), backup('1', 'former')];
   const others = [record('replica', { state: 'bound' }), record('former', { state: 'stale' })];
-  expect(restorePoints(copy, others, backups as never).map((point) => point.backup)).toEqual(['2', '1']);
+  expect(restorePoints(copy, others, backups as never).map((point) => point.backup.name)).toEqual(['2', '1']);
+});
+
+test('backups follow the data when two replicas swap nodes, and appear once for two destinations', () => {
+  const volumes = [
+    { name: 'data', node: 'a', dataId: 'other' },
+    { name: 'data', node: 'b', dataId: 'own' },
+  ];
+  const moved = { ...copy, placement: record('a', { dataId: 'own' }) };
+  const backups = [
+    { name: '1', volumes },
+    { name: '1', volumes },
+  ] as never;
+  expect(restorePoints(moved, [record('b', { dataId: 'other' })], backups).map(({ node }) => node)).toEqual([
+    'b',
+  ]);
+});
+
+test('an ended task does not prevent a removal, but a stopped standalone container does', () => {
+  const users = [{ isRunning: false, taskId: 't' }, { isRunning: true, taskId: 't' }, { isRunning: false }];
+  expect(
+    users.map((user) => blockingContainers({ ...copy, host: { usedBy: [user] } as VolumeView })),
+  ).toEqual([0, 1, 1]);
 });

@@ -1,6 +1,9 @@
-import type { ResponseOf, VolumePlacementView, VolumeView } from '@skep/contract';
+import type { VolumePlacementView, VolumeView } from '@skep/contract';
+import type { SavedVolume } from '@skep/model';
 import { isNodeLocal } from '@skep/model/volume-storage';
 import type { ViewState } from '@skep/reasons';
+
+import { bestByName, type Backup } from '../backups/backup-state.ts';
 
 /** A volume or data directory on one node. At least one of `host` and `placement` is set. */
 export interface VolumeCopy {
@@ -39,11 +42,16 @@ const STATES = {
   unused: { family: 'off', glyph: 'stopped', label: 'volume.unused' },
   stale: { family: 'warn', glyph: 'attention', label: 'volume.stale' },
   unavailable: { family: 'bad', glyph: 'failed', label: 'volume.unavailable' },
+  empty: { family: 'bad', glyph: 'attention', label: 'volume.empty' },
+  absent: { family: 'bad', glyph: 'attention', label: 'volume.absent' },
+  outdated: { family: 'bad', glyph: 'attention', label: 'volume.outdated' },
+  diverged: { family: 'bad', glyph: 'attention', label: 'volume.diverged' },
+  superseded: { family: 'bad', glyph: 'attention', label: 'volume.superseded' },
 } as const satisfies Record<string, ViewState>;
 
-/** The state of the record. A copy that no service is bound to is `used` while a container mounts it. */
+/** The problem or state of the record. A copy that no service is bound to is `used` while a container mounts it. */
 export function copyStateName({ host, placement }: VolumeCopy): keyof typeof STATES {
-  const state = placement?.state ?? 'unused';
+  const state = placement?.problem ?? placement?.state ?? 'unused';
   return state === 'unused' && host?.isUnused === false ? 'used' : state;
 }
 
@@ -55,6 +63,13 @@ export const isNodeLost = (placement: VolumePlacementView | undefined): boolean 
 /** Whether the cluster can only drop its record, because it cannot delete the files. */
 export const isForgettable = ({ placement }: VolumeCopy): boolean =>
   placement?.type === 'directory' || isNodeLost(placement);
+
+export const isDataMissing = (placement: VolumePlacementView | undefined): boolean =>
+  placement?.problem === 'empty' || placement?.problem === 'absent';
+
+/** Counts the containers that prevent a removal. The node removes those of ended tasks with the volume. */
+export const blockingContainers = ({ host }: VolumeCopy): number =>
+  host?.usedBy.filter(({ isRunning, taskId }) => isRunning || taskId === undefined).length ?? 0;
 
 /** The names of the existing services that are bound to a copy. */
 export function boundServices(placement: VolumePlacementView | undefined): readonly string[] {
@@ -80,11 +95,20 @@ export function isOnlyCopy({ placement }: VolumeCopy, others: readonly VolumePla
   );
 }
 
+/** Compares data IDs. Only older backups and nodes, which have none, are matched by node. */
+export function isBackupOf(
+  saved: SavedVolume,
+  { node, nodeId, dataId }: Pick<VolumePlacementView, 'node' | 'nodeId' | 'dataId'>,
+): boolean {
+  return saved.dataId === undefined || dataId === undefined
+    ? saved.node === node || saved.node === nodeId
+    : saved.dataId === dataId;
+}
+
 export interface RestorePoint {
-  readonly backup: string;
+  readonly backup: Backup;
   /** The node name or id under which the backup has the volume. */
   readonly node: string;
-  readonly atMs: number;
 }
 
 /**
@@ -94,17 +118,14 @@ export interface RestorePoint {
 export function restorePoints(
   copy: VolumeCopy,
   others: readonly VolumePlacementView[],
-  backups: ResponseOf<'listBackups'>['items'],
+  backups: readonly Backup[],
 ): readonly RestorePoint[] {
-  const foreign = new Set(
-    others.filter(({ state }) => state !== 'stale').flatMap(({ node, nodeId }) => [node, nodeId]),
+  const isForeign = (saved: SavedVolume) =>
+    !isBackupOf(saved, copy.placement ?? copy) &&
+    others.some((other) => other.state !== 'stale' && isBackupOf(saved, other));
+  return [...bestByName(backups.filter(({ error }) => error === undefined)).values()].flatMap((backup) =>
+    (backup.volumes ?? [])
+      .filter((saved) => saved.name === copy.name && saved.error === undefined && !isForeign(saved))
+      .map(({ node }) => ({ backup, node })),
   );
-  foreign.delete(copy.node);
-  return backups
-    .filter(({ error }) => error === undefined)
-    .flatMap(({ name: backup, endedAtMs: atMs, volumes = [] }) =>
-      volumes
-        .filter(({ name, node, error }) => name === copy.name && error === undefined && !foreign.has(node))
-        .map(({ node }) => ({ backup, node, atMs })),
-    );
 }

@@ -9,7 +9,14 @@ import { isNodeLocal } from '@skep/model/volume-storage';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { isForgettable, isNodeLost, otherCopies, type VolumeCopy } from './copies.ts';
+import {
+  blockingContainers,
+  isDataMissing,
+  isForgettable,
+  isNodeLost,
+  otherCopies,
+  type VolumeCopy,
+} from './copies.ts';
 import type { CopyActionKind } from './copy-dialogs.tsx';
 
 const CopyDialog = lazyDialog(async () => (await import('./copy-dialogs.tsx')).CopyDialog);
@@ -33,21 +40,26 @@ function availableActions(
   others: readonly VolumePlacementView[],
 ): readonly CopyActionKind[] {
   const { placement } = copy;
-  const isLocal = placement !== undefined && isNodeLocal(placement);
-  const isReachable = isLocal && !isNodeLost(placement);
-  const isVolume = placement?.type === 'volume';
-  const isStale = placement?.state === 'stale';
+  const removal = isForgettable(copy) ? 'forget' : 'remove';
+  if (placement === undefined || !isNodeLocal(placement)) {
+    return [removal];
+  }
+  const isReachable = !isNodeLost(placement);
+  const isStale = placement.state === 'stale';
+  const hasProblem = placement.problem !== undefined;
+  const isMissing = isDataMissing(placement);
   const isAlternative = others.some(
-    ({ state }) => placement?.state !== 'bound' || state === 'bound' || state === 'unavailable',
+    ({ state }) => placement.state !== 'bound' || state === 'bound' || state === 'unavailable',
   );
-  const offered: Readonly<Record<CopyActionKind, boolean>> = {
-    move: isReachable && isVolume && !isStale,
-    use: isReachable && (isStale || isAlternative),
-    restore: isLocal && isVolume,
-    remove: !isForgettable(copy),
-    forget: isForgettable(copy),
+  const offered: Partial<Record<CopyActionKind, boolean>> = {
+    move: isReachable && !isStale && !hasProblem,
+    use: isReachable && !isMissing && (isStale || isAlternative || hasProblem),
+    // A restore follows the data, so from a stale copy it would overwrite the current one.
+    restore: !isStale || hasProblem || others.every(({ state }) => state === 'stale'),
+    startEmpty: isReachable && isMissing,
+    [removal]: true,
   };
-  return (Object.keys(offered) as CopyActionKind[]).filter((verb) => offered[verb]);
+  return (Object.keys(offered) as CopyActionKind[]).filter((verb) => offered[verb] === true);
 }
 
 /** Returns the actions for a copy and their dialog. `placements` must include all records of that name. */
@@ -60,13 +72,12 @@ export function useCopyActions(
   const write = useBlocked('volume.write');
   const backup = useBlocked('cluster.backup');
   const [open, setOpen] = useState<{ readonly verb: CopyActionKind; readonly copy: VolumeCopy }>();
-  const blockedReason = (verb: CopyActionKind, { host, placement }: VolumeCopy) => {
-    if (placement?.transferId !== undefined) {
+  const blockedReason = (verb: CopyActionKind, copy: VolumeCopy) => {
+    if (copy.placement?.transferId !== undefined) {
       return t('inTransfer');
     }
-    return verb === 'remove' && host?.isUnused === false
-      ? v('inUse', { count: host.usedBy.length })
-      : undefined;
+    const count = blockingContainers(copy);
+    return verb === 'remove' && count > 0 ? v('inUse', { count }) : undefined;
   };
   return {
     actionsOf: (copy) =>

@@ -9,7 +9,7 @@ import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { copyKey, copyState, type VolumeCopy } from './copies.ts';
 import { CopyButtons, type CopyAction } from './copy-actions.tsx';
-import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
+import { CopyNode, CopyUsers, CopyWarning, DataFacts } from './copy-cells.tsx';
 import { VolumeSize } from './volume-size.tsx';
 
 interface CopyCardsProps {
@@ -51,14 +51,10 @@ export function CopyCards({ copies, actionsOf }: CopyCardsProps) {
                   </Fact>
                 </>
               )}
-              <Fact name={t('lastBackup')}>
-                <LastBackup copy={copy} />
-              </Fact>
+              <DataFacts copy={copy} />{' '}
             </Facts>
             {placement?.hasData === false ? <p className="text-muted">{t('emptyCopy')}</p> : null}
-            {placement?.stale === undefined ? null : (
-              <p className="text-muted">{t(`stale.${placement.stale.reason}`)}</p>
-            )}
+            <CopyWarning copy={copy} />{' '}
             <div className="flex flex-wrap gap-2">
               <CopyButtons actions={actionsOf(copy)} />
             </div>

@@ -3,7 +3,10 @@
 import { useTranslations } from 'use-intl';
 
 import { NodeLink, ServiceLink } from '../../components/cluster/entity-links.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { RelTime } from '../../ui/format/quantity.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { Banner, Fact } from '../../ui/layout/panel.tsx';
 import { HostUsers } from '../hosts/host-users.tsx';
 import { isNodeLost, type VolumeCopy } from './copies.ts';
 
@@ -61,5 +64,42 @@ export function LastBackup({ copy: { placement } }: CellProps) {
     <span className="text-muted">{placement === undefined ? '–' : t('never')}</span>
   ) : (
     <RelTime atMs={placement.lastBackup.atMs} />
+  );
+}
+
+/** Explains why no task starts on a copy, and what the user can do. */
+export function CopyWarning({ copy: { placement, node } }: CellProps) {
+  const t = useTranslations('storage');
+  if (placement?.problem !== undefined) {
+    return <Banner tone="bad">{t(`problems.${placement.problem}`, { node })}</Banner>;
+  }
+  return placement?.stale === undefined ? null : (
+    <Banner tone="warn">{t(`stale.${placement.stale.reason}`)}</Banner>
+  );
+}
+
+/** The facts that identify the data of a copy: its owner, its generation and its last backup. */
+export function DataFacts({ copy }: CellProps) {
+  const t = useTranslations('storage');
+  if (copy.placement === undefined) {
+    return null;
+  }
+  const { owner, generation, lastBackup } = copy.placement;
+  return (
+    <>
+      {owner === undefined ? null : (
+        <Fact name={t('owner')}>
+          <EntityLink href={routes.stack({ name: owner.stack })}>{owner.stack}</EntityLink>{' '}
+          <code className="text-muted">{owner.path}</code>
+        </Fact>
+      )}
+      {generation === undefined ? null : <Fact name={t('generation')}>{generation}</Fact>}
+      <Fact name={t('lastBackup')}>
+        <LastBackup copy={copy} />
+        {lastBackup?.generation === undefined ? null : (
+          <span className="text-muted"> {t('ofGeneration', { generation: lastBackup.generation })}</span>
+        )}
+      </Fact>
+    </>
   );
 }

@@ -1,70 +1,24 @@
 'use client';
 
-import { useState, type ReactNode } from 'react';
-import { useFormatter, useTranslations } from 'use-intl';
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
 
-import type { VolumePlacementView } from '@skep/contract';
 import { isNodeLocal, isPluginDriver } from '@skep/model/volume-storage';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-request.ts';
+import { TargetNode, withFlags } from '../../components/cluster/transfer-fields.tsx';
 import { useRows } from '../../live/live.tsx';
 import { Checkbox } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
-import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
 import { useBytesText } from '../../ui/format/quantity.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
-import { Loading } from '../../ui/layout/states.tsx';
-import { InlineProblem } from '../../ui/status/problem.tsx';
-import { boundServices, isOnlyCopy, restorePoints, type RestorePoint, type VolumeCopy } from './copies.ts';
-import { Passphrase, TargetNode, withFlags } from './transfer-fields.tsx';
+import { boundServices, isOnlyCopy } from './copies.ts';
+import { CopyActionDialog, type CopyDialogProps } from './copy-action-dialog.tsx';
+import { CopyWarning } from './copy-cells.tsx';
+import { RestoreDialog } from './restore-dialog.tsx';
 
-export type CopyActionKind = 'move' | 'use' | 'restore' | 'remove' | 'forget';
-
-interface CopyDialogProps {
-  readonly copy: VolumeCopy;
-  readonly others: readonly VolumePlacementView[];
-  readonly onClose: () => void;
-  readonly onDone: () => void;
-}
-
-interface CopyActionDialogProps extends CopyDialogProps {
-  readonly verb: 'move' | 'use' | 'restore';
-  readonly command: string;
-  readonly blocked?: string | undefined;
-  /** The action overwrites data, so the user has to type the name. */
-  readonly isDestructive?: boolean;
-  readonly act: () => Promise<unknown>;
-  readonly children: ReactNode;
-}
-
-function CopyActionDialog(props: CopyActionDialogProps) {
-  const { verb, copy, command, blocked, isDestructive = false, act, children, onClose, onDone } = props;
-  const t = useTranslations('storage');
-
-  const action = useMutation(async () => {
-    await act();
-    onDone();
-    onClose();
-  });
-  const { name, node } = copy;
-  return (
-    <ActionDialog
-      title={t(`titles.${verb}`, { name, node })}
-      description={t(`texts.${verb}`)}
-      confirm={t(`verbs.${verb}`)}
-      tone={isDestructive ? 'danger' : 'primary'}
-      blocked={blocked}
-      typeName={isDestructive ? name : undefined}
-      action={action}
-      command={command}
-      onClose={onClose}
-    >
-      {children}
-    </ActionDialog>
-  );
-}
+export type CopyActionKind = 'move' | 'use' | 'restore' | 'startEmpty' | 'remove' | 'forget';
 
 function MoveDialog(props: CopyDialogProps) {
   const t = useTranslations('storage');
@@ -122,9 +76,7 @@ function UseDialog(props: CopyDialogProps) {
       })}
       act={() => call('useVolume', { body: { volume: name, node: nodeId, ...user } })}
     >
-      {placement?.stale === undefined ? null : (
-        <Banner tone="warn">{t(`stale.${placement.stale.reason}`)}</Banner>
-      )}
+      <CopyWarning copy={copy} />
       {placement?.hasData === false ? <Banner tone="warn">{t('emptyCopy')}</Banner> : null}
       {slots.size === 0 ? null : (
         <SelectField
@@ -139,65 +91,17 @@ function UseDialog(props: CopyDialogProps) {
   );
 }
 
-const pointKey = ({ backup, node }: RestorePoint): string => `${backup}/${node}`;
-
-function RestoreDialog(props: CopyDialogProps) {
-  const t = useTranslations('storage');
-  const format = useFormatter();
-  const { copy, others } = props;
-  const backups = useQuery('backups', (signal) => call('listBackups', { signal }));
-  const points = restorePoints(copy, others, backups.data?.items ?? []);
-  const [selected, setSelected] = useState('');
-  const [to, setTo] = useState('');
-  const [replace, setReplace] = useState(false);
-  const [passphrase, setPassphrase] = useState('');
-  const point = points.find((each) => pointKey(each) === selected) ?? points[0];
-  const labels = new Map(
-    points.map((each) => [
-      pointKey(each),
-      `${format.dateTime(each.atMs, { dateStyle: 'medium', timeStyle: 'short', hourCycle: 'h23' })} (${each.node})`,
-    ]),
-  );
-  const body = {
-    volume: copy.name,
-    replace,
-    ...(point === undefined ? {} : { backup: point.backup, node: point.node }),
-    ...(to === '' ? {} : { toNode: to }),
-    ...(passphrase === '' ? {} : { passphrase }),
-  };
+function StartEmptyDialog(props: CopyDialogProps) {
+  const { name, node, nodeId } = props.copy;
   return (
     <CopyActionDialog
       {...props}
-      verb="restore"
-      isDestructive={replace}
-      blocked={point === undefined ? t('noBackup') : undefined}
-      command={withFlags(`swarm volume restore ${copy.name}`, { from: point?.backup ?? '', to, replace })}
-      act={() => call('startVolumeRestore', { body })}
+      verb="startEmpty"
+      isDestructive
+      command={withFlags(`swarm volume use ${name}`, { node, empty: true })}
+      act={() => call('useVolume', { body: { volume: name, node: nodeId, allowEmpty: true } })}
     >
-      <InlineProblem error={backups.error} />
-      {backups.isLoading ? <Loading rows={3} /> : null}
-      {backups.data !== undefined && point === undefined ? (
-        <Banner tone="warn">{t('noBackup')}</Banner>
-      ) : null}
-      {point === undefined ? null : (
-        <>
-          <SelectField
-            label={t('backup')}
-            value={pointKey(point)}
-            values={[...labels.keys()]}
-            name={(key) => labels.get(key) ?? key}
-            onChange={setSelected}
-          />
-          <TargetNode value={to} onChange={setTo} />
-          <Passphrase value={passphrase} onChange={setPassphrase} />
-          <Checkbox
-            label={t('replace')}
-            hint={t('replaceOnRestore')}
-            checked={replace}
-            onChange={setReplace}
-          />
-        </>
-      )}
+      <CopyWarning copy={props.copy} />
     </CopyActionDialog>
   );
 }
@@ -278,6 +182,7 @@ const DIALOGS = {
   move: MoveDialog,
   use: UseDialog,
   restore: RestoreDialog,
+  startEmpty: StartEmptyDialog,
   remove: RemoveDialog,
   forget: ForgetDialog,
 } as const;

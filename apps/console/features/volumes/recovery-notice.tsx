@@ -7,6 +7,7 @@ import type { ResponseOf } from '@skep/contract';
 import { usePlacements } from '../../api/use-volumes.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 
 const NAMES_MAX = 5;
@@ -43,7 +44,38 @@ export function RecoveryBanner({ placements, nodeId }: RecoveryBannerProps) {
   );
 }
 
-/** The banner for a page that does not load the placements itself. */
+/** Links to the volumes whose data is missing, outdated or diverged. */
+export function ProblemBanner({ placements }: Pick<RecoveryBannerProps, 'placements'>) {
+  const t = useTranslations('storage');
+  const names = [
+    ...new Set(placements?.items.filter(({ problem }) => problem !== undefined).map(({ name }) => name)),
+  ];
+  return names.length === 0 ? null : (
+    <Banner tone="bad" role="status">
+      <p className="font-semibold">{t('problemCount', { count: names.length })}</p>
+      <p className="flex flex-wrap gap-x-3">
+        {names.slice(0, NAMES_MAX).map((name) => (
+          <EntityLink
+            key={name}
+            href={routes.volume({ name })}
+            className="py-0.5 font-normal! break-all underline"
+          >
+            {name}
+          </EntityLink>
+        ))}
+        {names.length > NAMES_MAX ? '…' : null}
+      </p>
+    </Banner>
+  );
+}
+
+/** The banners for a page that does not load the placements itself. */
 export function RecoveryNotice() {
-  return <RecoveryBanner placements={usePlacements().data} />;
+  const { data } = usePlacements();
+  return (
+    <>
+      <RecoveryBanner placements={data} />
+      <ProblemBanner placements={data} />
+    </>
+  );
 }

@@ -9,10 +9,10 @@ import type { ViewState } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { isActive, type Transfers } from '../../api/use-volumes.ts';
+import { TransferProgress } from '../../components/cluster/transfer-progress.tsx';
 import { routes } from '../../navigation/routes.ts';
-import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { RelTime, useBytesText } from '../../ui/format/quantity.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
@@ -112,7 +112,7 @@ function TransferLine({ transfer, onCancelled }: TransferLineProps) {
           </Button>
         ) : null}
       </div>
-      {isRunning ? <Progress transfer={transfer} /> : null}
+      {isRunning ? <TransferProgress transfer={transfer} /> : null}
       {error === undefined ? null : (
         <p className={`text-xs break-words ${isRunning ? 'text-warn' : 'text-bad'}`}>
           {isRunning ? t('retrying', { error }) : error}
@@ -120,27 +120,5 @@ function TransferLine({ transfer, onCancelled }: TransferLineProps) {
       )}
       <InlineProblem error={cancelMutation.error} />
     </li>
-  );
-}
-
-function Progress({ transfer: { bytes, totalBytes = 0 } }: { readonly transfer: VolumeTransferView }) {
-  const t = useTranslations('storage');
-  const text = useBytesText();
-  const label =
-    totalBytes > 0
-      ? t('copiedOf', { done: text(bytes), total: text(totalBytes) })
-      : t('copied', { done: text(bytes) });
-  return (
-    <div className="flex items-center gap-3">
-      <ShareBar
-        isProgress
-        share={totalBytes > 0 ? bytes / totalBytes : undefined}
-        label={label}
-        className="h-1.5 flex-1"
-      />
-      <span aria-hidden="true" className="text-xs text-muted figures">
-        {label}
-      </span>
-    </div>
   );
 }

@@ -2,38 +2,41 @@ import { expect, test } from 'vitest';
 
 import { volumeBackup } from './volume-backup.ts';
 
-const volume = { name: 'data', node: 'worker-1', isAnonymous: false };
-const schedule = {
-  destination: { type: 'folder', path: '/mnt/backups' },
-  frequency: { type: 'daily', at: '03:30', timeZone: 'UTC' },
-  retention: { daily: 7 },
-  volumes: 'all',
-  setAtMs: 1,
-  nextAtMs: 99,
-} as never;
-const backup = (endedAtMs: number, saved: object, overrides: object = { rev: 5 }) =>
-  ({ endedAtMs, volumes: [{ node: 'worker-1', name: 'data', ...saved }], ...overrides }) as never;
+const location = { name: 'data', node: 'worker-1', nodeId: 'n1' };
+const copy = (placement: object = {}, host: object = {}) =>
+  ({
+    ...location,
+    placement: { ...location, dataId: 'd', ...placement },
+    host: { labels: {}, ...host },
+  }) as never;
+const schedule = (part: object = { volumes: 'all' }) => ({ nextAtMs: 99, ...part }) as never;
+const backup = (endedAtMs: number, saved: object) =>
+  ({ name: String(endedAtMs), endedAtMs, volumes: [{ node: 'worker-1', name: 'data', ...saved }] }) as never;
+const backedUp = copy({ lastBackup: { name: '8' } });
 
-test('reports the newest valid backup that contains the volume', () => {
-  const backups = [backup(9, {}, { error: 'damaged' }), backup(8, { sizeBytes: 3 }), backup(7, {})];
-  expect(volumeBackup(volume, schedule, backups)).toEqual({ kind: 'saved', atMs: 8, sizeBytes: 3 });
+test('reports the backup that the managers name, even from before a move', () => {
+  const items = [backup(9, {}), backup(8, { node: 'former', dataId: 'd', sizeBytes: 3 }), backup(7, {})];
+  expect(volumeBackup(backedUp, { schedule: schedule(), items })).toEqual({
+    kind: 'saved',
+    atMs: 8,
+    sizeBytes: 3,
+  });
 });
 
-test('reports a failure in the newest backup even if an older one has the volume', () => {
-  const backups = [backup(9, { error: 'the node is down' }), backup(8, {})];
-  expect(volumeBackup(volume, schedule, backups)).toMatchObject({ kind: 'failed', atMs: 9 });
-  // A node whose volumes could not be listed has an entry with an empty name.
-  const unlisted = [backup(9, { name: '', error: 'the node is down' })];
-  expect(volumeBackup(volume, schedule, unlisted)).toMatchObject({ kind: 'failed' });
+test.each(['data', ''])('reports a later failure of the entry %j', (name) => {
+  const items = [backup(9, { name, error: 'the node is down' }), backup(8, {})];
+  expect(volumeBackup(backedUp, { schedule: schedule(), items })).toMatchObject({ kind: 'failed', atMs: 9 });
 });
 
 test.each([
-  ['no schedule', volume, null],
-  ['next', volume, schedule],
-  ['excluded', volume, { ...(schedule as object), volumes: ['other'] } as never],
-  ['excluded', volume, { ...(schedule as object), volumes: undefined } as never],
-  ['anonymous', { ...volume, isAnonymous: true }, schedule],
-  ['elsewhere', { ...volume, mountedFrom: 'nfs :/share' }, schedule],
-])('reports the status %s', (kind, target, backupSchedule) => {
-  expect(volumeBackup(target, backupSchedule, []).kind).toBe(kind);
+  ['no schedule', copy(), undefined],
+  ['next', copy(), schedule()],
+  ['next', copy({ owner: { stack: 'shop' } }), schedule({ stacks: [{ stack: 'shop', nextAtMs: 5 }] })],
+  ['excluded', copy(), schedule({ volumes: ['other'] })],
+  ['excluded', copy(), schedule({})],
+  ['stale', copy({ state: 'stale' }), schedule()],
+  ['anonymous', copy({}, { isAnonymous: true }), schedule()],
+  ['elsewhere', copy({}, { mountedFrom: 'nfs :/share' }), schedule()],
+])('reports the status %s', (kind, target, current) => {
+  expect(volumeBackup(target, { schedule: current, items: [] }).kind).toBe(kind);
 });

@@ -1,7 +1,10 @@
-import type { ResponseOf, VolumeView } from '@skep/contract';
+import type { BackupScheduleView } from '@skep/contract';
+import type { SavedVolume } from '@skep/model';
+import { STACK_LABEL } from '@skep/model/stack-label';
 
-type Schedule = ResponseOf<'getBackupSchedule'>['schedule'];
-type Backup = ResponseOf<'listBackups'>['items'][number];
+import type { Backup } from '../backups/backup-state.ts';
+import type { Backups } from '../backups/use-backups.ts';
+import { isBackupOf, type VolumeCopy } from './copies.ts';
 
 export type VolumeBackup =
   /** The newest backup that contains it. */
@@ -13,39 +16,62 @@ export type VolumeBackup =
   /** The schedule excludes it. */
   | { readonly kind: 'excluded' }
   | { readonly kind: 'no schedule' }
+  | { readonly kind: 'stale' }
   /** Its data is on external storage, which backups do not cover. */
   | { readonly kind: 'elsewhere'; readonly location: string }
   /** Anonymous volumes are never backed up. */
   | { readonly kind: 'anonymous' };
 
 export function volumeBackup(
-  volume: Pick<VolumeView, 'name' | 'node' | 'isAnonymous' | 'mountedFrom'>,
-  schedule: Schedule,
-  backups: readonly Backup[],
+  copy: VolumeCopy,
+  { schedule, items }: Pick<Backups, 'schedule' | 'items'>,
 ): VolumeBackup {
-  if (volume.mountedFrom !== undefined) {
-    return { kind: 'elsewhere', location: volume.mountedFrom };
+  const { host, placement } = copy;
+  if (host?.mountedFrom !== undefined) {
+    return { kind: 'elsewhere', location: host.mountedFrom };
   }
-  if (volume.isAnonymous) {
+  if (host?.isAnonymous === true) {
     return { kind: 'anonymous' };
   }
-  if (schedule === null) {
+  if (placement?.state === 'stale') {
+    return { kind: 'stale' };
+  }
+  if (schedule === undefined) {
     return { kind: 'no schedule' };
   }
-  const { volumes, nextAtMs } = schedule;
-  if (volumes === undefined || (volumes !== 'all' && !volumes.includes(volume.name))) {
-    return { kind: 'excluded' };
-  }
-  for (const { endedAtMs, rev, error, volumes: saved = [] } of backups) {
-    const found = saved.find(
-      ({ node, name }) => node === volume.node && (name === volume.name || name === ''),
-    );
-    if (found?.error !== undefined) {
-      return { kind: 'failed', atMs: endedAtMs, error: found.error };
+  const atMs = nextBackupAtMs(copy, schedule, items);
+  return atMs === undefined ? { kind: 'excluded' } : (lastAttempt(copy, items) ?? { kind: 'next', atMs });
+}
+
+/** An entry with an empty name stands for a node whose volumes could not be listed. */
+const entryOf = (copy: VolumeCopy, { volumes = [] }: Backup): SavedVolume | undefined =>
+  volumes.find((saved) => [copy.name, ''].includes(saved.name) && isBackupOf(saved, copy.placement ?? copy));
+
+function nextBackupAtMs(
+  copy: VolumeCopy,
+  { stacks = [], volumes = [], nextAtMs }: BackupScheduleView,
+  backups: readonly Backup[],
+): number | undefined {
+  const stack =
+    copy.placement?.owner?.stack ??
+    copy.host?.labels[STACK_LABEL] ??
+    backups.flatMap((backup) => entryOf(copy, backup)?.stack ?? [])[0];
+  return (
+    stacks.find((each) => each.stack === stack)?.nextAtMs ??
+    (volumes === 'all' || volumes.includes(copy.name) ? nextAtMs : undefined)
+  );
+}
+
+/** The managers decide which backup is the newest. A later failure takes precedence over it. */
+function lastAttempt(copy: VolumeCopy, backups: readonly Backup[]): VolumeBackup | undefined {
+  for (const backup of backups) {
+    const { error, sizeBytes } = entryOf(copy, backup) ?? {};
+    if (backup.name === copy.placement?.lastBackup?.name) {
+      return { kind: 'saved', atMs: backup.endedAtMs, sizeBytes };
     }
-    if (found !== undefined && rev !== undefined && error === undefined) {
-      return { kind: 'saved', atMs: endedAtMs, sizeBytes: found.sizeBytes };
+    if (error !== undefined) {
+      return { kind: 'failed', atMs: backup.endedAtMs, error };
     }
   }
-  return { kind: 'next', atMs: nextAtMs };
+  return undefined;
 }

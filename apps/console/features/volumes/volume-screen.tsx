@@ -21,10 +21,10 @@ import { MissingNodes, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { copyKey, copyState, isNodeLost, mergeCopies, type VolumeCopy } from './copies.ts';
 import { CopyButtons, useCopyActions } from './copy-actions.tsx';
 import { CopyCards } from './copy-cards.tsx';
-import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
+import { CopyNode, CopyUsers, CopyWarning, DataFacts } from './copy-cells.tsx';
 import { VolumeFiles } from './files/volume-files.tsx';
 import { TransferList } from './transfer-list.tsx';
-import { VolumeBackupFacts } from './volume-backup-facts.tsx';
+import { VolumeBackupPanel } from './volume-backup-panel.tsx';
 import { volumeLocation } from './volume-location.ts';
 import { VolumeSize } from './volume-size.tsx';
 
@@ -88,7 +88,10 @@ export function VolumeScreen() {
     reload();
     transfers.reload();
   });
-  const others = copies.filter((each) => copy === undefined || copyKey(each) !== copyKey(copy));
+  // Diverged copies appear side by side, including the one of this page.
+  const others = copies.filter(
+    (each) => copy === undefined || each.placement?.problem === 'diverged' || copyKey(each) !== copyKey(copy),
+  );
   // An unreachable node can still have the volume.
   const isComplete = name === '' || (missing?.length === 0 && error === undefined);
   const below = (
@@ -122,7 +125,7 @@ export function VolumeScreen() {
         {copy === undefined ? (
           below
         ) : (
-          <CopyDetails copy={copy} isGone={found === undefined && isComplete}>
+          <CopyDetails copy={copy} onBackedUp={reload} isGone={found === undefined && isComplete}>
             {below}
           </CopyDetails>
         )}
@@ -156,17 +159,18 @@ function NoCopy({ isComplete, isLoading, error, onRetry }: NoCopyProps) {
 interface CopyDetailsProps {
   readonly copy: VolumeCopy;
   readonly isGone: boolean;
+  readonly onBackedUp: () => void;
   readonly children: ReactNode;
 }
 
-function CopyDetails({ copy, isGone, children }: CopyDetailsProps) {
+function CopyDetails({ copy, isGone, onBackedUp, children }: CopyDetailsProps) {
   const t = useTranslations('volumes');
   const s = useTranslations('storage');
   const { name, node, nodeId, host, placement } = copy;
   return (
     <>
       {isGone ? <RemovedBanner name={name} /> : null}
-      {placement?.state === 'unavailable' ? (
+      {placement?.state === 'unavailable' && isNodeLost(placement) ? (
         <Banner
           tone="bad"
           actions={<LinkButton href={routes.recovery({ node: nodeId })}>{s('recover')}</LinkButton>}
@@ -174,20 +178,12 @@ function CopyDetails({ copy, isGone, children }: CopyDetailsProps) {
           {s('lostText', { node })}
         </Banner>
       ) : null}
-      {placement?.stale === undefined ? null : (
-        <Banner tone="warn">{s(`stale.${placement.stale.reason}`)}</Banner>
-      )}
+      <CopyWarning copy={copy} />{' '}
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <Panel title={t('overview')}>
           <CopyFacts copy={copy} />
         </Panel>
-        <Panel title={t('backup')}>
-          {placement?.type === 'directory' ? (
-            <p>{s('directoryText')}</p>
-          ) : (
-            <VolumeBackupFacts volume={host ?? { name, node, isAnonymous: false }} />
-          )}
-        </Panel>
+        <VolumeBackupPanel key={copyKey(copy)} copy={copy} onBackedUp={onBackedUp} />{' '}
       </div>
       {children}
       {isGone || host === undefined ? null : <VolumeFiles volume={host} />}
@@ -197,19 +193,14 @@ function CopyDetails({ copy, isGone, children }: CopyDetailsProps) {
 
 function CopyFacts({ copy }: { readonly copy: VolumeCopy }) {
   const t = useTranslations('volumes');
-  const s = useTranslations('storage');
-  const { host, placement } = copy;
+  const { host } = copy;
   const labels = Object.entries(host?.labels ?? {}).map(([key, value]) => `${key}=${value}`);
   return (
     <Facts>
       <Fact name={t('usedBy')}>
         <CopyUsers copy={copy} isExpanded />
       </Fact>
-      {placement === undefined ? null : (
-        <Fact name={s('lastBackup')}>
-          <LastBackup copy={copy} />
-        </Fact>
-      )}
+      <DataFacts copy={copy} />{' '}
       {host === undefined ? null : (
         <>
           <Fact name={t('size')}>

@@ -25,7 +25,7 @@ import { PruneButton } from '../hosts/prune-button.tsx';
 import { copyKey, copyState, copyStateName, mergeCopies, type VolumeCopy } from './copies.ts';
 import { useCopyActions } from './copy-actions.tsx';
 import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
-import { RecoveryBanner } from './recovery-notice.tsx';
+import { ProblemBanner, RecoveryBanner } from './recovery-notice.tsx';
 import { TransferList } from './transfer-list.tsx';
 import { volumeLocation } from './volume-location.ts';
 import { VolumeSize } from './volume-size.tsx';
@@ -120,6 +120,7 @@ export function VolumesScreen() {
       <div className="space-y-3 px-4 pb-3 empty:hidden sm:px-6">
         <InlineProblem error={measureMutation.error ?? placements.error} />
         <RecoveryBanner placements={placements.data} />
+        <ProblemBanner placements={placements.data} />
         <TransferList transfers={transfers} />
       </div>
       <HostList
@@ -179,7 +180,7 @@ function useColumns(): readonly Column<VolumeCopy>[] {
       {
         key: 'state',
         header: s('state'),
-        width: '130px',
+        width: '150px',
         cell: (copy) => <StateBadge state={copyState(copy)} />,
         sort: copyStateName,
       },
@@ -192,6 +193,9 @@ function useColumns(): readonly Column<VolumeCopy>[] {
               {copy.host?.isAnonymous === true ? copy.name.slice(0, 12) : copy.name}
             </EntityLink>
             {copy.host?.isAnonymous === true ? <span className="text-muted"> {t('anonymous')}</span> : null}
+            {copy.placement?.owner === undefined ? null : (
+              <span className="text-muted"> {s('ownedBy', copy.placement.owner)}</span>
+            )}
           </span>
         ),
         sort: ({ name, node }) => `${name} ${node}`,

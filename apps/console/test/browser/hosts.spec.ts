@@ -199,6 +199,19 @@ test('a volume moves with its service, and the source stays as a stale copy', as
   expect(faults).toEqual([]);
 });
 
+test('shows diverged copies side by side until one is chosen', async ({ page, manager, faults }) => {
+  manager.volumes.addDatabase('db', 'worker-2');
+  manager.volumes.diverge('db_data', ['worker-2', 'worker-3']);
+  await openLive(page, '/');
+  await page.getByRole('status').getByRole('link', { name: 'db_data' }).click();
+  await expect(page.getByText('Diverged', { exact: true })).toHaveCount(2);
+  await page.getByRole('button', { name: 'Use this copy' }).last().click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Use this copy' }).click();
+  await expect(page.getByText('Another copy replaced this one.')).toBeVisible();
+  await expect(page.getByText('Diverged', { exact: true })).toHaveCount(0);
+  expect(faults).toEqual([]);
+});
+
 test('recovery restores the volumes of a lost node, and names those without a backup', async ({
   page,
   manager,

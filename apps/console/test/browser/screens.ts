@@ -23,6 +23,7 @@ const QUERIES: Partial<Record<PageName, readonly string[]>> = {
     '?name={stack}&tab=source',
     '?name={stack}&tab=revisions&revision=1',
     '?name={stack}&tab=git',
+    '?name={stack}&tab=backups',
   ],
   newStack: [
     '',

@@ -59,7 +59,7 @@ test.describe('backups', () => {
     await page.getByRole('button', { name: 'Set schedule' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Directory', { exact: true }).fill(join(folder, 'nowhere'));
-    await dialog.getByLabel('Latest').fill('3');
+    await expect(dialog.getByLabel('Latest')).toHaveValue('3');
     await dialog.getByLabel('Passphrase').fill('correct horse battery');
     await dialog.getByRole('button', { name: 'Save' }).click();
     await expect(dialog.getByRole('alert')).toContainText('nowhere');
@@ -72,7 +72,7 @@ test.describe('backups', () => {
     await page.getByRole('button', { name: 'Back up now' }).click();
     await expect(page.getByText('Backup completed and verified')).toBeVisible();
     await expect(page.getByRole('row', { name: /^Good/ })).toHaveCount(2);
-    expect(readdirSync(folder)).toHaveLength(2);
+    expect(readdirSync(folder).filter((name) => name.endsWith('.backup'))).toHaveLength(2);
     await page.getByRole('button', { name: 'Verify', exact: true }).click();
     await expect(page.getByText('This backup can be restored')).toBeVisible();
     await page.getByRole('button', { name: 'Disable' }).click();

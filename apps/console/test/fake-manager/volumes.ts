@@ -51,6 +51,18 @@ export class Volumes {
     world.advance(2_000);
   }
 
+  /** Reports copies of the same data that each have their own writes. */
+  diverge(name: string, nodes: readonly string[]): void {
+    const inventories = nodes.map((node) => {
+      const lineage = { dataId: name, clock: { origin: 2, [node]: 1 }, epoch: 0 };
+      const volumes = [{ name, storage: 'local' as const, copyId: newId(), hasData: true, lineage }];
+      return { nodeId: this.#world.node(node).id, volumes, transferIds: [], isComplete: false };
+    });
+    this.#world.changeInBatches((tx) => {
+      applyInventories(tx, inventories);
+    });
+  }
+
   /** Records a backup of one volume, without files. */
   backUp(node: string, name: string): void {
     const { cluster, nowMs } = this.#world;

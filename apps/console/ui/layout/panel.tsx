@@ -103,3 +103,12 @@ export function FactsPanel({ children, ...panel }: PanelProps) {
     </Panel>
   );
 }
+
+/** Shows the warnings of a response. */
+export function Warnings({ warnings }: { readonly warnings: readonly string[] | undefined }) {
+  return [...new Set(warnings)].map((warning) => (
+    <Banner key={warning} tone="warn">
+      <p className="break-words">{warning}</p>
+    </Banner>
+  ));
+}

@@ -53,7 +53,7 @@ export function VolumesPanel({ service }: { readonly service: ServiceRow }) {
 }
 
 function CopyLine({
-  copy: { name, node, nodeId, state, lastBackup },
+  copy: { name, node, nodeId, state, problem, lastBackup },
 }: {
   readonly copy: VolumePlacementView;
 }) {
@@ -65,8 +65,8 @@ function CopyLine({
         {name}
       </EntityLink>
       <NodeLink name={node} id={nodeId} className="py-0.5 font-normal! text-muted" />
-      {state === 'unavailable' || state === 'stale' ? (
-        <span className="font-medium text-bad">{states(state)}</span>
+      {problem !== undefined || state === 'unavailable' || state === 'stale' ? (
+        <span className="font-medium text-bad">{states(problem ?? state)}</span>
       ) : null}
       <span className="ml-auto text-xs text-muted">
         {lastBackup === undefined

@@ -7,18 +7,19 @@ import type { ResponseOf, VolumePlacementView } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
+import { Passphrase, TargetNode, withFlags } from '../../../components/cluster/transfer-fields.tsx';
 import { useRows } from '../../../live/live.tsx';
 import { routes } from '../../../navigation/routes.ts';
 import { Button } from '../../../ui/controls/button.tsx';
 import { CliEquivalent } from '../../../ui/controls/cli-equivalent.tsx';
+import { Checkbox } from '../../../ui/controls/field.tsx';
 import { RelTime } from '../../../ui/format/quantity.tsx';
 import { EntityLink } from '../../../ui/layout/page.tsx';
-import { Banner, Panel } from '../../../ui/layout/panel.tsx';
+import { Panel, Warnings } from '../../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { copyKey } from '../copies.ts';
 import { CopyNode, CopyUsers } from '../copy-cells.tsx';
-import { Passphrase, TargetNode, withFlags } from '../transfer-fields.tsx';
 
 type Plan = ResponseOf<'recoverVolumes'>;
 
@@ -35,7 +36,9 @@ export function RecoveryPlan({ lost, node, onStarted }: RecoveryPlanProps) {
   const blocked = useBlocked('cluster.backup');
   const [to, setTo] = useState('');
   const [passphrase, setPassphrase] = useState('');
+  const [replace, setReplace] = useState(false);
   const body = {
+    ...(replace ? { replace } : {}),
     ...(node === '' ? {} : { node }),
     ...(to === '' ? {} : { to }),
   };
@@ -68,11 +71,13 @@ export function RecoveryPlan({ lost, node, onStarted }: RecoveryPlanProps) {
             <TargetNode value={to} onChange={setTo} />
             <Passphrase value={passphrase} onChange={setPassphrase} />
           </div>
-          {plan?.warnings.map((warning) => (
-            <Banner key={warning} tone="warn">
-              {warning}
-            </Banner>
-          ))}
+          <Checkbox
+            label={t('replaceStale')}
+            hint={t('replaceStaleHint')}
+            checked={replace}
+            onChange={setReplace}
+          />
+          <Warnings warnings={plan?.warnings} />
           <InlineProblem error={startMutation.error ?? dryRun.error} />
           <Button
             tone="primary"
@@ -83,7 +88,10 @@ export function RecoveryPlan({ lost, node, onStarted }: RecoveryPlanProps) {
             {t('restoreCount', { count })}
           </Button>
           <CliEquivalent
-            command={withFlags(`swarm recover ${node === '' ? '' : (lost[0]?.node ?? node)}`.trim(), { to })}
+            command={withFlags(`swarm recover ${node === '' ? '' : (lost[0]?.node ?? node)}`.trim(), {
+              to,
+              replace,
+            })}
           />
         </div>
       )}

@@ -18,6 +18,7 @@ import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { BackupJobStatus } from '../../backups/backup-job-status.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { useCan } from '../../session/session.tsx';
+import { ProblemBanner } from '../recovery-notice.tsx';
 import { TransferList } from '../transfer-list.tsx';
 import { RecoveryPlan } from './recovery-plan.tsx';
 
@@ -45,6 +46,7 @@ export function RecoveryScreen() {
       {data !== undefined ? (
         <div className="space-y-4 px-4 pb-4 sm:px-6">
           <InlineProblem error={error} />
+          <ProblemBanner placements={data} />
           {lost.length === 0 ? (
             <Banner tone="ok" role="status">
               {node === '' ? t('noneLost') : t('noneLostOnNode')}

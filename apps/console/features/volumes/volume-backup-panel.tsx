@@ -1,38 +1,77 @@
 'use client';
 
+import { useCallback } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { call } from '../../api/call.ts';
-import { useQuery } from '../../api/use-request.ts';
+import { isNodeLocal } from '@skep/model/volume-storage';
+
+import { useBackupJob } from '../../api/use-backup-job.ts';
 import { routes } from '../../navigation/routes.ts';
+import { Button } from '../../ui/controls/button.tsx';
 import { Bytes, DateTime, RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { BackupJobStatus } from '../backups/backup-job-status.tsx';
+import { useBackups, useJobBlocked } from '../backups/use-backups.ts';
 import { useForbidden } from '../session/blocked.ts';
-import { volumeBackup } from './volume-backup.ts';
+import { isDataMissing, isNodeLost, type VolumeCopy } from './copies.ts';
+import { volumeBackup, type VolumeBackup } from './volume-backup.ts';
 
-export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<typeof volumeBackup>[0] }) {
+interface VolumeBackupPanelProps {
+  readonly copy: VolumeCopy;
+  /** Must be stable. */
+  readonly onBackedUp: () => void;
+}
+
+/** Shows whether a copy is backed up, and offers to back it up now. */
+export function VolumeBackupPanel({ copy, onBackedUp }: VolumeBackupPanelProps) {
   const t = useTranslations('volumes');
+  const b = useTranslations('backups');
   const forbidden = useForbidden('cluster.read');
-  const query = useQuery(forbidden === undefined ? 'backups' : undefined, async (signal) => {
-    const [{ schedule }, { items }] = await Promise.all([
-      call('getBackupSchedule', { signal }),
-      call('listBackups', { signal }),
-    ]);
-    return { schedule, items };
-  });
-  if (forbidden !== undefined) {
-    return <p className="text-muted">{forbidden}</p>;
-  }
-  if (query.data === undefined) {
-    return query.error === undefined ? (
-      <p className="skeleton h-5 w-56" />
-    ) : (
-      <InlineProblem error={query.error} />
-    );
-  }
-  const backup = volumeBackup(volume, query.data.schedule, query.data.items);
+  const { data, error, reload } = useBackups(forbidden === undefined);
+  const job = useBackupJob(
+    useCallback(() => {
+      reload();
+      onBackedUp();
+    }, [reload, onBackedUp]),
+  );
+  const blocked = useJobBlocked(data?.schedule, job);
+  const { name, placement } = copy;
+  const canBackUp =
+    placement !== undefined &&
+    isNodeLocal(placement) &&
+    placement.state !== 'stale' &&
+    !isNodeLost(placement) &&
+    !isDataMissing(placement);
+  return (
+    <Panel
+      title={t('backup')}
+      isSpaced
+      actions={
+        canBackUp && data !== undefined ? (
+          <Button
+            blocked={blocked}
+            busy={job.isBusy}
+            onClick={() => job.start({ type: 'backup', volumes: [name] })}
+          >
+            {b('backUpNow')}
+          </Button>
+        ) : null
+      }
+    >
+      <BackupJobStatus job={job} />
+      <InlineProblem error={error} />
+      {forbidden === undefined ? null : <p className="text-muted">{forbidden}</p>}
+      {(data ?? error ?? forbidden) === undefined ? <p className="skeleton h-5 w-56" /> : null}
+      {data === undefined ? null : <BackupStatus backup={volumeBackup(copy, data)} />}
+    </Panel>
+  );
+}
+
+function BackupStatus({ backup }: { readonly backup: VolumeBackup }) {
+  const t = useTranslations('volumes');
   const toBackups = (
     <EntityLink href={routes.backups()} className="font-normal! underline">
       {t('toBackups')}
@@ -78,6 +117,8 @@ export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<type
       );
     case 'elsewhere':
       return <p>{t('externalStorage', { location: backup.location })}</p>;
+    case 'stale':
+      return <p>{t('staleBackup')}</p>;
     case 'anonymous':
       return <p>{t('anonymousBackup')}</p>;
     case 'excluded':

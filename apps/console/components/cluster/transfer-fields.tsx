@@ -40,16 +40,18 @@ export function TargetNode({ value, onChange, exceptId }: TargetNodeProps) {
 }
 
 interface PassphraseProps {
+  /** The passphrase of the schedule does not open the backup. */
+  readonly isEarlier?: boolean | undefined;
   readonly value: string;
   readonly onChange: (value: string) => void;
 }
 
-export function Passphrase({ value, onChange }: PassphraseProps) {
+export function Passphrase({ value, onChange, isEarlier = false }: PassphraseProps) {
   const t = useTranslations('storage');
   return (
     <TextField
       label={t('passphrase')}
-      hint={t('passphraseHint')}
+      hint={isEarlier ? t('earlierPassphraseHint') : t('passphraseHint')}
       type="password"
       autoComplete="new-password"
       value={value}

@@ -1,0 +1,211 @@
+'use client';
+
+import { ArchiveRestore, ShieldCheck } from 'lucide-react';
+import { useMemo, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import type { BackupJob } from '../../api/use-backup-job.ts';
+import { useNodeOf } from '../../live/live.tsx';
+import { nodeName } from '../../live/rows.ts';
+import { lazyDialog } from '../../ui/browser/lazy.tsx';
+import { IconButton, RemoveButton } from '../../ui/controls/button.tsx';
+import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { DataTable, type Column } from '../../ui/table/data-table.tsx';
+import { BackupKind, useBackupNotes } from './backup-notes.tsx';
+import { backupState, bytesOf, type Backup } from './backup-state.ts';
+
+const RemoveBackup = lazyDialog(async () => (await import('./remove-backup.tsx')).RemoveBackup);
+const BackupDialog = lazyDialog(async () => (await import('./backup-dialog.tsx')).BackupDialog);
+
+interface BackupsTableProps {
+  readonly backups: readonly Backup[];
+  readonly blocked: string | undefined;
+  readonly job: BackupJob;
+  readonly onDeleted: () => void;
+  readonly onRestore?: (name: string) => void;
+}
+
+export function BackupsTable({ backups, blocked, job, onDeleted, onRestore }: BackupsTableProps) {
+  const t = useTranslations('backups');
+  const notesOf = useBackupNotes();
+  const [deleted, setDeleted] = useState<string>();
+  const [openId, setOpenId] = useState<string>();
+  const opened = backups.find(({ id }) => id === openId);
+  const columns = useColumns(setOpenId);
+  const rowActions = (backup: Backup) =>
+    backup.rev === undefined ? null : (
+      <>
+        {onRestore === undefined ? null : (
+          <IconButton
+            label={t('restoreOf', { name: backup.name })}
+            blocked={blocked}
+            onClick={() => onRestore(backup.name)}
+          >
+            <ArchiveRestore size={14} />
+          </IconButton>
+        )}
+        <IconButton
+          label={t('checkOf', { name: backup.name })}
+          blocked={blocked}
+          onClick={() =>
+            backup.hasOtherPassphrase === true
+              ? setOpenId(backup.id)
+              : job.start({ type: 'check', name: backup.name })
+          }
+        >
+          <ShieldCheck size={14} />
+        </IconButton>
+        <RemoveButton
+          label={t('deleteOf', { name: backup.name })}
+          blocked={blocked}
+          onClick={() => setDeleted(backup.name)}
+        />
+      </>
+    );
+  const noteOf = (backup: Backup) => notesOf(backup).join(' · ');
+  return (
+    <>
+      {' '}
+      <DataTable
+        label={t('title')}
+        columns={columns}
+        rows={backups}
+        rowKey={({ id }) => id}
+        note={(backup) =>
+          noteOf(backup) === '' ? null : <span className="block truncate text-muted">└ {noteOf(backup)}</span>
+        }
+        actions={rowActions}
+        card={(backup) => (
+          <div className="flex items-center gap-2">
+            <div className="min-w-0 flex-1 space-y-0.5">
+              <p className="flex items-baseline justify-between gap-3">
+                <StateBadge state={backupState(backup)} />
+                <span className="text-xs text-muted">
+                  <RelTime atMs={backup.endedAtMs} />
+                </span>
+              </p>
+              <button
+                type="button"
+                className="mono min-h-6 text-left text-xs break-all text-muted underline"
+                onClick={() => setOpenId(backup.id)}
+              >
+                {backup.name}
+              </button>
+              <p className="text-xs break-words">
+                <BackupKind backup={backup} /> · {backup.destination}
+              </p>
+              <p className="text-xs break-words empty:hidden">{noteOf(backup)}</p>
+            </div>
+            {rowActions(backup)}
+          </div>
+        )}
+      />
+      {deleted === undefined ? null : (
+        <RemoveBackup name={deleted} onClose={() => setDeleted(undefined)} onDone={onDeleted} />
+      )}
+      {opened === undefined ? null : (
+        <BackupDialog
+          backup={opened}
+          blocked={blocked}
+          onStart={job.start}
+          onClose={() => setOpenId(undefined)}
+        />
+      )}
+    </>
+  );
+}
+
+function useColumns(onOpen: (id: string) => void): readonly Column<Backup>[] {
+  const t = useTranslations('backups');
+  const nodeOf = useNodeOf();
+  return useMemo(
+    () => [
+      {
+        key: 'state',
+        header: t('state'),
+        width: '170px',
+        cell: (backup) => <StateBadge state={backupState(backup)} />,
+        sort: (backup) => backupState(backup).label,
+      },
+      {
+        key: 'made',
+        header: t('created'),
+        width: '110px',
+        cell: ({ endedAtMs }) => <RelTime atMs={endedAtMs} />,
+        sort: ({ endedAtMs }) => endedAtMs,
+      },
+      {
+        key: 'name',
+        header: t('name'),
+        // Truncated at the start, because names differ only in the timestamp at the end.
+        cell: ({ id, name }) => (
+          <button
+            type="button"
+            title={name}
+            dir="rtl"
+            className="mono block min-h-6 w-full truncate text-left hover:underline"
+            onClick={() => onOpen(id)}
+          >
+            <bdi>{name}</bdi>
+          </button>
+        ),
+        sort: ({ name }) => name,
+      },
+      {
+        key: 'scope',
+        header: t('kind'),
+        width: '190px',
+        hideBelow: 'lg',
+        cell: (backup) => <BackupKind backup={backup} />,
+        sort: ({ stack = '' }) => stack,
+      },
+      ...(['sizeBytes', 'uploadedBytes'] as const).map((kind): Column<Backup> => ({
+        key: kind === 'sizeBytes' ? 'size' : 'uploaded',
+        header: t(kind === 'sizeBytes' ? 'size' : 'uploaded'),
+        width: '100px',
+        align: 'end',
+        cell: (backup) => {
+          const bytes = bytesOf(backup, kind);
+          return bytes === undefined ? null : <Bytes value={bytes} />;
+        },
+        sort: (backup) => bytesOf(backup, kind) ?? 0,
+      })),
+      {
+        key: 'place',
+        header: t('destination'),
+        width: '170px',
+        hideBelow: 'xl',
+        cell: ({ destination }) => (
+          <code title={destination} dir="rtl" className="block truncate text-left text-muted">
+            <bdi dir="ltr">{destination}</bdi>
+          </code>
+        ),
+        sort: ({ destination }) => destination,
+      },
+      {
+        key: 'manager',
+        header: t('manager'),
+        width: '120px',
+        hideBelow: '2xl',
+        cell: ({ nodeId }) => {
+          const node = nodeOf(nodeId);
+          return node === undefined ? nodeId.slice(0, 12) : nodeName(node);
+        },
+      },
+      {
+        key: 'checked',
+        header: t('lastCheck'),
+        width: '120px',
+        hideBelow: '2xl',
+        cell: ({ checkedAtMs }) => (
+          <span className="text-muted">
+            {checkedAtMs === undefined ? '–' : <RelTime atMs={checkedAtMs} />}
+          </span>
+        ),
+        sort: ({ checkedAtMs = 0 }) => checkedAtMs,
+      },
+    ],
+    [t, nodeOf, onOpen],
+  );
+}

@@ -1,0 +1,47 @@
+'use client';
+
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import type { BackupScheduleView } from '@skep/contract';
+
+import { call } from '../../api/call.ts';
+import { useMutation } from '../../api/use-request.ts';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { DestinationFields } from './schedule-fields.tsx';
+import { destinationFormOf, destinationOf, missingDestinationField } from './schedule-form.ts';
+
+interface SecondaryDialogProps {
+  readonly destination: BackupScheduleView['secondaryDestination'];
+  readonly onClose: () => void;
+  readonly onSaved: () => void;
+}
+
+export function SecondaryDialog({ destination, onClose, onSaved }: SecondaryDialogProps) {
+  const t = useTranslations('backups');
+  const [form, setForm] = useState(() => destinationFormOf(destination));
+  const action = useMutation(async () => {
+    await call('putSecondaryBackupDestination', { body: { destination: destinationOf(form) } });
+    onSaved();
+    onClose();
+  });
+  const missing = missingDestinationField(form);
+  return (
+    <ActionDialog
+      isForm
+      width="wide"
+      title={t('secondary')}
+      description={t('secondaryText')}
+      confirm={action.isBusy ? t('testing') : t('save')}
+      blocked={missing === undefined ? undefined : t(`missing.${missing}`)}
+      action={action}
+      onClose={onClose}
+    >
+      <DestinationFields
+        form={form}
+        change={(part) => setForm((old) => ({ ...old, ...part }))}
+        hasKey={destination?.type === 's3'}
+      />
+    </ActionDialog>
+  );
+}

@@ -1,0 +1,185 @@
+'use client';
+
+import { useRouter } from 'next/navigation';
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import type { StackRestorePlan } from '@skep/contract';
+
+import { call } from '../../api/call.ts';
+import { usePlanQuery } from '../../api/use-plan-query.ts';
+import { currentData, useMutation } from '../../api/use-request.ts';
+import { Passphrase, TargetNode, withFlags } from '../../components/cluster/transfer-fields.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Checkbox, TextField } from '../../ui/controls/field.tsx';
+import { SelectField } from '../../ui/controls/select-field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { Bytes, DateTime } from '../../ui/format/quantity.tsx';
+import { Banner, Fact, FactsPanel, Warnings } from '../../ui/layout/panel.tsx';
+import { Loading } from '../../ui/layout/states.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { useBackupLabel } from './backup-notes.tsx';
+import { bestByName, stacksOf, type Backup } from './backup-state.ts';
+
+const PLAN_DEBOUNCE_MS = 500;
+
+interface StackRestoreDialogProps {
+  readonly stack: string;
+  readonly backups: readonly Backup[];
+  /** Empty: the leader selects the backup with the newest data. */
+  readonly initialBackup?: string;
+  readonly onClose: () => void;
+}
+
+/** Plans the restore of a stack, starts it, and opens the page that shows its progress. */
+export function StackRestoreDialog({ stack, backups, initialBackup = '', onClose }: StackRestoreDialogProps) {
+  const t = useTranslations('stackBackups');
+  const s = useTranslations('storage');
+  const router = useRouter();
+  const backupLabel = useBackupLabel();
+  const [form, setForm] = useState({
+    backup: initialBackup,
+    as: '',
+    toNode: '',
+    passphrase: '',
+    allowMissing: false,
+    start: true,
+  });
+  const change = (part: Partial<typeof form>) => setForm((old) => ({ ...old, ...part }));
+  const body: Partial<typeof form> = Object.fromEntries(
+    Object.entries(form).filter(([, value]) => value !== ''),
+  );
+  const dryRun = usePlanQuery(
+    JSON.stringify(body),
+    (signal) => call('restoreStack', { params: { stack }, body: { ...body, dryRun: true }, signal }),
+    PLAN_DEBOUNCE_MS,
+  );
+  const plan = dryRun.data?.plan;
+  const action = useMutation(async () => {
+    if (plan === undefined) {
+      return;
+    }
+    // The user confirmed this backup, so a newer one must not take its place.
+    await call('restoreStack', {
+      params: { stack },
+      body: { ...body, backup: plan.backup, replace: plan.needsReplace },
+    });
+    onClose();
+    router.push(routes.stack({ name: plan.stack, tab: 'backups' }));
+  });
+  const choices = bestByName(backups.filter((backup) => stacksOf(backup).includes(stack)));
+  const overwritten = plan?.needsReplace === true ? plan.stack : undefined;
+  return (
+    <ActionDialog
+      width="wide"
+      title={t('restoreTitle', { stack })}
+      description={t('restoreText')}
+      confirm={t('restore')}
+      tone={overwritten === undefined ? 'primary' : 'danger'}
+      typeName={overwritten}
+      blocked={currentData(dryRun) === undefined ? t('needsPlan') : undefined}
+      action={action}
+      command={withFlags(`swarm stack restore ${stack}`, {
+        from: form.backup,
+        as: form.as,
+        to: form.toNode,
+        'allow-missing': form.allowMissing,
+        'no-start': !form.start,
+      })}
+      onClose={onClose}
+    >
+      <div className="grid gap-4 sm:grid-cols-2">
+        <SelectField
+          label={s('backup')}
+          value={form.backup}
+          values={['', ...choices.keys()]}
+          name={(name) => backupLabel(choices.get(name))}
+          onChange={(backup) => change({ backup })}
+        />
+        <TargetNode value={form.toNode} onChange={(toNode) => change({ toNode })} />
+        <TextField
+          label={t('newName')}
+          hint={t('newNameHint')}
+          mono
+          example="staging"
+          value={form.as}
+          onChange={(name) => change({ as: name.trim() })}
+        />
+        <Passphrase
+          isEarlier={choices.get(form.backup)?.hasOtherPassphrase}
+          value={form.passphrase}
+          onChange={(passphrase) => change({ passphrase })}
+        />
+        <Checkbox label={t('start')} checked={form.start} onChange={(start) => change({ start })} />
+        <Checkbox
+          label={t('allowMissing')}
+          checked={form.allowMissing}
+          onChange={(allowMissing) => change({ allowMissing })}
+        />
+      </div>
+      <InlineProblem error={dryRun.error} messages={notFoundDetail(dryRun.error)} />
+      <div aria-busy={dryRun.isLoading} className="space-y-3">
+        {plan === undefined ? dryRun.isLoading && <Loading rows={3} /> : <RestorePlan plan={plan} />}
+      </div>
+    </ActionDialog>
+  );
+}
+
+/** The general message for this code would not name the missing backup or volume. */
+function notFoundDetail(error: unknown): Record<string, string> {
+  const { detail } = toProblem(error);
+  return detail === undefined ? {} : { not_found: detail };
+}
+
+function RestorePlan({ plan }: { readonly plan: StackRestorePlan }) {
+  const t = useTranslations('stackBackups');
+  const s = useTranslations('storage');
+  const { stack, revision, volumes, services, omitted } = plan;
+  return (
+    <>
+      <FactsPanel title={t('plan', { stack })}>
+        <Fact name={s('backup')}>
+          <DateTime atMs={plan.backupAtMs} />
+          {revision === undefined ? null : ` · ${t('revision', { revision })}`}
+        </Fact>
+        <Fact name={t('data')}>
+          {volumes.length === 0
+            ? '–'
+            : volumes.map(({ name, node, sizeBytes, overwrites }) => (
+                <p key={`${node}/${name}`}>
+                  {t(overwrites ? 'overwriteOn' : 'createOn', { name, node })}{' '}
+                  <span className="text-muted">
+                    {sizeBytes === undefined ? null : (
+                      <>
+                        (<Bytes value={sizeBytes} />)
+                      </>
+                    )}
+                  </span>
+                </p>
+              ))}
+        </Fact>
+        <Fact name={t('services')}>
+          {services.map(({ name, image, op }) => (
+            <p key={name}>
+              {t(`ops.${op}`, { name })}{' '}
+              <code title={image} className="text-muted">
+                {image.split('@')[0]}
+              </code>
+            </p>
+          ))}
+        </Fact>
+        {omitted.length === 0 ? null : (
+          <Fact name={t('omitted')}>
+            {omitted.map(({ kind, name, reason }) => (
+              <p key={`${kind}/${name}`}>
+                {name} <span className="text-muted">({reason})</span>
+              </p>
+            ))}
+          </Fact>
+        )}
+      </FactsPanel>
+      <Warnings warnings={plan.warnings} />
+      {plan.needsReplace ? <Banner tone="bad">{t('overwrites', { stack })}</Banner> : null}
+    </>
+  );
+}
