@@ -45,15 +45,16 @@ export function planData(
   const index = new VolumeIndex(tx);
   // The mark may come from a wrong check command, and staging verifies the files again.
   const triesDamaged = request.isSelected && request.allowMissing !== true;
+  const held = copies.filter((copy) => copy.backup === backup);
   const data = savedData(
     saved,
-    copies.filter((copy) => copy.backup === backup && (triesDamaged || copy.isDamaged !== true)),
+    held.filter((copy) => triesDamaged || copy.isDamaged !== true),
   )
     .map((each) => ({ ...each, uses: each.uses.filter(({ service }) => belongsTo(stack, service.spec)) }))
     .filter(({ uses }) => uses.length > 0);
   const services = objectsOfStack(saved, stack).services.map((each) => ({
     ...each,
-    spec: writingSpecOf(saved, each),
+    spec: writingSpecOf(saved, each, held),
   }));
   const restores: PlannedData[] = [];
   const skipped = untrackedVolumes(saved, services);

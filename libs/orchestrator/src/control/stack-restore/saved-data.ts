@@ -3,7 +3,7 @@ import type { Service, Volume, VolumeClaim } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { claimsOf } from '../../volumes/claims.ts';
-import type { BackedUpVolume } from '../volumes/volume-restore.ts';
+import type { StackVolumeCopy } from './choose-backup.ts';
 import { writingSpecOf } from './saved-stack.ts';
 
 /** The use of a volume by one slot. `service.spec` is the revision that wrote the data. */
@@ -27,10 +27,10 @@ export const claimsOn = (
   claimsOf(service, { spec: service.spec.task, slot }, { id: nodeId, hostname: nodeName });
 
 /** Returns the volumes that were bound at the time of a backup. `copies` are those of that backup. */
-export function savedData<C extends BackedUpVolume>(saved: ReadTx, copies: readonly C[]): SavedData<C>[] {
+export function savedData<C extends StackVolumeCopy>(saved: ReadTx, copies: readonly C[]): SavedData<C>[] {
   const byName = Map.groupBy(copies, ({ name }) => name);
   return saved.list('volume').flatMap((volume) => {
-    const uses = volume.stale === undefined ? usesOf(saved, volume) : [];
+    const uses = volume.stale === undefined ? usesOf(saved, volume, copies) : [];
     const named = byName.get(volume.name) ?? [];
     // A volume can move between the state file and its copy.
     const copy =
@@ -40,13 +40,13 @@ export function savedData<C extends BackedUpVolume>(saved: ReadTx, copies: reado
   });
 }
 
-function usesOf(saved: ReadTx, volume: Volume): SavedUse[] {
+function usesOf(saved: ReadTx, volume: Volume, copies: readonly StackVolumeCopy[]): SavedUse[] {
   return (volume.users ?? []).flatMap(({ service: name, slot }) => {
     const stored = saved.byName('service', name);
     if (stored === undefined) {
       return [];
     }
-    const service = { ...stored, spec: writingSpecOf(saved, stored) };
+    const service = { ...stored, spec: writingSpecOf(saved, stored, copies) };
     const claim = claimsOn(volume, { service, slot }).find((each) => each.name === volume.name);
     return claim === undefined ? [] : { service, slot, claim };
   });

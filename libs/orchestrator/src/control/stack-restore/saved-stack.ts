@@ -8,6 +8,7 @@ import { imageDigestOf } from '../../tasks/image-digests.ts';
 import { originalNameOf, originalSpecOf, type PayloadKind } from '../payload-versions.ts';
 import { objectIdsOf } from '../retained-objects.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';
+import type { StackVolumeCopy } from './choose-backup.ts';
 
 /** Something that a restore leaves out. */
 export interface Omission {
@@ -19,20 +20,51 @@ export interface Omission {
 export const belongsTo = (stack: string, { labels }: Pick<ServiceSpec, 'labels'>): boolean =>
   labels?.[STACK_LABEL] === stack;
 
-/** Returns the revision that wrote a service's data. An update counts only if one of its tasks is running. */
-export function writingSpecOf(saved: ReadTx, { id, spec, lastGood }: Service): ServiceSpec {
+/**
+ * Returns the revision that wrote a service's data. An update counts only if one of its tasks was running when the state
+ * or a volume was saved. `copies` are those of the backup.
+ */
+export function writingSpecOf(
+  saved: ReadTx,
+  { id, spec, lastGood }: Service,
+  copies: readonly StackVolumeCopy[],
+): ServiceSpec {
   const isUpdated =
     lastGood === undefined ||
     saved
       .tasksByService(id)
-      .some(({ specVersion, status }) => specVersion > lastGood.specVersion && status.state === 'running');
+      .some(({ specVersion, status }) => specVersion > lastGood.specVersion && status.state === 'running') ||
+    hasCopyOfRelease(saved, spec, copies);
   return isUpdated ? spec : lastGood.spec;
 }
 
+/** Volumes are saved after the state, so a release in progress can reach a service in between. */
+function hasCopyOfRelease(saved: ReadTx, spec: ServiceSpec, copies: readonly StackVolumeCopy[]): boolean {
+  const stack = saved.byName('stack', spec.labels?.[STACK_LABEL] ?? '');
+  if (stack?.releases?.unproven.includes(stack.revision) !== true) {
+    return false;
+  }
+  const written = new Set(
+    copies
+      .filter((copy) => copy.stack === stack.name && copy.revision === stack.revision)
+      .map(({ name }) => name),
+  );
+  return saved
+    .list('volume')
+    .some(({ name, users = [] }) => written.has(name) && users.some(({ service }) => service === spec.name));
+}
+
 /** Returns the services of a stack, and the objects that they use, including external ones. */
-export function savedDefinition(saved: ReadTx, name: string): StackDefinition {
+export function savedDefinition(
+  saved: ReadTx,
+  name: string,
+  copies: readonly StackVolumeCopy[],
+): StackDefinition {
   const owned = objectsOfStack(saved, name);
-  const services = owned.services.map((service) => ({ service, spec: writingSpecOf(saved, service) }));
+  const services = owned.services.map((service) => ({
+    service,
+    spec: writingSpecOf(saved, service, copies),
+  }));
   const usedIds = [...new Set(services.flatMap(({ spec }) => objectIdsOf(spec)))];
   const secrets = payloadsOf(saved, 'secret', usedIds);
   const configs = payloadsOf(saved, 'config', usedIds);

@@ -214,6 +214,24 @@ test('never selects an older or incomplete backup silently', () => {
   expect(shop.start({ copies, allowMissing: true }).omitted[0]?.name).toBe('shop_files');
 });
 
+test.each([1, 2])('a backup during an update restores revision %i if that wrote the data', (revision) => {
+  const shop = new Shop();
+  const { spec, specVersion } = shop.saved.byName('service', 'shop_db')!;
+  // The state file is written before the first task of the update runs.
+  shop.run((tx) => {
+    const { id } = tx.byName('service', 'shop_db')!;
+    tx.patch('service', id, { lastGood: { spec, specVersion } });
+    tx.tasksByService(id).forEach((task) => tx.remove('task', task.id));
+    tx.patch('stack', tx.byName('stack', 'shop')!.id, { releases: { good: [], unproven: [2] } });
+  });
+  const { restore } = shop.start({
+    saved: shop.view,
+    copies: shop.copies.map((copy) => ({ ...copy, revision })),
+  });
+  const db = restore.definition.services.find((each) => each.spec.name === 'shop_db');
+  expect(db?.spec.task.container.image).toBe(`app:${String(revision)}`);
+});
+
 test('a copy runs next to the original', () => {
   const shop = new Shop();
   const tasks = shop.view.list('task');

@@ -64,7 +64,11 @@ export function startStackRestore(
   const stack = as ?? sourceStack;
   assertManagersSupport(tx, 'stackRestores', 'restores of stacks');
   assertNotBeingRestored(tx, stack);
-  const source = savedDefinition(saved, sourceStack);
+  const source = savedDefinition(
+    saved,
+    sourceStack,
+    request.copies.filter((copy) => copy.backup === backup),
+  );
   const stackCopy = as === undefined ? undefined : new StackCopy(source, sourceStack, as);
   const unplaced = stackCopy?.definition ?? source;
   const { restores, omitted } = planData(tx, request, stackCopy);
