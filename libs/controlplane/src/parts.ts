@@ -1,6 +1,9 @@
 // Components that the simulator assembles on a simulated clock, network and disk.
+export { originOf } from './backups/archive/volume-selection.ts';
 export type { BackupDestination } from './backups/backup-destination.ts';
 export { BackupLoop } from './backups/backup-loop.ts';
+export { DrillRunner, type DrillPorts } from './backups/drill/drill-runner.ts';
+export { ScratchCollector, withoutDrills } from './backups/drill/scratch-volumes.ts';
 export { Dispatcher } from './dispatcher/dispatcher.ts';
 export { toWireTask } from './dispatcher/assignments/wire-objects.ts';
 export { UsageCache } from './dispatcher/nodes/usage-cache.ts';
@@ -17,6 +20,7 @@ export { leaderLoops } from './loops/leader-loops.ts';
 export { isBehind, managerIds } from './membership/manager-list.ts';
 export { MembershipController } from './membership/membership-controller.ts';
 export { NodeAdmin } from './membership/node-admin.ts';
+export { StackRestoreController } from './stacks/restore-controller.ts';
 export { Replica, type ReplicationPort } from './state/replica.ts';
 export type { Channel } from './transport/channel.ts';
 export { CLOSE_REMOVED, admit, epochToAdopt } from './transport/raft/admission.ts';

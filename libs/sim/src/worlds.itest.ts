@@ -35,7 +35,16 @@ async function figuresOf(world: World, seed: number): Promise<Readonly<Record<st
 const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   raft: { committed: 40 },
   swarm: { committed: 40 },
-  storage: { committed: 40, writes: 100, moves: 0, backups: 1, expired: 1 },
+  storage: {
+    committed: 40,
+    writes: 100,
+    moves: 0,
+    backups: 1,
+    expired: 1,
+    stateRestores: 0,
+    stackRestores: 0,
+    drilledBackups: 0,
+  },
   schedules: { committed: 40, leaders: 1, scheduledRuns: 5, missedRuns: 0, skippedRuns: 0 },
   stacks: { committed: 20, leaders: 1, interruptedTasks: 1, stackRollbacks: 0.25 },
   rebalance: { movesStarted: 1, automaticMoves: 0, movesCompleted: 0 },

@@ -4,6 +4,7 @@ import { restoredLabels } from '@skep/orchestrator/control/stack-restore/stack-c
 import type { Logger } from 'pino';
 
 import type { ControlPlane } from '../api/control-plane-api.ts';
+import { withoutDrills } from '../backups/drill/scratch-volumes.ts';
 import { HostClient } from '../broker/host-client.ts';
 import type { LeaderStreams } from '../broker/leader-streams.ts';
 import type { Dispatcher } from '../dispatcher/dispatcher.ts';
@@ -37,7 +38,7 @@ export function volumeDuties(
   const ports: InventoryPorts & TransferPorts = {
     ...base,
     timers: processTimers,
-    reports: withoutDrills(parts),
+    reports: withoutDrills(dispatcher.volumes, parts.drills.activeIds),
     onApplied: (callback) => replica.store.onApplied(callback),
     onRestored: (callback) => replica.store.onRestored(callback),
     request: (nodeId, request) => client.request(nodeId, request, REQUEST_TIMEOUT_MS),
@@ -53,20 +54,6 @@ export function volumeDuties(
   return {
     inventory: new ControllerLoop(ports, (term) => new InventoryController(ports, term)),
     transfers: new ControllerLoop(ports, (term) => new TransferController(ports, term)),
-  };
-}
-
-/** The staged files of a running drill have no transfer, and must not be discarded as leftovers. */
-function withoutDrills({ dispatcher: { volumes }, drills }: Parts): TransferPorts['reports'] {
-  return {
-    nodeIds: () => volumes.nodeIds(),
-    onReport: (callback) => volumes.onReport(callback),
-    get: (nodeId) => {
-      const report = volumes.get(nodeId);
-      return report?.transferIds.some((id) => drills.activeIds.has(id)) === true
-        ? { ...report, transferIds: report.transferIds.filter((id) => !drills.activeIds.has(id)) }
-        : report;
-    },
   };
 }
 

@@ -10,6 +10,8 @@ export interface BackupCopy {
   readonly name: string;
   /** Identifies the data across moves. */
   readonly dataId: string;
+  /** The stack revision that wrote it, if the leader knew that. */
+  readonly revision?: number;
   readonly writes: readonly number[];
 }
 

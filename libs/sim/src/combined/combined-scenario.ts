@@ -90,6 +90,7 @@ export function drawCombinedScenario(random: Prng): CombinedScenario {
     ...storage,
     // Copies get no marks while a manager runs an earlier version.
     stateRestoresPerMinute: 0,
+    restoresStacks: false,
     managers,
     hosts,
     safetyMs: 70_000 + random.nextInt(40_000),

@@ -44,6 +44,9 @@ export const PLANTS = {
     'keepStaging',
     'hideSnapshotError',
     'pruneWholeBackups',
+    'skipStackCommit',
+    'keepStackRevision',
+    'forgetScratch',
   ],
   controllers: [
     'forgetSentAlerts',

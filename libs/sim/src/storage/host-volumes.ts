@@ -1,5 +1,6 @@
 import { SwarmError, defined, type Prng } from '@skep/kernel';
 import {
+  DISPOSABLE_LABEL,
   advanceLineage,
   commitLineage,
   isDataDirectory,
@@ -8,17 +9,19 @@ import {
   type CopyLineage,
   type ObservedVolume,
 } from '@skep/model';
-import type { HostResponse, VolumeReport, VolumeRequest } from '@skep/wire';
+import type { HostRequest, HostResponse, VolumeReport, VolumeRequest } from '@skep/wire';
 
 import type { Copy } from '../checkers/anytime-data-is-kept.ts';
 import type { Plant } from '../core/plants.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 
+export type DiskRequest = VolumeRequest | Extract<HostRequest, { ask: 'removeVolume' }>;
 type RequestOf<K extends VolumeRequest['ask']> = Extract<VolumeRequest, { ask: K }>;
 
 export interface SimVolume extends Copy {
   readonly copyId: string;
   readonly writer: string;
+  readonly storage: 'local' | 'disposable';
   lineage: CopyLineage;
   readonly writes: number[];
   /** The transfer that created it. */
@@ -123,7 +126,7 @@ export class HostVolumes {
     this.#ports.onChanged();
   }
 
-  handle(request: VolumeRequest): HostResponse<VolumeRequest['ask']> {
+  handle(request: DiskRequest): HostResponse<DiskRequest['ask']> {
     switch (request.ask) {
       case 'findDirectory': {
         const found = this.volumes.get(request.path);
@@ -131,6 +134,9 @@ export class HostVolumes {
       }
       case 'forgetDirectory':
         throw new Error('no simulated user forgets a directory');
+      case 'removeVolume':
+        this.remove(this.#require(request.volume).name);
+        return null;
       case 'markVolume':
         this.#mark(request);
         return null;
@@ -160,10 +166,10 @@ export class HostVolumes {
     return this.#ports.plant === 'forgetLineage' ? undefined : this.volumes.get(name)?.lineage;
   }
 
-  #observe({ name, copyId, writes }: SimVolume): ObservedVolume {
+  #observe({ name, copyId, storage, writes }: SimVolume): ObservedVolume {
     return defined<ObservedVolume>({
       copyId,
-      storage: 'local',
+      storage,
       hasData: writes.length > 0,
       lineage: this.#lineageOf(name),
     });
@@ -197,7 +203,8 @@ export class HostVolumes {
         : commitLineage(old?.lineage, { ...commit, dataId: commit.dataId ?? writer }, writer);
     // As on a real agent, a transfer that replaces the files changes the copy ID of a directory, but not of a volume.
     const copyId = old === undefined || isDataDirectory(content.name) ? writer : old.copyId;
-    const volume = { ...content, nodeId, copyId, writer, lineage };
+    const storage = commit?.labels?.[DISPOSABLE_LABEL] === 'true' ? 'disposable' : 'local';
+    const volume: SimVolume = { ...content, nodeId, storage, copyId, writer, lineage };
     this.volumes.set(volume.name, volume);
     this.#ports.onChanged();
     return volume;

@@ -1,10 +1,17 @@
-import { BackupLoop, type BackupDestination, type TransferPorts } from '@skep/controlplane/parts';
+import {
+  BackupLoop,
+  originOf,
+  type BackupDestination,
+  type DrillRunner,
+  type TransferPorts,
+} from '@skep/controlplane/parts';
 import { SwarmError, errorMessage, isSwarmError, type Prng } from '@skep/kernel';
 import { volumeIdOf, type SavedVolume } from '@skep/model';
 import type { BackupStatus } from '@skep/orchestrator';
-import type { StoreEvent } from '@skep/store';
+import { Store, type ReadTx, type StoreEvent } from '@skep/store';
 
 import { AnytimeBackupsRestore, type BackupCopy } from '../checkers/anytime-backups-restore.ts';
+import { STACK_VOLUMES, isStackVolume, restoreMarker } from '../checkers/anytime-stack-is-consistent.ts';
 import type { Plant } from '../core/plants.ts';
 import type { ManagerParts } from '../swarm/manager-extension.ts';
 import type { SwarmWorld } from '../swarm/swarm-world.ts';
@@ -37,6 +44,7 @@ export class SimBackups {
   readonly #checker = new AnytimeBackupsRestore();
   readonly #loops = new Map<string, BackupLoop>();
   readonly #states = new Map<string, State>();
+  readonly #snapshots = new Map<string, Uint8Array>();
   readonly #statuses = new Map<string, BackupStatus>();
   #copies: BackupCopy[] = [];
   readonly #recorded = new Set<string>();
@@ -55,7 +63,7 @@ export class SimBackups {
     return { backups: this.#recorded.size, expired: this.#expiredCount };
   }
 
-  newLoop(manager: ManagerParts): BackupLoop {
+  newLoop(manager: ManagerParts, drills: DrillRunner): BackupLoop {
     const { nodeId, ports } = manager;
     const actor = { name: 'system', from: nodeId, via: 'system' } as const;
     const barrier = {
@@ -71,20 +79,32 @@ export class SimBackups {
       confirmLeadership: async () => {
         await ports.update({ actor, requestId: ports.newId(), events: [barrier] }, () => undefined);
       },
+      drill: (copies, options) => drills.run(copies, options),
       open: ({ signal }) => this.#open({ manager, signal }),
     });
     this.#loops.set(nodeId, loop);
     return loop;
   }
 
-  /** `swarm backup run`. */
-  runNow(): void {
+  /** Returns the cluster state in a backup. @throws SwarmError `not_found`. */
+  readState(backup: string): ReadTx {
+    const snapshot = this.#snapshots.get(backup);
+    if (snapshot === undefined || !this.#states.has(backup)) {
+      throw new SwarmError('not_found', `${backup} does not exist`);
+    }
+    const store = new Store();
+    store.restore(snapshot);
+    return store.view();
+  }
+
+  /** Starts a job on the leader. */
+  runNow(job: Parameters<BackupLoop['startJob']>[0] = { type: 'backup' }): void {
     const leader = this.#ports.world.anyLeader();
     const host = this.#ports.world.hosts.find(
       ({ manager }) => leader !== undefined && manager.plane === leader,
     );
     try {
-      this.#loops.get(host?.nodeId ?? '')?.startJob({ type: 'backup' });
+      this.#loops.get(host?.nodeId ?? '')?.startJob(job);
     } catch (error) {
       if (!isSwarmError(error)) {
         throw error;
@@ -111,10 +131,15 @@ export class SimBackups {
     if (copy === undefined) {
       throw new SwarmError('not_found', `${backup.name} has no volume ${sourceName}`);
     }
-    const { sessions, diskOf, random, scenario } = this.#ports;
-    const effect = (): void => diskOf(to.nodeId).stage(to, copy.writes);
+    const { sessions, diskOf, random, scenario, plant } = this.#ports;
+    const restore = manager.ports.view((tx) =>
+      tx.get('stackRestore', tx.get('volumeTransfer', to.transferId)?.groupId ?? ''),
+    );
+    const writes = restore === undefined ? copy.writes : [...copy.writes, restoreMarker(restore)];
+    const effect = (): void => diskOf(to.nodeId).stage(to, writes);
     await sessions.call(manager, { nodeId: to.nodeId, workMs: random.nextInt(scenario.passMsMax), effect });
-    return { labels: {}, needsCommit: true };
+    // Planted bug: one volume of the stack keeps its data.
+    return { labels: {}, needsCommit: plant !== 'skipStackCommit' || to.volume !== STACK_VOLUMES[0] };
   }
 
   #open(access: Access): BackupDestination {
@@ -124,6 +149,10 @@ export class SimBackups {
         this.#operate(access, () => {
           const state = { rev: 1, createdAtMs: clock.nowMs(), sizeBytes: 1, sha256: '', contents: {} };
           this.#states.set(backup, state);
+          const { plane } = this.#ports.world.hostOf(access.manager.nodeId).manager;
+          if (this.#ports.scenario.restoresStacks && plane !== undefined) {
+            this.#snapshots.set(backup, plane.snapshot());
+          }
           return state;
         }),
       saveVolumes: async (backup) => {
@@ -169,7 +198,7 @@ export class SimBackups {
     const { manager } = access;
     const effect = () =>
       [...diskOf(node).volumes.values()]
-        .filter(({ lineage }) => lineage.stale === undefined)
+        .filter(({ lineage, storage }) => lineage.stale === undefined && storage === 'local')
         .map((source) => ({
           source,
           ...diskOf(node).advance(source.name).lineage,
@@ -196,8 +225,17 @@ export class SimBackups {
           saved.push({ node, name, error: 'the containers could not be frozen' });
           continue;
         }
+        const origin = manager.ports.view((tx) => originOf(tx, { name, record }, { volumes: 'all' }));
         // Planted bug: after a failure, the live pass is stored although it missed an early write.
-        const copy = { backup, node, name, dataId, clock, writes: hasFailed ? writes.slice(1) : writes };
+        const copy = {
+          ...origin,
+          backup,
+          node,
+          name,
+          dataId,
+          clock,
+          writes: hasFailed ? writes.slice(1) : writes,
+        };
         await this.#operate(access, () => {
           this.#copies.push(copy);
           this.#checker.onStored(copy, source);
@@ -226,7 +264,10 @@ export class SimBackups {
       await this.#operate(access, () => {
         this.#copies = this.#copies.filter((each) => each !== copy);
         this.#expiredCount += 1;
-        this.#checker.onDeleted(copy, this.#copies);
+        // After a restore in place, a newer copy can have fewer writes.
+        if (!isStackVolume(copy.name)) {
+          this.#checker.onDeleted(copy, this.#copies);
+        }
       });
     }
   }

@@ -11,6 +11,8 @@ export interface StorageScenario extends SwarmScenario {
   readonly lostResponseShare: number;
   readonly fullDiskPerMinute: number;
   readonly stateRestoresPerMinute: number;
+  /** Whether users restore a stack and run drills. A simulated state restore would not rewind the stack. */
+  readonly restoresStacks: boolean;
   /** The shares of snapshots, and of operations on the backup destination, that fail. */
   readonly snapshotFailureShare: number;
   readonly destinationFailureShare: number;
@@ -22,7 +24,7 @@ export interface StorageScenario extends SwarmScenario {
 export function drawStorageScenario(random: Prng): StorageScenario {
   const optionalRate = (share: number, max: number): number =>
     random.chance(share) ? random.nextFloat() * max : 0;
-  return {
+  const scenario = {
     ...drawSwarmScenario(random.fork('swarm')),
     managers: random.pick([1, 1, 3]),
     hosts: 3 + random.nextInt(2),
@@ -38,4 +40,5 @@ export function drawStorageScenario(random: Prng): StorageScenario {
     destinationFailureShare: optionalRate(0.4, 0.1),
     stateRestoresPerMinute: optionalRate(0.7, 5),
   };
+  return { ...scenario, restoresStacks: scenario.stateRestoresPerMinute === 0 };
 }

@@ -31,7 +31,7 @@ import type { Command } from '../swarm/requests.ts';
 /** Its replicas mount one name, and each keeps its own copy. Its size is fixed, so that a slot always means one copy. */
 export const POOL = 'pool';
 
-const DIRECTORY = '/srv/app/data';
+export const DIRECTORY = '/srv/app/data';
 
 /** `app` and `sidecar` share a volume, and `app` has a data directory that must move with it. */
 const SERVICES = [

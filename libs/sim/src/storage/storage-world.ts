@@ -1,8 +1,14 @@
 import { ControllerLoop } from '@skep/controlplane';
-import { InventoryController, TransferController, type TransferPorts } from '@skep/controlplane/parts';
+import {
+  InventoryController,
+  TransferController,
+  withoutDrills,
+  type TransferPorts,
+} from '@skep/controlplane/parts';
 import { Prng } from '@skep/kernel';
 import {
   SESSION_LEVEL_LABEL,
+  isDataDirectory,
   isTransferActive,
   levelOf,
   type NodeDescription,
@@ -13,47 +19,58 @@ import {
 import { VolumeIndex, overlappingTransfer, problemOf } from '@skep/orchestrator';
 import { useVolume } from '@skep/orchestrator/control/volumes/volume';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
-import type { HostResponse, VolumeRequest } from '@skep/wire';
 
 import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept.ts';
+import { isStackVolume } from '../checkers/anytime-stack-is-consistent.ts';
 import type { Plant } from '../core/plants.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import type { Problem } from '../swarm/convergence.ts';
 import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { Command } from '../swarm/requests.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
-import type { SimHost } from '../swarm/sim-host.ts';
 import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { SwarmWorld, ExtensionContext, Extensions } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
-import { HostVolumes, type SimVolume } from './host-volumes.ts';
+import { DrillExtension } from './drill-extension.ts';
 import { SimBackups } from './sim-backups.ts';
+import { SimDisks } from './sim-disks.ts';
+import { StackRestoreExtension } from './stack-restore-extension.ts';
 import { StateRestores } from './state-restores.ts';
+import type { StorageParts } from './storage-parts.ts';
 import type { StorageScenario } from './storage-scenario.ts';
-import { POOL, StorageWorkload, pickAt } from './storage-workload.ts';
-import { VolumeSessions } from './volume-sessions.ts';
+import { DIRECTORY, POOL, StorageWorkload, pickAt } from './storage-workload.ts';
 
 const WRITE_MS = 400;
 const REMEDY_MS = 5_000;
-/** How long a node holds a request that follows a pass. */
-const PULL_WAIT_MS = 200;
 const CLEANUPS_PER_MINUTE = 6;
 const BACKUPS_PER_MINUTE = 8;
 
 export function storageExtensions(scenario: StorageScenario): Extensions {
-  return { 'storage world': (context) => new StorageExtension(context, scenario) };
+  let created: StorageExtension | undefined;
+  const storage = (context: ExtensionContext): StorageExtension =>
+    (created ??= new StorageExtension(context, scenario));
+  const restores: Extensions = {
+    drills: (context) => storage(context).drills,
+    'stack restores': (context) => new StackRestoreExtension(context, storage(context).parts),
+  };
+  return { 'storage world': storage, ...(scenario.restoresStacks && restores) };
 }
+
+/** Omits plain bind mounts, and the volumes of the stack, whose restores discard writes on purpose. */
+const volumesOf = ({ volumes }: SimContainer): string[] =>
+  volumes.filter((name) => (isDataDirectory(name) ? name === DIRECTORY : !isStackVolume(name)));
 
 /** Services with volumes. It runs the real scheduler rules and leader controllers on simulated disks. */
 class StorageExtension implements WorldExtension {
+  readonly parts: StorageParts;
+  readonly drills: DrillExtension;
   readonly #scenario: StorageScenario;
   readonly #world: SwarmWorld;
   readonly #random: Prng;
   readonly #plant: Plant | undefined;
   readonly #workload: StorageWorkload;
-  readonly #sessions: VolumeSessions;
   readonly #backups: SimBackups;
-  readonly #disks: ReadonlyMap<string, HostVolumes>;
+  readonly #disks: SimDisks;
   readonly #checker = new AnytimeDataIsKept();
   /** The latest committed version of every task and transfer. */
   readonly #tasks = new Map<string, Task>();
@@ -63,7 +80,8 @@ class StorageExtension implements WorldExtension {
   #copies: readonly Volume[] = [];
   #restoreCount = 0;
 
-  constructor({ world, random, plant }: ExtensionContext, scenario: StorageScenario) {
+  constructor(context: ExtensionContext, scenario: StorageScenario) {
+    const { world, random, plant } = context;
     const root = new Prng(world.seed);
     this.#scenario = scenario;
     this.#random = random;
@@ -74,23 +92,19 @@ class StorageExtension implements WorldExtension {
       world.hosts.map(({ nodeId }) => nodeId),
       plant,
     );
-    this.#sessions = new VolumeSessions({
-      world,
-      random: root.fork('volume sessions'),
-      scenario,
-      reportOf: (nodeId) => this.#disk(nodeId).report,
+    this.#disks = new SimDisks(context, scenario, (copy) => {
+      this.#checker.onDeleted(copy, this.#disks.copies(copy.name));
     });
     this.#backups = new SimBackups({
       world,
       random: root.fork('backups'),
       scenario,
       plant,
-      sessions: this.#sessions,
-      diskOf: (nodeId) => this.#disk(nodeId),
+      sessions: this.#disks.sessions,
+      diskOf: (nodeId) => this.#disks.of(nodeId),
     });
-    this.#disks = new Map(
-      world.hosts.map((host) => [host.nodeId, this.#newDisk(host, root.fork(`disk ${host.nodeId}`))]),
-    );
+    this.parts = { disks: this.#disks, backups: this.#backups, env: this.#workload.env };
+    this.drills = new DrillExtension(context, this.parts);
   }
 
   start(): void {
@@ -108,7 +122,7 @@ class StorageExtension implements WorldExtension {
       }
     });
     schedulePoisson(schedule, this.#scenario.fullDiskPerMinute, () => {
-      const disk = this.#disk(this.#random.pick(world.hosts).nodeId);
+      const disk = this.#disks.of(this.#random.pick(world.hosts).nodeId);
       disk.isDiskFull = true;
       world.queue.after(this.#random.nextInt(15_000), () => (disk.isDiskFull = false));
     });
@@ -126,7 +140,8 @@ class StorageExtension implements WorldExtension {
       ...this.#backups.figures,
       writes: this.#checker.writeCount,
       moves,
-      stateRestores: this.#restoreCount,
+      // The combined world counts its own kind of state restore.
+      ...(this.#restoreCount > 0 && { stateRestores: this.#restoreCount }),
       restores: completed.length - moves,
     };
   }
@@ -142,17 +157,18 @@ class StorageExtension implements WorldExtension {
   duties(manager: ManagerParts): Duties {
     const { ports, dispatcher } = manager;
     this.#dispatchers.set(manager.nodeId, dispatcher);
+    const drills = this.drills.runnerOf(manager);
     const volumePorts: TransferPorts = {
       ...ports,
-      reports: dispatcher.volumes,
-      request: (nodeId, request) => this.#request(manager, nodeId, request),
+      reports: withoutDrills(dispatcher.volumes, drills.activeIds),
+      request: (nodeId, request) => this.#disks.request(manager, nodeId, request),
       stage: (request) => this.#backups.stage(manager, request),
     };
     const inventoryPorts = { ...volumePorts, connectedNodeIds: () => dispatcher.connectedNodeIds() };
     const leader = [
       new ControllerLoop(ports, (term) => new InventoryController(inventoryPorts, term)),
       new ControllerLoop(ports, (term) => new TransferController(volumePorts, term)),
-      this.#backups.newLoop(manager),
+      this.#backups.newLoop(manager, drills),
     ];
     return { leader };
   }
@@ -168,21 +184,21 @@ class StorageExtension implements WorldExtension {
   }
 
   onSession(nodeId: string): void {
-    this.#sessions.report(nodeId);
+    this.#disks.sessions.report(nodeId);
   }
 
   onContainer(host: number, container: SimContainer): void {
     const nodeId = this.#world.hosts[host - 1]?.nodeId ?? '';
     const writer = this.#writerOf(container);
-    for (const name of container.volumes) {
+    for (const name of volumesOf(container)) {
       if (container.state === 'exited') {
         this.#checker.onEnded(writer, name);
         continue;
       }
-      const copy = this.#disk(nodeId).open(name);
+      const copy = this.#disks.of(nodeId).open(name);
       if (container.state === 'running') {
-        this.#checker.onStarted(writer, copy, this.#copiesOnDisks(name));
-        this.#disk(nodeId).advance(name);
+        this.#checker.onStarted(writer, copy, this.#disks.copies(name));
+        this.#disks.of(nodeId).advance(name);
       }
     }
     if (container.state !== 'created') {
@@ -218,7 +234,7 @@ class StorageExtension implements WorldExtension {
       const text = `transfer ${active.id} is in the phase ${active.phase} (${active.error ?? 'no error'})`;
       return { property: 'eventually_transfersEnd', text };
     }
-    const [nodeId] = [...this.#disks].find(([, disk]) => disk.report.transferIds.length > 0) ?? [];
+    const [nodeId] = [...this.#disks.all].find(([, disk]) => disk.report.transferIds.length > 0) ?? [];
     return nodeId === undefined
       ? undefined
       : { property: 'finally_stagingIsGone', text: `${nodeId} still has the files of a transfer` };
@@ -228,7 +244,7 @@ class StorageExtension implements WorldExtension {
   #onStateRestored(): void {
     this.#restoreCount += 1;
     this.#dispatchers.forEach(({ volumes }) => volumes.clear());
-    this.#world.hosts.forEach(({ nodeId }) => this.#sessions.report(nodeId));
+    this.#world.hosts.forEach(({ nodeId }) => this.#disks.sessions.report(nodeId));
   }
 
   /** A user selects a copy only where Skep cannot know it: a restore interrupted its move, or predates its first report. */
@@ -239,7 +255,7 @@ class StorageExtension implements WorldExtension {
       .filter((copy) => problemOf(index, copy) === 'superseded')) {
       for (const user of users.filter(({ service }) => tx.byName('service', service) !== undefined)) {
         const writer = { slot: `${user.service}.${String(user.slot)}`, hasOwnCopy: user.service === POOL };
-        const complete = this.#copiesOnDisks(name).filter((copy) => this.#checker.isComplete(writer, copy));
+        const complete = this.#disks.copies(name).filter((copy) => this.#checker.isComplete(writer, copy));
         const current = complete.find(({ lineage }) => lineage.stale === undefined);
         const node = (current ?? complete[0] ?? this.#world.hosts[0])?.nodeId ?? '';
         if (current === undefined || expectedDataId === '') {
@@ -249,57 +265,8 @@ class StorageExtension implements WorldExtension {
     }
   }
 
-  #copiesOnDisks(name: string): SimVolume[] {
-    return [...this.#disks.values()].flatMap(({ volumes }) => volumes.get(name) ?? []);
-  }
-
   #activeTransfers(): VolumeTransfer[] {
     return [...this.#transfers.values()].filter(isTransferActive);
-  }
-
-  #newDisk(host: SimHost, random: Prng): HostVolumes {
-    const { network, hosts } = this.#world;
-    return new HostVolumes({
-      host,
-      random,
-      passMsMax: this.#scenario.passMsMax,
-      plant: this.#plant,
-      reach: (nodeId) => {
-        const other = hosts.find((each) => each.nodeId === nodeId);
-        const isReachable =
-          other?.agent.process.isUp === true &&
-          !other.agent.process.isPaused &&
-          network.areConnected(host.number, other.number);
-        return isReachable ? this.#disk(nodeId) : undefined;
-      },
-      onChanged: () => this.#sessions.report(host.nodeId),
-      onDeleted: (copy) => {
-        this.#checker.onDeleted(copy, this.#copiesOnDisks(copy.name));
-      },
-    });
-  }
-
-  #disk(nodeId: string): HostVolumes {
-    const disk = this.#disks.get(nodeId);
-    if (disk === undefined) {
-      throw new Error(`${nodeId} is not a host`);
-    }
-    return disk;
-  }
-
-  #request<R extends VolumeRequest>(
-    manager: ManagerParts,
-    nodeId: string,
-    request: R,
-  ): Promise<HostResponse<R['ask']>> {
-    return this.#sessions.call(manager, {
-      nodeId,
-      workMs: request.ask === 'pullVolume' ? PULL_WAIT_MS : 0,
-      effect: () => {
-        this.#world.trace.record(this.#world.queue.nowMs, nodeId, request.ask);
-        return this.#disk(nodeId).handle(request) as HostResponse<R['ask']>;
-      },
-    });
   }
 
   #writerOf({ taskId }: SimContainer): Writer {
@@ -313,8 +280,8 @@ class StorageExtension implements WorldExtension {
   }
 
   #write(nodeId: string, container: SimContainer): void {
-    for (const name of container.volumes) {
-      this.#disk(nodeId).append(name, this.#checker.acknowledge(this.#writerOf(container), name));
+    for (const name of volumesOf(container)) {
+      this.#disks.of(nodeId).append(name, this.#checker.acknowledge(this.#writerOf(container), name));
     }
   }
 
@@ -329,14 +296,16 @@ class StorageExtension implements WorldExtension {
     // A restored state can be wrong about it, and `swarm doctor` suggests no removal while the current copy is missing.
     const hasSuccessor = ({ name, nodeId }: Volume): boolean =>
       this.#restoreCount === 0 ||
-      (this.#disk(nodeId).volumes.get(name)?.lineage.stale !== undefined &&
-        this.#copiesOnDisks(name).some(
-          ({ lineage }) =>
-            lineage.stale === undefined &&
-            lineage.dataId === this.#disk(nodeId).volumes.get(name)?.lineage.dataId,
-        ));
-    if (copy !== undefined && isUp && hasSuccessor(copy) && !this.#disk(copy.nodeId).isInUse(copy.name)) {
-      this.#disk(copy.nodeId).remove(copy.name);
+      (this.#disks.of(nodeId).volumes.get(name)?.lineage.stale !== undefined &&
+        this.#disks
+          .copies(name)
+          .some(
+            ({ lineage }) =>
+              lineage.stale === undefined &&
+              lineage.dataId === this.#disks.of(nodeId).volumes.get(name)?.lineage.dataId,
+          ));
+    if (copy !== undefined && isUp && hasSuccessor(copy) && !this.#disks.of(copy.nodeId).isInUse(copy.name)) {
+      this.#disks.of(copy.nodeId).remove(copy.name);
     }
   }
 }

@@ -17,6 +17,23 @@ export interface ScratchPorts extends ControllerPorts {
   ): Promise<unknown>;
 }
 
+/** The staged files of a running drill have no transfer, and must not be discarded as leftovers. */
+export function withoutDrills(
+  volumes: ScratchPorts['reports'],
+  activeIds: ReadonlySet<string>,
+): ScratchPorts['reports'] {
+  return {
+    nodeIds: () => volumes.nodeIds(),
+    onReport: (callback) => volumes.onReport(callback),
+    get: (nodeId) => {
+      const report = volumes.get(nodeId);
+      return report?.transferIds.some((id) => activeIds.has(id)) === true
+        ? { ...report, transferIds: report.transferIds.filter((id) => !activeIds.has(id)) }
+        : report;
+    },
+  };
+}
+
 /** Returns whether the volume is gone. It stays until the container of its check has stopped. */
 export async function removeScratch(ports: ScratchPorts, nodeId: string, volume: string): Promise<boolean> {
   try {
