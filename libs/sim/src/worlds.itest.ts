@@ -42,7 +42,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
     backups: 1,
     expired: 1,
     stateRestores: 0,
-    stackRestores: 0,
+
     drilledBackups: 0,
   },
   schedules: { committed: 40, leaders: 1, scheduledRuns: 5, missedRuns: 0, skippedRuns: 0 },
