@@ -11,7 +11,7 @@ export interface BackupCopy {
   /** Identifies the data across moves. */
   readonly dataId: string;
   /** The stack revision that wrote it, if the leader knew that. */
-  readonly revision?: number;
+  readonly revision?: number | undefined;
   readonly writes: readonly number[];
 }
 

@@ -203,7 +203,7 @@ export class HostVolumes {
         : commitLineage(old?.lineage, { ...commit, dataId: commit.dataId ?? writer }, writer);
     // As on a real agent, a transfer that replaces the files changes the copy ID of a directory, but not of a volume.
     const copyId = old === undefined || isDataDirectory(content.name) ? writer : old.copyId;
-    const storage = commit?.labels?.[DISPOSABLE_LABEL] === 'true' ? 'disposable' : 'local';
+    const storage = commit?.labels[DISPOSABLE_LABEL] === 'true' ? 'disposable' : 'local';
     const volume: SimVolume = { ...content, nodeId, storage, copyId, writer, lineage };
     this.volumes.set(volume.name, volume);
     this.#ports.onChanged();
