@@ -56,7 +56,7 @@ export function databaseService(image: string): object {
 /** Returns a value for `skep.backup.check` that starts the server and then runs `script`. */
 export function databaseCheck(script: string): string {
   const start =
-    'rm -f /data/postmaster.pid; pg_ctl start -s -w -l /data/log -D /data -o "-k /data -c shared_buffers=1MB -c fsync=off"';
+    'echo local all all trust >/data/pg_hba.conf; rm -f /data/postmaster.pid; pg_ctl start -s -w -l /data/log -D /data -o "-k /data -c shared_buffers=1MB -c fsync=off"';
   return asPostgres(`${start}; ${script}`).replaceAll('$', '$$$$');
 }
 

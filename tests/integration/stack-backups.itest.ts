@@ -100,6 +100,20 @@ test('a drill runs the checks on scratch volumes, and removes them', async () =>
   expect([await scratchOn('h2'), await scratchOn('h3')]).toEqual([false, false]);
 });
 
+test('the next leader removes the scratch volumes of an interrupted drill', async () => {
+  await swarm('service', 'update', '--label-add', 'skep.backup.check=sleep 999', 'shop_web');
+  const drill = fixture.swarm('h1', 'backup', 'drill');
+  await waitUntil(
+    'the check runs',
+    async () => (await fixture.dockerOk('h2', 'ps')).includes('shop_web.run'),
+    WAIT,
+  );
+  await killLeader();
+  await drill;
+  await waitUntil('the scratch volume is gone', async () => !(await scratchOn('h2')), WAIT);
+  await fixture.lab.waitReady(3);
+});
+
 test('restores a copy without touching the original', async () => {
   const before = logIn(uploads);
   expect(await swarm('stack', 'restore', 'shop', '--as', 'old')).toContain('leave out port 8080/tcp');
@@ -122,20 +136,6 @@ test('restores data, revision and secret across a leader change, after a confirm
   await expectRestored('shop');
   await deploy('v2');
   expect(logIn(uploads).slice(3)).toEqual(['migrate v2', 'start v2 key-v2']);
-});
-
-test('the next leader removes the scratch volumes of an interrupted drill', async () => {
-  await swarm('service', 'update', '--label-add', 'skep.backup.check=sleep 999', 'shop_web');
-  const drill = fixture.swarm('h1', 'backup', 'drill');
-  await waitUntil(
-    'the check runs',
-    async () => (await fixture.dockerOk('h2', 'ps')).includes('shop_web.run'),
-    WAIT,
-  );
-  await killLeader();
-  await drill;
-  await waitUntil('the scratch volume is gone', async () => !(await scratchOn('h2')), WAIT);
-  await fixture.lab.waitReady(3);
 });
 
 test('restores a removed stack whose node is lost', async () => {

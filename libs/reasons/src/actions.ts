@@ -129,6 +129,7 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   stack: text('a stack', 'une stack'),
   stackGit: text('a stack from Git', 'une stack depuis Git'),
   stackGitSync: text('the Git sync of a stack', 'la synchronisation Git d’une stack'),
+  stackRestore: text('a stack restore', 'la restauration d’une stack'),
   stackRevisions: text('stack revisions', 'les révisions d’une stack'),
   stackSource: text('the Compose file of a stack', 'le fichier Compose d’une stack'),
   stacks: text('stacks', 'les stacks'),

@@ -119,6 +119,7 @@ const ACTIONS: Partial<Record<Operation, string>> = {
   writeVolumeImport: 'volume.write',
   commitVolumeImport: 'volume.write',
   discardVolumeImport: 'volume.write',
+  cancelStackRestore: 'stack.cancelRestore',
   putNotificationChannel: 'notificationChannel.set',
   backupCluster: 'cluster.backup',
   choosePassword: 'user.update',
