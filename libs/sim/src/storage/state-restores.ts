@@ -30,9 +30,10 @@ export class StateRestores {
   command(share: number): Command {
     return (tx) => {
       const needed = bindingsOf(tx.list('volume'));
-      const candidates = this.#saved.filter(({ copies }) =>
-        new Set(bindingsOf(copies)).isSupersetOf(new Set(needed)),
-      );
+      const candidates = this.#saved.filter(({ copies }) => {
+        const saved = new Set(bindingsOf(copies));
+        return needed.every((binding) => saved.has(binding));
+      });
       const state = pickAt(candidates, share);
       if (state !== undefined) {
         restore(tx, state);
