@@ -158,5 +158,5 @@ test.each([
   await swarm('service', 'update', ...labels, 'shop_web');
   const { stdout, stderr } = await fixture.swarm('h1', 'backup', 'drill');
   expect(stdout + stderr).toMatch(message);
-  expect((await swarm('backup', 'ls')).includes('damaged')).toBe(isDamaged);
+  expect((await swarm('backup', 'ls')).includes('drill failed')).toBe(isDamaged);
 });

@@ -102,7 +102,9 @@ describe('--changed', () => {
     expect(steps(jobs)).toEqual([
       'cluster',
       'compatibility',
+      'docker',
       'e2e',
+      'host',
       'managers',
       'packaging',
       'simulation',

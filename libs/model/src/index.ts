@@ -378,13 +378,7 @@ export {
 } from './user.ts';
 export { canonicalSpec, canonicalTaskSpec, isSameSpec } from './canonical-spec.ts';
 export { advanceLineage, commitLineage, markLineage, newLineage } from './copy-lineage.ts';
-export {
-  compareVersions,
-  generationOf,
-  mergeClocks,
-  newestData,
-  type DataCandidate,
-} from './data-versions.ts';
+export { compareVersions, generationOf, mergeClocks, newestData } from './data-versions.ts';
 export {
   CopyLineage,
   CopyMark,

@@ -8,6 +8,7 @@ import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import type { Texts } from './texts.ts';
 import { USAGE_FR } from './usage-fr.ts';
+import { volumesFr } from './volumes-fr.ts';
 
 export const fr: Texts = {
   effects: effectsFr,
@@ -17,6 +18,7 @@ export const fr: Texts = {
     ...certificatesFr.problems,
     ...rolloutsFr.problems,
     ...schedulesFr.problems,
+    ...volumesFr.problems,
     ...domainsFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
     'sched.constraintNode': '{node} ne satisfait pas la contrainte {constraint}.',
@@ -36,38 +38,7 @@ export const fr: Texts = {
     'sched.networkUnnamed': 'Un des réseaux de la tâche n’a plus d’adresse IP libre.',
     'sched.after': 'En attente du service {service}.',
     'sched.afterUnnamed': 'En attente des dépendances.',
-    'sched.volumeNodeDown': 'Le volume {volume} est sur {node}, qui est hors ligne.',
-    'sched.volumeNodeRemoved': 'Le volume {volume} est sur {node}, qui a été retiré du cluster.',
-    'sched.volumeNodeDrained': 'Le volume {volume} est sur {node}, qui est drainé.',
-    'sched.volumeNodePaused': 'Le volume {volume} est sur {node}, qui est en pause.',
-    'sched.volumeNodeUnfit':
-      'Le volume {volume} est sur {node}, qui ne peut pas exécuter la tâche : {cause}.',
-    'sched.volumeAmbiguous': 'Le volume {volume} a des copies différentes sur {nodes}.',
-    'sched.volumeStale': 'La copie du volume {volume} sur {nodes} est obsolète.',
-    'sched.volumeEmpty': 'Le volume {volume} sur {node} contenait des données, mais il est vide.',
-    'sched.volumeAbsent':
-      'Le volume {volume} sur {node} contenait des données, mais son répertoire ou son disque est absent.',
-    'sched.volumeOutdated':
-      'La copie du volume {volume} sur {node} n’est pas l’état le plus récent de ses données.',
-    'sched.volumeDiverged': 'La copie du volume {volume} sur {node} a divergé d’une copie sur un autre nœud.',
-    'sched.volumeSuperseded':
-      'Le volume {volume} sur {node} a été déplacé ou remplacé, et aucun nœud n’a signalé la copie à jour.',
-    'volume.held': 'Arrêtée, car le volume {volume} sur {node} n’a peut-être pas ses données à jour.',
-    'sched.volumeMissing': 'Le volume externe {volume} n’existe sur aucun nœud.',
-    'sched.volumeNotShared':
-      'Le volume partagé {volume} n’existe que sur {nodes} ; ce nœud créerait un volume vide.',
-    'sched.volumeSplit': 'Le volume {volume} est sur {node}, mais le volume {other} est sur {otherNode}.',
-    'sched.volumeMoving': 'Le volume {volume} est en cours de déplacement vers {node}.',
-    'sched.volumeRestoring': 'Le volume {volume} est en cours de restauration sur {node}.',
-    'sched.volumeSearching': 'Recherche de {volume} sur les nœuds.',
-    'volume.transfer': 'Arrêtée pendant le transfert du volume {volume} vers {node}.',
-    'volume.replaced': 'Arrêtée, car une autre copie a remplacé le volume {volume} sur {node}.',
-    'volume.failover': 'Démarré sur {node} sans les données du volume {volume}, qui est sur {from}.',
-    'volume.removed':
-      'Le volume {volume} a été supprimé de {node}. Les nouvelles tâches démarrent sans ses données.',
-    'volume.move-failed': 'Le déplacement du volume {volume} vers {node} a échoué : {why}',
     'stack.restoreFailed': 'La restauration de la stack {self} n’a pas abouti : {why}',
-    'volume.restore-failed': 'La restauration du volume {volume} sur {node} a échoué : {why}',
     'image.notfound': 'L’image {ref} est introuvable sur {registry}.',
     'image.auth': '{registry} a refusé les identifiants pour {ref}.',
     'image.login': '{registry} exige une authentification pour {ref}.',
@@ -185,6 +156,7 @@ export const fr: Texts = {
     ...certificatesFr.next,
     ...rolloutsFr.next,
     ...schedulesFr.next,
+    ...volumesFr.next,
     ...domainsFr.next,
     'sched.constraint':
       'Adaptez un nœud à la contrainte, ou modifiez les contraintes de placement de {self}.',
@@ -202,45 +174,7 @@ export const fr: Texts = {
       'Déconnectez du réseau les services et conteneurs inutiles, ou utilisez un réseau avec un sous-réseau plus grand.',
     'sched.after':
       'La tâche démarre dès que ses dépendances sont prêtes. Si l’attente se prolonge, vérifiez leur état.',
-    'sched.volumeNodeDown':
-      'Remettez {node} en ligne. S’il est perdu, restaurez ses volumes sur un autre nœud depuis une sauvegarde.',
-    'sched.volumeNodeRemoved':
-      'Rattachez l’hôte au cluster avec ses données, ou restaurez ses volumes sur un autre nœud depuis une sauvegarde.',
-    'sched.volumeNodeDrained':
-      'Activez {node}, ou déplacez le volume vers un autre nœud avec « swarm volume move {volume} ».',
-    'sched.volumeNodePaused':
-      'Activez {node}, ou déplacez le volume vers un autre nœud avec « swarm volume move {volume} ».',
-    'sched.volumeNodeUnfit': 'Adaptez {node} à la tâche, ou déplacez le volume vers un nœud éligible.',
-    'sched.volumeAmbiguous':
-      'Comparez les copies, puis choisissez celle à utiliser. Les autres sont conservées.',
-    'sched.volumeStale':
-      'Retrouvez la copie à jour, ou restaurez le volume depuis une sauvegarde. « swarm volume use » sélectionne une copie obsolète, sans les écritures ultérieures.',
-    'sched.volumeEmpty':
-      'Montez son disque, ou restaurez le volume. Pour démarrer sans les données, lancez « swarm volume use » avec --empty.',
-    'sched.volumeAbsent':
-      'Montez son disque, ou restaurez le volume. Pour démarrer sans les données, lancez « swarm volume use » avec --empty.',
-    'sched.volumeOutdated':
-      'Restaurez la dernière sauvegarde, ou acceptez cette copie avec « swarm volume use ».',
-    'sched.volumeDiverged':
-      'Chaque copie contient des écritures absentes de l’autre. Comparez-les, puis choisissez-en une avec « swarm volume use ».',
-    'sched.volumeSuperseded':
-      'Démarrez le nœud qui a la copie à jour. S’il est perdu, restaurez le volume, ou choisissez une copie avec « swarm volume use ».',
-    'volume.held': 'Une nouvelle tâche démarre dès que les données sont disponibles.',
-    'sched.volumeMissing': 'Créez le volume sur un nœud, ou restaurez-le depuis une sauvegarde.',
-    'sched.volumeNotShared': 'Ajoutez le pilote et ses options au montage, ou créez le volume sur ce nœud.',
-    'sched.volumeSplit': 'Déplacez l’un des volumes pour que les deux soient sur le même nœud.',
-    'sched.volumeMoving': 'Aucune action n’est requise. La tâche démarre à la fin du déplacement.',
-    'sched.volumeRestoring': 'Aucune action n’est requise. La tâche démarre à la fin de la restauration.',
-    'sched.volumeSearching':
-      'Attendez la réponse de tous les nœuds. Si l’attente se prolonge, vérifiez qu’aucun nœud n’est hors ligne.',
-    'volume.transfer': 'Aucune action n’est requise. Une nouvelle tâche démarre à la fin du transfert.',
-    'volume.replaced': 'Aucune action n’est requise. Une nouvelle tâche démarre sur la copie à jour.',
-    'volume.failover':
-      'Quand {from} sera disponible, sélectionnez sa copie pour retrouver les données. Pour que les tâches attendent leurs données, lancez « swarm update --volume-failover=false ».',
-    'volume.removed': 'S’il s’agit d’une erreur, restaurez le volume depuis une sauvegarde.',
-    'volume.move-failed': 'La copie source est intacte. Corrigez la cause, puis relancez le déplacement.',
     'stack.restoreFailed': 'Corrigez la cause, puis relancez la restauration.',
-    'volume.restore-failed': 'Corrigez la cause, puis relancez la restauration.',
     'image.notfound': 'Vérifiez le nom et le tag de l’image.',
     'image.auth': 'Mettez à jour les identifiants du registre.',
     'image.login': 'Ajoutez des identifiants pour ce registre et vérifiez le nom de l’image.',
@@ -377,6 +311,7 @@ export const fr: Texts = {
     ...certificatesFr.events,
     ...rolloutsFr.events,
     ...schedulesFr.events,
+    ...volumesFr.events,
     'node.ready': 'Le nœud {name} est prêt.',
     'node.down': 'Le nœud {name} est hors ligne.',
     'node.active': '{by} a activé le nœud {name}.',
@@ -418,19 +353,6 @@ export const fr: Texts = {
     'backup.drillPassed': 'La sauvegarde {name} a réussi son test de restauration.',
     'backup.drillFailed': 'La sauvegarde {name} n’a pas réussi son test de restauration : {why}',
     'backup.failed': 'La sauvegarde a échoué : {why}',
-    'volume.warning': 'Données en danger : {why}',
-    'volume.failover': '{name} a démarré sur {node} sans les données du volume {volume}, qui est sur {from}.',
-    'volume.removed':
-      'Le volume {name} a été supprimé de {node}. Les nouvelles tâches de {services} démarrent sans ses données.',
-    'volume.moved': 'Le volume {name} a été déplacé vers {node}.',
-    'volume.held':
-      'Les données du volume {name} sur {node} sont absentes ou périmées. Ses tâches sont en attente.',
-    'volume.superseded': 'La copie à jour du volume {name} est sur {node}, et non sur {from}.',
-    'volume.restored': 'Le volume {name} a été restauré sur {node}.',
-    'volume.move-failed': 'Le déplacement du volume {name} vers {node} a échoué : {why}',
-    'volume.move-cancelled': 'Le déplacement du volume {name} vers {node} a été annulé.',
-    'volume.restore-failed': 'La restauration du volume {name} sur {node} a échoué : {why}',
-    'volume.restore-cancelled': 'La restauration du volume {name} sur {node} a été annulée.',
     'cluster.recovered': 'La reprise après sinistre est terminée. Les sauvegardes planifiées reprennent.',
   },
   details: {

@@ -1,16 +1,18 @@
 // Matches the copies on nodes with the copies in backups.
-import { compareVersions, newestData, type BackupRecord, type DataCandidate, type Volume } from '@skep/model';
+import { compareVersions, newestData, type BackupRecord, type DataClock, type Volume } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { hasUsers } from './copy-problems.ts';
 import type { VolumeIndex } from './volume-index.ts';
 
 /** A volume in a backup. */
-export interface BackedUpVolume extends DataCandidate {
+export interface BackedUpVolume {
   readonly backup: string;
   /** The name of its node at the time, or the ID if the name was not unique. */
   readonly node: string;
   readonly name: string;
+  readonly dataId?: string | undefined;
+  readonly clock?: DataClock | undefined;
   readonly isDamaged?: boolean | undefined;
 }
 

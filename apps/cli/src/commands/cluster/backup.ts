@@ -21,7 +21,7 @@ export function registerScheduledBackups(backup: Command): void {
   registerRun(backup);
   backup
     .command('ls')
-    .description('list scheduled backups and the last failure')
+    .description('list backups and the last failure')
     .examples('swarm backup ls', 'swarm backup ls --stack shop')
     .option('--stack <name>', 'list only the backups with data of this stack')
     .listOptions('names')
