@@ -179,6 +179,7 @@ const folderLayers = {
     'payloads',
     'registries',
     'services',
+    'volumes',
     'stacks',
     'redeploy',
     'rebalance',
@@ -186,7 +187,6 @@ const folderLayers = {
     'upgrade',
     'usage',
     'system',
-    'volumes',
   ],
   'agent/src/engine': [
     'api',

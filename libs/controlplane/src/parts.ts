@@ -20,7 +20,6 @@ export { leaderLoops } from './loops/leader-loops.ts';
 export { isBehind, managerIds } from './membership/manager-list.ts';
 export { MembershipController } from './membership/membership-controller.ts';
 export { NodeAdmin } from './membership/node-admin.ts';
-export { StackRestoreController } from './stacks/restore-controller.ts';
 export { Replica, type ReplicationPort } from './state/replica.ts';
 export type { Channel } from './transport/channel.ts';
 export { CLOSE_REMOVED, admit, epochToAdopt } from './transport/raft/admission.ts';

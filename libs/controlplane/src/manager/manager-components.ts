@@ -59,7 +59,7 @@ import { UpgradeService } from '../upgrades/upgrade-service.ts';
 import type { TransferController } from '../volumes/transfer-controller.ts';
 import { caRotationDuty } from './ca-rotation-duty.ts';
 import { deploymentDuty } from './deployment-duty.ts';
-import { restoreDuties } from './restore-duties.ts';
+import { drillDuties } from './drill-duties.ts';
 import { streamDuties } from './stream-duties.ts';
 import { volumeDuties } from './volume-duties.ts';
 
@@ -168,12 +168,12 @@ export class ManagerComponents {
     this.#keyLock = new Autolock({ log, raft: this.raft, replica: this.replica }, keyEncryptionKey);
     this.followers = this.#newFollowerServer();
     this.backups = this.#newBackups(ports);
-    const restores = restoreDuties({ ...ports, log: log.child({ component: 'restores' }) }, this);
-    this.drills = restores.drills;
+    const { drills, collector } = drillDuties({ ...ports, log: log.child({ component: 'drills' }) }, this);
+    this.drills = drills;
     const volumes = volumeDuties({ ...ports, log: log.child({ component: 'volumes' }) }, this);
     this.transfers = volumes.transfers;
     this.leadership = new Leadership([...this.#leaderDuties(ports), volumes.inventory, volumes.transfers]);
-    [oneOffTasks, ...restores.duties].forEach((duty) => this.leadership.add(duty));
+    [oneOffTasks, collector].forEach((duty) => this.leadership.add(duty));
     this.leadership.add(deploymentDuty(ports, this.replica.store, log.child({ component: 'deployments' })));
     this.leadership.add(caRotationDuty(caPorts, this));
     this.#guard = this.#newStateGuard();

@@ -20,3 +20,4 @@ export {
 } from './volume-problems.ts';
 export { ReleaseController } from './release-controller.ts';
 export { inProcessStackPorts } from './in-process-ports.ts';
+export { StackRestoreController } from './restore-controller.ts';

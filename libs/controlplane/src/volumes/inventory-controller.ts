@@ -1,5 +1,5 @@
 import { errorMessage } from '@skep/kernel';
-import type { Node, ObservedVolume, Task } from '@skep/model';
+import type { Cluster, Node, ObservedVolume, Task } from '@skep/model';
 import {
   RESERVATION_MS,
   adoptTasks,
@@ -37,6 +37,9 @@ interface Work {
   /** The cluster was restored from a backup. */
   isAdoptionDue: boolean;
 }
+
+const startsRecovery = (before: Cluster | undefined, after: Cluster | undefined): boolean =>
+  after?.recovery !== undefined && before?.recovery === undefined;
 
 const noWork = (): Work => ({ nodeIds: new Set(), isRewriteDue: false, isAdoptionDue: false });
 
@@ -105,7 +108,7 @@ export class InventoryController implements Controller {
       case 'task':
         return this.#onTaskEvent(event.old, event.new);
       case 'cluster':
-        this.#work.isAdoptionDue ||= event.new?.recovery !== undefined && event.old?.recovery === undefined;
+        this.#work.isAdoptionDue ||= startsRecovery(event.old, event.new);
         return true;
       case 'node':
         return this.#onNodeEvent(event.old, event.new);

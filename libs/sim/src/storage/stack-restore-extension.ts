@@ -1,5 +1,5 @@
 import { ControllerLoop } from '@skep/controlplane';
-import { StackRestoreController } from '@skep/controlplane/parts';
+import { StackRestoreController } from '@skep/controlplane/stacks';
 import { STACK_LABEL, type ServiceSpec, type StackRestore } from '@skep/model';
 import {
   assertNotBeingRestored,

@@ -126,7 +126,7 @@ test.each([
   expect(output(`swarm backup extract data | ${reader}`)).toMatch(expected);
 });
 
-test.each([
+test.each<[string, () => unknown]>([
   ['a damaged pack', () => fixture.storage.damage(fixture.storage.named('.pack').at(-2) ?? '')],
   ['a missing pack', () => fixture.storage.remove(fixture.storage.named('.pack').at(-2) ?? '')],
   ['a damaged head', () => fixture.storage.damage(fixture.storage.named('.head').at(-1) ?? '')],
@@ -140,7 +140,7 @@ test.each([
   expect(output(`swarm backup extract data --from ${backupOf(1)} | tar -xO`)).toBe('old');
 });
 
-test.each([
+test.each<[string, () => unknown]>([
   ['damaged', () => fixture.storage.damage(backupOf(2))],
   ['not found', () => fixture.storage.remove(backupOf(2))],
   ['incorrect passphrase', () => save(2, {}, 'another passphrase')],

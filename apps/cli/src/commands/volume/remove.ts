@@ -41,6 +41,12 @@ async function removeFromEngine(
   await connection.engine('DELETE', `${enginePath(name)}?force=${String(force === true)}`);
 }
 
+/** Whether no node can delete files for it. A copy without a driver was not listed by its node. */
+const hasOnlyRecord = (copy: Copy): boolean =>
+  copy.type === 'directory' ||
+  isNodeLost(copy) ||
+  (copy.problem === 'superseded' && copy.driver === undefined);
+
 async function removeFromCluster(
   connection: Connection,
   inventory: Inventory,
@@ -52,11 +58,7 @@ async function removeFromCluster(
     checkAbsent(inventory, name, options);
     return;
   }
-  if (
-    copy.type === 'directory' ||
-    isNodeLost(copy) ||
-    (copy.problem === 'superseded' && copy.driver === undefined)
-  ) {
+  if (hasOnlyRecord(copy)) {
     await removeRecord(connection, copy, options);
     return;
   }

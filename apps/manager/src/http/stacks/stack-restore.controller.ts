@@ -27,7 +27,7 @@ import { toTransferView } from '../volumes/volume-views.ts';
 
 /** A restore brings back secrets and host access, so it requires `cluster.backup`, which only administrators have. */
 @Controller()
-export class StackRestoreController {
+export class StackRestoresController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,

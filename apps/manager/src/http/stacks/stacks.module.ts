@@ -1,13 +1,16 @@
-import { Module } from '@nestjs/common';
+import { Inject, Module } from '@nestjs/common';
+import { ControllerLoop } from '@skep/controlplane';
+import { StackRestoreController } from '@skep/controlplane/stacks';
 
 import { AgentsModule } from '../../agents/agents.module.ts';
+import { Duties } from '../../core/duties.ts';
 import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';
 import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
 import { ServicesModule } from '../services/services.module.ts';
 import { gitSyncProvider, templateCatalogProvider } from './git-sync.provider.ts';
 import { StackGitController } from './stack-git.controller.ts';
-import { StackRestoreController } from './stack-restore.controller.ts';
+import { StackRestoresController } from './stack-restore.controller.ts';
 import { StackStopController } from './stack-stop.controller.ts';
 import { StacksController } from './stacks.controller.ts';
 import { TemplateRepositoriesController } from './template-repositories.controller.ts';
@@ -17,7 +20,7 @@ import { WebhookController } from './webhook.controller.ts';
   imports: [AgentsModule, HistoryModule, PlanningModule, ServicesModule],
   controllers: [
     StackGitController,
-    StackRestoreController,
+    StackRestoresController,
     StackStopController,
     StacksController,
     TemplateRepositoriesController,
@@ -25,4 +28,8 @@ import { WebhookController } from './webhook.controller.ts';
   ],
   providers: [WebhookReceiver, gitSyncProvider, templateCatalogProvider],
 })
-export class StacksModule {}
+export class StacksModule {
+  constructor(@Inject(Duties) duties: Duties) {
+    duties.add(new ControllerLoop(duties.ports, (term) => new StackRestoreController(duties.ports, term)));
+  }
+}
