@@ -35,6 +35,18 @@ interface CopyActions {
   readonly dialog: ReactNode;
 }
 
+/** A restore follows the data. Started from a stale or unbound copy, it would overwrite the current one instead. */
+function isRestoreTarget(
+  { state, users, dataId }: VolumePlacementView,
+  others: readonly VolumePlacementView[],
+): boolean {
+  const current = others.filter((other) => other.state !== 'stale');
+  return (
+    users.length > 0 ||
+    !current.some((other) => state === 'stale' || (dataId !== undefined && other.dataId === dataId))
+  );
+}
+
 function availableActions(
   copy: VolumeCopy,
   others: readonly VolumePlacementView[],
@@ -54,8 +66,7 @@ function availableActions(
   const offered: Partial<Record<CopyActionKind, boolean>> = {
     move: isReachable && !isStale && !hasProblem,
     use: isReachable && !isMissing && (isStale || isAlternative || hasProblem),
-    // A restore follows the data, so from a stale copy it would overwrite the current one.
-    restore: !isStale || hasProblem || others.every(({ state }) => state === 'stale'),
+    restore: isRestoreTarget(placement, others),
     startEmpty: isReachable && isMissing,
     [removal]: true,
   };

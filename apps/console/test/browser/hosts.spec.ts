@@ -205,6 +205,7 @@ test('shows diverged copies side by side until one is chosen', async ({ page, ma
   await openLive(page, '/');
   await page.getByRole('status').getByRole('link', { name: 'db_data' }).click();
   await expect(page.getByText('Diverged', { exact: true })).toHaveCount(2);
+  await expect(page.getByRole('button', { name: 'Restore from backup' })).toHaveCount(1);
   await page.getByRole('button', { name: 'Use this copy' }).last().click();
   await page.getByRole('dialog').getByRole('button', { name: 'Use this copy' }).click();
   await expect(page.getByText('Another copy replaced this one.')).toBeVisible();

@@ -76,6 +76,11 @@ export class FakeHistory {
     return this.hourlyUsage({ kind, targetId, from, until });
   }
 
+  /** A backup reads the history in a transaction, and finds no rows. */
+  transaction<T>(work: (tx: FakeHistory) => Promise<T>): Promise<T> {
+    return work(this);
+  }
+
   #assertUp(): void {
     if (this.reason !== undefined) {
       throw new SwarmError('unavailable', this.reason, { details: { dependency: 'db' } });
