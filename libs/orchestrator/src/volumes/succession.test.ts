@@ -194,6 +194,15 @@ describe('a restore', () => {
     ]);
   });
 
+  test('of a lost node overwrites only stale copies', () => {
+    const { cluster } = setUp();
+    const copies = cluster.backUp('1', 'a');
+    cluster.write('b', 'data');
+    cluster.setNode('a', 'down');
+    const { skipped } = cluster.run((tx) => recoverVolumes(tx, { copies, to: 'b', replace: true }, cluster));
+    expect(skipped[0]?.reason).toContain('is not empty on host-b');
+  });
+
   test('does not guess if the newest backup is damaged or has diverged', () => {
     const { cluster } = setUp();
     const [first, second] = [cluster.backUp('1', 'a')[0]!, cluster.backUp('2', 'a')[0]!];

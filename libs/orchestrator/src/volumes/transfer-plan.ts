@@ -145,6 +145,8 @@ export interface TargetRequest {
   readonly sources: readonly Volume[];
   readonly isMove: boolean;
   readonly replace: boolean;
+  /** `replace` does not extend to a current copy, even on a node that the user has named. */
+  readonly keepsCurrent?: boolean | undefined;
 }
 
 /** Why a node cannot be the target of a transfer; undefined when it can. */
@@ -160,7 +162,7 @@ function targetProblem(request: TargetRequest, node: Node, isRequested: boolean)
   if (names.some(isDataDirectory) && !supports(node, 'copyLineage')) {
     return precondition(`${title} runs a version of Skep that cannot receive directories; upgrade it`);
   }
-  const conflict = conflictOn(request, node, isRequested);
+  const conflict = conflictOn(request, node, isRequested && request.keepsCurrent !== true);
   if (conflict !== undefined) {
     return conflict;
   }
@@ -190,7 +192,7 @@ function conflictOn(request: TargetRequest, node: Node, isRequested: boolean): S
           : `there is a stale copy of volume ${copy.name}`;
       return new SwarmError(
         'already_exists',
-        `${conflict} on ${title}; remove it first, or overwrite it with --replace`,
+        `${conflict} on ${title}; remove it first, or ${replace ? 'choose another node' : 'overwrite it with --replace'}`,
       );
     }
   }

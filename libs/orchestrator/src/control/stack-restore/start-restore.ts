@@ -123,7 +123,17 @@ function assertConsistent(request: StackRestoreRequest, restores: readonly Plann
   const { stack, saved, backup } = request;
   const remedy = 'select another backup from "swarm backup ls" with --from';
   if (objectsOfStack(saved, stack).services.length === 0) {
-    throw new SwarmError('not_found', `stack ${stack} not found in ${backup}; ${remedy}`);
+    // Later backups still have the volumes of a removed stack, with its last writes.
+    const last = request.copies
+      .filter((copy) => copy.stack === stack && copy.revision !== undefined)
+      .map((copy) => copy.backup)
+      .sort()
+      .at(-1);
+    const advice =
+      last === undefined || last >= backup
+        ? remedy
+        : `deploy it again to use its remaining volumes, or restore its earlier state with --from ${last}`;
+    throw new SwarmError('not_found', `stack ${stack} not found in ${backup}; ${advice}`);
   }
   if (holdingRestore(saved, stack) !== undefined) {
     throw precondition(`stack ${stack} was partly restored at the time of ${backup}; ${remedy}`);

@@ -13,7 +13,13 @@ import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { NodeSet } from '../../scheduler/node-set.ts';
 import { isBackupOf, type BackedUpVolume } from '../../volumes/copy-backups.ts';
 import { hasUsers, problemOf } from '../../volumes/copy-problems.ts';
-import { chooseTarget, colocatedCopies, lostCopies, precondition } from '../../volumes/transfer-plan.ts';
+import {
+  chooseTarget,
+  colocatedCopies,
+  lostCopies,
+  precondition,
+  type TargetRequest,
+} from '../../volumes/transfer-plan.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { describeProblem, isCopyLost } from '../../volumes/wait-reasons.ts';
 import type { ControlEnv } from '../env.ts';
@@ -44,7 +50,7 @@ interface Part extends RestoredVolume {
   readonly origin: Volume | undefined;
 }
 
-type PlanEnv = ControlEnv & { readonly nodes: NodeSet };
+type PlanEnv = ControlEnv & Pick<TargetRequest, 'nodes' | 'keepsCurrent'>;
 
 export interface RestoreVolumeInput extends RestoreOptions, BackupQuery {
   readonly toVolume?: string | undefined;
@@ -123,7 +129,7 @@ function startRestore(
   const sources = origins.filter((origin) => isCopyLost(tx, origin));
   const defaultTarget = defaultTargetOf(tx, origins[0], copy.node);
   const target = chooseTarget(
-    { index, nodes: env.nodes, names: parts.map(({ name }) => name), sources, isMove: false, replace },
+    { ...env, index, names: parts.map(({ name }) => name), sources, isMove: false, replace },
     requested ?? (sources.length === 0 ? defaultTarget : undefined),
     defaultTarget && [defaultTarget],
   );
@@ -237,7 +243,7 @@ export function recoverVolumes(tx: WriteTx, input: RecoverVolumesInput, env: Con
       tx,
       [part, ...savedWith(index, part, copies)],
       { ...input, toNode },
-      { ...env, nodes },
+      { ...env, nodes, keepsCurrent: true },
     );
   });
 }
