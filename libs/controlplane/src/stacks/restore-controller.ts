@@ -1,13 +1,12 @@
 import type { StackRestore } from '@skep/model';
 import { applyDefinition } from '@skep/orchestrator/control/stack-restore/apply-definition';
-import { isRestoreActive } from '@skep/orchestrator/control/stack-restore/hold';
 import {
   abortRestore,
   advanceRestore,
   nextRestoreStep,
 } from '@skep/orchestrator/control/stack-restore/restore-steps';
 import type { DeployStackResult } from '@skep/orchestrator/control/stacks/stack';
-import type { AppliedEntry, WriteTx } from '@skep/store';
+import type { Subscription, WatchOptions, WriteTx } from '@skep/store';
 
 import { recordStackDeployment } from '../deployments/record.ts';
 import type { Controller, ControllerPorts, Term } from '../leadership/controller.ts';
@@ -21,25 +20,26 @@ const EXPIRY_CHECK_MS = 3_600_000;
 
 interface Ports extends ChangesState, ControllerPorts {
   readonly newId: () => string;
-  onApplied(callback: (applied: AppliedEntry) => void): () => void;
+  watch(options?: WatchOptions): Subscription;
 }
 
 /** Drives stack restores through their phases. Their volume transfers copy the data. */
 export class StackRestoreController implements Controller {
-  readonly stop: () => void;
+  readonly #subscription: Subscription;
   readonly #ports: Ports;
 
   constructor(ports: Ports, term: Term) {
     this.#ports = ports;
-    this.stop = ports.onApplied(() => {
-      if (ports.view((tx) => tx.list('stackRestore').some(isRestoreActive))) {
-        term.wake(DEBOUNCE_MS);
-      }
-    });
+    this.#subscription = ports.watch({ onReady: () => term.wake(DEBOUNCE_MS) });
+  }
+
+  stop(): void {
+    this.#subscription.close();
   }
 
   async reconcile(): Promise<number> {
     const ports = this.#ports;
+    this.#subscription.poll(Infinity);
     for (const restore of ports.view((tx) => tx.list('stackRestore'))) {
       await this.#advance(restore).catch(async (error: unknown) => {
         if (!isRequestError(error)) {

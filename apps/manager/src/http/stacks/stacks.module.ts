@@ -1,9 +1,10 @@
 import { Inject, Module } from '@nestjs/common';
-import { ControllerLoop } from '@skep/controlplane';
+import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { StackRestoreController } from '@skep/controlplane/stacks';
 
 import { AgentsModule } from '../../agents/agents.module.ts';
 import { Duties } from '../../core/duties.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';
 import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
@@ -29,7 +30,8 @@ import { WebhookController } from './webhook.controller.ts';
   providers: [WebhookReceiver, gitSyncProvider, templateCatalogProvider],
 })
 export class StacksModule {
-  constructor(@Inject(Duties) duties: Duties) {
-    duties.add(new ControllerLoop(duties.ports, (term) => new StackRestoreController(duties.ports, term)));
+  constructor(@Inject(Duties) duties: Duties, @Inject(CONTROL_PLANE) controlPlane: ControlPlane) {
+    const ports = { ...duties.ports, watch: controlPlane.watch.bind(controlPlane) };
+    duties.add(new ControllerLoop(ports, (term) => new StackRestoreController(ports, term)));
   }
 }
