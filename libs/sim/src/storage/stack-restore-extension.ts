@@ -42,8 +42,10 @@ export class StackRestoreExtension implements WorldExtension {
     this.#parts = parts;
   }
 
-  duties({ ports }: ManagerParts): Duties {
-    return { leader: [new ControllerLoop(ports, (term) => new StackRestoreController(ports, term))] };
+  duties({ ports, watch }: ManagerParts): Duties {
+    return {
+      leader: [new ControllerLoop(ports, (term) => new StackRestoreController({ ...ports, watch }, term))],
+    };
   }
 
   nextCommand(): Command {
