@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 
-import { isDataDirectory } from '@skep/model';
+import { isDataDirectory, isWithinDirectory } from '@skep/model';
 
 import type { MountPoint } from '../../engine/api/container-api.ts';
 
@@ -16,7 +16,7 @@ export function sourcesOf(mounts: readonly Pick<MountPoint, 'type' | 'name' | 's
 
 /** Whether a mount source is the volume `name`, or is at or below the directory `name`. */
 export const isWithin = (source: string, name: string): boolean =>
-  source === name || (isDataDirectory(name) && source.startsWith(`${name}/`));
+  isDataDirectory(name) ? isWithinDirectory(source, name) : source === name;
 
 export const describeCopy = (name: string): string =>
   `${isDataDirectory(name) ? 'directory' : 'volume'} ${name}`;

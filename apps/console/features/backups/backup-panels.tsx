@@ -106,7 +106,6 @@ export function TimingFacts({ schedule }: { readonly schedule: BackupScheduleVie
 export function Destination({ destination }: Pick<BackupScheduleView, 'destination'>) {
   return (
     <>
-      {' '}
       <code className="break-all">
         {destination.type === 'folder'
           ? destination.path

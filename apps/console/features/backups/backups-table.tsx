@@ -66,7 +66,6 @@ export function BackupsTable({ backups, blocked, job, onDeleted, onRestore }: Ba
   const noteOf = (backup: Backup) => notesOf(backup).join(' · ');
   return (
     <>
-      {' '}
       <DataTable
         label={t('title')}
         columns={columns}

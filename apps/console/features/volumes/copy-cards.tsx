@@ -51,10 +51,10 @@ export function CopyCards({ copies, actionsOf }: CopyCardsProps) {
                   </Fact>
                 </>
               )}
-              <DataFacts copy={copy} />{' '}
+              <DataFacts copy={copy} />
             </Facts>
             {placement?.hasData === false ? <p className="text-muted">{t('emptyCopy')}</p> : null}
-            <CopyWarning copy={copy} />{' '}
+            <CopyWarning copy={copy} />
             <div className="flex flex-wrap gap-2">
               <CopyButtons actions={actionsOf(copy)} />
             </div>

@@ -178,12 +178,12 @@ function CopyDetails({ copy, isGone, onBackedUp, children }: CopyDetailsProps) {
           {s('lostText', { node })}
         </Banner>
       ) : null}
-      <CopyWarning copy={copy} />{' '}
+      <CopyWarning copy={copy} />
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <Panel title={t('overview')}>
           <CopyFacts copy={copy} />
         </Panel>
-        <VolumeBackupPanel key={copyKey(copy)} copy={copy} onBackedUp={onBackedUp} />{' '}
+        <VolumeBackupPanel key={copyKey(copy)} copy={copy} onBackedUp={onBackedUp} />
       </div>
       {children}
       {isGone || host === undefined ? null : <VolumeFiles volume={host} />}
@@ -200,7 +200,7 @@ function CopyFacts({ copy }: { readonly copy: VolumeCopy }) {
       <Fact name={t('usedBy')}>
         <CopyUsers copy={copy} isExpanded />
       </Fact>
-      <DataFacts copy={copy} />{' '}
+      <DataFacts copy={copy} />
       {host === undefined ? null : (
         <>
           <Fact name={t('size')}>

@@ -45,7 +45,7 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
     const reported = new Set(volumes.map(({ name }) => name));
     const absent = (byNode.get(nodeId) ?? []).filter(
       // A node reports only the directories that it tracks. The others are results of a search.
-      (copy) => !reported.has(copy.name) && (!isDataDirectory(copy.name) || wasTracked(tx, copy)),
+      (copy) => !reported.has(copy.name) && (!isDataDirectory(copy.name) || wasTracked(index, copy)),
     );
     for (const copy of isComplete ? absent : []) {
       if (incoming.has(copy.name) || !dropAbsent(tx, index, copy)) {
@@ -56,10 +56,10 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
   return [...waiting];
 }
 
-const wasTracked = (tx: ReadTx, copy: Volume): boolean =>
+const wasTracked = (index: VolumeIndex, copy: Volume): boolean =>
   copy.observed?.lineage !== undefined &&
-  supports(tx.get('node', copy.nodeId), 'copyLineage') &&
-  (hasUsers(copy) || copy.stale !== undefined || new VolumeIndex(tx).servicesOf(copy.name).length === 0);
+  supports(index.tx.get('node', copy.nodeId), 'copyLineage') &&
+  (hasUsers(copy) || copy.stale !== undefined || index.servicesOf(copy.name).length === 0);
 
 /** Returns the volumes that a transfer to the node may create or replace at about the time of this report. */
 function incomingVolumes(

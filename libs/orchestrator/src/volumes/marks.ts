@@ -14,6 +14,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { managersWithout } from '../nodes/manager-level.ts';
 import { recordedBackups } from './copy-backups.ts';
+import { hasUsers } from './copy-problems.ts';
 import { VolumeIndex } from './volume-index.ts';
 
 /** The epoch of the last decision that the record knows. */
@@ -70,13 +71,15 @@ export function promoteCopy(
 /** The mark that the node of a copy should get now. For a data directory, it also starts the tracking and sets the owner. */
 export function dueMarkOf(index: VolumeIndex, copy: Volume): CopyMark | undefined {
   const { name, pendingMark, observed } = copy;
-  if (!isDataDirectory(name) || !canMark(index.tx, copy)) {
+  if (!isDataDirectory(name)) {
     return pendingMark;
   }
   const lineage = observed?.lineage;
   const owners = index.boundServices(copy).flatMap(({ spec }) => directoryOwnerOf(name, spec.labels) ?? []);
   const owner = owners.some((each) => isDeepEqual(each, lineage?.owner)) ? undefined : owners[0];
-  const isUntracked = lineage === undefined && (copy.stale !== undefined || (copy.users ?? []).length > 0);
+  const isUntracked = lineage === undefined && (copy.stale !== undefined || hasUsers(copy));
   const mark = pendingMark ?? (isUntracked || owner !== undefined ? { epoch: epochOf(copy) } : undefined);
-  return mark && defined<CopyMark>({ ...mark, owner: owner ?? mark.owner });
+  return mark !== undefined && canMark(index.tx, copy)
+    ? defined<CopyMark>({ ...mark, owner: owner ?? mark.owner })
+    : pendingMark;
 }
