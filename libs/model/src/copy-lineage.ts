@@ -11,7 +11,7 @@ export const newLineage = (dataId: string, writer: string): CopyLineage => ({
   epoch: 0,
 });
 
-/** Starts a new generation. It must be on disk before the writes that it stands for. */
+/** Starts a new generation. It must be on disk before its first write. */
 export const advanceLineage = (lineage: CopyLineage, writer: string): CopyLineage => ({
   ...lineage,
   clock: advanceClock(lineage.clock, writer),

@@ -76,7 +76,7 @@ function deviceDisk(record: VolumeRecord, paths: HostPaths): CopyDisk {
   };
 }
 
-/** Several nodes can see one directory, so its attribute counts only for a node that has no state of its own. */
+/** Several nodes can see one directory, so its attribute counts only for a node that has no record of it. */
 export function directoryDisk(record: CopyRecord, paths: HostPaths): CopyDisk {
   const { name } = record;
   return {

@@ -43,7 +43,7 @@ export function volumeBackup(
   return atMs === undefined ? { kind: 'excluded' } : (lastAttempt(copy, items) ?? { kind: 'next', atMs });
 }
 
-/** An entry with an empty name stands for a node whose volumes could not be listed. */
+/** An entry with an empty name represents a node whose volumes could not be listed. */
 const entryOf = (copy: VolumeCopy, { volumes = [] }: Backup): SavedVolume | undefined =>
   volumes.find((saved) => [copy.name, ''].includes(saved.name) && isBackupOf(saved, copy.placement ?? copy));
 

@@ -33,7 +33,7 @@ export async function applyRetention(
   const plan = planRetention(input);
   const { remove, trim, volumes, images } = plan;
   const remaining = input.records.filter(({ name }) => !remove.includes(name));
-  // The marks go first, because the smaller copy that they stand for can be deleted next.
+  // Record each shrinkage first, because this pass can delete the smaller copy that shows it.
   for (const result of remaining) {
     await markShrinkages(operation, result, plan);
   }

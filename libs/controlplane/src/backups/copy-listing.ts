@@ -13,7 +13,7 @@ export interface DestinationListing {
 
 /**
  * Lists each copy once, oldest first. A copy that only a record knows is returned as damaged, so that no caller takes an
- * older one for the newest. @throws SwarmError if the records cannot stand in for an unreachable destination.
+ * older one for the newest. @throws SwarmError if no destination responds, or if one is unreachable during recovery.
  */
 export function mergeListings(
   listings: readonly DestinationListing[],

@@ -27,7 +27,7 @@ export interface StoredVolumeCopy extends StoredImageCopy {
   readonly problem?: string | undefined;
 }
 
-/** The part of a record that is stored beside its backup. */
+/** The part of a record that is stored in the destination. */
 export type BackupStatus = Omit<
   BackupResult,
   'place' | 'dueAtMs' | 'contents' | 'skippedVolumes' | 'expiredBackups' | 'retentionError'

@@ -155,7 +155,7 @@ export function removeStackBackupPlan(tx: WriteTx, stack: string): BackupPlan {
   const { id, stacks = [] } = requireBackupPlan(tx);
   const others = stacks.filter((each) => each.stack !== stack);
   if (others.length === stacks.length) {
-    throw new SwarmError('not_found', `stack ${stack} has no backup schedule of its own`);
+    throw new SwarmError('not_found', `stack ${stack} has no separate backup schedule`);
   }
   return tx.patch('backupPlan', id, { stacks: others.length === 0 ? undefined : others });
 }

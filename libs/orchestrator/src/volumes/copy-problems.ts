@@ -14,7 +14,7 @@ export const hasUsers = ({ users = [] }: Volume): boolean => users.length > 0;
 export const newestCopies = (copies: readonly Volume[]): Volume[] =>
   newestData(copies.map((copy) => ({ ...copy.observed?.lineage, copy }))).map(({ copy }) => copy);
 
-/** The other copies that claim to have the current state of the same data. Copies with slots of their own do not compete. */
+/** Returns the other current copies of the same data. Two copies that are both bound do not conflict. */
 export function rivalsOf(index: VolumeIndex, copy: Volume): Volume[] {
   const { lineage, copyId } = copy.observed ?? {};
   const isSettled = ({ stale, pendingMark }: Volume): boolean =>

@@ -22,7 +22,7 @@ export function protectedPathProblem(
     KERNEL_TREES.test(path) ||
     (access === 'replace' && SYSTEM_PATHS.some((pattern) => pattern.test(path)))
   ) {
-    return 'is a system directory; keep the data in a directory of its own';
+    return 'is a system directory; keep the data in a dedicated directory';
   }
   return isWithin(path, dataRoot) || isWithin(dataRoot, path)
     ? `overlaps the data root ${dataRoot}; use another path or a named volume`

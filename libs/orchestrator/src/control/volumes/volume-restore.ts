@@ -164,7 +164,7 @@ function activeRestore(
     .find(({ volumes }) => volumes.some((each) => each.name === name && each.sourceName === copy.name));
 }
 
-/** A restore that replaces a copy is newer than all that is known of its data. One beside it is separate data. */
+/** A restore that replaces a copy supersedes all known versions of its data. An additional copy gets a new data ID. */
 function continuedData(
   index: VolumeIndex,
   { copy, name, origin }: Part,
