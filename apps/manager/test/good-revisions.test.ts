@@ -46,3 +46,25 @@ test.each(['lastGood', 'priorGood'])(
     expect(restored.item.spec.task.container.image).toBe('app:1');
   },
 );
+
+test('a stack rollback restores the default restart policy of each service', async () => {
+  const params = { stack: 'shop' };
+  const source = `services:
+  db: { image: 'app:1', restart: always }
+  migrate: { image: 'app:1', depends_on: [db], mem_limit: 64m }
+  worker: { image: 'app:1', deploy: { replicas: 1 } }
+`;
+  const conditions = () =>
+    Promise.all(
+      ['shop_migrate', 'shop_worker'].map(
+        async (service) =>
+          (await admin.call('getService', { params: { service } })).spec.task.restart?.condition,
+      ),
+    );
+  await admin.call('deployStack', { params, body: { source } });
+  expect(await conditions()).toEqual(['on-failure', undefined]);
+  await admin.call('deployStack', { params, body: { source: source.replaceAll('app:1', 'app:2') } });
+  await admin.call('removeService', { params: { service: 'shop_worker' } });
+  await admin.call('deployStack', { params, body: { revision: 1 } });
+  expect(await conditions()).toEqual(['on-failure', undefined]);
+});

@@ -8,6 +8,8 @@ export interface StackTexts {
   readonly stored: StoredText;
   /** An equivalent, self-contained file. Stored revisions use this field name. */
   readonly whole: string;
+  /** It depends on how the user wrote the file, so `whole` does not determine it. Absent before 0.4.0. */
+  readonly oneShotCandidates?: readonly string[];
 }
 
 const TEXTS_BYTES_MAX = 16 * 1024 * 1024;

@@ -101,11 +101,11 @@ export class StackSources {
   }
 
   async #readSnapshot(name: string, { packed, payloads }: StackSnapshot): Promise<ParsedStack> {
-    const { whole: standalone, stored } = unpackTexts(packed);
+    const { whole: standalone, ...original } = unpackTexts(packed);
     const parsed = { ...(await this.#read({ name, source: standalone }, payloads)), missing: [] };
     return parsed.stack === undefined
       ? parsed
-      : { ...parsed, stack: { ...parsed.stack, stored, former: { packed, payloads } } };
+      : { ...parsed, stack: { ...parsed.stack, ...original, former: { packed, payloads } } };
   }
 
   /** A revision without a snapshot has only its Compose file, which may reference missing files. */
@@ -154,7 +154,8 @@ export class StackSources {
           })),
         ),
       });
-      const packed = packTexts({ stored: stack.stored, whole: standalone });
+      const { stored, oneShotCandidates } = stack;
+      const packed = packTexts({ stored, oneShotCandidates, whole: standalone });
       return packed.length <= PACKED_LENGTH_MAX ? packed : undefined;
     } catch (error: unknown) {
       if (isSwarmError(error)) {
