@@ -389,6 +389,13 @@ describe('compatibility', () => {
     expect(await withStoredFiles('format-3.json').restore(1)).toEqual(digestOf(everyKindOfEntry()));
   });
 
+  test('files of version 4 are listed with their clock and status, and restored', async () => {
+    expect(await listStoredBackups(withStoredFiles('format-4.json').storage, 'c1')).toMatchObject([
+      { hasStatus: true, isManual: true, copies: [{ dataId: 'd1', clock: { a: 3, b: 1 } }] },
+    ]);
+    expect(await withStoredFiles('format-4.json').restore(1)).toEqual(digestOf(everyKindOfEntry()));
+  });
+
   test('an old agent sends a tar archive and cannot restore chunks', async () => {
     const fixture = new ArchiveFixture();
     fixture.addNode('n1', 'h1', { level: 8 }).volumes.set('data', treeOf({}));
