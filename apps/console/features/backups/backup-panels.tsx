@@ -12,6 +12,7 @@ import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { contentsOf, hasVolumes, type Backup, type StackSchedule } from './backup-state.ts';
 import { DrillResult } from './drill-result.tsx';
+import { destinationName, restoreCommand } from './restore-command.ts';
 import { RETENTION_RULES } from './schedule-form.ts';
 
 interface SchedulePanelProps {
@@ -106,11 +107,7 @@ export function TimingFacts({ schedule }: { readonly schedule: BackupScheduleVie
 export function Destination({ destination }: Pick<BackupScheduleView, 'destination'>) {
   return (
     <>
-      <code className="break-all">
-        {destination.type === 'folder'
-          ? destination.path
-          : `s3://${destination.bucket}/${destination.prefix ?? ''}`}
-      </code>
+      <code className="break-all">{destinationName(destination)}</code>
       {destination.type === 'folder' ? null : (
         <span className="block text-xs break-all text-muted">{destination.endpoint}</span>
       )}
@@ -139,12 +136,13 @@ function NextTime({ atMs }: { readonly atMs: number }) {
 interface LatestBackupPanelProps {
   /** The newest valid backup. */
   readonly backup: Backup | undefined;
+  readonly schedule: BackupScheduleView | undefined;
   readonly blocked: string | undefined;
   readonly job: BackupJob;
 }
 
 /** Panel that shows the contents of the newest valid backup and offers to verify it. */
-export function LatestBackupPanel({ backup, blocked, job }: LatestBackupPanelProps) {
+export function LatestBackupPanel({ backup, schedule, blocked, job }: LatestBackupPanelProps) {
   const t = useTranslations('backups');
   const format = useFormatter();
   if (backup === undefined) {
@@ -195,7 +193,7 @@ export function LatestBackupPanel({ backup, blocked, job }: LatestBackupPanelPro
           </Fact>
         )}
       </Facts>
-      <CopyField hasVisibleLabel label={t('restore')} text={`swarm restore ${backup.name}`} />
+      <CopyField hasVisibleLabel label={t('restore')} text={restoreCommand(backup, schedule)} />
     </Panel>
   );
 }

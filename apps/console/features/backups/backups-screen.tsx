@@ -87,7 +87,7 @@ export function BackupsScreen() {
               onChange={() => setEditing(true)}
               onDisable={() => unscheduling.open()}
             />
-            <LatestBackupPanel backup={newest} blocked={jobBlocked} job={job} />
+            <LatestBackupPanel backup={newest} schedule={schedule} blocked={jobBlocked} job={job} />
             {schedule === undefined ? null : (
               <>
                 <SecondaryPanel destination={schedule.secondaryDestination} onChanged={reload} />

@@ -1,0 +1,35 @@
+import type { BackupScheduleView } from '@skep/contract';
+import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
+
+import type { Backup } from './backup-state.ts';
+
+type Destination = BackupScheduleView['destination'];
+
+/** The form in which a backup names its destination. */
+export const destinationName = (destination: Destination): string =>
+  destination.type === 'folder' ? destination.path : `s3://${destination.bucket}/${destination.prefix ?? ''}`;
+
+function flagsOf(destination: Destination): string[] {
+  if (destination.type === 'folder') {
+    return ['--directory', destination.path];
+  }
+  const { endpoint, region, bucket, prefix = '', accessKeyId, isPathStyle, caPem } = destination;
+  return [
+    ['--s3', endpoint, '--region', region, '--bucket', bucket, '--access-key', accessKeyId],
+    prefix === '' ? [] : ['--prefix', prefix],
+    isPathStyle === true ? ['--path-style'] : [],
+    caPem === undefined ? [] : ['--s3-ca', 'ca.pem'],
+  ].flat();
+}
+
+/** The command that restores a lost cluster. If the schedule no longer has the destination, it reads a downloaded file. */
+export function restoreCommand(
+  backup: Pick<Backup, 'name' | 'destination'>,
+  schedule: Pick<BackupScheduleView, 'destination' | 'secondaryDestination'> | undefined,
+): string {
+  const destination = [schedule?.destination, schedule?.secondaryDestination].find(
+    (each) => each !== undefined && destinationName(each) === backup.destination,
+  );
+  const flags = destination === undefined ? [] : flagsOf(destination);
+  return ['swarm', 'restore', ...flags, backup.name].map(shellQuoteIfNeeded).join(' ');
+}
