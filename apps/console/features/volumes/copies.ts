@@ -1,5 +1,6 @@
 import type { VolumePlacementView, VolumeView } from '@skep/contract';
 import type { SavedVolume } from '@skep/model';
+import { hasDataOf } from '@skep/model/backup-origin';
 import { isNodeLocal } from '@skep/model/volume-storage';
 import type { ViewState } from '@skep/reasons';
 
@@ -95,16 +96,6 @@ export function isOnlyCopy({ placement }: VolumeCopy, others: readonly VolumePla
   );
 }
 
-/** Compares data IDs. Only older backups and nodes, which have none, are matched by node. */
-export function isBackupOf(
-  saved: SavedVolume,
-  { node, nodeId, dataId }: Pick<VolumePlacementView, 'node' | 'nodeId' | 'dataId'>,
-): boolean {
-  return saved.dataId === undefined || dataId === undefined
-    ? saved.node === node || saved.node === nodeId
-    : saved.dataId === dataId;
-}
-
 export interface RestorePoint {
   readonly backup: Backup;
   /** The node name or id under which the backup has the volume. */
@@ -121,8 +112,8 @@ export function restorePoints(
   backups: readonly Backup[],
 ): readonly RestorePoint[] {
   const isForeign = (saved: SavedVolume) =>
-    !isBackupOf(saved, copy.placement ?? copy) &&
-    others.some((other) => other.state !== 'stale' && isBackupOf(saved, other));
+    !hasDataOf(saved, copy.placement ?? copy) &&
+    others.some((other) => other.state !== 'stale' && hasDataOf(saved, other));
   return [...bestByName(backups.filter(({ error }) => error === undefined)).values()].flatMap((backup) =>
     (backup.volumes ?? [])
       .filter((saved) => saved.name === copy.name && saved.error === undefined && !isForeign(saved))

@@ -1,10 +1,11 @@
 import type { BackupScheduleView } from '@skep/contract';
 import type { SavedVolume } from '@skep/model';
+import { hasDataOf } from '@skep/model/backup-origin';
 import { STACK_LABEL } from '@skep/model/stack-label';
 
 import type { Backup } from '../backups/backup-state.ts';
 import type { Backups } from '../backups/use-backups.ts';
-import { isBackupOf, type VolumeCopy } from './copies.ts';
+import type { VolumeCopy } from './copies.ts';
 
 export type VolumeBackup =
   /** The newest backup that contains it. */
@@ -45,7 +46,7 @@ export function volumeBackup(
 
 /** An entry with an empty name represents a node whose volumes could not be listed. */
 const entryOf = (copy: VolumeCopy, { volumes = [] }: Backup): SavedVolume | undefined =>
-  volumes.find((saved) => [copy.name, ''].includes(saved.name) && isBackupOf(saved, copy.placement ?? copy));
+  volumes.find((saved) => [copy.name, ''].includes(saved.name) && hasDataOf(saved, copy.placement ?? copy));
 
 function nextBackupAtMs(
   copy: VolumeCopy,

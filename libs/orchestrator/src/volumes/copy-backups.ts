@@ -1,5 +1,6 @@
 // Matches the copies on nodes with the copies in backups.
 import { compareVersions, newestData, type BackupRecord, type DataClock, type Volume } from '@skep/model';
+import { hasDataOf } from '@skep/model/backup-origin';
 import type { ReadTx } from '@skep/store';
 
 import { hasUsers } from './copy-problems.ts';
@@ -45,11 +46,9 @@ const isFrom = ({ node }: BackedUpVolume, { nodeId, nodeName }: Volume): boolean
 const haveDataIds = ({ observed }: Volume, { dataId }: BackedUpVolume): boolean =>
   observed?.lineage !== undefined && dataId !== undefined;
 
-/** Whether a backup has the data of a copy. Only if one of them predates data IDs does the node's name decide. */
-export function isBackupOf(copy: Volume, saved: BackedUpVolume): boolean {
+export function isBackupOf({ name, nodeId, nodeName, observed }: Volume, saved: BackedUpVolume): boolean {
   return (
-    saved.name === copy.name &&
-    (haveDataIds(copy, saved) ? copy.observed?.lineage?.dataId === saved.dataId : isFrom(saved, copy))
+    saved.name === name && hasDataOf(saved, { nodeId, node: nodeName, dataId: observed?.lineage?.dataId })
   );
 }
 
