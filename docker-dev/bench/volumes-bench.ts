@@ -2,6 +2,7 @@ import { createCipheriv, randomBytes } from 'node:crypto';
 import {
   chmodSync,
   closeSync,
+  existsSync,
   mkdirSync,
   openSync,
   readFileSync,
@@ -187,15 +188,9 @@ class VolumeBench {
   }
 
   async #waitForStep(step: string): Promise<void> {
-    const consumeMarker = (): Promise<boolean> => {
-      try {
-        rmSync(join(this.#scratch, step));
-        return Promise.resolve(true);
-      } catch {
-        return Promise.resolve(false);
-      }
-    };
-    await waitUntil(`the container has reached "${step}"`, consumeMarker, WAIT);
+    const marker = join(this.#scratch, step);
+    await waitUntil(`the container has reached "${step}"`, () => Promise.resolve(existsSync(marker)), WAIT);
+    rmSync(marker);
   }
 
   #continue(): void {
