@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 
 import { waitUntil, type CommandResult } from '@skep/lab';
 
@@ -27,63 +27,66 @@ export function describeDeployOutcomes(
   const sh = (script: string): { command: string[] } => ({ command: ['sh', '-c', script] });
   const update = { update_config: { monitor: '1s' } };
 
+  // These steps start the CLI about 20 times, so they do not share the CPUs with the concurrent tests.
+  describe.for([
+    ['once', { restart: 'no', deploy: update }],
+    ['job', { deploy: { mode: 'replicated-job', restart_policy: { condition: 'none' } } }],
+  ] as const)('a stack with a migration (%s)', ([stack, policy]) => {
+    afterAll(async () => {
+      await swarm('stack', 'rm', stack);
+    });
+    const version = (name: string, code: number, top?: object): Promise<CommandResult> =>
+      deploy(
+        stack,
+        {
+          migrate: { ...policy, ...sh(`echo ran ${name}; exit ${String(code)}`) },
+          web: {
+            ...sh(`echo ${name}; sleep 999`),
+            deploy: update,
+            depends_on: { migrate: { condition: 'service_completed_successfully' } },
+          },
+        },
+        top,
+      );
+
+    test('has the result of the migration as its deploy outcome', async () => {
+      for (const name of ['v1', 'v2']) {
+        const deployed = await version(name, 0);
+        expect(deployed, deployed.stderr).toMatchObject({ exitCode: 0 });
+      }
+      // As in the console, the completed migration counts as a healthy slot.
+      expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +2/2 `, 'm'));
+
+      const failed = await version('v3', 1);
+      expect(failed, failed.stderr).toMatchObject({ exitCode: 6 });
+      const blocked = `Blocked by dependency ${stack}_migrate`;
+      expect(failed.stderr).toContain(`service ${stack}_web: ${blocked}`);
+      await until('why reports it', async () =>
+        (await swarm('why', `${stack}_web`)).stdout.includes(blocked),
+      );
+      for (const { stdout } of await Promise.all([swarm('doctor'), swarm('service', 'ls')])) {
+        expect(stdout).toContain(blocked);
+      }
+      expect(await swarmOk('service', 'logs', `${stack}_migrate`)).toMatch(/ran v1.*ran v2.*ran v3/s);
+      expect((await swarm('logs', `${stack}_web.2`)).stderr).toContain(`${stack}_web is scaled to 1`);
+    });
+
+    test('rolls back without running a migration again', async () => {
+      await fixture.dockerOk('h1', 'service', 'rollback', `${stack}_migrate`);
+      await swarmOk('stack', 'rollback', stack);
+      const reverted = await version('v4', 1, { 'x-skep': { failure_action: 'rollback' } });
+      expect(reverted, reverted.stderr).toMatchObject({ exitCode: 6 });
+      await until('the stack has rolled back', async () =>
+        /^6 (?=.*live)(?=.*system)/m.test(await swarmOk('stack', 'history', stack)),
+      );
+      expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +2/2 `, 'm'));
+      const runs = await swarmOk('service', 'logs', `${stack}_migrate`);
+      expect(runs.match(/ran v[2-4]/g)).toEqual(['ran v2', 'ran v3', 'ran v4']);
+      expect((await swarmOk('service', 'logs', `${stack}_web`)).match(/ v[2-4]$/gm)).toEqual([' v2']);
+    });
+  });
+
   describe.concurrent('deploy outcome', () => {
-    test.for([
-      ['once', { restart: 'no', deploy: update }],
-      ['job', { deploy: { mode: 'replicated-job', restart_policy: { condition: 'none' } } }],
-    ] as const)(
-      'depends on the result of its migration (%s)',
-      async ([stack, policy], { onTestFinished }) => {
-        onTestFinished(async () => {
-          await swarm('stack', 'rm', stack);
-        });
-        const version = (name: string, code: number, top?: object): Promise<CommandResult> =>
-          deploy(
-            stack,
-            {
-              migrate: { ...policy, ...sh(`echo ran ${name}; exit ${String(code)}`) },
-              web: {
-                ...sh(`echo ${name}; sleep 999`),
-                deploy: update,
-                depends_on: { migrate: { condition: 'service_completed_successfully' } },
-              },
-            },
-            top,
-          );
-        for (const name of ['v1', 'v2']) {
-          const deployed = await version(name, 0);
-          expect(deployed, deployed.stderr).toMatchObject({ exitCode: 0 });
-        }
-        // As in the console, the completed migration counts as a healthy slot.
-        expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +2/2 `, 'm'));
-
-        const failed = await version('v3', 1);
-        expect(failed, failed.stderr).toMatchObject({ exitCode: 6 });
-        const blocked = `Blocked by dependency ${stack}_migrate`;
-        expect(failed.stderr).toContain(`service ${stack}_web: ${blocked}`);
-        await until('why reports it', async () =>
-          (await swarm('why', `${stack}_web`)).stdout.includes(blocked),
-        );
-        for (const { stdout } of await Promise.all([swarm('doctor'), swarm('service', 'ls')])) {
-          expect(stdout).toContain(blocked);
-        }
-        expect(await swarmOk('service', 'logs', `${stack}_migrate`)).toMatch(/ran v1.*ran v2.*ran v3/s);
-        expect((await swarm('logs', `${stack}_web.2`)).stderr).toContain(`${stack}_web is scaled to 1`);
-
-        await fixture.dockerOk('h1', 'service', 'rollback', `${stack}_migrate`);
-        await swarmOk('stack', 'rollback', stack);
-        const reverted = await version('v4', 1, { 'x-skep': { failure_action: 'rollback' } });
-        expect(reverted, reverted.stderr).toMatchObject({ exitCode: 6 });
-        await until('the stack has rolled back', async () =>
-          /^6 (?=.*live)(?=.*system)/m.test(await swarmOk('stack', 'history', stack)),
-        );
-        expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +2/2 `, 'm'));
-        const runs = await swarmOk('service', 'logs', `${stack}_migrate`);
-        expect(runs.match(/ran v[2-4]/g)).toEqual(['ran v2', 'ran v3', 'ran v4']);
-        expect((await swarmOk('service', 'logs', `${stack}_web`)).match(/ v[2-4]$/gm)).toEqual([' v2']);
-      },
-    );
-
     test('decides when a renamed service is removed', async ({ onTestFinished }) => {
       onTestFinished(async () => {
         await swarm('stack', 'rm', 'renamed');
