@@ -5,7 +5,7 @@ import { VERSION } from '@skep/kernel';
 import { callSocket, copyProgram, must, waitUntil, type Host } from '@skep/lab';
 import { findInstallations } from '@skep/manager/testing';
 
-import { installRelease } from './release-build.ts';
+import { buildRelease, installRelease } from './release-build.ts';
 import type { Release } from './releases.ts';
 
 const START = { timeoutMs: 120_000, everyMs: 200 };
@@ -104,4 +104,11 @@ async function tryGet({ paths }: Host, path: string): Promise<Readonly<Record<st
   const request = { method: 'GET', path, timeoutMs: 10_000 };
   const response = await callSocket(paths.apiSocket, request).catch(() => undefined);
   return response?.status === 200 ? (response.body as Record<string, unknown>) : undefined;
+}
+
+/** Runs the CLI of a release against the local socket of a host, and fails if the command does. */
+export async function runReleasedCli(release: Release, host: Host, args: readonly string[]): Promise<void> {
+  const { cli } = await buildRelease(release);
+  const target = ['--host', `unix://${host.paths.apiSocket}`];
+  await must([process.execPath, '--', cli, ...target, ...args], { timeoutMs: START.timeoutMs });
 }

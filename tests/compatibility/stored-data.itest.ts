@@ -11,8 +11,7 @@ import { DatabaseFixture, type Installation } from '@skep/manager/testing';
 
 import { LabFixture } from '../integration/lab-fixture.ts';
 import { installationsFor, readTables, withHistory } from './history-database.ts';
-import { HostPrograms, hasPostgresOf, waitForManager } from './host-programs.ts';
-import { buildRelease } from './release-build.ts';
+import { HostPrograms, hasPostgresOf, runReleasedCli, waitForManager } from './host-programs.ts';
 import { RELEASES } from './releases.ts';
 import {
   EVENTUALLY,
@@ -38,11 +37,8 @@ describe.each(RELEASES)('data stored by $version', (release) => {
   const find = (pattern: string): string[] => globSync(join(host().paths.dataRoot, pattern));
   let original: { state: object; history: string[]; engine: object; databaseCreatedAt: number[] };
 
-  async function releasedCli(...args: readonly string[]): Promise<void> {
-    const { cli } = await buildRelease(release);
-    const target = ['--host', `unix://${host().paths.apiSocket}`];
-    await must([process.execPath, '--', cli, ...target, ...args, '--passphrase-file', file('passphrase')]);
-  }
+  const releasedCli = (...args: readonly string[]): Promise<void> =>
+    runReleasedCli(release, host(), [...args, '--passphrase-file', file('passphrase')]);
 
   async function restore(name: string, version: string): Promise<void> {
     await post(host(), '/local/v1/leave', { force: true });

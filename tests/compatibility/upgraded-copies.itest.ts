@@ -3,11 +3,10 @@ import { join } from 'node:path';
 
 import { beforeAll, expect, test, vi } from 'vitest';
 
-import { must, type Host } from '@skep/lab';
+import type { Host } from '@skep/lab';
 
 import { LabFixture } from '../integration/lab-fixture.ts';
-import { HostPrograms } from './host-programs.ts';
-import { buildRelease } from './release-build.ts';
+import { HostPrograms, runReleasedCli } from './host-programs.ts';
 import { RELEASES } from './releases.ts';
 import { EVENTUALLY, post } from './sample-cluster.ts';
 
@@ -23,11 +22,7 @@ const programs = new Map<string, HostPrograms>();
 
 const swarm = (line: string): Promise<string> => fixture.swarmOk('h1', ...line.split(' '));
 
-async function releasedCli(line: string): Promise<void> {
-  const { cli } = await buildRelease(release);
-  const target = ['--host', `unix://${host('h1').paths.apiSocket}`];
-  await must([process.execPath, '--', cli, ...target, ...line.split(' ')], { timeoutMs: EVENTUALLY.timeout });
-}
+const releasedCli = (line: string): Promise<void> => runReleasedCli(release, host('h1'), line.split(' '));
 
 async function upgrade(name: string): Promise<void> {
   await programs.get(name)!.switchToToday();
