@@ -10,3 +10,14 @@ export function hasDataOf(saved: Origin, copy: Origin & { readonly nodeId: strin
     ? saved.node === copy.node || saved.node === copy.nodeId
     : saved.dataId === copy.dataId;
 }
+
+type Destination =
+  | { readonly type: 'folder'; readonly path: string }
+  | { readonly type: 's3'; readonly bucket: string; readonly prefix?: string | undefined };
+
+/** The form in which a backup names its destination. */
+export function formatBackupDestination(destination: Destination): string {
+  return destination.type === 'folder'
+    ? destination.path
+    : `s3://${destination.bucket}/${destination.prefix ?? ''}`;
+}

@@ -286,9 +286,3 @@ export function isTimeZone(name: string): boolean {
     return false;
   }
 }
-
-export function formatBackupDestination(destination: BackupDestinationSpec): string {
-  return destination.type === 'folder'
-    ? destination.path
-    : `s3://${destination.bucket}/${destination.prefix ?? ''}`;
-}

@@ -31,9 +31,9 @@ export {
   SavedImage,
   SavedVolume,
   type SkippedVolume,
-  formatBackupDestination,
   isTimeZone,
 } from './backup.ts';
+export { formatBackupDestination } from './backup-origin.ts';
 export {
   parseBackupCheck,
   type BackupCheck,

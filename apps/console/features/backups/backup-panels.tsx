@@ -4,6 +4,7 @@ import { FlaskConical, ShieldCheck } from 'lucide-react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { BackupScheduleView } from '@skep/contract';
+import { formatBackupDestination } from '@skep/model/backup-origin';
 
 import type { BackupJob } from '../../api/use-backup-job.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -12,7 +13,7 @@ import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { contentsOf, hasVolumes, type Backup, type StackSchedule } from './backup-state.ts';
 import { DrillResult } from './drill-result.tsx';
-import { destinationName, restoreCommand } from './restore-command.ts';
+import { restoreCommand } from './restore-command.ts';
 import { RETENTION_RULES } from './schedule-form.ts';
 
 interface SchedulePanelProps {
@@ -107,7 +108,7 @@ export function TimingFacts({ schedule }: { readonly schedule: BackupScheduleVie
 export function Destination({ destination }: Pick<BackupScheduleView, 'destination'>) {
   return (
     <>
-      <code className="break-all">{destinationName(destination)}</code>
+      <code className="break-all">{formatBackupDestination(destination)}</code>
       {destination.type === 'folder' ? null : (
         <span className="block text-xs break-all text-muted">{destination.endpoint}</span>
       )}

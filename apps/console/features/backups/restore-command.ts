@@ -1,13 +1,10 @@
 import type { BackupScheduleView } from '@skep/contract';
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
+import { formatBackupDestination } from '@skep/model/backup-origin';
 
 import type { Backup } from './backup-state.ts';
 
 type Destination = BackupScheduleView['destination'];
-
-/** The form in which a backup names its destination. */
-export const destinationName = (destination: Destination): string =>
-  destination.type === 'folder' ? destination.path : `s3://${destination.bucket}/${destination.prefix ?? ''}`;
 
 function flagsOf(destination: Destination): string[] {
   if (destination.type === 'folder') {
@@ -28,8 +25,10 @@ export function restoreCommand(
   schedule: Pick<BackupScheduleView, 'destination' | 'secondaryDestination'> | undefined,
 ): string {
   const destination = [schedule?.destination, schedule?.secondaryDestination].find(
-    (each) => each !== undefined && destinationName(each) === backup.destination,
+    (each) => each !== undefined && formatBackupDestination(each) === backup.destination,
   );
   const flags = destination === undefined ? [] : flagsOf(destination);
-  return ['swarm', 'restore', ...flags, backup.name].map(shellQuoteIfNeeded).join(' ');
+  return ['swarm', 'restore', '--advertise-addr', 'HOST_IP', ...flags, backup.name]
+    .map(shellQuoteIfNeeded)
+    .join(' ');
 }

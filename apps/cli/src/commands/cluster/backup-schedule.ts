@@ -1,6 +1,6 @@
 import type { BackupScheduleView, BodyOf, Client, ResponseOf } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs, unwrap } from '@skep/kernel';
-import { DEFAULT_BACKUP_RETENTION } from '@skep/model';
+import { DEFAULT_BACKUP_RETENTION, formatBackupDestination } from '@skep/model';
 
 import { ago, note, noteWarnings, print } from '../../terminal/output.ts';
 import type { Command } from '../command.ts';
@@ -216,7 +216,7 @@ function toRetention({
 const describeDestination = (destination: BackupScheduleView['destination']): string =>
   destination.type === 'folder'
     ? `${destination.path} on the leader`
-    : `s3://${destination.bucket}/${destination.prefix ?? ''} at ${destination.endpoint}`;
+    : `${formatBackupDestination(destination)} at ${destination.endpoint}`;
 
 export function describeSchedule(schedule: BackupScheduleView, nowMs: number): string {
   const { destination, secondaryDestination, volumes, images, drillIntervalMs, stacks = [] } = schedule;
