@@ -310,7 +310,7 @@ test('a secondary bucket gets each backup, hides its key, and survives the reque
     expect(s3.objects.has(`skep/${name}`)).toBe(true);
     await admin.call('removeSecondaryBackupDestination', {});
     await expect(admin.call('removeStackBackupSchedule', { params: { stack: 'none' } })).rejects.toThrow(
-      /no backup schedule/,
+      'stack none has no separate backup schedule',
     );
     await expect(runJob({ type: 'backup', stack: 'none' })).rejects.toThrow('stack none not found');
   } finally {
