@@ -166,7 +166,7 @@ export { domainRanksOf, servedRoutesOf } from './routes/served-routes.ts';
 export { portTargetOf, routeTargetOf, trafficSpecOf } from './routes/task-targets.ts';
 export { goodStackRevisions, retainedImages } from './tasks/good-stack-revisions.ts';
 export { newestBackupsOf, recordedBackups, type BackedUpVolume } from './volumes/copy-backups.ts';
-export { faultOf, problemOf } from './volumes/copy-problems.ts';
+export { UNIDENTIFIED_DATA, faultOf, problemOf } from './volumes/copy-problems.ts';
 export { dueMarkOf } from './volumes/marks.ts';
 export { restoreWarnings } from './volumes/restore-warnings.ts';
 export { followData } from './volumes/succession.ts';

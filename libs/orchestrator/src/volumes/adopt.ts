@@ -17,9 +17,20 @@ const isAssigned = (task: Task): boolean =>
 export function adoptTasks(tx: WriteTx, { withEnded = false }: { readonly withEnded?: boolean } = {}): void {
   const index = new VolumeIndex(tx);
   const isUnknown = (task: Task): boolean => !volumesInUse(tx, task).some((name) => index.isKnown(name));
+  // Only the disks can correct a binding from a restored cluster state.
+  const isInDoubt = (task: Task): boolean =>
+    volumesInUse(tx, task)
+      .flatMap((name) => index.copies(name))
+      .some(
+        (copy) =>
+          copy.expectedDataId !== undefined &&
+          copy.nodeId !== task.nodeId &&
+          task.slot > 0 &&
+          hasUser(copy, { service: task.serviceName, slot: task.slot }),
+      );
   const tasks = tx
     .list('task')
-    .filter((task) => task.spec.container.mounts !== undefined)
+    .filter((task) => task.spec.container.mounts !== undefined && !isInDoubt(task))
     .filter((task) => isAssigned(task) || (withEnded && task.startedAtMs !== undefined && isUnknown(task)))
     // The last binding of a slot wins.
     .sort((a, b) => Number(isAssigned(a)) - Number(isAssigned(b)) || byNewest(b, a));

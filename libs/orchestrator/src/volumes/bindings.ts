@@ -9,6 +9,7 @@ import {
 import type { WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
+import { hasOtherData, hasUsers } from './copy-problems.ts';
 import { repinned } from './transfer-plan.ts';
 import { VolumeIndex, isSameUser } from './volume-index.ts';
 
@@ -33,6 +34,21 @@ export function handOver(tx: WriteTx, source: Volume, target: Volume): void {
   }
   const moved = (source.users ?? []).filter(({ slot }) => slot > 0);
   tx.patch('volume', target.id, { users: mergeUsers(target.users, moved) });
+}
+
+/**
+ * Frees a copy for the slots that have left `vacatedId`, if its own slots wait for other data. Those then wait at the vacated
+ * record. Returns the current record of the copy.
+ */
+export function displaceWaitingSlots(tx: WriteTx, copy: Volume, vacatedId: string): Volume {
+  const vacated = tx.get('volume', vacatedId);
+  if (vacated === undefined || !hasUsers(copy) || !hasOtherData(copy)) {
+    return copy;
+  }
+  handOver(tx, copy, vacated);
+  const isThere = vacated.observed?.lineage?.dataId === copy.expectedDataId;
+  tx.patch('volume', vacatedId, { expectedDataId: isThere ? undefined : copy.expectedDataId });
+  return tx.patch('volume', copy.id, { users: undefined, expectedDataId: undefined });
 }
 
 /** A constraint that names the old node would keep a service from following its data, also after a rollback. */

@@ -3,7 +3,7 @@ import { compareVersions, newestData, type BackupRecord, type DataClock, type Vo
 import { hasDataOf } from '@skep/model/backup-origin';
 import type { ReadTx } from '@skep/store';
 
-import { hasUsers } from './copy-problems.ts';
+import { hasOtherData, hasUsers } from './copy-problems.ts';
 import type { VolumeIndex } from './volume-index.ts';
 
 /** A volume in a backup. */
@@ -46,10 +46,11 @@ const isFrom = ({ node }: BackedUpVolume, { nodeId, nodeName }: Volume): boolean
 const haveDataIds = ({ observed }: Volume, { dataId }: BackedUpVolume): boolean =>
   observed?.lineage !== undefined && dataId !== undefined;
 
-export function isBackupOf({ name, nodeId, nodeName, observed }: Volume, saved: BackedUpVolume): boolean {
-  return (
-    saved.name === name && hasDataOf(saved, { nodeId, node: nodeName, dataId: observed?.lineage?.dataId })
-  );
+export function isBackupOf(copy: Volume, saved: BackedUpVolume): boolean {
+  const { name, nodeId, nodeName, observed, expectedDataId } = copy;
+  // The slots of the copy need the data that they had, not what the node has now.
+  const dataId = hasOtherData(copy) ? expectedDataId : observed?.lineage?.dataId;
+  return saved.name === name && hasDataOf(saved, { nodeId, node: nodeName, dataId });
 }
 
 /** Without data IDs, a backup from another node may precede a move. That match is safe only if no other copy is in use. */

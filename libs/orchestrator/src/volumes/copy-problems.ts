@@ -35,11 +35,16 @@ export function faultOf({ observed, pendingMark, outdatedBy }: Volume): CopyProb
   return missing ?? (outdatedBy === undefined ? undefined : 'outdated');
 }
 
+/** An `expectedDataId` that no copy has, so that a user must select one. */
+export const UNIDENTIFIED_DATA = '?';
+
+/** Whether the node has other data under this name than the slots had in a restored cluster state. */
+export const hasOtherData = ({ expectedDataId = '', observed }: Volume): boolean =>
+  !['', observed?.lineage?.dataId].includes(expectedDataId);
+
 /** Whether the slots of a copy belong to data that it does not have. */
-export function isSuperseded(copy: Volume): boolean {
-  const { stale, expectedDataId = '', observed } = copy;
-  return hasUsers(copy) && (stale !== undefined || !['', observed?.lineage?.dataId].includes(expectedDataId));
-}
+export const isSuperseded = (copy: Volume): boolean =>
+  hasUsers(copy) && (copy.stale !== undefined || hasOtherData(copy));
 
 export function problemOf(index: VolumeIndex, copy: Volume): CopyProblem | undefined {
   if (isSuperseded(copy)) {

@@ -13,7 +13,7 @@ import type { WriteTx } from '@skep/store';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { ensureCopy, mergeUsers } from './bindings.ts';
 import { recordedBackups, type BackedUpVolume } from './copy-backups.ts';
-import { faultOf, hasUsers } from './copy-problems.ts';
+import { UNIDENTIFIED_DATA, faultOf, hasUsers } from './copy-problems.ts';
 import { epochOf, markCopy } from './marks.ts';
 import type { VolumeIndex } from './volume-index.ts';
 import { describeProblem, isCopyLost } from './wait-reasons.ts';
@@ -29,13 +29,12 @@ export function observe(tx: WriteTx, index: VolumeIndex, observation: Observatio
   const known = inheritRecord(tx, index, ensureCopy(tx, nodeId, name), observed);
   const decision = decisionAfter(known, observation, tx.nowMs);
   const isCurrent = decision.stale === undefined && decision.pendingMark === undefined;
-  const isConfirmed = ['', observed.lineage?.dataId].includes(known.expectedDataId);
   const changes = {
     ...decision,
     observed,
     nodeName: nodeTitle(tx, nodeId),
     outdatedBy: decision.outdatedBy ?? (isCurrent ? newerState(index, known, observed) : undefined),
-    ...(isConfirmed || observed.lineage === undefined ? { expectedDataId: undefined } : {}),
+    expectedDataId: expectationAfter(index, known, observed),
     ...(isNodeLocal(observed) ? {} : { users: undefined }),
   };
   const isSame = Object.entries(changes).every(([key, value]) =>
@@ -44,6 +43,24 @@ export function observe(tx: WriteTx, index: VolumeIndex, observation: Observatio
   const copy = isSame ? known : tx.patch('volume', known.id, changes);
   repeatDecision(tx, index, copy);
   recordFault(tx, known, copy);
+}
+
+/** Returns undefined once the report confirms a binding from a restored cluster state. */
+function expectationAfter(
+  index: VolumeIndex,
+  known: Volume,
+  { lineage }: ObservedVolume,
+): string | undefined {
+  const { id, name, expectedDataId } = known;
+  if (lineage === undefined || lineage.dataId === expectedDataId) {
+    return undefined;
+  }
+  if (expectedDataId !== '') {
+    return expectedDataId;
+  }
+  // A later move may have put the data of another replica here.
+  const hasSiblings = index.copies(name).some((other) => other.id !== id && hasUsers(other));
+  return hasSiblings && lineage.epoch > epochOf(known) ? UNIDENTIFIED_DATA : undefined;
 }
 
 function recordFault(tx: WriteTx, before: Volume, copy: Volume): void {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
+import { backupForLost } from '../control/volumes/choose-backup.ts';
 import { recoverVolumes, restoreVolume, restoreVolumes } from '../control/volumes/volume-restore.ts';
 import { moveVolume } from '../control/volumes/volume-transfer.ts';
 import { useVolume } from '../control/volumes/volume.ts';
@@ -95,6 +96,79 @@ describe('after a restore of the cluster state', () => {
     restore();
     expect(outcome()).toBe('a');
     expect(cluster.disks.b['data']?.lineage.stale).toBe('replaced');
+  });
+});
+
+describe('replicas that have traded nodes since the restored state', () => {
+  /** Slot 1 starts on a, and slot 2 on b. Each move is a source and a target. */
+  function trade(moves: string, isSavedInSwitch = false) {
+    const cluster = new LineageCluster();
+    cluster.deploy(withMounts('db', [mount('data')], { mode: { type: 'replicated', replicas: 2 } }));
+    cluster.write('a', 'data');
+    cluster.write('b', 'data');
+    const expected = cluster.nodesOf('db');
+    const [restore] = moves.split(' ').map(([from = '', to = '']) => {
+      const transfer = cluster.run((tx) =>
+        moveVolume(tx, { volume: 'data', from, to, replace: true }, cluster),
+      );
+      cluster.drive(transfer, isSavedInSwitch ? 'switching' : 'copying');
+      const saved = cluster.saveState();
+      cluster.complete(transfer);
+      expected[expected.indexOf(from)] = to;
+      return saved;
+    });
+    return { cluster, expected, restore: restore! };
+  }
+
+  test.each(['ac ba', 'bc ab', 'ac ba cb'])('keep their data after the moves %s', (moves) => {
+    const { cluster, expected, restore } = trade(moves);
+    restore();
+    cluster.sync();
+    expect(cluster.nodesOf('db')).toEqual(expected);
+  });
+
+  test('wait only for their own data', () => {
+    const { cluster, restore } = trade('ac ba');
+    cluster.setNode('c', 'down');
+    restore();
+    cluster.sync();
+    expect(cluster.nodesOf('db')).toEqual(['a']);
+    cluster.setNode('c', 'ready');
+    cluster.sync();
+    expect(cluster.nodesOf('db')).toEqual(['c', 'a']);
+  });
+
+  test('are restored from the backup of their own data', () => {
+    const { cluster, restore } = trade('ac ba');
+    const copies = [...cluster.backUp('1', 'c'), ...cluster.backUp('2', 'a')];
+    cluster.setNode('c', 'down');
+    restore();
+    cluster.sync();
+    const chosen = cluster.run((tx) =>
+      backupForLost(new VolumeIndex(tx), tx.get('volume', 'b/data')!, copies),
+    );
+    expect(chosen.backup).toBe('1');
+  });
+
+  test('wait for a user if the state lacks the ID of their data', () => {
+    const { cluster, restore } = trade('ac ba', true);
+    restore();
+    cluster.sync();
+    expect(cluster.nodesOf('db')).toEqual(['a']);
+    cluster.run((tx) => useVolume(tx, { volume: 'data', node: 'c', service: 'db', slot: 1 }));
+    cluster.sync();
+    expect(cluster.nodesOf('db')).toEqual(['c', 'a']);
+  });
+
+  test('are not released by the selection of a copy for another replica', () => {
+    const { cluster, restore } = trade('ac ba');
+    restore();
+    cluster.run((tx) => ['a', 'b'].map((node) => tx.patch('volume', `${node}/data`, { expectedDataId: '' })));
+    cluster.sync();
+    expect(cluster.nodesOf('db')).toEqual([]);
+    cluster.run((tx) => useVolume(tx, { volume: 'data', node: 'a', service: 'db', slot: 2 }));
+    cluster.sync();
+    expect(cluster.nodesOf('db')).toEqual(['a']);
   });
 });
 

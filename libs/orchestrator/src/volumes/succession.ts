@@ -1,7 +1,7 @@
 import { isDataDirectory, supports, type Volume } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { handOver } from './bindings.ts';
+import { displaceWaitingSlots, handOver } from './bindings.ts';
 import { hasUsers, isSuperseded, newestCopies, rivalsOf } from './copy-problems.ts';
 import { NO_DOUBTS } from './marks.ts';
 import { VolumeIndex } from './volume-index.ts';
@@ -29,12 +29,15 @@ export function followData(tx: WriteTx, reporting: ReadonlySet<string>): void {
   const inTransfer = new Set(
     index.activeTransfers().flatMap(({ volumes }) => volumes.map(({ name }) => name)),
   );
-  for (const { id } of tx.list('volume').filter(({ name }) => !inTransfer.has(name))) {
+  const queue = tx.list('volume').filter(({ name }) => !inTransfer.has(name));
+  for (const { id } of queue) {
     const copy = tx.get('volume', id);
     const successor = copy && successorOf(index, copy, reporting);
     if (copy !== undefined && successor !== undefined) {
       succeed(tx, copy, successor);
       index = new VolumeIndex(tx);
+      // The record may now have the slots that waited at the successor.
+      queue.push(copy);
     }
   }
 }
@@ -60,10 +63,10 @@ function successorOf(index: VolumeIndex, copy: Volume, reporting: ReadonlySet<st
 function succeed(tx: WriteTx, copy: Volume, successor: Volume): void {
   const { name, nodeName } = copy;
   const isSameData = copy.observed?.lineage?.dataId === successor.observed?.lineage?.dataId;
-  handOver(tx, copy, successor);
   // No mark is queued: the node may know a later decision, and gets this one only after it has reported.
   const stale = copy.stale ?? (isSameData ? ({ reason: 'replaced', sinceMs: tx.nowMs } as const) : undefined);
   tx.patch('volume', copy.id, { ...NO_DOUBTS, users: undefined, stale });
+  handOver(tx, copy, hasUsers(copy) ? displaceWaitingSlots(tx, successor, copy.id) : successor);
   tx.record({
     type: 'event',
     atMs: tx.nowMs,

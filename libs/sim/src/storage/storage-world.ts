@@ -16,7 +16,7 @@ import {
   type Volume,
   type VolumeTransfer,
 } from '@skep/model';
-import { VolumeIndex, overlappingTransfer, problemOf } from '@skep/orchestrator';
+import { VolumeIndex, overlappingTransfer, UNIDENTIFIED_DATA, problemOf } from '@skep/orchestrator';
 import { useVolume } from '@skep/orchestrator/control/volumes/volume';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
@@ -253,12 +253,15 @@ class StorageExtension implements WorldExtension {
     for (const { name, users = [], expectedDataId } of tx
       .list('volume')
       .filter((copy) => problemOf(index, copy) === 'superseded')) {
-      for (const user of users.filter(({ service }) => tx.byName('service', service) !== undefined)) {
+      // A service also waits for the data of a removed one.
+      const mounting = index.servicesOf(name).map(({ spec }) => spec.name);
+      const bound = users.filter(({ service }) => tx.byName('service', service) !== undefined);
+      for (const user of bound.length > 0 ? bound : mounting.map((service) => ({ service, slot: 1 }))) {
         const writer = { slot: `${user.service}.${String(user.slot)}`, hasOwnCopy: user.service === POOL };
         const complete = this.#disks.copies(name).filter((copy) => this.#checker.isComplete(writer, copy));
         const current = complete.find(({ lineage }) => lineage.stale === undefined);
         const node = (current ?? complete[0] ?? this.#world.hosts[0])?.nodeId ?? '';
-        if (current === undefined || expectedDataId === '') {
+        if (current === undefined || expectedDataId === '' || expectedDataId === UNIDENTIFIED_DATA) {
           useVolume(tx, { ...user, volume: name, node, allowEmpty: complete.length === 0 });
         }
       }

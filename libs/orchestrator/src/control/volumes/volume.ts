@@ -4,7 +4,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { nodeTitle } from '../../nodes/node-name.ts';
-import { ensureCopy, mergeUsers, repinServices } from '../../volumes/bindings.ts';
+import { displaceWaitingSlots, ensureCopy, mergeUsers, repinServices } from '../../volumes/bindings.ts';
 import { concurrentTasks, isGlobal } from '../../volumes/claims.ts';
 import { hasUsers, isSuperseded, problemOf } from '../../volumes/copy-problems.ts';
 import { liveTasksOn } from '../../volumes/holds.ts';
@@ -78,12 +78,24 @@ export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
       tx.patch('volume', copy.id, { users: remaining });
     }
   }
-  const target = ensureCopy(tx, node.id, name);
+  const target = freeTarget(
+    tx,
+    ensureCopy(tx, node.id, name),
+    copies.filter((copy) => copy.users?.some(isRebound)),
+  );
   return promoteCopy(
     tx,
     tx.patch('volume', target.id, { users: mergeUsers(target.users, users) }),
     promotion,
   );
+}
+
+/** A choice for some slots must not give that data to other slots, which wait at the chosen node. */
+function freeTarget(tx: WriteTx, target: Volume, sources: readonly Volume[]): Volume {
+  const vacated = sources.find(({ id }) => tx.get('volume', id)?.users === undefined);
+  return vacated === undefined || sources.some(({ id }) => id === target.id)
+    ? target
+    : displaceWaitingSlots(tx, target, vacated.id);
 }
 
 /** Whether the request accepts the copy that holds some replicas, while the others keep their own copies. */
