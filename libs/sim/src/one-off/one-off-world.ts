@@ -153,7 +153,8 @@ class OneOffExtension implements WorldExtension {
       if (event.new === undefined) {
         this.#stored.delete(task.id);
         this.#figures.oneOffFailovers += Number(task.oneOff.stopReason === 'unknown');
-      } else if (!this.#stored.has(task.id)) {
+      } else if (task.oneOff.preStartStep === undefined && !this.#stored.has(task.id)) {
+        // The `pre_start` steps of the latest release stay, because they hold its result.
         this.#stored.add(task.id);
         this.#figures.oneOffTasks += 1;
       }

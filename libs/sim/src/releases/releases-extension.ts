@@ -14,6 +14,7 @@ import {
   updateService,
 } from '@skep/orchestrator/control/service';
 import { startStack, stopStack } from '@skep/orchestrator/control/stacks/stack-stop';
+import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AnytimeAtMostOneRuns } from '../checkers/anytime-at-most-one-runs.ts';
@@ -43,6 +44,7 @@ export class ReleasesExtension implements WorldExtension {
   readonly #atMostOne: AnytimeAtMostOneRuns;
   readonly #endings: readonly Steps[];
   #faultsEndedMs: number | undefined;
+  #isUpgrading = false;
 
   constructor(context: ExtensionContext) {
     const apps = NAMES.map((name) => drawApp(name, context.random));
@@ -143,6 +145,7 @@ export class ReleasesExtension implements WorldExtension {
   }
 
   onApplied(tx: ReadTx, { events }: AppliedEntry): void {
+    this.#isUpgrading = (latestUpgrade(tx)?.state ?? 'done') !== 'done';
     this.#checkers.forEach((checker) => checker.onApplied(tx, events, this.#context.world.queue.nowMs));
   }
 
@@ -161,6 +164,10 @@ export class ReleasesExtension implements WorldExtension {
       yield* this.#untilStable(checker);
       yield* this.#disturb(checker);
       yield* this.#untilStable(checker);
+    }
+    // An upgrade restarts agents, which can use up a short deadline.
+    while (this.#isUpgrading) {
+      yield { property: 'eventually_upgradeCompletes', text: 'the upgrade has not completed' };
     }
     const release = drawGoodRelease(this.#context.random);
     let tag = 0;

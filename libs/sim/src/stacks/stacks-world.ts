@@ -66,8 +66,12 @@ class StacksExtension implements WorldExtension {
   readonly #plant: Plant | undefined;
   /** By the time of the pass, which its entry stores. */
   readonly #passes = new Map<number, PassView>();
+  /** By service: the leader's time when its stop was applied. Other controllers can see the stop from then on. */
+  readonly #stoppedAtMs = new Map<string, number>();
+  readonly #world: ExtensionContext['world'];
 
-  constructor({ random, plant }: ExtensionContext) {
+  constructor({ world, random, plant }: ExtensionContext) {
+    this.#world = world;
     this.#random = random;
     this.#plant = plant;
   }
@@ -113,6 +117,8 @@ class StacksExtension implements WorldExtension {
     for (const event of events) {
       if (event.kind === 'task' && event.new !== undefined) {
         this.#onTask(tx, event.old, event.new);
+      } else if (event.kind === 'service' && event.new?.stopped && !event.old?.stopped) {
+        this.#stoppedAtMs.set(event.id, this.#world.leader?.clock.nowMs() ?? 0);
       }
     }
   }
@@ -120,7 +126,9 @@ class StacksExtension implements WorldExtension {
   #onTask(tx: ReadTx, before: Task | undefined, task: Task): void {
     const { stoppedServiceIds, readyNodeIds } = this.#passes.get(task.updatedAtMs) ?? viewOf(tx);
     const isStopped = stoppedServiceIds.includes(task.serviceId);
-    if (isStopped && task.desiredState === 'running' && before?.desiredState !== 'running') {
+    const isConcurrent =
+      !this.#passes.has(task.updatedAtMs) && task.updatedAtMs <= (this.#stoppedAtMs.get(task.serviceId) ?? 0);
+    if (isStopped && !isConcurrent && task.desiredState === 'running' && before?.desiredState !== 'running') {
       throw new Violation(
         'anytime_stoppedStackStartsNothing',
         `task ${task.id} of ${task.serviceName} started`,

@@ -153,10 +153,13 @@ export class StackRestoreExtension implements WorldExtension {
       { stack: STACK, backup, saved: source, copies, actor, isSelected: true, replace: true },
       env,
     );
-    const image = saved.byName('service', STACK_VOLUMES[0] ?? '')?.spec.task.container.image;
+    // An earlier restore of an unfinished update leaves the services on different releases.
+    const releases = STACK_VOLUMES.map((name) =>
+      tagOf(saved.byName('service', name)?.spec.task.container.image ?? ''),
+    );
     const hasRevisions = copies
       .filter((copy) => copy.backup === backup && isStackVolume(copy.name))
       .every(({ revision }) => revision !== undefined);
-    this.#checker.onRequested(tx.logIndex, tagOf(image ?? ''), hasRevisions);
+    this.#checker.onRequested(tx.logIndex, Math.max(...releases), hasRevisions);
   }
 }
