@@ -99,10 +99,13 @@ export const isPrepared = (task: Task): boolean =>
 
 /** Whether a failed task does not count, because a retry has succeeded or may still succeed. */
 function isForgiven(task: Task, facts: SlotFacts, { service, isRollback, rollbackTo }: RolloutView): boolean {
-  if (
-    mayHeal(task) &&
-    facts.slot.tasks.some((other) => byNewest(other, task) < 0 && hasPassedPrepare(other, task))
-  ) {
+  // The stop of a stack hides the result of a retry, so the update makes another attempt.
+  const isRetry = (other: Task): boolean =>
+    hasPassedPrepare(other, task) ||
+    (other.isInterrupted === true &&
+      other.specVersion === task.specVersion &&
+      service.updateStatus?.state === 'updating');
+  if (mayHeal(task) && facts.slot.tasks.some((other) => byNewest(other, task) < 0 && isRetry(other))) {
     return true;
   }
   if (facts.current.length === 0 && !facts.hasSuccessor) {
