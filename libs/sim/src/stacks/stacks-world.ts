@@ -123,12 +123,19 @@ class StacksExtension implements WorldExtension {
     }
   }
 
+  #racedWithStop({ updatedAtMs, serviceId }: Task): boolean {
+    return !this.#passes.has(updatedAtMs) && updatedAtMs <= (this.#stoppedAtMs.get(serviceId) ?? 0);
+  }
+
   #onTask(tx: ReadTx, before: Task | undefined, task: Task): void {
     const { stoppedServiceIds, readyNodeIds } = this.#passes.get(task.updatedAtMs) ?? viewOf(tx);
     const isStopped = stoppedServiceIds.includes(task.serviceId);
-    const isConcurrent =
-      !this.#passes.has(task.updatedAtMs) && task.updatedAtMs <= (this.#stoppedAtMs.get(task.serviceId) ?? 0);
-    if (isStopped && !isConcurrent && task.desiredState === 'running' && before?.desiredState !== 'running') {
+    if (
+      isStopped &&
+      !this.#racedWithStop(task) &&
+      task.desiredState === 'running' &&
+      before?.desiredState !== 'running'
+    ) {
       throw new Violation(
         'anytime_stoppedStackStartsNothing',
         `task ${task.id} of ${task.serviceName} started`,
