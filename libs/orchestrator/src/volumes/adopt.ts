@@ -30,8 +30,9 @@ export function adoptTasks(tx: WriteTx, { withEnded = false }: { readonly withEn
       );
   const tasks = tx
     .list('task')
-    .filter((task) => task.spec.container.mounts !== undefined && !isInDoubt(task))
+    .filter((task) => task.spec.container.mounts !== undefined)
     .filter((task) => isAssigned(task) || (withEnded && task.startedAtMs !== undefined && isUnknown(task)))
+    .filter((task) => !isInDoubt(task))
     // The last binding of a slot wins.
     .sort((a, b) => Number(isAssigned(a)) - Number(isAssigned(b)) || byNewest(b, a));
   for (const task of tasks) {

@@ -160,6 +160,18 @@ describe('replicas that have traded nodes since the restored state', () => {
     expect(cluster.nodesOf('db')).toEqual(['c', 'a']);
   });
 
+  test('are not released by the selection of their node for a replica without a copy', () => {
+    const { cluster, restore } = trade('ac ba');
+    restore();
+    cluster.run((tx) => ['a', 'b'].map((node) => tx.patch('volume', `${node}/data`, { expectedDataId: '' })));
+    cluster.sync();
+    expect(() =>
+      cluster.run((tx) => useVolume(tx, { volume: 'data', node: 'a', service: 'db', slot: 3 })),
+    ).toThrow('--service db --slot 1');
+    cluster.sync();
+    expect(cluster.nodesOf('db')).toEqual([]);
+  });
+
   test('are not released by the selection of a copy for another replica', () => {
     const { cluster, restore } = trade('ac ba');
     restore();

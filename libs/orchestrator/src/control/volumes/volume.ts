@@ -6,7 +6,7 @@ import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { nodeTitle } from '../../nodes/node-name.ts';
 import { displaceWaitingSlots, ensureCopy, mergeUsers, repinServices } from '../../volumes/bindings.ts';
 import { concurrentTasks, isGlobal } from '../../volumes/claims.ts';
-import { hasUsers, isSuperseded, problemOf } from '../../volumes/copy-problems.ts';
+import { hasOtherData, hasUsers, isSuperseded, problemOf } from '../../volumes/copy-problems.ts';
 import { liveTasksOn } from '../../volumes/holds.ts';
 import { promoteCopy, retireCopy } from '../../volumes/marks.ts';
 import { doubtBindings } from '../../volumes/succession.ts';
@@ -92,10 +92,23 @@ export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
 
 /** A choice for some slots must not give that data to other slots, which wait at the chosen node. */
 function freeTarget(tx: WriteTx, target: Volume, sources: readonly Volume[]): Volume {
+  if (!hasOtherData(target) || sources.some(({ id }) => id === target.id)) {
+    return target;
+  }
   const vacated = sources.find(({ id }) => tx.get('volume', id)?.users === undefined);
-  return vacated === undefined || sources.some(({ id }) => id === target.id)
-    ? target
-    : displaceWaitingSlots(tx, target, vacated.id);
+  if (vacated !== undefined) {
+    return displaceWaitingSlots(tx, target, vacated.id);
+  }
+  const bound = new VolumeIndex(tx).boundServices(target).map(({ spec }) => spec.name);
+  const waiting = target.users?.find(({ service, slot }) => slot > 0 && bound.includes(service));
+  if (waiting !== undefined) {
+    const { service, slot } = waiting;
+    throw precondition(
+      `${service}.${String(slot)} waits on ${target.nodeName} for other data; select its copy first with ` +
+        `"swarm volume use ${target.name} --service ${service} --slot ${String(slot)} --node NODE"`,
+    );
+  }
+  return target;
 }
 
 /** Whether the request accepts the copy that holds some replicas, while the others keep their own copies. */
