@@ -7,6 +7,7 @@ import { findInstallations } from '@skep/manager/testing';
 
 import { buildRelease, installRelease } from './release-build.ts';
 import type { Release } from './releases.ts';
+import { EVENTUALLY } from './sample-cluster.ts';
 
 const START = { timeoutMs: 120_000, everyMs: 200 };
 
@@ -110,5 +111,5 @@ async function tryGet({ paths }: Host, path: string): Promise<Readonly<Record<st
 export async function runReleasedCli(release: Release, host: Host, args: readonly string[]): Promise<void> {
   const { cli } = await buildRelease(release);
   const target = ['--host', `unix://${host.paths.apiSocket}`];
-  await must([process.execPath, '--', cli, ...target, ...args], { timeoutMs: START.timeoutMs });
+  await must([process.execPath, '--', cli, ...target, ...args], { timeoutMs: EVENTUALLY.timeout });
 }

@@ -9,34 +9,23 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import { mount, unmount } from '../engine/runtime/system-calls.ts';
-import { EngineFixture } from '../engine/testing/engine-fixture.ts';
-import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
 import { FailingProxy } from '../images/testing/image-host.ts';
 import { HostQueryHandler } from '../worker/host-queries.ts';
 import { loadImage, saveImage } from './image-archives.ts';
 import { stagingPaths } from './local/volume-layout.ts';
-import { TestNode } from './testing/test-node.ts';
+import { destroyNodes, startNodePair } from './testing/node-pair.ts';
+import type { TestNode } from './testing/test-node.ts';
 
 const MIB = 1024 ** 2;
 
-let certificates: ClusterCertificates;
 let source: TestNode;
 let target: TestNode;
 
 beforeAll(async () => {
-  certificates = new ClusterCertificates();
-  source = new TestNode('source', await EngineFixture.create(), certificates.worker('source'));
-  target = new TestNode('target', await EngineFixture.create(), certificates.worker('target'));
-  await Promise.all([source.start(), target.start(), source.fixture.loadBusybox()]);
+  [source, target] = await startNodePair('source', 'target');
 });
 
-afterAll(async () => {
-  certificates.remove();
-  for (const node of [source, target]) {
-    await node.stop();
-    expect(await node.fixture.destroy()).toEqual([]);
-  }
-});
+afterAll(() => destroyNodes(source, target));
 
 const idOf = (volume: string) => ({ transferId: `move-${volume}`, volume });
 

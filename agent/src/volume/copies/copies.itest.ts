@@ -7,29 +7,19 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import { mount, unmount } from '../../engine/runtime/system-calls.ts';
 import { StateDb } from '../../engine/state/state-db.ts';
-import { EngineFixture } from '../../engine/testing/engine-fixture.ts';
-import { ClusterCertificates } from '../../images/testing/cluster-certificates.ts';
 import { containerOn, copyTo, snapshot, startTask } from '../testing/copy-steps.ts';
-import { TestNode } from '../testing/test-node.ts';
+import { destroyNodes, startNodePair } from '../testing/node-pair.ts';
+import type { TestNode } from '../testing/test-node.ts';
 
 const POLL = { timeout: 20_000 };
-const certificates = new ClusterCertificates();
 let a: TestNode;
 let b: TestNode;
 
 beforeAll(async () => {
-  a = new TestNode('a', await EngineFixture.create(), certificates.worker('a'));
-  b = new TestNode('b', await EngineFixture.create(), certificates.worker('b'));
-  await Promise.all([a.start(), b.start(), a.fixture.loadBusybox()]);
+  [a, b] = await startNodePair('a', 'b');
 });
 
-afterAll(async () => {
-  certificates.remove();
-  for (const node of [a, b]) {
-    await node.stop();
-    expect(await node.fixture.destroy()).toEqual([]);
-  }
-});
+afterAll(() => destroyNodes(a, b));
 
 function lineageOf(name: string, node = a): CopyLineage {
   node.volumes.report();
