@@ -34,14 +34,21 @@ test("passes the registry to the helper, but not the manager's environment", asy
   });
 });
 
-test('gives the helper a home directory and the variables of helpers.env', async () => {
-  writeFileSync(join(folder, 'helpers.env'), '# ECR\nAWS_PROFILE="pull only"\n');
-  install('home', `printf '{"Username":"%s","Secret":"%s"}' "$HOME" "$AWS_PROFILE"`);
-  expect(await getHelperCredentials('home', 'registry.example.com')).toEqual({
-    username: folder,
-    password: 'pull only',
-  });
-});
+test.each([
+  ['# ECR\nAWS_PROFILE="pull only"\n', 'utf8'],
+  ['\uFEFFAWS_PROFILE=pull only\r\n', 'utf8'],
+  ['\uFEFFAWS_PROFILE=pull only\r\n', 'utf16le'],
+] as const)(
+  'gives the helper a home directory and the variables of helpers.env (%#)',
+  async (text, encoding) => {
+    writeFileSync(join(folder, 'helpers.env'), text, encoding);
+    install('home', `printf '{"Username":"%s","Secret":"%s"}' "$HOME" "$AWS_PROFILE"`);
+    expect(await getHelperCredentials('home', 'registry.example.com')).toEqual({
+      username: folder,
+      password: 'pull only',
+    });
+  },
+);
 
 test('recognizes an identity token by its user name', async () => {
   install('token', `echo '{"ServerURL":"x","Username":"<token>","Secret":"abc"}'`);

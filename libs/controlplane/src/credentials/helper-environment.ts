@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 
 import { isErrno } from '@skep/io/fs';
+import { decodeText, unwrap } from '@skep/kernel';
 
 /**
  * Returns the environment of credential helpers and DNS programs: a home directory, and the variables in its
@@ -11,11 +12,12 @@ import { isErrno } from '@skep/io/fs';
  */
 export async function helperEnvironment(): Promise<Record<string, string | undefined>> {
   const { PATH, LANG, SKEP_HELPER_HOME: HOME = userInfo().homedir } = process.env;
-  const text = await readFile(join(HOME, 'helpers.env'), 'utf8').catch((error: unknown) => {
+  const file = join(HOME, 'helpers.env');
+  const bytes = await readFile(file).catch((error: unknown) => {
     if (!isErrno(error, 'ENOENT')) {
       throw error;
     }
-    return '';
+    return new Uint8Array();
   });
-  return { LANG, HOME, ...parseEnv(text), PATH };
+  return { LANG, HOME, ...parseEnv(unwrap(decodeText(bytes, file))), PATH };
 }
