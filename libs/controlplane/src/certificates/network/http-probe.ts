@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { BlockList, connect, isIP, isIPv6 } from 'node:net';
+import { connect, isIP, isIPv6 } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 
 import { isErrno } from '@skep/io/fs';
 import { readBody, sendRequest } from '@skep/io/http';
 import { VERSION, isRecord } from '@skep/kernel';
+import { isPublicAddress } from '@skep/model/node-addresses';
 import type { Probe } from '@skep/orchestrator';
 
 import { isMetadataAddress } from '../../transport/metadata-address.ts';
@@ -18,14 +19,6 @@ const REDIRECTS_MAX = 10;
 const REDIRECT_STATUSES: ReadonlySet<number> = new Set([301, 302, 307, 308]);
 /** Web application firewalls reject requests without these headers. */
 const HEADERS = { 'user-agent': `Mozilla/5.0 (compatible; Skep/${VERSION} ACME check)`, accept: '*/*' };
-
-const PRIVATE = new BlockList();
-for (const subnet of '0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 172.16.0.0/12 192.168.0.0/16 ::/127 fc00::/7'.split(
-  ' ',
-)) {
-  const [address = '', bits] = subnet.split('/');
-  PRIVATE.addSubnet(address, Number(bits), isIPv6(address) ? 'ipv6' : 'ipv4');
-}
 
 type Outcome = Omit<Probe, 'address'>;
 
@@ -90,10 +83,7 @@ function redirectProblem({ protocol, hostname, port }: URL): string | undefined 
 async function request(url: URL, address: string, challenge: Challenge): Promise<Outcome | URL> {
   const path = url.pathname + url.search;
   // The owner of a domain must not make the leader request arbitrary internal URLs (SSRF).
-  if (
-    isMetadataAddress(address) ||
-    (path !== challenge.path && PRIVATE.check(address, isIPv6(address) ? 'ipv6' : 'ipv4'))
-  ) {
+  if (isMetadataAddress(address) || (path !== challenge.path && !isPublicAddress(address))) {
     return { result: 'otherServer', detail: 'the address is not public' };
   }
   // Like the CA, the check accepts any certificate: the host may not have one yet.
