@@ -275,8 +275,8 @@ export class NetworkManager implements NetworkApi {
     return findByReference(this.listNetworks(), reference);
   }
 
-  listNetworks(): NetworkDetails[] {
-    return listViews(this.#host, this.#predefined);
+  listNetworks(scope?: 'local'): NetworkDetails[] {
+    return listViews(this.#host, this.#predefined, scope);
   }
 
   stats(): NetworkStats {

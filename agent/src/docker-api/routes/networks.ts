@@ -276,7 +276,7 @@ async function prune(context: DockerApiContext, exchange: Exchange): Promise<voi
   const cutoffMs = pruneCutoff(filters, ['label', 'label!', 'until'], Date.now());
   const matches = ({ Created, Labels }: DockerNetwork): boolean =>
     Date.parse(Created) < cutoffMs && matchesLabels(filters, Labels) && lacksLabels(filters, Labels);
-  const local = networks.listNetworks().filter(({ scope }) => scope === 'local');
+  const local = networks.listNetworks('local');
   const names = await networks.pruneLocalNetworks((network) => matches(localNetworkToDocker(network, false)));
   for (const network of local.filter(({ name }) => names.includes(name))) {
     publishNetworkEvent(context, 'destroy', localNetworkToDocker(network, false));

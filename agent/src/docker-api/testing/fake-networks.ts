@@ -95,8 +95,8 @@ export class FakeNetworks implements NetworkApi {
     return found;
   }
 
-  listNetworks(): NetworkDetails[] {
-    return [...this.views.values()];
+  listNetworks(scope?: 'local'): NetworkDetails[] {
+    return [...this.views.values()].filter((view) => scope === undefined || view.scope === scope);
   }
 
   listServices(): [] {

@@ -33,8 +33,8 @@ export interface NetworkApi {
   /** Removes unused local networks, except the predefined ones, and returns their names. */
   pruneLocalNetworks(filter?: (network: NetworkDetails) => boolean): Promise<string[]>;
   inspectNetwork(network: string): NetworkDetails;
-  /** Returns the local networks and this host's overlay networks, sorted by name. */
-  listNetworks(): NetworkDetails[];
+  /** Returns the local networks and this host's overlay networks, sorted by name. `local` omits the latter. */
+  listNetworks(scope?: 'local'): NetworkDetails[];
   /** Services on a cluster network that this host takes part in. Absent in a simulation. */
   listServices?(networkId: string): ServiceView[];
 

@@ -8,13 +8,14 @@ import { overlayPools } from '../state/ipv6-overlays.ts';
 import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from '../state/state.ts';
 import type { HostNetwork } from './host-network.ts';
 
-/** Returns all networks of the host as Docker lists them, sorted by name. */
-export function listViews(host: HostNetwork, predefined: PredefinedIds): NetworkDetails[] {
+/** Returns the networks of the host as Docker lists them, sorted by name. */
+export function listViews(host: HostNetwork, predefined: PredefinedIds, scope?: 'local'): NetworkDetails[] {
+  const overlays = scope === 'local' ? [] : (host.cluster?.networks ?? []);
   const views = [
     ...[...host.localNetworks.values()].map((network) => localView(host, network)),
     emptyView('host', predefined.hostId, predefined.createdAtMs),
     emptyView('null', predefined.noneId, predefined.createdAtMs),
-    ...(host.cluster?.networks ?? []).map((network): NetworkDetails => ({
+    ...overlays.map((network): NetworkDetails => ({
       ...clusterView(network),
       containers: attachedContainers(host, network.id),
       peers: (host.cluster?.peers ?? []).map((peer) => ({ name: peer.hostname, address: peer.addr })),

@@ -60,8 +60,7 @@ export async function describeNode(
 /** Omits the default pools, so that the usual Compose project causes no write to the cluster state. */
 function localSubnetLabels(networks: Pick<NetworkApi, 'listNetworks'>): Record<string, string> {
   const subnets = networks
-    .listNetworks()
-    .filter(({ driver }) => driver !== 'overlay')
+    .listNetworks('local')
     .flatMap(({ ipam }) => ipam.flatMap(({ subnet }) => subnet ?? []))
     .filter((subnet) => !subnet.includes(':') && !DEFAULT_POOLS.includes(subnet));
   return subnets.length === 0
