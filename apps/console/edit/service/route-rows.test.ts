@@ -128,13 +128,13 @@ test('a cleared value is removed, and other text is kept as typed', () => {
   expect(withValue(row('', {}), 'domains', 'a.test, ').values).toEqual({ domains: 'a.test, ' });
 });
 
-test('the default port follows the only target port, and then the protocol', () => {
+test('the default port is the only target port, and otherwise depends on the task', () => {
   const ports = [{ protocol: 'tcp', targetPort: 3000, publishMode: 'ingress' } as const];
   expect(defaultPortOf(row('', {}), { ports })).toBe(3000);
   expect(
     defaultPortOf(row('', {}), { ports: ports.map((port) => ({ ...port, targetPort: 22 })) }),
   ).toBeUndefined();
-  expect(defaultPortOf(row('', { protocol: 'https' }), undefined)).toBe(443);
+  expect(defaultPortOf(row('', { protocol: 'https' }), undefined)).toBeUndefined();
 });
 
 test('the labels of headers are the lines of one field', () => {

@@ -4,7 +4,6 @@ import {
   isRouteLabel,
   hasImplicitPort,
   parseRoutes,
-  standardPortOf,
   routeLabelOf,
   type RouteOption,
   type RouteSource,
@@ -99,17 +98,12 @@ export function newRoute(rows: readonly RouteRow[]): RouteRow {
   return { name, values: {} };
 }
 
-/** Returns the port that the route uses if its port field is empty. */
+/** Returns the port that the route uses if its port field is empty, or undefined if that depends on the task. */
 export function defaultPortOf({ values }: RouteRow, endpoint: RouteSource['endpoint']): number | undefined {
   const labels = labelsOfRoutes([{ name: '', values: { domains: 'a', protocol: values.protocol ?? '' } }]);
   const parsed = parseRoutes({ labels, endpoint });
   const [route] = parsed.ok ? parsed.routes : [];
-  // A published port of another protocol, such as SSH, is no suggestion.
-  const isUnsuitable =
-    route !== undefined &&
-    route.port !== standardPortOf(route.protocol) &&
-    hasImplicitPort({ labels, endpoint }, route);
-  return isUnsuitable ? undefined : route?.port;
+  return route === undefined || hasImplicitPort({ labels, endpoint }, route) ? undefined : route.port;
 }
 
 export interface RouteError {

@@ -119,7 +119,7 @@ function RouteFields({ number, defaultPort, onRemove, ...props }: RouteFieldsPro
         <TextInput
           {...input('port')}
           aria-label={t('portOf', { index: number })}
-          placeholder={String(defaultPort ?? '')}
+          placeholder={String(defaultPort ?? t('defaultPort'))}
           inputMode="numeric"
           className="w-16! sm:w-24!"
         />
