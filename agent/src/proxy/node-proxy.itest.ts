@@ -11,7 +11,9 @@ import {
 } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
 import { Agent, createServer as createSecureServer } from 'node:https';
+import { createServer as createTcpServer } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { afterAll, afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
@@ -20,6 +22,7 @@ import { percentilesOf } from '@skep/wire';
 
 import { readTcpActivity } from '../network/kernel/tcp-activity.ts';
 import { findHaproxy } from './haproxy/haproxy-process.ts';
+import { LOST_SERVER_GRACE_MS } from './haproxy/lost-servers.ts';
 import type { ProxyAssignment } from './plan/proxy-input.ts';
 import { assignment, endpoint, owner } from './testing/assignments.ts';
 import { ProxyFixture, selfSigned } from './testing/proxy-fixture.ts';
@@ -232,24 +235,63 @@ test('sends a request to another task if one refuses the connection, and counts 
   });
 });
 
-test('lets a stopping task finish its requests, but ends those to a node that is lost', async () => {
-  const silent = createServer().listen(appPort, '127.0.1.4');
-  onTestFinished(() => void silent.close());
-  const peer = { nodeId: 'peer', hostname: 'peer', addr: '127.0.0.2' };
-  const slow = endpoint('app', '127.0.1.4', 'peer');
-  const outcomeIf = async (isReady: boolean) => {
-    await apply({ endpoints: [slow], peers: [{ ...peer, isReady: true }] });
-    const outcome = get().then(({ body }) => body, String);
-    const [, response] = (await once(silent, 'request')) as [unknown, ServerResponse];
-    await apply({
-      endpoints: [{ ...slow, isServing: !isReady }, ...base.endpoints],
-      peers: [{ ...peer, isReady }],
-    });
-    response.end('finished');
-    return outcome;
-  };
-  expect(await outcomeIf(true)).toBe('finished');
-  expect(await outcomeIf(false)).not.toBe('finished');
+const peersThat = (isReady: boolean) => [{ nodeId: 'peer', hostname: 'peer', addr: '127.0.0.2', isReady }];
+const remote = endpoint('app', '127.0.1.4', 'peer');
+const lost = { endpoints: [remote, ...base.endpoints], peers: peersThat(false) };
+
+/** Sends a request to the remote task, which responds only on `finish`. */
+async function openRequest() {
+  const silent = createServer().listen(appPort, remote.address);
+  onTestFinished(() => silent.close().closeAllConnections());
+  await apply({ endpoints: [remote], peers: peersThat(true) });
+  const outcome = get().then(({ body }) => body, String);
+  const [, response] = (await once(silent, 'request')) as [unknown, ServerResponse];
+  return { outcome, finish: () => response.end('finished') };
+}
+
+test.each([
+  ['stops', [{ endpoints: [{ ...remote, isServing: false }, ...base.endpoints], peers: peersThat(true) }]],
+  ['is lost only briefly', [lost, { ...lost, peers: peersThat(true) }]],
+])('a task that %s finishes its requests', async (_name, changes) => {
+  const { outcome, finish } = await openRequest();
+  for (const change of changes) {
+    await apply(change);
+  }
+  await sleep(LOST_SERVER_GRACE_MS + 500);
+  finish();
+  expect(await outcome).toBe('finished');
+});
+
+test.each([
+  ['no other change', () => Promise.resolve()],
+  ['a reload', () => apply({ ...lost, settings: { ...base.settings, retriesRequests: true } })],
+  ['a restart of the agent', () => fixture.restartAgent()],
+])('ends the requests to a lost node, with %s', async (_name, next) => {
+  const { outcome } = await openRequest();
+  await apply(lost);
+  await next();
+  expect(await outcome).toMatch(/socket hang up|ECONNRESET|50[23]/);
+});
+
+test('a request that is still connecting to a lost node goes to another task', async () => {
+  const port = await reservePort();
+  const { chainPem: cert, keyPem: key } = selfSigned('task', 'task').bundle;
+  const other = createSecureServer({ cert, key }, (_req, res) => res.end('other')).listen(port, '127.0.1.1');
+  // It never completes the TLS handshake.
+  const silent = createTcpServer((socket) => socket.on('error', () => undefined)).listen(
+    port,
+    remote.address,
+  );
+  onTestFinished(() => [other, silent].forEach((server) => server.close()));
+  const owners = [app('app', { '.port': String(port), '.protocol': 'https' })];
+  await apply({ owners, endpoints: [remote], peers: peersThat(true) });
+  const outcome = fetchVia(httpsPort, 'https://app.test/', { body: 'order' }).then(
+    ({ body }) => body,
+    String,
+  );
+  await once(silent, 'connection');
+  await apply({ ...lost, owners });
+  expect(await outcome).toBe('other');
 });
 
 test('keeps serving across a restart of the agent, which restarts it without any assignment', async () => {

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { seekOutputToEnd } from './haproxy/log-position.ts';
 
 import type { Logger } from 'pino';
 
@@ -14,6 +13,8 @@ import { withFallbackCertificate } from './fallback-certificate.ts';
 import { HaproxyProcess, findHaproxy } from './haproxy/haproxy-process.ts';
 import { LatencyCollector } from './haproxy/latency-collector.ts';
 import { deleteServers, disableRemovedServers, updateLive } from './haproxy/live-update.ts';
+import { seekOutputToEnd } from './haproxy/log-position.ts';
+import { LostServers } from './haproxy/lost-servers.ts';
 import { PortSteering } from './haproxy/port-steering.ts';
 import { CONFIG_FILE, ProxyFiles, type AppliedState } from './haproxy/proxy-files.ts';
 import { BACKEND_STATS_COMMAND, parseRouteStats } from './haproxy/route-stats.ts';
@@ -55,6 +56,7 @@ export class NodeProxy {
   readonly #api: RuntimeApi;
   readonly #process: HaproxyProcess;
   readonly #latency: LatencyCollector;
+  readonly #lost: LostServers;
   readonly #logs: { readonly accessLog: string; readonly errorLog: string };
   readonly #runner = new CoalescingRunner(() => this.#pass(), 'the proxy is shutting down');
   readonly #steering = new PortSteering();
@@ -73,6 +75,7 @@ export class NodeProxy {
     this.#options = options;
     this.#files = new ProxyFiles(runDir);
     this.#api = new RuntimeApi(join(runDir, RUNTIME_SOCKET));
+    this.#lost = new LostServers(this.#api, options.timers);
     this.#logs = { accessLog: join(logDir, 'access.log'), errorLog: join(logDir, 'proxy.log') };
     this.#process = new HaproxyProcess({ directory: runDir, ...this.#logs }, this.#api);
     this.#latency = new LatencyCollector(this.#api, this.#process.pid !== undefined);
@@ -106,6 +109,7 @@ export class NodeProxy {
       await this.#run();
     }
     await this.#runner.close();
+    await this.#lost.flush();
     this.#steering.stop();
     this.#cancelCheck?.();
   }
@@ -266,7 +270,7 @@ export class NodeProxy {
     this.#prepare(planned, caPem);
     try {
       await this.#steer(planned.plan);
-      const disabled = await updateLive(this.#api, before.plan, planned);
+      const disabled = await updateLive(this.#api, before.plan, planned, this.#lost);
       return await deleteServers(this.#api, [...before.draining, ...disabled], planned.plan);
     } catch (error) {
       this.#options.log.warn(
@@ -284,14 +288,16 @@ export class NodeProxy {
     }
     const user = this.#options.user();
     this.#steering.stop();
+    await this.#lost.flush();
     this.#files.prepareStart(user);
     await this.#process.start(program, user, this.#options.adopt);
     this.#options.log.info({ pid: this.#process.pid }, 'proxy started');
     return undefined;
   }
 
-  #reload(before: AppliedState | undefined): Promise<void> {
-    return this.#latency.during(before?.plan.slots.byRoute, () => this.#process.reload());
+  async #reload(before: AppliedState | undefined): Promise<void> {
+    await this.#lost.flush();
+    await this.#latency.during(before?.plan.slots.byRoute, () => this.#process.reload());
   }
 
   async #startOrReload(before: AppliedState | undefined): Promise<Problem | undefined> {

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { CERTIFICATE_LIST_FILE } from '../plan/haproxy-config.ts';
 import { MAP_FILE } from '../plan/http-rules.ts';
 import type { PlannedProxy, ProxyPlan } from '../plan/proxy-plan.ts';
+import type { LostServers } from './lost-servers.ts';
 import { certificateFile } from './proxy-files.ts';
 import type { RuntimeApi } from './runtime-api.ts';
 
@@ -30,10 +31,12 @@ export async function updateLive(
   api: RuntimeApi,
   before: ProxyPlan,
   { plan, lists, pems, lostAddresses }: PlannedProxy,
+  lost: LostServers,
 ): Promise<string[]> {
   const [had, wanted] = [serversOf(before), serversOf(plan)];
   for (const [server, definition] of wanted) {
     if (had.get(server) !== definition) {
+      lost.delete(server);
       // A server that is still being drained exists already. One whose definition has changed needs the reload.
       const added = had.has(server) ? /^New server/ : /^New server|^Already exists/;
       await api.expect(added, `${EXPERIMENTAL} add server ${server} ${definition}`);
@@ -54,7 +57,7 @@ export async function updateLive(
   for (const server of removed) {
     await api.expect(NO_OUTPUT, `disable server ${server}`);
     if (lostAddresses.has(had.get(server)?.split(':')[0] ?? '')) {
-      await api.expect(NO_OUTPUT, `shutdown sessions server ${server}`);
+      lost.add(server);
     }
   }
   for (const host of Object.keys(before.certificates).filter((each) => !pems.has(each))) {

@@ -21,6 +21,7 @@ const PLAIN_SOCKET = `${SOCKET_DIRECTORY}/plain.sock`;
 
 /** How often a failed connection to a task is tried again, each time with another task if there is one. */
 export const RETRIES = 3;
+export const CONNECT_TIMEOUT_SECONDS = 2;
 
 /** What only a reload can change. */
 export interface StaticSettings {
@@ -78,7 +79,7 @@ export function renderFrontends({
     section('defaults', [
       'mode http',
       'balance roundrobin',
-      'timeout connect 2s',
+      `timeout connect ${String(CONNECT_TIMEOUT_SECONDS)}s`,
       'timeout http-request 15s',
       // A proxy in front must close first. Google's waits 600 s, and Cloudflare's 900 s.
       `timeout http-keep-alive ${hasTrustedProxies(settings.trustedProxies) ? '920s' : '75s'}`,
