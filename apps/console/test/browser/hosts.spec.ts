@@ -379,7 +379,7 @@ test('shows the progress of a joining node, and generates cloud-init user data',
   await page.getByRole('button', { name: 'cloud-init' }).click();
   await page.getByLabel('Package URL').fill('https://files.example.org/skep.deb');
   await expect(page.getByRole('group', { name: 'User data for the new host' })).toContainText(
-    '["apt-get", "install", "-y", "/var/tmp/skep.deb"]',
+    '"retry", "apt-get", "install", "-y", "/var/tmp/skep.deb"]',
   );
   await page.getByRole('button', { name: 'Show checklist' }).click();
   await expect(page.getByText("bash -c '</dev/tcp/10.88.0.1/2377'")).toBeVisible();
