@@ -70,7 +70,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   ignoreSendFailure: ['controllers', 8, 'eventually_alertsAreDelivered'],
   followerSamplesUsage: ['controllers', 1, 'anytime_onlyLeaderSamples'],
   discardFetchedUsage: ['controllers', 1, 'anytime_newLeaderHasHistory'],
-  discardUsageBackfill: ['controllers', 11, 'eventually_usageIsReplicated'],
+  discardUsageBackfill: ['controllers', 26, 'eventually_usageIsReplicated'],
   forgetInstallation: ['controllers', 6, 'anytime_upgradeLimitHolds'],
   noTakeover: ['controllers', 1, 'eventually_upgradeCompletes'],
   forgetDeployedCommit: ['controllers', 2, 'anytime_oneDeployPerCommit'],
