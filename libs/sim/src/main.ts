@@ -95,13 +95,14 @@ function worldsOf(world: string | undefined, plant: string | undefined): readonl
   return found === undefined ? undefined : [found];
 }
 
-function printFailure(run: WorldRun & { readonly failure: object }): void {
+function printFailure(run: WorldRun & { readonly failure: object }, plant: Plant | undefined): void {
   const { world, seed, failure } = run;
   console.error(`${world} seed ${String(seed)}: ${failure.message}`);
   if (failure.kind === 'crash') {
     console.error(failure.stack);
   }
-  console.error(`repeat with: npm run sim -- --world ${world} --seed ${String(seed)}`);
+  const flag = plant === undefined ? '' : ` --plant ${plant}`;
+  console.error(`repeat with: npm run sim -- --world ${world} --seed ${String(seed)}${flag}`);
 }
 
 async function runAll(plan: Plan, world: World): Promise<number> {
@@ -114,7 +115,7 @@ async function runAll(plan: Plan, world: World): Promise<number> {
     const run = await runWorld(world, seed, plan.plant);
     totals.add(run);
     if (run.failure !== undefined) {
-      printFailure({ ...run, failure: run.failure });
+      printFailure({ ...run, failure: run.failure }, plan.plant);
       exitCode = EXIT_CODES[run.failure.kind];
       if (!plan.keepsGoing) {
         break;
