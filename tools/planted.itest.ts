@@ -39,6 +39,7 @@ beforeAll(() => {
   }
   const configs = [
     '.dependency-cruiser.cjs',
+    'libs/model/package.json',
     'oxlint.config.ts',
     'tools/lint-syntax.ts',
     'knip.json',
