@@ -38,7 +38,9 @@ export class LostServers {
 
   /** Ends all grace periods, before the worker is replaced or swarmd exits. Never rejects. */
   flush(): Promise<void> {
-    this.#pending.keys().forEach((server) => this.#shutDown(server));
+    for (const server of this.#pending.keys()) {
+      this.#shutDown(server);
+    }
     return this.#queue;
   }
 
