@@ -1,3 +1,4 @@
+import { Mutex } from '@skep/io/concurrency';
 import type { Timers } from '@skep/kernel';
 
 import { CONNECT_TIMEOUT_SECONDS } from '../plan/haproxy-config.ts';
@@ -15,7 +16,7 @@ export class LostServers {
   /** The function that cancels each timer, by `backend/server`. */
   readonly #pending = new Map<string, () => void>();
   /** A node can have many servers, and the runtime API accepts few connections at once. */
-  #queue: Promise<void> = Promise.resolve();
+  readonly #lock = new Mutex();
 
   constructor(api: RuntimeApi, timers: Timers) {
     this.#api = api;
@@ -41,14 +42,12 @@ export class LostServers {
     for (const server of this.#pending.keys()) {
       this.#shutDown(server);
     }
-    return this.#queue;
+    return this.#lock.idle();
   }
 
   #shutDown(server: string): void {
     this.delete(server);
-    this.#queue = this.#queue.then(async () => {
-      // The server or the process may be gone, and its requests with it.
-      await this.#api.send(`shutdown sessions server ${server}`).catch(() => undefined);
-    });
+    // The server or the process may be gone, and its requests with it.
+    this.#lock.run(() => this.#api.send(`shutdown sessions server ${server}`)).catch(() => undefined);
   }
 }
