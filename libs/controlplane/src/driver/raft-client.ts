@@ -213,7 +213,7 @@ class RaftClient implements RaftHandle {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.#proposals.delete(id);
-        const message = `the managers did not confirm the change within ${String(timeoutMs)} ms; it may still be applied`;
+        const message = `the managers did not confirm the change within ${timeoutMs.toFixed(0)} ms; it may still be applied`;
         reject(new SwarmError('deadline_exceeded', message));
       }, timeoutMs);
       this.#proposals.set(id, { resolve, reject, timer });

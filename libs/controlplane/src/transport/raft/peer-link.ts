@@ -52,10 +52,6 @@ export class PeerLink {
     this.#connect();
   }
 
-  get linkClass(): LinkClass {
-    return this.#options.linkClass;
-  }
-
   get raftId(): number {
     return this.#options.to.raftId;
   }

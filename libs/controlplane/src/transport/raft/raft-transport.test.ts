@@ -6,12 +6,12 @@ import { until } from '@skep/kernel/testing';
 import { pino } from 'pino';
 import { afterEach, describe, expect, test } from 'vitest';
 
-import { EMPTY_MEMBERSHIP, type Member, type Message } from '@skep/raft';
+import { EMPTY_MEMBERSHIP, type Member, type Message, type MessageOf } from '@skep/raft';
 
 import { TestAuthority } from '../../testing/test-group.ts';
 import { ManagerServer } from '../manager-server.ts';
 import { RaftTransport } from './raft-transport.ts';
-import { RAFT_FRAME_BYTES_MAX, linkClassOf } from './raft-wire.ts';
+import { RAFT_FRAME_BYTES_MAX, linkClassOf, type LinkClass } from './raft-wire.ts';
 
 const warnings: string[] = [];
 const logger = pino({ level: 'warn' }, { write: (line) => warnings.push(line) });
@@ -39,6 +39,8 @@ afterEach(async () => {
 interface PeerOptions {
   /** False for a member that accepts connections and never reads from them. */
   readonly reads?: boolean;
+  /** The class of the connections that the member closes. */
+  readonly rejects?: LinkClass;
   readonly port?: number;
   /** Treats each announced address as the source of its connection, because all test members share one host. */
   readonly hasOwnHosts?: boolean;
@@ -48,7 +50,7 @@ interface PeerOptions {
 async function startPeer(
   authority: TestAuthority,
   raftId: number,
-  { reads = true, port: requestedPort = 0, hasOwnHosts = false, epochMs }: PeerOptions = {},
+  { reads = true, rejects, port: requestedPort = 0, hasOwnHosts = false, epochMs }: PeerOptions = {},
 ): Promise<TestPeer> {
   const nodeId = `n${String(raftId)}`;
   const tls = await authority.issue(nodeId, 'manager');
@@ -70,7 +72,9 @@ async function startPeer(
             acceptsExpired: () => false,
             frameBytesMax: RAFT_FRAME_BYTES_MAX,
             accept: (accepted) => {
-              if (reads) {
+              if (accepted.query['class'] === rejects) {
+                accepted.socket.terminate();
+              } else if (reads) {
                 const remoteAddress = hasOwnHosts ? (accepted.query['addr'] ?? '') : accepted.remoteAddress;
                 late.transport?.accept({ ...accepted, remoteAddress });
               } else {
@@ -130,6 +134,16 @@ async function startPair({ secondHears = true } = {}): Promise<readonly [TestPee
 }
 
 const heartbeat: Message = { type: 'heartbeat', from: 1, to: 2, term: 1, commit: 0, readRound: 0 };
+const append: MessageOf<'append'> = {
+  type: 'append',
+  from: 1,
+  to: 2,
+  term: 1,
+  prevLogIndex: 0,
+  prevLogTerm: 0,
+  entries: [],
+  commit: 0,
+};
 const snapshot: Message = {
   type: 'snapshot',
   from: 1,
@@ -155,21 +169,34 @@ describe('two managers', { timeout: 60_000 }, () => {
     expect(one.snapshotsSent).toEqual([true]);
   });
 
+  test.each([
+    ['bulk', append],
+    ['bulk', snapshot],
+    ['control', heartbeat],
+  ] as const)('uses the other link while the %s link is down (%#)', async (rejects, message) => {
+    const authority = await TestAuthority.create();
+    const [one, two] = [await startPeer(authority, 1), await startPeer(authority, 2, { rejects })];
+    one.transport.setMembers([one.member, two.member], []);
+    let sent = 0;
+    await until(
+      'the message arrives',
+      () => {
+        if (message !== snapshot || one.snapshotsSent.length === sent) {
+          one.transport.send([message]);
+          sent += 1;
+        }
+        return two.received.length > 0;
+      },
+      30_000,
+    );
+    expect(two.received[0]?.type).toBe(message.type);
+  });
+
   test('reports undeliverable messages instead of queuing them', async () => {
     const [one, two] = await startPair();
     two.transport.close();
     await two.server.close();
     await until('the link is down', () => !one.transport.isConnected(2));
-    const append: Message = {
-      type: 'append',
-      from: 1,
-      to: 2,
-      term: 1,
-      prevLogIndex: 0,
-      prevLogTerm: 0,
-      entries: [],
-      commit: 0,
-    };
     one.transport.send([append, snapshot]);
     await until('the snapshot is given up', () => one.snapshotsSent.length > 0);
     expect([one.unreachable, one.snapshotsSent]).toEqual([[2], [false]]);
@@ -178,21 +205,10 @@ describe('two managers', { timeout: 60_000 }, () => {
   test('drops and reports messages when 64 MiB are buffered for a peer', async () => {
     const [one] = await startPair({ secondHears: false });
     const data = new Uint8Array(1024 * 1024);
-    const append: Message = {
-      type: 'append',
-      from: 1,
-      to: 2,
-      term: 1,
-      ...{
-        prevLogIndex: 0,
-        prevLogTerm: 0,
-        entries: [{ logIndex: 1, term: 1, kind: 'normal', data }],
-        commit: 0,
-      },
-    };
+    const large: Message = { ...append, entries: [{ logIndex: 1, term: 1, kind: 'normal', data }] };
     let sent = 0;
     while (one.unreachable.length === 0 && sent < 200) {
-      one.transport.send([append]);
+      one.transport.send([large]);
       sent += 1;
     }
     expect(one.unreachable).toEqual([2]);

@@ -56,6 +56,15 @@ interface Peer {
 }
 
 /**
+ * Returns the link of the message's class, or the other link if only that is up. A leader whose heartbeats arrive and
+ * whose entries do not would stay the leader and commit nothing.
+ */
+function linkFor({ links }: Peer, message: Message): PeerLink {
+  const preferred = links[linkClassOf(message)];
+  return [preferred, links.control, links.bulk].find((link) => link.isOpen) ?? preferred;
+}
+
+/**
  * The Raft transport. Each member opens two connections to every peer, one for votes and heartbeats and one for entries
  * and snapshots. It sends only on outgoing connections.
  */
@@ -170,7 +179,7 @@ export class RaftTransport {
       } else if (message.type === 'snapshot') {
         void this.#sendSnapshot(peer, message);
       } else {
-        const link = peer.links[linkClassOf(message)];
+        const link = linkFor(peer, message);
         const batch = batches.get(link);
         if (batch === undefined) {
           batches.set(link, [message]);
@@ -180,7 +189,8 @@ export class RaftTransport {
       }
     }
     for (const [link, batch] of batches) {
-      if (!link.send(encodeRaftFrame({ kind: 'messages', messages: batch })) && link.linkClass === 'bulk') {
+      const isSent = link.send(encodeRaftFrame({ kind: 'messages', messages: batch }));
+      if (!isSent && batch.some((message) => linkClassOf(message) === 'bulk')) {
         this.#options.onUnreachable(link.raftId);
       }
     }
@@ -195,7 +205,7 @@ export class RaftTransport {
   }
 
   async #sendSnapshot(peer: Peer, message: MessageOf<'snapshot'>): Promise<void> {
-    const link = peer.links.bulk;
+    const link = linkFor(peer, message);
     const { meta } = message.snapshot;
     const fields = { peer: peer.member.nodeId, logIndex: meta.logIndex };
     try {
