@@ -17,6 +17,7 @@ const ISOLATED = [
 
 /** Test files that Node cannot load by itself: they need decorators, JSX, a bundler's module resolution or module mocks. */
 const TRANSFORMED = [
+  'agent/src/supervise/membership/certificate-renewer.test.ts',
   'apps/{manager,console}/**/*.test.{ts,tsx}',
   'apps/cli/src/{commands/volume/volume,migrate/apply/lock}.test.ts',
 ];

@@ -96,7 +96,13 @@ export const Node = z.strictObject({
   /** The last source address of its sessions that the node has not reported itself. */
   natAddr: z.string().optional(),
   certificate: z
-    .strictObject({ issuedAtMs: z.int(), expiresAtMs: z.int(), fingerprint: z.string() })
+    .strictObject({
+      issuedAtMs: z.int(),
+      expiresAtMs: z.int(),
+      fingerprint: z.string(),
+      /** Identifies the public key of a renewed certificate. */
+      keyFingerprint: z.string().optional(),
+    })
     .optional(),
   caRotation: CaRotationResult.optional(),
   /** A fencing token, incremented for each session. An agent with an older epoch is rejected. */

@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 
 import { Mutex } from '@skep/io/concurrency';
 import { isRootRemoved, parseRoots } from '@skep/io/root-cas';
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { SwarmError, backoffMs, errorMessage } from '@skep/kernel';
 import { isIssuedBy } from '@skep/wire';
 
 import { renewCertificate, type IssuedIdentity } from '../../cluster/certificate-client.ts';
@@ -14,8 +14,10 @@ import { isRenewalDue, validityProblem } from './certificate-validity.ts';
 
 /** Short, because a change of the clock can invalidate the certificate, which cuts this host off from the cluster. */
 const CHECK_MS = 5_000;
-/** The delay if a renewal is not urgent and has failed, or has not helped because the leader's clock differs. */
+/** The delay if a renewal is not urgent and has failed. */
 const BACKOFF_MS = 60_000;
+/** For renewals that do not help, because the leader's clock differs. It may differ only for a moment. */
+const INEFFECTIVE_BACKOFF = { baseMs: CHECK_MS / 2, maxMs: BACKOFF_MS };
 
 export interface CertificateRenewerOptions {
   readonly identity: IdentityStore;
@@ -36,6 +38,10 @@ export class CertificateRenewer {
   #isRunning = false;
   /** On the monotonic clock. */
   #backoffUntilMs = 0;
+  /** The number of consecutive renewals after which another one was due. */
+  #ineffectiveRenewals = 0;
+  /** Kept until its certificate is stored. If a response is lost, the leader recognizes the retry by the key. */
+  #pending: ReturnType<typeof generateKeyAndCsr> | undefined;
   #lastError: string | undefined;
   #problem: string | undefined;
 
@@ -114,9 +120,11 @@ export class CertificateRenewer {
   async #renew(): Promise<IssuedIdentity> {
     const { identity, hostname, managers, log } = this.#options;
     const tls = await identity.readTls();
-    const { keyPem, csrPem } = generateKeyAndCsr();
+    this.#pending ??= generateKeyAndCsr();
+    const { keyPem, csrPem } = this.#pending;
     const issued = await renewCertificate(managers(), tls, { csrPem, hostname });
     await this.#store({ certificatePem: issued.certificatePem, caPem: issued.caPem, keyPem }, tls);
+    this.#pending = undefined;
     log.info({ role: issued.role, expiresAtMs: issued.expiresAtMs }, 'renewed the node certificate');
     return issued;
   }
@@ -129,7 +137,11 @@ export class CertificateRenewer {
       this.#backoffUntilMs = 0;
     }
     this.#problem = problem;
-    return isRenewalDue(validity, Date.now());
+    const isDue = isRenewalDue(validity, Date.now());
+    if (!isDue) {
+      this.#ineffectiveRenewals = 0;
+    }
+    return isDue;
   }
 
   async #renewWhenDue(): Promise<void> {
@@ -137,7 +149,11 @@ export class CertificateRenewer {
       if ((await this.#inspect()) && performance.now() >= this.#backoffUntilMs) {
         await this.renew();
         this.#lastError = undefined;
-        this.#backoffUntilMs = (await this.#inspect()) ? performance.now() + BACKOFF_MS : 0;
+        if (await this.#inspect()) {
+          this.#backoffUntilMs =
+            performance.now() + backoffMs(this.#ineffectiveRenewals, INEFFECTIVE_BACKOFF);
+          this.#ineffectiveRenewals += 1;
+        }
       }
     } catch (error) {
       const err = errorMessage(error);

@@ -160,6 +160,12 @@ export async function parseCsr(csrPem: string): Promise<Pkcs10CertificateRequest
   throw new SwarmError('invalid_argument', 'csrPem: the signature does not match the public key');
 }
 
+/** Returns the fingerprint of the key that signed a CSR. */
+export async function keyFingerprintOf(csrPem: string): Promise<string> {
+  const { publicKey } = await parseCsr(csrPem);
+  return `sha256:${sha256Hex(new Uint8Array(publicKey.rawData))}`;
+}
+
 /**
  * Signs a node's CSR. Only its key is used; the CA sets the subject and extensions. A manager certificate is valid for
  * server and client authentication, a worker certificate only for client authentication.

@@ -18,7 +18,7 @@ import { effectiveRole } from '../dispatcher/nodes/registration.ts';
 import { notLeader } from '../leadership/leader-errors.ts';
 import type { ChangesState } from '../state/state-access.ts';
 import { reportedLevel, type Channel } from '../transport/channel.ts';
-import { mayRenewExpired, type IssuedCertificate, roleOfToken } from './authority.ts';
+import { keyFingerprintOf, mayRenewExpired, type IssuedCertificate, roleOfToken } from './authority.ts';
 import type { ClientCertificate } from './external-ca.ts';
 import { signNodeCertificate } from './signer.ts';
 
@@ -150,13 +150,20 @@ export class CertificateService {
     if (peer === undefined) {
       throw new SwarmError('unauthenticated', 'renewal requires a node certificate');
     }
+    const keyFingerprint = await keyFingerprintOf(request.csrPem);
     const cluster = this.#cluster();
     const { nodeId } = peer;
     const node = this.#ports.view((tx) => tx.get('node', nodeId));
     if (node === undefined) {
       throw permissionDenied(`node ${nodeId} was removed from this cluster`);
     }
-    if (peer.isExpired === true && !mayRenewExpired(node, peer.certificatePem, this.#ports.clock.nowMs())) {
+    // The sender has the key of the newest certificate, so it has only missed the response.
+    const isRetry = node.certificate?.keyFingerprint === keyFingerprint;
+    if (
+      peer.isExpired === true &&
+      !isRetry &&
+      !mayRenewExpired(node, peer.certificatePem, this.#ports.clock.nowMs())
+    ) {
       throw permissionDenied(
         `this certificate of node ${nodeId} has expired or is not yet valid, and a newer one has been issued. ` +
           'If the host has lost the newer certificate, run "swarm leave --force" on it and join again',
@@ -173,7 +180,7 @@ export class CertificateService {
       { actor: { name: `node:${nodeId}`, from: remoteAddress, via: 'node' }, requestId: this.#ports.newId() },
       (tx) => {
         assertSameRoots(tx, cluster);
-        tx.patch('node', nodeId, { certificate: certificateRecord(issued) });
+        tx.patch('node', nodeId, { certificate: { ...certificateRecord(issued), keyFingerprint } });
       },
     );
     return this.#response(cluster, issued, { nodeId, role });
