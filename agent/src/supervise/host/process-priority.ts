@@ -7,6 +7,7 @@ import { errnoName } from '@skep/io/libc/errno';
 import { schedSetscheduler } from '@skep/io/libc/process';
 import { errorMessage } from '@skep/kernel';
 
+import { lockCode } from '../../process/locked-code.ts';
 import { readFileOrEmpty } from '../../process/optional-files.ts';
 
 /** Nice values rank the threads within a cgroup: Raft, the session thread, the main threads, and then bulk work. */
@@ -20,7 +21,10 @@ const SCHED_RESET_ON_FORK = 0x4000_0000;
 
 type Log = Pick<Logger, 'info'>;
 
-/** Raises the priority of swarmd's event loop, and lowers the OOM score that the manager inherits too. */
+/**
+ * Raises the priority of swarmd's event loop, lowers its OOM score and locks its code in memory. The manager inherits the
+ * score, and shares the code of Node.js.
+ */
 export function prioritizeAgent(log: Log): void {
   prioritizeThread(process.pid, EVENT_LOOP_NICE, log);
   try {
@@ -29,6 +33,11 @@ export function prioritizeAgent(log: Log): void {
     }
   } catch (error) {
     log.info({ reason: errorMessage(error) }, 'cannot lower the OOM score; this requires CAP_SYS_RESOURCE');
+  }
+  try {
+    lockCode();
+  } catch (error) {
+    log.info({ reason: errorMessage(error) }, 'cannot lock the code in memory; this requires CAP_IPC_LOCK');
   }
 }
 

@@ -10,3 +10,4 @@ export const mallocTrim = bind('int malloc_trim(size_t pad)');
 export function addressOf(buffer: Buffer): bigint {
   return koffi.address(buffer);
 }
+export const mlock2 = bind('int mlock2(uintptr_t address, size_t length, unsigned int flags)');
