@@ -202,6 +202,8 @@ test.runIf(isEnabled)(
 
 test.runIf(isEnabled)('upgrades the cluster with apt without losing a request', async () => {
   await one!.copy(packageOf(NEW), `/root/skep_${NEW}_amd64.deb`);
+  // An emulated swarmd restarts in up to two minutes. The leader allows one minute, or three heartbeats.
+  await one!.must('swarm update --dispatcher-heartbeat 60s');
   const running = await containers();
   const addresses = all.map(({ address }) => address).join();
   const client = fileURLToPath(new URL('steady-client.ts', import.meta.url));

@@ -13,13 +13,12 @@ import {
   describeFailure,
 } from './describe.ts';
 
-/** Tolerated outage, since the upgrade also restarts this host's swarmd and manager. */
+/** Tolerated outage, since the upgrade also restarts this host's swarmd and manager. A longer step timeout extends it. */
 const OUTAGE_MS = 180_000;
 
 export interface FollowOptions {
   readonly line: Pick<ProgressLine, 'show' | 'end' | 'clear'>;
   readonly pollMs?: number;
-  readonly outageMs?: number;
   readonly nowMs?: () => number;
 }
 
@@ -29,10 +28,11 @@ export interface FollowOptions {
  */
 export async function followUpgrade(
   client: Client,
-  { line, pollMs = 1_000, outageMs = OUTAGE_MS, nowMs = Date.now }: FollowOptions,
+  { line, pollMs = 1_000, nowMs = Date.now }: FollowOptions,
 ): Promise<void> {
   const done = new Set<string>();
   let lastResponseMs = performance.now();
+  let outageMs = OUTAGE_MS;
   let isStartPrinted = false;
   for (;;) {
     const upgrade = await pollUpgrade(client, performance.now() - lastResponseMs < outageMs);
@@ -44,6 +44,7 @@ export async function followUpgrade(
     }
     if (upgrade !== undefined) {
       lastResponseMs = performance.now();
+      outageMs = Math.max(OUTAGE_MS, upgrade.timeoutMs);
       if (!isStartPrinted && upgrade.state === 'running') {
         isStartPrinted = true;
         line.end(describeStart(upgrade));
@@ -89,9 +90,14 @@ async function pollUpgrade(client: Client, canRetry: boolean): Promise<UpgradeVi
     if (isMissingEndpoint(error)) {
       return 'gone';
     }
-    if (isSwarmError(error) && ERROR_MAPPINGS[error.code].isRetryable && canRetry) {
+    if (!isSwarmError(error) || !ERROR_MAPPINGS[error.code].isRetryable) {
+      throw error;
+    }
+    if (canRetry) {
       return undefined;
     }
-    throw error;
+    const hint =
+      'The upgrade continues while the cluster has a leader; check it with "swarm upgrade status".';
+    throw new SwarmError(error.code, `${error.message}\n${hint}`, { cause: error });
   }
 }

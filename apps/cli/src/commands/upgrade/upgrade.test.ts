@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { UPLOAD_PART_BYTES, type Client, type UpgradeView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 
 import { renderPlan } from './describe.ts';
 import { followUpgrade } from './follow.ts';
@@ -93,6 +93,20 @@ test('prints a line for each node, across a restart of the connected manager', a
     'host-1: upgraded to 0.2.0 (2 of 2).',
     'Upgrade complete: 2 nodes run 0.2.0.',
   ]);
+});
+
+test.each([
+  [15, /Upgrade complete/],
+  [1, /cannot reach the manager\n.*swarm upgrade status/],
+])('waits for a restarting manager for a step timeout of %d minutes', async (minutes, expected) => {
+  let nowMs = 0;
+  using _clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 60_000));
+  const output = await followOutput(
+    { ...anUpgrade('running', ['installing']), timeoutMs: minutes * 60_000 },
+    ...Array.from({ length: 5 }, () => new SwarmError('unavailable', 'cannot reach the manager')),
+    anUpgrade('done', ['done']),
+  );
+  expect(output.at(-1)).toMatch(expected);
 });
 
 test('a manager that is still replaying its log after a restart does not end the wait', async () => {
