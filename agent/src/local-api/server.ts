@@ -77,6 +77,8 @@ export class LocalApiServer {
     });
     // Log streams and file transfers have no time limit.
     this.#server.requestTimeout = 0;
+    // Only the client closes idle connections: on a busy host, a timeout races with its next request.
+    this.#server.keepAliveTimeout = 0;
   }
 
   /**

@@ -1,0 +1,26 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir, userInfo } from 'node:os';
+import { join } from 'node:path';
+
+import { expect, onTestFinished, test } from 'vitest';
+
+import { LocalApiServer, type LocalApiOptions } from './server.ts';
+
+test.runIf(userInfo().uid === 0)('keeps a connection open without an idle timeout', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'skep-local-'));
+  const path = join(directory, 'skep.sock');
+  const server = new LocalApiServer({} as LocalApiOptions);
+  onTestFinished(async () => {
+    await server.close();
+    rmSync(directory, { recursive: true });
+  });
+  await server.listen(path, { gid: 0, mode: 0o600 });
+  const client = connect(path).setEncoding('utf8');
+  client.write('GET /local/v1/unknown HTTP/1.1\r\nHost: skep\r\n\r\n');
+  const [response] = (await once(client, 'data')) as [string];
+  client.destroy();
+  expect(response).toMatch(/^HTTP\/1.1 404 .*Connection: keep-alive/s);
+  expect(response).not.toContain('timeout=');
+});
