@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
@@ -24,6 +24,19 @@ describe.each(['down', 'disconnected'])('tasks on a node that is %s', (state) =>
       waitForTasksToStop(connection, { subject: 'worker-2', tasks }, { quiet: true }),
     ).rejects.toThrow(`worker-2: waiting for 1 task to stop on worker-2 (${state})`);
   });
+});
+
+test('the wait continues after a short outage of the manager', async () => {
+  const outage = new SwarmError('unavailable', 'no leader');
+  const list = vi
+    .fn<typeof tasks>()
+    .mockRejectedValueOnce(outage)
+    .mockImplementationOnce(tasks)
+    .mockResolvedValue([]);
+  const call = vi.fn<() => Promise<unknown>>().mockRejectedValueOnce(outage).mockResolvedValue({ items: [] });
+  const connection = { client: { call } } as unknown as Connection;
+  await waitForTasksToStop(connection, { subject: 'worker-2', tasks: list }, { quiet: true });
+  expect(list).toHaveBeenCalledTimes(3);
 });
 
 describe('the tasks of a removed service', () => {

@@ -4,6 +4,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import { isTerminalState, originServiceIdOf, type Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
+import { retryWhileNoLeader } from '../connection/retry.ts';
 import { note } from '../terminal/output.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
 import { WaitDeadline } from './deadline.ts';
@@ -37,7 +38,7 @@ export async function waitForTasksToStop(
   const line = new ProgressLine(flags.quiet !== true);
   const deadline = new WaitDeadline(timeoutMs(flags), performance.now());
   for (;;) {
-    const remaining = (await tasks()).filter(
+    const remaining = (await retryWhileNoLeader(tasks)).filter(
       (task) => !isTerminalState(task.status.state) && !isWaitingForVolume(task),
     );
     if (remaining.length === 0) {
@@ -46,7 +47,7 @@ export async function waitForTasksToStop(
     }
     const text = `waiting for ${String(remaining.length)} ${remaining.length === 1 ? 'task' : 'tasks'} to stop`;
     line.show(`${subject}: ${text}`);
-    const down = await downNodeNames(connection, remaining);
+    const down = await retryWhileNoLeader(() => downNodeNames(connection, remaining));
     const areAllDown = remaining.every(({ nodeId }) => nodeId !== undefined && down.has(nodeId));
     const expiry = deadline.check(text, { hasReason: false }, performance.now());
     if (areAllDown || expiry !== undefined) {
