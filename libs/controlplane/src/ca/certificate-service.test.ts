@@ -12,7 +12,7 @@ test('a ready node repeats the renewal of an expired certificate, but only with 
   const cluster = new MiniCluster();
   cluster.addNode('a');
   const root = await createRootCa(nowMs);
-  cluster.run((tx) => tx.patch('cluster', tx.cluster()?.id ?? '', { ca: root }));
+  cluster.run((tx) => tx.patch('cluster', tx.cluster()?.id ?? '', { ca: { ...root, fingerprint: '' } }));
   const service = new CertificateService({
     clock: { nowMs: () => nowMs },
     newId: cluster.newId,
