@@ -17,6 +17,11 @@ export class WaitDeadline {
     this.#progressedMs = nowMs;
   }
 
+  /** Returns the time until `--timeout` expires, or undefined without that flag. */
+  remainingMs(nowMs: number): number | undefined {
+    return this.#limitMs === undefined ? undefined : Math.max(0, this.#startedMs + this.#limitMs - nowMs);
+  }
+
   /** Records the progress, and returns a message if the deadline has passed. Long-running work counts as progress. */
   check(
     progress: string,

@@ -39,6 +39,19 @@ test('the wait continues after a short outage of the manager', async () => {
   expect(list).toHaveBeenCalledTimes(3);
 });
 
+test('an outage of the manager does not extend the wait beyond --timeout', async () => {
+  let attempts = 0;
+  const list = () =>
+    ++attempts <= 3 ? Promise.reject(new SwarmError('unavailable', 'no leader')) : Promise.resolve([]);
+  await expect(
+    waitForTasksToStop(
+      {} as Connection,
+      { subject: 'worker-2', tasks: list },
+      { quiet: true, timeout: '1ms' },
+    ),
+  ).rejects.toThrow('no leader');
+});
+
 describe('the tasks of a removed service', () => {
   async function idsWith(listOneOff: () => Promise<unknown>): Promise<string[]> {
     const call = (_operation: string, { query }: { query: { oneOff?: boolean } }) =>

@@ -37,8 +37,10 @@ export async function waitForTasksToStop(
   }
   const line = new ProgressLine(flags.quiet !== true);
   const deadline = new WaitDeadline(timeoutMs(flags), performance.now());
+  const retry = <T>(work: () => Promise<T>): Promise<T> =>
+    retryWhileNoLeader(work, deadline.remainingMs(performance.now()));
   for (;;) {
-    const remaining = (await retryWhileNoLeader(tasks)).filter(
+    const remaining = (await retry(tasks)).filter(
       (task) => !isTerminalState(task.status.state) && !isWaitingForVolume(task),
     );
     if (remaining.length === 0) {
@@ -47,7 +49,7 @@ export async function waitForTasksToStop(
     }
     const text = `waiting for ${String(remaining.length)} ${remaining.length === 1 ? 'task' : 'tasks'} to stop`;
     line.show(`${subject}: ${text}`);
-    const down = await retryWhileNoLeader(() => downNodeNames(connection, remaining));
+    const down = await retry(() => downNodeNames(connection, remaining));
     const areAllDown = remaining.every(({ nodeId }) => nodeId !== undefined && down.has(nodeId));
     const expiry = deadline.check(text, { hasReason: false }, performance.now());
     if (areAllDown || expiry !== undefined) {
