@@ -27,6 +27,8 @@ import {
 const NETWORK = namespaceName(LAB_NAME, 'servers');
 const MAX_LIFETIME_MS = 120 * 60_000;
 const BOOT_TIMEOUT_MS = 300_000;
+/** Detects a hang. An emulated manager needs one to four minutes to start, and `swarm init` waits for it. */
+const COMMAND_TIMEOUT_MS = 600_000;
 const KEY = join(CACHE, 'server-key');
 
 export interface ServersOptions {
@@ -181,7 +183,7 @@ export class Server {
   }
 
   /** Runs a shell command as root. A non-zero exit code is not an error. */
-  run(command: string, timeoutMs = 180_000): Promise<CommandResult> {
+  run(command: string, timeoutMs = COMMAND_TIMEOUT_MS): Promise<CommandResult> {
     return run(outside(['ssh', ...this.#flags(), `root@${this.address}`, command]), { timeoutMs });
   }
 

@@ -100,7 +100,7 @@ const ufw = [
 
 async function install(server: Server): Promise<void> {
   await server.copy(packageOf(OLD), '/root/skep.deb');
-  await server.must('apt install -y ./skep.deb 2>/dev/null', 10 * MINUTE_MS);
+  await server.must('apt install -y ./skep.deb 2>/dev/null');
 }
 
 /** Configures a host to use the test registry, which has no TLS. */
@@ -142,7 +142,7 @@ test.runIf(isEnabled)('three hosts behind ufw form a swarm, by manual join and o
   await one!.must(
     `chmod 600 .ssh/id_ed25519 && ssh -o StrictHostKeyChecking=accept-new ${three!.address} true`,
   );
-  await one!.must(`swarm node add ssh://root@${three!.address}`, 10 * MINUTE_MS);
+  await one!.must(`swarm node add ssh://root@${three!.address}`);
   expect(await three!.must('systemctl is-active skep.socket skep.service')).toMatch(/^active\s+active\s*$/);
   await allowRegistry(three!);
   expect(await nodes()).toEqual(['one ready 1.0.0', 'three ready 1.0.0', 'two ready 1.0.0']);
@@ -156,7 +156,7 @@ test.runIf(isEnabled)('the sample stack responds on every host, and closed ports
   writeFileSync(join(folder, 'sample.yaml'), stack);
   await one!.copy(join(folder, 'sample.yaml'), '/root/sample.yaml');
   const images = `WEB_IMAGE=${registry}/skep/web:latest SAMPLE_IMAGE=${registry}/skep/sample:latest`;
-  await one!.must(`${images} swarm stack deploy -c sample.yaml sample`, 10 * MINUTE_MS);
+  await one!.must(`${images} swarm stack deploy -c sample.yaml sample`);
   await forEachServer(async (server) => {
     expect(JSON.parse(await fetchPage(server))).toMatchObject({ client: GATEWAY_ADDRESS });
     await server.must('systemd-run --quiet --unit=closed python3 -m http.server 9000 && sleep 3');
@@ -229,16 +229,16 @@ test.runIf(isEnabled)('upgrades the cluster with apt without losing a request', 
 });
 
 test.runIf(isEnabled)('removes the third host and its systemd units over SSH', async () => {
-  await one!.must(`swarm node rm --uninstall --purge three ssh://root@${three!.address}`, 10 * MINUTE_MS);
+  await one!.must(`swarm node rm --uninstall --purge three ssh://root@${three!.address}`);
   expect(await nodes()).toEqual(['one ready 1.0.1', 'two ready 1.0.1']);
   expect((await three!.run("systemctl list-unit-files 'skep*'")).stdout).toContain('0 unit files');
 });
 
 test.runIf(isEnabled)('a purge leaves nothing behind on any host', async () => {
-  await Promise.all([one!, two!].map((server) => server.must('apt-get purge -y skep 2>&1', 10 * MINUTE_MS)));
+  await Promise.all([one!, two!].map((server) => server.must('apt-get purge -y skep 2>&1')));
   // nftables was installed as a dependency, so check the tables before it is removed.
   const tables = await Promise.all(all.map((server) => server.must('nft list tables')));
   expect(tables.join('\n')).not.toContain('skep');
-  await Promise.all(all.map((server) => server.must('apt-get autoremove --purge -y 2>&1', 10 * MINUTE_MS)));
+  await Promise.all(all.map((server) => server.must('apt-get autoremove --purge -y 2>&1')));
   expect(await Promise.all(all.map(inventory))).toEqual(before);
 });
