@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Logger } from 'pino';
 
 import { pollUntil } from '@skep/io/timers';
-import { SwarmError, backoffMs } from '@skep/kernel';
+import { SwarmError, backoffMs, errorMessage } from '@skep/kernel';
 
 import type { AgentConfig } from '../../config.ts';
 import { listenFor } from '../address/address.ts';
@@ -185,6 +185,22 @@ export class ManagerProcess {
         `the manager did not start within ${String(timeoutMs / 1000)} s: ${await this.lastLogLine()}`,
       );
     }
+  }
+
+  /** Runs `action` once the manager is unlocked and serves its API. `start`, `stop` and `detach` cancel the wait. */
+  whenServing(action: () => Promise<void>): void {
+    const desired = this.#desired;
+    const isCancelled = (): boolean => this.#desired !== desired;
+    const isOver = async (): Promise<boolean> =>
+      isCancelled() || ((await acceptsConnections(this.socketPath)) && !this.isLocked);
+    pollUntil(isOver, { timeoutMs: Infinity, intervalMs: WATCH_MS })
+      .then(() => (isCancelled() ? undefined : action()))
+      .catch((error: unknown) => {
+        this.#options.log.error(
+          { err: errorMessage(error) },
+          'failed to complete the startup of the manager',
+        );
+      });
   }
 
   /** @throws SwarmError `failed_precondition` with the reason if the manager is in a crash loop. */

@@ -15,6 +15,11 @@ export const MEMBERSHIP_ERRORS = {
     ),
   notLocked: () => dockerError('swarm is not locked', 409),
   locked: () => dockerError(SWARM_MESSAGES.locked, 503),
+  initTimeout: (lastLogLine: string) =>
+    new SwarmError(
+      'deadline_exceeded',
+      `timed out waiting for this node to connect to its manager: ${lastLogLine}`,
+    ),
   joinTimeout: () =>
     new SwarmError(
       'deadline_exceeded',

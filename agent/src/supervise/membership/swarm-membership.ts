@@ -32,6 +32,7 @@ import type {
 } from './node-control.ts';
 import { retireRaftLog } from './retire-raft-log.ts';
 import { RoleFollower } from './role-follower.ts';
+import { sendBackup } from './send-backup.ts';
 import { waitForManagerToLoad } from './trust-update.ts';
 
 const MANAGER_READY_TIMEOUT_MS = 60_000;
@@ -146,7 +147,7 @@ export class SwarmMembership implements NodeControl {
 
   /** Creates a cluster, or restores one from a backup, with this host as its first manager. */
   async #createCluster(options: SwarmInitOptions, backup: BackupSource | undefined): Promise<string> {
-    this.#requireManager();
+    const manager = this.#requireManager();
     const addresses = addressesForInit(options, this.#options);
     const { dataPathAddr, dataPathPort } = addresses;
     const state: MembershipState = {
@@ -168,26 +169,15 @@ export class SwarmMembership implements NodeControl {
     await identity.writeState(state);
     try {
       if (backup !== undefined) {
-        await this.#sendBackup(state, backup);
+        this.#startManager(state);
+        await manager.waitReady(INIT_TIMEOUT_MS);
+        await sendBackup(manager.socketPath, backup);
       }
       return await this.#finishInit(state);
     } catch (error) {
       await this.#reset();
       throw error;
     }
-  }
-
-  async #sendBackup(state: MembershipState, { file, passphrase, destination }: BackupSource): Promise<void> {
-    const manager = this.#requireManager();
-    this.#startManager(state);
-    await manager.waitReady(INIT_TIMEOUT_MS);
-    await postToManager(manager.socketPath, '/restore', {
-      body: file,
-      headers: {
-        'x-skep-passphrase': Buffer.from(passphrase).toString('base64'),
-        ...(destination === undefined ? {} : { 'x-skep-destination': destination }),
-      },
-    });
   }
 
   /** Disaster recovery: continues as the only manager after the others are permanently lost. */
@@ -317,7 +307,12 @@ export class SwarmMembership implements NodeControl {
   }
 
   #startManager(state: MembershipState): void {
-    this.#requireManager().start(state, originOf(state));
+    const manager = this.#requireManager();
+    manager.start(state, originOf(state));
+    if (state.managerOrigin?.kind === 'force') {
+      // The command can time out or be interrupted. A second forced start would split the cluster.
+      manager.whenServing(() => this.#markManagerInitialized());
+    }
   }
 
   /** Waits for the manager to issue the first node identity, then starts the worker with it. */
@@ -339,7 +334,9 @@ export class SwarmMembership implements NodeControl {
     manager.markInitialized();
     await this.#startWorker();
     await manager.waitReady(INIT_TIMEOUT_MS);
-    await this.#waitConnected();
+    if (!(await this.#connectsWithin(INIT_TIMEOUT_MS))) {
+      throw MEMBERSHIP_ERRORS.initTimeout(await manager.lastLogLine());
+    }
     return issued.nodeId;
   }
 
@@ -365,9 +362,12 @@ export class SwarmMembership implements NodeControl {
     }
   }
 
+  #connectsWithin(timeoutMs: number): Promise<boolean> {
+    return pollUntil(() => this.#worker?.isConnected === true, { timeoutMs, intervalMs: 10 });
+  }
+
   async #waitConnected(): Promise<void> {
-    const isConnected = (): boolean => this.#worker?.isConnected === true;
-    if (!(await pollUntil(isConnected, { timeoutMs: JOIN_TIMEOUT_MS, intervalMs: 10 }))) {
+    if (!(await this.#connectsWithin(JOIN_TIMEOUT_MS))) {
       throw MEMBERSHIP_ERRORS.joinTimeout();
     }
   }
