@@ -1,2 +1,3 @@
+export { chooseAccelerator } from '../vm/machine.ts';
 export { GATEWAY_ADDRESS } from './recipe.ts';
 export { Servers, outside, type Server } from './servers.ts';

@@ -25,7 +25,7 @@ import {
 } from './recipe.ts';
 
 const NETWORK = namespaceName(LAB_NAME, 'servers');
-const MAX_LIFETIME_MS = 120 * 60_000;
+const MAX_LIFETIME_MS = 180 * 60_000;
 const BOOT_TIMEOUT_MS = 300_000;
 /** Detects a hang. An emulated manager needs one to four minutes to start, and `swarm init` waits for it. */
 const COMMAND_TIMEOUT_MS = 600_000;

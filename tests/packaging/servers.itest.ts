@@ -8,23 +8,24 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 
 import { must, waitUntil } from '@skep/lab';
-import { GATEWAY_ADDRESS, Servers, outside, type Server } from '@skep/lab/servers';
+import { GATEWAY_ADDRESS, Servers, chooseAccelerator, outside, type Server } from '@skep/lab/servers';
 
 /**
- * Tests the operator lifecycle on three fresh Debian 12 and 13 virtual machines. It takes most of an hour in emulation,
+ * Tests the operator lifecycle on three fresh Debian 12 and 13 virtual machines. It takes about an hour in emulation,
  * so it runs only with SKEP_SERVERS=1. The tests run in order and share state.
  */
 const isEnabled = process.env['SKEP_SERVERS'] === '1';
 const MINUTE_MS = 60_000;
-/** Each of the three nodes may use this timeout, one after the other. */
+/** The upgrade has five consecutive steps: the upload, the download by all nodes, and three installations. */
 const UPGRADE_STEP_MINUTES = 15;
-const UPGRADE_TIMEOUT_MS = 3 * UPGRADE_STEP_MINUTES * MINUTE_MS;
+const UPGRADE_TIMEOUT_MS = 5 * UPGRADE_STEP_MINUTES * MINUTE_MS;
 vi.setConfig({ testTimeout: UPGRADE_TIMEOUT_MS + 5 * MINUTE_MS, hookTimeout: 30 * MINUTE_MS });
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const NODE = [process.execPath, '--disable-warning=ExperimentalWarning'];
 const [OLD, NEW] = ['1.0.0', '1.0.1'];
-const PER_SECOND = 50;
+/** The higher rate saturates emulated hosts, and leaves too little CPU time for the upgrade. */
+const REQUESTS_PER_SECOND = { kvm: 50, tcg: 10 };
 
 let folder = '';
 const packageOf = (version: string): string => join(folder, `skep_${version}_amd64.deb`);
@@ -207,7 +208,8 @@ test.runIf(isEnabled)('upgrades the cluster with apt without losing a request', 
   const running = await containers();
   const addresses = all.map(({ address }) => address).join();
   const client = fileURLToPath(new URL('steady-client.ts', import.meta.url));
-  const [program = '', ...args] = outside([...NODE, client, addresses, String(PER_SECOND)]);
+  const rate = REQUESTS_PER_SECOND[await chooseAccelerator()];
+  const [program = '', ...args] = outside([...NODE, client, addresses, String(rate)]);
   const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
   let output = '';
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
@@ -220,8 +222,8 @@ test.runIf(isEnabled)('upgrades the cluster with apt without losing a request', 
   } finally {
     child.stdin.end();
     await closed;
+    log(output);
   }
-  log(output);
   const { sent, succeeded, failed } = JSON.parse(output) as Record<string, unknown>;
   expect({ succeeded, failed }).toEqual({ succeeded: sent, failed: {} });
   expect(await containers()).toBe(running);
@@ -238,7 +240,7 @@ test.runIf(isEnabled)('a purge leaves nothing behind on any host', async () => {
   await Promise.all([one!, two!].map((server) => server.must('apt-get purge -y skep 2>&1')));
   // nftables was installed as a dependency, so check the tables before it is removed.
   const tables = await Promise.all(all.map((server) => server.must('nft list tables')));
-  expect(tables.join('\n')).not.toContain('skep');
+  expect.soft(tables.join('\n')).not.toContain('skep');
   await Promise.all(all.map((server) => server.must('apt-get autoremove --purge -y 2>&1')));
   expect(await Promise.all(all.map(inventory))).toEqual(before);
 });
