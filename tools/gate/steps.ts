@@ -156,6 +156,8 @@ const itests = (folder: string, ...names: readonly string[]): string[] =>
 
 /** Jobs start in this order, so the long ones come first. The files of one cluster job share a lab. */
 const SUITES: readonly Suite[] = [
+  // The longest cluster job of `npm test`.
+  { ...IN_LAB, step: 'compatibility', paths: itests('tests/compatibility', 'stored-data') },
   {
     ...IN_LAB,
     step: 'cluster',
