@@ -1,6 +1,8 @@
 #!/bin/sh
 # Installs Skep on a host with systemd, or upgrades it: sh install.sh [--check | --uninstall [--purge]]
 set -e
+# The manager does not run as root, and must be able to read the installed files.
+umask 022
 
 # @host.sh@
 
@@ -9,6 +11,8 @@ files=$here/files
 library=/usr/lib/skep
 # Files installed outside $library. An uninstall removes them, and an upgrade removes the obsolete ones.
 list=$library/installed-files
+# Directories that were created for those files. An uninstall removes the empty ones.
+directories=$library/created-directories
 # Pristine copy of the configuration. An upgrade replaces only unmodified files.
 shipped=$library/shipped
 
@@ -69,22 +73,34 @@ target_of() {
   echo "$1"
 }
 
+# Creates a directory and its parents, and prints those that did not exist.
+create_directory() {
+  [ ! -d "$1" ] || return 0
+  create_directory "$(dirname "$1")"
+  mkdir "$1"
+  echo "$1"
+}
+
 install_files() {
   rm -rf "$library.new"
   mkdir -p "$library.new/shipped"
   cp -R "$files$library/." "$library.new/"
   cp "$here/install.sh" "$library.new/"
   [ ! -d "$files/etc" ] || cp -R "$files/etc" "$library.new/shipped/"
+  # tar applies the umask of an ordinary user who unpacks the archive.
+  chmod -R go+rX "$library.new"
   (cd "$files" && find . -type f) | sed 's/^\.//' | grep -v "^$library/" >"$library.new/installed-files"
   old=/dev/null
   [ ! -f "$list" ] || old=$list
   grep -v '^/etc/' "$old" | grep -vxFf "$library.new/installed-files" | while read -r path; do
     rm -f "$path"
   done
+  { [ ! -f "$directories" ] || cat "$directories"; } >"$library.new/created-directories"
   while read -r path; do
-    mkdir -p "$(dirname "$path")"
+    create_directory "$(dirname "$path")" >>"$library.new/created-directories"
     target=$(target_of "$path")
     cp "$files$path" "$target.part"
+    chmod go+rX "$target.part"
     mv -f "$target.part" "$target"
   done <"$library.new/installed-files"
   # The running manager needs the old files until swarmd restarts it, so keep them until the next upgrade.
@@ -106,9 +122,14 @@ uninstall() {
   if [ -f "$list" ]; then
     grep -v '^/etc/' "$list" | xargs -d '\n' rm -f
   fi
+  if [ -f "$directories" ]; then
+    LC_ALL=C sort -r "$directories" | xargs -d '\n' rmdir 2>/dev/null || true
+  fi
   rm -rf "$library" "$library.old"
   if [ "$1" = --purge ]; then
     rm -rf /etc/skep /etc/needrestart/conf.d/skep.conf /etc/needrestart/conf.d/skep.conf.new
+    # They are empty unless needrestart is installed.
+    rmdir /etc/needrestart/conf.d /etc/needrestart 2>/dev/null || true
     purge_data
   fi
   ! has_systemd || systemctl daemon-reload

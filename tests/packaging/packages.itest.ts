@@ -66,6 +66,16 @@ test('the Debian package runs a swarm, upgrades without restarting containers an
   });
 });
 
+test('the tarball installs with a strict umask, keeps modified settings, and leaves nothing after a purge', async () => {
+  const output = await runScript('with-tarball.sh', LOCK_DEFAULT_CGROUP);
+  expect(Object.fromEntries(output)).toMatchObject({
+    swarm: VERSION,
+    unreadable: '',
+    settings: '# modified',
+    changed: '',
+  });
+});
+
 test('the npm package runs a swarm on a clean host', async () => {
   const install = ['npm', 'install', '--global', '--prefix', join(folder, 'npm'), '--no-audit', '--no-fund'];
   await must([...install, '--prefer-offline', artifact('.tgz')]);

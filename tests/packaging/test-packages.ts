@@ -33,12 +33,12 @@ cp -R "$cache/packages" "$destination"
 `;
 
 /**
- * Copies the .deb and the npm package of the current sources to `destination`, because the test hosts cannot see the
+ * Copies the packages of the current sources to `destination`, because the test hosts cannot see the
  * checkout. The packages are built once and cached until a source changes. Test files may call this concurrently.
  */
 export async function copyPackages(destination: string): Promise<void> {
   const compression = testSize({ gate: ['--quick'], soak: [] });
-  const options = ['--no-build', '--only', 'deb,npm', '--version', VERSION, ...compression];
+  const options = ['--no-build', '--only', 'deb,tar,npm', '--version', VERSION, ...compression];
   const node = [process.execPath, '--disable-warning=ExperimentalWarning'];
   mkdirSync(CACHE, { recursive: true });
   await must([

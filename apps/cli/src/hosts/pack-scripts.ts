@@ -16,7 +16,7 @@ mv "$files/usr/lib/skep/install.sh" "$1/skep/"
 if [ -d "$files/usr/lib/skep/shipped/etc" ]; then
   mv "$files/usr/lib/skep/shipped/etc" "$files/etc"
 fi
-rm -rf "$files/usr/lib/skep/shipped" "$files/usr/lib/skep/installed-files"
+rm -rf "$files/usr/lib/skep/shipped" "$files/usr/lib/skep/installed-files" "$files/usr/lib/skep/created-directories"
 grep -v '^/etc/' "$library/installed-files" | while read -r path; do
   mkdir -p "$(dirname "$files$path")"
   cp "$root$path" "$files$path"
