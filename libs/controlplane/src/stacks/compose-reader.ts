@@ -117,20 +117,21 @@ export class ComposeReader {
     clearTimeout(next.timer);
     this.#current = next;
     this.#worker ??= this.#start();
-    this.#armTimeout(this.#worker);
-    this.#worker.postMessage(next.job);
+    this.#dispatch(this.#worker, next.job);
   }
 
-  /** Arms the timeout. That of a job starts only when the worker is ready. */
-  #armTimeout(worker: Worker): void {
+  /** Sends a job to a ready worker, or limits its wait for the worker's start. */
+  #dispatch(worker: Worker, job: ComposeJob): void {
     clearTimeout(this.#timer);
     if (this.#isReady) {
       this.#checkAfter(JOB_TIMEOUT_MS, worker, cpuMsOf(worker));
+      worker.postMessage(job);
     } else {
-      this.#timer = setTimeout(
-        () => this.#abortJob(new SwarmError('unavailable', TOO_BUSY)),
-        START_TIMEOUT_MS,
-      );
+      // The worker is kept: on an overloaded host, a new one would also miss the timeout.
+      this.#timer = setTimeout(() => {
+        this.#settle(new SwarmError('unavailable', TOO_BUSY));
+        this.#next();
+      }, START_TIMEOUT_MS);
     }
   }
 
@@ -153,6 +154,11 @@ export class ComposeReader {
         this.#abortJob(tooLarge(`took more than ${String(CPU_LIMIT_MS / 1000)} s of CPU time`));
         return;
       case 'busy':
+        // The job continues within its CPU limit, because a new worker would add to the load.
+        job.settle(busy(TOO_BUSY));
+        this.#checkAfter(CHECK_INTERVAL_MS, worker, startCpuMs);
+        return;
+      case 'preempt':
         this.#abortJob(busy(TOO_BUSY));
     }
   }
@@ -168,7 +174,9 @@ export class ComposeReader {
       }
       if (response.kind === 'ready') {
         this.#isReady = true;
-        this.#armTimeout(worker);
+        if (this.#current !== undefined) {
+          this.#dispatch(worker, this.#current.job);
+        }
       } else {
         this.#settle(response);
       }

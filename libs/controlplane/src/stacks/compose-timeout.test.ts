@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 
 import { pino } from 'pino';
-import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { SwarmError } from '@skep/kernel';
 
@@ -23,13 +23,13 @@ afterEach(() => {
 afterAll(() => reader.close());
 
 test.each([
-  { cpuShare: 1, isBlocking: false, code: 'too_large', afterMs: 10_000 },
-  { cpuShare: 0.5, isBlocking: false, code: 'too_large', afterMs: 16_000 },
-  { cpuShare: 0.1, isBlocking: false, code: 'resource_exhausted', afterMs: 25_000 },
-  { cpuShare: 0.1, isBlocking: true, code: 'resource_exhausted', afterMs: 10_000 },
+  { cpuShare: 1, isBlocking: false, code: 'too_large', afterMs: 10_000, stopMs: 10_000 },
+  { cpuShare: 0.5, isBlocking: false, code: 'too_large', afterMs: 16_000, stopMs: 16_000 },
+  { cpuShare: 0.1, isBlocking: false, code: 'resource_exhausted', afterMs: 25_000, stopMs: 80_000 },
+  { cpuShare: 0.1, isBlocking: true, code: 'resource_exhausted', afterMs: 10_000, stopMs: 10_000 },
 ])(
-  'an endless job with $cpuShare CPUs fails with $code after $afterMs ms',
-  async ({ cpuShare, isBlocking, code, afterMs }) => {
+  'an endless job with $cpuShare CPUs fails with $code after $afterMs ms, and is stopped after $stopMs ms',
+  async ({ cpuShare, isBlocking, code, afterMs, stopMs }) => {
     await vi.advanceTimersByTimeAsync(60_000);
     const startMs = performance.now();
     vi.spyOn(Worker.prototype, 'postMessage').mockReturnValueOnce();
@@ -41,8 +41,23 @@ test.each([
       performance.now() - startMs,
     ]);
     const smaller = isBlocking ? parse(100) : undefined;
-    await vi.advanceTimersByTimeAsync(afterMs);
+    const terminate = vi.spyOn(Worker.prototype, 'terminate');
+    await vi.advanceTimersByTimeAsync(stopMs - 1);
+    expect(terminate).not.toHaveBeenCalled();
+    await vi.advanceTimersByTimeAsync(1);
+    expect(terminate).toHaveBeenCalledOnce();
     expect(await failure).toEqual([code, afterMs]);
     await smaller;
   },
 );
+
+test('a worker that starts too slowly for one job is kept for the next', async () => {
+  const slow = new ComposeReader(pino({ level: 'silent' }));
+  onTestFinished(() => slow.close());
+  const terminate = vi.spyOn(Worker.prototype, 'terminate');
+  const first = slow.clean('services: {} # first', {});
+  vi.advanceTimersByTime(60_000);
+  await expect(first).rejects.toMatchObject({ code: 'unavailable' });
+  expect((await slow.clean('services: {} # second', {})).source).toContain('second');
+  expect(terminate).not.toHaveBeenCalled();
+});

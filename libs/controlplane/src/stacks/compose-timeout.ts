@@ -15,9 +15,16 @@ export interface OverdueJob {
 }
 
 /** Only CPU time shows that a file is too large: on a busy host, the worker gets a small share of a CPU. */
-export function decideOverdueJob({ cpuMs, ageMs, isBlocking }: OverdueJob): 'continue' | 'tooLarge' | 'busy' {
+export function decideOverdueJob({
+  cpuMs,
+  ageMs,
+  isBlocking,
+}: OverdueJob): 'continue' | 'tooLarge' | 'preempt' | 'busy' {
   if (cpuMs >= CPU_LIMIT_MS) {
     return 'tooLarge';
   }
-  return isBlocking || ageMs >= DEADLINE_MS ? 'busy' : 'continue';
+  if (isBlocking) {
+    return 'preempt';
+  }
+  return ageMs >= DEADLINE_MS ? 'busy' : 'continue';
 }

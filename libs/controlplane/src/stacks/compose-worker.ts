@@ -12,7 +12,8 @@ import { parseCompose } from './parse-compose.ts';
  * loop.
  */
 
-const NICENESS = 5;
+/** A third of the main thread's CPU share, also after swarmd has raised that thread's priority. */
+const NICENESS = 5 + Math.min(0, getPriority(process.pid));
 
 const port = parentPort;
 assert(port !== null, 'compose-worker must run as a worker thread');
