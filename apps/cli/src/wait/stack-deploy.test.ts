@@ -1,7 +1,9 @@
 import type { ServiceView } from '@skep/contract';
-import { describe, expect, test } from 'vitest';
+import { SwarmError } from '@skep/kernel';
+import { describe, expect, test, vi } from 'vitest';
 
-import { asDeployed, type DeployResponse } from './stack-deploy.ts';
+import type { Connection } from '../connection/connection.ts';
+import { asDeployed, waitForDeploy, type DeployResponse } from './stack-deploy.ts';
 
 function targetOf(response: DeployResponse, specVersion: number, state: string, startedAtMs: number) {
   const listed = { id: 'web', specVersion, previousSpecVersion: 20, updateStatus: { state, startedAtMs } };
@@ -36,4 +38,15 @@ test('an earlier rollback does not change the target', () => {
     30,
     'rollback_completed',
   ]);
+});
+
+test('an election right after a deploy does not fail the wait', async () => {
+  const call = vi
+    .fn()
+    .mockRejectedValueOnce(new SwarmError('unavailable', 'no leader'))
+    .mockResolvedValue({ items: [] });
+  const connection = { client: { call } } as unknown as Connection;
+  await expect(
+    waitForDeploy(connection, { stack: 'shop', flags: {} }, current('updating', 0)),
+  ).resolves.toBeUndefined();
 });

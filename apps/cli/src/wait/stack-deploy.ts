@@ -7,6 +7,7 @@ import {
 } from '@skep/contract';
 
 import type { Connection } from '../connection/connection.ts';
+import { retryWhileNoLeader } from '../connection/retry.ts';
 import type { ServiceTarget } from './convergence.ts';
 import { deploymentError } from './deployment.ts';
 import { waitForConvergence, type WaitFlags } from './flags.ts';
@@ -28,7 +29,7 @@ export async function waitForDeploy(
   { stack, flags }: { readonly stack: string; readonly flags: WaitFlags },
   response: DeployResponse,
 ): Promise<void> {
-  const services = flags.detach === true ? [] : await servicesOf(connection, stack);
+  const services = flags.detach === true ? [] : await retryWhileNoLeader(() => servicesOf(connection, stack));
   // A service that the deploy removes is listed until the release is live.
   const deployed = services.filter(
     (service) => response.services?.some(({ id }) => id === service.id) ?? true,

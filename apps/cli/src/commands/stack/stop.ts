@@ -1,6 +1,7 @@
 import { LINEARIZABLE, allPages, type ServiceView } from '@skep/contract';
 import type { Task } from '@skep/model';
 
+import { retryWhileNoLeader } from '../../connection/retry.ts';
 import { note, noteWarnings, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { servicesOf } from '../../wait/stack-deploy.ts';
@@ -36,7 +37,8 @@ export function registerStopAndStart(parent: Command): void {
       if (changed.length === 0) {
         note(`stack ${stack} is not stopped`);
       }
-      await waitForConvergence(connection, await servicesOf(connection, stack), options);
+      const services = await retryWhileNoLeader(() => servicesOf(connection, stack));
+      await waitForConvergence(connection, services, options);
       print(stack);
     });
 }
