@@ -73,6 +73,8 @@ beforeAll(async () => {
 
 afterEach(async ({ task }) => {
   if (task.result?.state === 'fail') {
+    // The reporter prints errors only at the end, which can be an hour later.
+    task.result.errors?.forEach(({ message }) => log(message));
     await servers.saveLogs();
   }
 });
