@@ -12,21 +12,22 @@ let lastId = 0;
 const newId = (): string => String((lastId += 1));
 
 /** A replica whose proposals commit in the next tick of the event loop. */
-function newReplica(): Replica {
+function newReplica(monotonicMs = () => 0, timeouts: number[] = []): Replica {
   let commit: (batch: unknown) => void;
   let logIndex = 0;
   const raft = {
     onCommitted: (callback: typeof commit) => (commit = callback),
     snapshotNeeded: () => undefined,
     applied: () => undefined,
-    propose: async (data: Uint8Array) => {
+    propose: async (data: Uint8Array, { timeoutMs }: { timeoutMs: number }) => {
+      timeouts.push(timeoutMs);
       await setImmediate();
       commit({ entries: [{ logIndex: (logIndex += 1), term: 1, data }] });
     },
   };
   return new Replica({
     raft: raft as unknown as ReplicationPort,
-    clock: { nowMs: () => 0, monotonicMs: () => 0 },
+    clock: { nowMs: () => 0, monotonicMs },
     newId,
     log: pino({ level: 'silent' }),
     onBatch: () => undefined,
@@ -50,4 +51,31 @@ test.each([
       .list('volume')
       .map(({ nodeId }) => nodeId),
   ).toEqual(['n1']);
+});
+
+test('slow planning never shortens the wait for a quorum, and an overdue retry is not proposed', async () => {
+  let nowMs = 0;
+  const timeouts: number[] = [];
+  const replica = newReplica(() => nowMs, timeouts);
+  const context = leaderContext({ newId });
+  await replica.update(context, (tx) =>
+    tx.create('node', {
+      id: 'n1',
+      spec: { role: 'worker', availability: 'active' },
+      status: { state: 'ready', addr: '10.1.0.1' },
+    }),
+  );
+  const addLabel = (label: string) =>
+    replica.update(context, (tx) => {
+      nowMs += 6000;
+      const node = tx.get('node', 'n1')!;
+      tx.update('node', { ...node, spec: { ...node.spec, labels: { ...node.spec.labels, [label]: '' } } });
+    });
+  const labels = ['a', 'b', 'c', 'd', 'e'];
+  const results = await Promise.allSettled(labels.map(addLabel));
+  expect(new Set(timeouts)).toEqual(new Set([10_000]));
+  expect(results.at(-1)).toMatchObject({ reason: { code: 'deadline_exceeded' } });
+  const applied = labels.filter((_, index) => results[index]?.status === 'fulfilled');
+  expect(applied).toContain('b');
+  expect(Object.keys(replica.store.view().get('node', 'n1')?.spec.labels ?? {})).toEqual(applied);
 });

@@ -107,11 +107,11 @@ export class Replica {
     if (context.placesTasks === true) {
       return this.#placements(() => this.update({ ...context, placesTasks: false }, fn));
     }
-    const deadlineMs = this.#options.clock.monotonicMs() + (context.timeoutMs ?? DEFAULT_TIMEOUT_MS);
-    const first = await this.#attempt(context, fn, deadlineMs);
+    const first = await this.#attempt(context, fn);
     if (first.result !== undefined) {
       return first.result;
     }
+    const deadlineMs = this.#options.clock.monotonicMs() + (context.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     // Retries are serialized, so that one of the conflicting updates succeeds in each round.
     return this.#retries.run(() => this.#retry(context, fn, deadlineMs));
   }
@@ -122,7 +122,13 @@ export class Replica {
     deadlineMs: number,
   ): Promise<UpdateResult<T>> {
     for (let attempt = 2; ; attempt += 1) {
-      const { result, error } = await this.#attempt(context, fn, deadlineMs);
+      if (this.#options.clock.monotonicMs() >= deadlineMs) {
+        throw new SwarmError(
+          'deadline_exceeded',
+          'the change conflicted with other changes and was not applied; try again',
+        );
+      }
+      const { result, error } = await this.#attempt(context, fn);
       if (result !== undefined) {
         return result;
       }
@@ -136,17 +142,14 @@ export class Replica {
     }
   }
 
-  async #attempt<T>(
-    context: UpdateContext<T>,
-    fn: (tx: WriteTx) => T,
-    deadlineMs: number,
-  ): Promise<Attempt<T>> {
+  async #attempt<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<Attempt<T>> {
     const planned = this.plan(context, fn);
     if (planned.actions.length === 0 && planned.history.length === 0) {
       return { result: { value: planned.value, rev: this.appliedRev } };
     }
     const entry = toEntry(planned, { newId: this.#options.newId, requestId: context.requestId });
-    const applied = await this.propose(entry, Math.max(1, deadlineMs - this.#options.clock.monotonicMs()));
+    // A proposal cannot be withdrawn, so each gets the full timeout. A shorter wait would leave its outcome unknown.
+    const applied = await this.propose(entry, context.timeoutMs ?? DEFAULT_TIMEOUT_MS);
     return applied.error === undefined
       ? { result: { value: planned.value, rev: applied.logIndex } }
       : { result: undefined, error: applied.error };

@@ -19,7 +19,7 @@ export interface UpdateContext<T> {
   /** The function form receives the update's return value, such as the ID of a created object. */
   readonly audit?: AuditDraft | ((value: T) => AuditDraft);
   readonly events?: readonly EventDraft[] | ((value: T) => readonly EventDraft[]);
-  /** How long to wait for a quorum. Defaults to 10 s. */
+  /** How long each attempt waits for a quorum, and how long a conflicting update is retried. Defaults to 10 s. */
   readonly timeoutMs?: number;
   /**
    * Such updates run one at a time. No precondition detects that two of them take the same capacity, or bind a new volume to
