@@ -71,6 +71,12 @@ test('sends credentials only to the node whose task needs the image', async () =
   await expect(requestCredentials()).rejects.toThrow('no task on this node currently needs');
 });
 
+test('sends credentials to a node that returns while its task can still be adopted', async () => {
+  const { requestCredentials, run } = newCluster([{ credentials }]);
+  run((tx) => tx.patch('task', 't1', { desiredState: 'shutdown', lostAtMs: 1 }));
+  expect(await requestCredentials()).toMatchObject({ login: { credentials } });
+});
+
 test('returns the next credentials after a rejection, until none are left', async () => {
   const { requestCredentials } = newCluster([
     { serviceId: 's1', credentials },

@@ -2,6 +2,7 @@ import { SwarmError, type Clock } from '@skep/kernel';
 import {
   imagesOf,
   compareTaskStates,
+  isLostTask,
   isTerminalState,
   originServiceIdOf,
   type Login,
@@ -114,7 +115,7 @@ export class CredentialService {
         task?.nodeId === nodeId &&
         imagesOf(task.spec.container).some((own) => image === own || image.startsWith(`${own}@sha256:`)) &&
         !isTerminalState(task.status.state) &&
-        compareTaskStates(task.desiredState, 'running') <= 0;
+        (compareTaskStates(task.desiredState, 'running') <= 0 || isLostTask(task));
       if (!isNeeded) {
         throw new SwarmError('permission_denied', `no task on this node currently needs ${image}`);
       }
