@@ -47,7 +47,8 @@ export class TaskRunner {
   #isStopping = false;
   #isStarting = false;
   #isChecked = false;
-  #isPrepared = false;
+  /** Aborting it releases the process and the addresses of a container that was set up but never started. */
+  #earlySetup: AbortController | undefined;
   readonly #retries = new StepRetries();
   #health: HealthState | undefined;
   readonly #hooks: TaskHooks;
@@ -176,7 +177,7 @@ export class TaskRunner {
       postStart: this.#hooks.postStartOf(this.#task),
       preStopFailure: this.#hooks.preStopFailure,
       isChecked: this.#isChecked,
-      isPrepared: this.#isPrepared,
+      isPrepared: this.#earlySetup !== undefined,
       nowMs: this.#ports.nowMs(),
     };
   }
@@ -233,6 +234,9 @@ export class TaskRunner {
   #report(status: TaskStatus): void {
     this.#log.debug({ from: this.#status.state, to: status.state, err: status.err }, 'task state changed');
     this.#status = status;
+    if (isTerminalState(status.state)) {
+      this.#earlySetup?.abort();
+    }
     const imageDigest = this.#images.digest;
     // The node waits for the result of a proposed digest, and an update for a prepared task.
     const isUrgent =
@@ -311,12 +315,13 @@ export class TaskRunner {
 
   /** Sets up the container while its predecessor stops. Errors are reported when they recur during the start. */
   async #makeReady(): Promise<void> {
-    this.#isPrepared = true;
+    this.#earlySetup = new AbortController();
+    const { signal } = this.#earlySetup;
     const id = this.containerId ?? '';
     await this.#ports.networkReady();
     const setup = this.#starts(async () => {
       if (!this.#isObsolete() && this.#task.desiredState === 'ready') {
-        await this.#fenced(() => this.#ports.containers.prepare(id));
+        await this.#fenced(() => this.#ports.containers.prepare(id, signal));
       }
     });
     await setup.catch((error: unknown) => {
