@@ -12,6 +12,7 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound } from '../../connection/errors.ts';
 import { note, shortId } from '../../terminal/output.ts';
+import { servicesOf } from '../../wait/stack-deploy.ts';
 import { outputWriter } from '../build/build-events.ts';
 import type { BuildLine } from '../build/build.ts';
 import { buildOnCluster, usesCluster, type BuildPlacement } from '../build/cluster-build.ts';
@@ -166,10 +167,6 @@ async function preflight({ connection, stack, input }: Deploy, planOptions: obje
       'the managers are too old to run locally built images; upgrade them, or push the images and deploy with --no-build',
     );
   }
-}
-
-async function servicesOf({ client }: Connection, stack: string): Promise<readonly ServiceView[]> {
-  return (await client.call('listServices', { query: { stack } })).items;
 }
 
 /** Returns the digest references that services run, by image name. */
