@@ -57,24 +57,31 @@ test(
   },
 );
 
-test('a task that is shut down before it starts leaves no process behind', { timeout: 120_000 }, async () => {
-  const docker = (command: string, ...args: string[]): Promise<string> =>
-    fixture.dockerOk('h1', command, ...args);
-  const create = 'service create --detach --name delayed --restart-delay 1h --constraint node.role==manager';
-  await docker(create, fixture.image, 'false');
-  onTestFinished(async () => void (await docker('service rm delayed')));
-  const hasProcess = async (id: string): Promise<boolean> =>
-    (await run(['pgrep', '-f', `conmon.*${id}`])).exitCode === 0;
-  const wait = { timeout: 30_000, interval: 250 };
-  // The node sets up the next container during the restart delay.
-  const container = await vi.waitFor(async () => {
-    const task = await docker('service ps --quiet --filter desired-state=ready delayed');
-    const id = await docker('inspect --format {{.Status.ContainerStatus.ContainerID}}', task);
-    expect(id).toMatch(/^[0-9a-f]{64}$/);
-    expect(await hasProcess(id)).toBe(true);
-    return id;
-  }, wait);
+test.each([
+  { name: 'updated', change: ['update', '--detach', '--args', 'sleep 1000'] },
+  { name: 'removed', change: ['rm'] },
+])(
+  'a waiting task leaves no process behind when its service is $name',
+  { timeout: 120_000 },
+  async ({ name, change }) => {
+    const docker = (command: string, ...args: string[]): Promise<string> =>
+      fixture.dockerOk('h1', command, ...args);
+    const create = `service create --detach --name ${name} --restart-delay 1h --constraint node.role==manager`;
+    await docker(create, fixture.image, 'false');
+    onTestFinished(async () => void (await fixture.docker('h1', 'service', 'rm', name)));
+    const hasProcess = async (id: string): Promise<boolean> =>
+      (await run(['pgrep', '-f', `conmon.*${id}`])).exitCode === 0;
+    const wait = { timeout: 30_000, interval: 250 };
+    // The node sets up the next container during the restart delay.
+    const container = await vi.waitFor(async () => {
+      const task = await docker('service ps --quiet --filter desired-state=ready', name);
+      const id = await docker('inspect --format {{.Status.ContainerStatus.ContainerID}}', task);
+      expect(id).toMatch(/^[0-9a-f]{64}$/);
+      expect(await hasProcess(id)).toBe(true);
+      return id;
+    }, wait);
 
-  await docker('service update --detach delayed --args', 'sleep 1000');
-  await expect.poll(() => hasProcess(container), wait).toBe(false);
-});
+    await docker('service', ...change, name);
+    await expect.poll(() => hasProcess(container), wait).toBe(false);
+  },
+);
