@@ -177,7 +177,22 @@ describe.skipIf(skipReason !== undefined)('under systemd', () => {
       'until grep -q "^oom_kill [1-9]" /sys/fs/cgroup/memory.events',
       'do (dd if=/dev/zero bs=48M count=1 | sleep 1000000 &); sleep 0.5; done',
     ].join('; ');
-    await docker('run', '-d', '--name', 'hog', 'busybox', 'sh', '-c', hog);
+    // The kernel evicts file pages before it kills. A hog that waits for its code to be read again stops growing.
+    const fromMemory =
+      'cp /bin/busybox /ram && /ram/busybox --install /ram && PATH=/ram exec /ram/sh -c "$0"';
+    await docker(
+      'run',
+      '-d',
+      '--name',
+      'hog',
+      '--tmpfs',
+      '/ram:exec',
+      'busybox',
+      'sh',
+      '-c',
+      fromMemory,
+      hog,
+    );
     onTestFinished(async () => void (await docker('rm', '-f', 'hog')));
     expect(await docker('wait', 'hog')).toBe('0');
     expect(await daemons()).toEqual(before);
