@@ -118,7 +118,7 @@ async function run(config: AgentConfig): Promise<void> {
   log.info({ version: PRODUCT_VERSION, socket: paths.apiSocket }, 'swarmd is ready');
   await waitForStopSignal(log);
   host.service.stopping();
-  const isShutdown = await isHostShuttingDown(host.service);
+  const isShutdown = await isHostShuttingDown(host.service, log);
   log.info({}, isShutdown ? 'the host is shutting down; stopping containers' : 'leaving containers running');
   if (!isShutdown) {
     setTimeout(() => {

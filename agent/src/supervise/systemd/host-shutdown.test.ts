@@ -4,10 +4,10 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { isProcessAlive, recordProcess } from '../host/process-record.ts';
-import { stopForShutdown, isShutdownPending, type StopTarget } from './host-shutdown.ts';
+import { stopForShutdown, isHostShuttingDown, isShutdownPending, type StopTarget } from './host-shutdown.ts';
 
 const NO_PROCESS = { pid: 0, startTicks: '' };
 const children: ChildProcess[] = [];
@@ -75,4 +75,15 @@ test.each([
   ['', false],
 ])('interprets the shutdown.target properties %j as %s', (properties, expected) => {
   expect(isShutdownPending(properties)).toBe(expected);
+});
+
+test.each([
+  { query: 'succeeds', run: () => Promise.resolve('Job=7'), isShutdown: true, warnings: 0 },
+  { query: 'fails', run: () => Promise.reject(new Error('timed out')), isShutdown: false, warnings: 1 },
+])('renews the stop timeout after the query to systemd $query', async ({ run, isShutdown, warnings }) => {
+  const service = { ...fakeNotifier(), isEnabled: true };
+  const warn = vi.fn<() => void>();
+  expect(await isHostShuttingDown(service, { warn }, run)).toBe(isShutdown);
+  expect(warn).toHaveBeenCalledTimes(warnings);
+  expect(service.events).toEqual(['30 s more']);
 });

@@ -4,13 +4,15 @@ import { join } from 'node:path';
 import { runChecked } from '@skep/io/process';
 import { pollUntil } from '@skep/io/timers';
 import { parseProcStat } from '@skep/kernel';
+import type { Logger } from 'pino';
 
 import type { ContainerApi } from '../../engine/api/container-api.ts';
 import { parseSignal } from '../../engine/state/signals.ts';
 import { isProcessAlive, recordProcess, type ProcessRecord } from '../host/process-record.ts';
 import type { SystemdNotifier } from './notifier.ts';
 
-const SYSTEMCTL_TIMEOUT_MS = 5_000;
+/** systemd is busy during a shutdown. Without its response, the containers would lose their grace periods. */
+const SYSTEMCTL_TIMEOUT_MS = 25_000;
 const POLL_MS = 50;
 const SIGTERM = 15;
 const SIGKILL = 9;
@@ -29,15 +31,24 @@ export function isShutdownPending(properties: string): boolean {
 }
 
 /** Whether this service is stopping because the host is shutting down. */
-export async function isHostShuttingDown(service: Pick<SystemdNotifier, 'isEnabled'>): Promise<boolean> {
+export async function isHostShuttingDown(
+  service: Pick<SystemdNotifier, 'isEnabled' | 'extendTimeout'>,
+  log: Pick<Logger, 'warn'>,
+  run: typeof runChecked = runChecked,
+): Promise<boolean> {
   if (!service.isEnabled) {
     return false;
   }
   const args = ['show', '--property', 'Job,ActiveState', 'shutdown.target'];
-  return runChecked('systemctl', args, { timeoutMs: SYSTEMCTL_TIMEOUT_MS }).then(
-    isShutdownPending,
-    () => false,
-  );
+  try {
+    return isShutdownPending(await run('systemctl', args, { timeoutMs: SYSTEMCTL_TIMEOUT_MS }));
+  } catch (err) {
+    log.warn({ err }, 'failed to check whether the host is shutting down');
+    return false;
+  } finally {
+    // The query must not use up the time that swarmd needs to stop.
+    service.extendTimeout(EXTENSION_MS);
+  }
 }
 
 /** A running container and its stop settings. */
