@@ -1,3 +1,4 @@
+import { resolvesWithin } from '@skep/io/timers';
 import { clusterReservedPorts, type ReservedPort } from '@skep/model';
 import { WirePortSettings } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -15,17 +16,12 @@ import {
 import type { PortPolicy } from './host-ports.ts';
 import { observeConfiguredSsh } from './ssh-config.ts';
 
+const SavedAddress = z.object({ protocol: z.string(), port: z.int(), address: z.string().optional() });
 /** Parsing drops the fields that are not persisted. No time is stored, so each delay starts again with swarmd. */
 const ReservedPortsFile = z.object({
   settings: WirePortSettings.omit({ publishIpv6: true }).strip(),
-  claims: z.array(
-    z.object({
-      purpose: z.enum(['ssh', 'process']),
-      protocol: z.string(),
-      port: z.int(),
-      address: z.string().optional(),
-    }),
-  ),
+  claims: z.array(SavedAddress.extend({ purpose: z.enum(['ssh', 'process']) })),
+  configuredSsh: z.array(SavedAddress).default([]),
 });
 type ReservedPortsFile = z.infer<typeof ReservedPortsFile>;
 
@@ -38,8 +34,11 @@ export interface ReservedPortsOptions {
   readonly proxyRunDir?: string;
 }
 
+const HOST = { listenerFingerprint, observeListeners, observeConfiguredSsh };
 const POLL_MS = 3000;
 const SSH_CONFIG_INTERVAL_MS = 60_000;
+/** systemd can be slow during boot. After this time, the start continues with the saved SSH configuration. */
+const SSH_CONFIG_WAIT_MS = 5000;
 
 /**
  * Tracks the ports that this host must not publish: those of Skep, of the cluster's settings and of the host's daemons.
@@ -48,6 +47,7 @@ const SSH_CONFIG_INTERVAL_MS = 60_000;
 export class ReservedPorts implements PortPolicy {
   readonly #options: ReservedPortsOptions;
   readonly #onChange: () => void;
+  readonly #host: typeof HOST;
   readonly #file: StateFile<ReservedPortsFile>;
   readonly #scans = new CoalescingRunner(() => this.#scan(), 'the network manager is shut down');
   #settings: ReservedPortsFile['settings'] = {};
@@ -59,12 +59,14 @@ export class ReservedPorts implements PortPolicy {
   #fingerprint: string | undefined;
   #listeners: readonly HostListener[] = [];
   #configuredSsh: readonly ListenAddress[] = [];
-  #configuredAtMs = Number.NEGATIVE_INFINITY;
-  #isFailing = false;
+  #sshQueryDueAtMs = 0;
+  #sshQuery: Promise<void> | undefined;
+  readonly #failing = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
 
   /** `onChange` is called when the ports of the host's daemons have changed. */
-  constructor(options: ReservedPortsOptions, onChange: () => void) {
+  constructor(options: ReservedPortsOptions, onChange: () => void, host: typeof HOST = HOST) {
+    this.#host = host;
     this.#options = options;
     this.#onChange = onChange;
     this.#file = new StateFile(options.stateDir, 'reserved-ports.json', ReservedPortsFile);
@@ -72,14 +74,16 @@ export class ReservedPorts implements PortPolicy {
 
   async start(): Promise<void> {
     try {
-      const saved = this.#file.read() ?? { settings: {}, claims: [] };
+      const saved = this.#file.read() ?? { settings: {}, claims: [], configuredSsh: [] };
       this.#settings = saved.settings;
       this.#claims = saved.claims;
+      this.#configuredSsh = saved.configuredSsh;
       this.#saved = JSON.stringify(saved);
     } catch (err) {
       this.#options.logger.warn({ err }, 'failed to read the saved reserved ports');
     }
     await this.#scans.run();
+    await resolvesWithin(Promise.resolve(this.#sshQuery), SSH_CONFIG_WAIT_MS);
     this.#timer = setInterval(() => this.#scanSoon(), POLL_MS).unref();
   }
 
@@ -122,16 +126,16 @@ export class ReservedPorts implements PortPolicy {
         this.#conflicts.delete(key);
       }
     }
-    try {
-      await this.#observe([...contested, ...this.#claims.map(portKeyOf)]);
-      this.#isFailing = false;
-    } catch (err) {
-      this.#options.logger[this.#isFailing ? 'debug' : 'warn'](
-        { err },
-        'failed to list the listening ports of the host',
-      );
-      this.#isFailing = true;
+    await this.#attempt('list the listening ports of the host', () =>
+      this.#observe([...contested, ...this.#claims.map(portKeyOf)]),
+    );
+    if (performance.now() >= this.#sshQueryDueAtMs) {
+      this.#sshQuery ??= this.#querySsh();
     }
+    this.#updateClaims(contested);
+  }
+
+  #updateClaims(contested: ReadonlySet<string>): void {
     this.#claims = nextClaims(this.#claims, {
       listeners: this.#listeners,
       configuredSsh: this.#configuredSsh,
@@ -149,15 +153,38 @@ export class ReservedPorts implements PortPolicy {
   /** Finding the process of a socket is expensive, so it is done only after a listener has changed. */
   async #observe(watched: readonly string[]): Promise<void> {
     const udpPorts = watched.filter((key) => key.startsWith('udp/')).map((key) => Number(key.split('/')[1]));
-    const fingerprint = await listenerFingerprint(new Set(udpPorts));
-    const hasChanged = fingerprint !== this.#fingerprint;
-    if (hasChanged) {
-      this.#listeners = await observeListeners(this.#options.proxyRunDir);
+    const fingerprint = await this.#host.listenerFingerprint(new Set(udpPorts));
+    if (fingerprint !== this.#fingerprint) {
+      this.#listeners = await this.#host.observeListeners(this.#options.proxyRunDir);
       this.#fingerprint = fingerprint;
+      this.#sshQueryDueAtMs = 0;
     }
-    if (hasChanged || performance.now() - this.#configuredAtMs >= SSH_CONFIG_INTERVAL_MS) {
-      this.#configuredAtMs = performance.now();
-      this.#configuredSsh = await observeConfiguredSsh();
+  }
+
+  /** After a failure, the last known configuration applies, and the next scan queries again. */
+  async #querySsh(): Promise<void> {
+    this.#sshQueryDueAtMs = performance.now() + SSH_CONFIG_INTERVAL_MS;
+    const isKnown = await this.#attempt('read the configuration of the SSH server', async () => {
+      this.#configuredSsh = await this.#host.observeConfiguredSsh();
+    });
+    this.#sshQuery = undefined;
+    if (!isKnown) {
+      this.#sshQueryDueAtMs = 0;
+    } else if (!this.#scans.isClosed) {
+      this.#updateClaims(new Set());
+    }
+  }
+
+  /** Returns whether `work` succeeded. Only the first of consecutive failures is a warning. */
+  async #attempt(action: string, work: () => Promise<void>): Promise<boolean> {
+    try {
+      await work();
+      this.#failing.delete(action);
+      return true;
+    } catch (err) {
+      this.#options.logger[this.#failing.has(action) ? 'debug' : 'warn']({ err }, `failed to ${action}`);
+      this.#failing.add(action);
+      return false;
     }
   }
 
@@ -166,7 +193,11 @@ export class ReservedPorts implements PortPolicy {
       ...clusterReservedPorts(this.#settings),
       ...claimedPorts(this.#claims, this.#configuredSsh),
     ];
-    const content = ReservedPortsFile.parse({ settings: this.#settings, claims: this.#claims });
+    const content = ReservedPortsFile.parse({
+      settings: this.#settings,
+      claims: this.#claims,
+      configuredSsh: this.#configuredSsh,
+    });
     if (JSON.stringify(content) !== this.#saved) {
       this.#saved = JSON.stringify(content);
       try {

@@ -3,14 +3,15 @@ import { existsSync } from 'node:fs';
 import { glob, readFile, readlink } from 'node:fs/promises';
 import { resolve } from 'node:path';
 
-import { formatIp, parseHostPort, parseIp } from '@skep/kernel';
+import { SwarmError, formatIp, parseHostPort, parseIp } from '@skep/kernel';
 
 import { runChild } from '../kernel/child.ts';
 import type { ListenAddress } from './host-listeners.ts';
 
 const UNITS = ['ssh.socket', 'sshd.socket', 'ssh.service', 'sshd.service'];
 const SSH_PORT = 22;
-const SYSTEMCTL_TIMEOUT_MS = 5000;
+/** systemd does not respond while it reloads its units, which is slow on a busy host. */
+const SYSTEMCTL_TIMEOUT_MS = 60_000;
 
 /** Returns no address if the server is disabled, or if systemd does not manage this network namespace. */
 export async function observeConfiguredSsh(): Promise<ListenAddress[]> {
@@ -21,7 +22,14 @@ export async function observeConfiguredSsh(): Promise<ListenAddress[]> {
     return [];
   }
   const args = ['show', '--property=Id,UnitFileState,Listen', ...UNITS];
-  const { stdout } = await runChild({ command: 'systemctl', args, timeoutMs: SYSTEMCTL_TIMEOUT_MS });
+  const { exitCode, stdout, stderr } = await runChild({
+    command: 'systemctl',
+    args,
+    timeoutMs: SYSTEMCTL_TIMEOUT_MS,
+  });
+  if (exitCode !== 0) {
+    throw new SwarmError('unavailable', `systemctl failed: ${stderr.trim()}`);
+  }
   return configuredSsh(stdout, '/etc/ssh');
 }
 

@@ -112,6 +112,12 @@ describe.skipIf(!existsSync(LEFT_AT) || boot !== '2')('after a reboot', () => {
     expect(await property('haproxy', 'ActiveState')).toBe('active');
   });
 
+  test('reads the configuration of the SSH server during boot', async () => {
+    const journal = await journalOf('skep');
+    expect(journal).toContain('swarmd is ready');
+    expect(journal).not.toContain('failed to read the configuration of the SSH server');
+  });
+
   test('stopped the containers with their stop signal and grace period', async () => {
     expect(await docker('exec', 'database', 'cat', '/data/goodbye')).toBe('flushed');
     const journal = await journalOf('skep', -1);
