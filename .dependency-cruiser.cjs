@@ -314,8 +314,8 @@ module.exports = {
         path: '^(libs|apps)/[^/]+/src/(?!index\\.ts$)',
         pathNot: [
           '^$1/$2/',
-          '^libs/controlplane/src/driver/thread/raft-thread\\.ts$',
-          '^libs/controlplane/src/(parts|[^/]+/index)\\.ts$',
+          '^libs/controlplane/src/consensus/driver/thread/raft-thread\\.ts$',
+          '^libs/controlplane/src/(parts|testing/index|[^/]+/[^/]+/index)\\.ts$',
           '^libs/orchestrator/src/(checkers/index\\.ts$|control/)',
           '^libs/buildkit/src/patterns/index\\.ts$',
           '^libs/oci/src/(confined|tar|core/reference)\\.ts$',
@@ -346,14 +346,17 @@ module.exports = {
       comment: 'The CLI reads backups without a cluster. For everything else, it uses the API.',
       severity: 'error',
       from: { path: '^apps/cli/', pathNot: TESTS },
-      to: { path: '^libs/controlplane/', pathNot: '^libs/controlplane/src/offline/index\\.ts$' },
+      to: { path: '^libs/controlplane/', pathNot: '^libs/controlplane/src/features/offline/index\\.ts$' },
     },
     {
       name: 'controlplane-core-without-compose',
       comment: 'The Raft thread and the other entry points must not load the Compose parser.',
       severity: 'error',
-      from: { path: '^libs/controlplane/src/', pathNot: ['^libs/controlplane/src/(stacks|gitops)/', TESTS] },
-      to: { path: '^libs/(compose/|controlplane/src/(stacks|gitops)/)' },
+      from: {
+        path: '^libs/controlplane/src/',
+        pathNot: ['^libs/controlplane/src/features/(stacks|gitops)/', TESTS],
+      },
+      to: { path: '^libs/(compose/|controlplane/src/features/(stacks|gitops)/)' },
     },
     {
       name: 'pure-packages-do-no-io',

@@ -56,8 +56,8 @@ const PROGRAMS = {
     folder: 'apps/manager',
     entries: {
       manager: 'src/main.ts',
-      'raft-thread': '../../libs/controlplane/src/driver/thread/raft-thread.ts',
-      'compose-worker': '../../libs/controlplane/src/stacks/compose-worker.ts',
+      'raft-thread': '../../libs/controlplane/src/consensus/driver/thread/raft-thread.ts',
+      'compose-worker': '../../libs/controlplane/src/features/stacks/compose-worker.ts',
       'prisma-client': 'src/history/prisma-client.ts',
     },
   },

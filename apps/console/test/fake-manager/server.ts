@@ -20,7 +20,7 @@ async function bundle(): Promise<string> {
   const { outputFiles } = await build({
     entryPoints: {
       manager: join(import.meta.dirname, 'manager.ts'),
-      'compose-worker': join(ROOT, 'libs/controlplane/src/stacks/compose-worker.ts'),
+      'compose-worker': join(ROOT, 'libs/controlplane/src/features/stacks/compose-worker.ts'),
     },
     outdir: OUT,
     outExtension: { '.js': '.mjs' },

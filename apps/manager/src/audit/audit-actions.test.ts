@@ -63,7 +63,7 @@ test('a rejected request is audited under the same action as a successful one', 
   const root = join(import.meta.dirname, '..');
   const sources = readdirSync(root, { recursive: true, encoding: 'utf8' })
     .filter((path) => /^(?:http|auth)\/.*(?<!\.test)\.ts$/.test(path))
-    .concat('../../../libs/controlplane/src/stacks/stack-deployer.ts')
+    .concat('../../../libs/controlplane/src/features/stacks/stack-deployer.ts')
     .map((path) => readFileSync(join(root, path), 'utf8'))
     .join();
   const operations = (Object.keys(ENDPOINTS) as Operation[]).filter(

@@ -2,14 +2,14 @@ import { randomBytes } from 'node:crypto';
 
 import { processTimers } from '@skep/io/timers';
 
-import { HostClient } from '../broker/host-client.ts';
-import type { LeaderStreams } from '../broker/leader-streams.ts';
-import { CaRotationController, type CaRotationPorts } from '../ca-rotation/rotation-controller.ts';
-import { caRotationEnv } from '../ca-rotation/rotation-env.ts';
-import { ControllerLoop, type LoopLog } from '../leadership/controller.ts';
-import type { LeaderDuty } from '../leadership/leadership.ts';
-import type { Replica } from '../state/replica.ts';
-import type { ComponentPorts } from '../state/state-access.ts';
+import { HostClient } from '../cluster/broker/host-client.ts';
+import type { LeaderStreams } from '../cluster/broker/leader-streams.ts';
+import { CaRotationController, type CaRotationPorts } from '../cluster/ca-rotation/rotation-controller.ts';
+import { caRotationEnv } from '../cluster/ca-rotation/rotation-env.ts';
+import { ControllerLoop, type LoopLog } from '../consensus/leadership/controller.ts';
+import type { LeaderDuty } from '../consensus/leadership/leadership.ts';
+import type { Replica } from '../consensus/state/replica.ts';
+import type { ComponentPorts } from '../consensus/state/state-access.ts';
 
 /** Covers a renewal, and the wait for the node's manager and proxy. */
 const REQUEST_TIMEOUT_MS = 45_000;

@@ -6,14 +6,14 @@ import { errorMessage } from '@skep/kernel';
 import { NODE_FILE, RAFT_FILE, identityDigest } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { readNodeIdentity, type NodeIdentity } from '../ca/identity-files.ts';
+import { readNodeIdentity, type NodeIdentity } from '../cluster/ca/identity-files.ts';
 import {
   ControllerLoop,
   type Controller,
   type ControllerPorts,
   type Term,
-} from '../leadership/controller.ts';
-import type { Replica } from '../state/replica.ts';
+} from '../consensus/leadership/controller.ts';
+import type { Replica } from '../consensus/state/replica.ts';
 
 const POLL_MS = 5_000;
 /** A CA rotation waits for each manager to load its files. */

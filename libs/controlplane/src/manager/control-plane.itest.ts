@@ -14,11 +14,11 @@ import {
   type AgentMessage,
 } from '@skep/wire';
 
-import type { ControlPlane } from '../api/control-plane-api.ts';
-import type { UpdateContext } from '../state/state-access.ts';
+import type { UpdateContext } from '../consensus/state/state-access.ts';
 import { FakeAgent } from '../testing/fake-agent.ts';
 import { TestCluster, newNodeKey, requestCertificate, type JoinedNode } from '../testing/test-cluster.ts';
 import { dialChannel } from '../transport/dial-channel.ts';
+import type { ControlPlane } from './api/control-plane-api.ts';
 
 let cluster: TestCluster | undefined;
 let agents: FakeAgent[] = [];

@@ -3,37 +3,37 @@ import { SwarmError, defined, errorMessage, formatHostPort, hostOf, withPort } f
 import type { HistoryEntry, NodeRole } from '@skep/model';
 import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
-import type { ControlPlane, ServerCertificate } from '../api/control-plane-api.ts';
-import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
-import type { ClusterBackups } from '../backups/cluster-backups.ts';
-import { createBackup, type Backup } from '../backups/create-backup.ts';
 import type {
   ForwardedResponse,
   ForwardedRequest,
   ForwardedRequestHandler,
-} from '../broker/channel-messages.ts';
-import { nodeVolumes, type NodeVolumes } from '../broker/node-volumes.ts';
-import type { StreamChannel, StreamRequest } from '../broker/stream-api.ts';
-import { openRemoteStream } from '../broker/stream-relay.ts';
-import type { NodeIdentity } from '../ca/identity-files.ts';
-import type { UsageView } from '../dispatcher/nodes/usage-cache.ts';
-import { assertNotDiverged } from '../divergence/diagnostics.ts';
-import type { RaftStatus } from '../driver/raft-handle.ts';
-import type { ImageResolver } from '../images/image-resolver.ts';
-import type { DutyRole, LeaderDuty } from '../leadership/leadership.ts';
+} from '../cluster/broker/channel-messages.ts';
+import { nodeVolumes, type NodeVolumes } from '../cluster/broker/node-volumes.ts';
+import type { StreamChannel, StreamRequest } from '../cluster/broker/stream-api.ts';
+import { openRemoteStream } from '../cluster/broker/stream-relay.ts';
+import type { NodeIdentity } from '../cluster/ca/identity-files.ts';
+import type { UsageView } from '../cluster/dispatcher/nodes/usage-cache.ts';
+import { assertNotDiverged } from '../cluster/divergence/diagnostics.ts';
+import type { ImageResolver } from '../cluster/images/image-resolver.ts';
+import { remoteLeader, notLeaderError, type ControlPlaneStatus } from '../cluster/membership/manager-list.ts';
+import { NodeAdmin, rotateToken } from '../cluster/membership/node-admin.ts';
+import type { PackageStore } from '../cluster/upgrades/package-store.ts';
+import type { RaftStatus } from '../consensus/driver/raft-handle.ts';
+import type { DutyRole, LeaderDuty } from '../consensus/leadership/leadership.ts';
+import { catchUp } from '../consensus/state/catch-up.ts';
+import { objectIds } from '../consensus/state/object-ids.ts';
+import type { UpdateContext, UpdateResult } from '../consensus/state/state-access.ts';
+import type { ClusterBackups } from '../features/backups/cluster-backups.ts';
+import { createBackup, type Backup } from '../features/backups/create-backup.ts';
 import { Listeners } from '../listeners.ts';
-import { remoteLeader, notLeaderError, type ControlPlaneStatus } from '../membership/manager-list.ts';
-import { NodeAdmin, rotateToken } from '../membership/node-admin.ts';
-import { readOrCreateIdentity, type Bootstrap, finishBootstrap } from '../startup/bootstrap.ts';
-import { finishForcedStart } from '../startup/forced-start.ts';
-import { catchUp } from '../state/catch-up.ts';
-import { objectIds } from '../state/object-ids.ts';
-import type { UpdateContext, UpdateResult } from '../state/state-access.ts';
-import type { PackageStore } from '../upgrades/package-store.ts';
 import { watchAddress } from './address-watch.ts';
+import type { ControlPlane, ServerCertificate } from './api/control-plane-api.ts';
+import type { ControlPlaneOptions } from './api/control-plane-options.ts';
 import { watchCertificate } from './certificate-watch.ts';
 import { ManagerComponents, type ManagerConfig } from './manager-components.ts';
 import { serveChannels } from './serve-channels.ts';
+import { readOrCreateIdentity, type Bootstrap, finishBootstrap } from './startup/bootstrap.ts';
+import { finishForcedStart } from './startup/forced-start.ts';
 
 const REPLAY_TIMEOUT_MS = 10 * 60_000;
 

@@ -1,13 +1,13 @@
 import { processTimers } from '@skep/io/timers';
 
-import { DrillRunner, type DrillPorts } from '../backups/drill/drill-runner.ts';
-import { ScratchCollector } from '../backups/drill/scratch-volumes.ts';
-import { HostClient } from '../broker/host-client.ts';
-import type { LeaderStreams } from '../broker/leader-streams.ts';
-import type { Dispatcher } from '../dispatcher/dispatcher.ts';
-import { ControllerLoop, type LoopLog } from '../leadership/controller.ts';
-import type { LeaderDuty } from '../leadership/leadership.ts';
-import type { ComponentPorts } from '../state/state-access.ts';
+import { HostClient } from '../cluster/broker/host-client.ts';
+import type { LeaderStreams } from '../cluster/broker/leader-streams.ts';
+import type { Dispatcher } from '../cluster/dispatcher/dispatcher.ts';
+import { ControllerLoop, type LoopLog } from '../consensus/leadership/controller.ts';
+import type { LeaderDuty } from '../consensus/leadership/leadership.ts';
+import type { ComponentPorts } from '../consensus/state/state-access.ts';
+import { DrillRunner, type DrillPorts } from '../features/backups/drill/drill-runner.ts';
+import { ScratchCollector } from '../features/backups/drill/scratch-volumes.ts';
 
 /** The commit or removal of a large volume takes a while. */
 const REQUEST_TIMEOUT_MS = 300_000;

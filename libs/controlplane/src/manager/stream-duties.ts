@@ -1,14 +1,14 @@
 import { processTimers } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 
-import { LeaderStreams } from '../broker/leader-streams.ts';
-import type { LeaderStreamPorts } from '../broker/stream-ports.ts';
-import type { Dispatcher } from '../dispatcher/dispatcher.ts';
-import { ControllerLoop, type LoopLog } from '../leadership/controller.ts';
-import type { LeaderDuty } from '../leadership/leadership.ts';
-import { OneOffController } from '../one-off/one-off-controller.ts';
-import type { Replica } from '../state/replica.ts';
-import type { ComponentPorts } from '../state/state-access.ts';
+import { LeaderStreams } from '../cluster/broker/leader-streams.ts';
+import type { LeaderStreamPorts } from '../cluster/broker/stream-ports.ts';
+import type { Dispatcher } from '../cluster/dispatcher/dispatcher.ts';
+import { ControllerLoop, type LoopLog } from '../consensus/leadership/controller.ts';
+import type { LeaderDuty } from '../consensus/leadership/leadership.ts';
+import type { Replica } from '../consensus/state/replica.ts';
+import type { ComponentPorts } from '../consensus/state/state-access.ts';
+import { OneOffController } from '../features/one-off/one-off-controller.ts';
 
 /** Creates the leader's streams to the nodes, and the duty that runs one-off tasks. */
 export function streamDuties(

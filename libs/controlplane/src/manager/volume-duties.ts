@@ -3,17 +3,17 @@ import { SwarmError } from '@skep/kernel';
 import { restoredLabels } from '@skep/orchestrator/control/stack-restore/stack-copy';
 import type { Logger } from 'pino';
 
-import type { ControlPlane } from '../api/control-plane-api.ts';
-import { withoutDrills } from '../backups/drill/scratch-volumes.ts';
-import { HostClient } from '../broker/host-client.ts';
-import type { LeaderStreams } from '../broker/leader-streams.ts';
-import type { Dispatcher } from '../dispatcher/dispatcher.ts';
-import { ControllerLoop } from '../leadership/controller.ts';
-import type { Replica } from '../state/replica.ts';
-import type { ComponentPorts } from '../state/state-access.ts';
-import { InventoryController, type InventoryPorts } from '../volumes/inventory-controller.ts';
-import { TransferController } from '../volumes/transfer-controller.ts';
-import type { StageRequest, StagedVolume, TransferPorts } from '../volumes/transfer-work.ts';
+import { HostClient } from '../cluster/broker/host-client.ts';
+import type { LeaderStreams } from '../cluster/broker/leader-streams.ts';
+import type { Dispatcher } from '../cluster/dispatcher/dispatcher.ts';
+import { ControllerLoop } from '../consensus/leadership/controller.ts';
+import type { Replica } from '../consensus/state/replica.ts';
+import type { ComponentPorts } from '../consensus/state/state-access.ts';
+import { withoutDrills } from '../features/backups/drill/scratch-volumes.ts';
+import { InventoryController, type InventoryPorts } from '../features/volumes/inventory-controller.ts';
+import { TransferController } from '../features/volumes/transfer-controller.ts';
+import type { StageRequest, StagedVolume, TransferPorts } from '../features/volumes/transfer-work.ts';
+import type { ControlPlane } from './api/control-plane-api.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000;
 

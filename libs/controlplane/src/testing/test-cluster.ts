@@ -14,8 +14,8 @@ import { reservePort, until } from '@skep/kernel/testing';
 import { SESSION_LEVEL } from '@skep/model';
 import { encodeFrame, decodeFrame, ErrorRecordSchema, RPC_TABLE, type RpcRequest } from '@skep/wire';
 
-import type { ControlPlane } from '../api/control-plane-api.ts';
-import type { ControlPlaneOptions } from '../api/control-plane-options.ts';
+import type { ControlPlane } from '../manager/api/control-plane-api.ts';
+import type { ControlPlaneOptions } from '../manager/api/control-plane-options.ts';
 import { createControlPlane } from '../manager/control-plane.ts';
 import type { TlsMaterial } from '../transport/tls-options.ts';
 

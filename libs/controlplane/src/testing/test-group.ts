@@ -11,9 +11,9 @@ import { pino } from 'pino';
 
 import { newObjectId } from '@skep/kernel';
 
-import { createRootCa, issueNodeCertificate, type RootCa } from '../ca/authority.ts';
-import { createRaftHandle } from '../driver/raft-client.ts';
-import type { RaftHandle, RaftOrigin, RaftStartOptions } from '../driver/raft-handle.ts';
+import { createRootCa, issueNodeCertificate, type RootCa } from '../cluster/ca/authority.ts';
+import { createRaftHandle } from '../consensus/driver/raft-client.ts';
+import type { RaftHandle, RaftOrigin, RaftStartOptions } from '../consensus/driver/raft-handle.ts';
 import type { TlsMaterial } from '../transport/tls-options.ts';
 
 const DAY_MS = 86_400_000;

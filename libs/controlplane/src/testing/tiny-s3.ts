@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 
 import type { BackupBucket } from '@skep/model';
 
-import { signedHeaders } from '../backups/storage/s3-signature.ts';
+import { signedHeaders } from '../features/backups/storage/s3-signature.ts';
 
 const KEY = { region: 'eu-west-1', accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'secret-of-the-bucket' };
 const PAGE = 3;

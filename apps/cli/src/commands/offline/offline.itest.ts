@@ -10,7 +10,10 @@ import { ArchiveFixture, backupOf, encryptBackup, entryOf, treeOf } from '@skep/
 import { CHUNK_BYTES } from '@skep/wire';
 
 const SWARM = join(import.meta.dirname, '../../../dist/swarm.mjs');
-const RELEASED = join(import.meta.dirname, '../../../../../libs/controlplane/src/backups/archive/testing');
+const RELEASED = join(
+  import.meta.dirname,
+  '../../../../../libs/controlplane/src/features/backups/archive/testing',
+);
 const PASSPHRASE = 'correct horse battery';
 const UNTAR = "tar -xp --numeric-owner --xattrs --xattrs-include='*' -C out";
 const RESTORE = 'swarm restore --advertise-addr 127.0.0.1';

@@ -5,12 +5,12 @@ import type { Clock, Timers } from '@skep/kernel';
 import type { ReadTx, WriteTx } from '@skep/store';
 import { pino } from 'pino';
 
-import { Dispatcher } from '../../dispatcher/dispatcher.ts';
-import type { CommittedBatch } from '../../driver/raft-handle.ts';
-import { leaderLoops } from '../../loops/leader-loops.ts';
-import { managerIds } from '../../membership/manager-list.ts';
-import { objectIds } from '../../state/object-ids.ts';
-import { Replica, type ReplicationPort } from '../../state/replica.ts';
+import { Dispatcher } from '../../cluster/dispatcher/dispatcher.ts';
+import { leaderLoops } from '../../cluster/loops/leader-loops.ts';
+import { managerIds } from '../../cluster/membership/manager-list.ts';
+import type { CommittedBatch } from '../../consensus/driver/raft-handle.ts';
+import { objectIds } from '../../consensus/state/object-ids.ts';
+import { Replica, type ReplicationPort } from '../../consensus/state/replica.ts';
 import { BridgedChannels } from '../../transport/bridge/bridged-channel.ts';
 import { EventLoopMeter } from './event-loop-meter.ts';
 

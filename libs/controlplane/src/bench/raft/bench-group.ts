@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pollUntil } from '@skep/io/timers';
 import { reservePort } from '@skep/kernel/testing';
 
-import type { RaftStartOptions, RaftStatus } from '../../driver/raft-handle.ts';
+import type { RaftStartOptions, RaftStatus } from '../../consensus/driver/raft-handle.ts';
 import { TestAuthority } from '../../testing/test-group.ts';
 
 /** Sends a command to a child process and waits for its response. Calls must not overlap. */

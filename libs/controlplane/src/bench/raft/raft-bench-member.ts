@@ -3,8 +3,8 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { errorMessage } from '@skep/kernel';
 import { pino } from 'pino';
 
-import { createRaftHandle } from '../../driver/raft-client.ts';
-import type { RaftStartOptions } from '../../driver/raft-handle.ts';
+import { createRaftHandle } from '../../consensus/driver/raft-client.ts';
+import type { RaftStartOptions } from '../../consensus/driver/raft-handle.ts';
 import { RESPONSE_BYTES, REQUEST_HEAD_BYTES } from './wire-load.ts';
 
 /** A benchmark member process: a replicated key-value table behind a plain TCP port. */

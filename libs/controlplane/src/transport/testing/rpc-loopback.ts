@@ -5,7 +5,7 @@ import { pino } from 'pino';
 import { processTimers } from '@skep/io/timers';
 import { RpcClient, type RpcClientPorts, type RpcSocket } from '@skep/wire';
 
-import { notLeader } from '../../leadership/leader-errors.ts';
+import { notLeader } from '../../consensus/leadership/leader-errors.ts';
 import type { Channel } from '../channel.ts';
 import { CloseSignal } from '../close-signal.ts';
 import { serveRpc, type RpcHandlers, type RpcServerPorts } from '../rpc-server.ts';

@@ -1,0 +1,39 @@
+import type { WriteTx } from '@skep/store';
+import { expect, test } from 'vitest';
+
+import { newNodeKey, silentLog } from '../../testing/test-cluster.ts';
+import type { Channel } from '../../transport/channel.ts';
+import { MiniCluster } from '../loops/testing/mini-cluster.ts';
+import { createRootCa } from './authority.ts';
+import { CertificateService, type CertificatePorts } from './certificate-service.ts';
+
+test('a ready node repeats the renewal of an expired certificate, but only with the newest key', async () => {
+  let nowMs = Date.UTC(2030, 0, 1);
+  const cluster = new MiniCluster();
+  cluster.addNode('a');
+  const root = await createRootCa(nowMs);
+  cluster.run((tx) => tx.patch('cluster', tx.cluster()?.id ?? '', { ca: { ...root, fingerprint: '' } }));
+  const service = new CertificateService({
+    clock: { nowMs: () => nowMs },
+    newId: cluster.newId,
+    log: silentLog,
+    managers: () => [],
+    clientCertificate: () => undefined,
+    view: (fn: (tx: unknown) => unknown) => fn(cluster.store.view()),
+    update: async (_context: unknown, fn: (tx: WriteTx) => unknown) => ({ value: cluster.run(fn) }),
+  } as unknown as CertificatePorts);
+  const renew = ({ csrPem }: { csrPem: string }, expiredPem?: string) =>
+    service.renew({ csrPem }, {
+      peer: { nodeId: 'a', isExpired: expiredPem !== undefined, certificatePem: expiredPem },
+      remoteAddress: '192.0.2.1',
+    } as Channel);
+
+  const [oldKey, newKey] = [await newNodeKey(), await newNodeKey()];
+  const { certificatePem: expired } = await renew(oldKey);
+  nowMs += 100 * 86_400_000;
+  await renew(newKey, expired);
+
+  await expect(renew(oldKey, expired)).rejects.toThrow('a newer one has been issued');
+  await expect(renew(await newNodeKey(), expired)).rejects.toThrow('a newer one has been issued');
+  expect((await renew(newKey, expired)).expiresAtMs).toBeGreaterThan(nowMs);
+});

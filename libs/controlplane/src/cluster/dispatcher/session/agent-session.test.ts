@@ -1,0 +1,160 @@
+import { hash } from 'node:crypto';
+
+import { SESSION_LEVEL, levelOf } from '@skep/model';
+import { AssignmentsAssembler, ManagerMessage, decodeFrame, type Assignments } from '@skep/wire';
+import { expect, test, vi } from 'vitest';
+
+import { HIGH_WATER_BYTES, type Channel } from '../../../transport/channel.ts';
+import { MemoryCluster } from '../testing/memory-cluster.ts';
+import { AgentSession } from './agent-session.ts';
+
+const OLD_LEVEL = levelOf('ingressProxy');
+const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
+
+/** A session of node n2 whose agent reads only in `drain`. */
+function connect(cluster: MemoryCluster, level = SESSION_LEVEL) {
+  const link = { queuedBytes: 0, queuedBytesMax: 0, frameBytesMax: 0, totalBytes: 0 };
+  const messages: ManagerMessage[] = [];
+  const send = (frame: Uint8Array): boolean => {
+    messages.push(decodeFrame(ManagerMessage, frame));
+    link.totalBytes += frame.length;
+    link.queuedBytes += frame.length;
+    link.queuedBytesMax = Math.max(link.queuedBytesMax, link.queuedBytes);
+    link.frameBytesMax = Math.max(link.frameBytesMax, frame.length);
+    return link.queuedBytes <= HIGH_WATER_BYTES;
+  };
+  const channel = { isOpen: true, send } as Channel;
+  const session = new AgentSession({
+    channel,
+    nodeId: 'n2',
+    sessionId: 's',
+    epoch: 1,
+    certificateRole: 'worker',
+    level,
+  });
+  const drain = (): Assignments[] => {
+    do {
+      link.queuedBytes = 0;
+      session.unblock();
+      session.flush(cluster.view);
+    } while (link.queuedBytes > 0);
+    const assembler = new AssignmentsAssembler();
+    return messages
+      .map((message) => (message.t === 'assignmentsPart' ? assembler.add(message) : message))
+      .filter((message) => message?.t === 'assignments');
+  };
+  return { session, link, messages, drain };
+}
+
+/** Each service has 32 routes, and all share a secret with 1,000 users. */
+function withSharedUsers(services: number): MemoryCluster {
+  const cluster = new MemoryCluster();
+  cluster.apply({ kind: 'node', index: 1, value: 0, isGone: false });
+  cluster.apply({ kind: 'secret', index: 1, value: 0, isGone: false });
+  cluster.secrets.get('secret1')!.data = new TextEncoder().encode(
+    range(1000)
+      .map((user) => `${String(user)}:password\n`)
+      .join(''),
+  );
+  range(services).forEach((index) => cluster.apply({ kind: 'service', index, value: 1, isGone: false }));
+  for (const { id, spec } of cluster.services.values()) {
+    spec.labels = Object.fromEntries(
+      range(32)
+        .map(String)
+        .flatMap((route) => [
+          [`skep.domain-r${route}`, `${id}.test/${route}`],
+          [`skep.domain-r${route}.basic-auth`, 's'],
+        ]),
+    );
+  }
+  return cluster;
+}
+
+const routesIn = (updates: readonly Assignments[]) =>
+  updates
+    .flatMap(({ changes }) => changes)
+    .flatMap((change) => (change.op === 'put' && change.kind === 'routes' ? change.value.routes : []));
+
+test('users that 960 routes share are sent once', () => {
+  const { link, drain } = connect(withSharedUsers(30));
+  const updates = drain();
+  expect(link.totalBytes).toBeLessThan(400_000);
+  expect(routesIn(updates).map(({ usersId }) => usersId)).toEqual(range(960).map(() => 'secret1'));
+  expect(updates[0]?.changes.filter(({ kind }) => kind === 'users')).toMatchObject([
+    {
+      id: 'secret1',
+      value: { digests: range(1000).map((user) => hash('sha256', `${String(user)}:password`)) },
+    },
+  ]);
+});
+
+test('an older agent gets the users with each route, and nothing that it does not know', () => {
+  const { messages, drain } = connect(withSharedUsers(1), OLD_LEVEL);
+  expect(routesIn(drain()).map(({ userDigests }) => userDigests?.length)).toEqual(range(32).map(() => 1000));
+  expect(/"(users|usersId|assignmentsPart)"/.test(JSON.stringify(messages))).toBe(false);
+});
+
+test.each<[Record<string, string>, string[][]]>([
+  [{ compress: 'true', hsts: 'true' }, [[], []]],
+  [{ maintenance: 'true' }, [['none'], []]],
+  [{ 'forward-auth': 'c.test', 'forward-auth-path': '/' }, [['none'], []]],
+  [{ 'forward-auth': 'c.test', 'forward-auth-path': '/', 'forward-auth-headers': 'a' }, [['none'], ['none']]],
+])('an older agent gets no middleware, and no open route that depends on it: %j', (options, allowLists) => {
+  const cluster = withSharedUsers(1);
+  const labels = Object.entries(options).map(([name, value]) => [`skep.domain.${name}`, value] as const);
+  for (const { spec } of cluster.services.values()) {
+    spec.labels = { 'skep.domain': 'a.test/Admin', 'skep.domain-b': 'b.test', ...Object.fromEntries(labels) };
+  }
+  const routes = routesIn(connect(cluster, OLD_LEVEL).drain());
+  expect(routes.map(({ allow }) => allow)).toEqual(allowLists);
+  expect(JSON.stringify(routes)).not.toMatch(/compress|hsts|maintenance|forward|spelling/);
+});
+
+test('an older agent gets all routes first, closed, if their users exceed a frame', () => {
+  const { link, drain } = connect(withSharedUsers(8), OLD_LEVEL);
+  const updates = drain();
+  const guards = (some: Assignments[]) =>
+    routesIn(some).map((route) => [route.basicAuth, route.userDigests?.length]);
+  expect(guards(updates.slice(0, 1))).toEqual(range(256).map(() => ['s', undefined]));
+  expect(guards(updates.slice(1))).toEqual(range(256).map(() => ['s', 1000]));
+  expect(updates.slice(1).map(({ appliesTo }) => appliesTo)).toEqual(
+    updates.slice(0, -1).map(({ resultsIn }) => resultsIn),
+  );
+  expect(link.queuedBytesMax).toBeLessThan(3 * HIGH_WATER_BYTES);
+});
+
+test('tasks with large specs are encoded as the agent reads them, and arrive as one update', () => {
+  const cluster = new MemoryCluster();
+  range(80).forEach((index) => cluster.apply({ kind: 'task', index, value: 1, isGone: false }));
+  cluster.tasks.forEach(({ spec }) => {
+    spec.container.env = [`A=${'x'.repeat(100_000)}`];
+  });
+  const { session, link, drain } = connect(cluster);
+  const { view } = cluster;
+  const encode = vi.spyOn(view.shared, 'encode');
+  session.flush(view);
+  expect(encode.mock.calls.filter(([{ kind }]) => kind === 'task')).toHaveLength(11);
+  cluster.tasks.delete('task79');
+  session.enqueue({ kind: 'task', id: 'task79' });
+  expect(drain().map(({ changes }) => changes.filter(({ kind }) => kind === 'task').length)).toEqual([80, 1]);
+  expect(link.frameBytesMax).toBeLessThan(66_000);
+  expect(link.queuedBytesMax).toBeLessThan(HIGH_WATER_BYTES + 66_000);
+});
+
+test('acknowledgements and assignments overtake the data of many streams', () => {
+  const { session, link, messages, drain } = connect(new MemoryCluster());
+  range(100).forEach(() =>
+    session.streams.open({ kind: 'loadVolume', name: 'v' }).send({ data: new Uint8Array(65_536) }),
+  );
+  session.ackHeartbeat();
+  drain();
+  const types = messages.map(({ t }) => t).filter((type) => type !== 'open');
+  expect([types.indexOf('heartbeatAck'), types.indexOf('assignments'), types.length]).toEqual([16, 33, 102]);
+  expect(link.queuedBytesMax).toBeLessThan(HIGH_WATER_BYTES + 66_000);
+});
+
+test('stream data that delays the heartbeats of an agent is acknowledged instead', () => {
+  const { session, messages } = connect(new MemoryCluster());
+  range(100).forEach((tick) => session.receiveStreamPart({ t: 'stream', streamId: 1 }, 10 * tick));
+  expect(messages).toEqual(range(4).map(() => ({ t: 'heartbeatAck' })));
+});

@@ -1,0 +1,208 @@
+import { sessionSupports, type NodeRole } from '@skep/model';
+import {
+  encodeAssignments,
+  encodeFrame,
+  type Assignments,
+  type ManagerAddress,
+  type ManagerMessage,
+  type StreamPart,
+} from '@skep/wire';
+
+import type { Channel } from '../../../transport/channel.ts';
+import { AssignmentSet } from '../assignments/assignment-set.ts';
+import type { ChangedObject, AssignmentView } from '../assignments/assignment-view.ts';
+import { FrameQueue } from './frame-queue.ts';
+import { splitLegacyUpdate } from './legacy-updates.ts';
+import { SessionStreams } from './session-streams.ts';
+
+/** The maximum number of changes queued for a slow agent. Beyond it, the agent gets a complete assignment set. */
+const CHANGED_MAX = 50_000;
+/** Each frame shows the agent that the leader is alive, so none may take long on a slow link. */
+const PART_BYTES = 64 * 1024;
+/** The interval between the acknowledgements that stream data triggers. */
+const STREAM_ACK_INTERVAL_MS = 250;
+
+/** Encoded once, because it is sent for every heartbeat. */
+const HEARTBEAT_ACK = encodeFrame({ t: 'heartbeatAck' } satisfies ManagerMessage);
+
+/** An agent's session on the leader. Tracks what was sent to the agent and what is pending. */
+export class AgentSession {
+  readonly nodeId: string;
+  readonly sessionId: string;
+  readonly epoch: number;
+  readonly certificateRole: NodeRole;
+  readonly streams: SessionStreams;
+  readonly #channel: Channel;
+  readonly #assignments: AssignmentSet;
+  /** Bulk data waits in these queues, and all other messages overtake it. */
+  readonly #assignmentFrames: FrameQueue;
+  readonly #streamFrames: FrameQueue;
+  #sequence = 0;
+  #changed: ChangedObject[] = [];
+  #needsComplete = true;
+  #streamAckMs = -Infinity;
+  #sentRole: NodeRole;
+  #sentManagers = '';
+  #sentIntervalMs = 0;
+  /** The agent's protocol level. See `sessionLevelOf`. */
+  readonly level: number;
+
+  constructor(options: {
+    readonly channel: Channel;
+    readonly nodeId: string;
+    readonly sessionId: string;
+    readonly epoch: number;
+    readonly certificateRole: NodeRole;
+    readonly level: number;
+  }) {
+    this.#channel = options.channel;
+    this.nodeId = options.nodeId;
+    this.sessionId = options.sessionId;
+    this.epoch = options.epoch;
+    this.certificateRole = options.certificateRole;
+    this.#sentRole = options.certificateRole;
+    this.level = options.level;
+    this.#assignments = new AssignmentSet(options.nodeId, options.level);
+    this.#assignmentFrames = new FrameQueue(options.channel);
+    this.#streamFrames = new FrameQueue(options.channel);
+    this.streams = new SessionStreams((message) => {
+      this.#streamFrames.push([encodeFrame(message)]);
+    });
+  }
+
+  get remoteAddress(): string {
+    return this.#channel.remoteAddress;
+  }
+
+  /** The node's networks, as of the last assignments sent. */
+  get networkIds(): ReadonlySet<string> {
+    return this.#assignments.networkIds;
+  }
+
+  post(message: ManagerMessage): void {
+    this.#channel.send(encodeFrame(message));
+  }
+
+  ackHeartbeat(): void {
+    this.#channel.send(HEARTBEAT_ACK);
+  }
+
+  /** Acknowledges stream data like a heartbeat, because the agent's heartbeats wait behind that data on a slow link. */
+  receiveStreamPart(part: StreamPart, nowMs: number): void {
+    if (nowMs - this.#streamAckMs >= STREAM_ACK_INTERVAL_MS) {
+      this.#streamAckMs = nowMs;
+      this.ackHeartbeat();
+    }
+    this.streams.receive(part);
+  }
+
+  /** Queues a change for the next {@link flush}. */
+  enqueue(changed: ChangedObject): void {
+    if (this.#needsComplete) {
+      return;
+    }
+    this.#changed.push(changed);
+    if (this.#changed.length > CHANGED_MAX) {
+      this.requestComplete();
+    }
+  }
+
+  /** Makes the next flush send the complete assignment set. */
+  requestComplete(): void {
+    this.#needsComplete = true;
+    this.#changed = [];
+  }
+
+  /** Called when the send buffer has drained. */
+  unblock(): void {
+    this.#assignmentFrames.unblock();
+    this.#streamFrames.unblock();
+    this.#streamFrames.flush();
+  }
+
+  /** Sends the pending assignments, unless the connection is under backpressure. */
+  flush(view: AssignmentView): void {
+    if (!this.#channel.isOpen || !this.#assignmentFrames.flush()) {
+      return;
+    }
+    if (this.#needsComplete) {
+      this.#needsComplete = false;
+      this.#send(view, 'complete', this.#assignments.complete(view));
+      return;
+    }
+    if (this.#changed.length === 0) {
+      return;
+    }
+    const changed = this.#changed;
+    this.#changed = [];
+    const changes = this.#assignments.incremental(view, changed);
+    if (changes.length > 0) {
+      this.#send(view, 'incremental', changes);
+    }
+  }
+
+  /** Sends the desired role if it has changed. */
+  sendRole(role: NodeRole): void {
+    if (role !== this.#sentRole) {
+      this.#sentRole = role;
+      this.post({ t: 'role', role });
+    }
+  }
+
+  sendManagers(managers: readonly ManagerAddress[]): void {
+    const text = JSON.stringify(managers);
+    if (text !== this.#sentManagers) {
+      this.#sentManagers = text;
+      this.post({ t: 'managers', managers: [...managers] });
+    }
+  }
+
+  /** Sets the usage reporting interval, if the agent supports it. */
+  setUsageInterval(everyMs: number): void {
+    if (sessionSupports(this.level, 'usageInterval') && everyMs !== this.#sentIntervalMs) {
+      this.#sentIntervalMs = everyMs;
+      this.post({ t: 'measure', everyMs });
+    }
+  }
+
+  /** Notifies the agent to poll for upgrade instructions, if it supports them. */
+  notifyUpgrade(): void {
+    if (sessionSupports(this.level, 'selfUpgrade')) {
+      this.post({ t: 'upgrade' });
+    }
+  }
+
+  /** Records the manager list that the welcome message contained. */
+  recordManagers(managers: readonly ManagerAddress[]): void {
+    this.#sentManagers = JSON.stringify(managers);
+  }
+
+  close(reason: string): void {
+    this.streams.closeAll(reason);
+    this.#channel.close(1000, reason);
+  }
+
+  /** Called when the connection is lost. */
+  lost(): void {
+    this.streams.closeAll('the connection to the node was lost');
+  }
+
+  #send({ shared }: AssignmentView, mode: Assignments['mode'], all: Assignments['changes']): void {
+    const hasParts = sessionSupports(this.level, 'assignmentParts');
+    for (const [index, changes] of (hasParts ? [all] : splitLegacyUpdate(all)).entries()) {
+      const base =
+        mode === 'complete' && index === 0
+          ? { mode }
+          : { mode: 'incremental' as const, appliesTo: this.#stepName() };
+      this.#sequence += 1;
+      const update = { ...base, resultsIn: this.#stepName(), changes };
+      this.#assignmentFrames.push(
+        encodeAssignments(update, (change) => shared.encode(change), hasParts ? PART_BYTES : Infinity),
+      );
+    }
+  }
+
+  #stepName(): string {
+    return `${this.sessionId}.${String(this.#sequence)}`;
+  }
+}

@@ -1,0 +1,205 @@
+import { ManualClock } from '@skep/kernel';
+import { UPGRADE_LABEL, type UpgradePackage } from '@skep/model';
+import { beginUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrade';
+import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
+import { pino } from 'pino';
+import { beforeEach, expect, test } from 'vitest';
+
+import type { EventDraft } from '../../consensus/state/state-access.ts';
+import { UpgradeService } from './upgrade-service.ts';
+
+const DEB: UpgradePackage = {
+  digest: 'a'.repeat(64),
+  sizeBytes: 4,
+  kind: 'deb',
+  architecture: 'amd64',
+  version: '0.2.0',
+};
+
+let store: Store;
+let clock: ManualClock;
+let notified: string[];
+let events: string[];
+let hasPackage: boolean;
+let ids = 0;
+
+const run = <T>(fn: (tx: WriteTx) => T): T => {
+  const planned = store.plan(fn, { nowMs: clock.nowMs() });
+  const index = store.logIndex + 1;
+  store.apply(encodeEntry(toEntry(planned, { newId: () => `e${String(index)}` })), index);
+  return planned.value;
+};
+const newId = (): string => `id${String((ids += 1))}`;
+
+/** The timers never fire: each test runs the passes itself. */
+function newService(): UpgradeService {
+  const packages = {
+    find: () => (hasPackage ? DEB : undefined),
+    read: (_digest: string, offset: number) => Promise.resolve(Buffer.from('file').subarray(offset)),
+    clear: () => {
+      hasPackage = false;
+    },
+  };
+  return new UpgradeService({
+    clock,
+    log: pino({ level: 'silent' }),
+    newId,
+    packages,
+    timers: { after: () => () => undefined },
+    view: (fn) => fn(store.view()),
+    update: (context, fn) => {
+      const value = run(fn);
+      const drafts = typeof context.events === 'function' ? context.events(value) : [];
+      events.push(...drafts.map(({ message }: EventDraft) => message));
+      return Promise.resolve({ value, rev: store.logIndex });
+    },
+    leaderAddr: () => '10.0.0.1:2377',
+    isBehind: () => false,
+    notify: (nodeId) => notified.push(nodeId),
+    copyPackages: () => Promise.resolve(),
+  });
+}
+
+const reconcile = async ({ loop }: UpgradeService): Promise<unknown> => loop.current?.reconcile();
+
+/** Returns a leader that is past its idle first pass. */
+function newLeader(): UpgradeService {
+  const service = newService();
+  service.loop.start();
+  void reconcile(service);
+  return service;
+}
+
+function version(nodeId: string, shown: string): void {
+  run((tx) =>
+    tx.patch('node', nodeId, {
+      description: {
+        hostname: `host-${nodeId}`,
+        platform: { architecture: 'x86_64' },
+        resources: { nanoCpus: 1, memoryBytes: 1 },
+        engine: { version: shown, labels: { [UPGRADE_LABEL]: 'deb' } },
+      },
+    }),
+  );
+}
+
+beforeEach(() => {
+  store = new Store();
+  clock = new ManualClock(1_000_000);
+  notified = [];
+  events = [];
+  hasPackage = true;
+  run((tx) =>
+    tx.create('node', {
+      id: 'n1',
+      spec: { role: 'worker', availability: 'active' },
+      status: { state: 'ready', addr: '' },
+    }),
+  );
+  version('n1', '0.1.0');
+  const input = { packages: [DEB], parallel: 1, monitorMs: 0, timeoutMs: 60_000, skipMissing: false };
+  run((tx) => beginUpgrade(tx, input, { newId }));
+});
+
+const report = (more: object = {}) => ({ report: { holds: [], ...more } });
+
+test('notifies a node, serves its package, and completes its upgrade across a failover', async () => {
+  const service = newLeader();
+  await reconcile(service);
+  expect(notified).toEqual(['n1']);
+  expect(service.server.report(report(), 'n1')).toMatchObject({ order: { do: 'fetch', package: DEB } });
+  expect(await service.server.readPackage({ digest: DEB.digest, offset: 2 }, 'n1')).toEqual({
+    t: 'part',
+    data: Buffer.from('le'),
+  });
+  service.server.report(report({ holds: [DEB.digest] }), 'n1');
+  await reconcile(service);
+  await reconcile(service);
+  const { order } = service.server.report(report({ holds: [DEB.digest] }), 'n1');
+  expect(order).toMatchObject({ do: 'install', attempt: 1 });
+
+  version('n1', '0.2.0');
+  const next = newLeader();
+  const { run: id } = latestUpgrade(store.view())!;
+  next.server.report(report({ installation: { run: id, attempt: 1, exitCode: 0, words: '' } }), 'n1');
+  for (let index = 0; index < 3; index += 1) {
+    await reconcile(next);
+  }
+  expect(events).toEqual(['Node host-n1 upgraded to 0.2.0', 'Upgrade completed']);
+  expect(next.server.report(report(), 'n1')).toEqual({ t: 'order', order: { do: 'end' } });
+});
+
+test('a new leader waits one interval before it acts', async () => {
+  const service = newService();
+  service.loop.start();
+  const { logIndex } = store;
+  expect(await reconcile(service)).toBe(1_000);
+  expect([notified, store.logIndex]).toEqual([[], logIndex]);
+  await reconcile(service);
+  expect([notified, store.logIndex]).toEqual([['n1'], logIndex + 1]);
+});
+
+test('serves a node only its ordered package, and redirects to the leader on a follower', async () => {
+  const read = { digest: DEB.digest, offset: 0 };
+  await expect(newLeader().server.readPackage(read, 'n1')).rejects.toThrow('no pending upgrade');
+  await expect(
+    Promise.resolve().then(() => newService().server.report(report(), 'n1')),
+  ).rejects.toMatchObject({
+    code: 'not_leader',
+    details: { leaderAddr: '10.0.0.1:2377' },
+  });
+});
+
+test('managers read any package of the upgrade, from any manager that has it', async () => {
+  const read = { digest: DEB.digest, offset: 0 };
+  run((tx) =>
+    tx.create('node', {
+      id: 'm2',
+      spec: { role: 'manager', availability: 'active' },
+      status: { state: 'ready', addr: '' },
+    }),
+  );
+  for (const service of [newLeader(), newService()]) {
+    expect(await service.server.readPackage(read, 'm2')).toEqual({ t: 'part', data: Buffer.from('file') });
+  }
+  const other = { ...read, digest: 'b'.repeat(64) };
+  await expect(newLeader().server.readPackage(other, 'm2')).rejects.toThrow('no pending upgrade');
+  hasPackage = false;
+  await expect(newLeader().server.readPackage(read, 'm2')).rejects.toMatchObject({ code: 'unavailable' });
+});
+
+test('notifies a silent node repeatedly, and reports it after the timeout', async () => {
+  const service = newLeader();
+  for (let index = 0; index < 70; index += 1) {
+    await reconcile(service);
+    clock.advance(1_000);
+  }
+  expect(notified.length).toBeGreaterThan(5);
+  expect(events).toEqual([expect.stringContaining('Upgrade stopped at host-n1: the node stopped reporting')]);
+});
+
+test('notifies a restarted agent immediately', async () => {
+  const service = newLeader();
+  await reconcile(service);
+  service.server.report(report(), 'n1');
+  await reconcile(service);
+  expect(notified).toEqual(['n1']);
+  service.loop.current?.onSession('n1');
+  await reconcile(service);
+  await reconcile(service);
+  expect(notified).toEqual(['n1', 'n1']);
+});
+
+test('deletes the packages on every manager when the upgrade ends', () => {
+  const service = newService();
+  const change = [{ kind: 'upgrade' }] as never;
+  service.onApplied({ events: change } as never);
+  expect(hasPackage).toBe(true);
+  run((tx) => {
+    const { id, ...upgrade } = latestUpgrade(tx)!;
+    tx.remove('upgrade', id);
+    tx.create('upgrade', { ...upgrade, id: 'over', state: 'cancelled' });
+  });
+  service.onApplied({ events: change } as never);
+  expect(hasPackage).toBe(false);
+});

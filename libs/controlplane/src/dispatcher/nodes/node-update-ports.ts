@@ -1,8 +1,0 @@
-import type { Logger } from 'pino';
-
-import type { ChangesState } from '../../state/state-access.ts';
-
-export interface NodeUpdatePorts extends ChangesState {
-  readonly log: Logger;
-  readonly newId: () => string;
-}

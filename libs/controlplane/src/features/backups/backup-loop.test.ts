@@ -1,0 +1,491 @@
+import { setImmediate } from 'node:timers/promises';
+
+import { expect, test } from 'vitest';
+
+import { SwarmError } from '@skep/kernel';
+import { defaultClusterSpec, formatBackupDestination, type DrilledVolume } from '@skep/model';
+import { backupProblems, backupStateOf, type BackupStatus, type StoredVolumeCopy } from '@skep/orchestrator';
+import {
+  setBackupPlan,
+  setSecondaryDestination,
+  setStackBackupPlan,
+} from '@skep/orchestrator/control/backup';
+import { createCluster } from '@skep/orchestrator/control/cluster';
+import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
+
+import type { UpdateContext } from '../../consensus/state/state-access.ts';
+import type { BackupDestination } from './backup-destination.ts';
+import { BackupLoop } from './backup-loop.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const CONTEXT = { actor: { name: 'admin', from: 'test', via: 'system' }, requestId: 'r' } as const;
+
+class Files {
+  backups: string[] = [];
+  volumes: StoredVolumeCopy[] = [];
+  statuses = new Map<string, BackupStatus>();
+  isDown = false;
+}
+
+/** A store, a clock and two destinations in memory. */
+class World extends Files {
+  readonly secondary = new Files();
+  readonly selections: unknown[] = [];
+  drillOutcome: DrilledVolume['outcome'] = 'passed';
+  readonly store = new Store();
+  readonly events: string[] = [];
+  nowMs = Date.parse('2026-12-01T00:00:00Z');
+  /** The names of the volumes on the nodes. */
+  names = ['db'];
+  hookError: string | undefined;
+  damaged: string[] = [];
+  /** Run inside the calls to the destination. */
+  onSave = (): Promise<void> => Promise.resolve();
+  onPrune = (): void => undefined;
+  loop = this.newLoop();
+  readonly #timers = new Set<{ atMs: number; run: () => void }>();
+  #ids = 0;
+  readonly newId = (): string => `id${String((this.#ids += 1))}`;
+
+  constructor() {
+    super();
+    this.commit((tx) => {
+      const ca = { certificatePem: 'c', keyPem: 'k', fingerprint: 'sha256:00' };
+      const network = { addressPools: ['10.0.0.0/8'], subnetPrefixLength: 24, dataPathPort: 4789 };
+      const joinTokens = { worker: 'w', manager: 'm' };
+      createCluster(
+        tx,
+        { id: 'c1', spec: defaultClusterSpec('t'), ca, joinTokens, deployerRights: [], ...network },
+        this,
+      );
+    });
+    this.loop.start();
+  }
+
+  commit<T>(fn: (tx: WriteTx) => T): { value: T; rev: number } {
+    const planned = this.store.plan(fn, { nowMs: this.nowMs });
+    this.store.apply(encodeEntry(toEntry(planned, this)), this.store.logIndex + 1);
+    return { value: planned.value, rev: this.store.logIndex };
+  }
+
+  async schedule(last: number): Promise<void> {
+    this.commit((tx) =>
+      tx.create('backupPlan', {
+        id: 'plan',
+        place: { type: 'folder', path: '/b' },
+        timing: { type: 'interval', everyMs: HOUR },
+        keep: { last },
+        passphrase: 'a long passphrase',
+        volumes: 'all',
+      }),
+    );
+    await this.advance(0);
+  }
+
+  setRecovery(isOn: boolean): void {
+    this.commit((tx) => tx.patch('cluster', 'c1', { recovery: isOn ? { sinceMs: this.nowMs } : undefined }));
+  }
+
+  get records() {
+    return this.store
+      .view()
+      .list('backup')
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  get problems(): string[] {
+    return backupProblems(this.store.view(), this.nowMs).map(({ kind, destination = '' }) =>
+      `${kind} ${destination}`.trim(),
+    );
+  }
+
+  async failOver(): Promise<void> {
+    this.loop.stop();
+    this.loop.start();
+    await this.advance(0);
+  }
+
+  async advance(ms: number): Promise<void> {
+    const endMs = this.nowMs + ms;
+    for (;;) {
+      await setImmediate();
+      const [next] = [...this.#timers].sort((a, b) => a.atMs - b.atMs);
+      if (next === undefined || next.atMs > endMs) {
+        this.nowMs = endMs;
+        return;
+      }
+      this.#timers.delete(next);
+      this.nowMs = Math.max(this.nowMs, next.atMs);
+      next.run();
+    }
+  }
+
+  newLoop(): BackupLoop {
+    const ignore = (): void => undefined;
+    return new BackupLoop({
+      nodeId: 'n1',
+      newId: () => this.newId(),
+      clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
+      log: { debug: ignore, info: ignore, warn: ignore },
+      timers: {
+        after: (delayMs, run) => {
+          const timer = { atMs: this.nowMs + delayMs, run };
+          this.#timers.add(timer);
+          return () => this.#timers.delete(timer);
+        },
+      },
+      view: (fn) => fn(this.store.view()),
+      update: <T>({ events = [] }: UpdateContext<T>, fn: (tx: WriteTx) => T) => {
+        const result = this.commit(fn);
+        this.events.push(
+          ...(typeof events === 'function' ? events(result.value) : events).map(({ action }) => action),
+        );
+        return Promise.resolve(result);
+      },
+      onApplied: (callback) => this.store.onApplied(callback),
+      confirmLeadership: () => Promise.resolve(),
+      open: ({ place }) => this.#destination(formatBackupDestination(place) === '/b' ? this : this.secondary),
+      drill: (copies) =>
+        Promise.resolve(copies.map(({ node, name }) => ({ node, name, outcome: this.drillOutcome }))),
+    });
+  }
+
+  #destination(files: Files): BackupDestination {
+    const state = {
+      rev: this.store.logIndex,
+      createdAtMs: this.nowMs,
+      sizeBytes: 1,
+      sha256: '',
+      contents: {},
+    };
+    return {
+      saveState: async (backup) => {
+        await this.onSave();
+        files.backups.push(backup);
+        return state;
+      },
+      saveVolumes: (backup, selection) => {
+        this.selections.push(selection);
+        const volumes = this.names.map((name) => ({ node: 'a', name }));
+        files.volumes.push(...volumes.map((each) => ({ ...each, backup, dataId: 'x' })));
+        return Promise.resolve({ volumes, hookError: this.hookError });
+      },
+      saveImages: () => Promise.resolve([]),
+      restoreImages: () => Promise.resolve(),
+      list: () =>
+        files.isDown
+          ? Promise.reject(new SwarmError('unavailable', 'down'))
+          : Promise.resolve({
+              backups: [...files.backups],
+              volumes: [...files.volumes],
+              images: [],
+              statuses: new Map(files.statuses),
+            }),
+      readStatus: (backup) => Promise.resolve(files.statuses.get(backup)),
+      writeStatus: (status) => Promise.resolve(void files.statuses.set(status.name, status)),
+      copiesUsing: () => Promise.resolve(files.volumes.map((copy) => ({ ...copy, kind: 'volume' }))),
+      copyFrom: (_source, backup) => {
+        files.backups.push(backup);
+        files.volumes.push(...this.volumes.filter((copy) => copy.backup === backup));
+        return Promise.resolve();
+      },
+      checkState: () => Promise.resolve(state),
+      checkCopies: () =>
+        Promise.resolve(this.damaged.map((name) => ({ node: 'a', name, message: 'bad chunk' }))),
+      prune: async ({ volumes, confirm }) => {
+        this.onPrune();
+        await confirm();
+        files.volumes = [...volumes];
+      },
+      removeState: (backup) => {
+        files.statuses.delete(backup);
+        files.backups = files.backups.filter((name) => name !== backup);
+        return Promise.resolve();
+      },
+    };
+  }
+}
+
+const timesOf = (names: readonly string[]): string[] => names.map((name) => name.slice(-14, -8));
+
+/** Blocks the next backups until the returned function is called. */
+function block(world: World): () => void {
+  let release = (): void => undefined;
+  const blocked = new Promise<void>((resolve) => {
+    release = resolve;
+  });
+  world.onSave = () => blocked;
+  return release;
+}
+
+test('neither skips nor repeats a backup across a failover, and deletes expired backups', async () => {
+  const world = new World();
+  await world.schedule(2);
+  world.loop.stop();
+  const next = world.newLoop();
+  next.start();
+  await world.advance(MINUTE);
+  expect(timesOf(world.backups)).toEqual(['000000']);
+  next.stop();
+  await world.advance(3 * HOUR);
+  world.loop.start();
+  await world.advance(HOUR);
+  expect(timesOf(world.backups)).toEqual(['030100', '040000']);
+  expect(world.records.map(({ name }) => name)).toEqual(world.backups);
+});
+
+test('retries and counts failures, reports them once, and clears them after a successful backup', async () => {
+  const world = new World();
+  world.onSave = () => Promise.reject(new SwarmError('failed_precondition', 'no space'));
+  await world.schedule(1);
+  await world.advance(21 * MINUTE);
+  expect(world.records).toMatchObject([{ failures: 3, error: 'no space' }]);
+  world.onSave = () => Promise.resolve();
+  await world.advance(10 * MINUTE);
+  expect(world.records.map(({ error }) => error)).toEqual([undefined]);
+  expect(world.events).toEqual(['backup.failed', 'backup.made']);
+});
+
+test('a request during a backup waits, gets a newer state and its own name, and does not repeat the schedule', async () => {
+  const world = new World();
+  const release = block(world);
+  await world.schedule(1);
+  const { rev } = world.commit((tx) => tx.patch('cluster', 'c1', { volumeFailover: true }));
+  const { job, done } = world.loop.startJob({ type: 'backup' });
+  expect(job.state).toBe('queued');
+  expect(world.loop.startJob({ type: 'backup' }).job.id).toBe(job.id);
+  release();
+  expect((await done).rev).toBeGreaterThanOrEqual(rev);
+  await world.advance(MINUTE);
+  expect(world.loop.job(job.id).state).toBe('completed');
+  expect(timesOf(world.backups)).toEqual(['000000', '000001']);
+});
+
+test('the queue is bounded, and stop() ends its jobs without a record', async () => {
+  const world = new World();
+  const release = block(world);
+  await world.schedule(1);
+  const jobs = Array.from({ length: 32 }, () => world.loop.startJob({ type: 'check' }));
+  expect(() => world.loop.startJob({ type: 'check' })).toThrow(/already queued/);
+  world.loop.stop();
+  await expect(jobs.at(-1)?.done).rejects.toThrow(/leader changed/);
+  release();
+  await world.advance(MINUTE);
+  expect([world.records, world.volumes]).toEqual([[], []]);
+});
+
+test('a destination that hangs fails the backup, and gets no new work until it responds', async () => {
+  const world = new World();
+  const release = block(world);
+  await world.schedule(3);
+  await world.advance(29 * MINUTE);
+  expect(world.records).toEqual([]);
+  await world.advance(2 * MINUTE);
+  expect(world.records[0]?.error).toMatch(/has not responded/);
+  await expect(world.loop.startJob({ type: 'backup' }).done).rejects.toMatchObject({ code: 'unavailable' });
+  release();
+  await world.advance(0);
+  expect(await world.loop.startJob({ type: 'backup' }).done).not.toHaveProperty('error');
+});
+
+test('a failed hook fails the job, and the last good backup stays', async () => {
+  const world = new World();
+  await world.schedule(1);
+  world.hookError = 'skep.backup.before exited with 1';
+  const { job } = world.loop.startJob({ type: 'backup' });
+  await world.advance(MINUTE);
+  expect(world.loop.job(job.id)).toMatchObject({ state: 'failed', backup: { volumes: [{ name: 'db' }] } });
+  expect(world.records.map(({ error }) => error)).toEqual([
+    undefined,
+    expect.stringContaining('exited with 1'),
+  ]);
+  expect(world.events).toEqual(['backup.made', 'backup.failed']);
+});
+
+test('retains the copy that precedes a damaged one', async () => {
+  const world = new World();
+  await world.schedule(2);
+  await world.advance(HOUR);
+  world.damaged = ['db'];
+  await expect(world.loop.startJob({ type: 'check' }).done).rejects.toMatchObject({ code: 'data_loss' });
+  world.names = [];
+  await world.advance(3 * HOUR);
+  expect(timesOf(world.volumes.map(({ backup }) => backup))).toEqual(['000000']);
+  expect(world.records[0]).toMatchObject({ isKeptForVolumes: true, volumes: [{ name: 'db' }] });
+});
+
+test('suspends the schedule and deletion during recovery, and reconciles the records with the destination', async () => {
+  const world = new World();
+  await world.schedule(1);
+  const found = 'skep-c1-20261201T001000Z.backup';
+  world.backups = [found];
+  world.volumes = [{ backup: found, node: 'a', name: 'db', dataId: 'x' }];
+  world.setRecovery(true);
+  await world.advance(2 * HOUR);
+  expect(world.records).toMatchObject([{ name: found, volumes: [{ node: 'a', name: 'db' }] }]);
+  await world.loop.startJob({ type: 'backup' }).done;
+  await expect(world.loop.remove(found, { force: true, context: CONTEXT })).rejects.toThrow(/swarm recover/);
+  expect(timesOf(world.backups)).toEqual(['001000', '020000']);
+  world.setRecovery(false);
+  await world.advance(0);
+  expect(timesOf(world.backups)).toEqual(['020000', '020001']);
+});
+
+test('a restore that starts during a prune keeps its backup', async () => {
+  const world = new World();
+  await world.schedule(1);
+  const [name = ''] = world.backups;
+  world.onPrune = () => {
+    world.onPrune = () => undefined;
+    world.commit((tx) =>
+      tx.create('volumeTransfer', {
+        id: 't',
+        volumes: [],
+        toNodeId: 'n1',
+        backup: { name, node: 'a' },
+        phase: 'copying',
+      }),
+    );
+  };
+  await world.advance(2 * HOUR);
+  expect(timesOf(world.volumes.map(({ backup }) => backup))).toEqual(['000000', '020000']);
+  await expect(world.loop.remove(name, { force: true, context: CONTEXT })).rejects.toThrow(/being restored/);
+  world.commit((tx) => tx.patch('volumeTransfer', 't', { phase: 'completed' }));
+  await world.loop.remove(name, { force: false, context: CONTEXT });
+  expect(timesOf(world.backups)).toEqual(['020000']);
+});
+
+test('damage marks the backups that share the file, and survives a rewound or lost state', async () => {
+  const world = new World();
+  await world.schedule(3);
+  await world.loop.startJob({ type: 'backup' }).done;
+  const [earlier] = world.records;
+  await world.loop.markDamage('/b', earlier!.name, { node: 'a', name: 'db', message: 'bad', file: 'pack' });
+  world.commit((tx) => {
+    world.records.forEach(({ id }) => tx.remove('backup', id));
+    tx.create('backup', { ...earlier!, id: 'rewound' });
+  });
+  await world.failOver();
+  expect(world.records.map(backupStateOf)).toEqual(['damaged', 'damaged']);
+  expect(world.records[1]?.isManual).toBe(true);
+  expect(world.problems).toEqual(['damaged /b', 'damaged /b']);
+  await world.loop.startJob({ type: 'check' }).done;
+  expect(world.records.map(backupStateOf)).toEqual(['damaged', 'good']);
+});
+
+test('backups return with their marks after a run on an empty mount point', async () => {
+  const world = new World();
+  await world.schedule(3);
+  await world.loop.markDamage('/b', world.backups[0]!, { node: 'a', name: 'db', message: 'bad' });
+  const { backups, volumes, statuses } = world;
+  Object.assign(world, new Files());
+  await world.advance(HOUR);
+  expect(world.events).toContain('backup.missing');
+  Object.assign(world, { backups, volumes, statuses });
+  await world.advance(HOUR);
+  expect(world.records.map(backupStateOf)).toEqual(['damaged', 'good']);
+});
+
+test('a new leader gives the backups of 0.3.0 their identity and a status, and marks files only while they are missing', async () => {
+  const world = new World();
+  await world.schedule(3);
+  world.statuses.clear();
+  world.commit((tx) =>
+    tx.patch('backup', world.records[0]!.id, {
+      volumes: [{ node: 'a', name: 'db' }],
+      statusVersion: undefined,
+    }),
+  );
+  await world.failOver();
+  expect([...world.records, ...world.statuses.values()].map(({ volumes }) => volumes?.[0]?.dataId)).toEqual([
+    'x',
+    'x',
+  ]);
+  const removed = world.volumes.splice(0);
+  await world.failOver();
+  expect(world.problems).toEqual(['damaged /b']);
+  world.volumes = removed;
+  await world.failOver();
+  expect(world.problems).toEqual([]);
+});
+
+test('a status does not quote the output of a hook', async () => {
+  const world = new World();
+  world.hookError = 'password hunter2';
+  await world.schedule(1);
+  expect(JSON.stringify([...world.statuses])).not.toContain('hunter2');
+  expect(world.records[0]?.error).toContain('hunter2');
+});
+
+test('reports a failed retention, what the next one deleted, and an overdue backup', async () => {
+  const world = new World();
+  world.onPrune = () => {
+    throw new SwarmError('failed_precondition', 'access denied');
+  };
+  await world.schedule(1);
+  const first = [...world.backups];
+  expect(world.problems).toEqual(['retention /b']);
+  world.onPrune = () => undefined;
+  await world.advance(HOUR);
+  expect(world.records).toMatchObject([{ expiredBackups: first }]);
+  expect(world.events).toEqual(['backup.made', 'backup.retentionFailed', 'backup.made', 'backup.expired']);
+  world.loop.stop();
+  await world.advance(2 * HOUR);
+  expect(world.problems).toEqual([]);
+  await world.advance(MINUTE);
+  expect(world.problems).toEqual(['overdue']);
+});
+
+test('both destinations get one snapshot, and one that fails is retried alone', async () => {
+  const world = new World();
+  await world.schedule(1);
+  world.commit((tx) => setSecondaryDestination(tx, { type: 'folder', path: '/c' }));
+  await world.advance(HOUR);
+  expect(world.secondary.backups).toEqual(world.backups);
+  expect(world.selections).toHaveLength(3);
+  world.isDown = true;
+  await world.advance(HOUR + 15 * MINUTE);
+  expect(world.problems).toEqual(['failed /b']);
+  world.isDown = false;
+  await world.advance(10 * MINUTE);
+  expect(timesOf([...world.backups, ...world.secondary.backups])).toEqual(['022000', '020000']);
+  expect(world.problems).toEqual([]);
+});
+
+test('a stack has its own schedule while it exists, which a new schedule of the cluster keeps', async () => {
+  const world = new World();
+  await world.schedule(1);
+  world.commit((tx) => {
+    tx.create('stack', { id: 's', name: 'shop', revision: 1, deployedBy: 'ada' });
+    const { place, timing, keep, volumes } = setStackBackupPlan(tx, 'shop', {
+      timing: { type: 'interval', everyMs: 10 * MINUTE },
+      keep: { last: 2 },
+    });
+    setBackupPlan(tx, { place, timing, keep, volumes }, world);
+  });
+  await world.advance(HOUR + 20 * MINUTE);
+  expect(world.records.map(({ stack }) => stack)).toEqual([undefined, 'shop', 'shop']);
+  expect(world.selections).toContainEqual({ volumes: 'all', exceptStacks: ['shop'] });
+  world.commit((tx) => tx.remove('stack', 's'));
+  await world.advance(2 * HOUR);
+  expect([world.selections.at(-1), world.problems]).toEqual([{ volumes: 'all', exceptStacks: [] }, []]);
+});
+
+test('a failed drill marks its backup, and is reported until a drill passes, also after that backup has expired', async () => {
+  const world = new World();
+  await world.schedule(1);
+  world.drillOutcome = 'failed';
+  world.commit((tx) => tx.patch('backupPlan', 'plan', { drillIntervalMs: 2 * HOUR }));
+  await world.advance(MINUTE);
+  expect([...world.records, ...world.statuses.values()].map(backupStateOf)).toEqual(['damaged', 'damaged']);
+  world.drillOutcome = 'passed';
+  await world.advance(HOUR);
+  expect(world.problems).toEqual(['drill']);
+  await world.advance(HOUR);
+  expect(world.problems).toEqual([]);
+  expect(world.events.filter((action) => action.includes('drill'))).toEqual([
+    'backup.drillFailed',
+    'backup.drillPassed',
+  ]);
+});

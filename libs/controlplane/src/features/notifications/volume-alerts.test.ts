@@ -1,0 +1,155 @@
+import type { ReadTx } from '@skep/store';
+import { expect, test } from 'vitest';
+
+import type { EventRecord, Service } from '@skep/model';
+import { summarise, type TaskFacts } from '@skep/reasons';
+
+import type { ControlPlane } from '../../manager/api/control-plane-api.ts';
+import type { ClusterFacts } from './condition-types.ts';
+import { evaluateConditions } from './conditions.ts';
+import { decide, type AlertState } from './decide.ts';
+import { renderMessage, type Message } from './message.ts';
+import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
+import { readerFor } from './utc-reader.ts';
+import { boundCopies } from './volume-conditions.ts';
+import { VolumeEvents, incidentOf } from './volume-events.ts';
+
+const START = 1_800_000_000_000;
+const meta = { version: 1, createdAtMs: START, updatedAtMs: START };
+const db: Service = {
+  ...meta,
+  id: 'db',
+  specVersion: 1,
+  spec: {
+    name: 'shop_db',
+    labels: { 'com.docker.stack.namespace': 'shop' },
+    task: { container: { image: 'db' } },
+    mode: { type: 'replicated', replicas: 1 },
+  },
+};
+
+/** The messages of the first 20 minutes, each with the seconds after which it is sent. */
+function messages(factsAt: (nowMs: number) => Partial<ClusterFacts>): (Message & { afterS: number })[] {
+  let memory: AlertState = { notified: { things: {}, sentMs: [] }, observations: new Map() };
+  return Array.from({ length: 120 }, (_, tick) => tick * 10).flatMap((afterS) => {
+    const nowMs = START + afterS * 1000;
+    const empty = {
+      nodes: [],
+      services: [],
+      incidents: [],
+      domainCertificates: [],
+      caExpiryMs: undefined,
+      backup: undefined,
+    };
+    const facts = { ...empty, diskOf: () => undefined, isRecovering: false, nowMs, ...factsAt(nowMs) };
+    const {
+      notices,
+      notified = memory.notified,
+      observations,
+    } = decide(evaluateConditions(facts), memory, nowMs);
+    memory = { notified, observations };
+    const envelope = { id: '', atMs: nowMs, cluster: '' };
+    return notices.map((notice) => ({ ...renderMessage(notice, envelope, readerFor('en')), afterS }));
+  });
+}
+
+function whileWaiting(code: string, service = db): ReturnType<typeof messages> {
+  const reason = { code, params: { volume: 'shop_data', node: 'h3' } };
+  const task: TaskFacts = {
+    ...meta,
+    id: 't',
+    serviceId: 'db',
+    serviceName: 'shop_db',
+    slot: 1,
+    image: 'db',
+    specVersion: 1,
+    desiredState: 'running',
+    networks: [],
+    status: { state: 'pending', atMs: START, message: '', reason },
+  };
+  return messages((nowMs) => ({
+    services: [{ service, summary: summarise(service, [task], () => undefined, nowMs) }],
+  }));
+}
+
+test.each<[string, Service]>([
+  ['', db],
+  [
+    ', also during an update',
+    { ...db, updateStatus: { state: 'updating', startedAtMs: START, message: '' } },
+  ],
+])('a service whose volume is on a lost node is reported after 1 minute%s', (_title, service) => {
+  expect(whileWaiting('sched.volumeNodeDown', service)).toMatchObject([
+    {
+      afterS: 60,
+      severity: 'error',
+      title: 'shop_db: Down, 0 of 1 running. Volume shop_data is on h3, which is down.',
+      command: 'swarm recover h3',
+    },
+  ]);
+});
+
+test('missing data is reported at once, even without a task, and resolved when it is back', () => {
+  const container = { image: 'db', mounts: [{ type: 'volume', source: 'shop_data', target: '/d' }] };
+  const service = { ...db, spec: { ...db.spec, task: { container } } };
+  const copy = {
+    id: 'n/shop_data',
+    name: 'shop_data',
+    nodeName: 'h3',
+    users: [{ service: 'shop_db', slot: 1 }],
+  };
+  const sent = messages((nowMs) => {
+    const observed = nowMs < START + 300_000 ? { missing: 'empty' } : {};
+    const tx = { get: () => undefined, byName: () => service, list: () => [{ ...copy, observed }] };
+    return { copies: boundCopies(tx as unknown as ReadTx) };
+  });
+  expect(sent).toMatchObject([
+    { severity: 'error', title: 'shop_db: Volume shop_data on h3 had data, but is empty.' },
+    { state: 'over' },
+  ]);
+  expect(sent[0]?.afterS).toBeLessThan(30);
+});
+
+test('a move is reported only when it keeps the service stopped for more than 15 minutes', () => {
+  expect(whileWaiting('sched.volumeMoving').map(({ afterS }) => afterS)).toEqual([17 * 60]);
+});
+
+test('a failover and a failed move are reported once, and a cancelled move is not', () => {
+  const event = { type: 'event', atMs: START, message: '' } as const;
+  const move = { ...event, action: 'volume.move-failed', target: { kind: 'volume', name: 'shop_data' } };
+  const records: EventRecord[] = [
+    {
+      ...event,
+      action: 'volume.failover',
+      severity: 'error',
+      target: { kind: 'service', name: 'shop_db' },
+      attributes: { volume: 'shop_data', from: 'h3', node: 'h1' },
+    },
+    { ...move, severity: 'error', attributes: { node: 'h2', why: 'no space left' } },
+    { ...move, severity: 'info', attributes: { node: 'h2', why: 'cancelled by a user' } },
+  ];
+  const history = records.map((record, seq) => ({ id: '', logIndex: 7, seq, record }));
+  const entries = [{ logIndex: 7, entryId: '', events: [], history }];
+  const watch: ControlPlane['watch'] = () => ({
+    poll: () => ({ type: 'entries', entries: entries.splice(0) }),
+    close: () => undefined,
+  });
+  const events = new VolumeEvents({ watch });
+  events.start();
+  // A follower is elected.
+  events.stop();
+  entries.length = 0;
+  events.start();
+  const copies = [{ name: 'shop_data', users: [{ service: 'shop_db', slot: 1 }] }];
+  const tx = { byName: () => db, list: () => copies } as unknown as ReadTx;
+  const sent = messages((nowMs) => ({ incidents: events.recent(nowMs).map((each) => incidentOf(tx, each)) }));
+  expect(sent).toMatchObject([
+    {
+      afterS: 0,
+      title: 'shop_db: Started on h1 without the data of volume shop_data, which is on h3.',
+      objects: [{ stack: 'shop' }],
+    },
+    { title: 'shop_db: The move of volume shop_data to h2 failed: no space left' },
+  ]);
+  expect(events.recent(START + EVENT_MAX_AGE_MS + 1)).toEqual([]);
+});

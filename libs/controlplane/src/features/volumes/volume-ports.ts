@@ -1,0 +1,16 @@
+import type { Timers } from '@skep/kernel';
+import type { HostResponse, VolumeRequest } from '@skep/wire';
+
+import type { LoopPorts } from '../../cluster/loops/leader-loops.ts';
+import type { VolumeReports } from './volume-reports.ts';
+
+/**
+ * The dependencies of the volume controllers. All timers and I/O go through them, so the controllers run in the
+ * simulator.
+ */
+export interface VolumePorts extends LoopPorts {
+  readonly timers: Timers;
+  readonly reports: Pick<VolumeReports, 'get' | 'nodeIds' | 'onReport'>;
+  /** @throws SwarmError from the node; `unavailable` or `deadline_exceeded` when it does not respond. */
+  request<R extends VolumeRequest>(nodeId: string, request: R): Promise<HostResponse<R['ask']>>;
+}
