@@ -4,11 +4,11 @@ import type { ServiceSpec } from '@skep/model';
 import { updateService } from '@skep/orchestrator/control/service';
 import {
   describeEvent,
-  explainFinding,
+  explainReason,
   serviceProblem,
   summarise,
   taskFacts,
-  taskFinding,
+  taskReason,
 } from '@skep/reasons';
 import { en } from '@skep/reasons/en';
 
@@ -30,8 +30,8 @@ function explainUnschedulable(
   const waiting = world.view.list('task').find((each) => each.status.reason !== undefined);
   return waiting === undefined
     ? undefined
-    : explainFinding(
-        taskFinding(taskFacts(waiting), () => undefined),
+    : explainReason(
+        taskReason(taskFacts(waiting), () => undefined),
         { texts: en, time: String },
       ).headline;
 }
@@ -97,7 +97,7 @@ describe('a failed release', () => {
     const nodeOf = (id: string) => world.view.get('node', id);
     const tasks = world.view.tasksByService(service.id).filter(({ status }) => isRetained(status.state));
     const summary = summarise(service, tasks.map(taskFacts), nodeOf, world.nowMs);
-    return `${summary.state.family}: ${explainFinding(serviceProblem(service, summary, nodeOf)!, reader).headline}`;
+    return `${summary.state.family}: ${explainReason(serviceProblem(service, summary, nodeOf)!, reader).headline}`;
   }
 
   test('is explained after its slot has returned to the last good revision', () => {

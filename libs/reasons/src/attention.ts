@@ -1,10 +1,10 @@
 import type { FailoverSettings } from '@skep/model';
 
-import type { Finding } from './explain.ts';
+import type { Reason } from './explain.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
-import { holdFinding, isHeldNode } from './failover.ts';
-import { conditionFindings, nodeProblem, quorumFinding } from './findings.ts';
+import { holdReason, isHeldNode } from './failover.ts';
 import { faultTolerance } from './managers.ts';
+import { conditionReasons, nodeProblem, quorumReason } from './problems.ts';
 import type { ServiceSummary } from './service-state.ts';
 import type { CrashLoop } from './slot-health.ts';
 import { compareSeverity, nodeState, type ViewState } from './view-state.ts';
@@ -20,14 +20,14 @@ export type Problem =
       readonly kind: 'quorum' | 'hold';
       readonly key: string;
       readonly family: 'bad';
-      readonly cause: Finding;
+      readonly cause: Reason;
     }
   | {
       readonly kind: 'manager' | 'node';
       readonly key: string;
       readonly family: 'bad' | 'warn';
       readonly node: NodeFacts;
-      readonly cause: Finding;
+      readonly cause: Reason;
     }
   | {
       readonly kind: 'service';
@@ -55,9 +55,9 @@ const severityOf = ({ kind, family }: Problem) => (kind === 'manager' ? 'bad' : 
 export function problemsOf(cluster: Cluster): readonly Problem[] {
   const problems: Problem[] = [];
   if (!cluster.quorum) {
-    problems.push({ kind: 'quorum', key: 'quorum', family: 'bad', cause: quorumFinding(cluster.nodes) });
+    problems.push({ kind: 'quorum', key: 'quorum', family: 'bad', cause: quorumReason(cluster.nodes) });
   }
-  const hold = holdFinding(cluster.nodes);
+  const hold = holdReason(cluster.nodes);
   if (hold !== undefined) {
     problems.push({ kind: 'hold', key: 'hold', family: 'bad', cause: hold });
   }
@@ -70,9 +70,9 @@ export function problemsOf(cluster: Cluster): readonly Problem[] {
       const family = node.status.state === 'disconnected' ? 'warn' : 'bad';
       problems.push({ kind: 'node', key: node.id, family, node, cause });
     }
-    for (const finding of conditionFindings(node)) {
-      const key = `${node.id}/${finding.code}`;
-      problems.push({ kind: 'node', key, family: 'warn', node, cause: finding });
+    for (const reason of conditionReasons(node)) {
+      const key = `${node.id}/${reason.code}`;
+      problems.push({ kind: 'node', key, family: 'warn', node, cause: reason });
     }
   }
   for (const { service, summary } of cluster.services) {

@@ -1,6 +1,6 @@
 import type { AutoscaleDecision, AutoscaleStatus } from '@skep/model';
 
-import type { Finding } from './explain.ts';
+import type { Reason } from './explain.ts';
 
 /** The states that need an operator. */
 const PROBLEMS: ReadonlySet<string> = new Set([
@@ -21,7 +21,7 @@ const UNITS: Readonly<Record<string, readonly [unit: string, size: number]>> = {
 export const isAutoscaleProblem = ({ state }: AutoscaleStatus): boolean => PROBLEMS.has(state);
 
 /** Returns the explanation of an autoscaler's state, which need not be a problem. */
-export function autoscaleFinding(status: AutoscaleStatus): Finding {
+export function autoscaleReason(status: AutoscaleStatus): Reason {
   const { name, state, min, max, recommended, waitMs, silentNodes, error } = status;
   return {
     code: `autoscale.${state}`,

@@ -1,4 +1,4 @@
-import type { Finding } from './explain.ts';
+import type { Reason } from './explain.ts';
 import type { Params } from './texts.ts';
 
 interface FailureFacts {
@@ -16,18 +16,18 @@ export interface CertificateFacts {
 }
 
 /** Describes why an attempt to obtain the certificate of a host failed. */
-export function certificateFailureFinding(host: string, { code, params }: FailureFacts): Finding {
+export function certificateFailureReason(host: string, { code, params }: FailureFacts): Reason {
   const { detail, caDetail } = params ?? {};
   const hasResponse =
     detail !== undefined && ['certificate.wrongAddress', 'certificate.portClosed'].includes(code);
-  const finding = { code: hasResponse ? 'certificate.badResponse' : code, params: { ...params, host } };
+  const reason = { code: hasResponse ? 'certificate.badResponse' : code, params: { ...params, host } };
   return caDetail === undefined
-    ? finding
-    : { code: 'certificate.validation', params: { host, detail: caDetail }, cause: finding };
+    ? reason
+    : { code: 'certificate.validation', params: { host, detail: caDetail }, cause: reason };
 }
 
 /** Returns the problem of a certificate, or undefined if it is valid. */
-export function certificateProblem(certificate: CertificateFacts): Finding | undefined {
+export function certificateProblem(certificate: CertificateFacts): Reason | undefined {
   const { name, source, state, notAfterMs, failure } = certificate;
   const isUploaded = source === 'uploaded';
   const codes: Readonly<Record<string, string>> = {
@@ -43,7 +43,7 @@ export function certificateProblem(certificate: CertificateFacts): Finding | und
         code,
         params: { name },
         expiryMs: notAfterMs,
-        cause: failure && certificateFailureFinding(name, failure),
+        cause: failure && certificateFailureReason(name, failure),
       };
 }
 
@@ -67,7 +67,7 @@ const EXPIRED_MS_MAX = 7 * DAY_MS;
 export function clientCertificateProblem(
   { id, name, ownerName, createdAtMs, expiresAtMs }: ClientCertificateFacts,
   nowMs: number,
-): Finding | undefined {
+): Reason | undefined {
   const lifetimeMs = expiresAtMs - createdAtMs;
   const leftMs = expiresAtMs - nowMs;
   if (
@@ -82,7 +82,7 @@ export function clientCertificateProblem(
 }
 
 /** Returns the problem of the CA of the Docker API, which is not renewed automatically. */
-export function dockerCaProblem(expiryMs: number, nowMs: number): Finding | undefined {
+export function dockerCaProblem(expiryMs: number, nowMs: number): Reason | undefined {
   return expiryMs - nowMs > WARNING_MS_MAX
     ? undefined
     : { code: 'certificate.dockerCa', params: {}, expiryMs };

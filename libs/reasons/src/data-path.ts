@@ -1,13 +1,13 @@
 import { DATA_PATH_CONDITIONS } from '@skep/model';
 
-import type { Finding } from './explain.ts';
+import type { Reason } from './explain.ts';
 import type { NodeFacts, TaskFacts } from './facts.ts';
-import { conditionFindings } from './findings.ts';
+import { conditionReasons } from './problems.ts';
 
 const CODES: ReadonlySet<string> = new Set(DATA_PATH_CONDITIONS.map((kind) => `node.${kind}`));
 
-/** Whether a finding is a failure of the data path probe. */
-export const isDataPathFinding = ({ code }: Finding): boolean => CODES.has(code);
+/** Whether a reason is a failure of the data path probe. */
+export const isDataPathFinding = ({ code }: Reason): boolean => CODES.has(code);
 
 /** The nodes on which these tasks run and use an overlay network or the routing mesh. */
 export function overlayNodeIds(
@@ -21,9 +21,9 @@ export function overlayNodeIds(
 }
 
 /** Returns the probe failures in which one of `ids` is the receiver or a sender. `nodes` is the entire cluster. */
-export function dataPathFindings(ids: ReadonlySet<string>, nodes: readonly NodeFacts[]): Finding[] {
+export function dataPathReasons(ids: ReadonlySet<string>, nodes: readonly NodeFacts[]): Reason[] {
   return nodes.flatMap((node) =>
-    conditionFindings(node)
+    conditionReasons(node)
       .filter(isDataPathFinding)
       .filter(({ params }) => [node.id, ...(params['peerIds'] ?? '').split(',')].some((id) => ids.has(id))),
   );

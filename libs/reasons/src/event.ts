@@ -1,7 +1,7 @@
-import { explainFinding, type Reader } from './explain.ts';
-import { conditionFinding } from './findings.ts';
+import { explainReason, type Reader } from './explain.ts';
 import { isLegacyRollback } from './legacy-status.ts';
 import { principalName } from './principal-name.ts';
+import { conditionReason } from './problems.ts';
 import { fill, type Params } from './texts.ts';
 
 export interface EventFacts {
@@ -33,8 +33,8 @@ export function describeEvent(event: EventFacts, reader: Reader): string | undef
     return fill(reader.texts.events['task.reason'], { place: slotName, reason });
   }
   if (action === 'node.condition') {
-    return explainFinding(
-      conditionFinding(attributes['condition'] ?? '', target.name ?? '', attributes),
+    return explainReason(
+      conditionReason(attributes['condition'] ?? '', target.name ?? '', attributes),
       reader,
     ).headline;
   }
@@ -81,6 +81,6 @@ function reasonOf(attributes: Readonly<Record<string, string>>, reader: Reader):
     node: attributes['node'],
     ...Object.fromEntries(reported),
   };
-  const { headline } = explainFinding({ code, params }, reader);
+  const { headline } = explainReason({ code, params }, reader);
   return headline === reader.texts.problems['engine.unknown'] ? undefined : headline;
 }

@@ -2,16 +2,16 @@ import { COMMANDS } from './commands.ts';
 import { fill, type Params, type MessageKey, type Texts } from './texts.ts';
 
 /** A language-independent problem: a reason code, its parameters, and when it started. */
-export interface Finding {
+export interface Reason {
   readonly code: string;
   readonly params: Params;
   readonly sinceMs?: number | undefined;
   /** The time for `{expiry}`. */
   readonly expiryMs?: number | undefined;
   /** The underlying cause. */
-  readonly cause?: Finding | undefined;
+  readonly cause?: Reason | undefined;
   /** Further facts, which follow the causes in the headline. */
-  readonly notes?: readonly Finding[];
+  readonly notes?: readonly Reason[];
 }
 
 /** A user's locale: the texts of their language, and a time formatter. */
@@ -78,20 +78,20 @@ const OVERRIDES_CAUSE_STEP: ReadonlySet<string> = new Set([
 
 const TRANSLATED_PARAMS = ['res', 'why'] as const;
 
-/** Renders a finding and its chain of causes in the reader's language. */
-export function explainFinding(finding: Finding, reader: Reader): Why {
-  const why = explainWithCauses(finding, reader);
-  const notes = (finding.notes ?? []).map((note) => explainFinding(note, reader).headline);
+/** Renders a reason and its chain of causes in the reader's language. */
+export function explainReason(reason: Reason, reader: Reader): Why {
+  const why = explainWithCauses(reason, reader);
+  const notes = (reason.notes ?? []).map((note) => explainReason(note, reader).headline);
   return { ...why, headline: [why.headline, ...notes].join(' ') };
 }
 
-function explainWithCauses(finding: Finding, reader: Reader): Why {
-  const { code, cause } = finding;
-  const outer = explainWithoutCause(finding, reader);
+function explainWithCauses(reason: Reason, reader: Reader): Why {
+  const { code, cause } = reason;
+  const outer = explainWithoutCause(reason, reader);
   if (cause === undefined) {
     return outer;
   }
-  const inner = explainFinding(cause, reader);
+  const inner = explainReason(cause, reader);
   const { next, command } = OVERRIDES_CAUSE_STEP.has(code) ? outer : inner;
   return {
     code,
@@ -103,7 +103,7 @@ function explainWithCauses(finding: Finding, reader: Reader): Why {
 }
 
 function explainWithoutCause(
-  { code, params: reported, sinceMs, expiryMs }: Finding,
+  { code, params: reported, sinceMs, expiryMs }: Reason,
   { texts, time }: Reader,
 ): Why {
   const terms: Readonly<Record<string, string>> = texts.terms;

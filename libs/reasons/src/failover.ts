@@ -1,6 +1,6 @@
 import type { FailoverSettings } from '@skep/model';
 
-import type { Finding } from './explain.ts';
+import type { Reason } from './explain.ts';
 import { nodeName, type NodeFacts, type NodeLookup, type TaskFacts } from './facts.ts';
 import type { Slot } from './slots.ts';
 import { isEnded, nodeState } from './view-state.ts';
@@ -9,20 +9,20 @@ export const isHeldNode = (node: NodeFacts | undefined): boolean =>
   node?.status.state === 'down' && node.status.isHeld === true;
 
 /** Explains why a node is not ready. With `failover`, it includes when a disconnected node will be marked as down. */
-export function livenessFinding(node: NodeFacts, failover?: FailoverSettings): Finding | undefined {
+export function livenessReason(node: NodeFacts, failover?: FailoverSettings): Reason | undefined {
   const { state, sinceMs } = node.status;
   if (state === 'ready') {
     return undefined;
   }
   const name = nodeName(node);
-  const finding = { code: nodeState(node).label, params: { self: name, node: name }, sinceMs };
+  const reason = { code: nodeState(node).label, params: { self: name, node: name }, sinceMs };
   return state === 'disconnected' && sinceMs !== undefined && failover !== undefined
-    ? { ...finding, expiryMs: sinceMs + failover.disconnectTimeoutMs }
-    : finding;
+    ? { ...reason, expiryMs: sinceMs + failover.disconnectTimeoutMs }
+    : reason;
 }
 
-/** Returns one finding for all nodes whose failover is on hold, or undefined if there are none. */
-export function holdFinding(nodes: readonly NodeFacts[]): Finding | undefined {
+/** Returns one reason for all nodes whose failover is on hold, or undefined if there are none. */
+export function holdReason(nodes: readonly NodeFacts[]): Reason | undefined {
   const held = nodes.filter(isHeldNode);
   return held.length === 0
     ? undefined

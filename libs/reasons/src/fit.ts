@@ -1,6 +1,6 @@
-import { explainFinding, type Reader } from './explain.ts';
+import { explainReason, type Reader } from './explain.ts';
 import { nodeName, type NodeFacts } from './facts.ts';
-import { nodeProblem } from './findings.ts';
+import { nodeProblem } from './problems.ts';
 import { fill, type Params } from './texts.ts';
 
 /** A node and the requirements of a task that it does not meet. */
@@ -30,7 +30,7 @@ export function lacksOf({ node, lacks }: NodeFit, reader: Reader): string[] {
     const text = texts[key];
     return (
       (text === undefined ? undefined : fill(text, { ...params, res: terms[res] ?? res })) ??
-      explainFinding({ code, params: { ...params, node: nodeName(node) } }, reader).headline
+      explainReason({ code, params: { ...params, node: nodeName(node) } }, reader).headline
     );
   });
 }

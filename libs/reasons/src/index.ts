@@ -1,12 +1,12 @@
-export { dependencyFinding, preStartFinding } from './findings.ts';
-export { outageFinding, recordedCause, rolloutNotes } from './rollout-findings.ts';
+export { dependencyReason, preStartReason } from './problems.ts';
+export { outageReason, recordedCause, rolloutNotes } from './rollout-reasons.ts';
 export { failedSlots, isAutomaticRollback, isOnVersion, pausedBy, rolloutState } from './rollout-state.ts';
 export { isOfCurrentRun } from './service-state.ts';
 export { crashLoopOf } from '@skep/model/crash-loop';
 
 export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedService } from './attention.ts';
 export {
-  certificateFailureFinding,
+  certificateFailureReason,
   certificateProblem,
   clientCertificateProblem,
   dockerCaProblem,
@@ -25,20 +25,20 @@ export {
   type TaskFacts,
 } from './facts.ts';
 export {
-  causeFinding,
-  conditionFinding,
-  conditionFindings,
-  loopFinding,
+  causeReason,
+  conditionReason,
+  conditionReasons,
+  loopReason,
   nodeProblem,
-  quorumFinding,
+  quorumReason,
   serviceProblem,
   taskCause,
-  taskFinding,
+  taskReason,
   taskProblem,
-} from './findings.ts';
-export { holdFinding, isHeldNode, livenessFinding } from './failover.ts';
+} from './problems.ts';
+export { holdReason, isHeldNode, livenessReason } from './failover.ts';
 export { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
-export { exitMeaning, explainFinding, type Finding, type Reader, type Why } from './explain.ts';
+export { exitMeaning, explainReason, type Reason, type Reader, type Why } from './explain.ts';
 export { isWaitingForLostVolume, summarise, type ServiceSummary } from './service-state.ts';
 export { hasFailed, isPrepared, isRejected, loopOf, mayComplete, type CrashLoop } from './slot-health.ts';
 export { countSlots, countTasks, expectedTasks } from './task-counts.ts';
@@ -58,16 +58,16 @@ export {
   type ViewState,
 } from './view-state.ts';
 export { groupByLacks, lacksOf, smallestChange, type RejectedNodes, type NodeFit } from './fit.ts';
-export { dataPathFindings, isDataPathFinding, overlayNodeIds, unprobedNodes } from './data-path.ts';
-export { proxyFinding } from './proxy-findings.ts';
+export { dataPathReasons, isDataPathFinding, overlayNodeIds, unprobedNodes } from './data-path.ts';
+export { proxyReason } from './proxy-reasons.ts';
 export {
   autoscaleEventOf,
-  autoscaleFinding,
+  autoscaleReason,
   autoscaleUnitOf,
   formatAutoscaleValue,
   isAutoscaleProblem,
 } from './autoscale.ts';
-export { imageWatchFindings } from './image-watch.ts';
+export { imageWatchReasons } from './image-watch.ts';
 export { principalName } from './principal-name.ts';
-export { portConflictFindings } from './port-conflicts.ts';
+export { portConflictReasons } from './port-conflicts.ts';
 export { describeStayReason } from './rebalance.ts';

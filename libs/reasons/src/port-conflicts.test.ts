@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { Node, PortConfig } from '@skep/model';
 
-import { portConflictFindings } from './port-conflicts.ts';
+import { portConflictReasons } from './port-conflicts.ts';
 
 const node = (id: string, state: string, ports: string): Node =>
   ({
@@ -22,7 +22,7 @@ test("reports only conflicts with the service's mesh ports, on ready nodes", () 
     node('h2', 'ready', '80/udp, 8080/tcp'),
     node('h3', 'down', '80/tcp'),
   ];
-  expect(portConflictFindings({ endpoint: { mode: 'vip', ports, virtualIps: [] } }, nodes)).toMatchObject([
+  expect(portConflictReasons({ endpoint: { mode: 'vip', ports, virtualIps: [] } }, nodes)).toMatchObject([
     { code: 'node.portConflict', params: { node: 'h1', ports: '80/tcp' } },
   ]);
 });

@@ -1,23 +1,23 @@
 import type { Node, Service } from '@skep/model';
 
-import type { Finding } from './explain.ts';
-import { conditionFindings } from './findings.ts';
+import type { Reason } from './explain.ts';
+import { conditionReasons } from './problems.ts';
 
-/** Returns the findings of the nodes on which a port of the service is reserved, or a mesh port is in use. */
-export function portConflictFindings(
+/** Returns the reasons of the nodes on which a port of the service is reserved, or a mesh port is in use. */
+export function portConflictReasons(
   { endpoint }: Pick<Service, 'endpoint'>,
   nodes: readonly Node[],
-): Finding[] {
+): Reason[] {
   return nodes
-    .flatMap(conditionFindings)
+    .flatMap(conditionReasons)
     .filter(({ code }) => code === 'node.portConflict' || code === 'node.portReserved')
-    .flatMap((finding) => {
-      const conflicting = finding.params['ports']?.split(', ') ?? [];
+    .flatMap((reason) => {
+      const conflicting = reason.params['ports']?.split(', ') ?? [];
       const ports = (endpoint?.ports ?? [])
-        .filter(({ publishMode }) => publishMode === 'ingress' || finding.code === 'node.portReserved')
+        .filter(({ publishMode }) => publishMode === 'ingress' || reason.code === 'node.portReserved')
         .map(({ publishedPort = 0, protocol }) => `${String(publishedPort)}/${protocol}`)
         .filter((port) => conflicting.includes(port))
         .join(', ');
-      return ports === '' ? [] : [{ ...finding, params: { ...finding.params, ports } }];
+      return ports === '' ? [] : [{ ...reason, params: { ...reason.params, ports } }];
     });
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 
-import { VARIANTS, explainFinding } from './explain.ts';
+import { VARIANTS, explainReason } from './explain.ts';
 import { LANGUAGES } from './languages.ts';
 import { fill, placeholdersOf } from './texts.ts';
 
@@ -114,7 +114,7 @@ const sources = globSync(['libs/{orchestrator,controlplane}/src/**/*.ts', 'agent
 }).filter((path) => !/\.i?test\.ts$|\/(?:testing|bench)\//.test(path));
 const reports = sources.flatMap(reportsIn).concat(volumeWaits());
 
-/** The parameters that every task has. See `taskFinding`. */
+/** The parameters that every task has. See `taskReason`. */
 const COMMON_PARAMS = { self: 'web', ref: 'web:1', node: 'worker-1' };
 
 test('finds the reason codes in the sources', () => {
@@ -137,7 +137,7 @@ describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
     expect(messages.some((message) => fill(message, values) !== undefined)).toBe(true);
     const used = new Set([...messages.flatMap(placeholdersOf), 'command']);
     expect(params.filter((name) => !used.has(name))).toEqual([]);
-    const why = explainFinding({ code, params: values }, { texts, time: String });
+    const why = explainReason({ code, params: values }, { texts, time: String });
     expect(why.headline + why.next + (why.command ?? '')).not.toMatch(/[{}]/);
   });
 

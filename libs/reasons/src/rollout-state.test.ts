@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 
 import { en } from './en.ts';
-import { explainFinding } from './explain.ts';
+import { explainReason } from './explain.ts';
 import type { ServiceFacts, TaskFacts } from './facts.ts';
-import { serviceProblem } from './findings.ts';
+import { serviceProblem } from './problems.ts';
 import { summarise } from './service-state.ts';
 
 const NOW = 1_000_000_000;
@@ -45,7 +45,7 @@ function describeState(of: ServiceFacts, tasks: readonly TaskFacts[]): string {
   const text =
     problem === undefined
       ? summary.state.label
-      : explainFinding(problem, { texts: en, time: String }).headline;
+      : explainReason(problem, { texts: en, time: String }).headline;
   return `${summary.state.family}: ${text}`;
 }
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 
-import { explainFinding } from './explain.ts';
+import { explainReason } from './explain.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
-import { serviceProblem } from './findings.ts';
 import { LANGUAGES } from './languages.ts';
+import { serviceProblem } from './problems.ts';
 import { summarise } from './service-state.ts';
 import { countTasks } from './task-counts.ts';
 import { taskStateAt } from './view-state.ts';
@@ -83,7 +83,7 @@ describe('a service whose tasks are rejected', () => {
     [job, [rejected, task(3, 'assigned', { loop })]],
   ])('%#: reports the failed pull, and no exits', (mode, tasks) => {
     const finding = serviceProblem(service(mode), summary(service(mode), tasks), nodeOf)!;
-    expect(explainFinding(finding, { texts: LANGUAGES.en, time: String }).headline).toBe(
+    expect(explainReason(finding, { texts: LANGUAGES.en, time: String }).headline).toBe(
       'Image pull failed, 0 of 1 running. Image web:2 was not found in docker.io.',
     );
   });

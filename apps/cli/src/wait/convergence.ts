@@ -3,7 +3,7 @@ import { defined } from '@skep/kernel';
 import type { ErrorCode } from '@skep/kernel';
 import { CRASH_LOOP_COUNT_FAILED, isUpdating, isRunSkipped, type Task } from '@skep/model';
 import {
-  dependencyFinding,
+  dependencyReason,
   isOfCurrentRun,
   mayComplete,
   pausedBy,
@@ -12,7 +12,7 @@ import {
   rolloutState,
   summarise,
   taskFacts,
-  explainFinding,
+  explainReason,
 } from '@skep/reasons';
 
 import { formatStopped } from '../terminal/stopped-text.ts';
@@ -89,9 +89,9 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
   if (changed !== undefined) {
     return changed === 'waiting' ? waiting(text, cause) : fail(changed.code, changed.reason, cause);
   }
-  const dependency = dependencyFinding(view);
+  const dependency = dependencyReason(view);
   if (dependency !== undefined) {
-    const { headline } = explainFinding(dependency, context.reader);
+    const { headline } = explainReason(dependency, context.reader);
     return dependency.cause === undefined
       ? waiting(`${text}  (${headline})`, problem)
       : { state: 'waiting', text, blocked: [headline, ...notesOf(snapshot)].join(' ') };
@@ -148,7 +148,7 @@ function evaluateUpdate(
   const by = pausedBy(view);
   const stopped = (code: string) => {
     const recorded = recordedCause(view, cause?.task);
-    const { headline } = explainFinding(
+    const { headline } = explainReason(
       { code, params: { self: view.spec.name, by }, cause: recorded },
       context.reader,
     );
@@ -177,7 +177,7 @@ function evaluateUpdate(
 function notesOf({ view, tasks, nowMs, context }: ServiceSnapshot): string[] {
   const { reader, nodeOf = () => undefined } = context;
   const summary = summarise(view, tasks.map(taskFacts), nodeOf, nowMs);
-  return rolloutNotes(view, summary, nodeOf).map((note) => explainFinding(note, reader).headline);
+  return rolloutNotes(view, summary, nodeOf).map((note) => explainReason(note, reader).headline);
 }
 
 /** The old tasks still run while their replacements are prepared, so the task counts show no progress. */

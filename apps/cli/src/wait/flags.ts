@@ -1,5 +1,5 @@
 import { isSwarmError } from '@skep/kernel';
-import { pausedBy, portConflictFindings, explainFinding } from '@skep/reasons';
+import { pausedBy, portConflictReasons, explainReason } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { parseMilliseconds } from '../flags/parse.ts';
@@ -60,7 +60,7 @@ async function warnOnPortConflicts(
       ? publishing
       : []) {
       const service = await client.call('getService', { params: { service: id } });
-      const texts = portConflictFindings(service, nodes).map((finding) => explainFinding(finding, reader));
+      const texts = portConflictReasons(service, nodes).map((finding) => explainReason(finding, reader));
       noteWarnings(texts.map(({ headline, next }) => `service ${spec.name}: ${headline} ${next}`));
     }
   } catch (error) {

@@ -1,17 +1,17 @@
 import type { ServiceView } from '@skep/contract';
 import { isUpdating } from '@skep/model';
-import { explainFinding, preStartFinding } from '@skep/reasons';
+import { explainReason, preStartReason } from '@skep/reasons';
 
 import type { Convergence, ServiceSnapshot, ServiceTarget } from './convergence.ts';
 
 /** Adds the `pre_start` run, which has no task of the service and, in a first deploy, no update status. */
 export function withPreStart(convergence: Convergence, { view, context }: ServiceSnapshot): Convergence {
-  const finding = preStartFinding(view);
+  const finding = preStartReason(view);
   if (finding === undefined || convergence.state !== 'waiting') {
     return convergence;
   }
   const { text } = convergence;
-  const { headline } = explainFinding(finding, context.reader);
+  const { headline } = explainReason(finding, context.reader);
   // The update status reports a failed update, and the last good revision can still be scaled.
   const isFailed = view.preStart?.state === 'failed' && !isUpdating(view) && view.lastGood === undefined;
   return isFailed || view.preStart?.retryUntilMs !== undefined

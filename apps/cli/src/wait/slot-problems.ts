@@ -8,13 +8,13 @@ import {
   type Task,
 } from '@skep/model';
 import {
-  causeFinding,
-  explainFinding,
+  causeReason,
+  explainReason,
   loopOf,
   slotsOf,
   taskFacts,
-  taskFinding,
-  type Finding,
+  taskReason,
+  type Reason,
   type NodeLookup,
   type Reader,
 } from '@skep/reasons';
@@ -40,14 +40,14 @@ export function formatProblem(
   problem: SlotProblem,
   { reader, nodeOf = () => undefined }: MessageContext,
 ): string {
-  return `${slotName(problem.task)}: ${explainFinding(findingOf(problem, nodeOf), reader).headline}`;
+  return `${slotName(problem.task)}: ${explainReason(findingOf(problem, nodeOf), reader).headline}`;
 }
 
-function findingOf(problem: SlotProblem, nodeOf: NodeLookup): Finding {
+function findingOf(problem: SlotProblem, nodeOf: NodeLookup): Reason {
   const facts = taskFacts(problem.task);
-  const last = taskFinding(facts, nodeOf);
+  const last = taskReason(facts, nodeOf);
   if (problem.kind === 'loops') {
-    return causeFinding({ culprit: facts, loop: { ...problem.loop, places: 1 } }, nodeOf) ?? last;
+    return causeReason({ culprit: facts, loop: { ...problem.loop, places: 1 } }, nodeOf) ?? last;
   }
   if (problem.kind !== 'gave-up') {
     return last;

@@ -4,14 +4,14 @@ import { useMemo } from 'react';
 import { useFormatter } from 'use-intl';
 
 import {
-  causeFinding,
+  causeReason,
   exitMeaning,
-  explainFinding,
-  loopFinding,
+  explainReason,
+  loopReason,
   taskCause,
-  taskFinding,
+  taskReason,
   type CrashLoop,
-  type Finding,
+  type Reason,
   type Reader,
   type ServiceSummary,
   type Why,
@@ -46,15 +46,15 @@ export function useReader(): Reader {
 }
 
 /** Returns a function that translates a finding into an explanation with remedies. */
-export function useExplainFinding(): (finding: Finding) => Why {
+export function useExplainFinding(): (finding: Reason) => Why {
   const reader = useReader();
-  return (finding) => explainFinding(finding, reader);
+  return (finding) => explainReason(finding, reader);
 }
 
 export function useTaskExplanation(): (task: TaskRow) => Why {
   const explain = useExplainFinding();
   const nodeOf = useNodeOf();
-  return (task) => explain(taskFinding(task, nodeOf));
+  return (task) => explain(taskReason(task, nodeOf));
 }
 
 /** Returns a function that explains a task's state in one sentence, for lists. */
@@ -68,7 +68,7 @@ export function useTaskHeadline(): (task: TaskRow) => string {
 /** Returns a function that explains a slot's crash loop: count, start time and exit code. */
 export function useCrashLoopExplanation(): (loop: Omit<CrashLoop, 'places'>, service: string) => Why {
   const explain = useExplainFinding();
-  return (loop, service) => explain(loopFinding(loop, service));
+  return (loop, service) => explain(loopReason(loop, service));
 }
 
 /** Returns a function that explains why a service is unhealthy: its crash loop and the last failure. */
@@ -78,7 +78,7 @@ export function useServiceExplanation(): (
   const explain = useExplainFinding();
   const nodeOf = useNodeOf();
   return (service) => {
-    const cause = causeFinding(service, nodeOf);
+    const cause = causeReason(service, nodeOf);
     return cause === undefined ? undefined : explain(cause);
   };
 }

@@ -5,7 +5,7 @@ import { useMemo } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { systemReservedOn } from '@skep/model/system-reserved';
-import { conditionFindings, isEnded, livenessFinding } from '@skep/reasons';
+import { conditionReasons, isEnded, livenessReason } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
 import { NodeBadge } from '../../components/cluster/node-badge.tsx';
@@ -272,7 +272,7 @@ function CertificateExpiry({ certificate }: CertificateExpiryProps) {
 function NotResponding({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
   const describe = useExplainFinding();
-  const finding = livenessFinding(node, useRows('cluster')[0]?.failover);
+  const finding = livenessReason(node, useRows('cluster')[0]?.failover);
   if (finding === undefined) {
     return null;
   }
@@ -295,7 +295,7 @@ function NotResponding({ node }: { readonly node: NodeRow }) {
 /** Shows one banner per node condition, with the remedy. */
 function NodeConditions({ node }: { readonly node: NodeRow }) {
   const describe = useExplainFinding();
-  return conditionFindings(node)
+  return conditionReasons(node)
     .map(describe)
     .map(({ code, headline, sinceMs, next, command }) => (
       <Banner key={code} tone="warn">

@@ -5,7 +5,7 @@ import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { NodeUsage, UsageTrend } from '@skep/contract';
-import { compareSeverity, holdFinding, nodeProblem, nodeState, occupiesNode } from '@skep/reasons';
+import { compareSeverity, holdReason, nodeProblem, nodeState, occupiesNode } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage, type Usage } from '../../api/use-usage.ts';
@@ -216,7 +216,7 @@ function Nodes() {
     [list.shown],
   );
   const failover = useRows('cluster')[0]?.failover;
-  const hold = holdFinding(nodes);
+  const hold = holdReason(nodes);
   const problemOf = (node: NodeRow) => {
     const finding = nodeProblem(node, nodes, failover);
     return finding === undefined ? undefined : describe(finding).headline;

@@ -3,7 +3,7 @@ import { readerFor } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Certificate, CertificateFailure } from '@skep/model';
 import { certificateStatusOf } from '@skep/orchestrator';
-import { certificateFailureFinding, explainFinding } from '@skep/reasons';
+import { certificateFailureReason, explainReason } from '@skep/reasons';
 
 /** Returns a certificate without its keys. `usedBy` is its entry in `certificateUsage`. */
 export function toCertificateView(
@@ -33,9 +33,6 @@ export function toCertificateView(
 }
 
 function toFailureView(host: string, { code, params, atMs }: CertificateFailure): CertificateView['failure'] {
-  const { headline, next } = explainFinding(
-    certificateFailureFinding(host, { code, params }),
-    readerFor('en'),
-  );
+  const { headline, next } = explainReason(certificateFailureReason(host, { code, params }), readerFor('en'));
   return { code, message: `${headline} ${next}`, atMs, params };
 }

@@ -2,11 +2,11 @@ import type { WhyView } from '@skep/contract';
 import { serviceSummary } from '@skep/controlplane';
 import type { Node, Service, Task } from '@skep/model';
 import {
-  explainFinding,
+  explainReason,
   serviceProblem,
   taskFacts,
   taskProblem,
-  type Finding,
+  type Reason,
   type NodeLookup,
   type Reader,
 } from '@skep/reasons';
@@ -20,10 +20,10 @@ export interface ExplainContext {
 
 export function withWhy<T extends object>(
   item: T,
-  finding: Finding | undefined,
+  finding: Reason | undefined,
   reader: Reader,
 ): T & { readonly why?: WhyView } {
-  return finding === undefined ? item : { ...item, why: explainFinding(finding, reader) };
+  return finding === undefined ? item : { ...item, why: explainReason(finding, reader) };
 }
 
 export function nodesOf(tx: ReadTx): NodeLookup {
@@ -36,10 +36,10 @@ export function snapshotNodes(tx: ReadTx): NodeLookup {
   return (id) => nodes.get(id);
 }
 
-export function problemOfTask(tx: ReadTx, task: Task, nowMs: number): Finding | undefined {
+export function problemOfTask(tx: ReadTx, task: Task, nowMs: number): Reason | undefined {
   return taskProblem(taskFacts(task), nodesOf(tx), nowMs);
 }
 
-export function problemOfService(tx: ReadTx, service: Service, nowMs: number): Finding | undefined {
+export function problemOfService(tx: ReadTx, service: Service, nowMs: number): Reason | undefined {
   return serviceProblem(service, serviceSummary(tx, service, nowMs), nodesOf(tx));
 }

@@ -1,7 +1,7 @@
 import type { CertificateView, Client } from '@skep/contract';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, formatDurationMs, parseDurationMs, unwrap } from '@skep/kernel';
-import { certificateFailureFinding, explainFinding } from '@skep/reasons';
+import { certificateFailureReason, explainReason } from '@skep/reasons';
 
 import { terminalReader } from '../../terminal/locale.ts';
 import {
@@ -91,8 +91,8 @@ function registerList(group: Command): void {
 }
 
 function describeFailure(host: string, failure: NonNullable<CertificateView['failure']>): string {
-  const { headline, next } = explainFinding(
-    certificateFailureFinding(host, failure),
+  const { headline, next } = explainReason(
+    certificateFailureReason(host, failure),
     terminalReader(Date.now()),
   );
   return `${headline} ${next}`;

@@ -1,6 +1,6 @@
 import type { CertificateView, Client } from '@skep/contract';
 import { claimedDomainsOf, hostMatches, routesOf, type Service } from '@skep/model';
-import { certificateProblem, type Finding } from '@skep/reasons';
+import { certificateProblem, type Reason } from '@skep/reasons';
 
 import { ignoreMissingEndpoint } from '../../connection/errors.ts';
 
@@ -10,18 +10,18 @@ export async function usedCertificates(client: Client): Promise<CertificateView[
   return page?.items.filter(({ usedBy }) => usedBy !== undefined) ?? [];
 }
 
-function problemsOf(certificates: readonly CertificateView[]): Finding[] {
+function problemsOf(certificates: readonly CertificateView[]): Reason[] {
   return certificates.flatMap((certificate) => certificateProblem(certificate) ?? []);
 }
 
-export async function serviceCertificateProblems(client: Client, { spec }: Service): Promise<Finding[]> {
+export async function serviceCertificateProblems(client: Client, { spec }: Service): Promise<Reason[]> {
   const domains = routesOf(spec).flatMap(claimedDomainsOf);
   const certificates = domains.length === 0 ? [] : await usedCertificates(client);
   return problemsOf(certificates.filter(({ usedBy }) => domains.some(({ host }) => usedBy?.includes(host))));
 }
 
 /** Returns the problems of the certificate for a host name, or undefined if no domain with TLS matches it. */
-export async function domainProblems(client: Client, name: string): Promise<Finding[] | undefined> {
+export async function domainProblems(client: Client, name: string): Promise<Reason[] | undefined> {
   const host = name.toLowerCase();
   const certificates = await usedCertificates(client);
   const certificate =

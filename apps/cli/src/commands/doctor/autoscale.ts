@@ -1,5 +1,5 @@
 import type { AutoscaleStatus } from '@skep/model';
-import { autoscaleFinding, isAutoscaleProblem, type Reader } from '@skep/reasons';
+import { autoscaleReason, isAutoscaleProblem, type Reader } from '@skep/reasons';
 
 import { failedCheck } from './conditions.ts';
 import type { Finding } from './finding.ts';
@@ -9,7 +9,7 @@ export function checkAutoscalers(autoscalers: readonly AutoscaleStatus[], reader
   const findings = autoscalers
     .filter((status) => isAutoscaleProblem(status) || status.state === 'paused')
     .map((status) => {
-      const failed = failedCheck('autoscaling', autoscaleFinding(status), reader);
+      const failed = failedCheck('autoscaling', autoscaleReason(status), reader);
       // An operator chose the maximum and the pause.
       return ['atMaximum', 'paused'].includes(status.state)
         ? { ...failed, isOk: true, isHint: true }

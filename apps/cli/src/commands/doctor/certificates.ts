@@ -1,4 +1,4 @@
-import { certificateProblem, explainFinding, type CertificateFacts, type Reader } from '@skep/reasons';
+import { certificateProblem, explainReason, type CertificateFacts, type Reader } from '@skep/reasons';
 
 import { failedCheck } from './conditions.ts';
 import type { Finding } from './finding.ts';
@@ -11,7 +11,7 @@ export function checkCertificates(certificates: readonly CertificateFacts[], rea
       return [];
     }
     return certificate.state === 'pending'
-      ? [{ isOk: true, isHint: true, text: `certificates: ${explainFinding(problem, reader).headline}` }]
+      ? [{ isOk: true, isHint: true, text: `certificates: ${explainReason(problem, reader).headline}` }]
       : [failedCheck('certificates', problem, reader)];
   });
   return findings.length > 0 || certificates.length === 0

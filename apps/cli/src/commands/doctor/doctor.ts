@@ -1,7 +1,7 @@
 import { allPages, type ResponseOf } from '@skep/contract';
 import { errorMessage } from '@skep/kernel';
 import { supports } from '@skep/model';
-import { expectedTasks, isRejected, imageWatchFindings } from '@skep/reasons';
+import { expectedTasks, isRejected, imageWatchReasons } from '@skep/reasons';
 import { checkExposure } from './exposure.ts';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -221,7 +221,7 @@ async function checkServices(connection: Connection): Promise<readonly Finding[]
     }),
     ...[...stoppedStacks].map((text) => ({ isOk: true, isHint: true, text: `services: ${text}` })),
     ...items.flatMap(ignoredOptionFindings),
-    ...items.flatMap(imageWatchFindings).map((reason) => failedCheck('services', reason, reader)),
+    ...items.flatMap(imageWatchReasons).map((reason) => failedCheck('services', reason, reader)),
     {
       isOk: bad.length === 0,
       text:

@@ -1,4 +1,4 @@
-import { holdFinding, livenessFinding, type Reader } from '@skep/reasons';
+import { holdReason, livenessReason, type Reader } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
 import { failedCheck } from './conditions.ts';
@@ -17,7 +17,7 @@ export async function checkFailover(
     client.call('listNodes', {}),
   ]);
   const disconnected = items.filter(({ status }) => status.state === 'disconnected');
-  const reasons = [holdFinding(items), ...disconnected.map((node) => livenessFinding(node, failover))];
+  const reasons = [holdReason(items), ...disconnected.map((node) => livenessReason(node, failover))];
   const isUndecided = failover !== undefined && failoverOverrides?.networkVolumes === undefined;
   return [
     ...reasons.flatMap((reason) => (reason === undefined ? [] : failedCheck('failover', reason, reader))),

@@ -1,5 +1,5 @@
 import type { Node } from '@skep/model';
-import { conditionFindings, isDataPathFinding, nodeName, unprobedNodes } from '@skep/reasons';
+import { conditionReasons, isDataPathFinding, nodeName, unprobedNodes } from '@skep/reasons';
 
 import type { HostInfo } from '../../connection/host-info.ts';
 import type { Finding } from './finding.ts';
@@ -20,7 +20,7 @@ export function formatNodeNames(nodes: readonly Node[]): string {
 export function checkDataPath(nodes: readonly Node[]): Finding[] {
   const unprobed = unprobedNodes(nodes);
   const probed = nodes.filter((node) => node.status.state === 'ready' && !unprobed.includes(node));
-  const failing = nodes.filter((node) => conditionFindings(node).some(isDataPathFinding));
+  const failing = nodes.filter((node) => conditionReasons(node).some(isDataPathFinding));
   const findings: Finding[] = [];
   if (failing.length > 0) {
     findings.push({ isOk: false, text: `data path: probes to ${formatNodeNames(failing)} are lost` });

@@ -9,9 +9,9 @@ import {
   type AutoscaleMetricStatus,
 } from '@skep/model';
 import {
-  autoscaleFinding,
+  autoscaleReason,
   autoscaleUnitOf,
-  explainFinding,
+  explainReason,
   formatAutoscaleValue,
   isAutoscaleProblem,
 } from '@skep/reasons';
@@ -158,7 +158,7 @@ function printAutoscalers(items: readonly Autoscaler[], options: ListOptions): v
 
 function renderStatus(status: Autoscaler, nowMs: number): string {
   const { replicas, min, max, upWindowMs = 0, downWindowMs = 0, metrics, lastDecision } = status;
-  const { headline, next } = explainFinding(autoscaleFinding(status), terminalReader(nowMs));
+  const { headline, next } = explainReason(autoscaleReason(status), terminalReader(nowMs));
   const range = min === undefined ? '' : ` (min ${String(min)}, max ${String(max)})`;
   const windows = `up ${formatWindow(upWindowMs)}, down ${formatWindow(downWindowMs)}`;
   const rows = [

@@ -1,6 +1,6 @@
 import { allPages } from '@skep/contract';
 import { compareTaskStates, oneOffKindOf, type Node, type Task } from '@skep/model';
-import { explainFinding, taskFacts, taskProblem, type NodeLookup, type Reader } from '@skep/reasons';
+import { explainReason, taskFacts, taskProblem, type NodeLookup, type Reader } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
 import { terminalReader } from '../../terminal/locale.ts';
@@ -131,7 +131,7 @@ function describeProblem(
   { nodeOf, nowMs, reader }: ProblemContext,
 ): string | undefined {
   const finding = taskProblem(taskFacts(task), nodeOf, nowMs);
-  return finding === undefined ? undefined : explainFinding(finding, reader).headline;
+  return finding === undefined ? undefined : explainReason(finding, reader).headline;
 }
 
 function isInState(task: Task, state: string): boolean {

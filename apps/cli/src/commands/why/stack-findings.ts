@@ -1,6 +1,6 @@
 import { allPages, type Client, type ServiceView, type StackView } from '@skep/contract';
 import { ObjectName } from '@skep/model';
-import type { Finding } from '@skep/reasons';
+import type { Reason } from '@skep/reasons';
 
 import { ignoreNotFound } from '../../connection/errors.ts';
 
@@ -30,8 +30,8 @@ export function stackFindings({
   git,
   incompleteDeploy,
   rollbackError,
-}: StackView): Finding[] {
-  const findings: Finding[] = [];
+}: StackView): Reason[] {
+  const findings: Reason[] = [];
   const message = deployment?.failure?.message;
   if (git?.error !== undefined) {
     findings.push({

@@ -2,23 +2,23 @@ import type { Client } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
 import {
-  autoscaleFinding,
-  conditionFindings,
-  dataPathFindings,
-  imageWatchFindings,
+  autoscaleReason,
+  conditionReasons,
+  dataPathReasons,
+  imageWatchReasons,
   isAutoscaleProblem,
   overlayNodeIds,
   taskState,
-  livenessFinding,
+  livenessReason,
   nodeProblem,
-  portConflictFindings,
-  explainFinding,
+  portConflictReasons,
+  explainReason,
   serviceProblem,
   summarise,
   taskFacts,
   taskProblem,
   unprobedNodes,
-  type Finding,
+  type Reason,
   type Reader,
 } from '@skep/reasons';
 
@@ -48,7 +48,7 @@ const STATE_NAMES: Readonly<Record<string, string>> = {
 /** An object's problem, and the task that shows its cause. */
 interface Diagnosis {
   readonly name: string;
-  readonly finding: Finding | undefined;
+  readonly finding: Reason | undefined;
   readonly task?: Task | undefined;
   /** Set if the object is not running normally. */
   readonly state?: string | undefined;
@@ -57,9 +57,9 @@ interface Diagnosis {
   /** The nodes whose data path it depends on. */
   readonly overlayIds: ReadonlySet<string>;
   /** Further conditions of a node. */
-  readonly others?: readonly Finding[];
+  readonly others?: readonly Reason[];
   /** The state of a service's autoscaler, if it is not a problem. */
-  readonly scaling?: Finding | undefined;
+  readonly scaling?: Reason | undefined;
 }
 
 interface Context {
@@ -119,7 +119,7 @@ async function toReport(
   const diagnosis = withDataPath(found, nodes);
   return defined<Report>({
     ...(await buildReport(connection, diagnosis, nodes, reader)),
-    autoscaling: diagnosis.scaling && explainFinding(diagnosis.scaling, reader).headline,
+    autoscaling: diagnosis.scaling && explainReason(diagnosis.scaling, reader).headline,
     hint: diagnosis.hint,
   });
 }
@@ -140,7 +140,7 @@ async function stackReport(
   const [why, ...others] = [
     ...(stack === undefined ? [] : stackFindings(stack)),
     ...(failing === 0 ? [] : [{ code: 'stack.services', params }]),
-  ].map((finding) => explainFinding(finding, context.reader));
+  ].map((finding) => explainReason(finding, context.reader));
   const isStopped = services.some(({ stopped }) => stopped !== undefined);
   const isDeploying = stack?.deployment?.state === 'inProgress';
   return defined({
@@ -177,8 +177,8 @@ async function diagnose(connection: Connection, name: string, { nodes, nowMs }: 
   const cluster =
     node.status.state === 'disconnected' ? await connection.client.call('getCluster', {}) : undefined;
   const finding = nodeProblem(node, nodes, cluster?.failover);
-  const liveness = livenessFinding(node, cluster?.failover);
-  const others = (liveness === undefined ? conditionFindings(node) : [liveness]).filter(
+  const liveness = livenessReason(node, cluster?.failover);
+  const others = (liveness === undefined ? conditionReasons(node) : [liveness]).filter(
     ({ code }) => code !== finding?.code,
   );
   return { name: node.description?.hostname ?? node.id, finding, others, overlayIds: new Set([node.id]) };
@@ -200,16 +200,16 @@ async function diagnoseService(
   const problem = serviceProblem(service, summary, nodeOf);
   const routes = await serviceRouteProblems(client, service);
   const autoscaler = await autoscaleStatusOf(client, service);
-  const scaling = autoscaler && autoscaleFinding(autoscaler);
+  const scaling = autoscaler && autoscaleReason(autoscaler);
   const isScalingProblem = autoscaler !== undefined && isAutoscaleProblem(autoscaler);
   // The service's own state explains a lack of tasks.
   const further = [
     ...routes.filter(({ code }) => code !== 'domain.noTasks'),
     ...(await serviceCertificateProblems(client, service)),
-    ...imageWatchFindings(service),
+    ...imageWatchReasons(service),
     ...(scaling !== undefined && isScalingProblem ? [scaling] : []),
   ];
-  const [conflict, ...others] = [...portConflictFindings(service, nodes), ...further];
+  const [conflict, ...others] = [...portConflictReasons(service, nodes), ...further];
   const base = {
     name: service.spec.name,
     state: stateOf(summary.state),
@@ -231,7 +231,7 @@ function withDataPath(diagnosis: Diagnosis, nodes: readonly Node[]): Diagnosis {
     ...(diagnosis.finding === undefined ? [] : [diagnosis.finding]),
     ...(diagnosis.others ?? []),
   ];
-  const failures = dataPathFindings(diagnosis.overlayIds, nodes).filter(
+  const failures = dataPathReasons(diagnosis.overlayIds, nodes).filter(
     ({ code, params }) =>
       !existing.some((each) => each.code === code && each.params['node'] === params['node']),
   );
@@ -256,8 +256,8 @@ async function buildReport(
   }
   const report = defined<Report>({
     name,
-    why: explainFinding(finding, reader),
-    others: others.length === 0 ? undefined : others.map((each) => explainFinding(each, reader)),
+    why: explainReason(finding, reader),
+    others: others.length === 0 ? undefined : others.map((each) => explainReason(each, reader)),
   });
   if (task === undefined) {
     return report;

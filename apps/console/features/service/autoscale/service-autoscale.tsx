@@ -5,7 +5,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import type { AutoscaleStatus } from '@skep/model';
 import { AUTOSCALE_METRICS, hasAutoscaleLabels } from '@skep/model/autoscale-labels';
-import { autoscaleFinding, isAutoscaleProblem } from '@skep/reasons';
+import { autoscaleReason, isAutoscaleProblem } from '@skep/reasons';
 
 import { call, useSyncedCall } from '../../../api/call.ts';
 import { usePolling } from '../../../api/use-polling.ts';
@@ -102,7 +102,7 @@ function Status({ status }: { readonly status: AutoscaleStatus }) {
   const t = useTranslations('autoscale');
   const duration = useDuration();
   const valueText = useValueText();
-  const { headline, next } = useExplainFinding()(autoscaleFinding(status));
+  const { headline, next } = useExplainFinding()(autoscaleReason(status));
   const usageText = (metric: string, observed: number | undefined, target = 0): string =>
     t('usage', {
       observed: observed === undefined ? t('unknown') : valueText(metric, observed),

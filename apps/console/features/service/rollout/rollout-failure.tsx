@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { preStartFinding, recordedCause, rolloutNotes, type ServiceSummary } from '@skep/reasons';
+import { preStartReason, recordedCause, rolloutNotes, type ServiceSummary } from '@skep/reasons';
 
 import {
   useExplainFinding,
@@ -65,7 +65,7 @@ export function RolloutNotes({ service, summary }: Omit<RolloutFailureProps, 're
 export function PreStartBanner({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');
   const explain = useExplainFinding();
-  const finding = preStartFinding(service);
+  const finding = preStartReason(service);
   const href = routes.service({ name: service.spec.name, tab: 'deployments' });
   return finding === undefined || finding.code === 'service.preStart' ? null : (
     <Banner tone="bad" actions={<LinkButton href={href}>{t('showDeployment')}</LinkButton>}>

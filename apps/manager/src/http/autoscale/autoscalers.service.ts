@@ -6,7 +6,7 @@ import { AutoscaleController } from '@skep/controlplane/autoscale';
 import { SwarmError } from '@skep/kernel';
 import { hasAutoscaleLabels, type AutoscaleStatus, type Service } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
-import { autoscaleFinding, explainFinding, type Reader } from '@skep/reasons';
+import { autoscaleReason, explainReason, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import { Duties } from '../../core/duties.ts';
@@ -64,6 +64,6 @@ export class AutoscalersService {
         `service ${service.spec.name} is not autoscaled; enable it with "swarm service autoscale set"`,
       );
     }
-    return { ...status, message: explainFinding(autoscaleFinding(status), reader).headline };
+    return { ...status, message: explainReason(autoscaleReason(status), reader).headline };
   }
 }

@@ -24,7 +24,7 @@ import {
   trafficSpecOf,
   type StoredRouteOwner,
 } from '@skep/orchestrator';
-import { certificateProblem, type Finding, type Reader } from '@skep/reasons';
+import { certificateProblem, type Reason, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import { middlewareFinder } from './middleware-findings.ts';
@@ -45,7 +45,7 @@ export interface DomainContext {
 /** Lists all domains with what is known to keep each from working. */
 export function toDomainViews(tx: ReadTx, { nowMs, reader, usage }: DomainContext): DomainView[] {
   const settings = proxySettingsOf(tx.cluster());
-  const toProblem = (finding: Finding): Problem => ({
+  const toProblem = (finding: Reason): Problem => ({
     ...toProblemFinding(finding),
     message: messageOf(finding, reader),
   });
@@ -94,7 +94,7 @@ export function toDomainViews(tx: ReadTx, { nowMs, reader, usage }: DomainContex
   });
 }
 
-function toProblemFinding({ code, params }: Finding): Omit<Problem, 'message'> {
+function toProblemFinding({ code, params }: Reason): Omit<Problem, 'message'> {
   const known = Object.entries(params).flatMap(([key, value]) =>
     value === undefined ? [] : [[key, value] as const],
   );
@@ -140,7 +140,7 @@ function failureOf(
   return serving.some(({ startedAtMs = 0 }) => startedAtMs <= failingAtMs) ? 'domain.failing' : undefined;
 }
 
-function routeFinding(claim: Claim, targets: number, failure: string | undefined): Finding | undefined {
+function routeFinding(claim: Claim, targets: number, failure: string | undefined): Reason | undefined {
   const { owner, route, isRedirect, shadowedBy } = claim;
   const params = { domain: formatDomain(claim), service: owner.service?.spec.name };
   if (shadowedBy !== undefined) {
@@ -166,7 +166,7 @@ function certificateFinding(
   host: string,
   certificate: Certificate | undefined,
   nowMs: number,
-): Finding | undefined {
+): Reason | undefined {
   return certificateProblem(
     certificate === undefined
       ? { name: host, source: 'acme', state: 'pending' }
@@ -179,7 +179,7 @@ function certificateFinding(
   );
 }
 
-function proxyFindings(tx: ReadTx, settings: ProxySettings): Finding[] {
+function proxyFindings(tx: ReadTx, settings: ProxySettings): Reason[] {
   const states = tx.list('node').map((node) => proxyStateOf(node, settings));
   if (states.every(({ state }) => state === 'excluded')) {
     return [{ code: 'proxy.noNodes', params: { label: settings.nodeLabel } }];

@@ -9,7 +9,7 @@ import {
   type DomainClaim,
 } from '@skep/model';
 import type { StoredRouteOwner } from '@skep/orchestrator';
-import type { Finding } from '@skep/reasons';
+import type { Reason } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import { nodeName } from '../../core/lookup.ts';
@@ -21,7 +21,7 @@ export function middlewareFinder(
   tx: ReadTx,
   claims: readonly Claim[],
   targetCounts: ReadonlyMap<StoredRouteOwner, number>,
-): (claim: Claim) => Finding[] {
+): (claim: Claim) => Reason[] {
   const authServices = authServicesOf(claims);
   const settings = proxySettingsOf(tx.cluster());
   const older = tx
@@ -30,7 +30,7 @@ export function middlewareFinder(
       (node) =>
         isProxyNode(settings, node) && supports(node, 'ingressProxy') && !supports(node, 'routeMiddleware'),
     );
-  const authFindings = (domain: string, auth: string): Finding[] => {
+  const authFindings = (domain: string, auth: string): Reason[] => {
     const owner = authServices.get(auth)?.owner;
     if (owner === undefined) {
       return [{ code: 'domain.authMissing', params: { domain, auth } }];

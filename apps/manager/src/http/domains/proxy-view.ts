@@ -1,14 +1,14 @@
 import type { ProxyView } from '@skep/contract';
 import { isProxyNode, proxySettingsOf, supports, type Node, type ProxySettings } from '@skep/model';
 import { routeOwnersOf } from '@skep/orchestrator';
-import { explainFinding, proxyFinding, type Finding, type Reader } from '@skep/reasons';
+import { explainReason, proxyReason, type Reason, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import { nodeName } from '../../core/lookup.ts';
 
 export interface ProxyState {
   readonly state: 'running' | 'failed' | 'unreachable' | 'outdated' | 'excluded' | 'idle';
-  readonly finding?: Finding;
+  readonly finding?: Reason;
 }
 
 /** Returns the state of a node's proxy in a cluster that has domains. */
@@ -23,13 +23,13 @@ export function proxyStateOf(node: Node, settings: ProxySettings): ProxyState {
   if (!supports(node, 'ingressProxy')) {
     return { state: 'outdated', finding: { code: 'proxy.outdated', params } };
   }
-  const finding = proxyFinding(node);
+  const finding = proxyReason(node);
   return finding === undefined ? { state: 'running' } : { state: 'failed', finding };
 }
 
 /** Returns a problem with its remedy. */
-export function messageOf(finding: Finding, reader: Reader): string {
-  const { headline, next } = explainFinding(finding, reader);
+export function messageOf(finding: Reason, reader: Reader): string {
+  const { headline, next } = explainReason(finding, reader);
   return `${headline} ${next}`;
 }
 

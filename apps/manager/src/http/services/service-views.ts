@@ -7,7 +7,7 @@ import {
   serviceProblem,
   summarise,
   taskFacts,
-  type Finding,
+  type Reason,
   type NodeLookup,
   type Reader,
 } from '@skep/reasons';
@@ -33,7 +33,7 @@ interface ViewContext extends CountContext {
 
 interface Evaluation {
   readonly counts: ServiceCounts;
-  readonly problem: Finding | undefined;
+  readonly problem: Reason | undefined;
   /** Whether the result can be cached. A problem depends on the time, and its text on the reader's language. */
   readonly isCacheable: boolean;
 }

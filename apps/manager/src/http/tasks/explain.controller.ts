@@ -7,13 +7,13 @@ import { failoverSettingsOf, slotOrNodeOf, type Task } from '@skep/model';
 import { fitsOf, hasLocalData } from '@skep/orchestrator';
 import { resolveService, resolveTask } from '@skep/orchestrator/control/resolve';
 import {
-  dataPathFindings,
+  dataPathReasons,
   exitMeaning,
   overlayNodeIds,
   lacksOf,
   nodeProblem,
   smallestChange,
-  type Finding,
+  type Reason,
   type NodeFit,
   type Reader,
 } from '@skep/reasons';
@@ -107,13 +107,13 @@ export class ExplainController {
   }
 }
 
-function dataPathFailure(tx: ReadTx, nodeIds: ReadonlySet<string>): Finding | undefined {
-  return dataPathFindings(nodeIds, tx.list('node'))[0];
+function dataPathFailure(tx: ReadTx, nodeIds: ReadonlySet<string>): Reason | undefined {
+  return dataPathReasons(nodeIds, tx.list('node'))[0];
 }
 
 interface Subject {
   readonly name: string;
-  readonly finding: Finding | undefined;
+  readonly finding: Reason | undefined;
   readonly task?: Task | undefined;
 }
 

@@ -1,6 +1,6 @@
 import type { CertificateBundle } from '@skep/model';
 import type { AttemptFailure } from '@skep/orchestrator';
-import { certificateFailureFinding, explainFinding } from '@skep/reasons';
+import { certificateFailureReason, explainReason } from '@skep/reasons';
 
 import type { EventDraft } from '../../consensus/state/state-access.ts';
 import { readerFor } from '../notifications/utc-reader.ts';
@@ -33,7 +33,7 @@ export function failedEvent(
   { id, name }: Named,
   failure: Pick<AttemptFailure, 'params'> & { code: string },
 ): EventDraft {
-  const { headline } = explainFinding(certificateFailureFinding(name, failure), readerFor('en'));
+  const { headline } = explainReason(certificateFailureReason(name, failure), readerFor('en'));
   return {
     action: 'certificate.failed',
     severity: 'warning',

@@ -18,9 +18,9 @@ import {
 } from '@skep/model';
 import { DEFAULT_DEADLINE_MS, defaultDeadlineMs, ownDeadlineMs } from '@skep/orchestrator';
 import {
-  causeFinding,
-  dependencyFinding,
-  explainFinding,
+  causeReason,
+  dependencyReason,
+  explainReason,
   failedSlots,
   hasFailed,
   isActive,
@@ -28,7 +28,7 @@ import {
   mayComplete,
   pausedBy,
   summarise,
-  type Finding,
+  type Reason,
   type NodeLookup,
   type ServiceSummary,
   type TaskFacts,
@@ -107,7 +107,7 @@ function withMissingImage(outcome: ServiceOutcome, { taskOf }: Observation): Ser
 const phaseOf = ({ isMigration }: PendingService): 'migration' | 'rollout' =>
   isMigration === true ? 'migration' : 'rollout';
 
-const describe = (finding: Finding): string => explainFinding(finding, readerFor('en')).headline;
+const describe = (finding: Reason): string => explainReason(finding, readerFor('en')).headline;
 
 function failed(
   { spec }: Service,
@@ -168,7 +168,7 @@ function heldOutcome(pending: PendingService, observation: Observation): Service
     const { message = 'pre_start failed', steps, retryUntilMs } = run;
     return failed(service, 'migration', { message, taskId: steps.at(-1)?.taskId, retryUntilMs });
   }
-  const dependency = dependencyFinding(service);
+  const dependency = dependencyReason(service);
   if (dependency?.cause !== undefined) {
     return withoutPhase(failed(service, phaseOf(pending), { message: describe(dependency) }));
   }
@@ -232,7 +232,7 @@ function taskOutcome(pending: PendingService, observation: Observation): Service
     return changesAtMs <= nowMs ? { state: 'live', phase } : { state: 'inProgress', phase, changesAtMs };
   }
   const culprit = summary.culprit ?? summary.checking;
-  const cause = causeFinding({ culprit, loop: summary.loop }, nodeOf);
+  const cause = causeReason({ culprit, loop: summary.loop }, nodeOf);
   if (keepsFailing(service, summary)) {
     const message = cause === undefined ? 'new tasks failed' : describe(cause);
     return failed(service, phase, { message, taskId: culprit?.id });
@@ -279,7 +279,7 @@ function keepsFailing(service: Service, { loop, culprit, slots }: ServiceSummary
 }
 
 interface Stall {
-  readonly cause: Finding | undefined;
+  readonly cause: Reason | undefined;
   readonly progressAtMs: number;
   readonly defaultMs: number;
   readonly taskId?: string | undefined;

@@ -11,7 +11,7 @@ import type {
 import type {
   CertificateFacts,
   ClientCertificateFacts,
-  Finding,
+  Reason,
   NodeFacts,
   SummarisedService,
 } from '@skep/reasons';
@@ -32,7 +32,7 @@ export interface Condition extends Subject {
   /** Identifies the alert across evaluations and leaders. */
   readonly key: string;
   readonly severity: NotificationSeverity;
-  readonly finding: Finding;
+  readonly finding: Reason;
   /** How long the condition must hold before the alert fires. */
   readonly holdMs: number;
   /** Any evaluation at which the condition is clear or unknown restarts the hold time, so that short peaks do not add up. */
@@ -90,7 +90,7 @@ export interface VolumeIncident extends Omit<Subject, 'kind'> {
   /** Identifies the event on every manager. */
   readonly id: string;
   readonly severity: NotificationSeverity;
-  readonly finding: Finding;
+  readonly finding: Reason;
 }
 
 /** A copy that services are bound to. It has a condition while it holds their tasks, even if none is due to start. */

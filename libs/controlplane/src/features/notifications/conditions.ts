@@ -6,21 +6,21 @@ import {
   type NotificationSeverity,
 } from '@skep/model';
 import {
-  autoscaleFinding,
-  causeFinding,
+  autoscaleReason,
+  causeReason,
   certificateProblem,
-  conditionFindings,
-  dependencyFinding,
+  conditionReasons,
+  dependencyReason,
   isAutoscaleProblem,
   isHeldNode,
   isWaitingForLostVolume,
   nodeName,
-  outageFinding,
+  outageReason,
   pausedBy,
   problemsOf,
   serviceProblem,
   stackOf,
-  type Finding,
+  type Reason,
   type NodeFacts,
   type NodeLookup,
   type Problem,
@@ -220,14 +220,14 @@ function problemCondition(
 
 /** A rollout that is held has its own alert, or none. That must not hide an outage of the tasks. */
 function outageCondition({ service, summary }: SummarisedService, nodeOf: NodeLookup): Condition | undefined {
-  const finding = outageFinding(service, summary);
+  const finding = outageReason(service, summary);
   return (
     finding && {
       ...serviceSubject(service),
       key: `service:${service.id}`,
       kind: 'service',
       severity: summary.healthy === 0 ? 'error' : 'warning',
-      finding: { ...finding, cause: causeFinding(summary, nodeOf) ?? dependencyFinding(service) },
+      finding: { ...finding, cause: causeReason(summary, nodeOf) ?? dependencyReason(service) },
       holdMs: SERVICE_HOLD_MS[finding.code] ?? DEGRADED_HOLD_MS,
     }
   );
@@ -243,7 +243,7 @@ function conditionKeys({ id, status }: NodeFacts): string[] {
 }
 
 function nodeConditions(node: NodeFacts): Condition[] {
-  return conditionFindings(node).map((finding) => ({
+  return conditionReasons(node).map((finding) => ({
     key: conditionKey(node.id, finding.code),
     kind: finding.code === 'node.diskPressure' ? 'disk' : 'node',
     name: nodeName(node),
@@ -253,7 +253,7 @@ function nodeConditions(node: NodeFacts): Condition[] {
   }));
 }
 
-function serviceHoldMs({ code }: Finding, { culprit }: Extract<Problem, { kind: 'service' }>): number {
+function serviceHoldMs({ code }: Reason, { culprit }: Extract<Problem, { kind: 'service' }>): number {
   const holdMs = SERVICE_HOLD_MS[code] ?? DEGRADED_HOLD_MS;
   return isWaitingForLostVolume(culprit) ? Math.min(holdMs, MINUTE_MS) : holdMs;
 }
@@ -299,7 +299,7 @@ function autoscaleCondition(
     ...subject,
     metric: 'autoscale',
     severity: 'warning',
-    finding: autoscaleFinding(status),
+    finding: autoscaleReason(status),
     holdMs: AUTOSCALE_HOLD_MS,
   };
 }
@@ -415,7 +415,7 @@ function diskCondition(node: NodeFacts, facts: ClusterFacts): Condition | 'unkno
   } as const;
   const isFull = (free: number, size: number): boolean =>
     size > 0 && exceeds((100 * (size - free)) / size, thresholds.diskPercent, isOpen(facts, common.key));
-  const diskFinding = (code: string, free: string, size: string): Finding => ({
+  const diskFinding = (code: string, free: string, size: string): Reason => ({
     code,
     params: { self: name, node: name, free, size },
   });

@@ -1,6 +1,6 @@
 import { backoffMs, defined } from '@skep/kernel';
 import type { NotificationKind, NotificationSeverity, NotificationState, SentAlert } from '@skep/model';
-import type { Finding } from '@skep/reasons';
+import type { Reason } from '@skep/reasons';
 
 import type { Condition, Evaluation, Subject } from './condition-types.ts';
 import { EVENT_MAX_AGE_MS, isOneTimeEvent } from './one-time-events.ts';
@@ -27,7 +27,7 @@ export const compareSeverity = (a: NotificationSeverity, b: NotificationSeverity
   SEVERITIES.indexOf(a) - SEVERITIES.indexOf(b);
 
 export interface NoticeItem extends Omit<Subject, 'kind'> {
-  readonly finding?: Finding;
+  readonly finding?: Reason;
 }
 
 /**

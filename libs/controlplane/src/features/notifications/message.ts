@@ -1,7 +1,7 @@
 import { mask } from '@skep/contract';
 import { defined, escapeLine } from '@skep/kernel';
 import type { NotificationChannel, NotificationKind, NotificationSeverity } from '@skep/model';
-import { fill, explainFinding, type Finding, type Reader, type Texts, type Why } from '@skep/reasons';
+import { fill, explainReason, type Reason, type Reader, type Texts, type Why } from '@skep/reasons';
 
 import { HOURLY_MAX, compareSeverity, type Notice, type NoticeItem } from './decide.ts';
 
@@ -149,8 +149,8 @@ function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeT
 }
 
 /** The recorded cause of a failed update is a raw error. It can quote a command line, and alerts leave the cluster. */
-function explain(finding: Finding, reader: Reader): Why {
-  return explainFinding(finding.cause?.code === 'update.cause' ? mask(finding) : finding, reader);
+function explain(finding: Reason, reader: Reader): Why {
+  return explainReason(finding.cause?.code === 'update.cause' ? mask(finding) : finding, reader);
 }
 
 function detailLines(items: readonly NoticeItem[], reader: Reader): readonly string[] {

@@ -1,12 +1,12 @@
 import type { FailoverSettings } from '@skep/model';
 
-import type { Finding } from './explain.ts';
+import type { Reason } from './explain.ts';
 import { nodeName, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
-import { isWaitingForPredecessor, livenessFinding, unreachableTaskCode } from './failover.ts';
+import { isWaitingForPredecessor, livenessReason, unreachableTaskCode } from './failover.ts';
 import { isLegacyPlainExit } from './legacy-status.ts';
 import { faultTolerance } from './managers.ts';
 import { preStartState } from './pre-start.ts';
-import { recordedCause, rolloutNotes } from './rollout-findings.ts';
+import { recordedCause, rolloutNotes } from './rollout-reasons.ts';
 import { isAboutRollout } from './rollout-state.ts';
 import {
   isAwaitingHealthCheck,
@@ -23,7 +23,7 @@ import { isActive, activeCrashLoop, nodeState, taskState } from './view-state.ts
 const LABEL_CONSTRAINT = /^node\.labels\.([\w./-]+)\s*==\s*([\w./:-]+)$/;
 
 /** Explains a task's state from its reported reason and status. */
-export function taskFinding(task: TaskFacts, nodeOf: NodeLookup): Finding {
+export function taskReason(task: TaskFacts, nodeOf: NodeLookup): Reason {
   const { reason, state, err, message, atMs } = task.status;
   const assignedNode = task.nodeId === undefined ? undefined : nodeOf(task.nodeId);
   const isWaiting = state === 'new' || state === 'pending';
@@ -79,44 +79,44 @@ function derivedParams({ status: { container, err, reason } }: TaskFacts): Param
 }
 
 /** Describes a crash loop: its exit count, start time and last exit code. */
-export function loopFinding(loop: Omit<CrashLoop, 'places'>, self: string): Finding {
+export function loopReason(loop: Omit<CrashLoop, 'places'>, self: string): Reason {
   const code = loop.exitCode === undefined ? undefined : String(loop.exitCode);
   return { code: 'run.loop', params: { self, count: String(loop.count), code }, sinceMs: loop.sinceMs };
 }
 
 /** Returns a task's problem (failed, waiting, lost or in a crash loop), or undefined if it is healthy. */
-export function taskProblem(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): Finding | undefined {
+export function taskProblem(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): Reason | undefined {
   const loop = activeCrashLoop(task, nowMs);
   if (loop !== undefined) {
-    return loopFinding(loop, task.serviceName);
+    return loopReason(loop, task.serviceName);
   }
   const { family } = taskState(task, task.nodeId === undefined ? undefined : nodeOf(task.nodeId));
   const isWaiting =
     family === 'wait' || (family === 'go' && task.status.reason !== undefined) || isAwaitingHealthCheck(task);
-  return family === 'bad' || (isWaiting && isActive(task)) ? taskFinding(task, nodeOf) : undefined;
+  return family === 'bad' || (isWaiting && isActive(task)) ? taskReason(task, nodeOf) : undefined;
 }
 
 /** Reasons that the crash loop message already covers. */
 const COVERED_BY_LOOP: ReadonlySet<string> = new Set(['run.exit', 'run.crashloop', 'run.done']);
 
 /** Explains a task in a list. A task without a specific reason reports its slot's crash loop, if there is one. */
-export function taskCause(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): Finding {
+export function taskCause(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): Reason {
   const loop = activeCrashLoop(task, nowMs);
-  const finding = taskFinding(task, nodeOf);
+  const finding = taskReason(task, nodeOf);
   const isPlain = task.status.reason === undefined || COVERED_BY_LOOP.has(finding.code);
   const isUnknown = taskState(task, nodeOf(task.nodeId ?? '')).label === 'task.unknown';
-  return loop === undefined || !isPlain || isUnknown ? finding : loopFinding(loop, task.serviceName);
+  return loop === undefined || !isPlain || isUnknown ? finding : loopReason(loop, task.serviceName);
 }
 
 /** Returns why a service is unhealthy: its crash loop, and the reason of the last failed task. */
-export function causeFinding(
+export function causeReason(
   { culprit, loop }: Pick<ServiceSummary, 'culprit' | 'loop'>,
   nodeOf: NodeLookup,
-): Finding | undefined {
+): Reason | undefined {
   if (culprit === undefined) {
     return undefined;
   }
-  const last = taskFinding(culprit, nodeOf);
+  const last = taskReason(culprit, nodeOf);
   if (loop === undefined || isWaitingForLostVolume(culprit) || isWaitingForPredecessor(culprit)) {
     return last;
   }
@@ -124,16 +124,16 @@ export function causeFinding(
     return { ...last, sinceMs: loop.sinceMs };
   }
   const isCovered = COVERED_BY_LOOP.has(last.code) || culprit.status.reason === undefined;
-  return { ...loopFinding(loop, culprit.serviceName), cause: isCovered ? undefined : last };
+  return { ...loopReason(loop, culprit.serviceName), cause: isCovered ? undefined : last };
 }
 
 /** Returns the dependency that a service waits for, and its failure, if any. */
-export function dependencyFinding({
+export function dependencyReason({
   spec,
   waitingFor,
   updateStatus,
   updatedAtMs,
-}: Pick<ServiceFacts, 'spec' | 'waitingFor' | 'updateStatus' | 'updatedAtMs'>): Finding | undefined {
+}: Pick<ServiceFacts, 'spec' | 'waitingFor' | 'updateStatus' | 'updatedAtMs'>): Reason | undefined {
   if (waitingFor === undefined) {
     return undefined;
   }
@@ -151,7 +151,7 @@ export function dependencyFinding({
 }
 
 /** Describes the `pre_start` run that a service waits for, or its failure. */
-export function preStartFinding(service: Pick<ServiceFacts, 'spec' | 'preStart'>): Finding | undefined {
+export function preStartReason(service: Pick<ServiceFacts, 'spec' | 'preStart'>): Reason | undefined {
   const state = preStartState(service);
   const sinceMs = service.preStart?.endedAtMs ?? service.preStart?.startedAtMs;
   return (
@@ -164,7 +164,7 @@ export function preStartFinding(service: Pick<ServiceFacts, 'spec' | 'preStart'>
 }
 
 /** Names the program of the health check. Its arguments may contain a password, and alerts leave the cluster. */
-function withHealthCheck(finding: Finding | undefined, { spec }: ServiceFacts): Finding | undefined {
+function withHealthCheck(finding: Reason | undefined, { spec }: ServiceFacts): Reason | undefined {
   if (finding?.code !== 'task.checking') {
     return finding;
   }
@@ -177,7 +177,7 @@ export function serviceProblem(
   service: ServiceFacts,
   summary: ServiceSummary,
   nodeOf: NodeLookup,
-): Finding | undefined {
+): Reason | undefined {
   const problem = stateProblem(service, summary, nodeOf);
   const notes = problem === undefined ? [] : rolloutNotes(service, summary, nodeOf);
   return problem === undefined || notes.length === 0 ? problem : { ...problem, notes };
@@ -187,13 +187,13 @@ function stateProblem(
   service: ServiceFacts,
   summary: ServiceSummary,
   nodeOf: NodeLookup,
-): Finding | undefined {
+): Reason | undefined {
   const { family, label, params } = summary.state;
   if (label === 'service.waiting' || label === 'service.blocked') {
-    return dependencyFinding(service);
+    return dependencyReason(service);
   }
   if (label.startsWith('service.preStart')) {
-    return preStartFinding(service);
+    return preStartReason(service);
   }
   const culprit = summary.culprit ?? summary.checking;
   const cause = serviceCause(service, { ...summary, culprit }, nodeOf);
@@ -224,9 +224,9 @@ function serviceCause(
   service: ServiceFacts,
   summary: ServiceSummary,
   nodeOf: NodeLookup,
-): Finding | undefined {
+): Reason | undefined {
   const recorded = isAboutRollout(summary.state) ? recordedCause(service, summary.culprit) : undefined;
-  return recorded ?? withHealthCheck(causeFinding(summary, nodeOf), service);
+  return recorded ?? withHealthCheck(causeReason(summary, nodeOf), service);
 }
 
 function lastChangeMs({ schedule, updateStatus, updatedAtMs }: ServiceFacts): number {
@@ -244,17 +244,17 @@ const NODE_CODES: Readonly<Record<string, string>> = {
 };
 
 /** One finding per condition of a node. The conditions of a node that is down are outdated, so it has none. */
-export function conditionFindings(node: NodeFacts): Finding[] {
+export function conditionReasons(node: NodeFacts): Reason[] {
   const { state, conditions = [] } = node.status;
   const name = nodeName(node);
   return (state === 'ready' ? conditions : []).map(({ kind, params, sinceMs }) => ({
-    ...conditionFinding(kind, name, params),
+    ...conditionReason(kind, name, params),
     sinceMs,
   }));
 }
 
 /** The reason for a condition of a node. `raw` is shown for a kind that this version does not know. */
-export function conditionFinding(kind: string, node: string, params: Params = {}): Finding {
+export function conditionReason(kind: string, node: string, params: Params = {}): Reason {
   return { code: `node.${kind}`, params: { ...params, self: node, node, raw: kind } };
 }
 
@@ -263,7 +263,7 @@ export function nodeProblem(
   node: NodeFacts,
   nodes: readonly NodeFacts[],
   failover?: FailoverSettings,
-): Finding | undefined {
+): Reason | undefined {
   const name = nodeName(node);
   const { sinceMs } = node.status;
   if (node.manager?.reachability === 'unreachable') {
@@ -274,7 +274,7 @@ export function nodeProblem(
       sinceMs: node.status.state === 'ready' ? undefined : sinceMs,
     };
   }
-  const finding = livenessFinding(node, failover) ?? conditionFindings(node)[0];
+  const finding = livenessReason(node, failover) ?? conditionReasons(node)[0];
   if (finding !== undefined) {
     return finding;
   }
@@ -285,7 +285,7 @@ export function nodeProblem(
 }
 
 /** Describes a loss of quorum. Omits the counts if the stored reachability is stale and still shows a majority. */
-export function quorumFinding(nodes: readonly NodeFacts[]): Finding {
+export function quorumReason(nodes: readonly NodeFacts[]): Reason {
   const { managers, reachable } = faultTolerance(nodes);
   const isCounted = reachable <= managers / 2;
   return {

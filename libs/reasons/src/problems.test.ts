@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 
-import { explainFinding, type Finding, type Why } from './explain.ts';
+import { explainReason, type Reason, type Why } from './explain.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
-import { nodeProblem, quorumFinding, serviceProblem, taskCause, taskProblem } from './findings.ts';
 import { LANGUAGES, type Language } from './languages.ts';
+import { nodeProblem, quorumReason, serviceProblem, taskCause, taskProblem } from './problems.ts';
 import { summarise } from './service-state.ts';
 
 const NOW = 1_000_000_000;
 
-function explain(finding: Finding | undefined, language: Language = 'en'): Why | undefined {
+function explain(finding: Reason | undefined, language: Language = 'en'): Why | undefined {
   const reader = { texts: LANGUAGES[language], time: (atMs: number) => `-${String((NOW - atMs) / 1000)}s` };
-  return finding === undefined ? undefined : explainFinding(finding, reader);
+  return finding === undefined ? undefined : explainReason(finding, reader);
 }
 
 function task(status: Partial<TaskFacts['status']>, part: Partial<TaskFacts> = {}): TaskFacts {
@@ -190,8 +190,8 @@ describe('nodes and managers', () => {
   });
   test('quorum loss includes the reachable count only if it is below a majority', () => {
     const lost = [manager('a', 'reachable'), manager('b', 'unreachable'), manager('c', 'unreachable')];
-    expect(explain(quorumFinding(lost))?.headline).toMatch(/Quorum lost, 1 of 3 managers reachable/);
-    expect(explain(quorumFinding([manager('a', 'reachable')]))?.headline).toMatch(
+    expect(explain(quorumReason(lost))?.headline).toMatch(/Quorum lost, 1 of 3 managers reachable/);
+    expect(explain(quorumReason([manager('a', 'reachable')]))?.headline).toMatch(
       /Quorum lost\. Tasks keep running/,
     );
   });

@@ -1,6 +1,6 @@
 import { blockingPreStart } from '@skep/model/service-revisions';
 
-import type { Finding } from './explain.ts';
+import type { Reason } from './explain.ts';
 import type { NodeLookup, ServiceFacts, TaskFacts } from './facts.ts';
 import { isOfFailedRollout, rolloutFailure } from './rollout-state.ts';
 import type { ServiceSummary } from './service-state.ts';
@@ -13,7 +13,7 @@ import { taskState } from './view-state.ts';
 export function recordedCause(
   service: ServiceFacts,
   task?: Pick<TaskFacts, 'specVersion'>,
-): Finding | undefined {
+): Reason | undefined {
   const failure = rolloutFailure(service);
   const isShownByTask = failure?.cause === 'task' && task !== undefined && isOfFailedRollout(service, task);
   return failure === undefined || isShownByTask
@@ -25,10 +25,10 @@ export function recordedCause(
 }
 
 /** Returns the lack of tasks that the state of a paused, blocked or waiting rollout does not show. */
-export function outageFinding(
+export function outageReason(
   { spec, updateStatus }: ServiceFacts,
   { state, healthy, desired, isJob }: ServiceSummary,
-): Finding | undefined {
+): Reason | undefined {
   const isHeld = updateStatus !== undefined && (state.glyph === 'paused' || state.glyph === 'pending');
   const params = { self: spec.name, healthy: String(healthy), desired: String(desired) };
   return isHeld && !isJob && healthy < desired
@@ -37,20 +37,20 @@ export function outageFinding(
 }
 
 /** Describes what happens while a release does not proceed: its retries, and whether the last good revision serves. */
-export function rolloutNotes(service: ServiceFacts, summary: ServiceSummary, nodeOf: NodeLookup): Finding[] {
+export function rolloutNotes(service: ServiceFacts, summary: ServiceSummary, nodeOf: NodeLookup): Reason[] {
   const expiryMs = service.updateStatus?.retryUntilMs ?? blockingPreStart(service)?.retryUntilMs;
   return [
     expiryMs === undefined ? undefined : { code: 'update.retrying', params: {}, expiryMs },
-    servingFinding(service, summary, nodeOf) ??
-      (summary.state.family === 'bad' ? outageFinding(service, summary) : undefined),
+    servingReason(service, summary, nodeOf) ??
+      (summary.state.family === 'bad' ? outageReason(service, summary) : undefined),
   ].filter((note) => note !== undefined);
 }
 
-function servingFinding(
+function servingReason(
   { lastGood, specVersion }: ServiceFacts,
   { slots, healthy, desired }: ServiceSummary,
   nodeOf: NodeLookup,
-): Finding | undefined {
+): Reason | undefined {
   if (lastGood === undefined || lastGood.specVersion === specVersion) {
     return undefined;
   }
