@@ -8,6 +8,7 @@ const pure = [
   'docker-api',
   'wire',
   'reasons',
+  'health',
   'templates',
 ];
 
@@ -21,6 +22,7 @@ const mayImport = {
   'libs/orchestrator': ['kernel', 'model', 'store'],
   'libs/compose': ['kernel', 'model'],
   'libs/reasons': ['model'],
+  'libs/health': ['kernel', 'model', 'store', 'orchestrator', 'reasons'],
   // Its tests parse every template with compose.
   'libs/templates': ['model', 'compose'],
   'libs/contract': ['kernel', 'model'],
@@ -39,6 +41,7 @@ const mayImport = {
     'contract',
     'compose',
     'reasons',
+    'health',
   ],
   // It drives the agent's worker as well; see sim-imports-the-worker-only.
   'libs/sim': ['kernel', 'model', 'raft', 'store', 'orchestrator', 'wire', 'controlplane', 'agent'],
@@ -48,6 +51,7 @@ const mayImport = {
     'io',
     'model',
     'reasons',
+    'health',
     'contract',
     'compose',
     'store',
@@ -60,6 +64,7 @@ const mayImport = {
     'io',
     'model',
     'reasons',
+    'health',
     'contract',
     'compose',
     'templates',

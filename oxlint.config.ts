@@ -67,6 +67,7 @@ const purePackages = [
   'libs/docker-api/src/**/*.ts',
   'libs/wire/src/**/*.ts',
   'libs/reasons/src/**/*.ts',
+  'libs/health/src/**/*.ts',
   'libs/templates/src/**/*.ts',
   'libs/oci/src/core/**/*.ts',
 ];

@@ -191,3 +191,4 @@ export {
 } from './docker-gate.ts';
 export { type DockerCertificateView, type DockerListenerView } from './endpoints/docker-listener.ts';
 export type { DeploymentSummary, DeploymentView } from './schemas/deployment-view.ts';
+export { CheckView, FindingView } from './schemas/finding-view.ts';

@@ -476,3 +476,4 @@ export {
   withoutOptions,
 } from './ignored-options.ts';
 export { StackDefinition, StackRestore, StackRestorePhase } from './stack-restore.ts';
+export { FindingSeverity, SubjectKind, type Subject } from './finding.ts';

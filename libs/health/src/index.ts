@@ -1,0 +1,3 @@
+export type { Check, ClusterState } from './check.ts';
+export type { Finding } from './finding.ts';
+export { CLUSTER, nodeSubject, serviceSubject, stackSubject } from './subjects.ts';
