@@ -42,7 +42,7 @@ const KERNEL_CMDLINE = [
   `systemd.unit=${TARGET}`,
 ].join(' ');
 
-/** An emulated CPU can keep running code that another has replaced, which crashes Node: see docs/internals/testing.md. */
+/** An emulated CPU can keep running code that another has replaced, which crashes Node: see docs/internals/soak.md. */
 const DEFAULT_CPUS: Readonly<Record<Accelerator, number>> = { kvm: 2, tcg: 1 };
 
 /**

@@ -70,7 +70,7 @@ With [autolock](../security.md#autolock) enabled, restart each manager yourself:
 
 /** The pages that explain a setting in detail. */
 const LINKS: Readonly<Partial<Record<OptionName, string>>> = {
-  'advertise-addr': '[Address changes](../networking.md#address-changes)',
+  'advertise-addr': '[Address changes](../node-addresses.md#address-changes)',
   'database-url': '[History database](../operations/history.md)',
   'socket-group': '[The local socket](../security.md#the-local-socket)',
   'insecure-registry': '[Insecure registries](../registries.md#private-cas-and-insecure-registries)',
@@ -79,7 +79,7 @@ const LINKS: Readonly<Partial<Record<OptionName, string>>> = {
   'https-proxy': '[HTTP proxies](../containers.md#http-proxies)',
   'log-driver': '[Log drivers](../operations/log-drivers.md#node-defaults)',
   'image-gc': '[Garbage collection](../images.md#garbage-collection)',
-  'wireguard-port': '[Encrypted networks](../networking.md#encrypted-networks)',
+  'wireguard-port': '[Encrypted networks](../encrypted-networks.md)',
   'image-port': '[Image port and bandwidth](../images.md#image-port-and-bandwidth)',
   'userns-remap': '[User namespaces](../containers.md#user-namespaces---userns-remap)',
   'upgrade-command': '[Upgrade](../operations/upgrade.md)',

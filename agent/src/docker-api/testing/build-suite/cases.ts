@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 
 const TESTDATA = join(import.meta.dirname, 'testdata');
 
-/** One invocation of buildx. docs/internals/testing.md describes the directives that set these fields. */
+/** One invocation of buildx. docs/internals/docker-comparison.md describes the directives that set these fields. */
 export interface CaseBuild {
   readonly dockerfile: string;
   /** Docker builds this instead, if its frontend is too old for `dockerfile`. */

@@ -1,4 +1,4 @@
-// Records Docker's results for the build suite. See "Builds" in docs/internals/testing.md.
+// Records Docker's results for the build suite. See "Builds" in docs/internals/docker-comparison.md.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 
