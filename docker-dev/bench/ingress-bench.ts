@@ -15,7 +15,7 @@ import { BenchCluster } from './bench-cluster.ts';
 import { hostMemory, memoryOf } from './host-memory.ts';
 import { DOMAIN, HOSTS, createApp, createService, waitServed } from './ingress-app.ts';
 import { changeFigures } from './ingress-changes.ts';
-import { installedPeers, startPeer, type Peer } from './ingress-peers.ts';
+import { PEERS, startPeer, type Peer } from './ingress-peers.ts';
 import { withTemporaryLab } from './temporary-lab.ts';
 
 /** Benchmarks the ingress proxy with many domains: throughput against other proxies, route changes, and memory. */
@@ -28,7 +28,6 @@ const flags = benchOptions() as {
 
 const CONNECTIONS = 64;
 const SKEP = { name: 'Skep', ports: { http: 80, https: 443 } };
-const GOALS: Readonly<Record<string, string>> = { haproxy: '0.9x', traefik: '1.5x' };
 const DISTANT = { name: 'far', address: '10.88.0.201', roundTripMs: 50 };
 /** A proxy that has few spare backends reloads after a pause of 10 s. */
 const SETTLE_MS = 16_000;
@@ -98,15 +97,14 @@ async function throughputFigures(lab: Lab, peers: readonly Peer[]): Promise<Benc
     const [value = 0, ...others] = await medians(peers, (ports) =>
       requestsPerSecond(lab, scheme, ports[scheme]),
     );
-    peers.forEach(({ name, program }, index) => {
-      const goal = GOALS[program];
+    peers.forEach(({ name }, index) => {
       const peer = { name, value: others[index] ?? 0 };
       figures.push({
         work: `${scheme.toUpperCase()} requests`,
         unit: '/s',
         value,
         peer,
-        ...(goal === undefined ? {} : { goal }),
+        goal: '0.9x',
       });
     });
   }
@@ -155,15 +153,14 @@ async function measure(lab: Lab): Promise<BenchFigure[]> {
   const target = await createApp(cluster);
   log(`creating ${String(flags.domains)} domains`);
   await createDomains(cluster);
-  const peers = await installedPeers();
   const pids = new Map<Peer, number>();
-  for (const peer of peers) {
-    pids.set(peer, startPeer(peer, lab.host('h1'), { target, first: DOMAIN }));
+  for (const peer of PEERS) {
+    pids.set(peer, startPeer(peer, lab.host('h1'), target));
     await waitServed(lab, 'h1', `${DOMAIN}:${String(peer.ports.https)}`);
   }
-  const figures = [...(await throughputFigures(lab, peers)), ...memoryFigures(lab, pids)];
+  const figures = [...(await throughputFigures(lab, PEERS)), ...memoryFigures(lab, pids)];
   log('uploads');
-  figures.push(...(await uploadFigures(lab, peers)));
+  figures.push(...(await uploadFigures(lab, PEERS)));
   log('route changes');
   return [...figures, ...(await changeFigures(cluster, flags.rounds))];
 }

@@ -41,7 +41,7 @@ interface Flow {
 }
 
 /** The compared {@link NetworkPaths}, in the order of measurement. */
-const COMPARED = ['overlay', 'bare', 'least'] as const;
+const COMPARED = ['overlay', 'bare'] as const;
 
 interface Results {
   readonly throughput?: Readonly<Record<'tcp' | 'udp', Readonly<Record<(typeof COMPARED)[number], Flow[]>>>>;
@@ -83,8 +83,8 @@ async function throughputOf({ near, far }: NetworkPath, protocol: 'tcp' | 'udp')
 /** Interleaves the paths, so that background load affects them equally. */
 async function measureThroughput(paths: NetworkPaths): Promise<Results['throughput']> {
   const results = {
-    tcp: { overlay: [], bare: [], least: [] },
-    udp: { overlay: [], bare: [], least: [] },
+    tcp: { overlay: [], bare: [] },
+    udp: { overlay: [], bare: [] },
   } as Required<Results>['throughput'];
   for (const protocol of ['tcp', 'udp'] as const) {
     for (let round = 1; round <= rounds; round += 1) {
@@ -168,18 +168,17 @@ const row = (name: string, ...values: readonly string[]): string => `${name.padE
 function table({ throughput, latency, names, changes }: Results): string {
   const lines: string[] = [];
   if (throughput !== undefined) {
-    lines.push(row('host to host', 'overlay', 'plain VXLAN', 'ratio', 'upper bound'));
+    lines.push(row('host to host', 'overlay', 'plain VXLAN', 'ratio'));
     for (const [protocol, flows] of Object.entries(throughput)) {
       const medians = (of: (flow: Flow) => number): readonly number[] =>
         COMPARED.map((path) => median(flows[path].map(of)));
-      const [ours = 0, theirs = 0, least = 0] = medians(({ bitsPerSecond }) => bitsPerSecond);
+      const [ours = 0, theirs = 0] = medians(({ bitsPerSecond }) => bitsPerSecond);
       const speeds = [gigabits(ours), gigabits(theirs), (ours / theirs).toFixed(2)];
-      lines.push(row(`${protocol}, Gbit/s`, ...speeds, (least / theirs).toFixed(2)));
-      const [cost = 0, bareCost = 0, leastCost = 0] = medians(({ cpuMsPerGb }) => cpuMsPerGb);
+      lines.push(row(`${protocol}, Gbit/s`, ...speeds));
+      const [cost = 0, bareCost = 0] = medians(({ cpuMsPerGb }) => cpuMsPerGb);
       const costs = [cost.toFixed(0), bareCost.toFixed(0), (bareCost / cost).toFixed(2)];
-      lines.push(row(`${protocol}, CPU ms per GB`, ...costs, (bareCost / leastCost).toFixed(2)));
+      lines.push(row(`${protocol}, CPU ms per GB`, ...costs));
     }
-    lines.push('upper bound: the ratio of a veth pair that forwards every packet without filtering');
   }
   if (latency !== undefined) {
     lines.push('', row('request latency, us', 'median', 'p99'));
@@ -207,20 +206,13 @@ function table({ throughput, latency, names, changes }: Results): string {
 
 function figuresOf({ throughput, latency, names, changes }: Results): BenchFigure[] {
   const speed = (flows: readonly Flow[]): number => median(flows.map((flow) => flow.bitsPerSecond)) / 1e9;
-  const flows = Object.entries(throughput ?? {}).flatMap(
-    ([protocol, { overlay, bare, least }]): BenchFigure[] => {
-      const compared = { unit: 'Gbit/s', peer: { name: 'plain VXLAN', value: speed(bare) } } as const;
-      return [
-        {
-          work: `${protocol} throughput between two hosts`,
-          value: speed(overlay),
-          ...compared,
-          goal: '0.95x',
-        },
-        { work: `${protocol} throughput, upper bound of a veth pair`, value: speed(least), ...compared },
-      ];
-    },
-  );
+  const flows = Object.entries(throughput ?? {}).map(([protocol, { overlay, bare }]): BenchFigure => ({
+    work: `${protocol} throughput between two hosts`,
+    value: speed(overlay),
+    unit: 'Gbit/s',
+    peer: { name: 'plain VXLAN', value: speed(bare) },
+    goal: '0.95x',
+  }));
   const latencies = Object.entries(latency ?? {}).map(([path, { medianUs }]): BenchFigure => {
     return { work: `request latency: ${path}`, unit: 'us', value: medianUs };
   });

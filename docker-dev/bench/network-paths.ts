@@ -10,15 +10,10 @@ import { waitUntil } from '../lab/processes.ts';
 import { BenchCluster } from './bench-cluster.ts';
 
 const TRAFFIC = fileURLToPath(new URL('../../agent/src/network/bench/traffic.ts', import.meta.url));
-const BARE_REDIRECT = fileURLToPath(
-  new URL('../../agent/src/network/bench/bare-redirect.ts', import.meta.url),
-);
 const NETWORK = 'bench';
 /** Far from the VNIs that the managers allocate. */
 const BARE_VNI = 16_000_000;
 const BARE_PREFIX = '192.168.99';
-const MINIMAL_VNI = BARE_VNI + 1;
-const MINIMAL_PREFIX = '192.168.98';
 const HOSTS = ['h1', 'h2'] as const;
 /** Published by the task of the second host. */
 export const ECHO_PORT = 7001;
@@ -40,8 +35,6 @@ export interface NetworkPaths {
   readonly overlay: NetworkPath;
   /** Plain VXLAN on the same underlay. */
   readonly bare: NetworkPath;
-  /** The minimal container network: a VXLAN device on the host and a veth pair into a namespace. */
-  readonly least: NetworkPath;
   /** VIP of the far task's service. */
   readonly serviceAddress: string;
   /** An endpoint outside the cluster. */
@@ -174,36 +167,6 @@ async function createBareEndpoint(lab: Lab, index: number): Promise<TrafficEndpo
   return { enter: ['nsenter', `--net=/run/netns/${netns}`], address };
 }
 
-/** Creates a namespace with a veth pair to a VXLAN device of its host, without packet filtering in between. */
-async function createMinimalEndpoint(lab: Lab, index: number): Promise<TrafficEndpoint> {
-  const [local, remote] = [lab.host(HOSTS[index] ?? ''), lab.host(HOSTS[1 - index] ?? '')];
-  const netns = namespaceName(lab.paths.name, `least${String(index + 1)}`);
-  const addressAt = (position: number): string => `${MINIMAL_PREFIX}.${String(position + 1)}`;
-  const macAt = (position: number): string => `02:00:00:00:00:0${String(position + 1)}`;
-  const ends = `local ${local.paths.address} remote ${remote.paths.address}`;
-  await must(['ip', 'netns', 'add', netns]);
-  await must(['ip', '-n', local.paths.netns, '-batch', '-'], {
-    input:
-      `link add minimal0 up mtu 1450 type vxlan id ${String(MINIMAL_VNI)} ${ends} dstport 4789\n` +
-      `link add minimal1 up mtu 1450 type veth peer name eth0 mtu 1450 address ${macAt(index)} netns ${netns}\n`,
-  });
-  await must(['ip', '-n', netns, '-batch', '-'], {
-    input:
-      `link set lo up\nlink set eth0 up\naddress add ${addressAt(index)}/24 dev eth0\n` +
-      `neighbour add ${addressAt(1 - index)} lladdr ${macAt(1 - index)} dev eth0\n`,
-  });
-  await must(
-    local.enter([
-      process.execPath,
-      '--disable-warning=ExperimentalWarning',
-      BARE_REDIRECT,
-      'minimal0',
-      'minimal1',
-    ]),
-  );
-  return { enter: ['nsenter', `--net=/run/netns/${netns}`], address: addressAt(index) };
-}
-
 /** Creates an overlay network with these driver options, and a task on each host. */
 export async function createOverlayPath(
   lab: Lab,
@@ -223,7 +186,6 @@ export async function createNetworkPaths(lab: Lab): Promise<NetworkPaths> {
   const { overlay, serviceAddress } = await createOverlayPath(lab);
   const { near, far } = overlay;
   const bare = { near: await createBareEndpoint(lab, 0), far: await createBareEndpoint(lab, 1) };
-  const least = { near: await createMinimalEndpoint(lab, 0), far: await createMinimalEndpoint(lab, 1) };
   const client = { enter: lab.client([]), address: '' };
   await withEchoServer(far, () =>
     waitUntil(
@@ -238,5 +200,5 @@ export async function createNetworkPaths(lab: Lab): Promise<NetworkPaths> {
       { timeoutMs: 30_000, everyMs: 200 },
     ),
   );
-  return { overlay, bare, least, serviceAddress, client };
+  return { overlay, bare, serviceAddress, client };
 }

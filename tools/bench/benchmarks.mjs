@@ -204,7 +204,7 @@ const SINGLE = {
   },
   ingress: {
     entry: 'docker-dev/bench/ingress-bench.ts',
-    summary: 'Compare the ingress proxy with HAProxy, Traefik and Caddy; measure route changes and memory',
+    summary: 'Compare the ingress proxy with plain HAProxy; measure route changes and memory',
     needsRoot: true,
     options: {
       json,
