@@ -271,7 +271,14 @@ export {
   isAheadOfClock,
   runsInProgress,
 } from './schedule-labels.ts';
-export { JobRun, JobRunRecord, JobRunTask, ScheduleSettings, ScheduleState } from './schedule.ts';
+export {
+  JobRun,
+  JobRunRecord,
+  JobRunTask,
+  ScheduleSettings,
+  ScheduleState,
+  splitCronZone,
+} from './schedule.ts';
 export { Secret, SecretSpec, SECRET_BYTES_MAX } from './secret.ts';
 export {
   DependencyWait,

@@ -84,3 +84,12 @@ export const ScheduleState = z.strictObject({
   lastFailed: z.strictObject({ ...RunReference.shape, state: z.enum(['failed', 'timed-out']) }).optional(),
 });
 export type ScheduleState = z.infer<typeof ScheduleState>;
+
+/** Separates a cron expression from its optional prefix `CRON_TZ=ZONE` or `TZ=ZONE`. */
+export function splitCronZone(text: string): {
+  readonly cron: string;
+  readonly timeZone: string | undefined;
+} {
+  const [prefix = '', timeZone] = /^\s*(?:CRON_)?TZ=(\S*)/.exec(text) ?? [];
+  return { cron: text.slice(prefix.length).trim(), timeZone };
+}

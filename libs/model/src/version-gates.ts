@@ -155,6 +155,8 @@ export const VERSION_GATES = {
   goodRevisions: { manager: 8 },
   /** `GATED_PROXY_SETTINGS`. */
   storedLoadBalancers: { manager: 8 },
+  /** `@every`, `CRON_TZ=` and steps such as `5/15`. An older leader cannot compute their ticks. */
+  extendedCron: { manager: 8 },
   imageDigests: { manager: 8 },
   /** Backups and schedules of stacks, the secondary destination, drills, and backup files of format 4. */
   backupScopes: { manager: 8 },

@@ -189,6 +189,7 @@ const PHRASES: Readonly<Record<string, Localized>> = {
   'node.join': text('Join the cluster', 'Rejoindre le cluster'),
   'out.sign': text('Sign out', 'Se déconnecter'),
   'password.choose': text('Set a password', 'Définir un mot de passe'),
+  'schedule.cancel': text('Cancel a run', 'Annuler une exécution'),
   'schedule.resume': text('Resume a schedule', 'Reprendre une planification'),
   'schedule.run': text('Run a scheduled job', 'Lancer un job planifié'),
   'schedule.suspend': text('Suspend a schedule', 'Suspendre une planification'),

@@ -74,7 +74,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'service.runFailed': ['swarm schedule logs --run {run} {self}'],
   'service.runTimedOut': ['swarm schedule logs --run {run} {self}'],
   'service.runMissed': ['swarm schedule run {self}'],
-  'service.runOverdue': ['swarm service update --schedule-timeout DURATION {self}'],
+  'service.runOverdue': ['swarm schedule cancel --run {run} {self}'],
   'service.runInProgress': ['swarm service ps {self}'],
   'service.clockBehind': ['swarm schedule resume {self}'],
   'task.checking': ['swarm service logs --tail 50 {self}'],

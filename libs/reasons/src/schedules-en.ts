@@ -14,7 +14,8 @@ export const schedulesEn = {
     'service.runFailed': 'Read the logs of the run, fix the cause, then run the job again.',
     'service.runTimedOut': 'Read the logs of the run. If the job needs more time, raise its timeout.',
     'service.runMissed': 'Run the job now if it cannot wait for its next scheduled time.',
-    'service.runOverdue': 'Read the logs of the run. Set a timeout to stop a run that hangs.',
+    'service.runOverdue':
+      'Read the logs of the run. If it hangs, cancel it, and set a timeout for later runs.',
     'service.runInProgress': 'Check the tasks of the run.',
     'service.clockBehind': 'Check the clocks of the managers. If they are correct now, resume the schedule.',
   },

@@ -16,7 +16,7 @@ export const schedulesFr = {
       'Lisez les logs de l’exécution. Si le job demande plus de temps, augmentez son timeout.',
     'service.runMissed': 'Lancez le job maintenant s’il ne peut pas attendre sa prochaine exécution.',
     'service.runOverdue':
-      'Lisez les logs de l’exécution. Définissez un timeout pour arrêter une exécution bloquée.',
+      'Lisez les logs de l’exécution. Si elle est bloquée, annulez-la et définissez un timeout pour les suivantes.',
     'service.runInProgress': 'Vérifiez les tâches de l’exécution.',
     'service.clockBehind':
       'Vérifiez les horloges des managers. Si elles sont désormais justes, reprenez la planification.',

@@ -1,3 +1,4 @@
+import { completionsOf } from '@skep/model/job-completions';
 import { runsInProgress } from '@skep/model/schedule-labels';
 import { isRunSkipped } from '@skep/model/service-revisions';
 
@@ -75,7 +76,7 @@ export function desiredCount(service: ServiceFacts, slots: readonly Slot[]): num
     case 'replicated':
       return mode.replicas;
     case 'replicated-job':
-      return mode.totalCompletions;
+      return completionsOf(service.spec);
     case 'global':
     case 'global-job':
       return shownSlots(service, slots).length;

@@ -1,4 +1,5 @@
 import type { Task } from '@skep/model';
+import { completionsOf } from '@skep/model/job-completions';
 import { isRunSkipped } from '@skep/model/service-revisions';
 
 import { taskFacts, type NodeLookup, type ServiceFacts } from './facts.ts';
@@ -58,9 +59,9 @@ export function countSlots(summaries: readonly SlotCounts[]): SlotCounts {
 
 /** How many tasks should run now. Completed tasks of jobs and one-shot services are not missing. */
 export function expectedTasks(
-  { spec: { mode } }: Pick<ServiceFacts, 'spec'>,
+  { spec }: Pick<ServiceFacts, 'spec'>,
   { desired, completed = 0 }: TaskCounts,
 ): number {
-  const total = mode.type === 'replicated-job' ? mode.totalCompletions : desired;
-  return mode.type.startsWith('global') ? desired : Math.max(0, Math.min(desired, total - completed));
+  const total = spec.mode.type === 'replicated-job' ? completionsOf(spec) : desired;
+  return spec.mode.type.startsWith('global') ? desired : Math.max(0, Math.min(desired, total - completed));
 }

@@ -3,7 +3,7 @@ import { expect, openLive, signIn, test } from './fixture.ts';
 
 test.use({ scenario: 'empty' });
 
-test('creates, edits, runs and suspends a scheduled job', async ({ page, context, manager }) => {
+test('creates, edits, runs, cancels and suspends a scheduled job', async ({ page, context, manager }) => {
   await signIn(context, manager);
   await openLive(page, '/deploy');
   await page.getByLabel('Image').fill('nginx:1.30');
@@ -17,8 +17,14 @@ test('creates, edits, runs and suspends a scheduled job', async ({ page, context
   await expect(page.getByText('The job runs on its schedule.')).toBeVisible();
   await page.getByRole('link', { name: 'View service' }).click();
   await expect(page.getByText('No runs yet.')).toBeVisible();
-  await page.getByRole('button', { name: 'Edit schedule' }).click();
   const dialog = page.getByRole('dialog');
+  await page.getByRole('button', { name: 'Run now' }).click();
+  await dialog.getByRole('button', { name: 'Run now' }).click();
+  await page.getByRole('button', { name: 'Cancel run 1' }).click();
+  await dialog.getByRole('button', { name: 'Stop tasks' }).click();
+  await expect(page.getByRole('region', { name: 'Run history' })).toContainText('Cancelled');
+
+  await page.getByRole('button', { name: 'Edit schedule' }).click();
   await dialog.getByLabel('Cron expression').fill('0 0 30 2 *');
   await page.keyboard.press('Enter');
   await expect(dialog).toContainText('never matches');
@@ -37,6 +43,6 @@ test('creates, edits, runs and suspends a scheduled job', async ({ page, context
   expect(await axeViolations(page)).toEqual([]);
   await page.getByRole('button', { name: 'Suspend' }).click();
   await expect(page.getByText(/^Suspended by/)).toBeVisible();
-  await page.getByRole('button', { name: 'Logs of run 1' }).click();
+  await page.getByRole('button', { name: 'Logs of run 2' }).click();
   await expect(dialog).toContainText('report.1');
 });

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { JobRun, ScheduleSettings, ScheduleState } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
-import { Ref } from '../schemas/query.ts';
+import { Ref, queryInt } from '../schemas/query.ts';
 
 const ServiceParams = z.strictObject({ service: Ref });
 
@@ -35,6 +35,16 @@ export const scheduleEndpoints = {
     summary: 'Start a run of a scheduled job now. It is the first run in the response',
     access: 'service.operate',
     params: ServiceParams,
+    response: ScheduleChanged,
+  }),
+  cancelSchedule: endpoint({
+    method: 'POST',
+    path: '/services/:service/schedule/cancel',
+    tag: 'services',
+    summary: 'Cancel one run of a scheduled job, or all runs in progress. The schedule continues',
+    access: 'service.operate',
+    params: ServiceParams,
+    query: z.strictObject({ run: queryInt(0, Number.MAX_SAFE_INTEGER).optional() }),
     response: ScheduleChanged,
   }),
   suspendSchedule: endpoint({

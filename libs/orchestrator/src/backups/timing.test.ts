@@ -62,7 +62,8 @@ test.each(['02:30', '00:00', '23:59'])('%s is due once a day across daylight sav
     expect(dueBackup(plan, [], next)).toBe(next);
     nowMs = next;
   }
-  expect(new Set(gaps.slice(1))).toEqual(new Set([23, 24, 25]));
+  // The skipped 02:30 is due at 03:00.
+  expect(new Set(gaps.slice(1))).toEqual(new Set([time === '02:30' ? 23.5 : 23, 24, 25]));
   expect(gaps.slice(1).reduce((sum, gap) => sum + gap)).toBe(364 * 24);
 });
 

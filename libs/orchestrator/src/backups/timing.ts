@@ -1,7 +1,7 @@
 import { isFromFuture } from '@skep/kernel';
 import type { BackupPlan, BackupRecord, BackupTiming } from '@skep/model';
 
-import { calendarOf, utcInstant } from './calendar.ts';
+import { nextTick, ticksFrom } from '../schedules/cron.ts';
 
 const DAY_MS = 86_400_000;
 /** Delay before a failed backup is retried. */
@@ -60,25 +60,7 @@ function timesAround(timing: BackupTiming, anchorMs: number, nowMs: number): num
     const last = anchorMs + Math.floor((nowMs - anchorMs) / timing.everyMs) * timing.everyMs;
     return [last, last + timing.everyMs];
   }
-  const zone = zoneClock(timing.timeZone);
-  const [hours = 0, minutes = 0] = timing.at.split(':').map(Number);
-  const today = Math.floor(zone(nowMs) / DAY_MS) * DAY_MS;
-  return [-1, 0, 1, 2].map((days) =>
-    toInstant(today + days * DAY_MS + (hours * 60 + minutes) * 60_000, zone),
-  );
-}
-
-/** The local time of a zone at an instant, encoded as if it were UTC. */
-type ZoneClock = (instantMs: number) => number;
-
-function zoneClock(timeZone: string): ZoneClock {
-  const calendar = calendarOf(timeZone);
-  return (instantMs) => utcInstant(calendar(instantMs));
-}
-
-/** Converts a local time to an instant. A time that daylight saving skips uses the offset from before the change. */
-function toInstant(localMs: number, zone: ZoneClock): number {
-  const first = localMs - (zone(localMs) - localMs);
-  const second = localMs - (zone(first) - first);
-  return zone(second) === localMs ? second : first;
+  const [hour = '', minute = ''] = timing.at.split(':');
+  const daily = { cron: `${minute} ${hour} * * *`, timeZone: timing.timeZone };
+  return ticksFrom(daily, nextTick(daily, nowMs - 2 * DAY_MS), 4);
 }

@@ -1,6 +1,7 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
   SCHEDULE_LABELS,
+  splitCronZone,
   type JobRun,
   type ScheduleState,
   type Service,
@@ -9,7 +10,7 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
-import { nextTick } from '../schedules/cron.ts';
+import { isExtendedCron, nextTick } from '../schedules/cron.ts';
 import { scheduleLabelProblem, scheduleLabelsOf, scheduleSettingsOf } from '../schedules/settings.ts';
 import { isActive } from '../tasks/slot.ts';
 import { invalidField } from './env.ts';
@@ -54,6 +55,22 @@ export function assertSchedule(tx: ReadTx, spec: ServiceSpec, before: Service | 
   }
   if (hasSchedule) {
     assertManagersSupport(tx, 'scheduledJobs', 'scheduled jobs');
+    assertExtendedCron(tx, spec.labels);
+  }
+}
+
+function assertExtendedCron(tx: ReadTx, labels: Labels = {}): void {
+  const text = labels[SCHEDULE_LABELS.cron] ?? '';
+  const { timeZone } = splitCronZone(text);
+  const labelled = labels[SCHEDULE_LABELS.timeZone];
+  if (timeZone !== undefined && labelled !== undefined && timeZone !== labelled) {
+    throw invalidField(
+      `labels.${SCHEDULE_LABELS.timeZone}`,
+      `the schedule has two time zones, ${timeZone} and ${labelled}; remove one`,
+    );
+  }
+  if (isExtendedCron(text)) {
+    assertManagersSupport(tx, 'extendedCron', 'schedules with @every, CRON_TZ or a step such as 5/15');
   }
 }
 

@@ -1,6 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import {
   isAheadOfClock,
+  runsInProgress,
   type JobRun,
   type ScheduleSettings,
   type ScheduleState,
@@ -8,7 +9,7 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { obstacleOf, startRun } from '../schedules/advance.ts';
+import { obstacleOf, startRun, withCancelledRuns } from '../schedules/advance.ts';
 import { ticksFrom } from '../schedules/cron.ts';
 import { runHistoryOf } from '../schedules/run-history.ts';
 import { scheduleFacts, writeSchedule } from '../schedules/run-schedule.ts';
@@ -58,10 +59,28 @@ export function runNow(tx: WriteTx, service: Service, by: string): Service {
   if (obstacle !== undefined) {
     throw new SwarmError(
       'failed_precondition',
-      `cannot run ${service.spec.name}: ${obstacle}; wait, or set the concurrency policy to replace`,
+      `cannot run ${service.spec.name}: ${obstacle}; wait, cancel with "swarm schedule cancel ${service.spec.name}", or set the concurrency policy to replace`,
     );
   }
   return writeSchedule(tx, service, startRun(state, { trigger: 'manual', by }, facts));
+}
+
+/**
+ * Stops the run `number`, or all runs in progress. The schedule continues.
+ * @throws SwarmError `failed_precondition` if no such run is in progress.
+ */
+export function cancelRun(tx: WriteTx, service: Service, number?: number): Service {
+  const state = requireSchedule(service);
+  const runs = runsInProgress(state).filter((run) => number === undefined || run.number === number);
+  if (runs.length === 0) {
+    const { name } = service.spec;
+    const which = number === undefined ? 'no run' : `no run ${String(number)}`;
+    throw new SwarmError(
+      'failed_precondition',
+      `${name} has ${which} in progress; see "swarm schedule history ${name}"`,
+    );
+  }
+  return writeSchedule(tx, service, withCancelledRuns(state, runs, scheduleFacts(tx, service, tx.nowMs)));
 }
 
 /** Stops the ticks of a schedule. A run that is in progress continues. */

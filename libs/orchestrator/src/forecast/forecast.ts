@@ -1,4 +1,5 @@
 import { runsInProgress, constraintsOf, isRunSkipped, type Service, type Task } from '@skep/model';
+import { completionsOf } from '@skep/model/job-completions';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
@@ -204,7 +205,7 @@ function slotCountOf(tx: ReadTx, service: Service | undefined): number {
     case 'replicated':
       return mode.replicas;
     case 'replicated-job':
-      return Math.min(mode.maxConcurrent, mode.totalCompletions);
+      return Math.min(mode.maxConcurrent, completionsOf(service.spec));
     case 'global':
     case 'global-job':
       return eligibleNodes(service, tx.list('node')).length;

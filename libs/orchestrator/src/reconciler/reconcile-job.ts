@@ -1,4 +1,5 @@
 import { runsInProgress, type Node, type Task } from '@skep/model';
+import { completionsOf } from '@skep/model/job-completions';
 
 import { isAlive, isNodeReachable, isActive, slotsByNode, slotsByNumber, type Slot } from '../tasks/slot.ts';
 import { fillNodes } from './reconcile-global.ts';
@@ -72,7 +73,7 @@ export function reconcileReplicatedJob(input: ReconcileInput): TaskPlan {
       active += 1;
     }
   }
-  const capacity = Math.min(mode.maxConcurrent - active, mode.totalCompletions - taken.size);
+  const capacity = Math.min(mode.maxConcurrent - active, completionsOf(input.service.spec) - taken.size);
   let slot = 0;
   for (let created = 0; created < Math.min(capacity, input.createMax); created += 1) {
     do {

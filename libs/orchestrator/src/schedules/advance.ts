@@ -30,12 +30,21 @@ function afterClockCorrection(state: ScheduleState, { settings, nowMs }: Schedul
     : state;
 }
 
-/** Ends the runs in progress and drops the next tick, for a stack that is stopped. */
-export function cancelRuns(state: ScheduleState, facts: RunFacts): ScheduleState {
-  const { nextTickMs: _dropped, ...rest } = runsInProgress(state).reduceRight(
+/** Ends runs that are in progress. One that has just finished keeps its outcome. */
+export function withCancelledRuns(
+  state: ScheduleState,
+  runs: readonly JobRun[],
+  facts: RunFacts,
+): ScheduleState {
+  return runs.reduceRight(
     (next, run) => endRun(next, { ...run, ...(outcomeOf(run, facts) ?? { state: 'cancelled' }) }, facts),
     state,
   );
+}
+
+/** Ends the runs in progress and drops the next tick, for a stack that is stopped. */
+export function cancelRuns(state: ScheduleState, facts: RunFacts): ScheduleState {
+  const { nextTickMs: _dropped, ...rest } = withCancelledRuns(state, runsInProgress(state), facts);
   return rest;
 }
 

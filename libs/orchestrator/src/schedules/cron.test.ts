@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
-import { calendarOf, utcInstant } from '../backups/calendar.ts';
-import { lastTick, nextTick, ticksFrom } from './cron.ts';
-import { scheduleLabelProblem } from './settings.ts';
+import { isExtendedCron, lastTick, nextTick, ticksFrom } from './cron.ts';
+import { scheduleLabelProblem, scheduleSettingsOf } from './settings.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -36,6 +35,18 @@ describe('daylight saving time', () => {
     expect(ticks('30 1 * * *', 'America/New_York', '2026-11-01T06:10Z', 1)).toEqual(['11-02T06:30']);
   });
 
+  test('a list of times runs once in the repeated hour, and is not lost in the skipped hour', () => {
+    expect(ticks('0,30 2 * * *', 'Europe/Paris', '2026-10-24T12:00Z', 3)).toEqual([
+      '10-25T00:00',
+      '10-25T00:30',
+      '10-26T01:00',
+    ]);
+    expect(ticks('0,30 2 * * *', 'Europe/Paris', '2026-03-28T12:00Z', 2)).toEqual([
+      '03-29T01:00',
+      '03-30T00:00',
+    ]);
+  });
+
   // Lord Howe changes by 30 minutes, and Santiago at midnight.
   const CHANGES = [
     ['Europe/Paris', '2026-03-29T01:00Z'],
@@ -49,12 +60,12 @@ describe('daylight saving time', () => {
   ];
 
   test.each(CHANGES)('agrees with a scan of the wall clock in %s around %s', (timeZone = '', change = '') => {
-    const calendar = calendarOf(timeZone);
+    const calendar = new Intl.DateTimeFormat('sv', { timeZone, dateStyle: 'short', timeStyle: 'medium' });
     const instants = Array.from(
       { length: 49 * 4 },
       (_, index) => Date.parse(change) - 4 * HOUR_MS + index * 15 * MINUTE_MS,
     );
-    const wall = instants.map((atMs) => utcInstant(calendar(atMs)));
+    const wall = instants.map((atMs) => Date.parse(`${calendar.format(atMs)}Z`));
     expect((wall[16] ?? 0) - (wall[15] ?? 0), 'the offset changes').not.toBe(15 * MINUTE_MS);
     const check = (cron: string, expected: readonly number[]): void => {
       // Backwards, so that no result comes from the cache.
@@ -101,17 +112,29 @@ test.each([
   );
 });
 
-test.each(['@daily', '0 0 29 2 *', '0 9 * * MON-FRI', '0 0 L * *', '*/10 * * * * *', 'manual'])(
-  'accepts "%s"',
-  (cron) => {
-    expect(scheduleLabelProblem({ 'skep.schedule': cron, 'skep.scheduler': 'another tool' })).toBeUndefined();
-  },
-);
+test.each([
+  '@daily',
+  '0 0 29 2 *',
+  '0 9 * * MON-FRI',
+  '0 0 L * *',
+  '*/10 * * * * *',
+  '0 1-9/2 * * *',
+  'manual',
+])('accepts "%s"', (cron) => {
+  expect(scheduleLabelProblem({ 'skep.schedule': cron, 'skep.scheduler': 'another tool' })).toBeUndefined();
+  expect(isExtendedCron(cron)).toBe(false);
+});
 
 test.each([
   ['', '', 'is not a cron expression'],
   ['', '* * * *', 'use five fields'],
   ['', '61 * * * *', 'minute: 61'],
+  ['', '@every', 'needs an interval'],
+  ['', '@every 0s', 'needs an interval'],
+  ['', '@every 1500ms', 'needs an interval'],
+  ['', '@every 31d', 'needs an interval'],
+  ['', 'CRON_TZ=Mars/Olympus @daily', 'unknown time zone'],
+  ['', 'CRON_TZ=UTC', 'is not a cron expression'],
   ['', '@reboot', 'is not a cron expression'],
   ['', '@sometimes', 'is not a cron expression'],
   ['', '2030-01-01T00:00:00', 'is not a cron expression'],
@@ -127,4 +150,16 @@ test.each([
   expect(
     scheduleLabelProblem({ 'skep.schedule': '@daily', [`skep.schedule${suffix}`]: value })?.message,
   ).toContain(message);
+});
+
+test.each([
+  ['5/15 * * * *', ['01-01T00:05', '01-01T00:20']],
+  ['@every 1h30m', ['01-01T01:30', '01-01T03:00']],
+  ['CRON_TZ=Asia/Tokyo 0 12 * * *', ['01-01T03:00', '01-02T03:00']],
+  ['TZ=Asia/Tokyo @daily', ['01-01T15:00', '01-02T15:00']],
+])('the extended expression "%s" ticks at %j', (text, expected) => {
+  const labels = { 'skep.schedule': text };
+  const { cron, timeZone } = scheduleSettingsOf(labels);
+  expect([scheduleLabelProblem(labels), isExtendedCron(text)]).toEqual([undefined, true]);
+  expect(ticks(cron, timeZone, '2026-01-01T00:00Z', 2)).toEqual(expected);
 });

@@ -1,3 +1,4 @@
+import { parseDurationMs } from '@skep/kernel';
 import { Cron } from 'croner';
 
 import { MANUAL_SCHEDULE, type ScheduleSettings } from '@skep/model';
@@ -13,6 +14,8 @@ interface CacheEntry {
 
 const CACHE_MAX = 2000;
 const SECOND_MS = 1000;
+/** Accepts steps such as `5/15`. Lists and ranges of times run once when an hour repeats, as in Vixie cron. */
+const DIALECT = { sloppyRanges: true, fixedTimeRule: 'no-wildcard' } as const;
 
 /** Jobs that are due at the same time mostly share an expression, and a time zone conversion is slow. */
 const cache = new Map<string, CacheEntry>();
@@ -21,8 +24,9 @@ function entryOf({ cron, timeZone }: Timing): CacheEntry {
   const key = `${timeZone} ${cron}`;
   let entry = cache.get(key);
   if (entry === undefined) {
+    const zone = timeZone === 'UTC' ? { utcOffset: 0 } : { timezone: timeZone };
     // Without a callback, the library starts no timer.
-    const parsed = new Cron(cron, timeZone === 'UTC' ? { utcOffset: 0 } : { timezone: timeZone });
+    const parsed = new Cron(cron, { ...DIALECT, ...zone });
     entry = { cron: parsed, fromMs: Number.POSITIVE_INFINITY, nextMs: undefined };
     if (cache.size >= CACHE_MAX) {
       cache.clear();
@@ -32,6 +36,18 @@ function entryOf({ cron, timeZone }: Timing): CacheEntry {
   return entry;
 }
 
+/** Returns the interval of `@every DURATION`, if it is a positive number of whole seconds. */
+export function intervalMsOf(cron: string): number | undefined {
+  const [, text] = /^@every\s+(\S+)$/.exec(cron) ?? [];
+  const parsed = text === undefined ? undefined : parseDurationMs(text);
+  return parsed?.ok === true && parsed.value > 0 && parsed.value % SECOND_MS === 0 ? parsed.value : undefined;
+}
+
+/** Whether a valid expression needs the feature `extendedCron`. */
+export function isExtendedCron(text: string): boolean {
+  return /TZ=|@every|(^|[\s,])\w*\//.test(text);
+}
+
 /**
  * Returns the first scheduled time after `afterMs`, or undefined if there is none.
  * @throws Error for an invalid expression or time zone.
@@ -39,6 +55,11 @@ function entryOf({ cron, timeZone }: Timing): CacheEntry {
 export function nextTick(timing: Timing, afterMs: number): number | undefined {
   if (timing.cron === MANUAL_SCHEDULE) {
     return undefined;
+  }
+  const everyMs = intervalMsOf(timing.cron);
+  if (everyMs !== undefined) {
+    // Intervals count from the Unix epoch, so that a failover or a redeploy does not shift them.
+    return (Math.floor(afterMs / everyMs) + 1) * everyMs;
   }
   const entry = entryOf(timing);
   if (afterMs < entry.fromMs || afterMs >= (entry.nextMs ?? Number.POSITIVE_INFINITY)) {

@@ -8,6 +8,7 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
+import { completionsOf } from '@skep/model/job-completions';
 
 import { reconcileRun } from '../reconciler/reconcile-job.ts';
 import { byNewest, isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
@@ -60,12 +61,12 @@ export function outcomeOf(run: JobRun, facts: RunFacts): Pick<JobRun, 'state' | 
   ) {
     return undefined;
   }
-  const { mode } = facts.service.spec;
+  const { spec } = facts.service;
   const completed = new Set(tasks.filter(isComplete).map(slotOrNodeOf));
   const failed = tasks.find((task) => !completed.has(slotOrNodeOf(task)));
   const isSuccess =
-    mode.type === 'replicated-job'
-      ? completed.size >= mode.totalCompletions
+    spec.mode.type === 'replicated-job'
+      ? completed.size >= completionsOf(spec)
       : completed.size > 0 && failed === undefined;
   return isSuccess
     ? { state: 'succeeded' }

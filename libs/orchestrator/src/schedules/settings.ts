@@ -5,11 +5,12 @@ import {
   SCHEDULE_DEFAULTS,
   SCHEDULE_LABELS,
   isTimeZone,
+  splitCronZone,
   type ScheduleSettings,
   type ServiceSpec,
 } from '@skep/model';
 
-import { nextTick } from './cron.ts';
+import { intervalMsOf, nextTick } from './cron.ts';
 
 type Labels = ServiceSpec['labels'];
 type Setting = keyof typeof SCHEDULE_LABELS;
@@ -32,9 +33,10 @@ function durationMs(text: string | undefined): number | undefined {
 /** Returns the settings in labels that {@link scheduleLabelProblem} has accepted. */
 export function scheduleSettingsOf(labels: Labels = {}): ScheduleSettings {
   const concurrency = labels[SCHEDULE_LABELS.concurrency];
+  const { cron, timeZone } = splitCronZone(labels[SCHEDULE_LABELS.cron] ?? MANUAL_SCHEDULE);
   return defined({
-    cron: labels[SCHEDULE_LABELS.cron]?.trim() ?? MANUAL_SCHEDULE,
-    timeZone: labels[SCHEDULE_LABELS.timeZone] ?? SCHEDULE_DEFAULTS.timeZone,
+    cron,
+    timeZone: timeZone ?? labels[SCHEDULE_LABELS.timeZone] ?? SCHEDULE_DEFAULTS.timeZone,
     concurrency:
       CONCURRENCY_POLICIES.find((policy) => policy === concurrency) ?? SCHEDULE_DEFAULTS.concurrency,
     deadlineMs: durationMs(labels[SCHEDULE_LABELS.deadline] ?? SCHEDULE_DEFAULTS.deadline) ?? 0,
@@ -43,7 +45,15 @@ export function scheduleSettingsOf(labels: Labels = {}): ScheduleSettings {
 }
 
 function cronProblem(text: string): string | undefined {
-  const cron = text.trim();
+  const { cron, timeZone } = splitCronZone(text);
+  if (timeZone !== undefined && !(/^[A-Za-z]/.test(timeZone) && isTimeZone(timeZone))) {
+    return 'has an unknown time zone; use a name such as CRON_TZ=Europe/Paris';
+  }
+  if (cron.startsWith('@every')) {
+    return (intervalMsOf(cron) ?? Infinity) <= DURATION_MS_MAX
+      ? undefined
+      : 'needs an interval in whole seconds from 1s to 30d, such as "@every 5m"';
+  }
   const fields = cron.split(/\s+/).length;
   if (cron === MANUAL_SCHEDULE) {
     return undefined;

@@ -6,6 +6,7 @@ import {
   type Task,
   type VolumeClaim,
 } from '@skep/model';
+import { completionsOf } from '@skep/model/job-completions';
 
 /** The part of a task that determines its volumes. */
 export type SlotSpec = Pick<Task, 'spec' | 'slot'>;
@@ -48,11 +49,12 @@ export function serviceClaims(service: Service): readonly VolumeClaim[] {
 }
 
 /** How many tasks of a service run at the same time; for a global service, on one node. */
-export function concurrentTasks({ spec: { mode } }: Service): number {
+export function concurrentTasks({ spec }: Service): number {
+  const { mode } = spec;
   if (mode.type === 'replicated') {
     return mode.replicas;
   }
-  return mode.type === 'replicated-job' ? Math.min(mode.maxConcurrent, mode.totalCompletions) : 1;
+  return mode.type === 'replicated-job' ? Math.min(mode.maxConcurrent, completionsOf(spec)) : 1;
 }
 
 /** Returns the volumes that an old and a new task must not write at the same time. */

@@ -1,7 +1,7 @@
 import { defined, type Prng } from '@skep/kernel';
 import { SCHEDULE_LABELS, runsInProgress, type Service, type ServiceSpec } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
-import { resumeSchedule, runNow, suspendSchedule } from '@skep/orchestrator/control/schedule';
+import { cancelRun, resumeSchedule, runNow, suspendSchedule } from '@skep/orchestrator/control/schedule';
 import { createService, restartService, updateService } from '@skep/orchestrator/control/service';
 import type { AppliedEntry, Kind, ReadTx, WriteTx } from '@skep/store';
 
@@ -31,7 +31,7 @@ export const EXCLUSIVE_JOB = 'failing';
 
 /** No job allows concurrent runs, so `anytime_slotRunsOne` also checks that runs do not overlap. */
 const JOBS = [
-  jobSpec('replacing', 'replace', 'done:1', ONCE),
+  jobSpec('replacing', 'replace', 'done:1', { ...ONCE, totalCompletions: 0 }),
   jobSpec(EXCLUSIVE_JOB, 'forbid', 'crash:1', ONCE),
   jobSpec('everywhere', 'forbid', 'done:1', { type: 'global-job' }),
 ];
@@ -53,7 +53,7 @@ export const SCHEDULE_EXTENSIONS: Extensions = {
   'schedules workload': (context) => new SchedulesExtension(context),
 };
 
-/** Users run, suspend, resume and update scheduled jobs. */
+/** Users run, cancel, suspend, resume and update scheduled jobs. */
 class SchedulesExtension implements WorldExtension {
   readonly #world: SwarmWorld;
   readonly #figures = { scheduledRuns: 0, missedRuns: 0, skippedRuns: 0 };
@@ -82,6 +82,7 @@ class SchedulesExtension implements WorldExtension {
     const change = this.#random.pick<(tx: WriteTx, job: Service) => unknown>([
       (tx, job) => runNow(tx, job, 'user'),
       (tx, job) => suspendSchedule(tx, job, 'user'),
+      (tx, job) => cancelRun(tx, job),
       resumeSchedule,
       resumeSchedule,
       (tx, { id }) => restartService(tx, { service: id }),
@@ -140,6 +141,9 @@ class SchedulesExtension implements WorldExtension {
   }
 
   #onService({ id, schedule }: Service, runCountBefore: number): void {
+    if (schedule?.runs.some(({ state, taskCount }) => state === 'succeeded' && taskCount === 0) === true) {
+      throw new Violation('anytime_successHasTask', `a run of ${id} succeeded without a task`);
+    }
     const added = schedule?.runs.filter(({ number }) => number > runCountBefore) ?? [];
     for (const { number, state, tickMs, lastTickMs } of added.toReversed()) {
       if (state === 'running') {

@@ -1,6 +1,12 @@
 import { allPages, type ServiceView } from '@skep/contract';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
-import { SCHEDULE_DEFAULTS, SCHEDULE_LABELS, type JobRun, type ScheduleState } from '@skep/model';
+import {
+  SCHEDULE_DEFAULTS,
+  SCHEDULE_LABELS,
+  splitCronZone,
+  type JobRun,
+  type ScheduleState,
+} from '@skep/model';
 import { principalName } from '@skep/reasons';
 
 import { parseCount } from '../../flags/parse.ts';
@@ -43,7 +49,9 @@ function registerLs(parent: Command): void {
           row: ({ spec: { name, labels }, schedule }) => [
             name,
             labels?.[SCHEDULE_LABELS.cron] ?? '',
-            labels?.[SCHEDULE_LABELS.timeZone] ?? SCHEDULE_DEFAULTS.timeZone,
+            splitCronZone(labels?.[SCHEDULE_LABELS.cron] ?? '').timeZone ??
+              labels?.[SCHEDULE_LABELS.timeZone] ??
+              SCHEDULE_DEFAULTS.timeZone,
             formatNextRun(schedule, nowMs),
             schedule.runs[0] === undefined
               ? ''
@@ -156,6 +164,17 @@ function registerOperations(parent: Command): void {
       if (options.detach !== true) {
         await waitForRun(connection, { name, number }, options);
       }
+    });
+  parent
+    .command('cancel <service>')
+    .description('stop the runs of a scheduled job that are in progress')
+    .examples('swarm schedule cancel report', 'swarm schedule cancel --run 12 report')
+    .option('--run <number>', 'number of the run (default: all runs in progress)')
+    .handle<{ readonly run?: string }>(async ({ connection, options, args }) => {
+      const [name = ''] = args;
+      const query = { run: parseCount('--run', options.run) };
+      await connection.client.call('cancelSchedule', { params: { service: name }, query });
+      print(name);
     });
   for (const [verb, operation, description] of SWITCHES) {
     parent

@@ -1,5 +1,6 @@
 'use client';
 
+import { runsInProgress } from '@skep/model/schedule-labels';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -71,16 +72,31 @@ function Operations({ service: { id, spec, schedule }, summary }: ScheduleProps)
       await syncedCall('runSchedule', { params });
     },
   }));
+  const cancel = useConfirmation((number: number) => ({
+    title: t('cancelTitle', { name: spec.name, run: number }),
+    text: t('cancelText'),
+    confirm: t('cancelConfirm'),
+    command: `swarm schedule cancel --run ${String(number)} ${spec.name}`,
+    act: async () => {
+      await syncedCall('cancelSchedule', { params, query: { run: number } });
+    },
+  }));
   return (
     <>
       <Button blocked={blocked} onClick={() => run.open()}>
         {t('runNow')}
       </Button>
+      {runsInProgress(schedule).map(({ number }) => (
+        <Button key={number} blocked={blocked} onClick={() => cancel.open(number)}>
+          {t('cancelRun', { run: number })}
+        </Button>
+      ))}
       <Button busy={toggle.isBusy} blocked={blocked} onClick={() => void toggle.run()}>
         {t(isStopped ? 'resume' : 'suspend')}
       </Button>
       <InlineProblem error={toggle.error} />
       {run.dialog}
+      {cancel.dialog}
     </>
   );
 }

@@ -5,6 +5,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import type { Service } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 import {
+  cancelRun,
   describeSchedule,
   resumeSchedule,
   runNow,
@@ -37,6 +38,14 @@ export class SchedulesController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'runSchedule'>> {
     return this.#write(params.service, caller, 'schedule.run', runNow);
+  }
+
+  @Handles('cancelSchedule')
+  cancel(
+    @Input() { params, query }: RequestOf<'cancelSchedule'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'cancelSchedule'>> {
+    return this.#write(params.service, caller, 'schedule.cancel', (tx, job) => cancelRun(tx, job, query.run));
   }
 
   @Handles('suspendSchedule')

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { START_AFTER_LABEL, type JobRun, type Service, type ServiceSpec } from '@skep/model';
 import { isBusy } from '@skep/orchestrator/control/redeploy';
 import {
+  cancelRun,
   describeSchedule,
   resumeSchedule,
   runNow,
@@ -211,6 +212,32 @@ describe('concurrency', () => {
     job.cluster.pass(11 * MINUTE_MS);
     expect(job.runs()[0]).toMatchObject({ state: 'succeeded', taskCount: 4 });
   });
+});
+
+test('a job with 0 replicas runs one task', () => {
+  const mode = { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 0 } as const;
+  const job = setUpJob(jobSpec('quick', {}, { mode }));
+  job.cluster.pass(30_500);
+  expect(job.summary()).toMatchObject({ healthy: 0, desired: 1 });
+  job.cluster.pass(5000);
+  job.update(jobSpec('broken', {}, { mode }));
+  job.cluster.pass(80_000);
+  expect(job.runs()).toMatchObject([{ state: 'succeeded', taskCount: 1 }, { state: 'failed' }]);
+});
+
+test('a cancel stops one run or all, and the schedule continues', () => {
+  const job = setUpJob(jobSpec('good:1', { concurrency: 'allow' }));
+  job.cluster.pass(3 * MINUTE_MS);
+  job.operate((tx, service) => cancelRun(tx, service, 2));
+  job.cluster.pass(5000);
+  expect(new Set(job.cluster.running(job.id).map(({ jobIteration }) => jobIteration))).toEqual(
+    new Set([1, 3]),
+  );
+  job.operate((tx, service) => cancelRun(tx, service));
+  job.cluster.pass(5000);
+  expect([job.cluster.running(job.id), job.label()]).toEqual([[], 'service.scheduled']);
+  job.cluster.pass(30_000);
+  expect(job.states()).toEqual(['cancelled', 'cancelled', 'cancelled', 'running']);
 });
 
 describe('failures', () => {
