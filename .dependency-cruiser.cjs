@@ -193,10 +193,61 @@ const folderLayers = {
     'usage',
     'system',
   ],
+  'libs/controlplane/src': ['transport', 'consensus', 'cluster', 'features', 'manager', 'testing'],
+  'libs/controlplane/src/consensus': ['wal', 'driver', 'state', 'leadership', 'autolock'],
+  'libs/controlplane/src/cluster': [
+    'audit',
+    'membership',
+    'ca',
+    'ca-rotation',
+    'credentials',
+    'images',
+    'upgrades',
+    'loops',
+    'dispatcher',
+    'attachments',
+    'broker',
+    'divergence',
+  ],
+  'libs/controlplane/src/features': [
+    'volumes',
+    'usage-history',
+    'autoscale',
+    'rebalance',
+    'one-off',
+    'builds',
+    'backups',
+    'offline',
+    'deployments',
+    'stacks',
+    'redeploy',
+    'certificates',
+    'gitops',
+    'health',
+    'notifications',
+  ],
+  'agent/src': [
+    'process',
+    'config',
+    'upgrade',
+    'engine',
+    'network',
+    'cluster',
+    'builds',
+    'images',
+    'volume',
+    'proxy',
+    'worker',
+    'supervise',
+    'local-api',
+    'docker-api',
+  ],
   'agent/src/engine': [
     'api',
     'runtime',
     'state',
+    'volume',
+    'context',
     'spec',
     'dockerfile',
     'container',
@@ -238,7 +289,8 @@ const folderLayers = {
     'container',
     'attachable',
   ],
-  'agent/src/volume': ['plugin', 'disk', 'sync', 'copies', 'local', 'transfer'],
+  'agent/src/engine/volume': ['plugin', 'disk', 'copies', 'local'],
+  'agent/src/volume': ['sync', 'transfer'],
 };
 const folderOf = (name) => (name === 'agent' || name.includes('/') ? name : `libs/${name}`);
 const allFolders = [...Object.keys(mayImport), 'tests', 'tools'];
@@ -260,12 +312,14 @@ const layerRules = Object.entries(mayImport).map(([from, names]) => {
 });
 
 const TESTS = '\\.(test|itest)\\.ts$|/(test|testing|bench)/';
+/** In these directories, the layers also apply to test helpers. */
+const STRICT = /^(agent\/src$|libs\/controlplane\/)/;
 const folderRules = Object.entries(folderLayers).flatMap(([parent, names]) =>
   [...names, `(?!(?:${names.join('|')})/)[^/]+`].map((pattern, index) => ({
     name: `layer-${parent.replaceAll('/', '-')}-${names[index] ?? 'unlisted'}`,
     comment: `The folder may import ${index === 0 ? 'no other folder' : names.slice(0, index).join(', ')}.`,
     severity: 'error',
-    from: { path: `^${parent}/(${pattern})/`, pathNot: TESTS },
+    from: { path: `^${parent}/(${pattern})/`, pathNot: STRICT.test(parent) ? '\\.i?test\\.ts$' : TESTS },
     to: {
       path: `^${parent}/`,
       pathNot: ['$1', ...names.slice(0, index)].map((name) => `^${parent}/${name}/`),

@@ -17,7 +17,7 @@ import {
   readCommandLine,
   type AgentConfig,
   type CommandLine,
-} from './config.ts';
+} from './config/agent-config.ts';
 import { CONFIG_FILE, readConfigFile } from './config/config-file.ts';
 import { formatUsage } from './config/help.ts';
 import { hidePasswordsInCommandLine } from './config/hide-passwords.ts';
@@ -25,8 +25,8 @@ import { findMissingOnHost, withInstalledPaths } from './config/installed.ts';
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
 import { disableCoreDumps } from './process/core-dumps.ts';
 import { limitFreeMemory } from './process/native-memory.ts';
+import { readPidFile, recordProcess, writePidFile } from './process/process-record.ts';
 import { prioritizeAgent } from './supervise/host/process-priority.ts';
-import { readPidFile, recordProcess, writePidFile } from './supervise/host/process-record.ts';
 import { takeHostService } from './supervise/systemd/host-service.ts';
 import { isHostShuttingDown } from './supervise/systemd/host-shutdown.ts';
 import { rejectPendingConnections } from './supervise/systemd/reject-pending.ts';

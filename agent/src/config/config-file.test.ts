@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 import { describe, expect, test } from 'vitest';
 
-import { readCommandLine } from '../config.ts';
+import { readCommandLine } from './agent-config.ts';
 import { parseConfigFile, readConfigFile } from './config-file.ts';
 import { formatUsage } from './help.ts';
 import { Flags, OPTIONS } from './options.ts';

@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 
-import type { AgentConfig } from '../config.ts';
+import type { AgentConfig } from './agent-config.ts';
 
 const NONE = 'none';
 const DOCKER_PATHS: readonly string[] = [

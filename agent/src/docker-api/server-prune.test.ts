@@ -3,7 +3,7 @@ import { volumeClaimsOf, type ServiceSpec } from '@skep/model';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import type { ImageApi } from '../engine/api/image-api.ts';
-import type { VolumeApi } from '../volume/local/volume-api.ts';
+import type { VolumeApi } from '../engine/api/volume-api.ts';
 import { Harness } from './testing/harness.ts';
 
 let harness: Harness;

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 
 import { unmountImages } from './container/mounts/image-mounts.ts';
 import { isMounted } from './container/rootfs/rootfs.ts';
+import type { EngineContext } from './context/engine-context.ts';
 import { deleteContainer } from './runtime/oci-runtime.ts';
 import { cleanUpOrphanedExecs, killInterruptedStart } from './runtime/orphaned-processes.ts';
 import { unmount } from './runtime/system-calls.ts';
-import type { EngineContext } from './state/engine-context.ts';
 import { removeMapped } from './state/user-namespaces.ts';
 
 const CONTAINER_ID = /^[0-9a-f]{64}$/;

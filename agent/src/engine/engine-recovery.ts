@@ -2,17 +2,17 @@ import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { sourcesOf } from '../volume/copies/copy-names.ts';
 import type { ContainerLifecycle } from './container/lifecycle/container-lifecycle.ts';
 import { startsWithEngine } from './container/lifecycle/restart-policy.ts';
 import { mergeAttachments } from './container/network/references.ts';
 import { teardown } from './container/process/teardown.ts';
 import { detachRootfs } from './container/rootfs/root-references.ts';
+import { findRuntime, type EngineContext } from './context/engine-context.ts';
 import { removeOrphans } from './engine-orphans.ts';
 import { processStartTicks, startFifoPath } from './runtime/oci-runtime.ts';
 import { killInterruptedStart } from './runtime/orphaned-processes.ts';
 import { isAlive, type ContainerEntry } from './state/container-record.ts';
-import { findRuntime, type EngineContext } from './state/engine-context.ts';
+import { sourcesOf } from './volume/copies/copy-names.ts';
 
 /**
  * Reconciles the container records with the host at startup. Adopts running containers, records missed exits, rolls

@@ -1,6 +1,6 @@
-import { LocalVolumes } from '../volume/local/local-volumes.ts';
+import type { EngineContext } from './context/engine-context.ts';
 import type { ContainerStore } from './state/container-store.ts';
-import type { EngineContext } from './state/engine-context.ts';
+import { LocalVolumes } from './volume/local/local-volumes.ts';
 
 export function openVolumes(
   {

@@ -20,8 +20,6 @@ import { pino, type Logger } from 'pino';
 
 import { onlineCpuCount } from '../process/cpu-count.ts';
 import { readFileOrEmpty } from '../process/optional-files.ts';
-import { directoryBytes } from '../volume/local/directory-bytes.ts';
-import type { LocalVolumes } from '../volume/local/local-volumes.ts';
 import type { ContainerApi } from './api/container-api.ts';
 import type {
   DiskUsage,
@@ -46,6 +44,7 @@ import { mountSecretsRoot } from './container/mounts/managed-files.ts';
 import { logFileBytes } from './container/moved-logs.ts';
 import { ensureInitLayer } from './container/rootfs/init-layer.ts';
 import { VolumeFreezer } from './container/volume-freezer.ts';
+import type { EngineContext } from './context/engine-context.ts';
 import { recover } from './engine-recovery.ts';
 import { chooseRuntime, findRuntimes, requireConmon } from './engine-runtimes.ts';
 import { openVolumes } from './engine-volumes.ts';
@@ -69,11 +68,12 @@ import { capabilitiesOfMask, chooseCapabilities } from './spec/capabilities.ts';
 import { publishContainerEvent } from './state/container-events.ts';
 import { isAlive } from './state/container-record.ts';
 import { ContainerStore } from './state/container-store.ts';
-import type { EngineContext } from './state/engine-context.ts';
 import { EnginePaths } from './state/engine-paths.ts';
 import { EventBus } from './state/event-bus.ts';
 import { StateDb } from './state/state-db.ts';
 import { UserNamespaces } from './state/user-namespaces.ts';
+import { directoryBytes } from './volume/local/directory-bytes.ts';
+import type { LocalVolumes } from './volume/local/local-volumes.ts';
 
 const CHECK_INTERVAL_MS = 2000;
 /** Number of containers to check before yielding to the event loop. */

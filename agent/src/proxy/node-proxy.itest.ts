@@ -44,7 +44,7 @@ const taskOf = async (host?: string) => (await get(host)).body.split(' ')[0];
 
 let fixture: ProxyFixture;
 const apply = (parts: Partial<ProxyAssignment> = {}) => fixture.apply({ ...base, ...parts });
-const conditions = () => fixture.conditions.list();
+const conditions = () => fixture.conditions;
 
 beforeEach(() => {
   fixture = new ProxyFixture();

@@ -7,7 +7,7 @@ import { errorMessage, type Timers } from '@skep/kernel';
 import type { LatencyHistogram, RouteMetrics } from '@skep/wire';
 
 import { CoalescingRunner } from '../process/coalescing-runner.ts';
-import type { ServiceUser } from '../supervise/host/service-user.ts';
+import type { ServiceUser } from '../process/service-user.ts';
 import { DeferredReload } from './deferred-reload.ts';
 import { withFallbackCertificate } from './fallback-certificate.ts';
 import { HaproxyProcess, findHaproxy } from './haproxy/haproxy-process.ts';

@@ -119,7 +119,7 @@ describe.each([
   beforeAll(async () => {
     await fixture.apply(undefined);
     await fixture.apply({ ...base, owners: all });
-    expect([fixture.conditions.list(), fixture.warnings]).toEqual([[], []]);
+    expect([fixture.conditions, fixture.warnings]).toEqual([[], []]);
   });
 
   test('selects the longest path prefix, by complete segments, and strips it on request', async () => {

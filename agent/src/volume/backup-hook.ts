@@ -2,8 +2,8 @@ import { DELAY_MAX_MS } from '@skep/io/timers';
 import { SwarmError, errorMessage, formatDurationMs } from '@skep/kernel';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
+import { unlessAborted } from '../engine/volume/local/volume-gate.ts';
 import { lastLines } from '../process/last-lines.ts';
-import { unlessAborted } from './local/volume-gate.ts';
 
 /** A child of the killed command can keep its output open, so the wait has its own limit. */
 const KILL_MS = 1_000;

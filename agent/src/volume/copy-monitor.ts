@@ -3,8 +3,8 @@ import { setImmediate } from 'node:timers/promises';
 import { errorMessage, every, type Timers } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { advanced } from './copies/copy-tracker.ts';
-import type { LocalVolumes } from './local/local-volumes.ts';
+import { advanced } from '../engine/volume/copies/copy-tracker.ts';
+import type { LocalVolumes } from '../engine/volume/local/local-volumes.ts';
 
 const POLL_MS = 2_000;
 /** Each poll checks the copies that have a writer, and this many others in rotation. */

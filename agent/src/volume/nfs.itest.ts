@@ -6,7 +6,7 @@ import { volumeStorageOf } from '@skep/model';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { EngineFixture } from '../engine/testing/engine-fixture.ts';
-import { HostPaths } from './disk/host-paths.ts';
+import { HostPaths } from '../engine/volume/disk/host-paths.ts';
 
 /** The test starts the kernel's NFS server, so it only runs in the virtual machine of `npm run vm`. */
 const isInVirtualMachine = process.env['SKEP_BOOT'] !== undefined;

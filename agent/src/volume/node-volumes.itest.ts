@@ -7,12 +7,12 @@ import { buffer } from 'node:stream/consumers';
 import { HOST_RESPONSES, TreeRecordReader, encodeTreeRecord, type HostResponse } from '@skep/wire';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { TASK_ID_LABEL } from '../cluster/task-label.ts';
+import { TASK_ID_LABEL } from '../engine/api/task-label.ts';
 import { mount, unmount } from '../engine/runtime/system-calls.ts';
+import { stagingPaths } from '../engine/volume/local/volume-layout.ts';
 import { FailingProxy } from '../images/testing/image-host.ts';
 import { HostQueryHandler } from '../worker/host-queries.ts';
 import { loadImage, saveImage } from './image-archives.ts';
-import { stagingPaths } from './local/volume-layout.ts';
 import { destroyNodes, startNodePair } from './testing/node-pair.ts';
 import type { TestNode } from './testing/test-node.ts';
 

@@ -12,15 +12,15 @@ import {
 import type { Logger } from 'pino';
 
 import type { NodeTls } from '../cluster/identity-store.ts';
-import { TASK_ID_LABEL } from '../cluster/task-label.ts';
+import { TASK_ID_LABEL } from '../engine/api/task-label.ts';
+import type { VolumeDetails } from '../engine/api/volume-api.ts';
 import type { Engine } from '../engine/engine.ts';
+import { describeCopy, isWithin, sourcesOf } from '../engine/volume/copies/copy-names.ts';
+import { findDirectory, listDirectories } from '../engine/volume/local/directory/directory-views.ts';
+import type { CommitRequest } from '../engine/volume/local/volume-records.ts';
 import type { NodeRoute } from '../images/peer-image-server.ts';
 import { runBackupHook } from './backup-hook.ts';
-import { describeCopy, isWithin, sourcesOf } from './copies/copy-names.ts';
 import { CopyMonitor } from './copy-monitor.ts';
-import { findDirectory, listDirectories } from './local/directory/directory-views.ts';
-import type { VolumeDetails } from './local/volume-api.ts';
-import type { CommitRequest } from './local/volume-records.ts';
 import { snapshotVolumes, type SnapshotPorts } from './sync/snapshot.ts';
 import { TreeSync } from './sync/tree-sync.ts';
 import { openCopy, requireData } from './transfer/copy-source.ts';

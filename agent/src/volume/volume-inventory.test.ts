@@ -8,9 +8,9 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { EventBus } from '../engine/state/event-bus.ts';
-import { HostPaths } from './disk/host-paths.ts';
-import { readRemoteFacts } from './disk/remote-probe.ts';
-import type { VolumeRecord } from './local/volume-records.ts';
+import { HostPaths } from '../engine/volume/disk/host-paths.ts';
+import { readRemoteFacts } from '../engine/volume/disk/remote-probe.ts';
+import type { VolumeRecord } from '../engine/volume/local/volume-records.ts';
 import { VolumeInventory } from './volume-inventory.ts';
 
 let root: string;

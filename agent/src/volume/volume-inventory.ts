@@ -3,10 +3,10 @@ import { volumeOptionsDigest, volumeStorageOf, sessionSupports } from '@skep/mod
 import { NodeVolume, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
 
 import type { EngineEvent, EventApi } from '../engine/api/engine-api.ts';
+import { observedDirectory } from '../engine/volume/local/directory/directory-views.ts';
+import type { LocalVolumes } from '../engine/volume/local/local-volumes.ts';
+import type { VolumeRecord } from '../engine/volume/local/volume-records.ts';
 import { hasEntries } from '../process/optional-files.ts';
-import { observedDirectory } from './local/directory/directory-views.ts';
-import type { LocalVolumes } from './local/local-volumes.ts';
-import type { VolumeRecord } from './local/volume-records.ts';
 
 const EMPTY_CHECK_MS = 2_000;
 const TRANSFERS_MAX = 1_000;

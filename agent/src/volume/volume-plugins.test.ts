@@ -9,11 +9,11 @@ import { ArchivePool } from '@skep/oci';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
-import { TASK_ID_LABEL } from '../cluster/task-label.ts';
+import { TASK_ID_LABEL } from '../engine/api/task-label.ts';
 import { EventBus } from '../engine/state/event-bus.ts';
 import { StateDb } from '../engine/state/state-db.ts';
-import { LocalVolumes } from './local/local-volumes.ts';
-import type { BindMounts } from './plugin/bind-mounts.ts';
+import { LocalVolumes } from '../engine/volume/local/local-volumes.ts';
+import type { BindMounts } from '../engine/volume/plugin/bind-mounts.ts';
 import { FakePlugin } from './testing/fake-plugin.ts';
 
 const log = pino({ level: 'silent' });

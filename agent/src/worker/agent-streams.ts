@@ -15,10 +15,10 @@ import {
 
 import type { NodeBuilds } from '../builds/node-builds.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
+import type { VolumeDetails } from '../engine/api/volume-api.ts';
+import { isStoredElsewhere } from '../engine/volume/local/mount-options.ts';
 import type { ObtainImage } from '../images/node-images.ts';
 import { loadImage, saveImage } from '../volume/image-archives.ts';
-import { isStoredElsewhere } from '../volume/local/mount-options.ts';
-import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import { ExecSessions, type ExecSessionStore } from './exec/exec-sessions.ts';
 import { NO_SHELL, serveExec } from './exec/exec-stream.ts';

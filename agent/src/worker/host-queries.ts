@@ -13,13 +13,13 @@ import {
 } from '@skep/wire';
 
 import type { NodeBuilds } from '../builds/node-builds.ts';
-import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { ContainerApi, ContainerSummary } from '../engine/api/container-api.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { ImageApi, ImageSummary } from '../engine/api/image-api.ts';
+import { TASK_ID_LABEL } from '../engine/api/task-label.ts';
+import type { VolumeDetails } from '../engine/api/volume-api.ts';
+import { isStoredElsewhere } from '../engine/volume/local/mount-options.ts';
 import type { ObtainImage } from '../images/node-images.ts';
-import { isStoredElsewhere } from '../volume/local/mount-options.ts';
-import type { VolumeDetails } from '../volume/local/volume-api.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import { measureDiskUsage } from './disk-usage.ts';
 import { hasProgram } from './has-program.ts';

@@ -11,8 +11,8 @@ import {
   type ManagerMessage,
 } from '@skep/wire';
 
-import { TASK_ID_LABEL } from '../cluster/task-label.ts';
 import type { ContainerSummary } from '../engine/api/container-api.ts';
+import { TASK_ID_LABEL } from '../engine/api/task-label.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
 import { applyTrust } from './apply-trust.ts';

@@ -38,7 +38,7 @@ export { ControlLoops } from './cluster/loops/control-loops.ts';
 export { createControlPlane } from './manager/control-plane.ts';
 export { managerAdvice } from './cluster/membership/manager-advice.ts';
 export type { ControlPlaneStatus, ManagerInfo } from './cluster/membership/manager-list.ts';
-export { readerFor } from './features/notifications/utc-reader.ts';
+export { readerFor } from './cluster/audit/utc-reader.ts';
 export { serviceSummary } from './consensus/state/service-summary.ts';
 export type { EventDraft, UpdateContext, UpdateResult } from './consensus/state/state-access.ts';
 export { controlsOf, unwrapNodeError } from './transport/byte-pipe.ts';

@@ -7,14 +7,14 @@ export { ScratchCollector, withoutDrills } from './features/backups/drill/scratc
 export { Dispatcher } from './cluster/dispatcher/dispatcher.ts';
 export { toWireTask } from './cluster/dispatcher/assignments/wire-objects.ts';
 export { UsageCache } from './cluster/dispatcher/nodes/usage-cache.ts';
-export { effectiveRole } from './cluster/dispatcher/nodes/registration.ts';
+export { effectiveRole } from './cluster/ca/effective-role.ts';
 export { membershipAtEnd, soleSurvivorEntries } from './consensus/driver/group/sole-survivor.ts';
 export type { CommittedBatch, MembershipRequest, RaftStatus } from './consensus/driver/raft-handle.ts';
 export { GroupAdmin } from './consensus/driver/thread/group-admin.ts';
 export { PendingProposals, lostProposalError } from './consensus/driver/thread/pending-proposals.ts';
 export { PendingRequests } from './consensus/driver/thread/pending-requests.ts';
 export { toRaftStatus } from './consensus/driver/thread/raft-status.ts';
-export { staleTermError } from './consensus/leadership/leader-errors.ts';
+export { staleTermError } from './transport/leader-errors.ts';
 export { Leadership, type LeaderDuty } from './consensus/leadership/leadership.ts';
 export { leaderLoops } from './cluster/loops/leader-loops.ts';
 export { isBehind, managerIds } from './cluster/membership/manager-list.ts';

@@ -28,6 +28,7 @@ export {
   type SwarmErrorOptions,
 } from './errors.ts';
 export { decodeFileName, encodeFileName } from './file-name.ts';
+export { Listeners } from './listeners.ts';
 export { LFS_POINTER_BYTES_MAX, isLfsPointer } from './git-lfs.ts';
 export {
   formatHost,

@@ -1,7 +1,7 @@
 import { formatTimeMs, type DockerVolume } from '@skep/docker-api';
 import { defined } from '@skep/kernel';
 
-import type { VolumeDetails } from '../../volume/local/volume-api.ts';
+import type { VolumeDetails } from '../../engine/api/volume-api.ts';
 
 /** Docker marks anonymous volumes with this label. */
 const ANONYMOUS_LABEL = 'com.docker.volume.anonymous';

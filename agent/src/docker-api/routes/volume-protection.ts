@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import type { BoundVolumesResponse } from '@skep/wire';
 
-import type { VolumeDetails } from '../../volume/local/volume-api.ts';
+import type { VolumeDetails } from '../../engine/api/volume-api.ts';
 import type { DockerApiContext } from '../context.ts';
 
 type Bindings = Omit<BoundVolumesResponse, 't'>;

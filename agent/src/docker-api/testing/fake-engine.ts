@@ -15,7 +15,7 @@ import type {
   PullResult,
   RegistryCredentials,
 } from '../../engine/api/image-api.ts';
-import type { VolumeApi, VolumeDetails, VolumeSpec } from '../../volume/local/volume-api.ts';
+import type { VolumeApi, VolumeDetails, VolumeSpec } from '../../engine/api/volume-api.ts';
 import { FakeBuilds } from './fake-builds.ts';
 import { FakeContainers } from './fake-containers.ts';
 import { fakeStdin } from './fake-stdin.ts';

@@ -1,10 +1,10 @@
 import type { HostMetrics } from '@skep/wire';
 
-import type { VolumeApi } from '../../volume/local/volume-api.ts';
 import type { BuildApi } from './build-api.ts';
 import type { ContainerApi } from './container-api.ts';
 import type { ExecApi } from './exec-api.ts';
 import type { ImageApi } from './image-api.ts';
+import type { VolumeApi } from './volume-api.ts';
 
 /**
  * The container engine of one host, used by the Docker API, the worker and the console's streams.

@@ -5,8 +5,8 @@ import { chainIds } from '@skep/oci';
 
 import type { ImageFiles } from '../api/build-api.ts';
 import { mountReadOnly } from '../container/rootfs/rootfs.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 import { unmount } from '../runtime/system-calls.ts';
-import type { EngineContext } from '../state/engine-context.ts';
 
 /** Mounts read-only views of images below `paths.views`. */
 export class ImageViews {

@@ -15,6 +15,7 @@ import type {
   NetworkConfig,
   VolumeMountConfig,
 } from '../api/container-config.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 import { chooseCapabilities } from '../spec/capabilities.ts';
 import { chooseCgroupMode } from '../spec/cgroup-mode.ts';
 import { resolveDisks } from '../spec/host-devices.ts';
@@ -29,7 +30,6 @@ import {
   type ResolvedMount,
 } from '../state/container-record.ts';
 import { mergeConfig } from '../state/effective-config.ts';
-import type { EngineContext } from '../state/engine-context.ts';
 import { parsePublications } from '../state/port-checks.ts';
 import { hostRoot } from '../state/user-namespaces.ts';
 import { profileRequest } from './config/apparmor-options.ts';

@@ -3,7 +3,6 @@ import type { Readable } from 'node:stream';
 import { SwarmError, unwrap } from '@skep/kernel';
 import type { TaskMetrics } from '@skep/wire';
 
-import { directoryBytes } from '../../volume/local/directory-bytes.ts';
 import type {
   AttachOptions,
   AttachedStreams,
@@ -31,6 +30,7 @@ import type {
   NetworkProvider,
   PreparedNetwork,
 } from '../api/network-provider.ts';
+import { cgroupsPathOf, runtimeOf, type EngineContext } from '../context/engine-context.ts';
 import { readUsage } from '../runtime/container-usage.ts';
 import { updateContainer } from '../runtime/oci-runtime.ts';
 import { closesLinesAtExit } from '../runtime/program-versions.ts';
@@ -38,7 +38,7 @@ import { buildResources } from '../spec/oci-resources.ts';
 import { publishContainerEvent, publishNetworkEvents } from '../state/container-events.ts';
 import { parseContainerName } from '../state/container-names.ts';
 import { isAlive, type ContainerEntry } from '../state/container-record.ts';
-import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
+import { directoryBytes } from '../volume/local/directory-bytes.ts';
 import { Attachments } from './attachments.ts';
 import { profileRequest } from './config/apparmor-options.ts';
 import { observeHostLimits } from './config/host-limits.ts';

@@ -3,9 +3,9 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { SwarmError, unwrap } from '@skep/kernel';
 
 import type { ContainerUpdate } from '../api/container-config.ts';
+import { cgroupsPathOf, type EngineContext } from '../context/engine-context.ts';
 import { cgroupDirectories } from '../runtime/cgroup-host.ts';
 import type { ContainerRecord } from '../state/container-record.ts';
-import { cgroupsPathOf, type EngineContext } from '../state/engine-context.ts';
 import { checkLimits, checkUpdate, type AcceptedLimits, type HostLimits } from './config/limit-checks.ts';
 import { conflict } from './process/control.ts';
 

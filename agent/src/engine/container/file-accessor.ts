@@ -2,9 +2,9 @@ import type { Readable } from 'node:stream';
 
 import { unwrap } from '@skep/kernel';
 
+import type { EngineContext } from '../context/engine-context.ts';
 import { mountFlagsOf } from '../runtime/system-calls.ts';
 import type { ContainerEntry } from '../state/container-record.ts';
-import type { EngineContext } from '../state/engine-context.ts';
 import { resolveUser, type ResolvedUser } from '../state/user-lookup.ts';
 import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
 import { openMountOfPath } from './mounts/stopped-mounts.ts';

@@ -3,11 +3,11 @@ import { DELAY_MAX_MS, resolvesWithin } from '@skep/io/timers';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 import { isDataDirectory } from '@skep/model';
 
-import { isWithin, sourcesOf } from '../../volume/copies/copy-names.ts';
-import { unlessAborted } from '../../volume/local/volume-gate.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 import { publishContainerEvent } from '../state/container-events.ts';
 import { isAlive, type ContainerEntry } from '../state/container-record.ts';
-import type { EngineContext } from '../state/engine-context.ts';
+import { isWithin, sourcesOf } from '../volume/copies/copy-names.ts';
+import { unlessAborted } from '../volume/local/volume-gate.ts';
 import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
 import { freeze, thaw } from './process/control.ts';
 

@@ -1,8 +1,8 @@
 import { statfs } from 'node:fs/promises';
 
 import type { ClusterImages } from '../api/shared-images.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 import { imageIdsOf } from '../state/container-record.ts';
-import type { EngineContext } from '../state/engine-context.ts';
 import { nextToCollect, usedPercent, type CollectableImage, type Watermarks } from './gc-policy.ts';
 
 interface CollectorPorts {

@@ -23,7 +23,7 @@ import type {
   ResolvedImage,
   SharedImages,
 } from '../api/shared-images.ts';
-import type { EngineContext } from '../state/engine-context.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 import { isOnlyOnNodes, shouldTryPeers, fetchedImageNames, toNodeImage } from './shared-image.ts';
 
 /** Serves this engine's images to other nodes and pulls images from them. */

@@ -47,9 +47,9 @@ import type {
 } from '../api/image-api.ts';
 import type { ResolvedImage } from '../api/shared-images.ts';
 import { mountPointPaths } from '../container/rootfs/diff.ts';
+import type { EngineContext } from '../context/engine-context.ts';
 import { publishContainerEvent } from '../state/container-events.ts';
 import { imageIdsOf, isAlive } from '../state/container-record.ts';
-import type { EngineContext } from '../state/engine-context.ts';
 import { commitConfig } from './commit-config.ts';
 import type { ImageExchange } from './image-exchange.ts';
 import { addImageLayer } from './image-layer.ts';

@@ -1,11 +1,10 @@
 import type { AttachedInterface } from '../api/network-provider.ts';
 import type { ContainerEntry, ContainerRecord } from './container-record.ts';
-import type { EngineContext } from './engine-context.ts';
 import type { EventBus } from './event-bus.ts';
 
 /** Publishes a container event with the container's labels, name and image. */
 export function publishContainerEvent(
-  context: Pick<EngineContext, 'events'>,
+  context: { readonly events: EventBus },
   entry: ContainerEntry,
   action: string,
   attributes: Readonly<Record<string, string>> = {},

@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 
-import { mountPoints } from '../../volume/local/volume-mount.ts';
+import { mountPoints } from '../volume/local/volume-mount.ts';
 
 // Other tests run on the same machine, so a test may only look at what belongs to its own folder.
 

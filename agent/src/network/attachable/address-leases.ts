@@ -1,7 +1,7 @@
 import type { WireAttachmentResult, WireContainer } from '@skep/wire';
 
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { LiveNetwork, NetworkAttachment } from '../../engine/api/network-provider.ts';
+import { TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 
 /** An overlay network address that the managers allocated to a standalone container on this host. */
 export interface AddressLease {

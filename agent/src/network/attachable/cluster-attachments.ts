@@ -10,7 +10,6 @@ import {
 import type { Logger } from 'pino';
 import { z } from 'zod';
 
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { ContainerApi } from '../../engine/api/container-api.ts';
 import type { EventApi } from '../../engine/api/engine-api.ts';
 import type {
@@ -20,6 +19,7 @@ import type {
   NetworkRequest,
   PreparedNetwork,
 } from '../../engine/api/network-provider.ts';
+import { TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 import type { NetworkApi, NetworkDetails } from '../api/network-api.ts';
 import { clusterView, findByReference } from '../host/network-views.ts';
 import { StateFile } from '../state/state-file.ts';

@@ -1,5 +1,5 @@
-import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { NetworkRequest, PublishedPort } from '../../engine/api/network-provider.ts';
+import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 import type { HostNetwork } from '../host/host-network.ts';
 import type { HostPorts, PortRequest } from '../ports/host-ports.ts';
 import { hasMeshPort } from '../state/preempted-ports.ts';

@@ -1,8 +1,8 @@
 import { defined, parseIp, type IpFamily } from '@skep/kernel';
 import { isEncryptedNetwork } from '@skep/model';
 
-import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
+import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 import { GUARDED_GATEWAY_MAC, overlayGroup } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
 import type { LocalAttachment, LocalContainer, LocalPublication } from '../state/state.ts';

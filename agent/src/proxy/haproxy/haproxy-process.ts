@@ -9,13 +9,8 @@ import { SwarmError } from '@skep/kernel';
 import { withoutCoreDumps } from '../../process/core-dumps.ts';
 import { readFileOrEmpty } from '../../process/optional-files.ts';
 import { findOnPath } from '../../process/posix-spawn.ts';
-import {
-  isProcessAlive,
-  readPidFile,
-  recordProcess,
-  writePidFile,
-} from '../../supervise/host/process-record.ts';
-import type { ServiceUser } from '../../supervise/host/service-user.ts';
+import { isProcessAlive, readPidFile, recordProcess, writePidFile } from '../../process/process-record.ts';
+import type { ServiceUser } from '../../process/service-user.ts';
 import { SOCKET_DIRECTORY } from '../plan/haproxy-config.ts';
 import { CONFIG_FILE } from './proxy-files.ts';
 import { RuntimeApi } from './runtime-api.ts';

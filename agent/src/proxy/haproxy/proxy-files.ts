@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { readTextIfPresent } from '@skep/io/fs';
 import { tryParseJson } from '@skep/kernel';
 
-import type { ServiceUser } from '../../supervise/host/service-user.ts';
+import type { ServiceUser } from '../../process/service-user.ts';
 import { renderBackends } from '../plan/backend-sections.ts';
 import { section } from '../plan/config-section.ts';
 import { CERTIFICATE_LIST_FILE, SOCKET_DIRECTORY } from '../plan/haproxy-config.ts';

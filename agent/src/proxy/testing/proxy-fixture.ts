@@ -8,9 +8,8 @@ import { pino } from 'pino';
 import { processTimers } from '@skep/io/timers';
 import type { WireCertificate } from '@skep/wire';
 
-import { readPidFile } from '../../supervise/host/process-record.ts';
-import { ensureServiceUser } from '../../supervise/host/service-user.ts';
-import { NodeConditions } from '../../worker/report/node-conditions.ts';
+import { readPidFile } from '../../process/process-record.ts';
+import { ensureServiceUser } from '../../process/service-user.ts';
 import { RuntimeApi } from '../haproxy/runtime-api.ts';
 import { NodeProxy } from '../node-proxy.ts';
 import { RUNTIME_SOCKET } from '../plan/haproxy-config.ts';
@@ -36,7 +35,8 @@ export class ProxyFixture {
   readonly root = mkdtempSync(join(tmpdir(), 'skep-proxy-'));
   readonly runDir = join(this.root, 'run');
   readonly api = new RuntimeApi(join(this.runDir, RUNTIME_SOCKET));
-  readonly conditions = new NodeConditions();
+  /** The node conditions that the proxy reports. */
+  conditions: { readonly kind: string; readonly params: Readonly<Record<string, string>> }[] = [];
   readonly warnings: string[] = [];
   user = ensureServiceUser('skep-proxy', 'for the proxy');
   proxy = this.#open();
@@ -75,7 +75,12 @@ export class ProxyFixture {
       logDir: this.root,
       user: () => this.user,
       adopt: () => undefined,
-      conditions: this.conditions,
+      conditions: {
+        set: (kind, params) => {
+          const others = this.conditions.filter((condition) => condition.kind !== kind);
+          this.conditions = params === undefined ? others : [...others, { kind, params }];
+        },
+      },
       timers: processTimers,
       log: pino({ level: 'warn' }, { write: (line) => void this.warnings.push(line) }),
     });

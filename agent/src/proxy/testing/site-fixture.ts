@@ -43,7 +43,7 @@ export class SiteFixture {
         ...parts,
       }),
     );
-    expect([proxy.conditions.list(), proxy.warnings]).toEqual([[], []]);
+    expect([proxy.conditions, proxy.warnings]).toEqual([[], []]);
     expect([undefined, await proxy.api.workerPid()]).toContain(before);
   }
 

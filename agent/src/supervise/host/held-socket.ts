@@ -13,7 +13,7 @@ import {
   parseRecord,
   recordProcess,
   type ProcessRecord,
-} from './process-record.ts';
+} from '../../process/process-record.ts';
 
 /** The socket's descriptor in the holder process. */
 const HELD_FD = 3;

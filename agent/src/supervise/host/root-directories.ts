@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync } from 'node:fs';
 
-import { agentPaths, type AgentConfig } from '../../config.ts';
+import { agentPaths, type AgentConfig } from '../../config/agent-config.ts';
 
 /** Creates the root directories. The manager's user must be able to traverse them. */
 export function createRootDirectories(config: AgentConfig): void {

@@ -9,7 +9,7 @@ import {
   type AccountFiles,
 } from '../../engine/state/subordinate-ids.ts';
 import { readFileOrEmpty } from '../../process/optional-files.ts';
-import { ensureServiceUser } from './service-user.ts';
+import { ensureServiceUser } from '../../process/service-user.ts';
 
 /**
  * Returns the ID map for `--userns-remap`. For `default`, creates the user and its subordinate IDs if needed, as Docker

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { z } from 'zod';
 
 import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
-import type { ProcessRecord } from '../host/process-record.ts';
+import type { ProcessRecord } from '../../process/process-record.ts';
 
 const Build = z.object({ version: z.string(), digest: z.string() });
 const BuildRecord = Build.extend({ pid: z.int(), startTicks: z.string() });

@@ -21,9 +21,9 @@ import { SwarmError, shellQuote } from '@skep/kernel';
 
 import { withoutCoreDumps } from '../../process/core-dumps.ts';
 import { readFileOrEmpty } from '../../process/optional-files.ts';
+import { recordProcess, type ProcessRecord } from '../../process/process-record.ts';
+import type { ServiceUser } from '../../process/service-user.ts';
 import { SEMI_SPACE_FLAG } from '../heap/heap-flags.ts';
-import { recordProcess, type ProcessRecord } from '../host/process-record.ts';
-import type { ServiceUser } from '../host/service-user.ts';
 import { findExitReason } from './exit-reason.ts';
 
 export interface ManagerCommand {

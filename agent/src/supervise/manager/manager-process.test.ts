@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { isProcessAlive, recordProcess, type ProcessRecord } from '../host/process-record.ts';
+import { isProcessAlive, recordProcess, type ProcessRecord } from '../../process/process-record.ts';
 import type { ManagerCommand, ManagerLauncher } from './manager-launcher.ts';
 import { ManagerProcess, type ManagerProcessOptions } from './manager-process.ts';
 

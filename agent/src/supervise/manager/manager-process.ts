@@ -8,11 +8,16 @@ import type { Logger } from 'pino';
 import { pollUntil } from '@skep/io/timers';
 import { SwarmError, backoffMs, errorMessage } from '@skep/kernel';
 
-import type { AgentConfig } from '../../config.ts';
+import type { AgentConfig } from '../../config/agent-config.ts';
+import {
+  isProcessAlive,
+  readPidFile,
+  writePidFile,
+  type ProcessRecord,
+} from '../../process/process-record.ts';
+import type { ServiceUser } from '../../process/service-user.ts';
 import { listenFor } from '../address/address.ts';
 import { prioritizeManager } from '../host/process-priority.ts';
-import { isProcessAlive, readPidFile, writePidFile, type ProcessRecord } from '../host/process-record.ts';
-import type { ServiceUser } from '../host/service-user.ts';
 import { findInaccessibleDirectory } from './directory-access.ts';
 import { installedBuild, readBuild, writeBuild, type ManagerBuild } from './manager-build.ts';
 import type { ManagerLauncher } from './manager-launcher.ts';

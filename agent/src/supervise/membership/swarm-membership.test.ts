@@ -12,7 +12,7 @@ import { sleep } from '@skep/io/timers';
 import { RAFT_FILE } from '@skep/wire';
 
 import { MembershipState } from '../../cluster/identity-store.ts';
-import { recordProcess } from '../host/process-record.ts';
+import { recordProcess } from '../../process/process-record.ts';
 import { ManagerProcess, type ManagerProcessOptions } from '../manager/manager-process.ts';
 import { AddressChange } from './address-change.ts';
 import { CertificateRenewer } from './certificate-renewer.ts';

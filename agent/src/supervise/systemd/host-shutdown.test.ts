@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { isProcessAlive, recordProcess } from '../host/process-record.ts';
+import { isProcessAlive, recordProcess } from '../../process/process-record.ts';
 import { stopForShutdown, isHostShuttingDown, isShutdownPending, type StopTarget } from './host-shutdown.ts';
 
 const NO_PROCESS = { pid: 0, startTicks: '' };

@@ -8,7 +8,7 @@ import type { Logger } from 'pino';
 
 import type { ContainerApi } from '../../engine/api/container-api.ts';
 import { parseSignal } from '../../engine/state/signals.ts';
-import { isProcessAlive, recordProcess, type ProcessRecord } from '../host/process-record.ts';
+import { isProcessAlive, recordProcess, type ProcessRecord } from '../../process/process-record.ts';
 import type { SystemdNotifier } from './notifier.ts';
 
 /** systemd is busy during a shutdown. Without its response, the containers would lose their grace periods. */

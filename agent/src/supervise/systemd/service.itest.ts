@@ -19,7 +19,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { SwarmdFixture } from '../../docker-api/testing/swarmd-fixture.ts';
 import { observeCgroups } from '../../engine/runtime/cgroup-host.ts';
-import { isProcessAlive, recordProcess } from '../host/process-record.ts';
+import { isProcessAlive, recordProcess } from '../../process/process-record.ts';
 import { DatagramListener } from '../testing/datagram-listener.ts';
 import { ServiceCgroup } from './service-cgroup.ts';
 import { probeSocket } from './watchdog.ts';

@@ -3,8 +3,8 @@ import { readSync } from 'node:fs';
 import type { GmacHasher } from '@skep/io/libc/gmac';
 import type { TreeEntry, TreeRecord } from '@skep/wire';
 
+import { seekData } from '../../engine/volume/disk/syscalls.ts';
 import type { CatalogReader, CatalogWriter } from './catalog.ts';
-import { seekData } from './syscalls.ts';
 
 /** Changes are detected in blocks of this size, a multiple of `CHUNK_BYTES`. */
 const BLOCK_BYTES = 64 * 1024;

@@ -16,9 +16,6 @@ import { isErrno } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel/errors';
 import type { TreeEntry, TreeRecord } from '@skep/wire';
 
-import { isZero } from './block-diff.ts';
-import { writeAt } from './catalog.ts';
-import { DiskSpaceGuard } from './disk-space.ts';
 import {
   allocate,
   fsPath,
@@ -31,7 +28,10 @@ import {
   writeXattrs,
   type FileRef,
   type FileStat,
-} from './syscalls.ts';
+} from '../../engine/volume/disk/syscalls.ts';
+import { isZero } from './block-diff.ts';
+import { writeAt } from './catalog.ts';
+import { DiskSpaceGuard } from './disk-space.ts';
 import { UsageCounter, isBelow, removeTree } from './tree-walk.ts';
 
 const { S_IFMT, S_IFDIR, S_IFREG, S_IFLNK, O_WRONLY } = constants;

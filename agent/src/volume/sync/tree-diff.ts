@@ -5,9 +5,6 @@ import type { GmacHasher } from '@skep/io/libc/gmac';
 import type { TreeEntry, TreeRecord } from '@skep/wire';
 import { encodeTreeEntry } from '@skep/wire/tree-codec';
 
-import { BlockDiffer } from './block-diff.ts';
-import type { CatalogItem, CatalogReader, CatalogWriter } from './catalog.ts';
-import type { RecordOutput } from './record-output.ts';
 import {
   cloneFile,
   fsPath,
@@ -19,7 +16,10 @@ import {
   statFile,
   type FileRef,
   type FileStat,
-} from './syscalls.ts';
+} from '../../engine/volume/disk/syscalls.ts';
+import { BlockDiffer } from './block-diff.ts';
+import type { CatalogItem, CatalogReader, CatalogWriter } from './catalog.ts';
+import type { RecordOutput } from './record-output.ts';
 import { isBelow, listChildren } from './tree-walk.ts';
 
 const { S_IFDIR, S_IFREG, S_IFLNK, S_IFSOCK } = constants;

@@ -2,8 +2,8 @@ import { constants, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
 
 import type { TreeEntry } from '@skep/wire';
 
-import { isStagingName } from '../disk/staging-name.ts';
-import { fsPath, hasVanished, inodeKey, mtimeNsOf, statFile } from './syscalls.ts';
+import { isStagingName } from '../../engine/volume/disk/staging-name.ts';
+import { fsPath, hasVanished, inodeKey, mtimeNsOf, statFile } from '../../engine/volume/disk/syscalls.ts';
 
 /** Returns the paths in a directory in descending order, so that `pop` yields them sorted. */
 export function listChildren(path: string): string[] {

@@ -6,8 +6,8 @@ import { buffer } from 'node:stream/consumers';
 import { isDataDirectory } from '@skep/model';
 import { HOST_RESPONSES, TreeRecordReader, type TreeRecord, type VolumeRequest } from '@skep/wire';
 
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { ContainerConfig } from '../../engine/api/container-config.ts';
+import { TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 import type { TestNode } from './test-node.ts';
 
 export function containerOn(source: string, readOnly = false): ContainerConfig {

@@ -1,10 +1,10 @@
 import { SwarmError } from '@skep/kernel';
 import { isDataDirectory, type DataClock, type Labels } from '@skep/model';
 
-import type { CopyState } from '../copies/copy-state.ts';
-import { advanced, type CheckedCopy } from '../copies/copy-tracker.ts';
-import type { LocalVolumes } from '../local/local-volumes.ts';
-import { isStoredElsewhere } from '../local/mount-options.ts';
+import type { CopyState } from '../../engine/volume/copies/copy-state.ts';
+import { advanced, type CheckedCopy } from '../../engine/volume/copies/copy-tracker.ts';
+import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
+import { isStoredElsewhere } from '../../engine/volume/local/mount-options.ts';
 
 /** The files of a volume or data directory, as a move or a snapshot reads them. */
 export interface CopySource {

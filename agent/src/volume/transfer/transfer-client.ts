@@ -6,7 +6,7 @@ import { sendRequest } from '@skep/io/http';
 import { SwarmError, errorMessage, formatDurationMs } from '@skep/kernel';
 import type { ImagePeer } from '@skep/oci';
 
-import type { TransferredVolume } from '../local/volume-layout.ts';
+import type { TransferredVolume } from '../../engine/volume/local/volume-layout.ts';
 import { HEADERS, PATH_PREFIX, STATUS_OTHER_BASE, decodeError } from './transfer-protocol.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;

@@ -9,8 +9,8 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { HostResponse, VolumeRequest } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import type { LocalVolumes } from '../local/local-volumes.ts';
-import type { StagingPaths, TransferredVolume } from '../local/volume-layout.ts';
+import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
+import type { StagingPaths, TransferredVolume } from '../../engine/volume/local/volume-layout.ts';
 import { freeingWriter } from '../sync/streams.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
 import { openCopy, type CopySource } from './copy-source.ts';

@@ -8,16 +8,16 @@ import { isDiskFull, isErrno, syncDirectory } from '@skep/io/fs';
 import { syncFilesystem } from '@skep/io/syscalls';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
-import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
-import { describeCopy } from '../copies/copy-names.ts';
-import { removeStaging } from '../local/directory/directory-staging.ts';
-import type { LocalVolumes } from '../local/local-volumes.ts';
+import { describeCopy } from '../../engine/volume/copies/copy-names.ts';
+import { removeStaging } from '../../engine/volume/local/directory/directory-staging.ts';
+import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
 import {
   stagingPaths,
   transfersDirectory,
   type StagingPaths,
   type TransferredVolume,
-} from '../local/volume-layout.ts';
+} from '../../engine/volume/local/volume-layout.ts';
+import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
 
 const TRANSFER_ID = /^[a-zA-Z0-9-]{1,64}$/;
 const TRASH_PREFIX = '.deleted-';

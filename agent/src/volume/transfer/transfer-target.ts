@@ -11,9 +11,13 @@ import { isDataDirectory } from '@skep/model';
 import type { HostResponse, VolumeRequest, VolumeStreamOpen } from '@skep/wire';
 
 import type { NodeTls } from '../../cluster/identity-store.ts';
+import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
+import {
+  isStaged,
+  type StagingPaths,
+  type TransferredVolume,
+} from '../../engine/volume/local/volume-layout.ts';
 import { sourceNode } from '../../images/node-identity.ts';
-import type { LocalVolumes } from '../local/local-volumes.ts';
-import { isStaged, type StagingPaths, type TransferredVolume } from '../local/volume-layout.ts';
 import type { ApplyProgress } from '../sync/sync-job.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
 import { TransferClient } from './transfer-client.ts';

@@ -5,7 +5,11 @@ import { readTextIfPresent, writeFileAtomically } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 import { IMPORT_ID_PREFIX } from '@skep/wire';
 
-import { isStaged, type StagingPaths, type TransferredVolume } from '../local/volume-layout.ts';
+import {
+  isStaged,
+  type StagingPaths,
+  type TransferredVolume,
+} from '../../engine/volume/local/volume-layout.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
 import { markComplete, markIncomplete, type TransferStore } from './transfer-store.ts';
 

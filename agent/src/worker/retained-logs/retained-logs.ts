@@ -21,13 +21,13 @@ import {
   type RetainedTask,
 } from '@skep/wire';
 
-import { SERVICE_ID_LABEL } from '../../cluster/task-label.ts';
 import type {
   ContainerApi,
   ContainerSummary,
   LogOptions,
   LogRecord,
 } from '../../engine/api/container-api.ts';
+import { SERVICE_ID_LABEL } from '../../engine/api/task-label.ts';
 import { planEviction } from './eviction.ts';
 import { RetainedLogStore, type TaskMetadata } from './retained-log-store.ts';
 

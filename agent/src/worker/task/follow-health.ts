@@ -1,6 +1,6 @@
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { ContainerApi, HealthState } from '../../engine/api/container-api.ts';
 import type { EngineApi } from '../../engine/api/engine-api.ts';
+import { TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 import type { Health } from './task-machine.ts';
 
 /** Subscribes to the health changes of task containers. Returns a function that unsubscribes. */

@@ -5,7 +5,7 @@ import { replicaStepsOf, taskNameOf, type Task } from '@skep/model';
 
 import type { ContainerApi } from '../../engine/api/container-api.ts';
 import type { ContainerConfig } from '../../engine/api/container-config.ts';
-import type { VolumeApi } from '../../volume/local/volume-api.ts';
+import type { VolumeApi } from '../../engine/api/volume-api.ts';
 import { STEP_LABEL, STEP_LABEL_VALUE, mountsOfReplica, stepTaskOf } from './replica-step-config.ts';
 import { toContainerConfig } from './task-container.ts';
 import type { Payloads, TaskNode } from './task-files.ts';

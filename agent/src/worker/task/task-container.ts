@@ -16,7 +16,6 @@ import {
 } from '@skep/model';
 import { LOG_SETTINGS_ID } from '@skep/wire';
 
-import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type {
   ContainerConfig,
   HealthcheckConfig,
@@ -24,6 +23,7 @@ import type {
   NetworkConfig,
 } from '../../engine/api/container-config.ts';
 import type { DnsSettings, NetworkAttachment, PortPublication } from '../../engine/api/network-provider.ts';
+import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 import { sharedWithSteps } from './replica-step-config.ts';
 import { toNamespaces, toResources, toSecurity } from './task-access.ts';
 import { injectedFilesOf, templateContextOf, type TaskNode, type Payloads } from './task-files.ts';

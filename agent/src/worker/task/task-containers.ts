@@ -1,8 +1,8 @@
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
 import type { ContainerApi, ContainerSummary } from '../../engine/api/container-api.ts';
+import { TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 import type { RetainedLogs } from '../retained-logs/retained-logs.ts';
 import { STEP_LABEL, STEP_LABEL_VALUE } from './replica-step-config.ts';
 

@@ -1,7 +1,7 @@
 import { CONCURRENT_WRITES_LABEL, isLabelSet, isNodeLocal, type Task, type VolumeClaim } from '@skep/model';
 
 import type { ContainerApi, MountPoint } from '../../engine/api/container-api.ts';
-import { isWithin } from '../../volume/copies/copy-names.ts';
+import { isWithin } from '../../engine/volume/copies/copy-names.ts';
 import type { TaskNode } from './task-files.ts';
 import { claimsOfTask } from './volume-fence.ts';
 

@@ -1,5 +1,5 @@
 import { systemClock } from '@skep/io/timers';
-import { SwarmError, defined, errorMessage, formatHostPort, hostOf, withPort } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, formatHostPort, hostOf, withPort, Listeners } from '@skep/kernel';
 import type { HistoryEntry, NodeRole } from '@skep/model';
 import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
@@ -25,7 +25,6 @@ import { objectIds } from '../consensus/state/object-ids.ts';
 import type { UpdateContext, UpdateResult } from '../consensus/state/state-access.ts';
 import type { ClusterBackups } from '../features/backups/cluster-backups.ts';
 import { createBackup, type Backup } from '../features/backups/create-backup.ts';
-import { Listeners } from '../listeners.ts';
 import { watchAddress } from './address-watch.ts';
 import type { ControlPlane, ServerCertificate } from './api/control-plane-api.ts';
 import type { ControlPlaneOptions } from './api/control-plane-options.ts';

@@ -4,7 +4,7 @@ import { processTimers } from '@skep/io/timers';
 import { MANAGER_LEVEL } from '@skep/model';
 import type { Logger } from 'pino';
 
-import { type Clock } from '@skep/kernel';
+import { Listeners, type Clock } from '@skep/kernel';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 import { RPC_TABLE, type RpcStreamName } from '@skep/wire';
 
@@ -53,7 +53,6 @@ import { ClusterBackups } from '../features/backups/cluster-backups.ts';
 import { createBackup } from '../features/backups/create-backup.ts';
 import type { DrillRunner } from '../features/backups/drill/drill-runner.ts';
 import type { TransferController } from '../features/volumes/transfer-controller.ts';
-import { Listeners } from '../listeners.ts';
 import type { Channel } from '../transport/channel.ts';
 import { dialChannel, peerClient } from '../transport/dial-channel.ts';
 import type { ControlPlaneOptions } from './api/control-plane-options.ts';

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { processTimers } from '@skep/io/timers';
 import { boundVolumes, neededVolumeNames } from '@skep/orchestrator';
 
-import { notLeader } from '../consensus/leadership/leader-errors.ts';
+import { notLeader } from '../transport/leader-errors.ts';
 import { serveRpc, type RpcHandlers } from '../transport/rpc-server.ts';
 import type { ManagerComponents } from './manager-components.ts';
 

@@ -6,8 +6,8 @@ import { Mutex } from '@skep/io/concurrency';
 import { z } from 'zod';
 
 import { isDiskFull, isErrno, moveAside, writeFileAtomically } from '@skep/io/fs';
-import { directoryBytes } from '../../../volume/local/directory-bytes.ts';
 import type { BuildCacheRecord } from '../../api/build-api.ts';
+import { directoryBytes } from '../../volume/local/directory-bytes.ts';
 
 const indexSchema = z.record(
   z.string(),

@@ -2,11 +2,11 @@ import { defined, unwrap } from '@skep/kernel';
 
 import type { BuildResources } from '../../api/build-api.ts';
 import { prepareProfile } from '../../container/config/apparmor-options.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 import type { RunOperation } from '../../dockerfile/build-plan.ts';
 import type { OciMount, OciSpec } from '../../runtime/oci-types.ts';
 import { readOwnOomScore } from '../../runtime/oom-score.ts';
 import { buildOciSpec } from '../../spec/oci-spec.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import type { ResolvedUser } from '../../state/user-lookup.ts';
 
 const PRIVATE = { kind: 'private' } as const;

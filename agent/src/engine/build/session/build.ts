@@ -4,7 +4,7 @@ import type { RegistryConfig } from '@skep/oci';
 import type { BuildRequest } from '../../api/build-api.ts';
 import type { ImageApi } from '../../api/image-api.ts';
 import type { ClusterImages } from '../../api/shared-images.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 import type { CacheMounts } from '../cache/cache-mounts.ts';
 import type { ContextCopies } from '../cache/context-copies.ts';
 import type { StepCache } from '../cache/step-cache.ts';

@@ -4,9 +4,9 @@ import { readdir, rm } from 'node:fs/promises';
 import { SwarmError } from '@skep/kernel';
 import { chainIds, type ImageStore } from '@skep/oci';
 
-import { mountPoints } from '../../../volume/local/volume-mount.ts';
 import { mountOverlay, mountReadOnly } from '../../container/rootfs/rootfs.ts';
 import { unmount } from '../../runtime/system-calls.ts';
+import { mountPoints } from '../../volume/local/volume-mount.ts';
 import type { Layer } from '../cache/step-result.ts';
 import { diffIdsOf } from './snapshot.ts';
 

@@ -1,7 +1,7 @@
 import type { SecurityConfig } from '../../api/container-config.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 import type { ProfileRequest } from '../../runtime/apparmor.ts';
 import { parseSecurityOptions } from '../../spec/oci-spec.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 
 /** Returns the AppArmor profile that a container's security options request. */
 export function profileRequest(security: SecurityConfig = {}): ProfileRequest {

@@ -1,10 +1,10 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { describeLogDriverProblem, ignoredLogOptions, logDriverProblem, withoutOptions } from '@skep/model';
 
-import { isTaskContainer } from '../../../volume/local/host-volumes.ts';
 import type { ContainerConfig, LoggingConfig } from '../../api/container-config.ts';
 import { logAttributes, logTag, type LoggedContainer } from '../../api/log-attributes.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
+import { isTaskContainer } from '../../volume/local/host-volumes.ts';
 import { withClusterLogging } from './cluster-logging.ts';
 
 /** Each message carries the attributes, and must fit into one datagram. */

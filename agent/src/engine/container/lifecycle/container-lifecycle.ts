@@ -3,13 +3,13 @@ import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, errorMessage, unwrap } from '@skep/kernel';
 import { isPluginDriver } from '@skep/model';
 
-import { sourcesOf } from '../../../volume/copies/copy-names.ts';
 import type { RemoveOptions, StopOptions } from '../../api/container-api.ts';
 import type { InjectedFile } from '../../api/container-config.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
 import { isAlive, type ContainerEntry } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import { parseSignal } from '../../state/signals.ts';
+import { sourcesOf } from '../../volume/copies/copy-names.ts';
 import { LogCollector } from '../logs/log-collector.ts';
 import { oomStateAtExit, unreportedOomMs } from '../monitor/oom-monitor.ts';
 import { storeFiles } from '../mounts/managed-files.ts';

@@ -1,9 +1,9 @@
 import { rmSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
+import type { EngineContext } from '../../context/engine-context.ts';
 import { publishAllNetworkEvents, publishContainerEvent } from '../../state/container-events.ts';
 import type { ContainerEntry } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import type { LogCollector } from '../logs/log-collector.ts';
 import { removeAnonymousVolumes } from '../mounts/volumes.ts';
 import { exitStatusOf } from '../process/control.ts';

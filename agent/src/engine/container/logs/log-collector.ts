@@ -7,10 +7,10 @@ import { isLogReadable, isRemoteLogDriver } from '@skep/model';
 
 import type { LogOptions, LogRecord } from '../../api/container-api.ts';
 import type { LogProblems } from '../../api/engine-api.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 import { processStartTicks } from '../../runtime/oci-runtime.ts';
 import { closesLinesAtExit } from '../../runtime/program-versions.ts';
 import { isAlive, type ContainerEntry, type ContainerRecord } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import { ContainerLog } from './container-log.ts';
 import { openForwarder } from './drivers/log-forwarder.ts';
 import { DroppedLogs } from './dropped-logs.ts';

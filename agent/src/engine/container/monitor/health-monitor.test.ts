@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 
+import type { EngineContext } from '../../context/engine-context.ts';
 import type { ContainerEntry } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import { freeze } from '../process/control.ts';
 import { HealthMonitor, nextHealth, type HealthMonitorOptions } from './health-monitor.ts';
 

@@ -2,11 +2,11 @@ import { rmSync, statSync, watch } from 'node:fs';
 import { join } from 'node:path';
 
 import { isErrno } from '@skep/io/fs';
+import { cgroupsPathOf, type EngineContext } from '../../context/engine-context.ts';
 import { cgroupDirectory } from '../../runtime/cgroup-host.ts';
 import { readOomKills } from '../../runtime/container-usage.ts';
 import { publishContainerEvent } from '../../state/container-events.ts';
 import type { ContainerEntry, RunState } from '../../state/container-record.ts';
-import { cgroupsPathOf, type EngineContext } from '../../state/engine-context.ts';
 
 const OOM_FILE = 'oom';
 /** One kill causes several notifications. */

@@ -5,11 +5,11 @@ import { SwarmError, defined } from '@skep/kernel';
 import { chainIds } from '@skep/oci';
 
 import { readDirectoryOrEmpty } from '../../../process/optional-files.ts';
-import { MOUNT_FLAG } from '../../../volume/local/mount-options.ts';
 import type { ImageMountConfig } from '../../api/container-config.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 import { mount, openPathInRoot, unmount } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
+import { MOUNT_FLAG } from '../../volume/local/mount-options.ts';
 import { mountReadOnly, withMappedLayers } from '../rootfs/rootfs.ts';
 
 const DIRECTORY = 'images';

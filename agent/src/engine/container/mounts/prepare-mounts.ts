@@ -4,12 +4,12 @@ import { release } from 'node:os';
 import { SwarmError, unwrap } from '@skep/kernel';
 import { isPluginDriver } from '@skep/model';
 
-import { sourcesOf } from '../../../volume/copies/copy-names.ts';
-import { mountAt } from '../../../volume/plugin/bind-mounts.ts';
+import { runtimeOf, type EngineContext } from '../../context/engine-context.ts';
 import type { OciMount } from '../../runtime/oci-types.ts';
 import { KEPT_FLAGS, mountFlagsOf } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
-import { runtimeOf, type EngineContext } from '../../state/engine-context.ts';
+import { sourcesOf } from '../../volume/copies/copy-names.ts';
+import { mountAt } from '../../volume/plugin/bind-mounts.ts';
 import { bindOptions } from './bind-options.ts';
 import { mountImage } from './image-mounts.ts';
 import { injectedFileMounts } from './managed-files.ts';

@@ -3,8 +3,8 @@ import { posix } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
+import type { EngineContext } from '../../context/engine-context.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import { mountImage, unmountImages } from './image-mounts.ts';
 import { acquireVolume } from './volumes.ts';
 

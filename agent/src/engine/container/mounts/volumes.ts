@@ -3,11 +3,11 @@ import { readdir } from 'node:fs/promises';
 
 import { isHostVolume, isPluginDriver } from '@skep/model';
 
-import { isTaskContainer } from '../../../volume/local/host-volumes.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 import { existsInRoot } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import { hostRoot } from '../../state/user-namespaces.ts';
+import { isTaskContainer } from '../../volume/local/host-volumes.ts';
 
 /**
  * Acquires a volume for `holder` and returns its directory. Mounts it if necessary, and populates it from the image on

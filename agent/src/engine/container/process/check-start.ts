@@ -7,8 +7,8 @@ import { SwarmError, errorMessage, isSwarmError, newHexId } from '@skep/kernel';
 import { isPluginDriver } from '@skep/model';
 
 import type { CheckOptions } from '../../api/container-api.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 import { volumeNamesOf, type ContainerRecord } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import { hostRoot } from '../../state/user-namespaces.ts';
 import { storeFiles } from '../mounts/managed-files.ts';
 import { createProcess } from './start.ts';

@@ -3,6 +3,7 @@ import { release } from 'node:os';
 import { SwarmError, defined, unwrap } from '@skep/kernel';
 
 import type { ContainerConfig, GpuRequest } from '../../api/container-config.ts';
+import { cgroupsPathOf, runtimeOf, type EngineContext } from '../../context/engine-context.ts';
 import type { OciRuntime } from '../../runtime/conmon.ts';
 import { readProcFile } from '../../runtime/oci-runtime.ts';
 import type { OciMount, OciSpec } from '../../runtime/oci-types.ts';
@@ -14,7 +15,6 @@ import { allDevices, resolveDevices, resolveDisks } from '../../spec/host-device
 import type { GrantedDevice } from '../../spec/oci-resources.ts';
 import { buildOciSpec } from '../../spec/oci-spec.ts';
 import type { ContainerRecord } from '../../state/container-record.ts';
-import { cgroupsPathOf, runtimeOf, type EngineContext } from '../../state/engine-context.ts';
 import { resolveUser, type UserDatabase } from '../../state/user-lookup.ts';
 import { prepareProfile } from '../config/apparmor-options.ts';
 import { findInitProgram } from '../config/init-program.ts';

@@ -2,9 +2,9 @@ import { SwarmError } from '@skep/kernel';
 
 import { signalProcess } from '../../../process/signal.ts';
 import type { ExitStatus } from '../../api/container-api.ts';
+import { cgroupsPathOf, type EngineContext } from '../../context/engine-context.ts';
 import { processStartTicks, setFrozen } from '../../runtime/oci-runtime.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
-import { cgroupsPathOf, type EngineContext } from '../../state/engine-context.ts';
 import { parseSignal } from '../../state/signals.ts';
 
 export const SIGKILL = 9;

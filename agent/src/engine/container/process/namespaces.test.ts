@@ -2,8 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import { expect, test } from 'vitest';
 
 import type { NetworkProvider, PreparedNetwork } from '../../api/network-provider.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 import type { ContainerEntry } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import { prepareNamespaces, type PreparedNamespaces } from './namespaces.ts';
 
 const PATH = '/run/netns/c1';

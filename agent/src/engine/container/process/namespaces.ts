@@ -3,11 +3,11 @@ import { closeSync, mkdirSync, openSync } from 'node:fs';
 import { SwarmError } from '@skep/kernel';
 
 import type { PreparedNetwork, NetworkRequest } from '../../api/network-provider.ts';
+import type { EngineContext } from '../../context/engine-context.ts';
 import { MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, mount } from '../../runtime/system-calls.ts';
 import { holdNamespaces } from '../../runtime/user-namespace.ts';
 import type { NamespaceChoice, OciSpecInput } from '../../spec/oci-spec.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import { isMounted } from '../rootfs/rootfs.ts';
 import { conflict } from './control.ts';
 

@@ -1,6 +1,6 @@
+import type { EngineContext } from '../../context/engine-context.ts';
 import { processStartTicks } from '../../runtime/oci-runtime.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import { createProcess, type CreatedProcess } from './start.ts';
 import { teardown } from './teardown.ts';
 

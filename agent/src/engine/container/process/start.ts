@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { defined } from '@skep/kernel';
 import { toHostOwner } from '@skep/oci';
 
+import { runtimeOf, type EngineContext } from '../../context/engine-context.ts';
 import { startConmon, type ConmonRequest, type WaitingConmon } from '../../runtime/conmon.ts';
 import { processStartTicks, startContainer } from '../../runtime/oci-runtime.ts';
 import type { OciSpec } from '../../runtime/oci-types.ts';
@@ -14,7 +15,6 @@ import {
   type ContainerEntry,
   type ContainerRecord,
 } from '../../state/container-record.ts';
-import { runtimeOf, type EngineContext } from '../../state/engine-context.ts';
 import type { ContainerPaths } from '../../state/engine-paths.ts';
 import { allowTraversal } from '../../state/user-namespaces.ts';
 import { hardLimit, logLimits } from '../logs/log-rotation.ts';

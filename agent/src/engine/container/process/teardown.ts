@@ -1,12 +1,12 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { cgroupsPathOf, findRuntime, type EngineContext } from '../../context/engine-context.ts';
 import { cgroupDirectories } from '../../runtime/cgroup-host.ts';
 import { forgetConmon } from '../../runtime/conmon.ts';
 import { deleteContainer, removeExitedContainer } from '../../runtime/oci-runtime.ts';
 import { unmount } from '../../runtime/system-calls.ts';
 import type { ContainerEntry } from '../../state/container-record.ts';
-import { cgroupsPathOf, findRuntime, type EngineContext } from '../../state/engine-context.ts';
 import { unmountImages } from '../mounts/image-mounts.ts';
 import { releaseVolumes } from '../mounts/volumes.ts';
 import { releaseRootfs } from '../rootfs/root-references.ts';

@@ -2,8 +2,8 @@ import { posix } from 'node:path';
 
 import { defined } from '@skep/kernel';
 
-import { SERVICE_ID_LABEL } from '../../../cluster/task-label.ts';
 import type { PortPublication } from '../../api/network-provider.ts';
+import { SERVICE_ID_LABEL } from '../../api/task-label.ts';
 import { isAlive, type ContainerRecord } from '../../state/container-record.ts';
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';

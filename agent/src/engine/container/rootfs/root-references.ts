@@ -1,9 +1,9 @@
 import { closeSync, constants, openSync } from 'node:fs';
 
 import { isErrno } from '@skep/io/fs';
+import type { EngineContext } from '../../context/engine-context.ts';
 import { closeInBackground, unmount, unmountInBackground } from '../../runtime/system-calls.ts';
 import { isAlive, type ContainerRecord } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import { isMounted, mountChanges, mountRootfs } from './rootfs.ts';
 
 /**

@@ -3,9 +3,9 @@ import { dirname, join, relative } from 'node:path';
 
 import { isSwarmError } from '@skep/kernel';
 
+import type { EngineContext } from '../../context/engine-context.ts';
 import { MS_RDONLY, mount } from '../../runtime/system-calls.ts';
 import type { ContainerRecord } from '../../state/container-record.ts';
-import type { EngineContext } from '../../state/engine-context.ts';
 import type { EnginePaths } from '../../state/engine-paths.ts';
 import { isInitLayer } from './init-layer.ts';
 

@@ -2,8 +2,8 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { decodeFrame, encodeFrame, toWireError } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { staleTermError } from '../../consensus/leadership/leader-errors.ts';
 import { reportedLevel, type Channel } from '../../transport/channel.ts';
+import { staleTermError } from '../../transport/leader-errors.ts';
 import type { Announcement } from '../membership/membership-controller.ts';
 import {
   FORWARD_BODY_BYTES_MAX,

@@ -7,12 +7,12 @@ import type { Cluster, ClusterCa } from '@skep/model';
 import { invalidField } from '@skep/orchestrator/control/env';
 import { caDigest } from '@skep/wire';
 
-import { createKey } from '../../features/certificates/x509/keys.ts';
-import { keyProblem, readCertificates, readKey } from '../../features/certificates/x509/read-bundle.ts';
 import { isMetadataAddress } from '../../transport/metadata-address.ts';
 import { contextOptions, type TlsMaterial } from '../../transport/tls-options.ts';
 import { createCsr, createRootCa } from '../ca/authority.ts';
 import { managerHosts } from '../ca/certificate-service.ts';
+import { createKey } from '../ca/keys.ts';
+import { keyProblem, readCertificates, readKey } from '../ca/read-bundle.ts';
 import { signNodeCertificate } from '../ca/signer.ts';
 
 /** As in Docker Swarm. */

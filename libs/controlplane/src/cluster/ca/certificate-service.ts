@@ -14,11 +14,11 @@ import { digestOfToken, type ManagerAddress, type RpcRequest, type RpcResponse }
 import type { Logger } from 'pino';
 import { reachableAddresses } from './address-check.ts';
 
-import { notLeader } from '../../consensus/leadership/leader-errors.ts';
 import type { ChangesState } from '../../consensus/state/state-access.ts';
 import { reportedLevel, type Channel } from '../../transport/channel.ts';
-import { effectiveRole } from '../dispatcher/nodes/registration.ts';
+import { notLeader } from '../../transport/leader-errors.ts';
 import { keyFingerprintOf, mayRenewExpired, type IssuedCertificate, roleOfToken } from './authority.ts';
+import { effectiveRole } from './effective-role.ts';
 import type { ClientCertificate } from './external-ca.ts';
 import { signNodeCertificate } from './signer.ts';
 

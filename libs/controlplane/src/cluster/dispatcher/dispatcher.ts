@@ -1,5 +1,5 @@
 import { processTimers } from '@skep/io/timers';
-import { SwarmError, errorMessage, isSwarmError, type Clock, type Timers } from '@skep/kernel';
+import { SwarmError, errorMessage, isSwarmError, Listeners, type Clock, type Timers } from '@skep/kernel';
 import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { AppliedEntry } from '@skep/store';
@@ -15,9 +15,8 @@ import {
 import type { Logger } from 'pino';
 
 import type { ChangesStateInBatches } from '../../consensus/state/state-access.ts';
-import { VolumeReports } from '../../features/volumes/volume-reports.ts';
-import { Listeners } from '../../listeners.ts';
 import type { Channel } from '../../transport/channel.ts';
+import { effectiveRole } from '../ca/effective-role.ts';
 import { ImageIndex } from '../images/image-index.ts';
 import { readAgentFrame } from './agent-frame.ts';
 import { AssignmentPublisher } from './assignment-publisher.ts';
@@ -28,10 +27,11 @@ import { NodeMonitor } from './nodes/node-monitor.ts';
 import { recordExecEnd, storeDescription } from './nodes/node-records.ts';
 import { applyReports, gracePeriodMs, systemContext } from './nodes/node-status.ts';
 import { RecentContacts } from './nodes/recent-contacts.ts';
-import { registerNode, effectiveRole, type Hello } from './nodes/registration.ts';
+import { registerNode, type Hello } from './nodes/registration.ts';
 import { RetainedLogIndex } from './nodes/retained-log-index.ts';
 import { StatusBatcher, type PendingReport } from './nodes/status-batcher.ts';
 import { UsageCache, type UsageView } from './nodes/usage-cache.ts';
+import { VolumeReports } from './nodes/volume-reports.ts';
 import { leaderReply, sendWelcome } from './session-replies.ts';
 import { AgentSession } from './session/agent-session.ts';
 import type { AgentStream } from './session/session-streams.ts';

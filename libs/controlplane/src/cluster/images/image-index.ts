@@ -1,8 +1,8 @@
+import { Listeners } from '@skep/kernel';
 import { sessionSupports } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import { type ImageReport, type NodeImage } from '@skep/wire';
 
-import { Listeners } from '../../listeners.ts';
 import { fullTag, type ImageName } from './image-name.ts';
 
 /** How long to wait for a node's image report. */

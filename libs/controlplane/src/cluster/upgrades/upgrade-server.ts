@@ -3,8 +3,8 @@ import { orderFor } from '@skep/orchestrator';
 import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import { PACKAGE_PART_BYTES, type RpcRequest, type RpcResponse } from '@skep/wire';
 
-import { notLeader } from '../../consensus/leadership/leader-errors.ts';
 import type { ReadsState } from '../../consensus/state/state-access.ts';
+import { notLeader } from '../../transport/leader-errors.ts';
 import type { PackageStore } from './package-store.ts';
 import { isActive, type UpgradeController } from './upgrade-controller.ts';
 

@@ -1,6 +1,6 @@
 import type { Clock } from '@skep/kernel';
 import type { Actor, AuditRecord, EventRecord } from '@skep/model';
-import type { ReadTx, WriteTx } from '@skep/store';
+import type { ReadTx, WriteTx, Subscription, WatchOptions } from '@skep/store';
 import type { ManagerAddress } from '@skep/wire';
 
 /** An {@link AuditRecord} without the fields that the update fills in. */
@@ -37,6 +37,11 @@ export interface UpdateResult<T> {
 export interface ReadsState {
   /** Reads this manager's applied state. `fn` is synchronous and must not retain `tx`. */
   view<T>(fn: (tx: ReadTx) => T): T;
+}
+
+export interface WatchesState {
+  /** Subscribes to newly applied entries. A reader that falls too far behind must resync. See {@link Subscription}. */
+  watch(options?: WatchOptions): Subscription;
 }
 
 export interface ChangesState extends ReadsState {

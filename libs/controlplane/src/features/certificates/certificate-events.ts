@@ -2,8 +2,8 @@ import type { CertificateBundle } from '@skep/model';
 import type { AttemptFailure } from '@skep/orchestrator';
 import { certificateFailureReason, explainReason } from '@skep/reasons';
 
+import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { EventDraft } from '../../consensus/state/state-access.ts';
-import { readerFor } from '../notifications/utc-reader.ts';
 
 interface Named {
   readonly id: string;

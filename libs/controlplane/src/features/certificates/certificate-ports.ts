@@ -3,7 +3,7 @@ import type { ChallengeType, Probe, RenewalInfo } from '@skep/orchestrator';
 
 import type { RootCa } from '../../cluster/ca/authority.ts';
 import type { ControllerPorts } from '../../consensus/leadership/controller.ts';
-import type { ControlPlane } from '../../manager/api/control-plane-api.ts';
+import type { ChangesState, WatchesState } from '../../consensus/state/state-access.ts';
 
 /** The state of an ACME order for one host (RFC 8555, section 7.1.6). */
 export type OrderState =
@@ -69,7 +69,7 @@ export interface CertificateCrypto {
   readBundle(pem: Pick<CertificateBundle, 'chainPem' | 'keyPem'>, nowMs: number): CertificateBundle;
 }
 
-export interface CertificatePorts extends ControllerPorts, Pick<ControlPlane, 'view' | 'update' | 'watch'> {
+export interface CertificatePorts extends ControllerPorts, ChangesState, WatchesState {
   readonly newId: () => string;
   /** Returns a number in [0, 1). */
   readonly random: () => number;

@@ -34,7 +34,7 @@ import {
   type TaskFacts,
 } from '@skep/reasons';
 
-import { readerFor } from '../notifications/utc-reader.ts';
+import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import { truncate } from './changes.ts';
 
 const MESSAGE_LENGTH_MAX = 1000;

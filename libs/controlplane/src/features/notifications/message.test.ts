@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
+import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { Notice } from './decide.ts';
 import { renderMessage, filterNotice } from './message.ts';
 import { plainText, webhookBody } from './senders/webhook-bodies.ts';
-import { readerFor } from './utc-reader.ts';
 
 const envelope = { id: '1', atMs: 1, cluster: 'production' };
 const down = (name: string, stack?: string) => ({

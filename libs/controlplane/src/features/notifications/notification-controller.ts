@@ -4,7 +4,9 @@ import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotified } from '@skep/orchestrator/control/notification';
 import type { WriteTx } from '@skep/store';
 
+import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { CredentialUse } from '../../cluster/credentials/credential-audit.ts';
+import type { ReadsUsage } from '../../cluster/dispatcher/nodes/usage-cache.ts';
 import {
   ControllerLoop,
   type Controller,
@@ -12,8 +14,7 @@ import {
   type Term,
 } from '../../consensus/leadership/controller.ts';
 import type { DutySet } from '../../consensus/leadership/leadership.ts';
-import type { EventDraft } from '../../consensus/state/state-access.ts';
-import type { ControlPlane } from '../../manager/api/control-plane-api.ts';
+import type { EventDraft, ChangesState, WatchesState } from '../../consensus/state/state-access.ts';
 import { decryptCredentials, type ChannelCredentials } from './channel-credentials.ts';
 import { clusterFacts } from './cluster-facts.ts';
 import { evaluateConditions } from './conditions.ts';
@@ -21,7 +22,6 @@ import { decide, type Notice, type Observations } from './decide.ts';
 import { renderMessage, testMessage, filterNotice, type Envelope, type Message } from './message.ts';
 import { Outbox, type DeliveryStatus } from './outbox.ts';
 import { limitQueue } from './queue-limits.ts';
-import { readerFor } from './utc-reader.ts';
 import { VolumeEvents } from './volume-events.ts';
 
 const EVALUATION_INTERVAL_MS = 10_000;
@@ -29,8 +29,7 @@ const EVALUATION_INTERVAL_MS = 10_000;
 const DEQUEUE_DELAY_MS = 200;
 const EVENT_CHARS_MAX = 1000;
 
-export interface NotificationPorts
-  extends ControllerPorts, Pick<ControlPlane, 'view' | 'update' | 'watch' | 'usage'> {
+export interface NotificationPorts extends ControllerPorts, ChangesState, WatchesState, ReadsUsage {
   readonly hostname: string;
   readonly newId: () => string;
   readonly autoscalers: () => readonly AutoscaleStatus[];

@@ -6,6 +6,7 @@ import { pauseRollout } from '@skep/orchestrator/control/rollout';
 import { runNow } from '@skep/orchestrator/control/schedule';
 import { scaleService, updateService } from '@skep/orchestrator/control/service';
 
+import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { UsageView } from '../../cluster/dispatcher/nodes/usage-cache.ts';
 import { deploy, setUp } from '../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec, type MiniCluster } from '../../cluster/loops/testing/mini-cluster.ts';
@@ -13,7 +14,6 @@ import { clusterFacts } from './cluster-facts.ts';
 import { evaluateConditions } from './conditions.ts';
 import { decide, type Observations } from './decide.ts';
 import { renderMessage } from './message.ts';
-import { readerFor } from './utc-reader.ts';
 
 const MEMORY_BYTES = 100 * 1024 ** 2;
 const USAGE: UsageView = {

@@ -4,6 +4,7 @@ import { DEFAULT_ALERT_THRESHOLDS, type AlertThresholds, type Cluster } from '@s
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotified } from '@skep/orchestrator/control/notification';
 
+import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { UsageView } from '../../cluster/dispatcher/nodes/usage-cache.ts';
 import { deploy, setUp } from '../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec } from '../../cluster/loops/testing/mini-cluster.ts';
@@ -11,7 +12,6 @@ import { clusterFacts } from './cluster-facts.ts';
 import { evaluateConditions } from './conditions.ts';
 import { decide, type Observations } from './decide.ts';
 import { renderMessage } from './message.ts';
-import { readerFor } from './utc-reader.ts';
 
 type Resource = 'cpu' | 'memory' | 'disk' | 'task';
 

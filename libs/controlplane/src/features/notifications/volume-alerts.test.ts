@@ -4,13 +4,13 @@ import { expect, test } from 'vitest';
 import type { EventRecord, Service } from '@skep/model';
 import { summarise, type TaskFacts } from '@skep/reasons';
 
+import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { ControlPlane } from '../../manager/api/control-plane-api.ts';
 import type { ClusterFacts } from './condition-types.ts';
 import { evaluateConditions } from './conditions.ts';
 import { decide, type AlertState } from './decide.ts';
 import { renderMessage, type Message } from './message.ts';
 import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
-import { readerFor } from './utc-reader.ts';
 import { boundCopies } from './volume-conditions.ts';
 import { VolumeEvents, incidentOf } from './volume-events.ts';
 

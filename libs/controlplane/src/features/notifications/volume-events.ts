@@ -1,10 +1,10 @@
 import { isWithinLast } from '@skep/kernel';
 import type { EventRecord } from '@skep/model';
 import { stackOf } from '@skep/reasons';
-import type { ReadTx } from '@skep/store';
+import type { ReadTx, Subscription } from '@skep/store';
 
 import type { LeaderDuty } from '../../consensus/leadership/leadership.ts';
-import type { ControlPlane } from '../../manager/api/control-plane-api.ts';
+import type { WatchesState } from '../../consensus/state/state-access.ts';
 import type { VolumeIncident } from './condition-types.ts';
 import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
 
@@ -29,11 +29,11 @@ export interface VolumeEvent {
  * applied entries, because the store drops its history as soon as the database has it.
  */
 export class VolumeEvents implements LeaderDuty {
-  readonly #source: Pick<ControlPlane, 'watch'>;
+  readonly #source: WatchesState;
   #events: VolumeEvent[] = [];
-  #subscription: ReturnType<ControlPlane['watch']> | undefined;
+  #subscription: Subscription | undefined;
 
-  constructor(source: Pick<ControlPlane, 'watch'>) {
+  constructor(source: WatchesState) {
     this.#source = source;
   }
 

@@ -1,8 +1,9 @@
 import { routeIdOf } from '@skep/model';
 import { routeOwnersOf } from '@skep/orchestrator';
 
+import type { ReadsUsage } from '../../cluster/dispatcher/nodes/usage-cache.ts';
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';
-import type { ControlPlane } from '../../manager/api/control-plane-api.ts';
+import type { ReadsState } from '../../consensus/state/state-access.ts';
 import { sampleRoutes } from './route-sample.ts';
 import { yieldTo, type UsageReplica } from './usage-replica.ts';
 import { UsageSample } from './usage-sample.ts';
@@ -14,7 +15,7 @@ const RECONNECT_MS = 5_000;
 /** Nodes that are sampled between two yields to the event loop. */
 const NODE_BATCH_SIZE = 20;
 
-export interface SamplerPorts extends ControllerPorts, Pick<ControlPlane, 'view' | 'usage'> {}
+export interface SamplerPorts extends ControllerPorts, ReadsState, ReadsUsage {}
 
 /** Writes the latest reports of the nodes into the history. It runs on the leader, which alone receives them. */
 export class UsageSampler implements Controller {

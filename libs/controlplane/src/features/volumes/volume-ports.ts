@@ -1,8 +1,8 @@
 import type { Timers } from '@skep/kernel';
 import type { HostResponse, VolumeRequest } from '@skep/wire';
 
+import type { VolumeReports } from '../../cluster/dispatcher/nodes/volume-reports.ts';
 import type { LoopPorts } from '../../cluster/loops/leader-loops.ts';
-import type { VolumeReports } from './volume-reports.ts';
 
 /**
  * The dependencies of the volume controllers. All timers and I/O go through them, so the controllers run in the

@@ -1,5 +1,4 @@
 import type { HistoryEntry } from '@skep/model';
-import type { Subscription, WatchOptions } from '@skep/store';
 
 import type {
   ForwardedRequest,
@@ -9,12 +8,17 @@ import type {
 import type { NodeVolumes } from '../../cluster/broker/node-volumes.ts';
 import type { StreamChannel, StreamRequest } from '../../cluster/broker/stream-api.ts';
 import type { CredentialService } from '../../cluster/credentials/credential-service.ts';
-import type { UsageView } from '../../cluster/dispatcher/nodes/usage-cache.ts';
+import type { ReadsUsage } from '../../cluster/dispatcher/nodes/usage-cache.ts';
 import type { ImageResolver } from '../../cluster/images/image-resolver.ts';
 import type { ControlPlaneStatus } from '../../cluster/membership/manager-list.ts';
 import type { PackageStore } from '../../cluster/upgrades/package-store.ts';
 import type { DutyRole, LeaderDuty } from '../../consensus/leadership/leadership.ts';
-import type { ChangesState, UpdateContext, UpdateResult } from '../../consensus/state/state-access.ts';
+import type {
+  ChangesState,
+  UpdateContext,
+  UpdateResult,
+  WatchesState,
+} from '../../consensus/state/state-access.ts';
 import type { ClusterBackups } from '../../features/backups/cluster-backups.ts';
 import type { Backup } from '../../features/backups/create-backup.ts';
 
@@ -26,7 +30,7 @@ export interface ServerCertificate {
 }
 
 /** The interface of a manager's control plane to its edge (REST, WebSocket, history). */
-export interface ControlPlane extends ChangesState {
+export interface ControlPlane extends ChangesState, WatchesState, ReadsUsage {
   readonly nodeId: string;
 
   /** Resolves when this manager has loaded its state and joined Raft. There may be no leader yet. */
@@ -49,8 +53,6 @@ export interface ControlPlane extends ChangesState {
   status(): ControlPlaneStatus;
   /** Subscribes to changes of role, leader, term or membership. Returns a function that unsubscribes. */
   onStatus(callback: (status: ControlPlaneStatus) => void): () => void;
-  /** Subscribes to newly applied entries. A reader that falls too far behind must resync. See {@link Subscription}. */
-  watch(options?: WatchOptions): Subscription;
   /** Returns the untrimmed history records after log index `afterIndex`, in order. Used by the projector. */
   historyAfter(afterIndex: number, limit?: number): HistoryEntry[];
 
@@ -61,9 +63,6 @@ export interface ControlPlane extends ChangesState {
    */
   forward(request: ForwardedRequest): Promise<ForwardedResponse>;
   onForwardedRequest(handler: ForwardedRequestHandler): void;
-
-  /** Returns the current resource usage that nodes and tasks report to the leader. Empty on a follower. */
-  usage(): UsageView;
 
   /** Returns the nodes that have recently asked this follower for the leader. */
   recentContacts(): readonly string[];

@@ -5,9 +5,9 @@ import { pino } from 'pino';
 import { processTimers } from '@skep/io/timers';
 import { RpcClient, type RpcClientPorts, type RpcSocket } from '@skep/wire';
 
-import { notLeader } from '../../consensus/leadership/leader-errors.ts';
 import type { Channel } from '../channel.ts';
 import { CloseSignal } from '../close-signal.ts';
+import { notLeader } from '../leader-errors.ts';
 import { serveRpc, type RpcHandlers, type RpcServerPorts } from '../rpc-server.ts';
 
 /** Server ports of a manager that follows the leader at `leaderAddr`. */

@@ -1,5 +1,5 @@
 import { SwarmError, defined, parseIp } from '@skep/kernel';
-import { supports, type Node, type NodeRole } from '@skep/model';
+import { supports, type Node } from '@skep/model';
 import { interfaceAddressesOf } from '@skep/model/node-addresses';
 import { canStoreNatAddresses } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
@@ -85,12 +85,4 @@ function retainedConditions({ status }: Node, { description }: Hello): Node['sta
   const canReport = supports({ description }, 'nodeConditions');
   const retained = status.conditions?.filter(({ kind }) => canReport || LEADER_KINDS.has(kind));
   return retained?.length === 0 ? undefined : retained;
-}
-
-/**
- * Returns the role for a node's certificate. A demoted manager keeps the manager role until it has left the Raft group,
- * so that it can be removed cleanly.
- */
-export function effectiveRole(node: Node): NodeRole {
-  return node.spec.role === 'worker' && node.manager !== undefined ? 'manager' : node.spec.role;
 }

@@ -41,6 +41,11 @@ export interface UsageView {
   requests(nodeId: string, routeIds: readonly string[]): NodeRequests | undefined;
 }
 
+export interface ReadsUsage {
+  /** Returns the current resource usage that nodes and tasks report to the leader. Empty on a follower. */
+  usage(): UsageView;
+}
+
 interface Sample {
   readonly atMs: number;
   /** The arrival time by the monotonic clock, for expiry. */

@@ -3,9 +3,9 @@ import type { Logger } from 'pino';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import type { Entry, Member, Membership, Message, RaftNode, Ready } from '@skep/raft';
 
+import { staleTermError } from '../../../transport/leader-errors.ts';
 import type { RaftTransport } from '../../../transport/raft/raft-transport.ts';
 import { probeForStall } from '../../../transport/raft/stall-probe.ts';
-import { staleTermError } from '../../leadership/leader-errors.ts';
 import type { SnapshotStore } from '../../wal/snapshot-file.ts';
 import type { Wal } from '../../wal/wal.ts';
 import type { DiskState } from '../raft-handle.ts';

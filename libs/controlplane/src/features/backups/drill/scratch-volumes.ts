@@ -1,8 +1,8 @@
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import type { HostRequest } from '@skep/wire';
 
+import type { VolumeReports } from '../../../cluster/dispatcher/nodes/volume-reports.ts';
 import type { Controller, ControllerPorts, Term } from '../../../consensus/leadership/controller.ts';
-import type { VolumeReports } from '../../volumes/volume-reports.ts';
 
 const RETRY_MS = 2_000;
 const SCRATCH_NAME = /^skep-drill-([a-zA-Z0-9-]+)-\d+$/;

@@ -10,10 +10,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { DEFAULT_CERTIFICATE_SETTINGS } from '@skep/model';
 
 import { createRootCa, issueNodeCertificate } from '../../../cluster/ca/authority.ts';
+import { createKey } from '../../../cluster/ca/keys.ts';
 import { newNodeKey } from '../../../testing/test-cluster.ts';
 import type { AcmeAccount, NetworkContext } from '../certificate-ports.ts';
 import type { IssuanceError } from '../issuance-error.ts';
-import { createKey } from '../x509/keys.ts';
 import { openAccount } from './acme-account.ts';
 import { renewalInfo } from './renewal-info.ts';
 

@@ -1,7 +1,7 @@
+import { createKey, thumbprintOf } from '../../../cluster/ca/keys.ts';
+import { readBundle } from '../../../cluster/ca/read-bundle.ts';
 import type { CertificateCrypto } from '../certificate-ports.ts';
 import { createInternalCa, issueInternal } from './internal-ca.ts';
-import { createKey, thumbprintOf } from './keys.ts';
-import { readBundle } from './read-bundle.ts';
 
 export const certificateCrypto: CertificateCrypto = {
   createKey,

@@ -27,8 +27,8 @@ import {
   serialNumber,
   type RootCa,
 } from '../../../cluster/ca/authority.ts';
-import { createKey } from './keys.ts';
-import { bundleOf } from './read-bundle.ts';
+import { createKey } from '../../../cluster/ca/keys.ts';
+import { bundleOf } from '../../../cluster/ca/read-bundle.ts';
 
 const VALID_MS = 90 * 86_400_000;
 /** The limit of RFC 5280 for a common name. Clients use only the alternative name. */

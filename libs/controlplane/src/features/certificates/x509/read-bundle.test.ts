@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
+import { readBundle } from '../../../cluster/ca/read-bundle.ts';
 import { createInternalCa, issueInternal } from './internal-ca.ts';
-import { readBundle } from './read-bundle.ts';
 
 const NOW = Date.UTC(2030, 0, 1);
 const DAY = 86_400_000;

@@ -5,8 +5,8 @@ import { text } from 'node:stream/consumers';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
+import { readerFor } from '../../../cluster/audit/utc-reader.ts';
 import { testMessage } from '../message.ts';
-import { readerFor } from '../utc-reader.ts';
 import { DEFAULT_EGRESS } from './egress-policy.ts';
 import { greetingName, sendMail } from './send-mail.ts';
 

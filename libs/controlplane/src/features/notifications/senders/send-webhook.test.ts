@@ -3,8 +3,8 @@ import type { AddressInfo } from 'node:net';
 
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 
+import { readerFor } from '../../../cluster/audit/utc-reader.ts';
 import { testMessage } from '../message.ts';
-import { readerFor } from '../utc-reader.ts';
 import { DEFAULT_EGRESS } from './egress-policy.ts';
 import { sendWebhook } from './send-webhook.ts';
 

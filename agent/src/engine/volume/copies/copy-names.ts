@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 
 import { isDataDirectory, isWithinDirectory } from '@skep/model';
 
-import type { MountPoint } from '../../engine/api/container-api.ts';
+import type { MountPoint } from '../../api/container-api.ts';
 
 /** The volume names and host paths of a container's mounts. */
 export function sourcesOf(mounts: readonly Pick<MountPoint, 'type' | 'name' | 'source'>[]): string[] {

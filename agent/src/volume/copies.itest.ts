@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { compareVersions, generationOf, type CopyLineage, type CopyMark } from '@skep/model';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
-import { mount, unmount } from '../../engine/runtime/system-calls.ts';
-import { StateDb } from '../../engine/state/state-db.ts';
-import { containerOn, copyTo, snapshot, startTask } from '../testing/copy-steps.ts';
-import { destroyNodes, startNodePair } from '../testing/node-pair.ts';
-import type { TestNode } from '../testing/test-node.ts';
+import { TASK_ID_LABEL } from '../engine/api/task-label.ts';
+import { mount, unmount } from '../engine/runtime/system-calls.ts';
+import { StateDb } from '../engine/state/state-db.ts';
+import { containerOn, copyTo, snapshot, startTask } from './testing/copy-steps.ts';
+import { destroyNodes, startNodePair } from './testing/node-pair.ts';
+import type { TestNode } from './testing/test-node.ts';
 
 const POLL = { timeout: 20_000 };
 let a: TestNode;

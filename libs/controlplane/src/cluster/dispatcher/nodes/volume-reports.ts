@@ -1,6 +1,5 @@
+import { Listeners } from '@skep/kernel';
 import type { VolumeReport } from '@skep/wire';
-
-import { Listeners } from '../../listeners.ts';
 
 /** The last volume report of each node that has a session with this leader. */
 export class VolumeReports {

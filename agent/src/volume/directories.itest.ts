@@ -20,13 +20,13 @@ import { Readable } from 'node:stream';
 import { encodeTreeRecord } from '@skep/wire';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-import { mount, unmount } from '../../../engine/runtime/system-calls.ts';
-import { StateDb } from '../../../engine/state/state-db.ts';
-import { HostQueryHandler } from '../../../worker/host-queries.ts';
-import { containerOn, copyTo, snapshot, startTask, type Commit } from '../../testing/copy-steps.ts';
-import { destroyNodes, startNodePair } from '../../testing/node-pair.ts';
-import type { TestNode } from '../../testing/test-node.ts';
-import { stagingPaths } from '../volume-layout.ts';
+import { mount, unmount } from '../engine/runtime/system-calls.ts';
+import { StateDb } from '../engine/state/state-db.ts';
+import { stagingPaths } from '../engine/volume/local/volume-layout.ts';
+import { HostQueryHandler } from '../worker/host-queries.ts';
+import { containerOn, copyTo, snapshot, startTask, type Commit } from './testing/copy-steps.ts';
+import { destroyNodes, startNodePair } from './testing/node-pair.ts';
+import type { TestNode } from './testing/test-node.ts';
 
 const POLL = { timeout: 20_000 };
 let a: TestNode;

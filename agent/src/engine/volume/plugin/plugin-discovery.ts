@@ -6,7 +6,7 @@ import { errorMessage } from '@skep/kernel';
 import { isPluginDriver, volumeDriverProblem } from '@skep/model';
 import { z } from 'zod';
 
-import { hasEntries } from '../../process/optional-files.ts';
+import { hasEntries } from '../../../process/optional-files.ts';
 
 const PLUGINS_MAX = 64;
 const FILE_BYTES_MAX = 64 * 1024;

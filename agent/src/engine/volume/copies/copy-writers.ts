@@ -2,8 +2,8 @@ import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 import { isDataDirectory } from '@skep/model';
 
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
-import type { ContainerRecord } from '../../engine/state/container-record.ts';
+import { TASK_ID_LABEL } from '../../api/task-label.ts';
+import type { ContainerRecord } from '../../state/container-record.ts';
 import { isWithin, sourcesOf } from './copy-names.ts';
 import { describeStale, type CopyState } from './copy-state.ts';
 import { advanced, type CheckedCopy, type CopyTracker } from './copy-tracker.ts';

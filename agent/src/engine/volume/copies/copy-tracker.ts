@@ -11,7 +11,7 @@ import {
 } from '@skep/model';
 import type { Logger } from 'pino';
 
-import type { StateDb } from '../../engine/state/state-db.ts';
+import type { StateDb } from '../../state/state-db.ts';
 import { describeCopy } from './copy-names.ts';
 import {
   describeMissing,

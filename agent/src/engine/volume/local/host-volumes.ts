@@ -1,9 +1,9 @@
 import { SwarmError } from '@skep/kernel';
 import { STACK_LABEL, isHostVolume } from '@skep/model';
 
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
-import type { ContainerConfig, VolumeMountConfig } from '../../engine/api/container-config.ts';
-import type { VolumeSpec } from './volume-api.ts';
+import type { ContainerConfig, VolumeMountConfig } from '../../api/container-config.ts';
+import { TASK_ID_LABEL } from '../../api/task-label.ts';
+import type { VolumeSpec } from '../../api/volume-api.ts';
 import type { VolumeRecord } from './volume-records.ts';
 
 const COMPOSE_LABEL = 'com.docker.compose.project';

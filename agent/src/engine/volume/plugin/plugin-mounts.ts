@@ -5,7 +5,7 @@ import { resolvesWithin } from '@skep/io/timers';
 import { errorMessage, formatDurationMs, newHexId } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import type { StateDb } from '../../engine/state/state-db.ts';
+import type { StateDb } from '../../state/state-db.ts';
 import { ACCESS_MS, type BindMounts } from './bind-mounts.ts';
 import { REMEDY, isRejection, pluginError, type PluginClient } from './plugin-client.ts';
 import type { PluginVolume } from './plugin-storage.ts';

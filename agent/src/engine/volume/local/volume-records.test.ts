@@ -6,8 +6,8 @@ import { ArchivePool } from '@skep/oci';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { EventBus } from '../../engine/state/event-bus.ts';
-import { StateDb } from '../../engine/state/state-db.ts';
+import { EventBus } from '../../state/event-bus.ts';
+import { StateDb } from '../../state/state-db.ts';
 import { LocalVolumes } from './local-volumes.ts';
 import { stagingPaths } from './volume-layout.ts';
 import type { CommitRequest } from './volume-records.ts';

@@ -22,7 +22,7 @@ import { SwarmError } from '@skep/kernel';
 import type { LocalPath } from '../../disk/host-paths.ts';
 import { nullIfAbsent } from '../../disk/path-facts.ts';
 import { STAGING_PREFIX, isStagingName } from '../../disk/staging-name.ts';
-import { readXattrs, writeXattrs } from '../../sync/syscalls.ts';
+import { readXattrs, writeXattrs } from '../../disk/syscalls.ts';
 import { STAGING_LINK, completeSwap, revertSwap, type Swap } from '../volume-layout.ts';
 
 const exists = async (path: string): Promise<boolean> => (await lstat(path).catch(nullIfAbsent)) !== null;

@@ -13,8 +13,8 @@ import { dirname, join } from 'node:path';
 
 import { SwarmError, sha256Hex } from '@skep/kernel';
 
-import { mount, openPathInRoot, unmount } from '../../engine/runtime/system-calls.ts';
-import { readDirectoryOrEmpty } from '../../process/optional-files.ts';
+import { readDirectoryOrEmpty } from '../../../process/optional-files.ts';
+import { mount, openPathInRoot, unmount } from '../../runtime/system-calls.ts';
 import { MOUNT_FLAG } from './mount-options.ts';
 
 /** A volume and the container, or other user, that holds it. */

@@ -3,13 +3,13 @@ import { dirname } from 'node:path';
 import { defined } from '@skep/kernel';
 import type { ObservedVolume } from '@skep/model';
 
-import type { ContainerSummary } from '../../../engine/api/container-api.ts';
+import type { ContainerSummary } from '../../../api/container-api.ts';
+import type { VolumeDetails } from '../../../api/volume-api.ts';
 import { isWithin, sourcesOf } from '../../copies/copy-names.ts';
 import type { CopyState } from '../../copies/copy-state.ts';
 import { directoryCopyId } from '../../disk/path-facts.ts';
 import { readDirectoryState } from '../copy-disks.ts';
 import type { LocalVolumes } from '../local-volumes.ts';
-import type { VolumeDetails } from '../volume-api.ts';
 import { protectedPathProblem } from './protected-paths.ts';
 
 type Volumes = Pick<LocalVolumes, 'copies' | 'directories' | 'root'>;

@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import { getSystemErrorMessage } from 'node:util';
 import { limitConcurrency } from '@skep/io/concurrency';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import { mountInBackground, unmount } from '../../engine/runtime/system-calls.ts';
+import { mountInBackground, unmount } from '../../runtime/system-calls.ts';
 import { parseMountTable } from '../plugin/mount-table.ts';
 import { mountErrorText, planMount, serverName, type VolumeOptions } from './mount-options.ts';
 

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
-import type { StateDb } from '../../engine/state/state-db.ts';
-import { hasEntries } from '../../process/optional-files.ts';
+import { hasEntries } from '../../../process/optional-files.ts';
+import type { StateDb } from '../../state/state-db.ts';
 import { newCopyId, type CommittedLineage, type CopyRecord } from '../copies/copy-state.ts';
 import type { LineageCommit } from '../copies/copy-tracker.ts';
 import { lineagePath, readLineageFile } from '../copies/saved-lineage.ts';

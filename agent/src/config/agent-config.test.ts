@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { agentPaths, readCommandLine } from './config.ts';
+import { agentPaths, readCommandLine } from './agent-config.ts';
 
 describe('readCommandLine', () => {
   test('derives all paths from the two roots', () => {

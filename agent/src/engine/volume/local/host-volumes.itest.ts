@@ -3,10 +3,10 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { TASK_ID_LABEL } from '../../cluster/task-label.ts';
-import type { ContainerConfig, VolumeMountConfig } from '../../engine/api/container-config.ts';
-import { StateDb } from '../../engine/state/state-db.ts';
-import { EngineFixture } from '../../engine/testing/engine-fixture.ts';
+import type { ContainerConfig, VolumeMountConfig } from '../../api/container-config.ts';
+import { TASK_ID_LABEL } from '../../api/task-label.ts';
+import { StateDb } from '../../state/state-db.ts';
+import { EngineFixture } from '../../testing/engine-fixture.ts';
 import type { VolumeRecord } from './volume-records.ts';
 
 let fixture: EngineFixture;

@@ -5,7 +5,6 @@ import type { LogSettings } from '@skep/model';
 import type { ArchivePool, ImageStore } from '@skep/oci';
 import type { Logger } from 'pino';
 
-import type { LocalVolumes } from '../../volume/local/local-volumes.ts';
 import type { NodeLogging } from '../api/engine-api.ts';
 import type { NetworkProvider } from '../api/network-provider.ts';
 import type { AppArmor } from '../runtime/apparmor.ts';
@@ -15,12 +14,13 @@ import type { OciRuntime } from '../runtime/conmon.ts';
 import type { ExitWatcher } from '../runtime/exit-watcher.ts';
 import type { HostPrograms } from '../runtime/program-versions.ts';
 import type { SeccompCompiler } from '../runtime/seccomp-compiler.ts';
-import { secretVariablesOf, type ContainerRecord } from './container-record.ts';
-import type { ContainerStore } from './container-store.ts';
-import type { EnginePaths } from './engine-paths.ts';
-import type { EventBus } from './event-bus.ts';
-import type { StateDb } from './state-db.ts';
-import type { UserNamespaces } from './user-namespaces.ts';
+import { secretVariablesOf, type ContainerRecord } from '../state/container-record.ts';
+import type { ContainerStore } from '../state/container-store.ts';
+import type { EnginePaths } from '../state/engine-paths.ts';
+import type { EventBus } from '../state/event-bus.ts';
+import type { StateDb } from '../state/state-db.ts';
+import type { UserNamespaces } from '../state/user-namespaces.ts';
+import type { LocalVolumes } from '../volume/local/local-volumes.ts';
 
 /** The dependencies that all parts of the engine share. Created when the engine opens. */
 export interface EngineContext {

@@ -2,7 +2,7 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 
 import { parseProcStat } from '@skep/kernel';
 
-import { readFileOrEmpty } from '../../process/optional-files.ts';
+import { readFileOrEmpty } from './optional-files.ts';
 
 /** Identifies a process by PID and start time, which guards against PID reuse. */
 export interface ProcessRecord {

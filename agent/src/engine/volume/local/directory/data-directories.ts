@@ -5,7 +5,7 @@ import { KeyedMutex } from '@skep/io/concurrency';
 import { SwarmError } from '@skep/kernel';
 import { generationOf, mergeClocks, type CopyMark } from '@skep/model';
 
-import type { StateDb } from '../../../engine/state/state-db.ts';
+import type { StateDb } from '../../../state/state-db.ts';
 import { isWithin } from '../../copies/copy-names.ts';
 import { newCopyId, type CommittedLineage, type CopyDisk, type CopyRecord } from '../../copies/copy-state.ts';
 import type { CopyTracker } from '../../copies/copy-tracker.ts';

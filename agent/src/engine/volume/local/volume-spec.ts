@@ -1,8 +1,8 @@
 import { SwarmError } from '@skep/kernel';
 import { PLUGIN_STORAGE_LABEL, isPluginDriver, pluginStorageProblem, volumeDriverProblem } from '@skep/model';
+import type { VolumeSpec } from '../../api/volume-api.ts';
 import { hasOptions } from './host-volumes.ts';
 import type { VolumeOptions } from './mount-options.ts';
-import type { VolumeSpec } from './volume-api.ts';
 import type { VolumeRecord } from './volume-records.ts';
 
 const NAME_PATTERN = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/;

@@ -5,10 +5,10 @@ import { proxiesOf } from '@skep/io/proxy';
 import { SwarmError, VERSION, defined } from '@skep/kernel';
 import { DEFAULT_DOMAIN } from '@skep/oci';
 
-import { readFlags } from './config/flags.ts';
-import { MIRROR, bytesOf, parsePairs, parseWatermarks } from './config/options.ts';
-import type { RawSettings } from './config/raw-settings.ts';
-import { describeSettings, mergeSettings, type FlagValues, type Settings } from './config/settings.ts';
+import { readFlags } from './flags.ts';
+import { MIRROR, bytesOf, parsePairs, parseWatermarks } from './options.ts';
+import type { RawSettings } from './raw-settings.ts';
+import { describeSettings, mergeSettings, type FlagValues, type Settings } from './settings.ts';
 
 /** Build shown to clients; the release build replaces it. */
 export const PRODUCT_VERSION = process.env['SKEP_BUILD'] ?? VERSION;
