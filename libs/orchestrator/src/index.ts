@@ -145,7 +145,7 @@ export {
   type TransferStep,
 } from './volumes/transfer-steps.ts';
 export { VolumeIndex, isFailoverEnabled } from './volumes/volume-index.ts';
-export { explainProblem, copyNodeState } from './volumes/wait-reasons.ts';
+export { explainProblem, copyNodeState, isCopyLost } from './volumes/wait-reasons.ts';
 export { isOverlay } from './allocator/ipam.ts';
 export { hasMeshPorts } from './allocator/ports.ts';
 export { volumeWarnings } from './volumes/warnings.ts';

@@ -6,6 +6,7 @@ import { failoverEn } from './failover-en.ts';
 import { noticesEn } from './notices-en.ts';
 import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
+import { setupEn } from './setup-en.ts';
 import { USAGE_EN } from './usage-en.ts';
 import { volumesEn } from './volumes-en.ts';
 
@@ -22,6 +23,7 @@ export const en = {
     ...certificatesEn.problems,
     ...rolloutsEn.problems,
     ...schedulesEn.problems,
+    ...setupEn.problems,
     ...volumesEn.problems,
     ...domainsEn.problems,
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
@@ -153,6 +155,7 @@ export const en = {
     ...certificatesEn.next,
     ...rolloutsEn.next,
     ...schedulesEn.next,
+    ...setupEn.next,
     ...volumesEn.next,
     ...domainsEn.next,
     'sched.constraint': 'Make a node satisfy the constraint, or change the placement constraints of {self}.',

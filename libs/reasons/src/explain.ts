@@ -56,6 +56,8 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'task.checking': ['task.checkingNamed', 'task.checking'],
   'service.paused': ['service.rollbackPausedBy', 'service.pausedBy', 'service.paused'],
   'engine.unknown': ['engine.unknownSaid', 'engine.unknown'],
+  'service.optionIgnored': ['service.optionIgnored', 'service.optionInvalid'],
+  'host.disconnected': ['host.disconnectedFrom', 'host.disconnected'],
   'node.diskPressure': ['node.diskPressure', 'node.diskPressureInodes'],
   'node.disconnected': ['node.disconnectedUntil', 'node.disconnected'],
   'manager.lost': ['manager.lost', 'manager.lostLast'],

@@ -6,6 +6,7 @@ import { failoverFr } from './failover-fr.ts';
 import { noticesFr } from './notices-fr.ts';
 import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
+import { setupFr } from './setup-fr.ts';
 import type { Texts } from './texts.ts';
 import { USAGE_FR } from './usage-fr.ts';
 import { volumesFr } from './volumes-fr.ts';
@@ -18,6 +19,7 @@ export const fr: Texts = {
     ...certificatesFr.problems,
     ...rolloutsFr.problems,
     ...schedulesFr.problems,
+    ...setupFr.problems,
     ...volumesFr.problems,
     ...domainsFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
@@ -156,6 +158,7 @@ export const fr: Texts = {
     ...certificatesFr.next,
     ...rolloutsFr.next,
     ...schedulesFr.next,
+    ...setupFr.next,
     ...volumesFr.next,
     ...domainsFr.next,
     'sched.constraint':

@@ -68,6 +68,7 @@ export {
   isAutoscaleProblem,
 } from './autoscale.ts';
 export { imageWatchReasons } from './image-watch.ts';
+export { formatNames, formatNodeNames } from './name-lists.ts';
 export { principalName } from './principal-name.ts';
 export { portConflictReasons } from './port-conflicts.ts';
 export { describeStayReason } from './rebalance.ts';

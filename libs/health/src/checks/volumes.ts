@@ -1,0 +1,153 @@
+import { isDataDirectory, isNodeLocal, supports, type Service, type Subject, type Volume } from '@skep/model';
+import {
+  VolumeIndex,
+  explainProblem,
+  isCopyLost,
+  isFailoverEnabled,
+  newestBackupsOf,
+  problemOf,
+  recordedBackups,
+} from '@skep/orchestrator';
+import { formatNames, formatNodeNames, stackOf } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
+
+import type { CheckResult, ClusterState } from '../check.ts';
+import type { Finding } from '../finding.ts';
+import { serviceSubject } from '../subjects.ts';
+import { clusterHint } from './cluster-hint.ts';
+
+/** After a restore of the cluster state, the node with the current copy may need this long to reconnect. */
+const SUCCESSOR_HOLD_MS = 60_000;
+
+interface Copy extends Volume {
+  /** The services that are bound to it. */
+  readonly services: readonly Service[];
+  readonly problem: ReturnType<typeof problemOf>;
+  readonly isLost: boolean;
+}
+
+const isBound = ({ services, stale }: Copy): boolean => services.length > 0 && stale === undefined;
+
+/** An older node examines a directory only before its first use. */
+const mayHaveData = ({ name, observed, users = [] }: Copy): boolean =>
+  observed?.hasData !== false ||
+  (observed.lineage === undefined && isDataDirectory(name) && users.length > 0);
+
+const hasBackup = (index: VolumeIndex, copy: Copy): boolean =>
+  newestBackupsOf(index, copy, recordedBackups(index.tx, copy.name)).length > 0;
+
+function subjectOf({ id, name, services }: Copy): Subject {
+  return { kind: 'volume', id, name, stack: stackOf(services[0]?.spec.labels) };
+}
+
+/** Reports what puts the data on the nodes' disks at risk. */
+export function checkVolumes({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
+  const index = new VolumeIndex(tx);
+  const copies = tx
+    .list('volume')
+    .filter(({ nodeId, observed }) => nodeId !== '' && (observed === undefined || isNodeLocal(observed)))
+    .map((copy): Copy => ({
+      ...copy,
+      services: index.boundServices(copy),
+      problem: problemOf(index, copy),
+      isLost: isCopyLost(tx, copy),
+    }));
+  const bound = copies.filter(isBound);
+  const groups = [...Map.groupBy(copies, ({ name }) => name).values()];
+  const findings = [
+    ...copies.flatMap(heldCopy),
+    ...bound.filter(({ isLost }) => isLost).map((copy) => unavailableCopy(index, copy)),
+    ...groups.flatMap(duplicateCopies),
+    ...groups.flatMap(staleCopies),
+    ...unprotectedData(
+      index,
+      bound.filter(({ isLost }) => !isLost),
+    ),
+    ...uncheckedNodes(tx),
+  ];
+  return { checked: bound.length, findings };
+}
+
+function heldCopy(copy: Copy): Finding[] {
+  const { id, problem, services } = copy;
+  if (problem === undefined) {
+    return [];
+  }
+  const { code, params = {} } = explainProblem(copy, problem).reason;
+  const holdMs = problem === 'empty' || problem === 'absent' ? 0 : SUCCESSOR_HOLD_MS;
+  return [
+    {
+      subject: subjectOf(copy),
+      affects: services.map(serviceSubject),
+      severity: services.length > 0 || problem === 'diverged' ? 'error' : 'info',
+      reason: { code, params },
+      key: `copy:${id}`,
+      alert: services.length > 0 && { holdMs },
+    },
+  ];
+}
+
+/** The alerts of the node and of the services already report it. */
+function unavailableCopy(index: VolumeIndex, copy: Copy): Finding {
+  const code = hasBackup(index, copy) ? 'volume.unavailable' : 'volume.unavailableNoBackup';
+  const services = formatNames(copy.services.map(({ spec }) => spec.name));
+  return {
+    subject: subjectOf(copy),
+    affects: copy.services.map(serviceSubject),
+    severity: 'error',
+    reason: { code, params: { volume: copy.name, node: copy.nodeName, services } },
+    alert: false,
+  };
+}
+
+/** Several copies of one name are expected when each belongs to one replica, or to a global service. */
+function duplicateCopies(group: readonly Copy[]): Finding[] {
+  const current = group.filter((copy) => (copy.problem ?? copy.stale) === undefined && mayHaveData(copy));
+  const slots = current
+    .flatMap(({ users = [] }) => users)
+    .flatMap(({ service, slot }) => (slot > 0 ? `${service}.${String(slot)}` : []));
+  const isExplained =
+    current.every(({ users = [] }) => users.length > 0) && new Set(slots).size === slots.length;
+  const [first] = current;
+  if (first === undefined || current.length === 1 || isExplained) {
+    return [];
+  }
+  const params = { volume: first.name, nodes: formatNames(current.map(({ nodeName }) => nodeName).sort()) };
+  return [{ subject: subjectOf(first), severity: 'info', reason: { code: 'volume.duplicate', params } }];
+}
+
+/** Suggests no removal while the current data is at risk, because a stale copy may be the best one that is left. */
+function staleCopies(group: readonly Copy[]): Finding[] {
+  const isAtRisk = group.some((copy) => copy.problem !== undefined || (isBound(copy) && copy.isLost));
+  return group
+    .filter((copy) => !isAtRisk && copy.stale !== undefined && mayHaveData(copy) && !copy.isLost)
+    .map((copy) => ({
+      subject: subjectOf(copy),
+      severity: 'info',
+      reason: {
+        code: isDataDirectory(copy.name) ? 'volume.staleDirectory' : 'volume.staleCopy',
+        params: { volume: copy.name, node: copy.nodeName, cause: copy.stale?.reason },
+        sinceMs: copy.stale?.sinceMs,
+      },
+    }));
+}
+
+function unprotectedData(index: VolumeIndex, bound: readonly Copy[]): Finding[] {
+  // A global service has a copy on each node, so it never fails over.
+  const movable = (isFailoverEnabled(index.tx) ? bound : [])
+    .flatMap(({ services }) => services)
+    .flatMap(({ spec }) => (spec.mode.type.startsWith('global') ? [] : spec.name));
+  const unsaved = bound.filter((copy) => !hasBackup(index, copy)).map(({ name }) => name);
+  const hint = (code: string, names: readonly string[]): Finding[] =>
+    names.length === 0 ? [] : [clusterHint(code, { names: formatNames([...new Set(names)].sort()) })];
+  return [...hint('volume.failoverEnabled', movable), ...hint('volume.noBackup', unsaved)];
+}
+
+function uncheckedNodes(tx: ReadTx): Finding[] {
+  const older = tx
+    .list('node')
+    .filter(({ description }) => description && !supports({ description }, 'volumeInventory'));
+  return older.length === 0
+    ? []
+    : [{ ...clusterHint('volume.unchecked', { nodes: formatNodeNames(older) }), severity: 'unknown' }];
+}
