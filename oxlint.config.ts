@@ -37,6 +37,15 @@ const textMatching: readonly Syntax[] = [
     'Match an error code, not message text. Text from released versions belongs in a legacy-*.ts module.',
 }));
 
+/** Only lists that are sorted by time may be cut to their newest items. */
+const partialList: readonly Syntax[] = [
+  'CallExpression[arguments.0.value=/^list[A-Z]/]:not([arguments.0.value=/(Audit|Events|Revisions|Builds|Deployments|EndedTasks)$/]) Property[key.name="limit"]:not([value.value=1])',
+  'Property[key.name="limit"][value.value>1000]',
+].map((selector) => ({
+  selector,
+  message: 'A limit truncates the list. Omit it, and the client reads all pages.',
+}));
+
 /** Parsers for the output of programs and libraries that offer no codes. */
 const textParsers = [
   'agent/src/engine/container/process/runtime-errors.ts',
@@ -247,6 +256,11 @@ const config: OxlintConfig = {
     'typescript/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
   },
   overrides: [
+    {
+      files: ['{agent,apps/cli,apps/console}/**/*.{ts,tsx}'],
+      excludeFiles: tests,
+      rules: { 'skep/no-partial-list': ['error', ...partialList] },
+    },
     {
       files: ['{agent,apps,libs}/**/*.{ts,tsx}'],
       excludeFiles: [...tests, '**/legacy-*.ts', ...textParsers],

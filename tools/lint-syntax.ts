@@ -20,4 +20,7 @@ const noSyntax = {
   },
 };
 
-export default { meta: { name: 'skep' }, rules: { 'no-syntax': noSyntax, 'no-text-matching': noSyntax } };
+export default {
+  meta: { name: 'skep' },
+  rules: { 'no-syntax': noSyntax, 'no-text-matching': noSyntax, 'no-partial-list': noSyntax },
+};

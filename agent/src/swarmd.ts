@@ -4,7 +4,6 @@ import { join } from 'node:path';
 
 import type { Logger } from 'pino';
 
-import { allPages } from '@skep/contract';
 import { processTimers } from '@skep/io/timers';
 import { defined, errorMessage } from '@skep/kernel';
 import { UPGRADE_LABEL } from '@skep/model';
@@ -267,7 +266,7 @@ export class Swarmd {
       isOutdated: () => manager.isOutdated,
       cluster: async () => {
         const [nodes, cluster, upgrade, { nodeId }] = await Promise.all([
-          allPages((query) => swarm.call('listNodes', { query })),
+          swarm.call('listNodes').then(({ items }) => items),
           swarm.call('getCluster'),
           // Older managers do not have this operation.
           swarm.call('getUpgrade').catch(() => ({ rev: 0 })),

@@ -1,4 +1,5 @@
 import type { BodyOf, Operation, ParamsOf, QueryOf, ResponseOf } from '@skep/contract';
+import { followPages } from '@skep/contract/all-pages';
 
 import { useWaitForRevision } from '../live/live.tsx';
 import { apiUrl, openResponse, request } from './http.ts';
@@ -21,7 +22,10 @@ export async function call<O extends Operation>(
   { params, ...options }: CallOptions<O> = {},
 ): Promise<ResponseOf<O>> {
   const [method, path] = endpointOf(operation);
-  return request<ResponseOf<O>>(method, fillPath(path, params ?? {}), options);
+  const body = await followPages(operation, options.query ?? {}, (paging) =>
+    request(method, fillPath(path, params ?? {}), { ...options, query: { ...options.query, ...paging } }),
+  );
+  return body as ResponseOf<O>;
 }
 
 /** Calls an operation whose response is a stream, and returns its text. Throws ApiError. */

@@ -13,8 +13,6 @@ import { call } from './call.ts';
 import { usePolling, type PollingResult } from './use-polling.ts';
 
 const INTERVAL_MS = 5_000;
-/** More than a cluster can have. */
-const LIMIT = 10_000;
 /** With more values, a filter would make the URL too long. */
 const FILTER_MAX = 100;
 
@@ -32,10 +30,10 @@ async function fetchDomains(
   signal: AbortSignal,
 ): Promise<DomainItem[]> {
   const filter = services === undefined || services.length > FILTER_MAX ? {} : { service: [...services] };
-  const { items } = await call('listDomains', { query: { ...filter, limit: LIMIT }, signal });
+  const { items } = await call('listDomains', { query: filter, signal });
   const domains = items.filter(({ service }) => services?.includes(service?.id ?? '') ?? true);
   const id = [...new Set(domains.flatMap(({ certificateId }) => certificateId ?? []))];
-  const query = { ...(id.length > FILTER_MAX ? {} : { id }), limit: LIMIT };
+  const query = id.length > FILTER_MAX ? {} : { id };
   const certificates = id.length === 0 ? [] : (await call('listCertificates', { query, signal })).items;
   const byId = new Map(certificates.map((certificate) => [certificate.id, certificate]));
   return domains.map((domain) => ({ ...domain, certificate: byId.get(domain.certificateId ?? '') }));
@@ -59,7 +57,7 @@ export function useDomainsOf(services: readonly ServiceRow[]): Domains {
 export function useCertificates(isEnabled: boolean): PollingResult<readonly CertificateView[]> {
   return usePolling(
     isEnabled ? 'certificates' : undefined,
-    async (signal) => (await call('listCertificates', { query: { limit: LIMIT }, signal })).items,
+    async (signal) => (await call('listCertificates', { signal })).items,
     INTERVAL_MS,
   );
 }

@@ -9,8 +9,6 @@ import { usePolling } from './use-polling.ts';
 
 /** The shortest reporting interval of a node. */
 const INTERVAL_MIN_MS = 10_000;
-/** More than a page of the console can show. */
-const TASKS_MAX = 10_000;
 
 export type ContainerUsage = NonNullable<TaskUsage['usage']>;
 
@@ -65,9 +63,7 @@ export function useRouteUsage(service: string): Usage<RouteUsage> {
 }
 
 export function useAllTaskUsage(isEnabled: boolean): Usage<TaskUsage> {
-  return useUsage(isEnabled ? 'tasks' : undefined, (signal) =>
-    call('listTaskUsage', { query: { limit: TASKS_MAX }, signal }),
-  );
+  return useUsage(isEnabled ? 'tasks' : undefined, (signal) => call('listTaskUsage', { signal }));
 }
 
 /** Polls the usage of one task, or of the tasks of a service or node. */

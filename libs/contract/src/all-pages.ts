@@ -1,4 +1,5 @@
-import { defined } from '@skep/kernel';
+import { isDeepEqual } from '@skep/kernel/deep-equal';
+import { isRecord } from '@skep/kernel/json';
 
 /** The manager's maximum page size. */
 const PAGE_SIZE = 10_000;
@@ -6,16 +7,61 @@ const PAGE_SIZE = 10_000;
 interface Page<T> {
   readonly items: readonly T[];
   readonly next?: string | undefined;
+  /** The nodes that did not respond. */
+  readonly missing?: readonly unknown[];
 }
 
-/** Reads every page of a list: `allPages((query) => client.call('listNodes', { query }))`. */
+/** These lists can have millions of items, so callers page through them. */
+const HISTORY_LIST = /^list(Audit|Events)$/;
+
+const isPage = (body: unknown): body is Page<unknown> => isRecord(body) && Array.isArray(body['items']);
+
+/**
+ * Sends a request. For a list without `limit` and `cursor`, it follows `next` and merges the pages, so that no caller
+ * mistakes the first page for the complete list. `rev` is that of the first page.
+ */
+export async function followPages(
+  operation: string,
+  query: Readonly<Record<string, unknown>>,
+  send: (paging: { readonly cursor?: string }) => Promise<unknown>,
+): Promise<unknown> {
+  let body = await send({});
+  if (
+    !operation.startsWith('list') ||
+    HISTORY_LIST.test(operation) ||
+    (query['limit'] ?? query['cursor']) !== undefined
+  ) {
+    return body;
+  }
+  while (isPage(body) && body.next !== undefined) {
+    const page = await send({ cursor: body.next });
+    if (!isPage(page) || page.next === body.next) {
+      throw new Error(`invalid response from the manager: ${operation} did not return the next page`);
+    }
+    body = mergePages(body, page);
+  }
+  return body;
+}
+
+function mergePages(first: Page<unknown>, { items, next, missing = [] }: Page<unknown>): Page<unknown> {
+  const known = first.missing ?? [];
+  const added = missing.filter((node) => !known.some((other) => isDeepEqual(node, other)));
+  return {
+    ...first,
+    items: [...first.items, ...items],
+    next,
+    ...(added.length === 0 ? {} : { missing: [...known, ...added] }),
+  };
+}
+
+/** Returns the items of all pages that `read` fetches. It is part of the released client; `Client.call` does not need it. */
 export async function allPages<T>(
   read: (paging: { readonly limit: number; readonly cursor?: string }) => Promise<Page<T>>,
 ): Promise<readonly T[]> {
   const items: T[] = [];
   let cursor: string | undefined;
   do {
-    const page = await read(defined({ limit: PAGE_SIZE, cursor }));
+    const page = await read({ limit: PAGE_SIZE, ...(cursor === undefined ? {} : { cursor }) });
     page.items.forEach((item) => items.push(item));
     cursor = page.next;
   } while (cursor !== undefined);

@@ -1,5 +1,6 @@
 import { SwarmError, VERSION, isDeepEqual, tryParseJson } from '@skep/kernel';
 
+import { followPages } from './all-pages.ts';
 import { API_PREFIX } from './api-prefix.ts';
 import {
   ENDPOINTS,
@@ -73,6 +74,7 @@ type CallResult<O extends Operation> = WithBothNames<Endpoints[O]['response'], R
 /** Typed client for every operation in `ENDPOINTS`: `client.call('scaleService', {params, body})`. */
 export interface Client {
   /**
+   * A list is complete unless the query has `limit` or `cursor`. Events and audit entries are always paged.
    * @throws SwarmError with the manager's code, message and invalid fields; `unavailable` if no manager responded;
    * `data_loss` if the response lacks a required field or has a field of another type. Keys, enum values and union
    * members that a newer manager added are returned unchanged, so callers need a default case for them.
@@ -90,19 +92,25 @@ interface AnyInput {
 
 /** Creates a client that sends `headers`, such as `authorization`, with every request. */
 export function createClient(transport: Transport, headers: Readonly<Record<string, string>> = {}): Client {
+  async function send(endpoint: Endpoint, request: AnyInput): Promise<unknown> {
+    let response = await transport(toHttpRequest(endpoint, request, headers));
+    if (hasUnknownKey(response)) {
+      // A manager before 0.3.0 knows only the released names. It has rejected the request, so a retry is safe.
+      const body = withReleasedNames(endpoint.body, request.body);
+      if (!isDeepEqual(body, request.body)) {
+        response = await transport(toHttpRequest(endpoint, { ...request, body }, headers));
+      }
+    }
+    return withBothNames(endpoint.response, fromHttpResponse(endpoint, response));
+  }
   return {
     async call<O extends Operation>(operation: O, ...[input]: CallArguments<O>): Promise<CallResult<O>> {
       const endpoint: Endpoint = ENDPOINTS[operation];
       const request: AnyInput = input ?? {};
-      let response = await transport(toHttpRequest(endpoint, request, headers));
-      if (hasUnknownKey(response)) {
-        // A manager before 0.3.0 knows only the released names. It has rejected the request, so a retry is safe.
-        const body = withReleasedNames(endpoint.body, request.body);
-        if (!isDeepEqual(body, request.body)) {
-          response = await transport(toHttpRequest(endpoint, { ...request, body }, headers));
-        }
-      }
-      return withBothNames(endpoint.response, fromHttpResponse(endpoint, response)) as CallResult<O>;
+      const body = await followPages(operation, request.query ?? {}, (paging) =>
+        send(endpoint, { ...request, query: { ...request.query, ...paging } }),
+      );
+      return body as CallResult<O>;
     },
   };
 }

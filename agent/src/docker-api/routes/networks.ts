@@ -1,4 +1,3 @@
-import { allPages } from '@skep/contract';
 import {
   DockerNetworkConnect,
   DockerNetworkCreate,
@@ -64,7 +63,7 @@ async function swarmNetworks({ node, swarm }: DockerApiContext): Promise<readonl
     return [];
   }
   try {
-    return (await allPages((query) => swarm.call('listNetworks', { query }))).map(networkToDocker);
+    return (await swarm.call('listNetworks')).items.map(networkToDocker);
   } catch (error) {
     if (isSwarmError(error)) {
       return [];

@@ -1,4 +1,3 @@
-import { allPages } from '@skep/contract';
 import {
   DockerNodeSpec,
   matchesExactly,
@@ -62,7 +61,7 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
     }
   }
   const [nodes, cluster] = await onManager(context, { kind: 'node' }, (swarm) =>
-    Promise.all([allPages((query) => swarm.call('listNodes', { query })), swarm.call('getCluster')]),
+    Promise.all([swarm.call('listNodes').then(({ items }) => items), swarm.call('getCluster')]),
   );
   const isListed = (node: Node): boolean =>
     matchesPrefix(filters, 'id', node.id) &&

@@ -1,4 +1,4 @@
-import { allPages, type BodyOf, type ResponseOf } from '@skep/contract';
+import { type BodyOf, type ResponseOf } from '@skep/contract';
 import {
   DockerPayloadSpec,
   decodeBase64,
@@ -37,7 +37,7 @@ interface PayloadCalls {
 
 const SECRETS: PayloadCalls = {
   kind: 'secret',
-  list: (swarm) => allPages((query) => swarm.call('listSecrets', { query })),
+  list: (swarm) => swarm.call('listSecrets').then(({ items }) => items),
   get: (swarm, secret) => swarm.call('getSecret', { params: { secret } }),
   create: (swarm, body) => swarm.call('createSecret', { body }),
   update: (swarm, secret, { version, ...body }) =>
@@ -47,7 +47,7 @@ const SECRETS: PayloadCalls = {
 
 const CONFIGS: PayloadCalls = {
   kind: 'config',
-  list: (swarm) => allPages((query) => swarm.call('listConfigs', { query })),
+  list: (swarm) => swarm.call('listConfigs').then(({ items }) => items),
   get: async (swarm, config) => {
     const { data, ...entry } = await swarm.call('getConfig', { params: { config } });
     return { ...entry, data: decodeBase64(data, 'data') };

@@ -1,4 +1,4 @@
-import { allPages, type QueryOf, type ServiceView } from '@skep/contract';
+import { type QueryOf, type ServiceView } from '@skep/contract';
 import {
   DockerServiceSpec,
   matchesExactly,
@@ -82,7 +82,7 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
   const filters = exchange.filters(['id', 'label', 'mode', 'name', 'runtime']);
   const withStatus = exchange.flag('status');
   const services = await onManager(context, { kind: 'service' }, (swarm) =>
-    allPages((paging) => swarm.call('listServices', { query: { ...selectionOf(filters), ...paging } })),
+    swarm.call('listServices', { query: selectionOf(filters) }).then(({ items }) => items),
   );
   const isListed = (service: ServiceView): boolean =>
     matchesPrefix(filters, 'id', service.id) &&

@@ -1,6 +1,5 @@
 import { hostname } from 'node:os';
 
-import { allPages } from '@skep/contract';
 import {
   API_VERSION_MAX,
   API_VERSION_MIN,
@@ -131,7 +130,7 @@ async function swarmInfo(
   try {
     const [cluster, nodes] = await Promise.all([
       swarm.call('getCluster'),
-      allPages((query) => swarm.call('listNodes', { query })),
+      swarm.call('listNodes').then(({ items }) => items),
     ]);
     return {
       ...base,

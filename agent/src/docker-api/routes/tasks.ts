@@ -1,4 +1,4 @@
-import { allPages, type QueryOf } from '@skep/contract';
+import { type QueryOf } from '@skep/contract';
 import { matchesLabels, matchesPrefix, taskToDocker, type Filters } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 import { STACK_LABEL, TaskState, isTerminalState, taskNameOf, type Network, type Task } from '@skep/model';
@@ -43,7 +43,7 @@ async function networkLookup(
   if (tasks.every((task) => task.networks.length === 0)) {
     return () => undefined;
   }
-  const all = await allPages((query) => swarm.call('listNetworks', { query }));
+  const { items: all } = await swarm.call('listNetworks');
   const networks = new Map(all.map((network) => [network.id, network]));
   return (id) => networks.get(id);
 }
@@ -55,7 +55,7 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
   const states = desiredStates(filters);
   const { tasks, networkOf } = await onManager(context, { kind: 'task' }, async (swarm) => {
     const selection = await selectionOf(swarm, filters, states);
-    const all = await allPages((paging) => swarm.call('listTasks', { query: { ...selection, ...paging } }));
+    const { items: all } = await swarm.call('listTasks', { query: selection });
     const matching = all.filter((task) => isListed(task, filters));
     const listed = await withoutRemovedStackTasks(swarm, matching, filters);
     return { tasks: listed, networkOf: await networkLookup(swarm, listed) };
@@ -78,7 +78,7 @@ async function withoutRemovedStackTasks(
   if (label === undefined || !tasks.some(isStopped)) {
     return tasks;
   }
-  const services = await allPages((paging) => swarm.call('listServices', { query: { label, ...paging } }));
+  const { items: services } = await swarm.call('listServices', { query: { label } });
   const serviceIds = new Set(services.map(({ id }) => id));
   return tasks.filter((task) => !isStopped(task) || serviceIds.has(task.serviceId));
 }

@@ -1,4 +1,4 @@
-import { allPages, type DeploymentView } from '@skep/contract';
+import { type DeploymentView } from '@skep/contract';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { DeploymentPhase } from '@skep/model';
 import { principalName } from '@skep/reasons';
@@ -50,9 +50,7 @@ export function registerDeployment(program: Command): void {
         service: options.service,
         state: parseChoice('--result', options.result, STATES),
       };
-      const items = await allPages((page) =>
-        client.call('listDeployments', { query: defined({ ...filter, ...page }) }),
-      );
+      const { items } = await client.call('listDeployments', { query: defined(filter) });
       const header = ['ID', 'KIND', 'NAME', 'RESULT', 'TRIGGER', 'BY', 'STARTED', 'DURATION', 'MESSAGE'];
       printList(
         { items, header, row: (item) => rowOf(item, Date.now()), id: ({ id }) => shortId(id) },

@@ -1,5 +1,4 @@
 import type { DomainView } from '@skep/contract';
-import { allPages } from '@skep/contract';
 
 import { note, noteWarnings, printList, type ListOptions } from '../terminal/output.ts';
 import type { Command } from './command.ts';
@@ -24,7 +23,7 @@ export function registerDomain(program: Command): void {
         args.map((service) => client.call('getService', { params: { service } })),
       );
       const service = services.map(({ id }) => id);
-      const items = await allPages((query) => client.call('listDomains', { query: { ...query, service } }));
+      const { items } = await client.call('listDomains', { query: { service } });
       printList<DomainView>(
         {
           items,

@@ -1,4 +1,3 @@
-import { allPages } from '@skep/contract';
 import { wireGuardIdentityOf, type Node } from '@skep/model';
 
 import { print } from '../terminal/output.ts';
@@ -25,7 +24,7 @@ export function registerRotateKeys(network: Command): void {
           'The rotation continues on the remaining nodes. A node waits until swarmd runs on all its peers.',
         onOutage: ({ message }) => line.show(`Retrying: ${message}`),
         check: async () => {
-          const nodes = await allPages((query) => client.call('listNodes', { query }));
+          const { items: nodes } = await client.call('listNodes');
           const progress = rotationProgress(nodes, item.networkKeyGeneration ?? 0);
           if (progress.isDone) {
             return progress;

@@ -149,8 +149,7 @@ async function drainAndDemote(
   if (!isForced && node.status.state !== 'down') {
     report('draining the node');
     const what = node.description?.hostname ?? node.id;
-    const tasks = async () =>
-      (await client.call('listTasks', { query: { node: [node.id], limit: 10_000 } })).items;
+    const tasks = async () => (await client.call('listTasks', { query: { node: [node.id] } })).items;
     await waitForTasksToStop(connection, { subject: what, tasks }, {});
   }
   if (node.manager !== undefined || node.spec.role === 'manager') {

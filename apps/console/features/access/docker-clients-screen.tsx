@@ -18,9 +18,7 @@ import { DockerListenerPanel } from './docker-listener-panel.tsx';
 /** Shows how Docker clients connect, and lists their certificates. */
 export function DockerClientsScreen() {
   const t = useTranslations('dockerClients');
-  const query = useQuery('dockerCertificates', (signal) =>
-    call('listDockerCertificates', { query: { limit: 10_000 }, signal }),
-  );
+  const query = useQuery('dockerCertificates', (signal) => call('listDockerCertificates', { signal }));
   const blocked = useBlocked('token.own');
   const columns = useCredentialColumns<DockerCertificateView>(t('certificate'));
   const certificates = query.data?.items ?? [];

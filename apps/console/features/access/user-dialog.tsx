@@ -165,7 +165,7 @@ function RemainingTokens({ user }: Pick<Props, 'user'>) {
   const t = useTranslations('access');
   const shell = useTranslations('shell');
   const { data, error } = useQuery(user.id, async (signal) => {
-    const { items } = await call('listTokens', { query: { limit: 10_000 }, signal });
+    const { items } = await call('listTokens', { signal });
     const nowMs = Date.now();
     return items.filter(
       ({ ownerId, name, expiresAtMs }) =>

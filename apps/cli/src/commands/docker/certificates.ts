@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, rmSync } fro
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { allPages, type DockerCertificateView } from '@skep/contract';
+import { type DockerCertificateView } from '@skep/contract';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { UserRole } from '@skep/model';
 
@@ -69,7 +69,7 @@ export function registerCertificates(docker: Command): void {
     .handle<ListOptions>(async ({ connection: { client }, options }) => {
       printList<DockerCertificateView>(
         {
-          items: await allPages((query) => client.call('listDockerCertificates', { query })),
+          items: (await client.call('listDockerCertificates')).items,
           header: ['ID', 'NAME', 'ROLE', 'OWNER', 'EXPIRES'],
           row: (item) => [shortId(item.id), item.name, item.role, item.ownerName, dateOf(item.expiresAtMs)],
           id: ({ id }) => id,

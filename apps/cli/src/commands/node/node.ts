@@ -213,7 +213,7 @@ async function drainWithVolumes(
 
 /** Warns about evicted tasks that no other node can run. */
 async function warnOnUnschedulable({ client }: Connection): Promise<void> {
-  const { items } = await client.call('listTasks', { query: { state: ['pending'], limit: 10_000 } });
+  const { items } = await client.call('listTasks', { query: { state: ['pending'] } });
   const reason = findFirstProblem(items);
   if (reason !== undefined) {
     const text = formatProblem(reason, { reader: terminalReader(Date.now()) });

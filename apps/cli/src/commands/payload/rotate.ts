@@ -84,10 +84,10 @@ async function findOutdatedServices(
   kind: 'secret' | 'config',
   name: string,
 ): Promise<readonly string[]> {
-  const query = { label: [`skep.former=${name}`], limit: 1000 };
+  const query = { label: [`skep.former=${name}`] };
   const { items } = await client.call(kind === 'secret' ? 'listSecrets' : 'listConfigs', { query });
   const previousIds = new Set(items.map(({ id }) => id));
-  const { items: services } = await client.call('listServices', { query: { limit: 10_000 } });
+  const { items: services } = await client.call('listServices');
   return services.flatMap(({ spec }) => {
     const { secrets = [], configs = [] } = spec.task.container;
     const ids =

@@ -1,4 +1,4 @@
-import { allPages, type ServiceView } from '@skep/contract';
+import { type ServiceView } from '@skep/contract';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 import {
   SCHEDULE_DEFAULTS,
@@ -38,7 +38,7 @@ function registerLs(parent: Command): void {
     .examples('swarm schedule ls')
     .listOptions()
     .handle<ListOptions>(async ({ connection, options }) => {
-      const services = await allPages((query) => connection.client.call('listServices', { query }));
+      const { items: services } = await connection.client.call('listServices');
       const nowMs = Date.now();
       printList(
         {

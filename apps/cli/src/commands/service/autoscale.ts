@@ -1,4 +1,4 @@
-import { allPages, type Client, type ResponseOf } from '@skep/contract';
+import { type Client, type ResponseOf } from '@skep/contract';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 import {
   AUTOSCALE_DEFAULTS,
@@ -35,7 +35,7 @@ export function registerAutoscale(service: Command): void {
     .examples('swarm service autoscale ls')
     .listOptions()
     .handle<ListOptions>(async ({ connection, options }) => {
-      const items = await allPages((query) => connection.client.call('listAutoscalers', { query }));
+      const { items } = await connection.client.call('listAutoscalers');
       printAutoscalers(items, options);
     });
   autoscale

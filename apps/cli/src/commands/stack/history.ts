@@ -7,8 +7,6 @@ import { formatMessage, formatTerm } from '../../terminal/deployment-text.ts';
 import { ago, noteWarnings, printList, type ListOptions } from '../../terminal/output.ts';
 import type { Command } from '../command.ts';
 
-const REVISIONS_MAX = 100;
-
 export function registerHistory(stack: Command): void {
   stack
     .command('history <stack>')
@@ -19,7 +17,7 @@ export function registerHistory(stack: Command): void {
       const params = { stack: args[0] ?? '' };
       const deployments = await readDeployments(connection, { ...params, kind: 'stack' });
       const { items } = await connection.client
-        .call('listStackRevisions', { params, query: { limit: REVISIONS_MAX } })
+        .call('listStackRevisions', { params })
         .catch((error: unknown) => {
           if (!isSwarmError(error, 'unavailable') || deployments.length === 0) {
             throw error;

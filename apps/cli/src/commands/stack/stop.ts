@@ -1,4 +1,4 @@
-import { LINEARIZABLE, allPages, type ServiceView } from '@skep/contract';
+import { LINEARIZABLE, type ServiceView } from '@skep/contract';
 import type { Task } from '@skep/model';
 
 import { retryWhileNoLeader } from '../../connection/retry.ts';
@@ -23,7 +23,7 @@ export function registerStopAndStart(parent: Command): void {
       }
       noteWarnings((await servicesOf(connection, stack)).flatMap(unfinishedUpdateWarning));
       const tasks = (): Promise<readonly Task[]> =>
-        allPages((page) => client.call('listTasks', { query: { stack, ...page }, headers: LINEARIZABLE }));
+        client.call('listTasks', { query: { stack }, headers: LINEARIZABLE }).then(({ items }) => items);
       await waitForTasksToStop(connection, { subject: stack, tasks }, options);
       print(stack);
     });

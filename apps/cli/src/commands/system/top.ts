@@ -180,7 +180,7 @@ async function readNodes(client: Client, query: { readonly name?: string[] }): P
   }
   const [nodes, tasks] = await Promise.all([
     client.call('listNodes', { query }),
-    client.call('listTasks', { query: { state: ['running'], limit: 10_000 } }),
+    client.call('listTasks', { query: { state: ['running'] } }),
   ]);
   return nodes.items.map((node) => {
     const nodeTasks = tasks.items.filter(({ nodeId }) => nodeId === node.id);

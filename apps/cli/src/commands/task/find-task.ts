@@ -13,7 +13,7 @@ export async function findTask(
   { isRunning }: { readonly isRunning: boolean },
 ): Promise<Task> {
   const { items } = await client.call('listTasks', {
-    query: { limit: 10_000, ...(isRunning ? { state: ['running' as const] } : {}) },
+    query: isRunning ? { state: ['running'] } : {},
   });
   const found =
     items.find(({ id }) => id === name) ??

@@ -9,7 +9,7 @@ import type { Connection } from '../../connection/connection.ts';
  */
 export async function matchingTasks({ client }: Connection, name: string): Promise<readonly Task[]> {
   const [, service = name, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
-  const { items } = await client.call('listTasks', { query: { service: [name, service], limit: 10_000 } });
+  const { items } = await client.call('listTasks', { query: { service: [name, service] } });
   const tasks = items.filter(
     (task) =>
       [task.serviceName, task.serviceId].includes(name) ||

@@ -1,4 +1,3 @@
-import { allPages } from '@skep/contract';
 import { compareTaskStates, oneOffKindOf, type Node, type Task } from '@skep/model';
 import { explainReason, taskFacts, taskProblem, type NodeLookup, type Reader } from '@skep/reasons';
 
@@ -47,8 +46,8 @@ export async function printTasks(
   const filters = toQuery(options.filter, FILTERS);
   const { node: onNodes, service: ofServices, 'desired-state': states, ...others } = filters;
   const [items, nodes] = await Promise.all([
-    allPages((paging) => connection.client.call('listTasks', { query: { ...query, ...others, ...paging } })),
-    allPages((paging) => connection.client.call('listNodes', { query: paging })),
+    connection.client.call('listTasks', { query: { ...query, ...others } }).then(({ items }) => items),
+    connection.client.call('listNodes').then(({ items }) => items),
   ]);
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const nodeById = (id: string): Node | undefined => byId.get(id);

@@ -156,12 +156,10 @@ async function downtimeOf({ client }: Connection, transfer: Transfer): Promise<n
   if (stoppedAtMs === undefined || services.length === 0 || wasLost) {
     return undefined;
   }
-  const tasks = await client
-    .call('listTasks', { query: { node: [to.nodeId], state: ['running'], limit: 10_000 } })
-    .then(
-      ({ items }) => items,
-      () => [],
-    );
+  const tasks = await client.call('listTasks', { query: { node: [to.nodeId], state: ['running'] } }).then(
+    ({ items }) => items,
+    () => [],
+  );
   const starts = tasks
     .filter(({ serviceName }) => services.includes(serviceName))
     .map(({ status }) => status.atMs);

@@ -116,13 +116,13 @@ export function removeHelpers(
 }
 
 export const listServices = (client: Client): Promise<readonly ServiceView[]> =>
-  allPages((query) => client.call('listServices', { query, headers }));
+  client.call('listServices', { headers }).then(({ items }) => items);
 
 export async function readObjects(client: Client): Promise<Pick<TargetState, ObjectKind>> {
   const [networks, secrets, configs] = await Promise.all([
-    allPages((query) => client.call('listNetworks', { query, headers })),
-    allPages((query) => client.call('listSecrets', { query, headers })),
-    allPages((query) => client.call('listConfigs', { query, headers })),
+    client.call('listNetworks', { headers }).then(({ items }) => items),
+    client.call('listSecrets', { headers }).then(({ items }) => items),
+    client.call('listConfigs', { headers }).then(({ items }) => items),
   ]);
   return { networks, secrets, configs };
 }
@@ -130,7 +130,7 @@ export async function readObjects(client: Client): Promise<Pick<TargetState, Obj
 async function readManagers(client: Client): Promise<Omit<TargetState, keyof typeof NO_VOLUMES>> {
   const [cluster, nodes, services, objects, placements] = await Promise.all([
     client.call('getCluster', {}),
-    allPages((query) => client.call('listNodes', { query, headers })),
+    client.call('listNodes', { headers }).then(({ items }) => items),
     listServices(client),
     readObjects(client),
     client.call('listVolumePlacements', { headers }),

@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { LINEARIZABLE, allPages, type Client, type Plan } from '@skep/contract';
+import { LINEARIZABLE, type Client, type Plan } from '@skep/contract';
 import { writeFileAtomically } from '@skep/io/fs';
 import { SwarmError, defined } from '@skep/kernel';
 import type { ServiceSpec, Task } from '@skep/model';
@@ -197,7 +197,7 @@ export async function findUnreachableWriters(
   workloads: readonly Workload[],
   target: TargetState,
 ): Promise<string[]> {
-  const nodes = await allPages((query) => client.call('listNodes', { query, headers: LINEARIZABLE }));
+  const { items: nodes } = await client.call('listNodes', { headers: LINEARIZABLE });
   const problems: string[] = [];
   for (const specs of workloads.map((workload) => specsOf(workload, target))) {
     problems.push(...checkSkepWriters(specs, await listTasksOf(client, specs), { ...target, nodes }));
