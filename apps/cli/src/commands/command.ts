@@ -1,4 +1,4 @@
-import { Command as BaseCommand, Option } from 'commander';
+import { Command as BaseCommand, Option, type ParseOptionsResult } from 'commander';
 
 import { connect, resolveTarget, type Connection, type GlobalOptions } from '../connection/connection.ts';
 import { print, printObjects, type ListOptions } from '../terminal/output.ts';
@@ -13,6 +13,16 @@ export class Command extends BaseCommand {
 
   override createCommand(name?: string): Command {
     return new Command(name);
+  }
+
+  /** Drops the separator in `exec web -- ls`, which commander would pass on as the name of the program. */
+  override parseOptions(argv: string[]): ParseOptionsResult {
+    const parsed = super.parseOptions(argv);
+    const at = this.registeredArguments.findIndex(
+      (argument) => argument.variadic && argument.name() === 'command',
+    );
+    const isSeparated = parsed.operands[at] === '--' && argv.at(-parsed.operands.length - 1) !== '--';
+    return isSeparated ? { ...parsed, operands: parsed.operands.toSpliced(at, 1) } : parsed;
   }
 
   /** Sets the example command lines. Every command that is not a group needs at least one. */
