@@ -17,6 +17,11 @@ async function effective(text: string | Uint8Array, args: readonly string[] = []
 }
 
 describe('a configuration file', () => {
+  test('accepts no-break spaces around values', async () => {
+    const text = 'parallel-starts: 3\nlabel:\n  - a=b\n'.replaceAll(' ', '\u00A0');
+    expect(await effective(text)).toMatchObject({ parallelStarts: 3, labels: { a: 'b' } });
+  });
+
   test('uses flag names as keys, and accepts a single value for a list', async () => {
     const text = 'parallel-starts: 3\nno-database: yes\nlabel:\n  - a=b\n  - c=010\ndns: 10.0.0.1\n';
     expect(await effective(text)).toMatchObject({
@@ -78,6 +83,7 @@ describe('a configuration file', () => {
     ['data-root: [/a, /b]', '/c.yaml:1: data-root: must be a single value'],
     ['label: {a: b}', '/c.yaml:1: label: must be a list of strings'],
     ['no-database: maybe', '/c.yaml:1: no-database "maybe": must be true or false'],
+    ['```yaml\nhostname: a\n```', '/c.yaml:1: invalid YAML: this line is a Markdown code fence'],
     ['dns: [', '/c.yaml:1: invalid YAML: '],
     ['hostname: a\nhostname: b', '/c.yaml:2: invalid YAML: Map keys must be unique'],
     ['just words', '/c.yaml:1: must be a YAML mapping, such as "log-level: info"'],

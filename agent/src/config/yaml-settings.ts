@@ -1,6 +1,7 @@
 import { LineCounter, isAlias, isMap, isScalar, isSeq, parseDocument, type Document, type Pair } from 'yaml';
 
 import { closest } from '@skep/kernel';
+import { adviceFor, normalizeSpaces } from '@skep/kernel/pasted-yaml';
 
 import { OPTIONS } from './options.ts';
 import {
@@ -22,15 +23,20 @@ interface Text {
 }
 
 /** Parses YAML settings, and reports syntax errors and unknown keys. */
-export function readSettings(path: string, text: string): RawSettings {
+export function readSettings(path: string, source: string): RawSettings {
+  const text = normalizeSpaces(source);
   const lines = new LineCounter();
   const document = parseDocument(text, { schema: 'failsafe', lineCounter: lines, prettyErrors: false });
   const lineAt = (offset: number): number => Math.max(1, lines.linePos(offset).line);
   const { contents, errors } = document;
   if (errors.length > 0) {
-    const problems = errors.map(
-      ({ message, pos }) => `${path}:${String(lineAt(pos[0]))}: invalid YAML: ${message}`,
-    );
+    // Further errors are usually consequences of the first.
+    const problems = errors
+      .slice(0, 1)
+      .map(
+        ({ message, pos }) =>
+          `${path}:${String(lineAt(pos[0]))}: invalid YAML: ${adviceFor(text, pos[0], message)}`,
+      );
     return { settings: [], problems };
   }
   if (contents === null || (isScalar(contents) && contents.source === '')) {

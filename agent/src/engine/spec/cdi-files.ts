@@ -2,7 +2,9 @@ import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { parse } from 'yaml';
+import { parseDocument } from 'yaml';
+
+import { adviceFor, normalizeSpaces } from '@skep/kernel/pasted-yaml';
 
 import { CdiFile } from './cdi.ts';
 
@@ -19,7 +21,9 @@ export function readCdiFiles(directories: readonly string[] = CDI_DIRECTORIES): 
     namesIn(directory).flatMap((name) => {
       const path = join(directory, name);
       try {
-        return statSync(path).size > FILE_BYTES_MAX ? [] : [CdiFile.parse(parse(readFileSync(path, 'utf8')))];
+        return statSync(path).size > FILE_BYTES_MAX
+          ? []
+          : [CdiFile.parse(parseYaml(readFileSync(path, 'utf8')))];
       } catch (cause) {
         throw new SwarmError(
           'failed_precondition',
@@ -29,6 +33,18 @@ export function readCdiFiles(directories: readonly string[] = CDI_DIRECTORIES): 
       }
     }),
   );
+}
+
+function parseYaml(source: string): unknown {
+  const text = normalizeSpaces(source);
+  const document = parseDocument(text);
+  const [error] = document.errors;
+  if (error !== undefined) {
+    throw new Error(
+      `line ${String(error.linePos?.[0].line ?? 1)}: ${adviceFor(text, error.pos[0], error.message)}`,
+    );
+  }
+  return document.toJS();
 }
 
 function namesIn(directory: string): string[] {

@@ -97,6 +97,8 @@ test('reads YAML and JSON specifications, and names an invalid file', () => {
     ]);
     writeFileSync(join(directory, 'c.yaml'), 'kind: 1\n');
     expect(() => readCdiFiles([directory])).toThrow('c.yaml is not a valid CDI specification');
+    writeFileSync(join(directory, 'c.yaml'), '```yaml\nkind: a.com/gpu\n```');
+    expect(() => readCdiFiles([directory])).toThrow('line 1: this line is a Markdown code fence');
   } finally {
     rmSync(directory, { recursive: true });
   }

@@ -1,11 +1,11 @@
 import { Document, visit } from 'yaml';
 
 import { defined, escapeControls } from '@skep/kernel';
+import { hasUnicodeSpaces } from '@skep/kernel/pasted-yaml';
 import { STACK_LABEL, type NetworkSpec, type ServiceSpec } from '@skep/model';
 
 import { UNCHANGED } from '../files/stored-text.ts';
 import { keyInStack } from '../specs/names.ts';
-import { hasUnicodeSpaces } from '../text/unicode-spaces.ts';
 import { exportService } from './export-service.ts';
 import { withoutLabels } from './format.ts';
 import { ObjectKeys } from './object-keys.ts';

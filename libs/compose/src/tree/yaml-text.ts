@@ -1,13 +1,13 @@
 import { LineCounter, parseAllDocuments, type Document, type ScalarTag } from 'yaml';
 
+import { adviceFor, normalizeSpaces } from '@skep/kernel/pasted-yaml';
+
 import {
   DIAGNOSTICS_MAX,
   type Finding,
   type SourceLocation,
   type Report,
 } from '../diagnostics/diagnostics.ts';
-import { normalizeSpaces } from '../text/unicode-spaces.ts';
-import { adviceFor } from './syntax-advice.ts';
 import { TreeBuilder } from './tree-builder.ts';
 import type { Tree } from './tree.ts';
 import { nodeProblems, type NodeProblem } from './yaml-nodes.ts';
