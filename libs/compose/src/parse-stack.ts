@@ -2,7 +2,7 @@ import type { z } from 'zod';
 
 import { PLAIN_LIMITS, NetworkSpec, ObjectName, ServiceSpec, parseConstraint } from '@skep/model';
 
-import { withLineFeeds } from '@skep/kernel';
+import { ownValue, withLineFeeds } from '@skep/kernel';
 import { buildsOf, type StackBuild } from './builds/builds.ts';
 import { builtImagesOf, builtNamesOf } from './builds/built-images.ts';
 import { imageOf, isImageName } from './builds/image-name.ts';
@@ -137,7 +137,7 @@ function readStack(input: StackInput): StackResult {
   });
   const variable = (key: string): string | undefined => {
     names.open.add(key);
-    return variables[key];
+    return ownValue(variables, key);
   };
   const root = merged === undefined ? undefined : withActiveProfiles(merged, { variable, report });
   const finish = (stack?: () => StackSpecs): StackResult => {

@@ -22,4 +22,5 @@ test.each([
 test.each(['constructor', 'toString'])('detects an added key with the name %s', (key) => {
   expect(isDeepEqual({}, { [key]: 'x' })).toBe(false);
   expect(isDeepEqual({ [key]: 'x' }, {})).toBe(false);
+  expect(isDeepEqual({ [key]: undefined }, {})).toBe(true);
 });

@@ -32,7 +32,7 @@ function areRecordsEqual(
   b: Readonly<Record<string, unknown>>,
 ): boolean {
   for (const key of Object.keys(a)) {
-    if (!isDeepEqual(a[key], b[key])) {
+    if (!isDeepEqual(a[key], Object.hasOwn(b, key) ? b[key] : undefined)) {
       return false;
     }
   }

@@ -1,7 +1,15 @@
 import { readFileSync } from 'node:fs';
 
 import { parseShortPort, withoutComment } from '@skep/compose';
-import { SwarmError, defined, errorMessage, parseBytes, parseDurationMs, type Result } from '@skep/kernel';
+import {
+  SwarmError,
+  defined,
+  errorMessage,
+  ownValue,
+  parseBytes,
+  parseDurationMs,
+  type Result,
+} from '@skep/kernel';
 import {
   PLAIN_LIMITS,
   bindRecursion,
@@ -303,7 +311,7 @@ export function parseEnvironment(
   }
   for (const item of env ?? []) {
     const [key, explicit] = splitPair(item);
-    const value = explicit ?? process.env[key];
+    const value = explicit ?? ownValue(process.env, key);
     if (key === '') {
       throwInvalid(`--env "${item}" has no name; expected name=value`);
     }

@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel/deep-equal';
-import { isRecord } from '@skep/kernel/json';
+import { isRecord, ownValue } from '@skep/kernel/json';
 
 /** A JSON merge patch (RFC 7396): listed fields change, `null` removes a field, and the rest is kept. */
 export type Patch = Readonly<Record<string, unknown>>;
@@ -8,8 +8,8 @@ export type Patch = Readonly<Record<string, unknown>>;
 export function diffPatch(base: Patch, desired: Patch): Patch {
   const patch: Record<string, unknown> = {};
   for (const key of new Set([...Object.keys(base), ...Object.keys(desired)])) {
-    const before = base[key];
-    const after = desired[key];
+    const before = ownValue(base, key);
+    const after = ownValue(desired, key);
     if (after === undefined) {
       if (before !== undefined) {
         patch[key] = null;
@@ -96,6 +96,6 @@ export function specChanges(before: unknown, after: unknown, path = ''): readonl
     ];
   }
   return [...new Set([...Object.keys(before), ...Object.keys(after)])].flatMap((key) =>
-    specChanges(before[key], after[key], path === '' ? key : `${path}.${key}`),
+    specChanges(ownValue(before, key), ownValue(after, key), path === '' ? key : `${path}.${key}`),
   );
 }

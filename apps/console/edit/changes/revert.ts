@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel/deep-equal';
-import { isRecord } from '@skep/kernel/json';
+import { isRecord, ownValue } from '@skep/kernel/json';
 
 import { mergeList, type MergedList } from './merge-list.ts';
 import { identityOf } from './patch.ts';
@@ -39,8 +39,8 @@ function visit({ before, after }: Change, { now, path }: Cursor, kept: string[])
     const keys = [...new Set([...Object.keys(now), ...Object.keys(before)])];
     return Object.fromEntries(
       keys.flatMap((key) => {
-        const cursor = { now: now[key], path: path === '' ? key : `${path}.${key}` };
-        const value = visit({ before: before[key], after: after[key] }, cursor, kept);
+        const cursor = { now: ownValue(now, key), path: path === '' ? key : `${path}.${key}` };
+        const value = visit({ before: ownValue(before, key), after: ownValue(after, key) }, cursor, kept);
         return value === undefined ? [] : [[key, value] as const];
       }),
     );

@@ -1,5 +1,6 @@
 'use client';
 
+import { ownValue } from '@skep/kernel/json';
 import { Plus, X } from 'lucide-react';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
@@ -32,7 +33,7 @@ export function NodeLabels({ node }: { readonly node: NodeRow }) {
   const action = useMutation(async (change: LabelChange): Promise<true> => {
     await syncedCall('patchNode', { params: { node: node.id }, body: { labels: change } });
     const before = Object.fromEntries(
-      Object.keys(change).map((key) => [key, node.spec.labels?.[key] ?? null]),
+      Object.keys(change).map((key) => [key, ownValue(node.spec.labels, key) ?? null]),
     );
     offerUndo({ name: nodeName(node), change: { kind: 'labels', id: node.id, before, after: change } });
     if (Object.values(change).some((value) => value !== null)) {

@@ -1,5 +1,6 @@
 'use client';
 
+import { ownValue } from '@skep/kernel/json';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -74,7 +75,7 @@ function Changes({ from, to }: { readonly from: StackSourceView; readonly to: St
   const t = useTranslations('revisions');
   const [before, after] = [from.variables ?? {}, to.variables ?? {}];
   const variables = [...new Set([...Object.keys(before), ...Object.keys(after)])]
-    .filter((name) => before[name] !== after[name])
+    .filter((name) => ownValue(before, name) !== ownValue(after, name))
     .sort();
   return (
     <>
@@ -90,7 +91,13 @@ function Changes({ from, to }: { readonly from: StackSourceView; readonly to: St
       {variables.length === 0 ? null : (
         <ul className="text-xs">
           {variables.map((name) => (
-            <ChangeLine key={name} isUserDefined path={name} before={before[name]} after={after[name]} />
+            <ChangeLine
+              key={name}
+              isUserDefined
+              path={name}
+              before={ownValue(before, name)}
+              after={ownValue(after, name)}
+            />
           ))}
         </ul>
       )}

@@ -1,3 +1,4 @@
+import { ownValue } from '@skep/kernel/json';
 import type { NodeRow } from '../../live/rows.ts';
 
 export interface ValueChange<T> {
@@ -89,7 +90,9 @@ function revertLabels(
   current: Readonly<Record<string, string>>,
 ): Inverse {
   const labels = Object.fromEntries(
-    Object.entries(before).filter(([key]) => (current[key] ?? null) === (after[key] ?? null)),
+    Object.entries(before).filter(
+      ([key]) => (ownValue(current, key) ?? null) === (ownValue(after, key) ?? null),
+    ),
   );
   return Object.keys(labels).length === 0 ? CHANGED : { act: 'labels', id, labels };
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { mask, roleHolds } from '@skep/contract';
-import { isRecord } from '@skep/kernel';
+import { isRecord, ownValue } from '@skep/kernel';
 import type { Role } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
@@ -31,7 +31,10 @@ function restore(desired: unknown, masked: unknown, current: unknown): unknown {
   }
   return isRecord(desired) && isRecord(masked) && isRecord(current)
     ? Object.fromEntries(
-        Object.entries(desired).map(([name, field]) => [name, restore(field, masked[name], current[name])]),
+        Object.entries(desired).map(([name, field]) => [
+          name,
+          restore(field, ownValue(masked, name), ownValue(current, name)),
+        ]),
       )
     : desired;
 }

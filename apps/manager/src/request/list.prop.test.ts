@@ -48,6 +48,7 @@ test('combines the values of a filter with OR, and labels with AND', () => {
   expect(names({ name: ['web'] })).toEqual(['web', 'webhook']);
   expect(names({ name: ['=web', 'd'] })).toEqual(['db', 'web']);
   expect(names({ label: ['tier=front', 'zone'] })).toEqual(['web']);
+  expect(names({ label: ['constructor'] })).toEqual([]);
   expect(names({ q: 'HOOK' })).toEqual(['webhook']);
   expect(() => names({ cursor: 'nonsense' })).toThrow(/cursor/);
 });

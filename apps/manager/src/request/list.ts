@@ -1,4 +1,4 @@
-import { SwarmError, tryParseJson } from '@skep/kernel';
+import { SwarmError, ownValue, tryParseJson } from '@skep/kernel';
 import { STACK_LABEL } from '@skep/model';
 
 /** The query of every list, after validation. */
@@ -71,7 +71,7 @@ export function isAny<T>(filter: readonly T[] | undefined, predicate: (one: T) =
 export function hasLabel(labels: Readonly<Record<string, string>> | undefined, filter: string): boolean {
   const equals = filter.indexOf('=');
   const key = equals < 0 ? filter : filter.slice(0, equals);
-  const value = labels?.[key];
+  const value = ownValue(labels, key);
   return value !== undefined && (equals < 0 || value === filter.slice(equals + 1));
 }
 

@@ -1,4 +1,4 @@
-import { decodeText, withLineFeeds } from '@skep/kernel';
+import { decodeText, ownValue, withLineFeeds } from '@skep/kernel';
 import type { DocumentPath, SourceLocation, Report } from '../diagnostics/diagnostics.ts';
 import { interpolate, type VariableNames, type Variables } from '../tree/interpolate.ts';
 import { mergeTrees } from '../tree/merge.ts';
@@ -255,7 +255,7 @@ export class ComposeLoader {
       at,
       severity: 'warning',
       report: this.#report,
-      valueOf: (key) => variables[key],
+      valueOf: (key) => ownValue(variables, key),
       fallback: (key) => values.get(key),
     });
     file.values.forEach((value, key) => values.set(key, value));

@@ -15,7 +15,7 @@ interface Binding {
 /** Converts published ports to host mode, which preserves client addresses as Docker does. */
 export function portsOf(service: ProjectService, networks: readonly Network[]): PortConfig[] {
   const { container, report } = service;
-  const attached = networks.filter(({ Name }) => Name in container.NetworkSettings.Networks);
+  const attached = networks.filter(({ Name }) => Object.hasOwn(container.NetworkSettings.Networks, Name));
   const bindings = bindingsOf(container, attached);
   const isInternal = attached.length > 0 && attached.every(({ Internal }) => Internal === true);
   if (bindings.length > 0 && (isInternal || /^(?:host|none)$/.test(container.HostConfig.NetworkMode ?? ''))) {

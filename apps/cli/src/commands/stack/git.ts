@@ -1,6 +1,6 @@
 import { describeUnset, parseEnvFile } from '@skep/compose';
 import type { BodyOf, StackGitDeployed, StackGitView } from '@skep/contract';
-import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/kernel';
+import { SwarmError, defined, formatDurationMs, ownValue, parseDurationMs } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { formatMessage, formatResult } from '../../terminal/deployment-text.ts';
@@ -100,7 +100,7 @@ export function parseGitSource(
 function explicitVariables(options: FileOptions): Record<string, string> {
   const variables: Record<string, string> = {};
   for (const file of options.envFile ?? []) {
-    const { values, unset } = parseEnvFile(readText(file), { valueOf: (key) => process.env[key] });
+    const { values, unset } = parseEnvFile(readText(file), { valueOf: (key) => ownValue(process.env, key) });
     if (unset.length > 0) {
       note(`warning: ${describeUnset(file, unset)}`);
     }

@@ -1,5 +1,6 @@
 'use client';
 
+import { ownValue } from '@skep/kernel/json';
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -50,7 +51,7 @@ export function StackVariables({
           hint={hintOf(name, fallback)}
           mono
           placeholder={environment[name] === undefined ? (fallback ?? '') : ''}
-          value={values[name] ?? ''}
+          value={ownValue(values, name) ?? ''}
           onChange={(text) => {
             const { [name]: _gone, ...others } = values;
             onChange(text === '' ? others : { ...others, [name]: text });

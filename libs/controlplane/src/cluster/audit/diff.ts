@@ -3,7 +3,7 @@ import { defaultOrderOf, type AuditDetailPart, type Service } from '@skep/model'
 import { coded } from './audit-detail.ts';
 
 import type { FieldChange } from '@skep/contract';
-import { defined, isDeepEqual, isRecord } from '@skep/kernel';
+import { defined, isDeepEqual, isRecord, ownValue } from '@skep/kernel';
 
 /** The most changes reported. A spec has far fewer fields. */
 const CHANGES_MAX = 200;
@@ -25,7 +25,7 @@ export function fieldChanges(before: unknown, after: unknown): FieldChange[] {
 function collect(before: unknown, after: unknown, path: string, changes: FieldChange[]): void {
   if (isRecord(before) && isRecord(after)) {
     for (const key of [...new Set([...Object.keys(before), ...Object.keys(after)])].sort()) {
-      collect(before[key], after[key], path === '' ? key : `${path}.${key}`, changes);
+      collect(ownValue(before, key), ownValue(after, key), path === '' ? key : `${path}.${key}`, changes);
     }
     return;
   }

@@ -11,7 +11,7 @@ import {
   type StackBuild,
 } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
-import { SwarmError, decodeText, unwrap } from '@skep/kernel';
+import { SwarmError, decodeText, ownValue, unwrap } from '@skep/kernel';
 
 import { composeError, type ParsedCompose, type ComposeText } from '../stacks/parse-compose.ts';
 import { requireContent } from './git-lfs.ts';
@@ -143,7 +143,7 @@ function readEnvFile(
 ): ReturnType<typeof parseEnvFile> {
   const text = entry?.type === 'file' ? unwrap(decodeText(requireContent('.env', entry.data), '.env')) : '';
   return parseEnvFile(text, {
-    valueOf: (key) => variables[key],
+    valueOf: (key) => ownValue(variables, key),
     fallback: (key) => (key === 'COMPOSE_PROJECT_NAME' ? name : undefined),
   });
 }
