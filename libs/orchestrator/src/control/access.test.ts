@@ -7,6 +7,7 @@ import {
   createUser,
   extendSession,
   removeExpiredSessions,
+  removeExpiredTokens,
   removeUser,
   updateUser,
 } from './access.ts';
@@ -86,4 +87,29 @@ test('resolves an API token by name, ID or short ID', () => {
     expect(resolveApiToken(store.view, ref).id).toBe(token.id);
   }
   expect(() => resolveApiToken(store.view, 'cd')).toThrow('API token cd not found');
+});
+
+test('removes expired tokens after 30 days, or when they block a new one', () => {
+  const store = new TestStore();
+  const dayMs = 86_400_000;
+  const add = (name: string, days: number) =>
+    store.run((tx) =>
+      createApiToken(tx, { name, role: 'viewer', sha256: name, expiresAtMs: tx.nowMs + days * dayMs }, store),
+    );
+  const remaining = (name: string): string[] => {
+    store.run((tx) => removeExpiredTokens(tx, undefined, name));
+    return store.view
+      .list('apiToken')
+      .map((token) => token.name)
+      .sort();
+  };
+  Object.entries({ old: 1, ci: 20, recent: 20, valid: 90 }).forEach(([name, days]) => add(name, days));
+  store.nowMs += 31 * dayMs;
+  expect(remaining('valid')).toEqual(['ci', 'recent', 'valid']);
+  expect(remaining('CI')).toEqual(['recent', 'valid']);
+  for (let index = 0; index < 98; index += 1) {
+    add(`login${String(index)}`, 1);
+  }
+  store.nowMs += dayMs;
+  expect(remaining('next')).toEqual(['valid']);
 });

@@ -245,3 +245,20 @@ export function removeExpiredSessions(tx: WriteTx): number {
   expired.forEach((session) => tx.remove('session', session.id));
   return expired.length;
 }
+
+/** An expired token stays listed for this long, so that its owner can see why it stopped working. */
+const EXPIRED_TOKEN_RETENTION_MS = 30 * 86_400_000;
+
+/**
+ * Removes an owner's expired tokens before a new one is created: those past their retention, the one with the same name,
+ * and all of them at the limit. A periodic sweep would delete every token of the cluster while the clock is wrong.
+ */
+export function removeExpiredTokens(tx: WriteTx, ownerId: string | undefined, newName: string): void {
+  const tokens = tokensOwnedBy(tx, ownerId);
+  const isBlocking = ({ name }: ApiToken): boolean =>
+    tokens.length >= TOKENS_PER_OWNER_MAX || name.toLowerCase() === newName.toLowerCase();
+  tokens
+    .filter((token) => tx.nowMs - token.expiresAtMs >= (isBlocking(token) ? 0 : EXPIRED_TOKEN_RETENTION_MS))
+    .slice(0, TOKENS_PER_OWNER_MAX)
+    .forEach(({ id }) => tx.remove('apiToken', id));
+}

@@ -42,3 +42,13 @@ test('pre_start needs upgraded managers', () => {
   expect(() => resolve(7, { hooks })).toThrow('pre_start steps require a newer version');
   expect(resolve(8, { hooks }).task.container.hooks).toEqual(hooks);
 });
+
+test('rejects the volume names that a node would reject', () => {
+  const mount = (source: string) => () => resolve(8, { mounts: [{ type: 'volume', source, target: '/a' }] });
+  for (const source of ['v', 'my data', '-data', 'v'.repeat(256), 'data/{{.Task.Slot}}']) {
+    expect(mount(source), source).toThrow('invalid volume name');
+  }
+  for (const source of ['', 'db', '{{ .Service.Name }}-{{.Task.Slot}}']) {
+    expect(mount(source), source).not.toThrow();
+  }
+});

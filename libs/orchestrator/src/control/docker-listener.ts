@@ -4,7 +4,13 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { certificateConfigOf, patchCertificateConfig } from '../certificates/config.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
-import { assertTokenCapacity, createApiToken, tokensOwnedBy, type CreateApiTokenInput } from './access.ts';
+import {
+  assertTokenCapacity,
+  createApiToken,
+  removeExpiredTokens,
+  tokensOwnedBy,
+  type CreateApiTokenInput,
+} from './access.ts';
 import { requireCluster } from './cluster.ts';
 import type { ControlEnv } from './env.ts';
 import { assertListenPortNotReserved, assertNotPublished } from './reserved-ports.ts';
@@ -88,6 +94,7 @@ export function addClientCertificate(
   if (requireDockerListener(tx).caSha256 !== input.certificate.caSha256) {
     throw new SwarmError('version_conflict', 'the CA of the Docker API was just replaced; try again');
   }
+  removeExpiredTokens(tx, input.ownerId, input.name);
   for (const token of tokensOwnedBy(tx, input.ownerId)) {
     if (
       token.certificate !== undefined &&

@@ -111,6 +111,7 @@ function newerRules(tx: ReadTx, stored: ServiceSpec | undefined): NewerRule[] {
       input: ({ task }) => task.container.mounts,
       assert: ({ task }) => assertVolumeDrivers(task, stored?.task),
     },
+    { input: ({ task }) => task.container.mounts, assert: ({ task }) => assertVolumeNames(task) },
     { input: ({ task }) => task.placement?.constraints, assert: ({ task }) => assertPlacement(task) },
     { input: ({ task }) => task.logDriver, assert: ({ task }) => assertLogDriver(task) },
     {
@@ -146,6 +147,22 @@ function assertVolumeDrivers(task: TaskSpec, stored: TaskSpec | undefined): void
     const problem = driverProblem ?? pluginStorageProblem(volume?.labels);
     if (problem !== undefined && !isStored) {
       throw invalidField(`${path}.${driverProblem === undefined ? 'labels' : 'driver.name'}`, problem);
+    }
+  });
+}
+
+/** Applies the rule of the nodes. A template is expanded there, so only the text around it is checked. */
+function assertVolumeNames(task: TaskSpec): void {
+  task.container.mounts?.forEach(({ type, source = '' }, index) => {
+    if (
+      type === 'volume' &&
+      source !== '' &&
+      !/^[a-zA-Z0-9][\w.-]{1,254}$/.test(source.replace(/\{\{.*\}\}/s, 'id'))
+    ) {
+      throw invalidField(
+        `task.container.mounts[${String(index)}].source`,
+        `invalid volume name "${source.slice(0, 80)}"; use 2 to 255 letters, digits, "_", "." or "-", starting with a letter or digit`,
+      );
     }
   });
 }

@@ -6,7 +6,12 @@ import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, defined, type RandomBytes } from '@skep/kernel';
 import type { ApiToken } from '@skep/model';
-import { assertTokenCapacity, createApiToken, removeApiToken } from '@skep/orchestrator/control/access';
+import {
+  assertTokenCapacity,
+  createApiToken,
+  removeApiToken,
+  removeExpiredTokens,
+} from '@skep/orchestrator/control/access';
 import { resolveApiToken } from '@skep/orchestrator/control/resolve';
 
 import { newCredential } from '../../access/credential.ts';
@@ -82,6 +87,7 @@ export class TokensController {
       },
       (tx) => {
         const ownerId = principal.userId;
+        removeExpiredTokens(tx, ownerId, body.name);
         assertTokenCapacity(tx, ownerId);
         const expiresAtMs = tx.nowMs + body.days * DAY_MS;
         const { name, role } = body;
