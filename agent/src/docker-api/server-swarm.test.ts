@@ -232,13 +232,13 @@ describe('services', () => {
     };
     const stack = 'com.docker.stack.namespace=shop';
     expect(await list({ label: { [stack]: true }, mode: ['global'] })).toEqual({
-      query: { label: [stack], limit: 10_000 },
+      query: { label: [stack] },
     });
     expect(await list({ name: ['web', 'api'], id: ['x'] })).toEqual({
-      query: { name: ['web', 'api'], id: ['x'], limit: 10_000 },
+      query: { name: ['web', 'api'], id: ['x'] },
     });
     const many = Array.from({ length: 200 }, (_, index) => `service-${String(index)}`);
-    expect(await list({ name: many })).toEqual({ query: { limit: 10_000 } });
+    expect(await list({ name: many })).toEqual({ query: {} });
   });
 
   test('rejects a duplicate name', async () => {

@@ -1,4 +1,4 @@
-import { type BodyOf, type ResponseOf } from '@skep/contract';
+import type { BodyOf, ResponseOf } from '@skep/contract';
 import {
   DockerPayloadSpec,
   decodeBase64,

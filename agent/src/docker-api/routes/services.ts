@@ -1,4 +1,4 @@
-import { type QueryOf, type ServiceView } from '@skep/contract';
+import type { QueryOf, ServiceView } from '@skep/contract';
 import {
   DockerServiceSpec,
   matchesExactly,

@@ -1,4 +1,4 @@
-import { type QueryOf } from '@skep/contract';
+import type { QueryOf } from '@skep/contract';
 import { matchesLabels, matchesPrefix, taskToDocker, type Filters } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 import { STACK_LABEL, TaskState, isTerminalState, taskNameOf, type Network, type Task } from '@skep/model';

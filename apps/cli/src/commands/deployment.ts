@@ -1,4 +1,4 @@
-import { type DeploymentView } from '@skep/contract';
+import type { DeploymentView } from '@skep/contract';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { DeploymentPhase } from '@skep/model';
 import { principalName } from '@skep/reasons';

@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, rmSync } fro
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { type DockerCertificateView } from '@skep/contract';
+import type { DockerCertificateView } from '@skep/contract';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { UserRole } from '@skep/model';
 

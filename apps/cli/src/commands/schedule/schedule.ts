@@ -1,4 +1,4 @@
-import { type ServiceView } from '@skep/contract';
+import type { ServiceView } from '@skep/contract';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 import {
   SCHEDULE_DEFAULTS,

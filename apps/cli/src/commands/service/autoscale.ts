@@ -1,4 +1,4 @@
-import { type Client, type ResponseOf } from '@skep/contract';
+import type { Client, ResponseOf } from '@skep/contract';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
 import {
   AUTOSCALE_DEFAULTS,

@@ -83,10 +83,9 @@ export function registerRevisions(service: Command): void {
 async function readHistory(
   { client }: Connection,
   service: string,
-  query: { readonly limit?: number } = {},
 ): Promise<readonly ServiceRevisionView[] | undefined> {
   try {
-    return (await client.call('listServiceRevisions', { params: { service }, query })).items;
+    return (await client.call('listServiceRevisions', { params: { service } })).items;
   } catch (error: unknown) {
     if (!isSwarmError(error, 'unavailable')) {
       throw error;
@@ -133,7 +132,7 @@ function printRetained(service: Service, deployments: readonly DeploymentView[],
 }
 
 async function findRevision(connection: Connection, service: string, requested: number): Promise<number> {
-  return resolveRevision((await readHistory(connection, service, { limit: 1000 })) ?? [], requested);
+  return resolveRevision((await readHistory(connection, service)) ?? [], requested);
 }
 
 /**

@@ -45,9 +45,9 @@ export async function printTasks(
   const isTruncated = options.trunc !== false;
   const filters = toQuery(options.filter, FILTERS);
   const { node: onNodes, service: ofServices, 'desired-state': states, ...others } = filters;
-  const [items, nodes] = await Promise.all([
-    connection.client.call('listTasks', { query: { ...query, ...others } }).then(({ items }) => items),
-    connection.client.call('listNodes').then(({ items }) => items),
+  const [{ items }, { items: nodes }] = await Promise.all([
+    connection.client.call('listTasks', { query: { ...query, ...others } }),
+    connection.client.call('listNodes'),
   ]);
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const nodeById = (id: string): Node | undefined => byId.get(id);

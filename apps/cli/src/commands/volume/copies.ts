@@ -1,10 +1,4 @@
-import {
-  allPages,
-  type Client,
-  type MissingNode,
-  type VolumePlacementView,
-  type VolumeView,
-} from '@skep/contract';
+import { type Client, type MissingNode, type VolumePlacementView, type VolumeView } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -88,24 +82,19 @@ export async function readInventory(
 async function readCluster(client: Client, query: CopyQuery, signal?: AbortSignal): Promise<Inventory> {
   const records = (await readPlacements(client, signal))?.items ?? [];
   const nodes = query.nodes === undefined ? undefined : await resolveNodes(client, query.nodes, records);
-  const missing = new Map<string, MissingNode>();
   const nodeIds = nodes?.existing;
   const name = query.names?.map((each) => `=${each}`);
-  const views =
+  const { items: views, missing } =
     nodeIds?.length === 0
-      ? []
-      : await allPages(async (paging) => {
-          const page = await client.call('listVolumes', {
-            query: { ...paging, node: nodeIds, name, measure: query.measure },
-            ...(signal === undefined ? {} : { signal }),
-          });
-          page.missing.forEach((node) => missing.set(node.nodeId, node));
-          return page;
+      ? { items: [], missing: [] }
+      : await client.call('listVolumes', {
+          query: { node: nodeIds, name, measure: query.measure },
+          ...(signal === undefined ? {} : { signal }),
         });
   const selected = records.filter(
     (record) => (query.names?.includes(record.name) ?? true) && (nodes?.all.has(record.nodeId) ?? true),
   );
-  return { copies: mergeCopies(views, selected, new Set(missing.keys())), missing: [...missing.values()] };
+  return { copies: mergeCopies(views, selected, new Set(missing.map(({ nodeId }) => nodeId))), missing };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { LINEARIZABLE, allPages, type Client, type ServiceView } from '@skep/contract';
+import { LINEARIZABLE, type Client, type ServiceView } from '@skep/contract';
 
 import type { Connection } from '../../connection/connection.ts';
 import type { ProgressLine } from '../../terminal/progress-line.ts';
@@ -143,11 +143,6 @@ async function readVolumes(
   client: Client,
   filter: { readonly node?: string[] } = {},
 ): Promise<Pick<TargetState, keyof typeof NO_VOLUMES>> {
-  const missing: TargetState['missing'][number][] = [];
-  const volumes = await allPages(async (query) => {
-    const page = await client.call('listVolumes', { query: { ...query, ...filter } });
-    missing.push(...page.missing);
-    return page;
-  });
+  const { items: volumes, missing } = await client.call('listVolumes', { query: filter });
   return { volumes, missing };
 }
