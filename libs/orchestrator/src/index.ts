@@ -1,4 +1,9 @@
-export { allocateNetwork, allocateService, allocateTask } from './allocator/allocate.ts';
+export {
+  allocateNetwork,
+  allocateService,
+  allocateTask,
+  recordAllocationError,
+} from './allocator/allocate.ts';
 export { reconcileIngressSubnets } from './allocator/ingress-subnets.ts';
 export { assertOutsideOverlays, unknownHostAddresses } from './allocator/host-ranges.ts';
 export { AddressAllocator } from './allocator/ipam.ts';

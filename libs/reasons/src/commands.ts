@@ -11,6 +11,8 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'sched.maxreplicas': ['swarm service update --replicas-max-per-node COUNT {self}'],
   'sched.drained': ['swarm node activate NODE'],
   'sched.version': ['swarm upgrade status'],
+  'sched.subnet': ['swarm network ls'],
+  'sched.staticAddress': ['swarm network inspect {net}'],
   'sched.network': ['swarm network inspect {net}'],
   'sched.after': ['swarm why {service}'],
   'sched.volumeNodeDown': ['swarm recover {node}'],

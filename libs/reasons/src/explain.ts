@@ -54,6 +54,7 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'run.crashloop': ['run.retrying', 'run.crashloop'],
   'run.loop': ['run.loop', 'run.loopNoCode'],
   'task.checking': ['task.checkingNamed', 'task.checking'],
+  'service.unplaced': ['service.unallocated', 'service.unplaced'],
   'service.paused': ['service.rollbackPausedBy', 'service.pausedBy', 'service.paused'],
   'engine.unknown': ['engine.unknownSaid', 'engine.unknown'],
   'service.optionIgnored': ['service.optionIgnored', 'service.optionInvalid'],

@@ -15,7 +15,7 @@ import {
   isWaitingForTransfer,
   type ServiceSummary,
 } from './service-state.ts';
-import { isRejected, type CrashLoop } from './slot-health.ts';
+import { isRejected, isUnallocated, type CrashLoop } from './slot-health.ts';
 import type { Params } from './texts.ts';
 import { isActive, activeCrashLoop, nodeState, taskState } from './view-state.ts';
 
@@ -214,6 +214,7 @@ function stateProblem(
     params: {
       self: service.spec.name,
       ...stringifyParams(params),
+      ...(isUnallocated(culprit) ? { unallocated: String(summary.unplaced) } : {}),
     },
     sinceMs: cause?.sinceMs ?? lastChangeMs(service),
     cause,

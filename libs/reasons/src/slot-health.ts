@@ -1,3 +1,4 @@
+import { ALLOCATION_REASONS } from '@skep/model/allocation-reasons';
 import { crashLoopOf } from '@skep/model/crash-loop';
 
 import type { ServiceFacts, TaskFacts } from './facts.ts';
@@ -48,8 +49,16 @@ export function failureOf(slot: Slot, isJob: boolean): TaskFacts | undefined {
   return hasFailed(last, isJob) ? last : undefined;
 }
 
+/** Whether a task waits for an address or a port. */
+export function isUnallocated(task: TaskFacts | undefined): boolean {
+  return task?.status.state === 'new' && ALLOCATION_REASONS.has(task.status.reason?.code ?? '');
+}
+
 export function isUnplaced(task: TaskFacts | undefined): boolean {
-  return task?.status.state === 'pending' && (task.status.reason?.code.startsWith('sched.') ?? false);
+  return (
+    isUnallocated(task) ||
+    (task?.status.state === 'pending' && (task.status.reason?.code.startsWith('sched.') ?? false))
+  );
 }
 
 /** A node rejects a task while it prepares it, for example when the image pull fails. Such a task never started. */

@@ -1,5 +1,6 @@
 import { isDeepEqual, type SwarmError } from '@skep/kernel';
 import { serviceOfTask, type Network, type Service, type Task } from '@skep/model';
+import { ALLOCATION_REASONS } from '@skep/model/allocation-reasons';
 import type { WriteTx } from '@skep/store';
 
 import { expectedPortsOf } from '../routes/expected-ports.ts';
@@ -75,23 +76,24 @@ export function allocateTask(
     state: 'pending',
     atMs: tx.nowMs,
     message: 'pending task scheduling',
-    ...(reason === undefined || reason.code === 'sched.network' ? {} : { reason }),
+    ...(reason === undefined || ALLOCATION_REASONS.has(reason.code) ? {} : { reason }),
   });
   return true;
 }
 
-function recordAllocationError(tx: WriteTx, task: Task, error: SwarmError): void {
+/** Keeps a task NEW, with the reason of an allocator's error. */
+export function recordAllocationError(tx: WriteTx, task: Task, error: SwarmError): void {
   if (task.status.err === error.message) {
     return;
   }
-  const network = error.details['network'];
+  const { network, reason } = error.details;
   tx.setTaskStatus(task.id, {
     state: 'new',
     atMs: tx.nowMs,
     message: 'waiting for IP address allocation',
     err: error.message,
     reason: {
-      code: 'sched.network',
+      code: typeof reason === 'string' ? reason : 'sched.network',
       params: { net: typeof network === 'string' ? network : '' },
     },
   });

@@ -34,7 +34,9 @@ export function membershipsOf(
   if (joinsIngress) {
     const ingress = tx.ingressNetwork();
     if (ingress === undefined) {
-      return fail('failed_precondition', 'service needs ingress network, but no ingress network is present');
+      return fail('failed_precondition', 'service needs ingress network, but no ingress network is present', {
+        details: { network: 'ingress', reason: 'sched.networkMissing' },
+      });
     }
     memberships.push({ network: ingress, aliases: [] });
   }
@@ -44,7 +46,9 @@ export function membershipsOf(
       if (isPredefinedNetwork(target)) {
         continue;
       }
-      return fail('failed_precondition', `network ${target} not found`, { details: { network: target } });
+      return fail('failed_precondition', `network ${target} not found`, {
+        details: { network: target, reason: 'sched.networkMissing' },
+      });
     }
     if (isOverlay(network.spec)) {
       memberships.push({ network, aliases: aliases ?? [], requested: ipv4Address });
@@ -54,7 +58,7 @@ export function membershipsOf(
   return waiting === undefined
     ? ok(memberships)
     : fail('failed_precondition', `network ${waiting.network.spec.name} has no subnet yet`, {
-        details: { network: waiting.network.spec.name },
+        details: { network: waiting.network.spec.name, reason: 'sched.subnet' },
       });
 }
 
@@ -131,7 +135,7 @@ function staticAddress(
   const owner = tx.ownerOfAddress(network.id, staticIp);
   return pool === undefined || (owner !== undefined && owner.id !== service.id)
     ? fail('failed_precondition', `cannot allocate the address ${staticIp} on network ${network.spec.name}`, {
-        details: { network: network.spec.name, networkId: network.id },
+        details: { network: network.spec.name, networkId: network.id, reason: 'sched.staticAddress' },
       })
     : ok(`${staticIp}/${pool.subnet.split('/')[1] ?? ''}`);
 }

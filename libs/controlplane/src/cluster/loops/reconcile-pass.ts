@@ -6,6 +6,7 @@ import {
   allocateTask,
   groupTasks,
   reconcileIngressSubnets,
+  recordAllocationError,
   scheduleTasks,
 } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
@@ -38,6 +39,9 @@ export function runPass(tx: WriteTx, context: PassContext): PassResult {
     adoptTasks(tx);
   }
   allocateNetworks(tx, context);
+  if (work.isRetryDue) {
+    work.unallocated.forEach((_error, id) => work.services.add(id));
+  }
   const created: Task[] = [];
   const volumes = new VolumeIndex(tx);
   const shared = { ...context, created, volumes };
@@ -137,7 +141,12 @@ function placeTasks(
     if (task === undefined || service === undefined || !isPlaceable(task)) {
       continue;
     }
-    if (task.status.state === 'pending' || allocateTask(tx, service, task, allocator)) {
+    // Without the VIPs and ports of its revision, a task would look healthy and be unreachable.
+    const error = work.unallocated.get(service.id);
+    if (error !== undefined && task.status.state === 'new' && task.specVersion === service.specVersion) {
+      recordAllocationError(tx, task, error);
+      unplaced += 1;
+    } else if (task.status.state === 'pending' || allocateTask(tx, service, task, allocator)) {
       ready.push(tx.get('task', id) ?? task);
     } else {
       unplaced += 1;

@@ -39,6 +39,8 @@ export type ServiceContext = PassContext & { readonly created: Task[]; readonly 
 /** Reconciles a service in full. Returns true if it needs another pass immediately. */
 export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceContext): boolean {
   const { work, wakeTimes } = context;
+  const knownError = work.unallocated.get(serviceId);
+  work.unallocated.delete(serviceId);
   const stored = tx.get('service', serviceId);
   if (stored === undefined) {
     wakeTimes.set(serviceId, runWithoutService(tx, serviceId, context));
@@ -52,7 +54,10 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const routed = syncDefaultOrder(tx, settleHandover(tx, recoverLastGood(tx, stored)));
   const { service, error } = allocateService(tx, routed, context.allocator);
   if (error !== undefined) {
-    context.onProblem({ kind: 'service', id: serviceId, message: error.message });
+    work.unallocated.set(serviceId, error);
+    if (error.message !== knownError?.message) {
+      context.onProblem({ kind: 'service', id: serviceId, message: error.message });
+    }
   }
   const input = inputOf(tx, service, context);
   const { tasks, wakeAtMs: settleAtMs } = settleLostTasks(

@@ -1,4 +1,4 @@
-import { isDeepEqual } from '@skep/kernel';
+import { isDeepEqual, type SwarmError } from '@skep/kernel';
 import {
   conditionOf,
   isTerminalState,
@@ -105,6 +105,8 @@ export class WorkQueue {
   readonly #globalServices = new Set<string>();
   /** Tasks without addresses or node. */
   readonly waiting = new Set<string>();
+  /** Services that lack a VIP or a port, with the error. They are retried before the waiting tasks. */
+  readonly unallocated = new Map<string, SwarmError>();
   /** A change may have made pending tasks schedulable. */
   isRetryDue = false;
   hasNewNetworks = false;
@@ -116,7 +118,11 @@ export class WorkQueue {
   }
 
   get isEmpty(): boolean {
-    return !this.hasServices && !this.hasNewNetworks && !(this.isRetryDue && this.waiting.size > 0);
+    return (
+      !this.hasServices &&
+      !this.hasNewNetworks &&
+      !(this.isRetryDue && this.waiting.size + this.unallocated.size > 0)
+    );
   }
 
   /** Rebuilds the queue from the store, after an election, a snapshot restore or a failed pass. */
