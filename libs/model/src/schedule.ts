@@ -72,7 +72,7 @@ export const ScheduleState = z.strictObject({
   suspended: z.strictObject({ by: z.string(), sinceMs: z.int() }).optional(),
   /** The highest run number. */
   runCount: z.int().nonnegative(),
-  /** The newest run, the runs in progress, and those that are not in the history yet. Newest first. */
+  /** The newest run, the runs in progress, that of `failure`, and those that are not in the history yet. Newest first. */
   runs: z.array(JobRun),
   /** The last run that failed, timed out or was missed, until a later run succeeds. */
   failure: z

@@ -48,6 +48,7 @@ export function taskReason(task: TaskFacts, nodeOf: NodeLookup): Reason {
       code: reason.code,
       params: { ...params, node: node === undefined ? named : nodeName(node) },
       sinceMs,
+      ...replacedExit(task),
     };
   }
   const params: Params = {
@@ -57,6 +58,17 @@ export function taskReason(task: TaskFacts, nodeOf: NodeLookup): Reason {
   };
   const code = isWaiting ? 'task.pending' : state === 'complete' ? 'run.done' : exitReasonOf(params, err);
   return { code, params, sinceMs };
+}
+
+/** `run.maxattempts` replaces the reason of the exit, so the exit code becomes its cause. */
+function replacedExit({ serviceName, status }: TaskFacts): Pick<Reason, 'cause'> {
+  return status.reason?.code === 'run.maxattempts'
+    ? { cause: exitReason(serviceName, status.container?.exitCode) }
+    : {};
+}
+
+function exitReason(self: string, exitCode = 0): Reason | undefined {
+  return exitCode === 0 ? undefined : { code: 'run.exit', params: { self, code: String(exitCode) } };
 }
 
 /** A program name with spaces is an entire command line. The quotes show that, and let the API mask it. */
@@ -226,6 +238,15 @@ function serviceCause(
   summary: ServiceSummary,
   nodeOf: NodeLookup,
 ): Reason | undefined {
+  const { schedule, jobIteration, spec } = service;
+  if (
+    summary.state.label === 'service.runFailed' &&
+    (schedule?.failure?.number !== jobIteration || summary.culprit === undefined)
+  ) {
+    // The summary does not have the tasks of the failed run.
+    const { tasks = [] } = schedule?.runs.find(({ number }) => number === schedule.failure?.number) ?? {};
+    return exitReason(spec.name, tasks.find(({ state }) => state === 'failed')?.exitCode);
+  }
   const recorded = isAboutRollout(summary.state) ? recordedCause(service, summary.culprit) : undefined;
   return recorded ?? withHealthCheck(causeReason(summary, nodeOf), service);
 }

@@ -34,11 +34,15 @@ function needsRecord(
 
 /**
  * Drops the ended runs that have a record. A pass can span several log entries, of which any can be rejected. A run
- * therefore leaves the service only after its record was committed.
+ * therefore leaves the service only after its record was committed. The run of a current failure stays, for its reason.
  */
 export function withoutRecordedRuns(tx: ReadTx, serviceId: string, state: ScheduleState): ScheduleState {
   const runs = state.runs.filter(
-    (run, index) => index === 0 || run.state === 'running' || needsRecord(tx, serviceId, state, run),
+    (run, index) =>
+      index === 0 ||
+      run.state === 'running' ||
+      run.number === state.failure?.number ||
+      needsRecord(tx, serviceId, state, run),
   );
   return { ...state, runs };
 }

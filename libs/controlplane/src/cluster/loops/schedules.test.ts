@@ -22,6 +22,7 @@ import type { WriteTx } from '@skep/store';
 import { serviceSummary } from '../../consensus/state/service-summary.ts';
 import { evaluateConditions } from '../../features/notifications/conditions.ts';
 import { deploy, setUp } from './testing/cluster-helpers.ts';
+import { headlineOf } from './testing/headline.ts';
 import { aSpec } from './testing/mini-cluster.ts';
 
 const MINUTE_MS = 60_000;
@@ -245,8 +246,10 @@ describe('failures', () => {
     const job = setUpJob(jobSpec('broken'));
     job.cluster.pass(MINUTE_MS);
     expect(job.runs()).toMatchObject([{ state: 'failed', taskCount: 4, error: 'task: non-zero exit (1)' }]);
+    expect(headlineOf(job.cluster, job.id)).toMatch(/^Run 1 of job failed.* exited with code 1/);
     job.update(jobSpec('quick'));
     job.cluster.pass(30_500);
+    expect(headlineOf(job.cluster, job.id)).toMatch(/^Run 1 of job failed.* exited with code 1/);
     expect([job.states(), job.alerts()]).toEqual([['failed', 'running'], ['service.runFailed']]);
     job.cluster.pass(5000);
     expect(job.alerts()).toEqual([]);
