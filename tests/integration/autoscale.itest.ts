@@ -10,7 +10,7 @@ import { LabFixture } from './lab-fixture.ts';
 
 const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
 
-const WAIT = { timeout: 120_000, interval: 250 };
+const WAIT = { timeout: 210_000, interval: 250 };
 
 /** The request rate is known after one report. CPU usage takes a warm-up period too, so only a soak run waits for it. */
 const METRICS = testSize({ gate: ['requests'], soak: ['requests', 'cpu'] });
@@ -33,7 +33,7 @@ function writeStack(metric: string): string {
 
 test.each(METRICS)(
   'scales by %s, and Docker clients redeploy and scale the service',
-  { timeout: 240_000 },
+  { timeout: 330_000 },
   async (metric) => {
     const { address, apiSocket } = fixture.lab.host('h1').paths;
     const name = `${metric}_web`;

@@ -8,7 +8,7 @@ export const TASK_METRICS = [
   'cpuSecondsTotal',
   /** Time that the container was throttled by its CPU limit. */
   'throttledSecondsTotal',
-  /** Excludes reclaimable page cache, as in `docker stats`. */
+  /** Excludes inactive page cache, as in `docker stats`. */
   'memoryBytes',
   'receivedBytesTotal',
   'sentBytesTotal',
@@ -16,6 +16,8 @@ export const TASK_METRICS = [
   'writtenBytesTotal',
   'pids',
   'oomKillsTotal',
+  /** The recently used page cache, which is part of `memoryBytes`. */
+  'activeCacheBytes',
 ] as const;
 
 /** The metrics of a node, with the same rules. `...Total` are counters since boot. */

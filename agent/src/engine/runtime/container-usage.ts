@@ -39,14 +39,16 @@ export function readOomKills(path: string): number | undefined {
 
 export function usageOfVersion2(read: ReadCounter): TaskMetrics {
   const cpu = read('cpu', 'cpu.stat');
+  const memory = read('memory', 'memory.stat');
   const io = read('io', 'io.stat');
   return defined({
     cpuSecondsTotal: scaled(counter(cpu, 'usage_usec'), MICROS_PER_SECOND),
     throttledSecondsTotal: scaled(counter(cpu, 'throttled_usec'), MICROS_PER_SECOND),
     memoryBytes: withoutCache(
       parseNumber(read('memory', 'memory.current')),
-      counter(read('memory', 'memory.stat'), 'inactive_file'),
+      counter(memory, 'inactive_file'),
     ),
+    activeCacheBytes: counter(memory, 'active_file'),
     readBytesTotal: sum(io, /\brbytes=(\d+)/g),
     writtenBytesTotal: sum(io, /\bwbytes=(\d+)/g),
     pids: parseNumber(read('pids', 'pids.current')),
@@ -55,14 +57,16 @@ export function usageOfVersion2(read: ReadCounter): TaskMetrics {
 }
 
 export function usageOfVersion1(read: ReadCounter): TaskMetrics {
+  const memory = read('memory', 'memory.stat');
   const io = read('blkio', 'blkio.throttle.io_service_bytes_recursive');
   return defined({
     cpuSecondsTotal: scaled(parseNumber(read('cpuacct', 'cpuacct.usage')), NANOS_PER_SECOND),
     throttledSecondsTotal: scaled(counter(read('cpu', 'cpu.stat'), 'throttled_time'), NANOS_PER_SECOND),
     memoryBytes: withoutCache(
       parseNumber(read('memory', 'memory.usage_in_bytes')),
-      counter(read('memory', 'memory.stat'), 'total_inactive_file'),
+      counter(memory, 'total_inactive_file'),
     ),
+    activeCacheBytes: counter(memory, 'total_active_file'),
     readBytesTotal: sum(io, / Read (\d+)$/gm),
     writtenBytesTotal: sum(io, / Write (\d+)$/gm),
     pids: parseNumber(read('pids', 'pids.current')),

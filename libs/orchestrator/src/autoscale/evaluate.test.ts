@@ -138,7 +138,7 @@ describe('the recommendation', () => {
     fixture.run(30);
     fixture.cluster.nowMs = fixture.cluster.view.list('task')[0]!.startedAtMs!;
     fixture.usage.cpu = 9;
-    expect(fixture.run(15)).toEqual([]);
+    expect(fixture.run(115)).toEqual([]);
     expect(fixture.run(5)).toEqual(['2>6']);
   });
 

@@ -84,7 +84,7 @@ function evaluatePolicy(
   const context = { tx, samples, nowMs, unchangedForMs: monotonicMs - before.sinceMs };
   const replicas = replicasOf(tx, service);
   const readings = policy.targets.map((target) =>
-    toReading(target, observe(context, service, replicas, target.metric), from),
+    toReading(target, observe(context, service, replicas, target), from),
   );
   const metrics = readings.map(toMetricStatus);
   const hold = holdOf(tx, service, replicas);
@@ -100,7 +100,10 @@ function evaluatePolicy(
   const { recommended } = leading;
   const ceiling = replicas.pending > 0 ? from : Math.max(2 * from, from + STEP_MIN);
   const wanted = Math.min(ceiling, clampReplicas(recommended, policy));
-  const history = withRecommendation(before, wanted, monotonicMs);
+  // A gap in the samples does not end an overload, so the up window continues. Only a new sample can cause a decision.
+  const isGap = wanted === from && replicas.overloaded.size > 0 && readings.some(isBetweenTasks);
+  const latest = before.recommendations.at(-1)?.replicas ?? from;
+  const history = withRecommendation(before, isGap ? Math.max(from, latest) : wanted, monotonicMs);
   if (wanted === from) {
     const silent = context.unchangedForMs < REPORT_GRACE_MS ? [] : silentNodesOf(tx, readings);
     const state = restingState({ from, recommended, policy, readings, silent, pending: replicas.pending });
@@ -112,6 +115,9 @@ function evaluatePolicy(
   const { metric, average: observed = 0, value: target } = leading;
   return { outcome, history, ...(to === from ? {} : { decision: { from, to, metric, observed, target } }) };
 }
+
+const isBetweenTasks = ({ average, silentNodeIds }: Reading): boolean =>
+  average === undefined && silentNodeIds.length === 0;
 
 /** Returns the state of a service whose count must not change, whatever its metrics are. */
 function holdOf(tx: ReadTx, service: Service, { serving }: Replicas): string | undefined {
@@ -132,7 +138,7 @@ function holdOf(tx: ReadTx, service: Service, { serving }: Replicas): string | u
   return canAutoscale(tx) ? undefined : 'unsupported';
 }
 
-/** A replica without a sample counts as idle, so it never causes a scale-up. An incomplete metric never scales down. */
+/** An incomplete metric never scales down. */
 function toReading(target: AutoscaleTarget, observation: Observation, replicas: number): Reading {
   // Rounding removes the floating-point error that would add a replica to an exact multiple.
   const needed = Math.round((observation.total / target.value) * 1e6) / 1e6;

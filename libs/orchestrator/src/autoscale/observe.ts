@@ -6,7 +6,7 @@ import {
   routeIdOf,
   routesOf,
   supports,
-  type AutoscaleMetric,
+  type AutoscaleTarget,
   type Node,
   type Service,
   type Task,
@@ -14,10 +14,14 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import { replicasIn } from '../tasks/autoscale-policy.ts';
-import { isActive } from '../tasks/slot.ts';
+import { byNewest, isActive } from '../tasks/slot.ts';
 
 /** A task's usage is set aside for this long after it has become ready, because a start is often expensive. */
 const WARM_UP_MS = 20_000;
+/** Until a task has been ready for this long, high CPU usage may still come from its start. */
+const CPU_START_UP_MS = 120_000;
+/** The failures that an overload causes. */
+const OVERLOAD_REASONS: ReadonlySet<string | undefined> = new Set(['run.health', 'run.oom']);
 /** A report is stale when the next one is a full interval late. */
 const STALE_INTERVALS = 2;
 /** A new task has a CPU rate after two reports. */
@@ -39,7 +43,7 @@ export interface AutoscaleSamples {
 
 /** The usage of one metric by a service. */
 export interface Observation {
-  /** The sum of all usable samples. It is a lower bound unless `isComplete`. */
+  /** The usage of all replicas. It is an estimate unless `isComplete`. */
   readonly total: number;
   /** The average per task. Absent without a usable sample. */
   readonly average: number | undefined;
@@ -63,28 +67,52 @@ export interface Replicas {
   readonly pending: number;
   /** Whether each replica is either serving or pending. */
   readonly isSettled: boolean;
+  /** The slots whose previous task failed as if overloaded, with the time for which it had served. */
+  readonly overloaded: ReadonlyMap<number, number>;
 }
 
 export function replicasOf(tx: ReadTx, service: Service): Replicas {
-  const active = tx.tasksByService(service.id).filter(isActive);
+  const all = tx.tasksByService(service.id);
+  const active = all.filter(isActive);
   // The replacement of a task that serves is not a missing replica.
   const served = new Set(active.filter(isServingTask).map(({ slot }) => slot));
   const tasks = active.filter((task) => isServingTask(task) || !served.has(task.slot));
   const serving = tasks.filter(isServingTask);
   const pending = tasks.filter(({ status }) => status.state === 'pending').length;
   const count = replicasIn(service.spec);
-  return { serving, pending, isSettled: tasks.length === count && serving.length + pending === count };
+  return {
+    serving,
+    pending,
+    isSettled: tasks.length === count && serving.length + pending === count,
+    overloaded: overloadedSlots(all),
+  };
+}
+
+function overloadedSlots(tasks: readonly Task[]): Map<number, number> {
+  const slots = new Map<number, number>();
+  for (const [slot, attempts] of Map.groupBy(tasks, (task) => task.slot)) {
+    const [current, previous] = attempts.sort(byNewest);
+    const isRefilled = current !== undefined && isActive(current) && current.nodeId !== undefined;
+    if (
+      isRefilled &&
+      previous?.startedAtMs !== undefined &&
+      OVERLOAD_REASONS.has(previous.status.reason?.code)
+    ) {
+      slots.set(slot, (previous.endedAtMs ?? Infinity) - previous.startedAtMs);
+    }
+  }
+  return slots;
 }
 
 export function observe(
   context: ObserveContext,
   service: Service,
   replicas: Replicas,
-  metric: AutoscaleMetric,
+  { metric, value }: AutoscaleTarget,
 ): Observation {
   return metric === 'requests'
     ? observeRequests(context, service, replicas)
-    : observeTasks(context, replicas, metric);
+    : observeTasks(context, replicas, metric, value);
 }
 
 /** A report from the future means that the clock was set back, so its age is unknown. */
@@ -92,22 +120,44 @@ function isFresh({ atMs, everyMs }: ReportTime, nowMs: number): boolean {
   return atMs <= nowMs && nowMs - atMs <= STALE_INTERVALS * everyMs;
 }
 
-function observeTasks(context: ObserveContext, replicas: Replicas, metric: 'cpu' | 'memory'): Observation {
+function observeTasks(
+  context: ObserveContext,
+  replicas: Replicas,
+  metric: 'cpu' | 'memory',
+  target: number,
+): Observation {
   const silent = new Set<string>();
-  let [total, measured] = [0, 0];
+  const unmeasured = new Set(replicas.overloaded.keys());
+  const [steady, starting]: [number[], number[]] = [[], []];
   for (const task of replicas.serving) {
-    const sample = sampleOf(context, task, metric);
-    if (typeof sample === 'number') {
-      total += sample;
-      measured += 1;
-    } else if (sample === 'overdue') {
+    const servedMs = replicas.overloaded.get(task.slot);
+    // An overloaded task must be measured before it fails like its predecessor.
+    const sample = sampleOf(context, task, metric, Math.min(WARM_UP_MS, (servedMs ?? Infinity) / 2));
+    if (sample === 'early') {
+      continue;
+    }
+    unmeasured.delete(task.slot);
+    const isYoung = Math.abs(context.nowMs - (task.startedAtMs ?? 0)) < CPU_START_UP_MS;
+    if (sample === 'overdue') {
       silent.add(task.nodeId ?? '');
+    } else if (metric === 'cpu' && isYoung && servedMs === undefined && sample > target) {
+      starting.push(sample);
+    } else {
+      steady.push(sample);
     }
   }
+  if (steady.length === 0) {
+    return { total: 0, average: undefined, isComplete: false, silentNodeIds: [...silent] };
+  }
+  // Real load reaches all tasks, so a starting task counts for no more than the busiest other one.
+  const highest = Math.max(...steady);
+  const samples = [...steady, ...starting.map((sample) => Math.min(sample, highest))];
+  const sum = samples.reduce((a, b) => a + b);
+  const average = sum / samples.length;
   return {
-    total,
-    average: measured === 0 ? undefined : total / measured,
-    isComplete: replicas.isSettled && measured > 0 && measured === replicas.serving.length,
+    total: sum + average * unmeasured.size,
+    average,
+    isComplete: replicas.isSettled && steady.length === replicas.serving.length,
     silentNodeIds: [...silent],
   };
 }
@@ -116,6 +166,7 @@ function sampleOf(
   { samples, nowMs, unchangedForMs }: ObserveContext,
   { id, nodeId = '', startedAtMs = 0 }: Task,
   metric: 'cpu' | 'memory',
+  warmUpMs: number,
 ): number | 'early' | 'overdue' {
   const report = samples.node(nodeId);
   if (report === undefined || !isFresh(report, nowMs)) {
@@ -123,7 +174,7 @@ function sampleOf(
   }
   // The start time may come from an earlier leader whose clock was ahead.
   const runningMs = Math.abs(nowMs - startedAtMs);
-  if (runningMs < WARM_UP_MS || nowMs - report.atMs + report.everyMs > unchangedForMs) {
+  if (runningMs < warmUpMs || nowMs - report.atMs + report.everyMs > unchangedForMs) {
     return 'early';
   }
   const isNew = Math.min(runningMs, unchangedForMs) < FIRST_RATE_INTERVALS * report.everyMs;

@@ -1,7 +1,7 @@
 import type { ControllerPorts, UsageView } from '@skep/controlplane';
 import { UsageCache, type LeaderDuty } from '@skep/controlplane/parts';
 import { isServingTask, type Task } from '@skep/model';
-import { HOST_METRICS, TASK_METRICS, packMetrics } from '@skep/wire';
+import { HOST_METRICS, TASK_METRICS, packMetrics, type TaskMetrics } from '@skep/wire';
 
 import type { ManagerParts } from '../swarm/manager-extension.ts';
 
@@ -11,6 +11,8 @@ export const REPORT_MS = 10_000;
 export interface Load {
   readonly serviceId: string;
   cpus: number;
+  /** The memory metrics of each task. */
+  readonly memory?: TaskMetrics;
   readonly silentNodeIds: Set<string>;
 }
 
@@ -82,7 +84,10 @@ export class SimReports implements LeaderDuty {
         continue;
       }
       const taskIds = serving.filter((task) => task.nodeId === nodeId).map(({ id }) => id);
-      const rows = taskIds.map((id) => ({ cpuSecondsTotal: this.#cpuSeconds.get(id) ?? 0 }));
+      const rows = taskIds.map((id) => ({
+        ...this.#load.memory,
+        cpuSecondsTotal: this.#cpuSeconds.get(id) ?? 0,
+      }));
       const host = packMetrics(HOST_METRICS, [{ atSeconds: this.#count * seconds }]);
       this.#cache.record(nodeId, { t: 'usage', host, taskIds, tasks: packMetrics(TASK_METRICS, rows) });
       this.#reportedMs.set(nodeId, this.#time.clock.monotonicMs());

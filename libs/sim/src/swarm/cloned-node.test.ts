@@ -8,29 +8,13 @@ import { SimProcess } from '../core/sim-process.ts';
 import { SimAgent } from './sim-agent.ts';
 import { SimEngine } from './sim-engine.ts';
 import { addressOf } from './sim-manager.ts';
-import { drawSwarmScenario, type SwarmScenario } from './swarm-scenario.ts';
 import { SwarmWorld } from './swarm-world.ts';
+import { quietScenario } from './testing/quiet-scenario.ts';
 
 const NODE = 'node4';
 const ADDRESS = '10.1.0.4';
 const OTHER_HOST = 9;
 const OTHER_ADDRESS = '10.1.0.9';
-
-/** Three managers and one worker, without random faults. */
-function quietScenario(): SwarmScenario {
-  const drawn = drawSwarmScenario(new Prng(1));
-  const rates = Object.keys(drawn).filter((key) => /(?:PerMinute|Share)$/.test(key));
-  return {
-    ...drawn,
-    ...Object.fromEntries(rates.map((key) => [key, 0])),
-    managers: 3,
-    hosts: 4,
-    safetyMs: 600_000,
-    latencyMs: [1, 5],
-    engineMs: [1, 20],
-    writeMs: [1, 3],
-  };
-}
 
 class CloneFixture {
   readonly world: SwarmWorld;

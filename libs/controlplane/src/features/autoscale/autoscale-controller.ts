@@ -81,7 +81,12 @@ export class AutoscaleController implements Controller {
     node: (nodeId) => this.#ports.usage().node(nodeId),
     task: (nodeId, taskId, metric) => {
       const measured = this.#ports.usage().task(nodeId, taskId);
-      return metric === 'cpu' ? measured?.perSecond.cpuSecondsTotal : measured?.figures.memoryBytes;
+      if (metric === 'cpu') {
+        return measured?.perSecond.cpuSecondsTotal;
+      }
+      // More replicas do not reduce the page cache of a task.
+      const { memoryBytes, activeCacheBytes = 0 } = measured?.figures ?? {};
+      return memoryBytes === undefined ? undefined : Math.max(0, memoryBytes - activeCacheBytes);
     },
     requests: (nodeId, routeIds) => this.#ports.usage().requests(nodeId, routeIds),
   };
