@@ -100,6 +100,15 @@ function volumeWaits(): Report[] {
   });
 }
 
+/** The allocators put their codes into errors, from which `allocate.ts` builds the reason. */
+function allocationWaits(): Report[] {
+  return ['allocate', 'vip', 'ports'].flatMap((name) => {
+    const where = `libs/orchestrator/src/allocator/${name}.ts`;
+    const codes = readFileSync(join(ROOT, where), 'utf8').match(/sched\.\w+/g) ?? [];
+    return codes.map((code) => ({ code, params: name === 'ports' ? [] : ['net'], where }));
+  });
+}
+
 /** The reason code of a node's condition is `node.<kind>`. */
 function conditionKinds(): string[] {
   return sources.flatMap((path) => {
@@ -112,7 +121,7 @@ function conditionKinds(): string[] {
 const sources = globSync(['libs/{orchestrator,controlplane}/src/**/*.ts', 'agent/src/**/*.ts'], {
   cwd: ROOT,
 }).filter((path) => !/\.i?test\.ts$|\/(?:testing|bench)\//.test(path));
-const reports = sources.flatMap(reportsIn).concat(volumeWaits());
+const reports = sources.flatMap(reportsIn).concat(volumeWaits(), allocationWaits());
 
 /** The parameters that every task has. See `taskReason`. */
 const COMMON_PARAMS = { self: 'web', ref: 'web:1', node: 'worker-1' };

@@ -86,14 +86,14 @@ export function recordAllocationError(tx: WriteTx, task: Task, error: SwarmError
   if (task.status.err === error.message) {
     return;
   }
-  const { network, reason } = error.details;
+  const { network, taskReason } = error.details;
   tx.setTaskStatus(task.id, {
     state: 'new',
     atMs: tx.nowMs,
     message: 'waiting for IP address allocation',
     err: error.message,
     reason: {
-      code: typeof reason === 'string' ? reason : 'sched.network',
+      code: typeof taskReason === 'string' ? taskReason : 'sched.network',
       params: { net: typeof network === 'string' ? network : '' },
     },
   });

@@ -46,7 +46,7 @@ export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> 
       return fail(
         'resource_exhausted',
         `no free ${port.protocol} port in the range ${String(DYNAMIC_PORT_FIRST)}-${String(DYNAMIC_PORT_LAST)}`,
-        { details: { reason: 'sched.portRange' } },
+        { details: { taskReason: 'sched.portRange' } },
       );
     }
     taken.add(keyOf(port.protocol, publishedPort));

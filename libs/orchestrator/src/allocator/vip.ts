@@ -35,7 +35,7 @@ export function membershipsOf(
     const ingress = tx.ingressNetwork();
     if (ingress === undefined) {
       return fail('failed_precondition', 'service needs ingress network, but no ingress network is present', {
-        details: { network: 'ingress', reason: 'sched.networkMissing' },
+        details: { network: 'ingress', taskReason: 'sched.networkMissing' },
       });
     }
     memberships.push({ network: ingress, aliases: [] });
@@ -47,7 +47,7 @@ export function membershipsOf(
         continue;
       }
       return fail('failed_precondition', `network ${target} not found`, {
-        details: { network: target, reason: 'sched.networkMissing' },
+        details: { network: target, taskReason: 'sched.networkMissing' },
       });
     }
     if (isOverlay(network.spec)) {
@@ -58,7 +58,7 @@ export function membershipsOf(
   return waiting === undefined
     ? ok(memberships)
     : fail('failed_precondition', `network ${waiting.network.spec.name} has no subnet yet`, {
-        details: { network: waiting.network.spec.name, reason: 'sched.subnet' },
+        details: { network: waiting.network.spec.name, taskReason: 'sched.subnet' },
       });
 }
 
@@ -135,7 +135,7 @@ function staticAddress(
   const owner = tx.ownerOfAddress(network.id, staticIp);
   return pool === undefined || (owner !== undefined && owner.id !== service.id)
     ? fail('failed_precondition', `cannot allocate the address ${staticIp} on network ${network.spec.name}`, {
-        details: { network: network.spec.name, networkId: network.id, reason: 'sched.staticAddress' },
+        details: { network: network.spec.name, networkId: network.id, taskReason: 'sched.staticAddress' },
       })
     : ok(`${staticIp}/${pool.subnet.split('/')[1] ?? ''}`);
 }

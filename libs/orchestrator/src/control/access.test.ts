@@ -94,7 +94,11 @@ test('removes expired tokens after 30 days, or when they block a new one', () =>
   const dayMs = 86_400_000;
   const add = (name: string, days: number) =>
     store.run((tx) =>
-      createApiToken(tx, { name, role: 'viewer', sha256: name, expiresAtMs: tx.nowMs + days * dayMs }, store),
+      createApiToken(
+        tx,
+        { name, role: 'viewer', tokenSha256: name, expiresAtMs: tx.nowMs + days * dayMs },
+        store,
+      ),
     );
   const remaining = (name: string): string[] => {
     store.run((tx) => removeExpiredTokens(tx, undefined, name));

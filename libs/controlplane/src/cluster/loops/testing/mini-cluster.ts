@@ -248,6 +248,7 @@ export class MiniCluster {
           atMs: this.nowMs,
           message: next.state,
           ...(code === undefined ? {} : { reason: { code } }),
+          ...(next.state === 'failed' ? { container: { containerId: task.id, exitCode: 1 } } : {}),
           ...(next.state === 'failed' || next.state === 'rejected' ? { err: 'task: non-zero exit (1)' } : {}),
         }),
       );
