@@ -1,5 +1,6 @@
 import { isRecord } from '@skep/kernel';
-import { FILE_DIGEST_LABEL, routeOptionOf } from '@skep/model';
+import { FILE_DIGEST_LABEL } from '@skep/model';
+import { findSetting } from '@skep/model/settings';
 
 import { MASKED_VALUE } from './schemas/permission.ts';
 
@@ -47,17 +48,11 @@ function maskList(list: readonly unknown[], key: string, parent: string): unknow
   return list.map((item) => maskField(item, key, parent));
 }
 
-/** Labels that hold a command line, or a digest of the spec against which values could be guessed. */
-const SENSITIVE_LABELS: ReadonlySet<string> = new Set([
-  'skep.backup.before',
-  'skep.backup.after',
-  'com.docker.compose.config-hash',
-  FILE_DIGEST_LABEL,
-]);
+/** Labels that hold a digest of the spec, against which values could be guessed. */
+const DIGEST_LABELS: ReadonlySet<string> = new Set(['com.docker.compose.config-hash', FILE_DIGEST_LABEL]);
 
-/** A request header of a route can be a credential for its tasks. */
 const isSensitiveLabel = (name: string): boolean =>
-  SENSITIVE_LABELS.has(name) || routeOptionOf(name) === 'request-header';
+  DIGEST_LABELS.has(name) || findSetting(name)?.isSensitive === true;
 
 /** Reports whether a list filter `name=value` would confirm a guess at a masked label. */
 export function isSensitiveLabelFilter(filter: string): boolean {

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
+import { isTimeZone } from './settings/value-types.ts';
 import { DataClock } from './volume.ts';
 
 /** A directory on the current leader's host: either a network mount, or a separate directory on each manager. */
@@ -277,12 +278,3 @@ export const BackupProblem = z.object({
   message: z.string(),
 });
 export type BackupProblem = z.infer<typeof BackupProblem>;
-
-export function isTimeZone(name: string): boolean {
-  try {
-    new Intl.DateTimeFormat('en', { timeZone: name });
-    return true;
-  } catch {
-    return false;
-  }
-}

@@ -4,6 +4,7 @@ import type { Mount } from './container-spec.ts';
 import { DATA_DIRECTORIES_LABEL, dataDirectoryOf, normalizeHostPath } from './data-directories.ts';
 import { truncate, type HostRequirement } from './host-requirement.ts';
 import type { ServiceSpec } from './service.ts';
+import { SETTINGS } from './settings/registry.ts';
 import { expandTemplate } from './task-template.ts';
 import { isPluginDriver } from './volume-storage.ts';
 
@@ -35,9 +36,8 @@ function parentRequirements(source: string, { labels }: TemplateInputs): HostReq
     return [];
   }
   const what = `uses host path ${truncate(directory)} as a data directory`;
-  return [
-    { right: 'host.paths', what, path: `labels.${DATA_DIRECTORIES_LABEL}`, grants: [`data:${directory}`] },
-  ];
+  const right = SETTINGS[DATA_DIRECTORIES_LABEL].permission;
+  return [{ right, what, path: `labels.${DATA_DIRECTORIES_LABEL}`, grants: [`data:${directory}`] }];
 }
 
 /**

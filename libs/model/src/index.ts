@@ -1,7 +1,6 @@
 export { Attachment } from './attachment.ts';
 export { AutoscaleDecision, AutoscaleMetricStatus, AutoscaleStatus } from './autoscale.ts';
 export {
-  AUTOSCALE_DEFAULTS,
   AUTOSCALE_OPTIONS,
   autoscaleLabelOf,
   hasAutoscaleLabels,
@@ -31,7 +30,6 @@ export {
   SavedImage,
   SavedVolume,
   type SkippedVolume,
-  isTimeZone,
 } from './backup.ts';
 export { formatBackupDestination } from './backup-origin.ts';
 export {
@@ -96,7 +94,6 @@ export {
   DOMAIN_LABEL,
   isMiddlewareLabel,
   isRouteLabel,
-  routeOptionOf,
   parseNetwork,
   parseRoutes,
   hasImplicitPort,
@@ -215,7 +212,7 @@ export {
   overlayOptionProblem,
   parseBooleanOption,
 } from './bridge-options.ts';
-export { evenPortsOf, meshLabelProblem } from './mesh-spread.ts';
+export { evenPortsOf, unpublishedMeshPort } from './mesh-spread.ts';
 export { ObjectName, PayloadName } from './name.ts';
 export {
   DEFAULT_NETWORK_KEY_INTERVAL_MS,
@@ -259,18 +256,10 @@ export {
   IMAGE_WATCH_LABEL,
   RedeployState,
   ServiceWebhook,
-  parseWatchInterval,
   pinnedDigestOf,
   taggedNameOf,
 } from './redeploy.ts';
-export {
-  CONCURRENCY_POLICIES,
-  MANUAL_SCHEDULE,
-  SCHEDULE_DEFAULTS,
-  SCHEDULE_LABELS,
-  isAheadOfClock,
-  runsInProgress,
-} from './schedule-labels.ts';
+export { MANUAL_SCHEDULE, SCHEDULE_LABELS, isAheadOfClock, runsInProgress } from './schedule-labels.ts';
 export {
   JobRun,
   JobRunRecord,
@@ -414,7 +403,6 @@ export {
   PLUGIN_STORAGE_LABEL,
   isNetworkFileSystem,
   isPluginDriver,
-  pluginStorageProblem,
   volumeDriverProblem,
 } from './volume-storage.ts';
 export {

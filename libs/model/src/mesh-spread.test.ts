@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 import { expect, test } from 'vitest';
 
-import { evenPortsOf, meshLabelProblem } from './mesh-spread.ts';
+import { evenPortsOf, unpublishedMeshPort } from './mesh-spread.ts';
 import type { PortConfig } from './service.ts';
 
 const port = (publishedPort: number | undefined, overrides: Partial<PortConfig> = {}): PortConfig =>
@@ -27,12 +27,11 @@ test('returns each ingress port that is labelled even once, for all protocols', 
 });
 
 test.each([
-  ['even', 8080, undefined],
-  ['local', 8080, undefined],
-  ['even', undefined, undefined],
-  ['all', 8080, '"all" is not valid; use "even" or "local"'],
-  ['even', 8081, 'the service does not publish port 8080 through the routing mesh; remove the label'],
-])('the label "%s" with published port %s', (value, publishedPort, problem) => {
-  const found = meshLabelProblem({ labels: { 'skep.mesh.8080': value }, ports: [port(publishedPort)] });
-  expect(found).toEqual(problem === undefined ? undefined : { label: 'skep.mesh.8080', problem });
+  [8080, undefined],
+  [undefined, undefined],
+  [8081, '8080'],
+])('with the published port %s, the unpublished port is %s', (published, expected) => {
+  expect(unpublishedMeshPort({ labels: { 'skep.mesh.8080': 'even' }, ports: [port(published)] })).toBe(
+    expected,
+  );
 });

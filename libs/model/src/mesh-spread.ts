@@ -1,10 +1,5 @@
 import type { PortConfig } from './service.ts';
 
-/**
- * The service label `skep.mesh.<published port>` selects how the routing mesh balances a port. `local`, the default,
- * prefers tasks on the node that received the connection; `even` uses all tasks equally. It is a label because Docker
- * clients and stack files would drop a custom field.
- */
 const PREFIX = 'skep.mesh.';
 
 interface LabelsAndPorts {
@@ -20,28 +15,12 @@ export function evenPortsOf({ labels = {}, ports }: LabelsAndPorts): number[] {
   return [...new Set(published)].filter((port) => port > 0 && labels[`${PREFIX}${String(port)}`] === 'even');
 }
 
-/** Returns the first invalid `skep.mesh.*` label, with the reason. */
-export function meshLabelProblem({
-  labels = {},
-  ports,
-}: LabelsAndPorts): { readonly label: string; readonly problem: string } | undefined {
-  const ingressPorts = ports.filter(isIngress);
+/** Returns the port of a `skep.mesh.*` label that the routing mesh does not publish. */
+export function unpublishedMeshPort({ labels = {}, ports }: LabelsAndPorts): string | undefined {
+  const published = ports.filter(isIngress).map(({ publishedPort = 0 }) => String(publishedPort));
+  const labelled = Object.keys(labels).flatMap((key) =>
+    key.startsWith(PREFIX) ? key.slice(PREFIX.length) : [],
+  );
   // A label may refer to a port that the allocator assigns later.
-  const hasDynamicPort = ingressPorts.some(({ publishedPort = 0 }) => publishedPort === 0);
-  for (const [label, value] of Object.entries(labels)) {
-    if (!label.startsWith(PREFIX)) {
-      continue;
-    }
-    if (value !== 'even' && value !== 'local') {
-      return { label, problem: `"${value}" is not valid; use "even" or "local"` };
-    }
-    const port = label.slice(PREFIX.length);
-    if (!hasDynamicPort && !ingressPorts.some(({ publishedPort }) => String(publishedPort) === port)) {
-      return {
-        label,
-        problem: `the service does not publish port ${port} through the routing mesh; remove the label`,
-      };
-    }
-  }
-  return undefined;
+  return published.includes('0') ? undefined : labelled.find((port) => !published.includes(port));
 }

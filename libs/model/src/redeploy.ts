@@ -1,31 +1,10 @@
 import { z } from 'zod';
 
-import { fail, ok, parseDurationMs, type Result } from '@skep/kernel';
-
 import { objectMetaShape } from './meta.ts';
 import { StackGitOwner } from './stack-git.ts';
 
 /** The service label that enables the image watch. Its value is the poll interval, or `off`. */
 export const IMAGE_WATCH_LABEL = 'skep.image.watch';
-
-const INTERVAL_MS_MIN = 60_000;
-const INTERVAL_MS_MAX = 7 * 24 * 3_600_000;
-
-/** Parses the value of {@link IMAGE_WATCH_LABEL}. Returns the interval in milliseconds, or undefined if the watch is off. */
-export function parseWatchInterval(text: string | undefined): Result<number | undefined> {
-  if (text === undefined || text === 'off') {
-    return ok(undefined);
-  }
-  const parsed = parseDurationMs(text);
-  if (parsed.ok && parsed.value >= INTERVAL_MS_MIN && parsed.value <= INTERVAL_MS_MAX) {
-    return ok(parsed.value);
-  }
-  const reason = parsed.ok ? 'is out of range' : 'is not a duration';
-  return fail(
-    'invalid_argument',
-    `"${text.slice(0, 64)}" ${reason}; use an interval from 1m to 7d, such as 5m`,
-  );
-}
 
 /**
  * Returns an image reference as `name:tag`, without its digest. The tag is `tag`, or else that of the reference, which

@@ -95,19 +95,19 @@ describe('parseRoutes', () => {
   });
 
   test.each([
-    ['port', '0', 'not a port'],
-    ['port', '65536', 'not a port'],
-    ['port', '80\nbind :22', 'not a port'],
-    ['protocol', 'grpc', 'use http, h2c, https, passthrough'],
-    ['sticky', 'ture', 'use true, false'],
+    ['port', '0', 'use a port'],
+    ['port', '65536', 'use a port'],
+    ['port', '80\nbind :22', 'use a port'],
+    ['protocol', 'grpc', 'use "http", "h2c", "https" or "passthrough"'],
+    ['sticky', 'ture', 'use "true" or "false"'],
     ['allow', '10.0.0.0/33', 'not an IP address'],
     ['allow', ' ', 'list between'],
-    ['max-body', '0', 'out of range'],
-    ['timeout', '30', 'not a valid duration'],
-    ['timeout', '2d', 'out of range'],
+    ['max-body', '0', 'a size above 0'],
+    ['timeout', '30', 'use a duration'],
+    ['timeout', '2d', 'from 1ms to 24h'],
     ['basic-auth', 'ann:hunter2', 'name of a secret'],
-    ['stiky', 'true', 'did you mean sticky?'],
-    ['constructor', 'true', 'unknown option'],
+    ['stiky', 'true', 'did you mean skep.domain.sticky?'],
+    ['constructor', 'true', 'unknown label; see'],
   ])('rejects %s=%j', (option, value, problem) => {
     expect(parseRoutes({ labels: withOption(option, value) })).toEqual({
       ok: false,

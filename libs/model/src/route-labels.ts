@@ -1,81 +1,34 @@
-import { closest, didYouMean } from '@skep/kernel/closest';
 import { ok, type Result } from '@skep/kernel/errors';
-import { parseBytes, parseDurationMs } from '@skep/kernel/units';
 
-import { formatDomain, isWildcardHost, parseDomain, parseHostName } from './domain-name.ts';
+import { formatDomain, isWildcardHost } from './domain-name.ts';
 import { nonHttpProtocolOf } from './non-http-ports.ts';
 import { ROUTE_CERTIFICATES, ROUTE_PROTOCOLS, claimedDomainsOf } from './route-basics.ts';
-import { HEADER_OPTIONS, withHeader } from './route-headers.ts';
-import { MIDDLEWARE_OPTIONS, forwardAuthProblemOf } from './route-middleware.ts';
-import {
-  field,
-  flag,
-  invalid,
-  listOf,
-  oneOf,
-  parseNetwork,
-  quoted,
-  type OptionParser,
-} from './route-values.ts';
 import type { Route, RouteProtocol } from './route.ts';
 import type { PortConfig } from './service.ts';
+import { valueProblem } from './settings/labels.ts';
+import { HEADER_OPTIONS, withHeader } from './settings/route-headers.ts';
+import { MIDDLEWARE_SETTINGS, ROUTE_SETTINGS } from './settings/route-settings.ts';
+import { parseNetwork } from './settings/route-types.ts';
+import { invalid } from './settings/value-types.ts';
 
 export { HEADER_OPTIONS, ROUTE_CERTIFICATES, ROUTE_PROTOCOLS, parseNetwork };
 
 /**
  * The service label that lists the domains of a route. `skep.domain.OPTION` sets an option, and `skep.domain-NAME` starts
- * another route. These are labels because Docker clients and stack files would drop a custom field.
+ * another route.
  */
 export const DOMAIN_LABEL = 'skep.domain';
 
 const ROUTE_LABEL = /^skep\.domain(?:-([^.]*))?(?:\.(.*))?$/s;
 const ROUTE_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
 const ROUTES_MAX = 32;
-const TIMEOUT_MAX_MS = 86_400_000;
+const FIELDS = new Map(Object.entries(ROUTE_SETTINGS));
 
-function port(text: string): Result<number> {
-  return /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535
-    ? ok(Number(text))
-    : invalid(`${quoted(text)} is not a port; use the container's port, from 1 to 65535`);
-}
-
-function size(text: string): Result<number> {
-  const bytes = parseBytes(text);
-  return !bytes.ok || (bytes.value > 0 && Number.isSafeInteger(bytes.value))
-    ? bytes
-    : invalid(`${quoted(text)} is out of range; remove the label to allow any size`);
-}
-
-function timeout(text: string): Result<number> {
-  const ms = parseDurationMs(text);
-  if (!ms.ok) {
-    return ms;
-  }
-  return ms.value >= 1 && ms.value <= TIMEOUT_MAX_MS
-    ? ok(Math.round(ms.value))
-    : invalid(`${quoted(text)} is out of range; use 1ms to 24h`);
-}
-
-const OPTIONS = {
-  port: field('port', port),
-  protocol: field('protocol', oneOf(ROUTE_PROTOCOLS)),
-  certificate: field('certificate', oneOf(ROUTE_CERTIFICATES)),
-  'redirect-from': field('redirectFrom', listOf(parseHostName)),
-  'allow-http': field('allowHttp', flag),
-  'strip-prefix': field('stripPrefix', flag),
-  sticky: field('sticky', flag),
-  allow: field('allow', listOf(parseNetwork)),
-  'basic-auth': field('basicAuth', (text) =>
-    /^[\w./-]{1,255}$/.test(text) ? ok(text) : invalid('use the name of a secret, not a user and password'),
-  ),
-  'max-body': field('maxBodyBytes', size),
-  timeout: field('timeoutMs', timeout),
-  'access-log': field('accessLog', flag),
-  ...MIDDLEWARE_OPTIONS,
-} as const satisfies Record<string, OptionParser>;
-
-export type RouteOption = keyof typeof OPTIONS;
-export const ROUTE_OPTIONS: readonly RouteOption[] = Object.keys(OPTIONS) as RouteOption[];
+type OptionOf<Label> = Label extends `skep.domain.${infer Option}` ? Option : never;
+export type RouteOption = OptionOf<keyof typeof ROUTE_SETTINGS>;
+export const ROUTE_OPTIONS = [...FIELDS.keys()].flatMap(
+  (label) => routeOptionOf(label) ?? [],
+) as RouteOption[];
 
 /** The options that apply to a passthrough route. The others need to read HTTP. */
 const PASSTHROUGH_OPTIONS: readonly string[] = ['port', 'protocol', 'allow', 'proxy-protocol'];
@@ -90,14 +43,14 @@ export function isRouteLabel(label: string): boolean {
 }
 
 /** Returns the option that a label sets, without the name of a header. */
-export function routeOptionOf(label: string): string | undefined {
+function routeOptionOf(label: string): string | undefined {
   return ROUTE_LABEL.exec(label)?.[2]?.split('.')[0];
 }
 
 /** Whether a label sets a field of `RouteMiddleware`. */
 export function isMiddlewareLabel(label: string): boolean {
   const option = routeOptionOf(label) ?? '';
-  return Object.hasOwn(MIDDLEWARE_OPTIONS, option) || HEADER_OPTIONS.some((each) => each === option);
+  return routeLabelOf('', option) in MIDDLEWARE_SETTINGS || HEADER_OPTIONS.some((each) => each === option);
 }
 
 /** The parts of a service spec that determine its routes. */
@@ -149,8 +102,7 @@ function parseRoute(
 ): ParsedRoutes {
   const options: Partial<Route> = {};
   for (const [option, text] of values) {
-    const parsed =
-      option === undefined ? field('domains', listOf(parseDomain))(text) : parseOption(option, text, options);
+    const parsed = parseOption(name, option, text, options);
     if (!parsed.ok) {
       return problemIn(routeLabelOf(name, option), parsed.error.message);
     }
@@ -188,18 +140,19 @@ function parseRoute(
   return contradictionIn(route) ?? { ok: true, routes: [route] };
 }
 
-function parseOption(option: string, text: string, earlier: Partial<Route>): Result<Partial<Route>> {
-  const header = HEADER_OPTIONS.find((each) => `${option}.`.startsWith(`${each}.`));
-  if (header !== undefined) {
-    return withHeader(earlier, header, option.slice(header.length + 1), text);
+function parseOption(
+  name: string,
+  option: string | undefined,
+  text: string,
+  earlier: Partial<Route>,
+): Result<Partial<Route>> {
+  const setting = FIELDS.get(routeLabelOf('', option));
+  if (setting !== undefined) {
+    const parsed = setting.type.parse(text);
+    return parsed.ok ? ok(parsed.value === undefined ? {} : { [setting.field]: parsed.value }) : parsed;
   }
-  const known = ROUTE_OPTIONS.find((each) => each === option);
-  if (known !== undefined) {
-    return OPTIONS[known](text);
-  }
-  const names = [...ROUTE_OPTIONS, ...HEADER_OPTIONS];
-  const suggestion = didYouMean(closest(option.split('.')[0] ?? '', names).slice(0, 1));
-  return invalid(`unknown option; ${suggestion ?? `use ${names.join(', ')}`}`);
+  const problem = valueProblem(routeLabelOf(name, option), text);
+  return problem === undefined ? withHeader(earlier, option ?? '', text) : invalid(problem);
 }
 
 function onlyTargetPort({ endpoint }: RouteSource): number | undefined {
@@ -247,6 +200,27 @@ function contradictionIn(route: Route): ParsedRoutes | undefined {
   }
   const problem = forwardAuthProblemOf(route);
   return problem && problemIn(routeLabelOf(name, problem[0]), problem[1]);
+}
+
+/** Returns the option that makes a route's forward authentication unusable, and the reason. */
+function forwardAuthProblemOf(route: Route): readonly [option: string, problem: string] | undefined {
+  const { forwardAuth, forwardAuthPath, forwardAuthHeaders } = route;
+  if (forwardAuth === undefined) {
+    const option = forwardAuthPath === undefined ? 'forward-auth-headers' : 'forward-auth-path';
+    return (forwardAuthPath ?? forwardAuthHeaders) === undefined
+      ? undefined
+      : [option, 'the route has no forward authentication; set forward-auth, or remove the label'];
+  }
+  if (forwardAuthPath === undefined) {
+    // There is no default, because a sign-in page at `/` would admit everyone with its status 200.
+    return [
+      'forward-auth',
+      'also set forward-auth-path to the path that checks requests, such as /oauth2/auth',
+    ];
+  }
+  return claimedDomainsOf(route).map(formatDomain).includes(forwardAuth)
+    ? ['forward-auth', 'a route cannot authenticate itself; use a domain of the authentication service']
+    : undefined;
 }
 
 function duplicateIn(routes: readonly Route[]): ParsedRoutes | undefined {

@@ -10,11 +10,6 @@ export const SCHEDULE_LABELS = {
 /** The schedule of a job that runs only on request. */
 export const MANUAL_SCHEDULE = 'manual';
 
-export const CONCURRENCY_POLICIES = ['allow', 'forbid', 'replace'] as const;
-
-/** The values of absent labels. There is no default timeout, because it could interrupt a long backup. */
-export const SCHEDULE_DEFAULTS = { timeZone: 'UTC', concurrency: 'forbid', deadline: '1h' } as const;
-
 /** A last tick that is further in the future than this was recorded with a wrong clock. */
 const CLOCK_AHEAD_MS = 600_000;
 

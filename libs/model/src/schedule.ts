@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
-import { CONCURRENCY_POLICIES } from './schedule-labels.ts';
+import { CONCURRENCY_POLICIES } from './settings/registry.ts';
 import { TaskState } from './task-state.ts';
 
 /** The schedule labels of a job, parsed and with their defaults. */

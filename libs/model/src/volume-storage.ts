@@ -32,14 +32,6 @@ export function volumeDriverProblem(driver: string): string | undefined {
     : `volume driver ${quoted} is not a valid name; use up to 100 letters, digits, "_", "." and "-"`;
 }
 
-/** Returns why the value of {@link PLUGIN_STORAGE_LABEL} is invalid. */
-export function pluginStorageProblem(labels: Labels | undefined): string | undefined {
-  const value = labels?.[PLUGIN_STORAGE_LABEL];
-  return value === undefined || ['shared', 'node', 'directory'].includes(value)
-    ? undefined
-    : `label ${PLUGIN_STORAGE_LABEL} must be shared, node or directory, not ${JSON.stringify(value.slice(0, 60))}`;
-}
-
 /** Whether a label is present and not switched off. */
 export function isLabelSet(labels: Labels | undefined, name: string): boolean {
   const value = labels?.[name];

@@ -114,6 +114,8 @@ export { hasRunningDependents } from './reconciler/reconcile-stopped.ts';
 export { recordWait, blockingDependency, dependencyHold } from './reconciler/start-order.ts';
 export type { PendingScaleUp, ReconcileInput, TaskPlan } from './reconciler/task-plan.ts';
 export { runSchedule } from './schedules/run-schedule.ts';
+export { scheduleSettingsOf } from './schedules/settings.ts';
+export { specChange } from './tasks/spec-change.ts';
 export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
 export { isActive } from './tasks/slot.ts';

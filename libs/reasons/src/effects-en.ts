@@ -39,8 +39,8 @@ export const effectsEn = {
   'manualJob.on': 'The job will run only on request.',
   'manualJob.changed': 'The settings for runs on request will change.',
   'manualJob.off': 'The job will no longer run on request.',
-  'imageWatch.on': 'The image watch will be turned on, and check every {interval}.',
-  'imageWatch.changed': 'The image watch will check every {interval}.',
+  'imageWatch.on': 'The image watch will be turned on, and check every {value}.',
+  'imageWatch.changed': 'The image watch will check every {value}.',
   'imageWatch.off': 'The image watch will be turned off.',
   'beforeBackup.on': 'A command will run before each backup.',
   'beforeBackup.changed': 'The command before each backup will change.',
@@ -48,4 +48,7 @@ export const effectsEn = {
   'afterBackup.on': 'A command will run after each backup.',
   'afterBackup.changed': 'The command after each backup will change.',
   'afterBackup.off': 'The command after each backup will no longer run.',
+  'setting.on': 'The setting {name} will be "{value}".',
+  'setting.changed': 'The setting {name} will change to "{value}".',
+  'setting.off': 'The setting {name} will return to its default.',
 } as const;

@@ -41,8 +41,8 @@ export const effectsFr = {
   'manualJob.on': 'Le job ne s’exécutera que sur demande.',
   'manualJob.changed': 'Les paramètres des exécutions sur demande seront modifiés.',
   'manualJob.off': 'Le job ne s’exécutera plus sur demande.',
-  'imageWatch.on': 'La surveillance de l’image sera activée (intervalle : {interval}).',
-  'imageWatch.changed': 'L’intervalle de surveillance de l’image passera à {interval}.',
+  'imageWatch.on': 'La surveillance de l’image sera activée (intervalle : {value}).',
+  'imageWatch.changed': 'L’intervalle de surveillance de l’image passera à {value}.',
   'imageWatch.off': 'La surveillance de l’image sera désactivée.',
   'beforeBackup.on': 'Une commande s’exécutera avant chaque sauvegarde.',
   'beforeBackup.changed': 'La commande précédant chaque sauvegarde sera modifiée.',
@@ -50,4 +50,7 @@ export const effectsFr = {
   'afterBackup.on': 'Une commande s’exécutera après chaque sauvegarde.',
   'afterBackup.changed': 'La commande suivant chaque sauvegarde sera modifiée.',
   'afterBackup.off': 'La commande suivant chaque sauvegarde ne s’exécutera plus.',
+  'setting.on': 'Le paramètre {name} vaudra « {value} ».',
+  'setting.changed': 'Le paramètre {name} passera à « {value} ».',
+  'setting.off': 'Le paramètre {name} reprendra sa valeur par défaut.',
 } as const;

@@ -6,6 +6,7 @@ import { keyValues } from '../flags/parse.ts';
 import { print, printList, shortId, type ListOptions } from '../terminal/output.ts';
 import { collect, type Command } from './command.ts';
 import { toQuery } from './filters.ts';
+import { parseLabels } from './labels.ts';
 import { registerRotateKeys } from './network-keys.ts';
 
 const FILTERS = ['name', 'id', 'label'];
@@ -102,7 +103,7 @@ export function toSpec(name: string, options: CreateOptions): NetworkSpec {
     ...(options.attachable === true ? { attachable: true } : {}),
     ...(options.ingress === true ? { ingress: true } : {}),
     ...(options.opt === undefined ? {} : { driverOpts: keyValues(options.opt) }),
-    ...(options.label === undefined ? {} : { labels: keyValues(options.label) }),
+    ...(options.label === undefined ? {} : { labels: parseLabels(options.label, 'network') }),
     ...(configs.length === 0 ? {} : { ipam: { configs } }),
   };
 }

@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
-import { isAutoscaleLabel, type AutoscaleDecision, type Service, type ServiceSpec } from '@skep/model';
+import type { AutoscaleDecision, Service, ServiceSpec } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
@@ -18,21 +18,12 @@ import { changedFromOf, invalidField } from './env.ts';
  * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
  */
 export function assertAutoscale(tx: ReadTx, spec: ServiceSpec, before: ServiceSpec | undefined): void {
-  const misplaced = Object.keys(spec.task.container.labels ?? {}).find(
-    (label) => isAutoscaleLabel(label) && before?.task.container.labels?.[label] === undefined,
-  );
-  if (misplaced !== undefined) {
-    throw invalidField(
-      'task.container.labels',
-      `label ${misplaced} has no effect on a container; set it on the service, with --label or under deploy.labels`,
-    );
-  }
   const setting = autoscaleSettingOf(spec);
   if (setting.type === 'off' || (before !== undefined && isDeepEqual(setting, autoscaleSettingOf(before)))) {
     return;
   }
   if (setting.type === 'invalid') {
-    throw invalidField('labels', `label ${setting.label}: ${setting.reason}`);
+    throw invalidField(`labels.${setting.label}`, `label ${setting.label}: ${setting.reason}`);
   }
   assertManagersSupport(tx, 'autoscaling', 'autoscaled services');
 }

@@ -4,7 +4,7 @@ import { PEER_DISCOVERY_LABEL, levelOf, type Service, type ServiceSpec } from '@
 
 import { demandOf } from '../scheduler/demand.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
-import { assertPeerDiscovery } from './peer-discovery-label.ts';
+import { resolveServiceSpec } from './service-spec.ts';
 
 const labels = (value: string) => ({ [PEER_DISCOVERY_LABEL]: value });
 const specOf = (value: string, target = 'backend'): ServiceSpec =>
@@ -18,7 +18,7 @@ test.each([
     aSpec('db', { task: { container: { image: 'db', labels: labels('true') } } }),
   ],
 ])('rejects the label: %s', (message, spec) => {
-  expect(() => assertPeerDiscovery(new TestStore().view, spec)).toThrow(message);
+  expect(() => resolveServiceSpec(new TestStore().view, spec)).toThrow(message);
 });
 
 test.each([
@@ -26,7 +26,6 @@ test.each([
   ['false', 0],
 ])('the value %s needs agents of level %i', (value, level) => {
   const spec = specOf(value);
-  assertPeerDiscovery(new TestStore().view, spec);
   expect(demandOf(new TestStore().view, { id: 's', spec } as Service, { spec: spec.task }).sessionLevel).toBe(
     level,
   );

@@ -140,7 +140,7 @@ test('a write of the redeploy state does not invalidate the version that a clien
 });
 
 test.each<[ServiceSpec, RegExp]>([
-  [watched('5'), /label skep.image.watch: "5" is not a duration; use an interval/],
+  [watched('5'), /label skep.image.watch: "5" is not valid; use a duration from 1m to 7d/],
   [watched('5m', 'app@sha256:a'), /has a digest but no tag to watch; add a tag/],
   [
     aSpec('web', { task: { container: { image: 'app', labels: { [IMAGE_WATCH_LABEL]: '5m' } } } }),

@@ -25,14 +25,6 @@ const isSameSchedule = (a: Labels, b: Labels): boolean =>
  * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
  */
 export function assertSchedule(tx: ReadTx, spec: ServiceSpec, before: Service | undefined): void {
-  const { labels } = spec.task.container;
-  const [misplaced] = Object.keys(scheduleLabelsOf(labels));
-  if (misplaced !== undefined && !isSameSchedule(labels, before?.spec.task.container.labels)) {
-    throw invalidField(
-      'task.container.labels',
-      `label ${misplaced} has no effect on a container; set it on the service, with --label or under deploy.labels`,
-    );
-  }
   if (isSameSchedule(spec.labels, before?.spec.labels)) {
     return;
   }

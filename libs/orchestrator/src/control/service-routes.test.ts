@@ -34,7 +34,7 @@ const ACCEPTED = 'not refused';
 describe('domains of services', () => {
   test('an invalid label is rejected with its name', () => {
     expect(storeWith().create(withDomain('a', 'a.test', { 'skep.domain.port': 'http' }))).toMatch(
-      /^invalid_argument: label skep\.domain\.port: "http" is not a port/,
+      /^invalid_argument: label skep\.domain\.port: "http" is not valid; use a port/,
     );
   });
 

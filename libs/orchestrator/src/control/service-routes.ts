@@ -7,7 +7,6 @@ import {
   identityHeadersOf,
   isMiddlewareLabel,
   isPredefinedNetwork,
-  isRouteLabel,
   parseRoutes,
   proxySettingsOf,
   routeLabelOf,
@@ -52,13 +51,6 @@ export function assertRouteLabels(spec: ServiceSpec): void {
   const parsed = parseRoutes(spec);
   if (!parsed.ok) {
     throw invalidLabel(parsed.label, parsed.problem);
-  }
-  const misplaced = Object.keys(spec.task.container.labels ?? {}).find(isRouteLabel);
-  if (misplaced !== undefined && parsed.routes.length === 0) {
-    throw invalidField(
-      `task.container.labels.${misplaced}`,
-      `${misplaced} has no effect as a container label; make it a service label (deploy.labels in a Compose file)`,
-    );
   }
 }
 

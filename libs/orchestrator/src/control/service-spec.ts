@@ -1,6 +1,5 @@
 import { SwarmError, isDeepEqual } from '@skep/kernel';
 import {
-  REBALANCE_LABEL,
   hasCustomConfinement,
   hasTmpfsOptions,
   addressesOverlap,
@@ -8,9 +7,7 @@ import {
   isPredefinedNetwork,
   ignoredEndpointOptions,
   logDriverProblem,
-  meshLabelProblem,
   parseConstraints,
-  pluginStorageProblem,
   retainedSpecs,
   volumeDriverProblem,
   type NetworkAttachmentConfig,
@@ -19,29 +16,25 @@ import {
   type ServiceSpec,
   type TaskSpec,
 } from '@skep/model';
+import { volumeLabelError } from '@skep/model/settings';
 import type { ReadTx } from '@skep/store';
 
 import { hasIpv6HostAddress, hasStaticPort, hostModePorts, needsIngress } from '../allocator/ports.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { specsHoldingPorts } from '../tasks/good-revision.ts';
-import { assertAtMostOnce } from './at-most-once-label.ts';
 import { assertAutoscale } from './autoscale.ts';
-import { assertBooleanLabel } from './boolean-label.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
-import { assertImageWatch } from './image-watch-label.ts';
-import { assertNewerRules, skepLabelsOf, type NewerRule } from './newer-rules.ts';
+import { assertNewerRules, type NewerRule } from './newer-rules.ts';
 import { originalNameOf } from './payload-versions.ts';
-import { assertPeerDiscovery } from './peer-discovery-label.ts';
 import { assertPreStart } from './pre-start-checks.ts';
 import { assertPortsNotReserved } from './reserved-ports.ts';
 import { resolveNetwork } from './resolve.ts';
 import { assertSchedule } from './schedule-labels.ts';
 import { assertSecretVariables } from './secret-variables.ts';
-import { assertRouteLabels, assertRoutes } from './service-routes.ts';
-import { assertTrafficLabels } from './service-traffic.ts';
+import { assertRoutes } from './service-routes.ts';
+import { assertSettings, settingRules } from './service-settings.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
-import { assertUpdateDeadline } from './update-deadline-label.ts';
 
 /**
  * Validates a service spec beyond its schema, and resolves its references: networks to IDs, secrets and configs to ID
@@ -77,7 +70,9 @@ export function resolveServiceSpec(
     assertManagersSupport(tx, 'storedContainerOptions', 'image mounts');
   }
   const retained = stored === undefined ? [] : retainedSpecs(stored);
-  assertNewerRules(newerRules(tx, stored?.spec), spec, isRollback === true ? [spec] : retained);
+  const accepted = isRollback === true ? [spec] : retained;
+  assertSettings(spec, accepted);
+  assertNewerRules(newerRules(tx, stored?.spec), spec, accepted);
   assertPortsFree(tx, spec, ownId);
   assertPortsNotReserved(tx, spec, stored?.spec);
   if (needsIngress(spec) && tx.ingressNetwork() === undefined) {
@@ -96,16 +91,6 @@ export function resolveServiceSpec(
 }
 
 function newerRules(tx: ReadTx, stored: ServiceSpec | undefined): NewerRule[] {
-  const labelRules: NewerRule['assert'][] = [
-    assertMeshLabels,
-    (spec) => assertPeerDiscovery(tx, spec),
-    (spec) => assertTrafficLabels(tx, spec, stored),
-    (spec) => assertAtMostOnce(tx, spec, stored),
-    (spec) => assertUpdateDeadline(spec, stored),
-    (spec) => assertBooleanLabel(REBALANCE_LABEL, spec, stored),
-    (spec) => assertImageWatch(tx, spec, stored),
-    assertRouteLabels,
-  ];
   return [
     {
       input: ({ task }) => task.container.mounts,
@@ -118,7 +103,7 @@ function newerRules(tx: ReadTx, stored: ServiceSpec | undefined): NewerRule[] {
       input: ({ task }) => task.networks?.flatMap(({ driverOpts }) => ignoredEndpointOptions(driverOpts)),
       assert: ({ task }) => assertEndpointOptions(task),
     },
-    ...labelRules.map((assert) => ({ input: skepLabelsOf, assert })),
+    ...settingRules(tx, stored),
   ];
 }
 
@@ -144,7 +129,7 @@ function assertVolumeDrivers(task: TaskSpec, stored: TaskSpec | undefined): void
     const path = `task.container.mounts[${String(index)}].volume`;
     const isStored = stored?.container.mounts?.some((mount) => isDeepEqual(mount.volume, volume)) === true;
     const driverProblem = volumeDriverProblem(volume?.driver?.name ?? '');
-    const problem = driverProblem ?? pluginStorageProblem(volume?.labels);
+    const problem = driverProblem ?? volumeLabelError(volume?.labels);
     if (problem !== undefined && !isStored) {
       throw invalidField(`${path}.${driverProblem === undefined ? 'labels' : 'driver.name'}`, problem);
     }
@@ -238,13 +223,6 @@ function assertPorts(spec: ServiceSpec): void {
     }
     seen.push(port);
   });
-}
-
-function assertMeshLabels(spec: ServiceSpec): void {
-  const found = meshLabelProblem({ labels: spec.labels, ports: spec.endpoint?.ports ?? [] });
-  if (found !== undefined) {
-    throw invalidField('labels', `label ${found.label}: ${found.problem}`);
-  }
 }
 
 /** An ingress port conflicts with any use of that port by another service. Services may share a host-mode port. */

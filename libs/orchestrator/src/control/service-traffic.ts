@@ -1,9 +1,7 @@
 import { defined } from '@skep/kernel';
 import {
-  EXPOSE_LABEL,
   LISTENING_PORTS_MAX,
   PORT_READINESS_LABEL,
-  exposedPortOf,
   isServingTask,
   routeLabelOf,
   routesOf,
@@ -14,9 +12,9 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { isAllocationOf } from '../allocator/ports.ts';
-import { assertManagersSupport, canHandOverDomains } from '../nodes/manager-level.ts';
+import { canHandOverDomains } from '../nodes/manager-level.ts';
 import { prefersStartFirst } from '../routes/default-order.ts';
-import { TAKEOVER_LABEL, nextHandover } from '../routes/domain-handover.ts';
+import { nextHandover } from '../routes/domain-handover.ts';
 import { tcpPortsOf } from '../routes/expected-ports.ts';
 import {
   portTargetOf,
@@ -27,25 +25,7 @@ import {
 } from '../routes/task-targets.ts';
 import { hasReleaseFailed } from '../tasks/good-revision.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
-import { assertBooleanLabel } from './boolean-label.ts';
 import { invalidField } from './env.ts';
-
-/** Validates the labels for port readiness, exposed ports and takeovers. A stored value passes. */
-export function assertTrafficLabels(tx: ReadTx, spec: ServiceSpec, stored: ServiceSpec | undefined): void {
-  assertBooleanLabel(PORT_READINESS_LABEL, spec, stored);
-  const isNew = (label: string): boolean =>
-    ![undefined, stored?.labels?.[label]].includes(spec.labels?.[label]);
-  if (isNew(EXPOSE_LABEL) && exposedPortOf(spec) === undefined) {
-    const text = JSON.stringify(spec.labels?.[EXPOSE_LABEL]?.slice(0, 80));
-    throw invalidField(
-      `labels.${EXPOSE_LABEL}`,
-      `label ${EXPOSE_LABEL}: ${text} is not a TCP port; use one port from 1 to 65535`,
-    );
-  }
-  if (isNew(TAKEOVER_LABEL)) {
-    assertManagersSupport(tx, 'domainHandovers', 'domain takeovers');
-  }
-}
 
 /** Returns the fields that follow from the domains of a new service, or of the next spec of `before`. */
 export function trafficFields(

@@ -140,12 +140,12 @@ test.each([
   ['', '2030-01-01T00:00:00', 'is not a cron expression'],
   ['', '0 0 0 1 1 * 2030', 'is not a cron expression'],
   ['', '0 0 30 2 *', 'never matches'],
-  ['.timezone', 'Mars/Olympus', 'is not a time zone'],
-  ['.timezone', '+02:00', 'is not a time zone'],
-  ['.concurrency', 'queue', 'use allow, forbid or replace'],
+  ['.timezone', 'Mars/Olympus', 'use a time zone'],
+  ['.timezone', '+02:00', 'use a time zone'],
+  ['.concurrency', 'queue', 'use "allow", "forbid" or "replace"'],
   ['.deadline', '1s', 'from 5s to 30d'],
-  ['.timeout', 'long', 'is not a duration'],
-  ['.timeZone', 'UTC', 'is unknown'],
+  ['.timeout', 'long', 'use a duration'],
+  ['.timeZone', 'UTC', 'did you mean skep.schedule.timezone?'],
 ])('rejects skep.schedule%s=%s', (suffix, value, message) => {
   expect(
     scheduleLabelProblem({ 'skep.schedule': '@daily', [`skep.schedule${suffix}`]: value })?.message,

@@ -53,11 +53,6 @@ export function labelWarnings(_index: VolumeIndex, service: Service): VolumeWarn
           `${JSON.stringify(path.slice(0, 200))} in the label ${DATA_DIRECTORIES_LABEL} ${problem}, so it is ignored; list the host paths of bind mounts, separated by commas`,
         ];
   });
-  if (service.spec.task.container.labels?.[DATA_DIRECTORIES_LABEL] !== undefined) {
-    texts.push(
-      `${DATA_DIRECTORIES_LABEL} has no effect as a container label; set it with --label, or under deploy.labels`,
-    );
-  }
   return texts.map((text) => warning('directory_label', service, text));
 }
 

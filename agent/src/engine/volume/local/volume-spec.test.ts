@@ -20,7 +20,7 @@ test.each([
   ['../up', {}, 'includes invalid characters'],
   ['x'.repeat(256), {}, 'volume name is too long, it has 256 characters; use at most 255'],
   ['data', { driver: 'rexray/ebs' }, 'volume driver "rexray/ebs" is a managed plugin'],
-  ['data', { driver: 'lvm', labels: { 'skep.plugin.storage': 'x' } }, 'must be shared, node or directory'],
+  ['data', { driver: 'lvm', labels: { 'skep.plugin.storage': 'x' } }, 'use "shared", "node" or "directory"'],
   ['data', { options: { colour: 'red' } }, 'create data: invalid option: "colour"'],
   ['data', { options: { type: 'tmpfs' } }, 'create data: missing required option: "device"'],
   ['data', { options: { device: '/a' } }, 'create data: missing required option: "type"'],

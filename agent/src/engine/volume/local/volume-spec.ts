@@ -1,5 +1,6 @@
 import { SwarmError } from '@skep/kernel';
-import { PLUGIN_STORAGE_LABEL, isPluginDriver, pluginStorageProblem, volumeDriverProblem } from '@skep/model';
+import { PLUGIN_STORAGE_LABEL, isPluginDriver, volumeDriverProblem } from '@skep/model';
+import { volumeLabelError } from '@skep/model/settings';
 import type { VolumeSpec } from '../../api/volume-api.ts';
 import { hasOptions } from './host-volumes.ts';
 import type { VolumeOptions } from './mount-options.ts';
@@ -22,7 +23,7 @@ export function checkVolumeSpec(name: string, spec: VolumeSpec): void {
   checkName(name);
   const invalid = (reason: string): SwarmError =>
     new SwarmError('invalid_argument', `create ${name}: ${reason}`);
-  const problem = volumeDriverProblem(driver) ?? pluginStorageProblem(spec.labels);
+  const problem = volumeDriverProblem(driver) ?? volumeLabelError(spec.labels);
   if (problem !== undefined) {
     throw invalid(problem);
   }

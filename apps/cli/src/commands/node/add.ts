@@ -3,7 +3,6 @@ import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { keyValues } from '../../flags/parse.ts';
 import { addHost, stepError, type AddPlan } from '../../hosts/add-host.ts';
 import { hostConnector } from '../../hosts/connect-host.ts';
 import { summarizeFailures, type HostFailure } from '../../hosts/host-failures.ts';
@@ -13,6 +12,7 @@ import type { SshHost } from '../../hosts/ssh.ts';
 import { note, printRaw, type ListOptions } from '../../terminal/output.ts';
 import { promptSecret } from '../../terminal/prompts.ts';
 import { collect, type Command } from '../command.ts';
+import { parseLabels } from '../labels.ts';
 import { printNodes, warnOnEvenManagers } from './list.ts';
 
 interface AddOptions extends ListOptions {
@@ -134,7 +134,7 @@ async function planFor(connection: Connection, options: AddOptions): Promise<Add
     nodeIds: new Set(nodes.items.map(({ id }) => id)),
     token: tokens[role],
     role,
-    labels: keyValues(options.label),
+    labels: parseLabels(options.label, 'node'),
     availability: options.availability,
     advertiseAddr: options.advertiseAddr,
     start: options.startCommand,

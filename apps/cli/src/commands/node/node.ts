@@ -1,7 +1,6 @@
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { keyValues } from '../../flags/parse.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { note, noteWarnings, print, type ListOptions } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
@@ -9,6 +8,7 @@ import { findFirstProblem, formatProblem } from '../../wait/slot-problems.ts';
 import { listWithOneOffTasks, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { collect, type Command } from '../command.ts';
 import { toQuery } from '../filters.ts';
+import { parseLabels } from '../labels.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
 import { followTransfers } from '../volume/follow.ts';
 import { confirmNodeData } from '../volume/node-data.ts';
@@ -114,7 +114,7 @@ function registerUpdate(node: Command): void {
     .option('-y, --yes', YES_HELP)
     .handle<UpdateOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
-      const labels: Record<string, string | null> = keyValues(options.labelAdd);
+      const labels: Record<string, string | null> = parseLabels(options.labelAdd, 'node');
       for (const key of options.labelRm ?? []) {
         labels[key] = null;
       }

@@ -1,10 +1,10 @@
 import type { BodyOf } from '@skep/contract';
 import { defined, SwarmError } from '@skep/kernel';
 
-import { keyValues } from '../../flags/parse.ts';
 import { ago, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
 import { toQuery } from '../filters.ts';
+import { parseLabels } from '../labels.ts';
 import { readBytes } from '../read-bytes.ts';
 import { registerRotate } from './rotate.ts';
 
@@ -40,7 +40,7 @@ export function registerPayload(program: Command, kind: 'secret' | 'config'): vo
         const body = defined<BodyOf<'createConfig'>>({
           name,
           data: readBytes(file).toString('base64'),
-          labels: options.label && keyValues(options.label),
+          labels: options.label && parseLabels(options.label, kind),
           templating: options.templateDriver === 'golang' ? 'golang' : undefined,
         });
         const { item } = await connection.client.call(kind === 'secret' ? 'createSecret' : 'createConfig', {

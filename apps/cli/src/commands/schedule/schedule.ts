@@ -1,12 +1,7 @@
 import type { ServiceView } from '@skep/contract';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
-import {
-  SCHEDULE_DEFAULTS,
-  SCHEDULE_LABELS,
-  splitCronZone,
-  type JobRun,
-  type ScheduleState,
-} from '@skep/model';
+import { SCHEDULE_LABELS, splitCronZone, type JobRun, type ScheduleState } from '@skep/model';
+import { settingText } from '@skep/model/settings';
 import { principalName } from '@skep/reasons';
 
 import { parseCount } from '../../flags/parse.ts';
@@ -50,8 +45,7 @@ function registerLs(parent: Command): void {
             name,
             labels?.[SCHEDULE_LABELS.cron] ?? '',
             splitCronZone(labels?.[SCHEDULE_LABELS.cron] ?? '').timeZone ??
-              labels?.[SCHEDULE_LABELS.timeZone] ??
-              SCHEDULE_DEFAULTS.timeZone,
+              settingText(labels, SCHEDULE_LABELS.timeZone),
             formatNextRun(schedule, nowMs),
             schedule.runs[0] === undefined
               ? ''

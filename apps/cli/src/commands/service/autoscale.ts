@@ -1,13 +1,6 @@
 import type { Client, ResponseOf } from '@skep/contract';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
-import {
-  AUTOSCALE_DEFAULTS,
-  AUTOSCALE_OPTIONS,
-  autoscaleLabelOf,
-  isAutoscaleLabel,
-  type AutoscaleDecision,
-  type AutoscaleMetricStatus,
-} from '@skep/model';
+import { isAutoscaleLabel, type AutoscaleDecision, type AutoscaleMetricStatus } from '@skep/model';
 import {
   autoscaleReason,
   autoscaleUnitOf,
@@ -19,11 +12,9 @@ import {
 import { terminalReader } from '../../terminal/locale.ts';
 import { ago, noteWarnings, print, printList, printObject, type ListOptions } from '../../terminal/output.ts';
 import type { Command } from '../command.ts';
+import { AUTOSCALE_FLAGS, addSettingFlags, labelPatchOf } from './setting-flags.ts';
 
 type Autoscaler = ResponseOf<'getAutoscaler'>;
-type SetFlags = Partial<
-  Record<'min' | 'max' | 'cpu' | 'memory' | 'requests' | 'upWindow' | 'downWindow', string>
->;
 
 /** Registers `swarm service autoscale`. */
 export function registerAutoscale(service: Command): void {
@@ -64,45 +55,27 @@ export function registerAutoscale(service: Command): void {
 }
 
 function registerSet(autoscale: Command): void {
-  const { min, 'up-window': up, 'down-window': down } = AUTOSCALE_DEFAULTS;
-  autoscale
+  const set = autoscale
     .command('set <service>')
-    .description('enable or change autoscaling; settings that you do not specify keep their current values')
+    .description('enable or change autoscaling; omitted settings keep their values, and "off" removes one')
     .examples(
       'swarm service autoscale set --min 2 --max 10 --cpu 70% web',
       'swarm service autoscale set --requests 50 --cpu off web',
-    )
-    .option('--min <count>', `minimum number of replicas (default ${min})`)
-    .option('--max <count>', 'maximum number of replicas')
-    .option('--cpu <usage>', 'CPU usage per task: CPUs (0.5), a percentage (70%, 70%limit), or off')
-    .option('--memory <usage>', 'memory usage per task: a size (256m), a percentage (70%, 70%limit), or off')
-    .option('--requests <usage>', 'requests per second and task through the ingress proxy, or off')
-    .option('--up-window <duration>', `how long usage must stay high before scaling up (default ${up})`)
-    .option('--down-window <duration>', `how long usage must stay low before scaling down (default ${down})`)
-    .handle<SetFlags>(async ({ connection: { client }, options, args }) => {
-      const params = { service: args[0] ?? '' };
-      const body = { labels: autoscalePatch(options) };
-      // An older manager would store the labels and ignore them.
-      await client.call('listAutoscalers', { query: { limit: 1 } });
-      noteWarnings((await client.call('patchService', { params, body })).warnings);
-      print(renderStatus(await client.call('getAutoscaler', { params }), Date.now()));
-    });
-}
-
-/** Returns the labels of a merge patch. Null removes a label. */
-function autoscalePatch(flags: SetFlags): Record<string, string | null> {
-  const values = { ...flags, 'up-window': flags.upWindow, 'down-window': flags.downWindow };
-  const entries = AUTOSCALE_OPTIONS.flatMap((option) => {
-    const value = values[option];
-    return value === undefined ? [] : [[autoscaleLabelOf(option), value === 'off' ? null : value] as const];
-  });
-  if (entries.length === 0) {
-    throw new SwarmError(
-      'invalid_argument',
-      'no setting given; specify a range and a target, such as --max 10 --cpu 70%',
     );
-  }
-  return Object.fromEntries(entries);
+  addSettingFlags(set, AUTOSCALE_FLAGS).handle<object>(async ({ connection: { client }, options, args }) => {
+    const params = { service: args[0] ?? '' };
+    const body = { labels: labelPatchOf(options, AUTOSCALE_FLAGS) };
+    if (Object.keys(body.labels).length === 0) {
+      throw new SwarmError(
+        'invalid_argument',
+        'no setting given; specify a range and a target, such as --max 10 --cpu 70%',
+      );
+    }
+    // An older manager would store the labels and ignore them.
+    await client.call('listAutoscalers', { query: { limit: 1 } });
+    noteWarnings((await client.call('patchService', { params, body })).warnings);
+    print(renderStatus(await client.call('getAutoscaler', { params }), Date.now()));
+  });
 }
 
 async function disable(client: Client, service: string): Promise<void> {

@@ -6,15 +6,13 @@ import { parseEnvironment, parseMode } from '../../flags/parse.ts';
 import { noteWarnings, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { collect, type Command } from '../command.ts';
-import { applyImageWatch } from './image-watch.ts';
-import { applyLabelFlags } from './label-flags.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
-import { applyRebalance } from './rebalance-flag.ts';
-import { addScheduleFlags, applyScheduleFlags, type ScheduleFlags } from './schedule-flags.ts';
+import { SERVICE_FLAGS, addSettingFlags, applySettingFlags } from './setting-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
-interface CreateFlags extends SpecFlags, ScheduleFlags, WaitFlags {
+interface CreateFlags extends SpecFlags, WaitFlags {
   readonly name?: string;
+  readonly schedule?: string;
   readonly replicas?: string;
   readonly maxConcurrent?: string;
   readonly mode?: string;
@@ -50,7 +48,7 @@ export function registerServiceCreate(service: Command): void {
       collect,
     );
   }
-  addScheduleFlags(addSpecFlags(command)).waitOptions('for the service to converge');
+  addSettingFlags(addSpecFlags(command), SERVICE_FLAGS).waitOptions('for the service to converge');
   command.handle<CreateFlags>(async ({ connection, options, args }) => {
     const [image = '', ...containerArgs] = args;
     const { item, warnings } = await connection.client.call('createService', {
@@ -86,14 +84,8 @@ export function toSpec(image: string, args: readonly string[], flags: CreateFlag
   });
   const all = flags as Readonly<Record<string, unknown>>;
   const hosts = [...((all['host'] as readonly string[] | undefined) ?? []), ...(flags.addHost ?? [])];
-  const withLists = applyLabelFlags(
-    applyListFlags(applyScheduleFlags(base, flags), { ...all, host: hosts }, { add: '' }),
-    flags,
-  );
-  const spec = changeCapabilities(
-    applyRebalance(applyImageWatch(withLists, flags.imageWatch), flags.rebalance),
-    flags,
-  );
+  const withLists = applyListFlags(base, { ...all, host: hosts }, { add: '' });
+  const spec = changeCapabilities(applySettingFlags(withLists, flags), flags);
   return { ...spec, task: applyTaskFlags(spec.task, flags) };
 }
 

@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import type { RebalanceChoice, TaskSpec, UpdateConfig } from '@skep/model';
+import type { TaskSpec, UpdateConfig } from '@skep/model';
 
 import {
   parseBytesFlag,
@@ -33,7 +33,6 @@ export interface SpecFlags extends UpdateConfigFlags {
   readonly reserveMemory?: string;
   readonly reserveCpu?: string;
   readonly replicasMaxPerNode?: string;
-  readonly rebalance?: RebalanceChoice;
   readonly restartCondition?: string;
   readonly restartDelay?: string;
   readonly restartMaxAttempts?: string;
@@ -47,14 +46,10 @@ export interface SpecFlags extends UpdateConfigFlags {
   /** False for `--no-healthcheck`. */
   readonly healthcheck?: boolean;
   readonly endpointMode?: string;
-  readonly peerDiscovery?: boolean;
-  readonly atMostOnce?: boolean;
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
   readonly logDriver?: string;
   readonly logOpt?: readonly string[];
-  /** False for `--no-image-watch`. */
-  readonly imageWatch?: string | false;
 }
 
 export function addSpecFlags(command: Command): Command {
@@ -63,8 +58,6 @@ export function addSpecFlags(command: Command): Command {
     .option('-w, --workdir <path>', 'working directory in the container')
     .option('--hostname <name>', 'container hostname; supports templates such as {{.Node.Hostname}}')
     .option('--entrypoint <command>', 'override the entrypoint of the image')
-    .option('--image-watch <duration>', 'poll the image tag at this interval and deploy new digests')
-    .option('--no-image-watch', 'disable the image watch')
     .option('--stop-signal <signal>', 'signal that stops the container')
     .option('--stop-grace-period <duration>', 'time between the stop signal and SIGKILL (default: 10s)')
     .option('--read-only', 'mount the root filesystem read-only')
@@ -76,10 +69,6 @@ export function addSpecFlags(command: Command): Command {
     .option('--reserve-memory <bytes>', 'memory reservation, such as 64m')
     .option('--reserve-cpu <cpus>', 'CPU reservation, such as 0.5')
     .option('--replicas-max-per-node <count>', 'maximum number of tasks per node (default: unlimited)')
-    .option(
-      '--rebalance <default|true|false>',
-      'false excludes the service from rebalancing; true allows moves even with stop-first or host ports',
-    )
     .option('--restart-condition <none|on-failure|any>', 'restart policy (default: any)')
     .option('--restart-delay <duration>', 'delay between restart attempts (default: 5s)')
     .option('--restart-max-attempts <count>', 'maximum number of restart attempts (default: unlimited)')
@@ -104,13 +93,6 @@ export function addSpecFlags(command: Command): Command {
       '--endpoint-mode <vip|dnsrr>',
       'service discovery: one virtual IP, or DNS round robin (default: vip)',
     )
-    .option('--peer-discovery', 'resolve tasks.NAME and slot names before the tasks are healthy')
-    .option('--no-peer-discovery', 'resolve only healthy tasks')
-    .option(
-      '--at-most-once',
-      'replace a task only when it is known to have stopped, even if its node is down',
-    )
-    .option('--no-at-most-once', 'replace a task when its node is down, although it may still run')
     .option('--cap-add <capability>', 'add a Linux capability (repeatable)', collect)
     .option('--cap-drop <capability>', 'drop a Linux capability (repeatable)', collect)
     .option('--log-driver <name>', 'logging driver')

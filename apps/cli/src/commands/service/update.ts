@@ -13,14 +13,11 @@ import { parseCount, splitWords } from '../../flags/parse.ts';
 import { noteWarnings, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { collect, type Command } from '../command.ts';
-import { applyImageWatch } from './image-watch.ts';
-import { applyLabelFlags } from './label-flags.ts';
 import { LIST_FLAGS, applyListFlags, changeCapabilities, listHelp } from './list-flags.ts';
-import { applyRebalance } from './rebalance-flag.ts';
-import { addScheduleFlags, applyScheduleFlags, type ScheduleFlags } from './schedule-flags.ts';
+import { SERVICE_FLAGS, addSettingFlags, applySettingFlags } from './setting-flags.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
-interface UpdateFlags extends SpecFlags, ScheduleFlags, WaitFlags {
+interface UpdateFlags extends SpecFlags, WaitFlags {
   readonly image?: string;
   readonly args?: string;
   readonly replicas?: string;
@@ -47,7 +44,7 @@ export function registerServiceUpdate(service: Command): void {
     command.option(`--${name}-add <${value}>`, listHelp('add or update', what, syntax), collect);
     command.option(`--${name}-rm <${key}>`, listHelp('remove', what), collect);
   }
-  addScheduleFlags(addSpecFlags(command)).waitOptions('for the update to complete');
+  addSettingFlags(addSpecFlags(command), SERVICE_FLAGS).waitOptions('for the update to complete');
   command.handle<UpdateFlags>(async ({ connection, options, args }) => {
     const [name = ''] = args;
     const { item, warnings } = await updateService(connection, name, options);
@@ -89,18 +86,8 @@ export function applyUpdateFlags(
     name,
     networkIds.get(name) ?? name,
   ]);
-  const withLists = applyLabelFlags(
-    applyListFlags(
-      applyScheduleFlags(spec, flags),
-      { ...all, networkRm: removed },
-      { add: '-add', remove: '-rm' },
-    ),
-    flags,
-  );
-  const next = changeCapabilities(
-    applyRebalance(applyImageWatch(withLists, flags.imageWatch), flags.rebalance),
-    flags,
-  );
+  const withLists = applyListFlags(spec, { ...all, networkRm: removed }, { add: '-add', remove: '-rm' });
+  const next = changeCapabilities(applySettingFlags(withLists, flags), flags);
   const { task } = next;
   const container = {
     ...task.container,

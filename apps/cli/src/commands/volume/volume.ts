@@ -3,6 +3,7 @@ import { defined } from '@skep/kernel';
 import { keyValues } from '../../flags/parse.ts';
 import { print } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
+import { parseLabels } from '../labels.ts';
 import { registerVolumeList } from './list.ts';
 import { registerRecover } from './recover.ts';
 import { registerVolumeRemove } from './remove.ts';
@@ -47,7 +48,7 @@ function registerVolumeCreate(volume: Command): void {
           Name: args[0],
           Driver: options.driver,
           DriverOpts: keyValues(options.opt),
-          Labels: keyValues(options.label),
+          Labels: parseLabels(options.label, 'volume'),
         }),
       )) as { Name?: string };
       print(created.Name ?? args[0] ?? '');

@@ -3,7 +3,13 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { AUTOSCALE_DEFAULTS, hasAutoscaleLabels, type AutoscaleOption } from '@skep/model/autoscale-labels';
+import {
+  hasAutoscaleLabels,
+  type AutoscaleOption,
+  AUTOSCALE_OPTIONS,
+  autoscaleLabelOf,
+} from '@skep/model/autoscale-labels';
+import { settingText } from '@skep/model/settings';
 import { STACK_LABEL } from '@skep/model/stack-label';
 
 import { useSyncedCall } from '../../../api/call.ts';
@@ -23,9 +29,10 @@ interface AutoscaleDialogProps {
 function initialForm({ spec }: ServiceRow): AutoscaleForm {
   const count = spec.mode.type === 'replicated' ? spec.mode.replicas : 0;
   const form = formOf(spec);
+  const defaults = AUTOSCALE_OPTIONS.map((key) => [key, settingText({}, autoscaleLabelOf(key))] as const);
   return hasAutoscaleLabels(spec)
     ? form
-    : { ...form, ...AUTOSCALE_DEFAULTS, max: String(Math.min(1000, Math.max(5, 2 * count))) };
+    : { ...form, ...Object.fromEntries(defaults), max: String(Math.min(1000, Math.max(5, 2 * count))) };
 }
 
 /** Dialog that enables the autoscaling of a service, or changes its settings. */

@@ -1,9 +1,6 @@
-import { durationIn } from '../../../ui/format/duration-field.ts';
+import { settingValue } from '@skep/model/settings';
 
-/** The model's constant is in a module that loads zod. */
 const WATCH_LABEL = 'skep.image.watch';
-
-const MINUTE_MS = 60_000;
 
 /** Returns the interval of the image watch as it appears in the label, or undefined if the watch is off. */
 export function watchIntervalOf(labels: Readonly<Record<string, string>> | undefined): string | undefined {
@@ -13,7 +10,7 @@ export function watchIntervalOf(labels: Readonly<Record<string, string>> | undef
 
 /** Returns the milliseconds of an interval, or undefined if the manager would reject it. */
 export function watchIntervalMs(text: string): number | undefined {
-  return durationIn(text, MINUTE_MS, 7 * 1_440 * MINUTE_MS);
+  return settingValue({ [WATCH_LABEL]: text.replaceAll(' ', '') }, WATCH_LABEL);
 }
 
 /** Returns the merge patch of a service that sets the interval, or turns the watch off. */

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
-import { CONCURRENCY_POLICIES } from '@skep/model/schedule-labels';
+import { CONCURRENCY_POLICIES } from '@skep/model/settings';
 import { STACK_LABEL } from '@skep/model/stack-label';
 
 import { useSyncedCall } from '../../../api/call.ts';

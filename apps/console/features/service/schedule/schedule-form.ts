@@ -1,4 +1,5 @@
-import { SCHEDULE_DEFAULTS, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
+import { SCHEDULE_LABELS } from '@skep/model/schedule-labels';
+import { settingText } from '@skep/model/settings';
 
 /** The schedule labels as text. An empty text means that the label is absent. */
 export type ScheduleForm = Readonly<Record<keyof typeof SCHEDULE_LABELS, string>>;
@@ -7,11 +8,11 @@ const SETTINGS = Object.keys(SCHEDULE_LABELS) as (keyof ScheduleForm)[];
 
 export function scheduleFormOf(labels: Readonly<Record<string, string>> = {}): ScheduleForm {
   return {
-    cron: labels[SCHEDULE_LABELS.cron] ?? '',
-    timeZone: labels[SCHEDULE_LABELS.timeZone] ?? SCHEDULE_DEFAULTS.timeZone,
-    concurrency: labels[SCHEDULE_LABELS.concurrency] ?? SCHEDULE_DEFAULTS.concurrency,
-    deadline: labels[SCHEDULE_LABELS.deadline] ?? SCHEDULE_DEFAULTS.deadline,
-    timeout: labels[SCHEDULE_LABELS.timeout] ?? '',
+    cron: settingText(labels, SCHEDULE_LABELS.cron),
+    timeZone: settingText(labels, SCHEDULE_LABELS.timeZone),
+    concurrency: settingText(labels, SCHEDULE_LABELS.concurrency),
+    deadline: settingText(labels, SCHEDULE_LABELS.deadline),
+    timeout: settingText(labels, SCHEDULE_LABELS.timeout),
   };
 }
 

@@ -18,6 +18,7 @@ import {
   ignoredNetworkWarnings,
   routeWarnings,
   recordVolumeWarnings,
+  settingWarnings,
 } from '@skep/controlplane/stacks';
 import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
 import { isRollbackRollout, ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
@@ -276,6 +277,7 @@ export class ServicesService {
           command.action === 'service.scale'
             ? []
             : [
+                ...settingWarnings({ services: [replaced.after.spec] }),
                 ...routeWarnings(tx, [replaced.after.spec]),
                 ...ignoredNetworkWarnings(tx, replaced.after.spec),
               ];

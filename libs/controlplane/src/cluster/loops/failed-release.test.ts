@@ -333,7 +333,7 @@ test('an update fails at its deadline with the reason, and a resume starts a new
   web.cluster.addNode('gone');
   web.cluster.pass(MINUTE);
   expect([web.images(), web.status()?.state]).toEqual([good(2, 2), 'completed']);
-  expect(() => setUp({ labels: { 'skep.update.deadline': 'soon' } })).toThrow('"soon" is not a duration');
+  expect(() => setUp({ labels: { 'skep.update.deadline': 'soon' } })).toThrow('"soon" is not valid');
 });
 
 test.each(NEVER_READY)(

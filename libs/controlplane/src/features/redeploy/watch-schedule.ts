@@ -1,14 +1,9 @@
 import { backoffMs } from '@skep/kernel';
-import {
-  IMAGE_WATCH_LABEL,
-  imageRepositoryOf,
-  parseWatchInterval,
-  taggedNameOf,
-  type Service,
-} from '@skep/model';
+import { IMAGE_WATCH_LABEL, imageRepositoryOf, taggedNameOf, type Service } from '@skep/model';
+import { readSetting } from '@skep/model/settings';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
-import { noTagMessage } from '@skep/orchestrator/control/image-watch-label';
 import { isBusy } from '@skep/orchestrator/control/redeploy';
+import { noTagMessage } from '@skep/orchestrator/control/service-settings';
 import type { ReadTx } from '@skep/store';
 
 import { fullTag, parseImageName } from '../../cluster/images/image-name.ts';
@@ -25,9 +20,9 @@ export type WatchSetting =
   | { readonly type: 'on'; readonly tag: string; readonly intervalMs: number };
 
 export function watchSettingOf({ spec, pendingDelete }: Service): WatchSetting {
-  const interval = parseWatchInterval(pendingDelete === true ? undefined : spec.labels?.[IMAGE_WATCH_LABEL]);
+  const interval = readSetting(pendingDelete === true ? undefined : spec.labels, IMAGE_WATCH_LABEL);
   if (!interval.ok) {
-    return { type: 'invalid', message: `label ${IMAGE_WATCH_LABEL}: ${interval.error.message}` };
+    return { type: 'invalid', message: interval.error.message };
   }
   if (interval.value === undefined) {
     return { type: 'off' };

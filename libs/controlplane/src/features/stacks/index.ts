@@ -22,3 +22,4 @@ export { ReleaseController } from './release-controller.ts';
 export { inProcessStackPorts } from './in-process-ports.ts';
 export { StackRestoreController } from './restore-controller.ts';
 export { routeWarnings } from './route-warnings.ts';
+export { settingWarnings } from './setting-warnings.ts';

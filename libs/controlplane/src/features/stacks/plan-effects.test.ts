@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { MASKED_VALUE } from '@skep/contract';
 import type { Labels, ServiceSpec } from '@skep/model';
 
 import { planEffects } from './plan-effects.ts';
@@ -39,13 +40,24 @@ test.each<[Labels, Labels, string[]]>([
     { 'backup.before': '' },
     ['The command before each backup will no longer run.'],
   ],
+  [{}, { 'mesh.80': 'even' }, ['The setting mesh.80 will be "even".']],
+  [
+    { 'at-most-once': 'true' },
+    { 'at-most-once': 'false' },
+    ['The setting at-most-once will return to its default.'],
+  ],
+  [{}, { domains: 'a.test', builder: 'true', after: 'db' }, []],
 ])('%j to %j', (before, after, messages) => {
   expect(planEffects(specOf(before), specOf(after)).map(({ message }) => message)).toEqual(messages);
 });
 
 test('a backup command is not revealed', () => {
   expect(planEffects(undefined, specOf({ 'backup.after': 'login -psecret' }))).toEqual([
-    { code: 'afterBackup.on', params: {}, message: 'A command will run after each backup.' },
+    {
+      code: 'afterBackup.on',
+      params: { name: 'backup.after', value: MASKED_VALUE },
+      message: 'A command will run after each backup.',
+    },
   ]);
 });
 

@@ -1,7 +1,6 @@
-import type { PlanAction } from '@skep/contract';
+import { MASKED_VALUE, type PlanAction } from '@skep/contract';
 import { isDeepEqual } from '@skep/kernel';
 import {
-  IMAGE_WATCH_LABEL,
   declaredPortOf,
   routesOf,
   updateOrderOf,
@@ -10,7 +9,9 @@ import {
   type ServiceSpec,
 } from '@skep/model';
 import { parseAutoscale } from '@skep/model/autoscale-labels';
-import { MANUAL_SCHEDULE, SCHEDULE_DEFAULTS, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
+import { MANUAL_SCHEDULE, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
+import { findSetting, settingGroupOf, settingNameOf, targetsOf } from '@skep/model/settings';
+import { scheduleSettingsOf } from '@skep/orchestrator';
 import { fill } from '@skep/reasons';
 import { en } from '@skep/reasons/en';
 
@@ -75,8 +76,7 @@ function featuresOf(spec: ServiceSpec | undefined, usesExposedPorts: boolean): R
           ),
           ...autoscaling(spec),
           ...schedule(spec),
-          ...imageWatch(spec),
-          ...backupHooks(spec),
+          ...singleSettings(spec),
         ];
   return new Map(features.map((feature) => [feature.key, feature]));
 }
@@ -139,26 +139,31 @@ function autoscaling(spec: ServiceSpec): Feature[] {
 }
 
 function schedule({ labels = {} }: ServiceSpec): Feature[] {
-  const cron = labels[SCHEDULE_LABELS.cron]?.trim() ?? '';
-  const timeZone = labels[SCHEDULE_LABELS.timeZone] ?? SCHEDULE_DEFAULTS.timeZone;
-  const settings = [
-    labels[SCHEDULE_LABELS.concurrency] ?? SCHEDULE_DEFAULTS.concurrency,
-    labels[SCHEDULE_LABELS.deadline] ?? SCHEDULE_DEFAULTS.deadline,
-    labels[SCHEDULE_LABELS.timeout],
-  ];
+  const { cron, timeZone, ...settings } = scheduleSettingsOf(labels);
   const kind = cron === MANUAL_SCHEDULE ? 'manualJob' : 'schedule';
-  return cron === '' ? [] : [{ key: 'schedule', kind, params: { cron, timeZone }, settings }];
+  return SCHEDULE_LABELS.cron in labels
+    ? [{ key: 'schedule', kind, params: { cron, timeZone }, settings }]
+    : [];
 }
 
-function imageWatch({ labels = {} }: ServiceSpec): Feature[] {
-  const interval = labels[IMAGE_WATCH_LABEL] ?? 'off';
-  return interval === 'off' ? [] : [{ key: 'imageWatch', kind: 'imageWatch', params: { interval } }];
-}
-
-function backupHooks({ labels = {} }: ServiceSpec): Feature[] {
-  return (['before', 'after'] as const).flatMap((when): Feature[] => {
-    const command = labels[`skep.backup.${when}`]?.trim() ?? '';
-    const kind = `${when}Backup` as const;
-    return command === '' ? [] : [{ key: kind, kind, params: {}, settings: command }];
+/** Returns the settings outside of groups that differ from their default. */
+function singleSettings({ labels, task }: ServiceSpec): Feature[] {
+  const onContainer = Object.entries(task.container.labels ?? {}).filter(
+    ([label]) => findSetting(label)?.on?.includes('container') === true,
+  );
+  return [...Object.entries(labels ?? {}), ...onContainer].flatMap(([label, text]): Feature[] => {
+    const setting = settingGroupOf(label) === undefined ? findSetting(label) : undefined;
+    if (
+      setting === undefined ||
+      setting.composeKey !== undefined ||
+      !targetsOf(setting).includes('service')
+    ) {
+      return [];
+    }
+    const parsed = setting.type.parse(text);
+    const params = { name: settingNameOf(label), value: setting.isSensitive === true ? MASKED_VALUE : text };
+    return parsed.ok && parsed.value !== undefined && text !== setting.default
+      ? [{ key: label, kind: setting.effect ?? 'setting', params, settings: parsed.value }]
+      : [];
   });
 }

@@ -9,6 +9,7 @@ import { dryRunWithReview, inOneStep, toBlockers } from './dry-run.ts';
 import { imageWarnings, type ImageProblems } from './image-warnings.ts';
 import { toPlan, toPlanAction } from './plan-builder.ts';
 import { routeWarnings } from './route-warnings.ts';
+import { settingWarnings } from './setting-warnings.ts';
 import type { Requester, SpecMask, StackPorts } from './stack-ports.ts';
 import { ignoredNetworkWarnings } from './stack-warnings.ts';
 
@@ -60,6 +61,7 @@ export class ServicePlanner<C extends Requester> {
               ...imageWarnings(imageProblems, [action]),
               ...problems.warnings,
               ...networks,
+              ...(request.kind === 'service' ? settingWarnings({ services: [change.after.spec] }) : []),
               ...(request.kind === 'service' ? routeWarnings(tx, [change.after.spec]) : []),
               ...(request.kind === 'service' ? this.#ports.images.outdatedBuild(tx, change.after.spec) : []),
               ...replicaWarnings(request, change),

@@ -31,6 +31,7 @@ import { composeError } from './parse-compose.ts';
 import { assertPlan, toPlan, toPlanAction, releaseCapacity, type PlannedObject } from './plan-builder.ts';
 import { assertCurrentRevision, resolveRevisionRequest } from './rollback-request.ts';
 import { routeWarnings } from './route-warnings.ts';
+import { settingWarnings } from './setting-warnings.ts';
 import { StackBatches, fitsInBatches, withinOneEntry } from './stack-batches.ts';
 import { stackBlockers, stackError } from './stack-errors.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
@@ -431,6 +432,7 @@ export class StackDeployer<C extends Requester> {
       services: deployedServices(tx, result.changes),
       actions,
       warnings: [
+        ...settingWarnings(stack),
         ...routeWarnings(tx, changed),
         ...sockets,
         ...networks,

@@ -11,13 +11,14 @@ import {
   type Labels,
   type Volume,
 } from '@skep/model';
+import { settingValue } from '@skep/model/settings';
 import { canTransfer, nodeTitle, writingRevision } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostContainer, HostVolume, VolumeStreamOpen } from '@skep/wire';
 
 import type { CopyOrigin } from './snapshot-writer.ts';
 
-const DEFAULT_FREEZE_TIMEOUT_MS = 60_000;
+const DEFAULT_FREEZE_TIMEOUT_MS = settingValue({}, 'skep.backup.freeze-timeout');
 
 export type SnapshotRequest = Extract<VolumeStreamOpen, { kind: 'snapshotVolumes' }>;
 

@@ -1,13 +1,13 @@
 import { ok, type Result } from '@skep/kernel/errors';
 
-import { invalid, quoted } from './route-values.ts';
-import type { Route } from './route.ts';
+import type { Route } from '../route.ts';
+import type { ValueType } from './setting.ts';
+import { invalid, listOf, quoted } from './value-types.ts';
 
 /** The options that are followed by a header's name, as in `response-header.X-Frame-Options`. */
 export const HEADER_OPTIONS = ['request-header', 'response-header'] as const;
-export type HeaderOption = (typeof HEADER_OPTIONS)[number];
 
-export const HEADERS_MAX = 32;
+const HEADERS_MAX = 32;
 /** The headers of one direction must fit into the space that HAProxy reserves in a full buffer. */
 const HEADER_BYTES_MAX = 4096;
 
@@ -15,7 +15,7 @@ const HEADER_BYTES_MAX = 4096;
 const RESERVED =
   /^(connection|content-(length|encoding)|expect|host|keep-alive|te|trailer|transfer-encoding|upgrade|x-forwarded-for|x-skep-.*)$/;
 
-export function parseHeaderName(text: string): Result<string> {
+function parseHeaderName(text: string): Result<string> {
   const name = text.toLowerCase();
   if (!/^[a-z0-9][\w-]{0,63}$/i.test(text)) {
     return invalid(
@@ -27,22 +27,27 @@ export function parseHeaderName(text: string): Result<string> {
     : ok(name);
 }
 
-/** Adds a header to those in `options`. No message quotes the value, which can be a credential. */
-export function withHeader(
-  options: Partial<Route>,
-  option: HeaderOption,
-  text: string,
-  value: string,
-): Result<Partial<Route>> {
+export const headerNames = listOf(`up to ${String(HEADERS_MAX)} header names`, parseHeaderName, HEADERS_MAX);
+
+/** No message quotes the value, which can be a credential. */
+export function headerValue(direction: 'request' | 'response'): ValueType<string> {
+  const expected = 'one line of printable ASCII';
+  const parse = (text: string): Result<string> => {
+    if (text.trim() === '') {
+      return invalid(`the header has no value; to remove a header, list it in remove-${direction}-headers`);
+    }
+    return /[^ -~]/.test(text.trim()) ? invalid(`the value is not valid; use ${expected}`) : ok(text.trim());
+  };
+  return { kind: 'text', expected, parse };
+}
+
+/** Adds a header with a valid value to those in `options`. `path` is the option with the name of the header. */
+export function withHeader(options: Partial<Route>, path: string, value: string): Result<Partial<Route>> {
+  const [option = ''] = path.split('.');
+  const text = path.slice(option.length + 1);
   const name = text === '' ? invalid(`add the header's name, as in ${option}.X-Name`) : parseHeaderName(text);
   if (!name.ok) {
     return name;
-  }
-  if (value === '') {
-    return invalid(`the header has no value; to remove a header, list it in remove-${option}s`);
-  }
-  if (/[^ -~]/.test(value)) {
-    return invalid('the value is not valid; use one line of printable ASCII');
   }
   const key = option === 'request-header' ? 'requestHeaders' : 'responseHeaders';
   if (Object.hasOwn(options[key] ?? {}, name.value)) {

@@ -1,0 +1,168 @@
+// See docs/internals/checklists/new-setting.md.
+import { HEADER_SETTINGS, ROUTE_SETTINGS } from './route-settings.ts';
+import type { Setting } from './setting.ts';
+import {
+  boolean,
+  commaList,
+  command,
+  cpuUsage,
+  duration,
+  marker,
+  memoryUsage,
+  oneOf,
+  orOff,
+  port,
+  replicas,
+  requestRate,
+  timeZone,
+  valueType,
+} from './value-types.ts';
+
+export const CONCURRENCY_POLICIES = ['allow', 'forbid', 'replace'] as const;
+
+const SWITCH = { type: boolean, default: 'false' } as const;
+const MARKER = { type: marker, default: 'false', tolerates: 'all' } as const;
+const WINDOW = { type: duration('0s', '1h') };
+const BACKUP = { on: ['service', 'container'], tolerates: 'all' } as const;
+const HOOK = { ...BACKUP, type: command, isSensitive: true } as const;
+const HOOK_TIMEOUT = { ...BACKUP, type: duration('1ms', '7d') };
+
+/**
+ * All labels that users set. Settings are stored as labels, because Docker clients would drop a custom field. A last
+ * segment in upper case is a placeholder.
+ */
+export const SETTINGS = {
+  ...ROUTE_SETTINGS,
+  ...HEADER_SETTINGS,
+
+  'skep.autoscale.min': { type: replicas, default: '1', help: 'minimum number of replicas' },
+  'skep.autoscale.max': { type: replicas, help: 'maximum number of replicas' },
+  'skep.autoscale.cpu': { type: cpuUsage, help: 'target CPU usage per task, such as 0.5 or 70%' },
+  'skep.autoscale.memory': { type: memoryUsage, help: 'target memory usage per task, such as 256m or 70%' },
+  'skep.autoscale.requests': { type: requestRate, help: 'target requests per second and task, at the proxy' },
+  'skep.autoscale.up-window': { ...WINDOW, default: '30s', help: 'time of high usage before scaling up' },
+  'skep.autoscale.down-window': { ...WINDOW, default: '5m', help: 'time of low usage before scaling down' },
+
+  'skep.schedule': {
+    // Only managers have the cron library, so they validate the expression.
+    type: valueType('text', 'a cron expression, or "manual"', (text) => text.trim()),
+    help: 'run the job on a cron schedule such as "30 3 * * *", or only on request with "manual"',
+    valueKey: 'cron',
+  },
+  'skep.schedule.timezone': { type: timeZone, default: 'UTC', help: 'time zone of the schedule' },
+  'skep.schedule.concurrency': {
+    type: oneOf(CONCURRENCY_POLICIES),
+    default: 'forbid',
+    help: 'policy for a run that is due while another is in progress',
+  },
+  'skep.schedule.deadline': {
+    // A shorter deadline would miss ticks because of the leader's normal latency.
+    type: duration('5s', '30d'),
+    default: '1h',
+    help: 'how late a run may start before it is missed',
+  },
+  // A default could interrupt a long backup.
+  'skep.schedule.timeout': { type: duration('1s', '30d'), help: 'time limit of a run, with its retries' },
+
+  'skep.backup.before': { ...HOOK, effect: 'beforeBackup', help: 'command to run before each volume backup' },
+  'skep.backup.after': { ...HOOK, effect: 'afterBackup', help: 'command to run after each volume backup' },
+  'skep.backup.check': { ...HOOK, help: 'command that verifies the restored data in a restore drill' },
+  'skep.backup.timeout': { ...HOOK_TIMEOUT, default: '1h', help: 'timeout of each backup command' },
+  'skep.backup.freeze-timeout': { ...HOOK_TIMEOUT, default: '60s', help: 'longest freeze during a backup' },
+
+  'skep.disposable': {
+    ...MARKER,
+    on: ['service', 'volume'],
+    help: 'treat the data as a cache, which binds no task and is not backed up',
+  },
+  'skep.concurrent-writes': { ...MARKER, help: 'allow two tasks to write to one volume at the same time' },
+  'skep.data-directories': {
+    type: commaList('absolute host paths'),
+    help: 'mounted host paths that bind tasks and are backed up, like volumes',
+    permission: 'host.paths',
+    tolerates: 'all',
+    composeKey: 'volumes',
+  },
+  'skep.plugin.storage': {
+    type: oneOf(['shared', 'node', 'directory']),
+    help: 'where the volume plugin stores the data',
+    on: ['volume'],
+  },
+
+  'skep.image.watch': {
+    type: orOff(duration('1m', '7d')),
+    help: 'poll the image tag at this interval and deploy new digests',
+    effect: 'imageWatch',
+  },
+  'skep.update.deadline': { type: duration('1s', '7d'), help: 'time without progress until an update fails' },
+  'skep.after': {
+    type: commaList(
+      'services, each with an optional :started, :healthy or :completed',
+      /^[^\s:]+(:(started|healthy|completed))?$/,
+    ),
+    help: 'services that new tasks wait for',
+    tolerates: 'all',
+    composeKey: 'depends_on',
+  },
+  'skep.at-most-once': {
+    ...SWITCH,
+    help: 'replace a task only when it is known to have stopped, even if its node is down',
+  },
+  'skep.rebalance': {
+    type: boolean,
+    help: 'false excludes the service from rebalancing; true allows moves even with stop-first or host ports',
+  },
+
+  'skep.peer-discovery': {
+    ...SWITCH,
+    help: 'resolve tasks.NAME and slot names before the tasks are healthy',
+  },
+  'skep.port-readiness': {
+    type: boolean,
+    default: 'true',
+    help: 'wait until new tasks listen on their ports',
+  },
+  'skep.mesh.PORT': {
+    type: oneOf(['even', 'local']),
+    default: 'local',
+    help: 'load balancing of a published port: over all tasks, or with a preference for local ones',
+    tolerates: 'placement',
+  },
+  'skep.expose': {
+    type: port,
+    help: 'default port of the domains',
+    tolerates: 'placement',
+    composeKey: 'expose',
+  },
+  'skep.takeover': {
+    type: commaList('names'),
+    help: 'stacks or services from which this service may take domains',
+    tolerates: 'placement',
+  },
+
+  'skep.builder': { ...SWITCH, on: ['node'], help: 'build images only on the nodes with this label' },
+  'skep.git-hosts': {
+    type: commaList('host names'),
+    on: ['secret'],
+    help: 'Git servers that may receive the secret',
+  },
+} as const satisfies Record<string, Setting>;
+
+export type SettingLabel = keyof typeof SETTINGS;
+
+export const ALL_SETTINGS: ReadonlyMap<string, Setting> = new Map(Object.entries(SETTINGS));
+
+/** The labels that Skep sets on objects that users can edit. */
+export const INTERNAL_LABELS: ReadonlySet<string> = new Set([
+  'skep.autoscale.current',
+  'skep.data-sources',
+  'skep.deployed',
+  'skep.file',
+  'skep.former',
+  'skep.migrate.helper',
+  'skep.migrate.import',
+  'skep.migrate.lock',
+  'skep.migrate.origin',
+  'skep.migrate.stopped',
+  'skep.one-off',
+]);

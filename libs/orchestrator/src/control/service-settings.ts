@@ -1,0 +1,127 @@
+import {
+  AT_MOST_ONCE_LABEL,
+  IMAGE_WATCH_LABEL,
+  PEER_DISCOVERY_LABEL,
+  hasAtMostOnceLabel,
+  hasPeerDiscovery,
+  isPredefinedNetwork,
+  isRouteLabel,
+  routesOf,
+  taggedNameOf,
+  unpublishedMeshPort,
+  type ServiceSpec,
+} from '@skep/model';
+import { isEnforced, labelProblems, settingValue } from '@skep/model/settings';
+import type { ReadTx } from '@skep/store';
+
+import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { TAKEOVER_LABEL } from '../routes/domain-handover.ts';
+import { invalidField } from './env.ts';
+import { skepLabelsOf, type NewerRule } from './newer-rules.ts';
+import { assertRouteLabels } from './service-routes.ts';
+
+const LABEL_FIELDS = [
+  ['service', 'labels', (spec: ServiceSpec) => spec.labels],
+  ['container', 'task.container.labels', (spec: ServiceSpec) => spec.task.container.labels],
+] as const;
+
+/**
+ * Validates each label against the registry. A value that an `accepted` spec has passes, because earlier versions
+ * stored any label.
+ * @throws SwarmError `invalid_argument`.
+ */
+export function assertSettings(spec: ServiceSpec, accepted: readonly ServiceSpec[]): void {
+  for (const [target, path, labelsOf] of LABEL_FIELDS) {
+    const isStored = (label: string): boolean =>
+      accepted.some((other) => labelsOf(other)?.[label] === labelsOf(spec)?.[label]);
+    // A service with valid routes may repeat their labels on its containers.
+    const isRouted = (label: string): boolean => isRouteLabel(label) && routesOf(spec).length > 0;
+    const isChecked = (label: string): boolean =>
+      isEnforced(label, target) && !isStored(label) && !isRouted(label);
+    const [problem] = labelProblems(labelsOf(spec), target, isChecked);
+    if (problem !== undefined) {
+      throw invalidField(`${path}.${problem.label}`, problem.message);
+    }
+  }
+}
+
+/** Returns the rules between a setting and the rest of the spec, or the version of the managers. */
+export function settingRules(tx: ReadTx, stored: ServiceSpec | undefined): NewerRule[] {
+  const rules = [
+    assertMeshPorts,
+    assertPeerDiscovery,
+    assertTakeover,
+    assertAtMostOnce,
+    assertImageWatch,
+    assertRouteLabels,
+  ];
+  return rules.map((rule) => ({ input: skepLabelsOf, assert: (spec) => rule(spec, tx, stored) }));
+}
+
+function assertMeshPorts({ labels, endpoint }: ServiceSpec): void {
+  const port = unpublishedMeshPort({ labels, ports: endpoint?.ports ?? [] });
+  if (port !== undefined) {
+    throw invalidField(
+      `labels.skep.mesh.${port}`,
+      `label skep.mesh.${port}: the service does not publish port ${port} through the routing mesh; remove the label`,
+    );
+  }
+}
+
+function assertTakeover({ labels }: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
+  if (![undefined, stored?.labels?.[TAKEOVER_LABEL]].includes(labels?.[TAKEOVER_LABEL])) {
+    assertManagersSupport(tx, 'domainHandovers', 'domain takeovers');
+  }
+}
+
+function assertPeerDiscovery(spec: ServiceSpec, tx: ReadTx): void {
+  if (!hasPeerDiscovery(spec)) {
+    return;
+  }
+  if ((spec.task.networks ?? []).every(({ target }) => isPredefinedNetwork(target))) {
+    throw invalidField(
+      'task.networks',
+      `peer discovery needs an overlay network; attach the service to one, or remove the label ${PEER_DISCOVERY_LABEL}`,
+    );
+  }
+  assertManagersSupport(tx, 'storedPeerDiscovery', 'services with peer discovery');
+}
+
+function assertAtMostOnce(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
+  if (!hasAtMostOnceLabel(spec)) {
+    return;
+  }
+  if (spec.mode.type.startsWith('global')) {
+    throw invalidField(
+      'labels',
+      `label ${AT_MOST_ONCE_LABEL} has no effect in ${spec.mode.type} mode, where tasks never move to another node; remove the label`,
+    );
+  }
+  for (const phase of ['update', 'rollback'] as const) {
+    if (spec[phase]?.order === 'start-first') {
+      throw invalidField(
+        `${phase}.order`,
+        `the ${phase} order start-first runs two tasks of a replica at once; use stop-first, or remove the label ${AT_MOST_ONCE_LABEL}`,
+      );
+    }
+  }
+  // A manager that is still joining must not block changes to a service that already has the label.
+  if (!hasAtMostOnceLabel(stored ?? {})) {
+    assertManagersSupport(tx, 'failover', 'at-most-once services');
+  }
+}
+
+function assertImageWatch({ labels, task }: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
+  const isChanged = labels?.[IMAGE_WATCH_LABEL] !== stored?.labels?.[IMAGE_WATCH_LABEL];
+  if (!isChanged || settingValue(labels, IMAGE_WATCH_LABEL) === undefined) {
+    return;
+  }
+  if (taggedNameOf(task.container.image) === undefined) {
+    throw invalidField('task.container.image', noTagMessage(task.container.image));
+  }
+  assertManagersSupport(tx, 'redeploys', 'image watches');
+}
+
+export function noTagMessage(image: string): string {
+  return `the image ${image} has a digest but no tag to watch; add a tag, or remove the label ${IMAGE_WATCH_LABEL}`;
+}
