@@ -782,6 +782,9 @@ test('serves health checks, metrics and the OpenAPI document', async () => {
     'skep_store_objects{kind="node"} 1',
   );
   expect((await server.request('GET', '/api/v1/openapi.json')).json).toMatchObject({ openapi: '3.1.0' });
+  expect((await server.request('GET', '/api/v1/x-skep.schema.json')).json).toHaveProperty(
+    'properties.x-skep',
+  );
 });
 
 test('paginates lists with a cursor', async () => {

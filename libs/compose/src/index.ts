@@ -37,3 +37,4 @@ export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts'
 export { parseTemplate, type TemplateResult } from './template/parse-template.ts';
 export { listNames, mergeServices } from './diagnostics/warnings.ts';
 export { canonicalSource, isWithinSource, type DeployedDirectories } from './specs/directory-locations.ts';
+export { settingsSchema } from './settings/json-schema.ts';

@@ -19,6 +19,7 @@ import { ComposeLoader } from './files/compose-loader.ts';
 import { withActiveProfiles } from './files/profiles.ts';
 import { StackFiles } from './files/stack-files.ts';
 import { UNCHANGED, toStoredText, type StoredText } from './files/stored-text.ts';
+import { withSettingLabels } from './settings/nested-settings.ts';
 import { composeFile, type ComposeFile, type ComposeService } from './shape/compose-file.ts';
 import { BundledFiles, deployedFilesOf } from './specs/bundled-files.ts';
 import { DataDirectories } from './specs/data-directories.ts';
@@ -76,6 +77,8 @@ export interface StackSpecs {
   /** Names of the services that are not restarted after exit code 0 although their spec has no restart policy. */
   readonly oneShotCandidates: readonly string[];
   readonly failureAction?: 'rollback' | undefined;
+  /** A service, volume or secret has settings under `x-skep`. */
+  readonly hasNestedSettings?: true;
   readonly networks: readonly StackNetwork[];
   readonly secrets: readonly PayloadSpec[];
   readonly configs: readonly PayloadSpec[];
@@ -139,7 +142,8 @@ function readStack(input: StackInput): StackResult {
     names.open.add(key);
     return ownValue(variables, key);
   };
-  const root = merged === undefined ? undefined : withActiveProfiles(merged, { variable, report });
+  const active = merged && withActiveProfiles(merged, { variable, report });
+  const root = active && withSettingLabels(active, report);
   const finish = (stack?: () => StackSpecs): StackResult => {
     const specs = stack?.();
     const diagnostics = resolveFindings(root, source, findings);
@@ -185,6 +189,7 @@ function readStack(input: StackInput): StackResult {
       files: files.used,
       builtNames: builtNamesOf(file, name),
       builds,
+      ...(root !== active && { hasNestedSettings: true }),
       stored: toStoredText(source, names, input.variables ?? {}),
     }));
   });
@@ -266,7 +271,14 @@ function toStackSpecs(
     services: readonly ServiceSpec[],
   ) => Pick<
     StackSpecs,
-    'hostAccessPositions' | 'fieldPositions' | 'variables' | 'files' | 'builtNames' | 'builds' | 'stored'
+    | 'hostAccessPositions'
+    | 'fieldPositions'
+    | 'variables'
+    | 'files'
+    | 'builtNames'
+    | 'builds'
+    | 'stored'
+    | 'hasNestedSettings'
   >,
 ): StackSpecs {
   const { file, report, stackName } = context;

@@ -157,6 +157,8 @@ export const VERSION_GATES = {
   storedLoadBalancers: { manager: 8 },
   /** `@every`, `CRON_TZ=` and steps such as `5/15`. An older leader cannot compute their ticks. */
   extendedCron: { manager: 8 },
+  /** An older leader ignores `x-skep` of a service, so its next Git sync would remove the settings. */
+  nestedSettings: { manager: 8 },
   imageDigests: { manager: 8 },
   /** Backups and schedules of stacks, the secondary destination, drills, and backup files of format 4. */
   backupScopes: { manager: 8 },

@@ -4,6 +4,7 @@ import type { Extension } from '@codemirror/state';
 import { EditorView, hoverTooltip, type Command } from '@codemirror/view';
 
 import { helpOn, keyAt, suggestKeys, type KeyHelp } from '@skep/compose/keys';
+import { settingHelpOf } from '@skep/model/setting-help';
 
 import type { LiveNames } from './live-names.ts';
 import { externalDeclaration, suggestionsAt, type Suggestion } from './yaml-completion.ts';
@@ -24,7 +25,7 @@ export function yamlHelp({ locale, names }: YamlHelpOptions): Extension {
   let help: KeyHelp = {};
   void HELP[locale]().then(
     ({ keyHelp }) => {
-      help = keyHelp;
+      help = { ...keyHelp, ...settingHelpOf(locale) };
     },
     // The editor works without the help texts.
     () => undefined,

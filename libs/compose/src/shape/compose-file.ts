@@ -59,6 +59,9 @@ import {
 
 const nonEmpty = unlessEmpty(text);
 
+/** nested-settings.ts has converted these to labels. */
+const nestedSettings = withStructure(anything, { keys: {} });
+
 const port = settings(
   {
     name: nonEmpty,
@@ -303,6 +306,7 @@ const SERVICE = {
   models: anything,
   provider: anything,
   use_api_socket: flag,
+  'x-skep': nestedSettings,
 } satisfies Readonly<Record<string, Shape<unknown>>>;
 
 const service = settings(SERVICE, SERVICE_NOTES);
@@ -347,7 +351,14 @@ const network = settings(
 export type ComposeNetwork = Output<typeof network>;
 
 const topVolume = settings(
-  { name: nonEmpty, driver: text, driver_opts: keyValues, external, labels: keyValues },
+  {
+    name: nonEmpty,
+    driver: text,
+    driver_opts: keyValues,
+    external,
+    labels: keyValues,
+    'x-skep': nestedSettings,
+  },
   VOLUME_NOTES,
 );
 export type ComposeVolume = Output<typeof topVolume>;
@@ -376,7 +387,12 @@ export const composeFile = settings(
     services: named(service),
     networks: named(network),
     volumes: named(topVolume),
-    secrets: named(payload),
+    secrets: named(
+      withStructure(payload, {
+        ...payload.inside,
+        keys: { ...payload.inside?.keys, 'x-skep': nestedSettings },
+      }),
+    ),
     configs: named(payload),
     models: anything,
     'x-skep': extensionSettings({

@@ -37,6 +37,7 @@ export const keyHelp: KeyHelp = {
   volumes: 'Named volumes for persistent data; a volume is local to one node',
   secrets: 'Passwords and keys, encrypted in the cluster and mounted as files',
   configs: 'Configuration files to mount in containers',
+  '*.x-skep': 'Settings that Skep stores as `skep.*` labels; `docker stack deploy` ignores them',
   'x-skep': 'Settings of the stack that only Skep reads',
   'x-skep.data_directories':
     'The host path of each relative data directory, as in `./data: /mnt/data`; by default, that of its first deploy',

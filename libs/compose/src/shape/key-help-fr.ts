@@ -38,6 +38,7 @@ export const keyHelp: KeyHelp = {
   volumes: 'Volumes nommés pour les données persistantes ; un volume est local à un nœud',
   secrets: 'Mots de passe et clés, chiffrés dans le cluster et montés comme fichiers',
   configs: 'Fichiers de configuration à monter dans les conteneurs',
+  '*.x-skep': 'Paramètres que Skep stocke comme labels `skep.*` ; `docker stack deploy` les ignore',
   'x-skep': 'Paramètres de la stack propres à Skep',
   'x-skep.data_directories':
     'Chemin sur l’hôte de chaque répertoire de données relatif, par défaut celui de son premier déploiement',

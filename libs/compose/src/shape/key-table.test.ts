@@ -26,7 +26,8 @@ how to deploy one, and the [other differences from Docker Compose](../stacks.md#
 | **no effect** | Skep accepts the key and ignores it. With "(warning)", plans and deploys report it. |
 | **rejected** | The deploy fails with an error that gives the line and column. |
 
-Keys that start with \`x-\` are allowed at every level. Any other key that is not listed here is rejected.`;
+Keys that start with \`x-\` are allowed at every level. Any other key that is not listed here is rejected.
+[Settings](../settings.md) describes \`x-skep\` of services, volumes and secrets.`;
 
 /** A key belongs to the section with the longest matching prefix. */
 const SECTIONS: readonly { readonly prefix: string; readonly title: string; readonly intro?: string }[] = [

@@ -1,6 +1,14 @@
 import { closest } from '@skep/kernel/closest';
+import {
+  PLACEHOLDER,
+  declaredLabelOf,
+  settingsOn,
+  type LabelTarget,
+  type SettingNode,
+} from '@skep/model/settings';
 
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
+import { settingNodeAt } from '../tree/setting-nodes.ts';
 import { composeFile } from './compose-file.ts';
 import type { KeyNote, Shape } from './shapes.ts';
 
@@ -83,8 +91,47 @@ function keysOf({ shape, name: level }: Step): readonly KeyView[] {
   });
 }
 
+const LABEL_TARGETS: ReadonlyMap<string, LabelTarget> = new Map([
+  ['services.deploy.labels', 'service'],
+  ['services.labels', 'container'],
+  ['volumes.labels', 'volume'],
+  ['secrets.labels', 'secret'],
+]);
+
+/** Returns the setting or group at a path under `x-skep` or in a mapping of labels. */
+function settingAt(path: DocumentPath): SettingNode | undefined {
+  const target = LABEL_TARGETS.get(path.toSpliced(1, 1).join('.'));
+  if (target !== undefined) {
+    const leaves = settingsOn(target).map(([label, setting]): [string, SettingNode] => [
+      label,
+      { label, setting, children: new Map() },
+    ]);
+    return { label: '', setting: undefined, children: new Map(leaves) };
+  }
+  return path.at(-2) === 'labels'
+    ? settingAt(path.slice(0, -1))?.children.get(declaredLabelOf(String(path.at(-1))))
+    : settingNodeAt(path);
+}
+
+function settingView(key: string, { label, children }: SettingNode): KeyView {
+  return {
+    key,
+    name: label,
+    isRequired: false,
+    holds: children.size > 0 ? 'map' : 'value',
+    effect: undefined,
+  };
+}
+
 /** Returns the completions at a path. Empty for an invalid path or a free-form value. */
 export function completionsAt(path: DocumentPath): Completions {
+  const node = settingAt(path);
+  if (node !== undefined) {
+    const keys = [...node.children].flatMap(([key, child]) =>
+      PLACEHOLDER.test(key) ? [] : settingView(key, child),
+    );
+    return { keys, words: node.setting?.type.words ?? [] };
+  }
   const steps = stepsAt(path);
   return {
     keys: steps.flatMap(keysOf),
@@ -97,14 +144,16 @@ export function completionsAt(path: DocumentPath): Completions {
 /** Returns the last key of a path. Undefined for user-defined names and unknown keys. */
 export function keyAt(path: DocumentPath): KeyView | undefined {
   const key = path.at(-1);
-  return completionsAt(path.slice(0, -1)).keys.find((candidate) => candidate.key === key);
+  const node = settingAt(path);
+  const listed = completionsAt(path.slice(0, -1)).keys.find((candidate) => candidate.key === key);
+  return listed ?? (node && settingView(String(key), node));
 }
 
 /** Suggests corrections for a mistyped key. Empty for a valid key. */
 export function suggestKeys(path: DocumentPath): readonly string[] {
   const key = String(path.at(-1));
   const valid = completionsAt(path.slice(0, -1)).keys.map((candidate) => candidate.key);
-  return valid.length === 0 || valid.includes(key) || key.startsWith('x-') ? [] : closest(key, valid);
+  return keyAt(path) !== undefined || key.startsWith('x-') ? [] : closest(key, valid);
 }
 
 /** Returns all Compose keys, without duplicates. */

@@ -1,4 +1,5 @@
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';
+import { settingNodeAt } from './setting-nodes.ts';
 import {
   childOf,
   entriesOf,
@@ -109,6 +110,9 @@ export function mergeTrees(base: Tree, override: Tree, path: DocumentPath = []):
   if (override.mark !== undefined || isNull(base) || rule === 'replace') {
     return applyTags(override);
   }
+  if (path[2] === 'x-skep') {
+    return mergeSettings(base, override, path);
+  }
   if (isMapRule(rule)) {
     return mergeMaps(asMap(base, rule), withImpliedConditions(asMap(override, rule), path), path);
   }
@@ -121,6 +125,17 @@ export function mergeTrees(base: Tree, override: Tree, path: DocumentPath = []):
   return mergesAsList(base, override, rule)
     ? mergeLists(asList(base), asList(override), rule)
     : applyTags(override);
+}
+
+/** A setting is replaced like its label. A short form such as `domain: a.test` merges with the long form. */
+function mergeSettings(base: Tree, override: Tree, path: DocumentPath): Tree {
+  const key = settingNodeAt(path)?.setting?.valueKey;
+  const expand = (tree: Tree): Tree =>
+    key === undefined || tree.kind === 'map' || key === path.at(-1)
+      ? tree
+      : withEntries(mapTree(new Map(), tree.place), [[key, tree]]);
+  const [below, above] = [expand(base), expand(override)];
+  return below.kind === 'map' && above.kind === 'map' ? mergeMaps(below, above, path) : applyTags(override);
 }
 
 /** `command: null` restores the image's command, and a variable without a value is taken from the environment. */

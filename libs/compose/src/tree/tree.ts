@@ -1,4 +1,5 @@
 import type { DocumentPath, SourceLocation } from '../diagnostics/diagnostics.ts';
+import { settingNodeAt } from './setting-nodes.ts';
 
 /**
  * A document as plain data with source locations, so that diagnostics keep their position after files are merged.
@@ -58,9 +59,13 @@ export function isExtension(path: DocumentPath, key: string): boolean {
   if (path[0] === 'x-skep') {
     return path.length === 1 && key !== 'failure_action' && key !== 'data_directories';
   }
+  if (path.length === 3 && path[2] === 'x-skep') {
+    return settingNodeAt([...path, key]) === undefined;
+  }
   return (
     key.startsWith('x-') &&
-    ((path.length === 0 && key !== 'x-skep') || (path.length === 2 && path[0] === 'services'))
+    key !== 'x-skep' &&
+    (path.length === 0 || (path.length === 2 && path[0] === 'services'))
   );
 }
 

@@ -40,6 +40,7 @@ export interface StackText {
 export interface StackInput extends StackText, Pick<StackSpecs, 'builds' | 'builtNames'> {
   /** The base directory for relative paths. */
   readonly folder: string;
+  readonly hasNestedSettings?: true | undefined;
   readonly texts?: readonly NamedText[];
   /** The warnings that the CLI prints itself. The manager returns them too. */
   readonly warnings: readonly LocalWarning[];
@@ -90,6 +91,7 @@ export function readInput(name: string, options: FileOptions): StackInput {
       folder,
       builds,
       builtNames,
+      hasNestedSettings: stack.hasNestedSettings,
     };
   }
 }

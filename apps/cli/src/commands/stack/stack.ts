@@ -1,7 +1,8 @@
 import { asRebuild } from '@skep/compose';
-import type { Plan, ServiceView, StackView } from '@skep/contract';
+import type { Client, Plan, ServiceView, StackView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
+import { ignoreMissingEndpoint } from '../../connection/errors.ts';
 import { parseBuildTimeout } from '../../flags/build.ts';
 import { formatTerm } from '../../terminal/deployment-text.ts';
 import { ago, note, print, printJson, printList, printRaw, type ListOptions } from '../../terminal/output.ts';
@@ -139,6 +140,17 @@ function inputOf(name: string, options: PlanOptions, template: TemplateInput | u
       };
 }
 
+/** The managers without deployments also ignore `x-skep` of a service. */
+async function assertSettingsSupported(client: Client, input: StackInput): Promise<void> {
+  const probe = () => client.call('listDeployments', { query: { limit: 1 } }).catch(ignoreMissingEndpoint);
+  if (input.hasNestedSettings === true && (await probe()) === undefined) {
+    throw new SwarmError(
+      'unimplemented',
+      'x-skep requires managers of version 0.4.0; upgrade, or use labels',
+    );
+  }
+}
+
 function registerPlan(stack: Command): void {
   for (const verb of ['plan', 'diff']) {
     const plan = stack
@@ -165,6 +177,7 @@ function registerPlan(stack: Command): void {
         return;
       }
       const input = inputOf(name, options, template);
+      await assertSettingsSupported(connection.client, input);
       printPlannedBuilds(input);
       const text = await withExistingImages({ connection, stack: name, input });
       const body = { ...text, ...planOptions(options) };
@@ -199,6 +212,7 @@ function registerDeploy(stack: Command): void {
       const rebuild = parseRebuild(options);
       if (gitSource === undefined) {
         const read = inputOf(name, options, template);
+        await assertSettingsSupported(connection.client, read);
         const input = rebuild === true ? { ...read, builds: read.builds.map(asRebuild) } : read;
         const timeoutMs = parseBuildTimeout('--build-timeout', options.buildTimeout);
         const deploy = { connection, stack: name, input, placement: { node: options.buildNode, timeoutMs } };

@@ -1,6 +1,7 @@
 import { Controller, Get, Inject, Param, Post, Query, Req, Res } from '@nestjs/common';
 import type { Request, Response } from 'express';
 
+import { settingsSchema } from '@skep/compose';
 import { API_PREFIX, toOpenApi, type HealthView } from '@skep/contract';
 
 import { assertAccess } from '../../access/authorization.ts';
@@ -19,6 +20,7 @@ import type { UsageMetrics } from './usage-metrics.ts';
 @Controller()
 export class SystemController {
   #openApi: string | undefined;
+  #settingsSchema: string | undefined;
 
   constructor(
     @Inject(HealthService) private readonly health: HealthService,
@@ -64,6 +66,13 @@ export class SystemController {
     this.#openApi ??= JSON.stringify(toOpenApi(), null, 2);
     response.setHeader('cache-control', 'no-cache');
     response.type('application/json').send(this.#openApi);
+  }
+
+  @Get(`${API_PREFIX.slice(1)}/x-skep.schema.json`)
+  settingsSchema(@Res() response: Response): void {
+    this.#settingsSchema ??= JSON.stringify(settingsSchema(), null, 2);
+    response.setHeader('cache-control', 'no-cache');
+    response.type('application/json').send(this.#settingsSchema);
   }
 
   /** Serves the leader's usage metrics to the other managers. */

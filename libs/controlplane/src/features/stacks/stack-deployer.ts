@@ -380,6 +380,7 @@ export class StackDeployer<C extends Requester> {
       images: this.#ports.images.ofStack(tx, stack.services),
       oneShotCandidates: stack.oneShotCandidates,
       failureAction: stack.failureAction,
+      hasNestedSettings: stack.hasNestedSettings,
       ...options,
       ...stack.stored,
       deployedBy: caller.principal.name,
@@ -425,8 +426,6 @@ export class StackDeployer<C extends Requester> {
     const changed = updates.flatMap(({ before: old, after }) =>
       after === undefined || after === old ? [] : [after.spec],
     );
-    const sockets = socketWarnings(changed, tx.list('node').length);
-    const networks = changed.flatMap((spec) => ignoredNetworkWarnings(tx, spec));
     return {
       stack: result.stack,
       services: deployedServices(tx, result.changes),
@@ -434,8 +433,8 @@ export class StackDeployer<C extends Requester> {
       warnings: [
         ...settingWarnings(stack),
         ...routeWarnings(tx, changed),
-        ...sockets,
-        ...networks,
+        ...socketWarnings(changed, tx.list('node').length),
+        ...changed.flatMap((spec) => ignoredNetworkWarnings(tx, spec)),
         ...addressWarnings(tx, stack.name),
         ...builds,
         ...removalWarnings(result.changes, actions),

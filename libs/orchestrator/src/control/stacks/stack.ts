@@ -67,6 +67,7 @@ export interface DeployStackInput {
   /** The earlier revision of the stack that the input restores. Its jobs and one-shot services do not run. */
   readonly toRevision?: number | undefined;
   readonly failureAction?: Stack['failureAction'];
+  readonly hasNestedSettings?: true | undefined;
   /** Set for a plan. Existing secrets are not compared with the given data, so a plan cannot be used to guess them. */
   readonly isBlind?: boolean;
   /** The Compose file and its variables, with secrets removed. */
@@ -146,6 +147,9 @@ function takeChanges(steps: Iterable<StackChange>, limit: number): StackChange[]
 
 /** Deploys one object per step of the iteration. */
 function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): Generator<StackChange> {
+  if (input.hasNestedSettings === true) {
+    assertManagersSupport(tx, 'nestedSettings', 'settings under x-skep');
+  }
   const changes: StackChange[] = [];
   const accessEntries = countAccessEntries(tx);
   const track = (change: StackChange): StackChange => {

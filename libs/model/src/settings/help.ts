@@ -1,0 +1,95 @@
+import { ALL_SETTINGS, type SettingLabel } from './registry.ts';
+
+const FRENCH: Readonly<Record<string, string>> = {
+  'skep.domain': 'domaines que le proxy route vers le service',
+  'skep.domain.port': 'port qui reçoit les requêtes ; détecté s’il est absent',
+  'skep.domain.protocol': 'protocole des tâches',
+  'skep.domain.certificate': 'émetteur du certificat ; none ne sert que du HTTP en clair',
+  'skep.domain.redirect-from': 'hôtes redirigés vers le premier domaine',
+  'skep.domain.allow-http': 'servir le HTTP en clair au lieu de le rediriger',
+  'skep.domain.strip-prefix': 'retirer le chemin du domaine des requêtes',
+  'skep.domain.sticky': 'garder chaque navigateur sur une tâche, avec un cookie de session',
+  'skep.domain.allow': 'seuls clients autorisés ; les autres reçoivent le statut 403',
+  'skep.domain.basic-auth': 'secret contenant les utilisateurs et leurs mots de passe',
+  'skep.domain.max-body': 'taille maximale du corps d’une requête ; au-delà, statut 413',
+  'skep.domain.timeout': 'délai maximal de réponse ou de pause d’une tâche ; au-delà, statut 504',
+  'skep.domain.access-log': 'écrire un journal d’accès',
+  'skep.domain.hsts': 'envoyer Strict-Transport-Security',
+  'skep.domain.remove-request-headers': 'en-têtes à retirer des requêtes',
+  'skep.domain.remove-response-headers': 'en-têtes à retirer des réponses',
+  'skep.domain.cors-origins': 'origines autorisées à envoyer des requêtes CORS',
+  'skep.domain.compress': 'compresser les réponses textuelles',
+  'skep.domain.rate-limit': 'débit maximal de requêtes par client',
+  'skep.domain.maintenance': 'répondre avec la page de maintenance',
+  'skep.domain.maintenance-allow': 'clients exemptés de la maintenance',
+  'skep.domain.maintenance-page': 'page personnalisée du mode maintenance',
+  'skep.domain.error-page': 'page personnalisée des erreurs du proxy',
+  'skep.domain.forward-auth': 'service qui authentifie chaque requête',
+  'skep.domain.forward-auth-path': 'chemin interrogé par forward-auth',
+  'skep.domain.forward-auth-headers': 'en-têtes d’identité définis par le service d’authentification',
+  'skep.domain.proxy-protocol': 'envoyer l’adresse du client aux tâches en passthrough',
+  'skep.domain.request-header.NAME': 'définir un en-tête des requêtes',
+  'skep.domain.response-header.NAME': 'définir un en-tête des réponses',
+  'skep.autoscale.min': 'nombre minimal de réplicas',
+  'skep.autoscale.max': 'nombre maximal de réplicas',
+  'skep.autoscale.cpu': 'utilisation CPU cible par tâche, comme 0.5 ou 70%',
+  'skep.autoscale.memory': 'utilisation mémoire cible par tâche, comme 256m ou 70%',
+  'skep.autoscale.requests': 'cible de requêtes par seconde et par tâche, mesurée au proxy',
+  'skep.autoscale.up-window': 'durée de forte utilisation avant d’ajouter des réplicas',
+  'skep.autoscale.down-window': 'durée de faible utilisation avant de retirer des réplicas',
+  'skep.schedule': 'exécuter le job selon une expression cron, ou seulement sur demande avec manual',
+  'skep.schedule.timezone': 'fuseau horaire de la planification',
+  'skep.schedule.concurrency': 'politique lorsqu’une exécution est due pendant une autre',
+  'skep.schedule.deadline': 'retard maximal d’une exécution avant qu’elle soit manquée',
+  'skep.schedule.timeout': 'durée maximale d’une exécution, nouvelles tentatives comprises',
+  'skep.backup.before': 'commande exécutée avant chaque sauvegarde des volumes',
+  'skep.backup.after': 'commande exécutée après chaque sauvegarde des volumes',
+  'skep.backup.check': 'commande qui vérifie les données lors d’un test de restauration',
+  'skep.backup.timeout': 'durée maximale de chaque commande de sauvegarde',
+  'skep.backup.freeze-timeout': 'durée maximale du gel pendant une sauvegarde',
+  'skep.disposable': 'traiter les données comme un cache, qui ne lie aucune tâche et n’est pas sauvegardé',
+  'skep.concurrent-writes': 'autoriser deux tâches à écrire en même temps dans un volume',
+  'skep.data-directories': 'chemins montés de l’hôte qui lient les tâches et sont sauvegardés',
+  'skep.plugin.storage': 'emplacement où le plugin de volume stocke les données',
+  'skep.image.watch': 'vérifier le tag de l’image à cet intervalle et déployer les nouveaux digests',
+  'skep.update.deadline': 'durée sans progression avant l’échec d’une mise à jour',
+  'skep.after': 'services que les nouvelles tâches attendent',
+  'skep.at-most-once': 'ne remplacer une tâche que si son arrêt est certain, même si son nœud est en panne',
+  'skep.rebalance': 'false exclut le service du rééquilibrage ; true l’autorise même avec stop-first',
+  'skep.peer-discovery': 'résoudre tasks.NAME et les noms de slots avant que les tâches soient saines',
+  'skep.port-readiness': 'attendre que les nouvelles tâches écoutent sur leurs ports',
+  'skep.mesh.PORT': 'répartition d’un port publié : sur toutes les tâches, ou de préférence en local',
+  'skep.expose': 'port par défaut des domaines',
+  'skep.takeover': 'stacks ou services dont ce service peut reprendre les domaines',
+  'skep.builder': 'ne construire les images que sur les nœuds portant ce label',
+  'skep.git-hosts': 'serveurs Git autorisés à recevoir le secret',
+} satisfies Record<SettingLabel, string>;
+
+const NOTES = {
+  en: {
+    default: 'Default:',
+    permission: 'Requires',
+    replaces: 'Adding or removing it can replace the tasks.',
+  },
+  fr: {
+    default: 'Par défaut :',
+    permission: 'Nécessite',
+    replaces: 'L’ajouter ou le retirer peut remplacer les tâches.',
+  },
+};
+
+/** Returns the help for editors, by label. */
+export function settingHelpOf(locale: 'en' | 'fr'): Record<string, string> {
+  const notes = NOTES[locale];
+  const entries = [...ALL_SETTINGS].map(([label, setting]) => {
+    const help = (locale === 'fr' ? FRENCH[label] : undefined) ?? setting.help;
+    const sentences = [
+      `${help.charAt(0).toUpperCase()}${help.slice(1)}.`,
+      setting.default && `${notes.default} \`${setting.default}\`.`,
+      setting.permission && `${notes.permission} \`${setting.permission}\`.`,
+      setting.replacesTasks && notes.replaces,
+    ];
+    return [label, sentences.filter((each) => each !== undefined).join(' ')] as const;
+  });
+  return Object.fromEntries(entries);
+}
