@@ -300,6 +300,10 @@ export class FakeManager implements ControlPlane {
     this.handler = handler;
   }
 
+  dutyFailures(): ReturnType<ControlPlane['dutyFailures']> {
+    return [];
+  }
+
   recentContacts(): readonly string[] {
     return [];
   }

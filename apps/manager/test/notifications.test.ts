@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { HealthMonitor } from '@skep/controlplane/health';
 import { notificationDuties, sendMessage } from '@skep/controlplane/notifications';
 import { until } from '@skep/kernel/testing';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
@@ -273,8 +274,14 @@ test('a node failure fires once and resolves once across a failover', async () =
   let nowMs = Date.now();
   const credentialUses: unknown[] = [];
   const loops = cluster.managers.map((manager) => {
+    const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs };
+    const health = new HealthMonitor({
+      clock,
+      view: (fn) => manager.view(fn),
+      observe: () => ({ isLeader: true, usage: manager.usage() }),
+    });
     const { loop } = notificationDuties({
-      clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
+      clock,
       // The test runs the passes.
       timers: { after: () => () => undefined },
       log: pino({ enabled: false }),
@@ -283,8 +290,7 @@ test('a node failure fires once and resolves once across a failover', async () =
       view: (fn) => manager.view(fn),
       update: (context, fn) => manager.update(context, fn),
       watch: (options) => manager.watch(options),
-      usage: () => manager.usage(),
-      autoscalers: () => [],
+      health: () => health.report(),
       send: sendMessage,
       auditCredentialUse: (use) => credentialUses.push(use),
     });

@@ -11,6 +11,7 @@ import { containerEndpoints } from './endpoints/containers.ts';
 import { deploymentEndpoints } from './endpoints/deployments.ts';
 import { dockerListenerEndpoints } from './endpoints/docker-listener.ts';
 import { domainEndpoints } from './endpoints/domains.ts';
+import { findingEndpoints } from './endpoints/findings.ts';
 import { imageEndpoints } from './endpoints/images.ts';
 import { nodeEndpoints } from './endpoints/nodes.ts';
 import { notificationEndpoints } from './endpoints/notifications.ts';
@@ -48,6 +49,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof scheduleEndpoints &
   typeof deploymentEndpoints &
   typeof autoscaleEndpoints &
+  typeof findingEndpoints &
   typeof rebalanceEndpoints &
   typeof domainEndpoints &
   typeof certificateEndpoints &
@@ -89,6 +91,7 @@ export const ENDPOINTS: Endpoints = {
   ...scheduleEndpoints,
   ...deploymentEndpoints,
   ...autoscaleEndpoints,
+  ...findingEndpoints,
   ...rebalanceEndpoints,
   ...domainEndpoints,
   ...certificateEndpoints,

@@ -1,17 +1,63 @@
+import type { AutoscaleStatus, ManagerReport, Node, Service } from '@skep/model';
+import type { NodeLookup, ServiceSummary } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import type { Finding } from './finding.ts';
 
+interface Sample<Name extends string> {
+  readonly figures: Readonly<Partial<Record<Name, number | undefined>>>;
+  readonly perSecond: { readonly cpuSecondsTotal?: number };
+}
+
+type HostFigure = 'cpus' | `${'memory' | 'disk'}${'' | 'Free'}Bytes` | 'files' | 'filesFree';
+
+/** The result of the latest requests to a route, if they failed. */
+export interface RouteFailure {
+  readonly refusedPort?: number | undefined;
+  readonly failingAtMs?: number | undefined;
+}
+
+/** The latest measurements of the nodes. Undefined means unknown. */
+export interface Usage {
+  node(nodeId: string): Sample<HostFigure> | undefined;
+  task(nodeId: string, taskId: string): Sample<'memoryBytes'> | undefined;
+  route(routeId: string): RouteFailure | undefined;
+}
+
+/** What a manager knows in addition to the store. Only the leader knows all of it. */
+export interface Observations {
+  readonly isLeader: boolean;
+  /** Since when this manager has had no leader. Its state is frozen at that time. */
+  readonly leaderlessSinceMs?: number | undefined;
+  readonly usage: Usage;
+  readonly autoscalers?: readonly AutoscaleStatus[];
+  readonly managers?: readonly ManagerReport[];
+  /** Returns why the last delivery to a notification channel failed. */
+  readonly deliveryErrorOf?: (channel: string) => string | undefined;
+}
+
+export interface ServiceState {
+  readonly service: Service;
+  readonly summary: ServiceSummary;
+}
+
 /** The input of every check. */
-export interface ClusterState {
+export interface ClusterState extends Observations {
   readonly tx: ReadTx;
   readonly nowMs: number;
+  readonly nodes: readonly Node[];
+  readonly nodeOf: NodeLookup;
+  readonly services: readonly ServiceState[];
+  /** Returns undefined if the certificate cannot be parsed. */
+  readonly expiryOf: (certificatePem: string) => number | undefined;
 }
 
 export interface CheckResult {
   /** The number of objects that were checked. It is 0 if the cluster does not use the feature. */
   readonly checked: number;
   readonly findings: readonly Finding[];
+  /** The keys of findings that can be neither confirmed nor ruled out now. Their alerts do not resolve. */
+  readonly unsettled?: readonly string[];
 }
 
 export type Check = (state: ClusterState) => CheckResult;

@@ -1,5 +1,6 @@
-import type { FindingSeverity, Subject } from '@skep/model';
+import { SubjectKind, type FindingSeverity, type SentAlert, type Subject } from '@skep/model';
 import type { Reason } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
 /** Something that is wrong with a subject, or that could not be checked. */
 export interface Finding {
@@ -20,6 +21,23 @@ export interface Finding {
 export interface AlertPolicy {
   /** How long the finding must last before the alert fires. */
   readonly holdMs: number;
-  /** Any interruption restarts the hold time, so that short peaks do not add up. */
+  /** The finding is shown only after the hold time, which any interruption restarts. Short peaks do not add up. */
   readonly isContinuous?: boolean;
+}
+
+export function keyOf({ key, subject, reason }: Finding): string {
+  return key ?? `${subject.kind}:${subject.id}:${reason.code}`;
+}
+
+/** Returns the parts of a default key, or undefined for any other key. */
+export function parseKey(key: string): { kind: SubjectKind; id: string; code: string } | undefined {
+  const [, prefix, id = '', code = ''] = /^(\w+):(.*):(\w+\.[\w.-]+)$/s.exec(key) ?? [];
+  const kind = SubjectKind.options.find((each) => each === prefix);
+  return kind && { kind, id, code };
+}
+
+/** Returns the record of an alert that was sent and is not resolved. */
+export function openAlert(tx: ReadTx, key: string): SentAlert | undefined {
+  const sent = tx.cluster()?.notified?.things[key];
+  return sent?.overMs === undefined ? sent : undefined;
 }

@@ -1,3 +1,8 @@
-export type { Check, ClusterState } from './check.ts';
-export type { Finding } from './finding.ts';
-export { CLUSTER, nodeSubject, serviceSubject, stackSubject } from './subjects.ts';
+export type { Check, CheckResult, ClusterState, Observations, ServiceState } from './check.ts';
+export { CHECKS } from './checks/index.ts';
+export type { UsageMetric } from './checks/usage.ts';
+export { domainStates } from './domains/domain-states.ts';
+export { proxyReasons, proxyStateOf, type ProxyState } from './domains/proxy-states.ts';
+export { evaluate, type HealthReport, type ReportedFinding } from './report.ts';
+export { parseKey } from './finding.ts';
+export { serviceSubject } from './subjects.ts';

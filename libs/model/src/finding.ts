@@ -30,3 +30,18 @@ export interface Subject {
   readonly name: string;
   readonly stack?: string | undefined;
 }
+
+/** A controller whose latest passes all threw an error. */
+const ControllerFailure = z.object({ name: z.string(), error: z.string(), sinceMs: z.int() });
+export type ControllerFailure = z.infer<typeof ControllerFailure>;
+
+/** What only a manager knows about itself. Followers send it to the leader, which ignores unknown fields. */
+export const ManagerReport = z.object({
+  nodeId: z.string(),
+  /** The disk of the Raft log. */
+  disk: z.enum(['ok', 'slow', 'full']),
+  isLeftBehind: z.boolean(),
+  database: z.object({ state: z.string(), reason: z.string().optional() }),
+  controllers: z.array(ControllerFailure).max(100),
+});
+export type ManagerReport = z.infer<typeof ManagerReport>;

@@ -471,4 +471,10 @@ export {
   withoutOptions,
 } from './ignored-options.ts';
 export { StackDefinition, StackRestore, StackRestorePhase } from './stack-restore.ts';
-export { FindingSeverity, SubjectKind, type Subject } from './finding.ts';
+export {
+  FindingSeverity,
+  ManagerReport,
+  type ControllerFailure,
+  SubjectKind,
+  type Subject,
+} from './finding.ts';

@@ -3,6 +3,7 @@ import { certificatesEn } from './certificates-en.ts';
 import { domainsEn } from './domains-en.ts';
 import { effectsEn } from './effects-en.ts';
 import { failoverEn } from './failover-en.ts';
+import { healthEn } from './health-en.ts';
 import { noticesEn } from './notices-en.ts';
 import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
@@ -26,6 +27,7 @@ export const en = {
     ...setupEn.problems,
     ...volumesEn.problems,
     ...domainsEn.problems,
+    ...healthEn.problems,
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
     'sched.constraintNode': '{node} does not satisfy the constraint {constraint}.',
     'sched.resourcesSystem':
@@ -163,6 +165,7 @@ export const en = {
     ...setupEn.next,
     ...volumesEn.next,
     ...domainsEn.next,
+    ...healthEn.next,
     'sched.constraint': 'Make a node satisfy the constraint, or change the placement constraints of {self}.',
     'sched.resources': 'Lower the reservations of {self}, or add a node.',
     'sched.port': 'Publish a different port, or stop the service that uses it.',

@@ -160,3 +160,9 @@ function commandOf(key: string, code: string, params: Params): string | undefine
 export function exitMeaning(code: number, { exitCodes }: Texts): string | undefined {
   return (exitCodes as Readonly<Record<number, string | undefined>>)[code];
 }
+
+/** Returns the code of a reason with the parameters that are known. */
+export function evidenceOf({ code, params }: Reason): { code: string; params: Record<string, string> } {
+  const known = Object.entries(params).filter((entry): entry is [string, string] => entry[1] !== undefined);
+  return { code, params: Object.fromEntries(known) };
+}

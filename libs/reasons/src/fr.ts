@@ -3,6 +3,7 @@ import { certificatesFr } from './certificates-fr.ts';
 import { domainsFr } from './domains-fr.ts';
 import { effectsFr } from './effects-fr.ts';
 import { failoverFr } from './failover-fr.ts';
+import { healthFr } from './health-fr.ts';
 import { noticesFr } from './notices-fr.ts';
 import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
@@ -22,6 +23,7 @@ export const fr: Texts = {
     ...setupFr.problems,
     ...volumesFr.problems,
     ...domainsFr.problems,
+    ...healthFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
     'sched.constraintNode': '{node} ne satisfait pas la contrainte {constraint}.',
     'sched.resourcesSystem':
@@ -166,6 +168,7 @@ export const fr: Texts = {
     ...setupFr.next,
     ...volumesFr.next,
     ...domainsFr.next,
+    ...healthFr.next,
     'sched.constraint':
       'Adaptez un nœud à la contrainte, ou modifiez les contraintes de placement de {self}.',
     'sched.resources': 'Réduisez les réservations de {self}, ou ajoutez un nœud.',

@@ -38,7 +38,7 @@ export {
 } from './problems.ts';
 export { holdReason, isHeldNode, livenessReason } from './failover.ts';
 export { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
-export { exitMeaning, explainReason, type Reason, type Reader, type Why } from './explain.ts';
+export { evidenceOf, exitMeaning, explainReason, type Reason, type Reader, type Why } from './explain.ts';
 export { isWaitingForLostVolume, summarise, type ServiceSummary } from './service-state.ts';
 export { hasFailed, isPrepared, isRejected, loopOf, mayComplete, type CrashLoop } from './slot-health.ts';
 export { countSlots, countTasks, expectedTasks } from './task-counts.ts';

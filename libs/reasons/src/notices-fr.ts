@@ -38,6 +38,9 @@ export const noticesFr = {
   'overAll.manager': '{count} managers sont de nouveau joignables',
   'overAll.certificate': '{count} certificats ont été renouvelés',
   'overAll.disk': 'L’utilisation de {count} disques est revenue à la normale',
+  finding: '{count} constats demandent votre attention',
+  'over.finding': 'Alerte résolue : {name} ({code})',
+  'overAll.finding': '{count} alertes résolues',
   more: 'et {count} de plus',
   held: 'Limite de notifications atteinte',
   heldText:

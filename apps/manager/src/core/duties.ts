@@ -1,5 +1,6 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import type { ControlPlane, ControllerPorts, DutyRole, DutySet, LeaderDuty } from '@skep/controlplane';
+import type { ControllerFailure } from '@skep/model';
 
 import { CONTROLLER_PORTS, CONTROL_PLANE } from './tokens.ts';
 
@@ -29,6 +30,11 @@ export class Duties implements OnApplicationBootstrap, OnApplicationShutdown {
   addAll({ leader, follower }: DutySet): void {
     leader.forEach((duty) => this.add(duty));
     follower.forEach((duty) => this.add(duty, 'follower'));
+  }
+
+  /** Returns the failures of the duties that the control plane does not run. */
+  failures(): ControllerFailure[] {
+    return this.#duties.filter(({ role }) => role === 'any').flatMap(({ duty }) => duty.failure ?? []);
   }
 
   onApplicationBootstrap(): void {

@@ -56,7 +56,8 @@ export class LeaderInterceptor implements NestInterceptor {
     response.setHeader('cache-control', 'no-store');
     const endpoint: Endpoint = ENDPOINTS[operation];
     const request = http.getRequest<Request>();
-    if (!endpoint.isWrite && !endpoint.isAtLeader) {
+    const mayFallBack = endpoint.hasLocalFallback && !contextOf(request).isForwarded;
+    if (mayFallBack ? !this.leader.hasLeader() : !endpoint.isWrite && !endpoint.isAtLeader) {
       const sinceMs = this.leader.leaderlessSinceMs;
       if (sinceMs !== undefined) {
         response.setHeader(KNOWN_UNTIL_HEADER, new Date(sinceMs).toISOString());
@@ -79,6 +80,7 @@ export class LeaderInterceptor implements NestInterceptor {
             ? timer(FAILOVER_DELAY_MS)
             : throwError(() => error),
       }),
+      catchError((error: unknown) => (mayFallBack ? next.handle() : throwError(() => error))),
     );
   }
 

@@ -24,6 +24,8 @@ export interface Endpoint<
   readonly isWrite: boolean;
   /** Whether it reads state that only the leader has. */
   readonly isAtLeader: boolean;
+  /** Whether another manager responds with what it knows if the leader cannot. */
+  readonly hasLocalFallback: boolean;
   readonly status: 200 | 201 | 204;
   readonly params: P;
   readonly query: Q;
@@ -50,6 +52,7 @@ interface EndpointInit<P extends z.ZodType, Q extends z.ZodType, B extends z.Zod
   readonly access: Access;
   readonly isWrite?: boolean;
   readonly isAtLeader?: boolean;
+  readonly hasLocalFallback?: boolean;
   readonly status?: 200 | 201 | 204;
   readonly params?: P;
   readonly query?: Q;
@@ -73,6 +76,7 @@ export function endpoint<
     access: init.access,
     isWrite: init.isWrite ?? init.method !== 'GET',
     isAtLeader: init.isAtLeader ?? false,
+    hasLocalFallback: init.hasLocalFallback === true,
     status: init.status ?? 200,
     params: init.params ?? (NoParams as unknown as P),
     query: init.query ?? (NoQuery as unknown as Q),

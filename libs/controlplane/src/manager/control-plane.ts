@@ -218,6 +218,10 @@ class Manager implements ControlPlane {
     return this.#components.imageNames;
   }
 
+  dutyFailures(): ReturnType<ControlPlane['dutyFailures']> {
+    return this.#components.leadership.failures();
+  }
+
   recentContacts(): readonly string[] {
     return this.#components.dispatcher.contacts.nodeIds();
   }

@@ -1,4 +1,5 @@
 import type { EventDraft, UsageView } from '@skep/controlplane';
+import { HealthMonitor } from '@skep/controlplane/health';
 import { notificationDuties, encryptCredentials, type Message } from '@skep/controlplane/notifications';
 import { SwarmError } from '@skep/kernel';
 import type { Cluster, NotificationState } from '@skep/model';
@@ -104,6 +105,11 @@ export class AlertsExtension implements WorldExtension {
         ? withOverrides(tx, { cluster: () => ({ ...cluster, notified }) } as Partial<T>)
         : tx;
     };
+    const health = new HealthMonitor({
+      ...this.#time.ports(ports),
+      view: (fn) => ports.view((tx) => fn(plantedView(tx))),
+      observe: () => ({ isLeader: true, usage: this.#usage }),
+    });
     const { leader, follower } = notificationDuties({
       ...ports,
       ...this.#time.ports(ports),
@@ -116,8 +122,7 @@ export class AlertsExtension implements WorldExtension {
           this.#sendUncommitted(tx);
           return value;
         }),
-      usage: () => this.#usage,
-      autoscalers: () => [],
+      health: () => health.report(),
       send: (_destination, _credentials, message) => this.#send(manager, message, term),
       auditCredentialUse: () => undefined,
     });

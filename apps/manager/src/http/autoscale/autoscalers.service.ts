@@ -11,6 +11,7 @@ import type { ReadTx } from '@skep/store';
 
 import { Duties } from '../../core/duties.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { FindingsService } from '../../health/findings.service.ts';
 import { specFacts, toPage } from '../../request/list.ts';
 
 type View = ResponseOf<'getAutoscaler'>;
@@ -22,7 +23,9 @@ export class AutoscalersService {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Duties) duties: Duties,
+    @Inject(FindingsService) findings: FindingsService,
   ) {
+    findings.addSource(() => ({ autoscalers: this.#statuses() }));
     const ports = { ...duties.ports, usage: () => controlPlane.usage() };
     this.#loop = duties.add(new ControllerLoop(ports, (term) => new AutoscaleController(ports, term)));
   }
@@ -46,7 +49,7 @@ export class AutoscalersService {
   }
 
   /** Returns the status of every autoscaled service. It is empty on a follower. */
-  statuses(): AutoscaleStatus[] {
+  #statuses(): AutoscaleStatus[] {
     return this.controlPlane.view((tx) =>
       tx.list('service').flatMap((service) => this.#loop.current?.statusOf(tx, service) ?? []),
     );

@@ -1,11 +1,11 @@
 import { Module } from '@nestjs/common';
 
-import { AutoscaleModule } from '../autoscale/autoscale.module.ts';
+import { HealthModule } from '../../health/health.module.ts';
 import { NotificationsController } from './notifications.controller.ts';
 import { notificationsProvider } from './notifications.provider.ts';
 
 @Module({
-  imports: [AutoscaleModule],
+  imports: [HealthModule],
   controllers: [NotificationsController],
   providers: [notificationsProvider],
 })

@@ -5,27 +5,25 @@ import { notificationDuties, sendMessage, type NotificationLoop } from '@skep/co
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Duties } from '../../core/duties.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { AutoscalersService } from '../autoscale/autoscalers.service.ts';
+import { FindingsService } from '../../health/findings.service.ts';
 
 export const NOTIFICATION_LOOP = Symbol('NotificationLoop');
 
 /** Runs the notification controller with the real senders and the audit log. */
 export const notificationsProvider: FactoryProvider<NotificationLoop> = {
   provide: NOTIFICATION_LOOP,
-  inject: [CONTROL_PLANE, Duties, AuditLog, AutoscalersService],
-  useFactory: (
-    controlPlane: ControlPlane,
-    duties: Duties,
-    auditLog: AuditLog,
-    autoscalers: AutoscalersService,
-  ) => {
+  inject: [CONTROL_PLANE, Duties, AuditLog, FindingsService],
+  useFactory: (controlPlane: ControlPlane, duties: Duties, auditLog: AuditLog, findings: FindingsService) => {
     const notifications = notificationDuties({
       ...duties.ports,
       watch: (options) => controlPlane.watch(options),
-      usage: () => controlPlane.usage(),
-      autoscalers: () => autoscalers.statuses(),
+      health: () => findings.report(),
       send: sendMessage,
       auditCredentialUse: (use) => void auditLog.recordRepeatedCredentialUse(use),
+    });
+    findings.addSource(() => {
+      const { current } = notifications.loop;
+      return current === undefined ? {} : { deliveryErrorOf: (name) => current.deliveryStatus(name).error };
     });
     duties.addAll(notifications);
     return notifications.loop;

@@ -122,6 +122,16 @@ const GAUGES = {
     'Mean time to the response headers of recent requests to the route, in seconds.',
     ...ROUTE,
   ],
+  skep_findings: ['Number of findings.', 'severity'],
+  skep_finding: [
+    'Always 1, for each finding above the severity info.',
+    'check',
+    'code',
+    'severity',
+    'kind',
+    'name',
+    'stack',
+  ],
   skep_build_info: ['Always 1, labelled with the version of this manager.', 'version'],
   skep_ws_clients: ['Open WebSockets.'],
 } as const satisfies Readonly<Record<string, readonly [help: string, ...labels: string[]]>>;

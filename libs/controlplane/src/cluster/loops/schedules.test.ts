@@ -20,7 +20,7 @@ import { deployService } from '@skep/orchestrator/control/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
 
 import { serviceSummary } from '../../consensus/state/service-summary.ts';
-import { evaluateConditions } from '../../features/notifications/conditions.ts';
+import { conditionsOf } from '../../features/notifications/testing/conditions-of.ts';
 import { deploy, setUp } from './testing/cluster-helpers.ts';
 import { headlineOf } from './testing/headline.ts';
 import { aSpec } from './testing/mini-cluster.ts';
@@ -73,19 +73,14 @@ function setUpJob(spec: ServiceSpec) {
       cluster.loops.start();
     },
     alerts: () =>
-      evaluateConditions({
-        nodes: [],
-        services: [{ service: service(), summary: summary() }],
-        diskOf: () => undefined,
+      conditionsOf(view(), cluster.nowMs)
+        .conditions
         // Earlier failures count as reported.
-        sentOf: () => ({ atMs: 0, severity: 'error' }),
-        caExpiryMs: undefined,
-        domainCertificates: [],
-        backup: undefined,
-        isRecovering: false,
-        incidents: [],
-        nowMs: cluster.nowMs,
-      }).conditions.map(({ finding }) => finding.code),
+        .filter(
+          ({ kind, key, finding }) =>
+            kind === 'service' && (finding !== undefined || key.startsWith('news:')),
+        )
+        .map(({ reason }) => reason.code),
   };
 }
 

@@ -1,4 +1,5 @@
 import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
+import type { ControllerFailure } from '@skep/model';
 
 import type { LeaderDuty } from './leadership.ts';
 
@@ -53,6 +54,10 @@ export class ControllerLoop<C extends Controller> implements LeaderDuty {
     return this.#running?.controller;
   }
 
+  get failure(): ControllerFailure | undefined {
+    return this.#running?.failure;
+  }
+
   start(): void {
     this.#running ??= new RunningTerm(this.#ports, this.#create);
   }
@@ -66,6 +71,7 @@ export class ControllerLoop<C extends Controller> implements LeaderDuty {
 
 class RunningTerm<C extends Controller> implements Term {
   readonly controller: C;
+  failure: ControllerFailure | undefined;
   readonly #ports: ControllerPorts;
   readonly #abort = new AbortController();
   readonly signal = this.#abort.signal;
@@ -116,8 +122,12 @@ class RunningTerm<C extends Controller> implements Term {
 
   async #pass(): Promise<number | undefined> {
     try {
-      return await this.controller.reconcile();
+      const delayMs = await this.controller.reconcile();
+      this.failure = undefined;
+      return delayMs;
     } catch (error) {
+      const { sinceMs = this.#ports.clock.nowMs() } = this.failure ?? {};
+      this.failure = { name: this.controller.constructor.name, error: errorMessage(error), sinceMs };
       if (!this.signal.aborted) {
         this.#ports.log.warn({ reason: errorMessage(error) }, 'controller pass failed; retrying');
       }

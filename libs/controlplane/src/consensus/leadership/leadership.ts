@@ -1,7 +1,11 @@
+import type { ControllerFailure } from '@skep/model';
+
 /** Work that runs only while this manager has a given role. Both methods are synchronous and are called alternately. */
 export interface LeaderDuty {
   start(): void;
   stop(): void;
+  /** Set while its work keeps failing. */
+  readonly failure?: ControllerFailure | undefined;
 }
 
 /** A `follower` duty runs whenever the leader duties do not, which includes elections. */
@@ -41,6 +45,10 @@ export class Leadership {
         duty.stop();
       }
     };
+  }
+
+  failures(): ControllerFailure[] {
+    return this.#dutiesOf(this.#role).flatMap(({ failure }) => failure ?? []);
   }
 
   /** Records the latest Raft status. */

@@ -13,12 +13,10 @@ import {
 import { deployStack, removeStack } from '@skep/orchestrator/control/stacks/stack';
 import type { WriteTx } from '@skep/store';
 
-import type { UsageView } from '../../cluster/dispatcher/nodes/usage-cache.ts';
 import { setUp } from '../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec } from '../../cluster/loops/testing/mini-cluster.ts';
 import { ControllerLoop } from '../../consensus/leadership/controller.ts';
-import { clusterFacts } from '../notifications/cluster-facts.ts';
-import { evaluateConditions } from '../notifications/conditions.ts';
+import { conditionsOf } from '../notifications/testing/conditions-of.ts';
 import { DeploymentController, type DeploymentPorts } from './deployment-controller.ts';
 import { GitAttempt } from './git-attempt.ts';
 import { recordServiceDeployment, recordStackDeployment } from './record.ts';
@@ -105,10 +103,9 @@ class Fixture {
 
   /** Returns the code and the deployment of each notification about a rollout. */
   notices(): unknown[] {
-    const usage = { node: () => undefined, task: () => undefined } as unknown as UsageView;
-    return evaluateConditions(clusterFacts(this.cluster.store.view(), usage, [], this.cluster.nowMs))
+    return conditionsOf(this.cluster.store.view(), this.cluster.nowMs)
       .conditions.filter(({ kind }) => kind === 'rollout')
-      .map(({ finding }) => [finding.code, finding.params['deployment']]);
+      .map(({ reason }) => [reason.code, reason.params['deployment']]);
   }
 }
 

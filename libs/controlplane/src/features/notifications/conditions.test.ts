@@ -1,11 +1,12 @@
+import { X509Certificate } from 'node:crypto';
+import { rootCertificates } from 'node:tls';
+
 import { expect, test } from 'vitest';
 
-import type { Node, Service } from '@skep/model';
-import { summarise } from '@skep/reasons';
+import { CERTIFICATE_CONFIG_ID, certificateIdOf, type Node, type Service } from '@skep/model';
 
-import type { ClusterFacts } from './condition-types.ts';
-import { evaluateConditions } from './conditions.ts';
 import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
+import { NO_USAGE, conditionsOf, stateOf, type Objects } from './testing/conditions-of.ts';
 
 const NOW = 1_800_000_000_000;
 const DAY = 86_400_000;
@@ -32,27 +33,36 @@ function service(id: string, replicas: number, updateStatus?: Service['updateSta
   return { ...meta, id, spec, specVersion: 1, ...(updateStatus === undefined ? {} : { updateStatus }) };
 }
 
-interface Given extends Partial<Omit<ClusterFacts, 'services'>> {
+interface Given extends Objects {
   readonly services?: readonly Service[];
+  readonly nodes?: readonly Node[];
+  readonly diskOf?: () => object | undefined;
+  readonly nowMs?: number;
 }
 
-function evaluate({ services = [], nodes = [], ...more }: Given) {
-  return evaluateConditions({
-    nodes,
-    services: services.map((each) => ({ service: each, summary: summarise(each, [], () => undefined, NOW) })),
-    diskOf: () => ({ diskBytes: 100e9, diskFreeBytes: 50e9 }),
-    caExpiryMs: NOW + 1000 * DAY,
-    domainCertificates: [],
-    backup: undefined,
-    isRecovering: false,
-    incidents: [],
-    nowMs: NOW,
-    ...more,
-  });
+function evaluate({
+  services = [],
+  nodes = [],
+  diskOf = () => ({ diskBytes: 2, diskFreeBytes: 1 }),
+  nowMs = NOW,
+  ...more
+}: Given) {
+  const sample = {
+    figures: { cpus: 1, memoryBytes: 2, memoryFreeBytes: 1, ...diskOf() },
+    perSecond: { cpuSecondsTotal: 0 },
+  };
+  const tx = stateOf({ service: services, node: nodes, ...more }, nowMs - DAY);
+  return conditionsOf(tx, nowMs, { usage: { ...NO_USAGE, node: () => sample } });
 }
+
+/** Any certificate serves as a CA here, because only its expiry is read. */
+const CA = { certificatePem: rootCertificates[0]! };
+const CA_EXPIRY_MS = new X509Certificate(CA.certificatePem).validToDate.getTime();
+const dockerListener = { isEnabled: true, caSha256: 'ca' };
+const dockerCa = (ca: object) => ({ certificateConfig: [{ id: CERTIFICATE_CONFIG_ID, dockerCa: ca }] });
 
 const alerts = (given: Given): string[] =>
-  evaluate(given).conditions.map(({ key, severity, finding }) => `${severity} ${key} ${finding.code}`);
+  evaluate(given).conditions.map(({ key, severity, reason }) => `${severity} ${key} ${reason.code}`);
 
 test('a healthy cluster has no conditions', () => {
   expect(alerts({ nodes: [node('w1')], services: [service('web', 0)] })).toEqual([]);
@@ -104,7 +114,7 @@ test('reports the outcome of a recent rollout', () => {
 test('reports a rollout that a failed dependency blocks as an error at once', () => {
   const waitingFor = { service: 'db', failure: { service: 'db', cause: 'failed' } } as const;
   expect(evaluate({ services: [{ ...service('web', 1), waitingFor }] }).conditions).toMatchObject([
-    { kind: 'rollout', severity: 'error', holdMs: 0, finding: { code: 'service.blocked' } },
+    { kind: 'rollout', severity: 'error', holdMs: 0, reason: { code: 'service.blocked' } },
   ]);
 });
 
@@ -123,7 +133,7 @@ test('reports an unreachable manager and its node as one alert', () => {
   expect([...evaluate({ nodes }).indeterminate]).toContain('node:m3');
 });
 
-test('reports expiring certificates, full disks and failed backups', () => {
+test('reports expiring certificates and full disks', () => {
   const certificate = (leftDays: number) => ({
     certificate: {
       issuedAtMs: NOW - (90 - leftDays) * DAY,
@@ -133,8 +143,11 @@ test('reports expiring certificates, full disks and failed backups', () => {
   });
   const nodes = [node('w1', certificate(40)), node('w2', certificate(20))];
   expect(alerts({ nodes })).toEqual(['warning certificate:w2 cluster.certificate']);
-  expect(alerts({ caExpiryMs: NOW + 29 * DAY })).toEqual(['warning certificate:root cluster.root']);
-  expect(alerts({ caRotationPending: ['w1'] })).toEqual(['warning certificate:rotation cluster.caRotation']);
+  const root = (days: number) => alerts({ cluster: [{ ca: CA }], nowMs: CA_EXPIRY_MS - days * DAY });
+  expect([root(31), root(29)]).toEqual([[], ['warning certificate:root cluster.root']]);
+  expect(alerts({ nodes: [node('w1')], cluster: [{ caRotation: { stepId: 's' } }] })).toEqual([
+    'warning certificate:rotation cluster.caRotation',
+  ]);
   const disk = (diskFreeBytes: number) => ({
     nodes: [node('w1')],
     diskOf: () => ({ diskBytes: 100, diskFreeBytes }),
@@ -142,29 +155,32 @@ test('reports expiring certificates, full disks and failed backups', () => {
   expect(alerts(disk(10))).toEqual([]);
   expect(alerts(disk(9))).toEqual(['warning disk:w1 cluster.disk']);
   expect(alerts(disk(2))).toEqual(['error disk:w1 cluster.disk']);
-  expect([...evaluate({ nodes: [node('w1')], diskOf: () => undefined }).indeterminate]).toEqual(['disk:w1']);
-  expect(alerts({ backup: [] })).toEqual([]);
-  const message = 'why';
-  expect(alerts({ backup: [{ kind: 'incomplete', message }] })).toEqual(['warning backup cluster.backup']);
-  expect(
-    alerts({
-      backup: [
-        { kind: 'failed', message },
-        { kind: 'damaged', message },
-        { kind: 'overdue', stack: 'shop', message },
-      ],
-    }),
-  ).toEqual([
-    'error backup cluster.backup',
-    'error backup:damaged cluster.backupDamaged',
-    'error backup:overdue:stack:shop cluster.backup',
-  ]);
+  expect([...evaluate({ nodes: [node('w1')], diskOf: () => undefined }).indeterminate]).toContain('disk:w1');
+});
+
+function backups(...records: object[]): Given {
+  const place = { type: 'folder', path: '/b' };
+  const common = { place: '/b', name: 'skep-20270115T080000Z', endedAtMs: NOW };
+  return {
+    backupPlan: [{ id: 'p', place, everyMs: DAY }],
+    backup: records.map((each, index) => ({ id: String(index), ...common, ...each })),
+  };
+}
+
+test.each([
+  ['good', { rev: 1 }, []],
+  ['incomplete', { rev: 1, history: { error: 'down' } }, ['warning backup cluster.backup']],
+  ['damaged', { rev: 1, error: 'bad checksum' }, ['error backup:damaged cluster.backupDamaged']],
+  ['months old', { rev: 1, endedAtMs: NOW - 90 * DAY }, ['error backup:overdue cluster.backup']],
+  ['failed', { error: 'no space' }, ['error backup cluster.backup', 'error backup:overdue cluster.backup']],
+])('the only backup is %s', (_title, record, expected) => {
+  expect(alerts(backups(record))).toEqual(expected);
 });
 
 test('during a recovery, the paused schedule is reported instead of the last backup', () => {
-  const backup = [{ kind: 'failed', message: 'no space' }] as const;
-  expect(evaluate({ backup, isRecovering: true }).conditions).toMatchObject([
-    { severity: 'warning', finding: { code: 'cluster.recovery' }, holdMs: 3_600_000 },
+  const cluster = [{ recovery: { sinceMs: 1 } }];
+  expect(evaluate({ ...backups({ error: 'no space' }), cluster }).conditions).toMatchObject([
+    { severity: 'warning', reason: { code: 'cluster.recovery' }, holdMs: 3_600_000 },
   ]);
 });
 
@@ -178,28 +194,43 @@ test('each condition of a node is one alert, which does not end while the node i
     'error node:w1:node.cloned node.cloned',
     'error disk:w1 node.diskPressure',
   ]);
-  expect([...evaluate({ nodes: nodes('down') }).indeterminate]).toEqual(['node:w1:node.cloned', 'disk:w1']);
+  expect([...evaluate({ nodes: nodes('down') }).indeterminate]).toEqual(
+    expect.arrayContaining(['node:w1:node.cloned', 'disk:w1']),
+  );
 });
 
 test('the certificate of a domain alerts if it is missing, is not renewed or has expired', () => {
-  const failure = { code: 'certificate.noRecord' };
-  const domainCertificates = [
-    { id: 'valid', state: 'valid' },
-    { id: 'new', state: 'pending' },
-    { id: 'missing', state: 'failed', failure },
-    { id: 'overdue', state: 'expiring', failure },
-    { id: 'expired', state: 'expired' },
-    { id: 'upload', state: 'expiring', source: 'uploaded' },
-  ].map((each) => ({ name: `${each.id}.example.com`, source: 'acme', ...each }));
-  expect(alerts({ domainCertificates })).toEqual([
-    'error tls:missing certificate.missing',
-    'warning tls:overdue certificate.renewal',
-    'error tls:expired certificate.expired',
-    'warning tls:upload certificate.uploadExpiring',
+  const failure = { code: 'certificate.noRecord', attempts: 100 };
+  const bundle = (days: number, hosts: string[] = []) => ({
+    notBeforeMs: NOW - 80 * DAY,
+    notAfterMs: NOW + days * DAY,
+    hosts,
+  });
+  const certificate = [
+    { name: 'valid.test', bundle: bundle(60) },
+    { name: 'new.test' },
+    { name: 'missing.test', failure },
+    { name: 'overdue.test', bundle: bundle(5), failure },
+    { name: 'expired.test', bundle: bundle(-1) },
+    { name: 'upload.test', bundle: bundle(5, ['upload.test']), source: 'uploaded' },
+  ].map((each) => ({ id: certificateIdOf('automatic', each.name), source: 'acme', ...each }));
+  const web = service('web', 0);
+  const labels = { 'skep.domain': certificate.map(({ name }) => name).join() };
+  const { conditions, subjectOf } = evaluate({
+    certificate,
+    services: [{ ...web, spec: { ...web.spec, labels } }],
+  });
+  const sent = conditions.filter(({ key }) => key.startsWith('tls:'));
+  expect(sent.map(({ severity, name, reason, holdMs }) => [severity, name, reason.code, holdMs])).toEqual([
+    ['error', 'expired.test', 'certificate.expired', 0],
+    ['error', 'missing.test', 'certificate.missing', 900_000],
+    ['warning', 'overdue.test', 'certificate.renewal', 900_000],
+    ['warning', 'upload.test', 'certificate.uploadExpiring', 0],
   ]);
-  const { conditions, subjectOf } = evaluate({ domainCertificates });
-  expect(conditions.map(({ holdMs }) => holdMs)).toEqual([900_000, 900_000, 0, 0]);
-  expect([subjectOf('tls:valid')?.name, subjectOf('tls:removed')]).toEqual(['valid.example.com', undefined]);
+  expect([subjectOf(`tls:${certificate[0]!.id}`)?.name, subjectOf('tls:removed')]).toEqual([
+    'valid.test',
+    undefined,
+  ]);
 });
 
 test.each([
@@ -216,22 +247,39 @@ test.each([
   const client = {
     id: 'c',
     name: 'traefik',
-    ownerName: 'ada',
-    createdAtMs: expiresAtMs - days * DAY,
+    ownerId: 'ada',
+    tokenSha256: 'c',
+    certificate: dockerListener,
     expiresAtMs,
   };
-  const facts = { dockerListener: { caExpiryMs: NOW + 31 * DAY, clients: [client] } };
-  expect(alerts(facts)).toEqual(expected);
-  expect(evaluate(facts).subjectOf('docker:c') !== undefined).toBe(expected.length > 0);
+  const evaluateWith = (more: Objects) => {
+    const objects = {
+      cluster: [{ dockerListener }],
+      ...dockerCa({ certificatePem: '' }),
+      apiToken: [client],
+      ...more,
+    };
+    const { conditions, subjectOf } = conditionsOf(stateOf(objects, expiresAtMs - days * DAY), NOW);
+    const sent = conditions.filter(({ kind }) => kind === 'certificate');
+    expect(subjectOf('docker:c') !== undefined).toBe(sent.length > 0);
+    return sent.map(({ key, severity, reason }) => `${severity} ${key} ${reason.code}`);
+  };
+  expect(evaluateWith({})).toEqual(expected);
+  // These certificates cannot connect.
+  expect(evaluateWith({ user: [{ id: 'ada', name: 'ada', disabled: true }] })).toEqual([]);
+  expect(evaluateWith({ cluster: [{ dockerListener: { ...dockerListener, caSha256: 'new' } }] })).toEqual([]);
+  expect(evaluateWith({ cluster: [] })).toEqual([]);
 });
 
-test('every alert about a CA has a subject, without which it would be sent again at each evaluation', () => {
-  const { conditions, subjectOf } = evaluate({
-    caExpiryMs: NOW + DAY,
-    caRotationPending: ['w1'],
-    dockerListener: { caExpiryMs: NOW + DAY, clients: [] },
+test('every alert about a CA keeps its subject after the repair, so that it resolves', () => {
+  const { conditions } = evaluate({
+    ...dockerCa(CA),
+    nodes: [node('w1')],
+    cluster: [{ ca: CA, caRotation: { stepId: 's' }, dockerListener }],
+    nowMs: CA_EXPIRY_MS - DAY,
   });
-  expect(conditions.map(({ key }) => subjectOf(key)?.name)).toEqual(['CA rotation', 'CA', 'Docker API CA']);
+  const { subjectOf } = evaluate({ ...dockerCa({ certificatePem: '' }), cluster: [{ dockerListener }] });
+  expect(conditions.map(({ key }) => subjectOf(key)?.name)).toEqual(['CA', 'CA rotation', 'Docker API CA']);
 });
 
 test('a disconnected node is a warning, which becomes an error when the node is down', () => {

@@ -54,7 +54,7 @@ const down = (id: string, more: Partial<Condition> = {}): Condition => ({
   kind: 'service',
   name: id,
   severity: 'error',
-  finding: { code: 'service.down', params: { self: id } },
+  reason: { code: 'service.down', params: { self: id } },
   holdMs: MINUTE,
   ...more,
 });
@@ -96,9 +96,9 @@ test('sends separate messages for different causes, the most severe first', () =
   const cause = { code: 'image.notfound', params: {} };
   const notices = leaders.run(2 * MINUTE, () => [
     down('slow', { severity: 'warning' }),
-    down('web', { finding: { code: 'service.down', params: {}, cause } }),
+    down('web', { reason: { code: 'service.down', params: {}, cause } }),
     down('api'),
-    down('db', { finding: { code: 'service.looping', params: {}, cause } }),
+    down('db', { reason: { code: 'service.looping', params: {}, cause } }),
   ]);
   expect(names(notices)).toEqual(['problem web,db', 'problem api', 'problem slow']);
 });
@@ -156,7 +156,7 @@ test('an indeterminate alert stays open, and the alert of a removed object ends 
 test('reports the hourly rate limit once, and groups the suppressed messages later', () => {
   const leaders = started();
   const alone = (index: number): Condition =>
-    down(`s${String(index)}`, { finding: { code: `cause.${String(index)}`, params: {} }, holdMs: 0 });
+    down(`s${String(index)}`, { reason: { code: `cause.${String(index)}`, params: {} }, holdMs: 0 });
   const many = Array.from({ length: 100 }, (_, index) => alone(index));
   const first = leaders.run(30 * MINUTE, () => many);
   expect(first).toHaveLength(HOURLY_MAX + 1);
@@ -170,7 +170,7 @@ test('reserves part of the hourly rate limit for errors', () => {
   const leaders = started();
   const cause = (index: number) => ({ code: `cause.${String(index)}`, params: {} });
   const warnings = Array.from({ length: 60 }, (_, index) =>
-    down(`s${String(index)}`, { severity: 'warning', finding: cause(index), holdMs: 0 }),
+    down(`s${String(index)}`, { severity: 'warning', reason: cause(index), holdMs: 0 }),
   );
   leaders.run(MINUTE, () => warnings);
   expect(names(leaders.run(5 * MINUTE, () => [...warnings, down('db')]))).toEqual(['problem db']);
@@ -183,7 +183,7 @@ test('an alert that no channel receives uses neither the rate limit nor a Raft e
   const cause = (index: number) => ({ code: `cause.${String(index)}`, params: {} });
   const many = (severity: 'warning' | 'error') =>
     Array.from({ length: HOURLY_MAX }, (_, index) =>
-      down(`${severity}${String(index)}`, { severity, finding: cause(index), holdMs: 0 }),
+      down(`${severity}${String(index)}`, { severity, reason: cause(index), holdMs: 0 }),
     );
   expect(leaders.run(10 * MINUTE, () => many('warning'))).toEqual([]);
   expect(leaders.writes).toBe(writes);

@@ -27,7 +27,7 @@ export const compareSeverity = (a: NotificationSeverity, b: NotificationSeverity
   SEVERITIES.indexOf(a) - SEVERITIES.indexOf(b);
 
 export interface NoticeItem extends Omit<Subject, 'kind'> {
-  readonly finding?: Reason;
+  readonly reason?: Reason;
 }
 
 /**
@@ -253,8 +253,8 @@ function firingDrafts(
     // Alerts with the same cause that are almost due join the message.
     const sent = group.filter(({ ripe: progress }) => progress >= 0.5).map(({ condition }) => condition);
     const [{ key, kind, severity }] = sent as [Condition];
-    const items = sent.map(({ name, stack, metric, finding }): NoticeItem =>
-      defined({ name, stack, metric, finding }),
+    const items = sent.map(({ name, stack, metric, reason }): NoticeItem =>
+      defined({ name, stack, metric, reason }),
     );
     const state = isOneTimeEvent(key) ? 'news' : 'problem';
     return [{ notice: { state, kind, severity, items }, keys: sent.map((each) => each.key) }];
@@ -262,8 +262,8 @@ function firingDrafts(
 }
 
 /** Returns a key that is equal for conditions with the same root cause. */
-function groupKey({ key, kind, severity, finding }: Condition): string {
-  let { code, cause } = finding;
+function groupKey({ key, kind, severity, reason }: Condition): string {
+  let { code, cause } = reason;
   while (cause !== undefined) {
     ({ code, cause } = cause);
   }
@@ -289,8 +289,8 @@ function resolvedDrafts(
   );
   return [...groups.values()].map((group): Draft => {
     const [{ record, subject }] = group as [(typeof group)[number]];
-    const items = group.map(({ subject: { name, stack, metric } }): NoticeItem =>
-      defined({ name, stack, metric }),
+    const items = group.map(({ subject: { name, stack, metric, code } }): NoticeItem =>
+      defined({ name, stack, metric, code }),
     );
     return {
       notice: { state: 'over', kind: subject.kind, severity: record.severity, items },

@@ -1,18 +1,19 @@
 import type { Deployment } from '@skep/model';
 import { isAutomaticRollback, recordedCause, rolloutState, stackOf, type ServiceFacts } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
-import type { ClusterFacts, Condition } from './condition-types.ts';
+import type { Condition } from './condition-types.ts';
 import { EVENT_MAX_AGE_MS, EVENT_PREFIX } from './one-time-events.ts';
 
 /** Adds the one-time events of rollouts and deployments. */
-export function withRollouts(
-  current: readonly Condition[],
-  { services, deployments = [], nowMs }: ClusterFacts,
-): Condition[] {
-  const events = services.flatMap(({ service }) => rolloutEvent(service, nowMs) ?? []);
+export function withRollouts(tx: ReadTx, current: readonly Condition[], nowMs: number): Condition[] {
+  const deployments = tx
+    .list('deployment')
+    .filter(({ pending, updatedAtMs }) => pending !== undefined || nowMs - updatedAtMs <= EVENT_MAX_AGE_MS);
+  const events = tx.list('service').flatMap((service) => rolloutEvent(service, nowMs) ?? []);
   const linked = withDeployments([...current, ...events], deployments);
   const failures = unreportedFailures(linked, deployments)
-    .filter(({ finding }) => Math.abs(nowMs - (finding.sinceMs ?? 0)) <= EVENT_MAX_AGE_MS)
+    .filter(({ reason }) => Math.abs(nowMs - (reason.sinceMs ?? 0)) <= EVENT_MAX_AGE_MS)
     .map((failure) => ({ ...failure, key: EVENT_PREFIX + failure.key }));
   return [...linked, ...failures];
 }
@@ -36,20 +37,20 @@ function rolloutEvent(service: ServiceFacts, nowMs: number): Condition | undefin
   const isAutomatic = isAutomaticRollback(service) && state !== 'rollback_paused';
   if (isAutomatic || state === 'rollback_completed') {
     const key = `${EVENT_PREFIX}back:${service.id}:${String(startedAtMs)}`;
-    const finding = {
+    const reason = {
       code: 'service.rolledBack',
       params,
       sinceMs: startedAtMs,
       cause: recordedCause(service),
     };
-    return { ...common, key, severity: isAutomatic ? 'error' : 'info', finding };
+    return { ...common, key, severity: isAutomatic ? 'error' : 'info', reason };
   }
   return state === 'completed'
     ? {
         ...common,
         key: `${EVENT_PREFIX}done:${service.id}:${String(startedAtMs)}`,
         severity: 'info',
-        finding: { code: 'service.updated', params, sinceMs: atMs },
+        reason: { code: 'service.updated', params, sinceMs: atMs },
       }
     : undefined;
 }
@@ -69,14 +70,15 @@ function withDeployments(conditions: readonly Condition[], deployments: readonly
       ),
   );
   return conditions.flatMap((condition) => {
-    const { kind, name, finding } = condition;
-    const deployment = kind === 'rollout' ? latest.get(name) : undefined;
+    const { kind, name, reason } = condition;
+    const deployment =
+      kind === 'rollout' && reason.code.startsWith('service.') ? latest.get(name) : undefined;
     if (deployment === undefined) {
       return condition;
     }
-    return finding.code === 'service.updated' && deployment.liveAtMs === undefined
+    return reason.code === 'service.updated' && deployment.liveAtMs === undefined
       ? []
-      : { ...condition, finding: { ...finding, params: { ...finding.params, deployment: deployment.id } } };
+      : { ...condition, reason: { ...reason, params: { ...reason.params, deployment: deployment.id } } };
   });
 }
 
@@ -91,7 +93,7 @@ function unreportedFailures(
   const reported = new Set(
     conditions
       .filter(({ severity }) => severity === 'error')
-      .map(({ finding }) => finding.params['deployment']),
+      .map(({ reason }) => reason.params['deployment']),
   );
   const undone = new Set(
     deployments
@@ -105,11 +107,11 @@ function unreportedFailures(
       return [];
     }
     const code = isUndone ? 'deployment.undone' : 'deployment.failure';
-    const finding = {
+    const reason = {
       code,
       params: { self: name, deployment: id, why: failure.message },
       sinceMs: endedAtMs,
     };
-    return { key: `${code}:${id}`, kind: 'rollout', name, stack, severity: 'error', finding, holdMs: 0 };
+    return { key: `${code}:${id}`, kind: 'rollout', name, stack, severity: 'error', reason, holdMs: 0 };
   });
 }

@@ -9,7 +9,7 @@ const envelope = { id: '1', atMs: 1, cluster: 'production' };
 const down = (name: string, stack?: string) => ({
   name,
   ...(stack === undefined ? {} : { stack }),
-  finding: { code: 'service.down', params: { self: name, healthy: '0', desired: '3' } },
+  reason: { code: 'service.down', params: { self: name, healthy: '0', desired: '3' } },
 });
 const notice: Notice = { state: 'problem', kind: 'service', severity: 'error', items: [down('web', 'shop')] };
 
@@ -91,7 +91,7 @@ test('escapes control characters in names', () => {
 test('the title of several missed runs names them', () => {
   const items = ['a', 'b'].map((name) => ({
     name,
-    finding: { code: 'service.runMissed', params: { self: name, run: '1' } },
+    reason: { code: 'service.runMissed', params: { self: name, run: '1' } },
   }));
   const { title } = renderMessage({ ...notice, state: 'news', items }, envelope, readerFor('en'));
   expect(title).toBe('2 scheduled jobs missed a run');

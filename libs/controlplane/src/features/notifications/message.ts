@@ -74,12 +74,12 @@ function renderUnescaped(notice: Notice, envelope: Envelope, reader: Reader): Me
     const text = fill(notices.heldText, { count: String(HOURLY_MAX) }) ?? '';
     return { ...header, title: notices.held, lines: [text], objects: [] };
   }
-  const objects = items.slice(0, 100).map(({ name, stack, finding }) =>
+  const objects = items.slice(0, 100).map(({ name, stack, reason, code }) =>
     defined<Message['objects'][number]>({
       name,
       stack,
-      code: finding?.code,
-      deployment: finding?.params['deployment'],
+      code: reason?.code ?? code,
+      deployment: reason?.params['deployment'],
     }),
   );
   const [only] = items;
@@ -88,14 +88,14 @@ function renderUnescaped(notice: Notice, envelope: Envelope, reader: Reader): Me
     const titleOf = only?.metric === undefined ? groupTitle : usageTitle;
     return { ...common, title: titleOf(notice, notices), lines: detailLines(items, reader) };
   }
-  if (only.finding === undefined) {
+  if (only.reason === undefined) {
     return {
       ...common,
-      title: formatText(notices, `over.${only.metric ?? kind}`, { name: only.name }),
+      title: formatText(notices, `over.${only.metric ?? kind}`, { name: only.name, code: only.code ?? '' }),
       lines: [],
     };
   }
-  const { headline, next, command } = explain(only.finding, reader);
+  const { headline, next, command } = explain(only.reason, reader);
   return {
     ...common,
     title: kind === 'service' || kind === 'rollout' ? `${only.name}: ${headline}` : headline,
@@ -126,14 +126,15 @@ function formatText(notices: NoticeTexts, key: string, params: Readonly<Record<s
 const UNREACHABLE_NODE_CODES: ReadonlySet<string> = new Set(['node.down', 'node.unknown', 'node.poweredOff']);
 
 function usageTitle({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
-  const topic = items[0]?.metric === 'autoscale' ? 'autoscale' : `usage.${kind}`;
+  const metric = items[0]?.metric;
+  const topic = metric === 'autoscale' || metric === 'finding' ? metric : `usage.${kind}`;
   const key = state === 'over' ? `overAll.${topic}` : topic;
   return formatText(notices, key, { count: String(items.length) });
 }
 
 function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
   // All items of a one-time event have the same code.
-  const code = items[0]?.finding?.code ?? '';
+  const code = items[0]?.reason?.code ?? '';
   const eventKey =
     /^(?:volume|deployment|stack)\./.test(code) || code === 'service.runMissed'
       ? code
@@ -142,20 +143,23 @@ function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeT
         : 'updated';
   // A node with a condition still responds.
   const hasConditions =
-    kind === 'node' && items.some(({ finding }) => !UNREACHABLE_NODE_CODES.has(finding?.code ?? ''));
+    kind === 'node' && items.some(({ reason }) => !UNREACHABLE_NODE_CODES.has(reason?.code ?? ''));
   const firingKey = hasConditions ? 'nodeConditions' : kind;
   const key = state === 'over' ? `overAll.${kind}` : state === 'news' ? eventKey : firingKey;
   return formatText(notices, key, { count: String(items.length) });
 }
 
 /** The recorded cause of a failed update is a raw error. It can quote a command line, and alerts leave the cluster. */
-function explain(finding: Reason, reader: Reader): Why {
-  return explainReason(finding.cause?.code === 'update.cause' ? mask(finding) : finding, reader);
+function explain(reason: Reason, reader: Reader): Why {
+  return explainReason(
+    reason.cause?.code === 'update.cause' || /^(stack|rebalance)\./.test(reason.code) ? mask(reason) : reason,
+    reader,
+  );
 }
 
 function detailLines(items: readonly NoticeItem[], reader: Reader): readonly string[] {
-  const lines = items.slice(0, ITEMS_MAX).map(({ name, finding }) => {
-    const text = finding === undefined ? name : explain(finding, reader).headline;
+  const lines = items.slice(0, ITEMS_MAX).map(({ name, reason }) => {
+    const text = reason === undefined ? name : explain(reason, reader).headline;
     return text.includes(name) ? text : `${name}: ${text}`;
   });
   const more = items.length - ITEMS_MAX;

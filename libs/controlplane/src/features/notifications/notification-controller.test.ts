@@ -60,13 +60,7 @@ function setUp(outcome: 'committed' | 'rejected' | 'inDoubt') {
         : Promise.reject(new Error('no quorum'));
     },
     watch: vi.fn(),
-    autoscalers: () => [],
-    usage: () => ({
-      node: () => undefined,
-      task: () => undefined,
-      route: () => undefined,
-      requests: () => undefined,
-    }),
+    health: () => ({ findings: [], pending: [], checks: [], unsettled: new Set(), isFrozen: false, rev: 0 }),
     send: (_to, _credentials, { id }) => new Promise((complete) => requests.push({ id, complete })),
     auditCredentialUse: vi.fn(),
   };

@@ -1,12 +1,12 @@
+import type { HealthReport } from '@skep/health';
 import { SwarmError, defined, errorMessage, isFromFuture } from '@skep/kernel';
-import type { AutoscaleStatus, NotificationChannel, NotificationState, QueuedMessage } from '@skep/model';
+import type { NotificationChannel, NotificationState, QueuedMessage } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotified } from '@skep/orchestrator/control/notification';
 import type { WriteTx } from '@skep/store';
 
 import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { CredentialUse } from '../../cluster/credentials/credential-audit.ts';
-import type { ReadsUsage } from '../../cluster/dispatcher/nodes/usage-cache.ts';
 import {
   ControllerLoop,
   type Controller,
@@ -16,7 +16,6 @@ import {
 import type { DutySet } from '../../consensus/leadership/leadership.ts';
 import type { EventDraft, ChangesState, WatchesState } from '../../consensus/state/state-access.ts';
 import { decryptCredentials, type ChannelCredentials } from './channel-credentials.ts';
-import { clusterFacts } from './cluster-facts.ts';
 import { evaluateConditions } from './conditions.ts';
 import { decide, type Notice, type Observations } from './decide.ts';
 import { renderMessage, testMessage, filterNotice, type Envelope, type Message } from './message.ts';
@@ -29,10 +28,10 @@ const EVALUATION_INTERVAL_MS = 10_000;
 const DEQUEUE_DELAY_MS = 200;
 const EVENT_CHARS_MAX = 1000;
 
-export interface NotificationPorts extends ControllerPorts, ChangesState, WatchesState, ReadsUsage {
+export interface NotificationPorts extends ControllerPorts, ChangesState, WatchesState {
   readonly hostname: string;
   readonly newId: () => string;
-  readonly autoscalers: () => readonly AutoscaleStatus[];
+  readonly health: () => HealthReport;
   /** Makes one delivery attempt. Rejects with an error whose message is shown to users. */
   readonly send: (
     destination: NotificationChannel['place'],
@@ -117,17 +116,12 @@ export class NotificationController implements Controller {
       this.#observations = new Map();
     }
     this.#observedAtMs = nowMs;
-    const [facts, notified] = this.#ports.view((tx) => [
-      clusterFacts(tx, this.#ports.usage(), this.#volumeEvents.recent(nowMs), nowMs),
+    const [evaluation, notified] = this.#ports.view((tx) => [
+      evaluateConditions(tx, this.#ports.health(), this.#volumeEvents.recent(nowMs), nowMs),
       tx.cluster()?.notified,
     ]);
     const hasReceiver = (notice: Notice): boolean => receiversOf(notice, channels).length > 0;
-    const decision = decide(
-      evaluateConditions({ ...facts, autoscalers: this.#ports.autoscalers() }),
-      { notified, observations: this.#observations },
-      nowMs,
-      hasReceiver,
-    );
+    const decision = decide(evaluation, { notified, observations: this.#observations }, nowMs, hasReceiver);
     const unfinished = this.#outbox.unfinished();
     const next =
       decision.notified ?? (unfinished.length < (notified?.queue?.length ?? 0) ? notified : undefined);

@@ -10,10 +10,9 @@ import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { UsageView } from '../../cluster/dispatcher/nodes/usage-cache.ts';
 import { deploy, setUp } from '../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec, type MiniCluster } from '../../cluster/loops/testing/mini-cluster.ts';
-import { clusterFacts } from './cluster-facts.ts';
-import { evaluateConditions } from './conditions.ts';
 import { decide, type Observations } from './decide.ts';
 import { renderMessage } from './message.ts';
+import { conditionsOf } from './testing/conditions-of.ts';
 
 const MEMORY_BYTES = 100 * 1024 ** 2;
 const USAGE: UsageView = {
@@ -32,9 +31,12 @@ function monitor(cluster: MiniCluster) {
       cluster.pass(60_000);
       const { nowMs } = cluster;
       const tx = cluster.store.view();
-      const facts = { ...clusterFacts(tx, USAGE, [], nowMs), caExpiryMs: undefined, autoscalers };
       const state = { notified: tx.cluster()?.notified, observations };
-      const { notified, notices, ...rest } = decide(evaluateConditions(facts), state, nowMs);
+      const { notified, notices, ...rest } = decide(
+        conditionsOf(tx, nowMs, { usage: USAGE, autoscalers }),
+        state,
+        nowMs,
+      );
       ({ observations } = rest);
       if (notified !== undefined) {
         cluster.run((writable) => setNotified(writable, notified));

@@ -8,10 +8,9 @@ import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { UsageView } from '../../cluster/dispatcher/nodes/usage-cache.ts';
 import { deploy, setUp } from '../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec } from '../../cluster/loops/testing/mini-cluster.ts';
-import { clusterFacts } from './cluster-facts.ts';
-import { evaluateConditions } from './conditions.ts';
 import { decide, type Observations } from './decide.ts';
 import { renderMessage } from './message.ts';
+import { conditionsOf } from './testing/conditions-of.ts';
 
 type Resource = 'cpu' | 'memory' | 'disk' | 'task';
 
@@ -49,9 +48,8 @@ function monitor(resource: Resource, changes: Partial<AlertThresholds> = {}) {
     Array.from({ length: minutes }).flatMap(() => {
       nowMs += 60_000;
       const tx = cluster.store.view();
-      const facts = { ...clusterFacts(tx, viewAt(resource, percent), [], nowMs), caExpiryMs: undefined };
       const { notified, ...decision } = decide(
-        evaluateConditions(facts),
+        conditionsOf(tx, nowMs, { usage: viewAt(resource, percent) }),
         { notified: tx.cluster()?.notified, observations },
         nowMs,
       );

@@ -1,18 +1,14 @@
-import type { ReadTx } from '@skep/store';
 import { expect, test } from 'vitest';
 
 import type { EventRecord, Service } from '@skep/model';
-import { summarise, type TaskFacts } from '@skep/reasons';
 
 import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { ControlPlane } from '../../manager/api/control-plane-api.ts';
-import type { ClusterFacts } from './condition-types.ts';
-import { evaluateConditions } from './conditions.ts';
 import { decide, type AlertState } from './decide.ts';
 import { renderMessage, type Message } from './message.ts';
 import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
-import { boundCopies } from './volume-conditions.ts';
-import { VolumeEvents, incidentOf } from './volume-events.ts';
+import { conditionsOf, stateOf, type Objects } from './testing/conditions-of.ts';
+import { VolumeEvents } from './volume-events.ts';
 
 const START = 1_800_000_000_000;
 const meta = { version: 1, createdAtMs: START, updatedAtMs: START };
@@ -29,24 +25,22 @@ const db: Service = {
 };
 
 /** The messages of the first 20 minutes, each with the seconds after which it is sent. */
-function messages(factsAt: (nowMs: number) => Partial<ClusterFacts>): (Message & { afterS: number })[] {
+function messages(
+  objectsAt: (nowMs: number) => Objects,
+  events?: VolumeEvents,
+): (Message & { afterS: number })[] {
   let memory: AlertState = { notified: { things: {}, sentMs: [] }, observations: new Map() };
   return Array.from({ length: 120 }, (_, tick) => tick * 10).flatMap((afterS) => {
     const nowMs = START + afterS * 1000;
-    const empty = {
-      nodes: [],
-      services: [],
-      incidents: [],
-      domainCertificates: [],
-      caExpiryMs: undefined,
-      backup: undefined,
-    };
-    const facts = { ...empty, diskOf: () => undefined, isRecovering: false, nowMs, ...factsAt(nowMs) };
     const {
       notices,
       notified = memory.notified,
       observations,
-    } = decide(evaluateConditions(facts), memory, nowMs);
+    } = decide(
+      conditionsOf(stateOf(objectsAt(nowMs), START), nowMs, {}, events?.recent(nowMs)),
+      memory,
+      nowMs,
+    );
     memory = { notified, observations };
     const envelope = { id: '', atMs: nowMs, cluster: '' };
     return notices.map((notice) => ({ ...renderMessage(notice, envelope, readerFor('en')), afterS }));
@@ -55,21 +49,19 @@ function messages(factsAt: (nowMs: number) => Partial<ClusterFacts>): (Message &
 
 function whileWaiting(code: string, service = db): ReturnType<typeof messages> {
   const reason = { code, params: { volume: 'shop_data', node: 'h3' } };
-  const task: TaskFacts = {
+  const task = {
     ...meta,
     id: 't',
     serviceId: 'db',
     serviceName: 'shop_db',
     slot: 1,
-    image: 'db',
+    spec: db.spec.task,
     specVersion: 1,
     desiredState: 'running',
     networks: [],
     status: { state: 'pending', atMs: START, message: '', reason },
   };
-  return messages((nowMs) => ({
-    services: [{ service, summary: summarise(service, [task], () => undefined, nowMs) }],
-  }));
+  return messages(() => ({ service: [service], task: [task] }));
 }
 
 test.each<[string, Service]>([
@@ -91,17 +83,20 @@ test.each<[string, Service]>([
 
 test('missing data is reported at once, even without a task, and resolved when it is back', () => {
   const container = { image: 'db', mounts: [{ type: 'volume', source: 'shop_data', target: '/d' }] };
-  const service = { ...db, spec: { ...db.spec, task: { container } } };
+  const service = {
+    ...db,
+    spec: { ...db.spec, task: { container }, mode: { type: 'replicated', replicas: 0 } },
+  };
   const copy = {
     id: 'n/shop_data',
     name: 'shop_data',
+    nodeId: 'n',
     nodeName: 'h3',
     users: [{ service: 'shop_db', slot: 1 }],
   };
   const sent = messages((nowMs) => {
-    const observed = nowMs < START + 300_000 ? { missing: 'empty' } : {};
-    const tx = { get: () => undefined, byName: () => service, list: () => [{ ...copy, observed }] };
-    return { copies: boundCopies(tx as unknown as ReadTx) };
+    const observed = nowMs < START + 300_000 ? { driver: 'local', missing: 'empty' } : { driver: 'local' };
+    return { service: [service], volume: [{ ...copy, observed }] };
   });
   expect(sent).toMatchObject([
     { severity: 'error', title: 'shop_db: Volume shop_data on h3 had data, but is empty.' },
@@ -140,9 +135,8 @@ test('a failover and a failed move are reported once, and a cancelled move is no
   events.stop();
   entries.length = 0;
   events.start();
-  const copies = [{ name: 'shop_data', users: [{ service: 'shop_db', slot: 1 }] }];
-  const tx = { byName: () => db, list: () => copies } as unknown as ReadTx;
-  const sent = messages((nowMs) => ({ incidents: events.recent(nowMs).map((each) => incidentOf(tx, each)) }));
+  const volume = [{ id: 'v', nodeId: '', name: 'shop_data', users: [{ service: 'shop_db', slot: 1 }] }];
+  const sent = messages(() => ({ service: [{ ...db, stopped: {} }], volume }), events);
   expect(sent).toMatchObject([
     {
       afterS: 0,

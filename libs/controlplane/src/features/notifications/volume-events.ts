@@ -5,8 +5,8 @@ import type { ReadTx, Subscription } from '@skep/store';
 
 import type { LeaderDuty } from '../../consensus/leadership/leadership.ts';
 import type { WatchesState } from '../../consensus/state/state-access.ts';
-import type { VolumeIncident } from './condition-types.ts';
-import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
+import type { Condition } from './condition-types.ts';
+import { EVENT_MAX_AGE_MS, EVENT_PREFIX } from './one-time-events.ts';
 
 const ACTIONS: ReadonlySet<string> = new Set([
   'volume.failover',
@@ -68,19 +68,22 @@ export class VolumeEvents implements LeaderDuty {
 }
 
 /** Describes an event in terms of the services that it affects. */
-export function incidentOf(tx: ReadTx, { id, record }: VolumeEvent): VolumeIncident {
+export function incidentOf(tx: ReadTx, { id, record }: VolumeEvent): Condition {
   const { action, severity, atMs, target, attributes = {} } = record;
   const volume = attributes['volume'] ?? target.name ?? '';
   const named = target.kind === 'service' ? target.name : attributes['services'];
   const services = named?.split(', ') ?? usersOf(tx, volume.split(', '));
   const name = services.length === 0 ? volume : services.join(', ');
   return {
-    id,
+    key: `${EVENT_PREFIX}volume:${id}`,
+    // Existing channels and their stack filters receive this kind.
+    kind: 'service',
+    holdMs: 0,
     name,
     stack:
       target.kind === 'stack' ? target.name : stackOf(tx.byName('service', services[0] ?? '')?.spec.labels),
     severity,
-    finding: { code: action, params: { ...attributes, volume, self: name }, sinceMs: atMs },
+    reason: { code: action, params: { ...attributes, volume, self: name }, sinceMs: atMs },
   };
 }
 

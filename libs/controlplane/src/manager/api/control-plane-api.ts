@@ -1,4 +1,4 @@
-import type { HistoryEntry } from '@skep/model';
+import type { ControllerFailure, HistoryEntry } from '@skep/model';
 
 import type {
   ForwardedRequest,
@@ -40,6 +40,7 @@ export interface ControlPlane extends ChangesState, WatchesState, ReadsUsage {
 
   /** Runs a duty whenever this manager has the role, `leader` by default. Returns a function that stops and removes it. */
   addDuty(duty: LeaderDuty, role?: DutyRole): () => void;
+  dutyFailures(): readonly ControllerFailure[];
 
   appliedRev(): number;
   /** @throws SwarmError `deadline_exceeded`. */

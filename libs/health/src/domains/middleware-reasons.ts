@@ -9,10 +9,8 @@ import {
   type DomainClaim,
 } from '@skep/model';
 import type { StoredRouteOwner } from '@skep/orchestrator';
-import type { Reason } from '@skep/reasons';
+import { nodeName, type Reason } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
-
-import { nodeName } from '../../core/lookup.ts';
 
 type Claim = DomainClaim<StoredRouteOwner>;
 
@@ -30,7 +28,7 @@ export function middlewareFinder(
       (node) =>
         isProxyNode(settings, node) && supports(node, 'ingressProxy') && !supports(node, 'routeMiddleware'),
     );
-  const authFindings = (domain: string, auth: string): Reason[] => {
+  const authReasons = (domain: string, auth: string): Reason[] => {
     const owner = authServices.get(auth)?.owner;
     if (owner === undefined) {
       return [{ code: 'domain.authMissing', params: { domain, auth } }];
@@ -45,17 +43,17 @@ export function middlewareFinder(
       return [];
     }
     const domain = formatDomain(claim);
-    const findings = route.forwardAuth === undefined ? [] : authFindings(domain, route.forwardAuth);
+    const reasons = route.forwardAuth === undefined ? [] : authReasons(domain, route.forwardAuth);
     if (route.maintenance === true) {
-      findings.push({ code: 'domain.maintenance', params: { domain } });
+      reasons.push({ code: 'domain.maintenance', params: { domain } });
     }
     const isClosed = requiresMiddleware(route, owner.routes);
     if (older !== undefined && (isClosed || hasMiddleware(route))) {
-      findings.push({
+      reasons.push({
         code: isClosed ? 'domain.closedOnNode' : 'domain.optionsIgnored',
         params: { domain, node: nodeName(older) },
       });
     }
-    return findings;
+    return reasons;
   };
 }

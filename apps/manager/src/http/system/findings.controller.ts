@@ -1,0 +1,53 @@
+import { Controller, HttpCode, Inject, Post, Req } from '@nestjs/common';
+import type { Request } from 'express';
+
+import type { RequestOf, ResponseOf } from '@skep/contract';
+import { ManagerReport, type Subject } from '@skep/model';
+import type { Reader } from '@skep/reasons';
+
+import { Localized } from '../../core/localized.decorator.ts';
+import { toFindingView } from '../../health/finding-views.ts';
+import { FindingsService } from '../../health/findings.service.ts';
+import { MANAGER_REPORT_PATH, ManagerReports } from '../../health/manager-reports.ts';
+import { Handles, Input } from '../../request/endpoint.decorator.ts';
+import { isAny, toPage } from '../../request/list.ts';
+import { contextOf } from '../../request/request-context.ts';
+import { unknownRoute } from '../../request/unknown-route.ts';
+
+@Controller()
+export class FindingsController {
+  constructor(
+    @Inject(FindingsService) private readonly findings: FindingsService,
+    @Inject(ManagerReports) private readonly managers: ManagerReports,
+  ) {}
+
+  @Handles('listFindings')
+  list(
+    @Input() { query }: RequestOf<'listFindings'>,
+    @Localized() reader: Reader,
+  ): ResponseOf<'listFindings'> {
+    const { findings, checks, isFrozen, rev } = this.findings.report();
+    const isSelected = ({ kind, id, name, stack }: Subject): boolean =>
+      isAny(query.kind, (each) => each === kind) &&
+      isAny(query.subject, (each) => each === id || each === name) &&
+      isAny(query.stack, (each) => each === stack);
+    const selected = findings.filter(
+      ({ subject, affects = [] }) => isSelected(subject) || affects.some(isSelected),
+    );
+    const page = toPage([...selected.entries()], query, ([index]) => ({
+      id: '',
+      name: String(index).padStart(8, '0'),
+    }));
+    const items = page.items.map(([, finding]) => toFindingView(finding, reader));
+    return { ...page, items, checks: [...checks], isFrozen, rev };
+  }
+
+  @Post(MANAGER_REPORT_PATH.slice(1))
+  @HttpCode(204)
+  receiveReport(@Req() request: Request): void {
+    if (!contextOf(request).isForwarded) {
+      throw unknownRoute();
+    }
+    this.managers.receive(ManagerReport.parse(request.body));
+  }
+}

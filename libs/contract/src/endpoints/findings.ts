@@ -1,0 +1,34 @@
+import { z } from 'zod';
+
+import { SubjectKind } from '@skep/model';
+
+import { endpoint } from '../schemas/endpoint.ts';
+import { CheckView, FindingView } from '../schemas/finding-view.ts';
+import { QueryList, listShape, page } from '../schemas/query.ts';
+
+export const findingEndpoints = {
+  listFindings: endpoint({
+    method: 'GET',
+    path: '/findings',
+    tag: 'cluster',
+    summary: 'List what is wrong or could not be checked, most severe first',
+    access: 'cluster.read',
+    isAtLeader: true,
+    hasLocalFallback: true,
+    /** The filters match the subject of a finding, or an object that it affects. */
+    query: z.strictObject({
+      kind: QueryList.pipe(z.array(SubjectKind)).optional(),
+      /** IDs or exact names. */
+      subject: QueryList.optional(),
+      stack: QueryList.optional(),
+      limit: listShape.limit,
+      cursor: listShape.cursor,
+    }),
+    response: page(FindingView).extend({
+      /** All checks, regardless of the filters. */
+      checks: z.array(CheckView),
+      /** The manager has no leader, so it shows the last state that it knows. */
+      isFrozen: z.boolean(),
+    }),
+  }),
+};

@@ -1,0 +1,102 @@
+import { parseKey, serviceSubject } from '@skep/health';
+import type { NotificationKind, Service, SubjectKind } from '@skep/model';
+import { VolumeIndex } from '@skep/orchestrator';
+import { activeDockerListener } from '@skep/orchestrator/control/docker-listener';
+import { nodeName } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
+
+import { serviceSummary } from '../../consensus/state/service-summary.ts';
+import type { Subject } from './condition-types.ts';
+
+/** Channels filter by the released kinds, so every subject maps to one of them. */
+export const NOTIFICATION_KINDS: Readonly<Record<SubjectKind, NotificationKind>> = {
+  cluster: 'manager',
+  channel: 'manager',
+  host: 'node',
+  node: 'node',
+  network: 'node',
+  volume: 'service',
+  service: 'service',
+  domain: 'service',
+  stack: 'rollout',
+  certificate: 'certificate',
+  backup: 'backup',
+};
+
+type Named = Pick<Subject, 'name' | 'stack'>;
+/** Returns undefined if the object was removed. */
+type Lookup = (tx: ReadTx, id: string, nowMs: number) => Named | undefined;
+
+const named = (name: string | undefined): Named | undefined => (name === undefined ? undefined : { name });
+const ofService = (found: Service | undefined): Named | undefined => found && serviceSubject(found);
+
+const node: Lookup = (tx, id) => {
+  const found = tx.get('node', id);
+  return named(found && nodeName(found));
+};
+const service: Lookup = (tx, id) => ofService(tx.get('service', id));
+/** A service that was stopped or scaled to zero has not recovered. */
+const activeService: Lookup = (tx, id, nowMs) => {
+  const found = tx.get('service', id);
+  return found && serviceSummary(tx, found, nowMs).state.family !== 'off' ? ofService(found) : undefined;
+};
+const boundService: Lookup = (tx, id) => {
+  const copy = tx.get('volume', id);
+  return ofService(copy && new VolumeIndex(tx).boundServices(copy)[0]);
+};
+
+const CA_NAMES: Readonly<Record<string, string>> = { root: 'CA', rotation: 'CA rotation' };
+
+/** The released keys, `TOPIC:ID`. They are stored with the alerts that were sent. */
+const TOPICS: Readonly<Record<string, readonly [NotificationKind, Lookup, Subject['metric']?]>> = {
+  service: ['service', activeService],
+  rollout: ['rollout', activeService],
+  autoscale: ['service', activeService, 'autoscale'],
+  serviceCpu: ['service', service, 'serviceCpu'],
+  serviceMemory: ['service', service, 'serviceMemory'],
+  copy: ['service', boundService],
+  node: ['node', node],
+  manager: ['manager', node],
+  disk: ['disk', node],
+  cpu: ['node', node, 'cpu'],
+  memory: ['node', node, 'memory'],
+  failover: ['node', () => named('failover'), 'failover'],
+  certificate: ['certificate', (tx, id, nowMs) => named(CA_NAMES[id]) ?? node(tx, id, nowMs)],
+  tls: ['certificate', (tx, id) => named(tx.get('certificate', id)?.name)],
+  // A client certificate never becomes valid again, so its alert ends without a message.
+  docker: [
+    'certificate',
+    (tx, id) => (id === 'ca' ? activeDockerListener(tx) && named('Docker API CA') : undefined),
+  ],
+};
+
+const OBJECTS: Readonly<Partial<Record<SubjectKind, Lookup>>> = {
+  node,
+  service,
+  network: (tx, id) => named(tx.get('network', id)?.spec.name),
+  volume: (tx, id) => named(tx.get('volume', id)?.name),
+  stack: (tx, name) => tx.byName('stack', name) && { name, stack: name },
+  domain: (tx, name) => {
+    const owner = ofService(tx.servicesByDomain(name.replace(/\/.*/, ''))[0]);
+    return owner && { name, stack: owner.stack };
+  },
+};
+
+/** Returns the subject of an alert as messages name it, or undefined if its end needs no message. */
+export function alertSubject(tx: ReadTx, key: string, nowMs: number): Subject | undefined {
+  const [topic = '', rest = ''] = key.split(/:(.*)/s);
+  if (topic === 'backup') {
+    const name = key.replace(':stack:', ', stack ').replace(':', ' ');
+    return tx.count('backupPlan') > 0 ? { kind: 'backup', name } : undefined;
+  }
+  const parts = parseKey(key);
+  // The conditions of nodes have released titles.
+  if (parts !== undefined && !parts.code.startsWith('node.')) {
+    const { kind, id, code } = parts;
+    const found = (OBJECTS[kind] ?? (() => named(id)))(tx, id, nowMs);
+    return found && { ...found, kind: NOTIFICATION_KINDS[kind], metric: 'finding', code };
+  }
+  const [kind, lookup, metric] = TOPICS[topic] ?? [];
+  const found = lookup?.(tx, parts?.id ?? rest, nowMs);
+  return kind && found && { ...found, kind, metric };
+}

@@ -1,0 +1,71 @@
+import { proxySettingsOf } from '@skep/model';
+import type { Family, Reason } from '@skep/reasons';
+
+import type { CheckResult, ClusterState } from '../check.ts';
+import { domainStates, domainSubjects, type DomainState } from '../domains/domain-states.ts';
+import { proxyReasons } from '../domains/proxy-states.ts';
+import { keyOf, type Finding } from '../finding.ts';
+import { CLUSTER } from '../subjects.ts';
+import { MINUTE_MS } from '../time.ts';
+
+type Rating = Pick<Finding, 'severity' | 'alert'>;
+
+const OUTAGE: Rating = { severity: 'error', alert: { holdMs: MINUTE_MS } };
+const RATINGS: Readonly<Record<string, Rating>> = {
+  'domain.incoming': { severity: 'info' },
+  'domain.maintenance': { severity: 'info' },
+  'domain.optionsIgnored': { severity: 'warning' },
+  'proxy.outdated': { severity: 'warning' },
+};
+
+export function checkDomains(state: ClusterState): CheckResult {
+  const domains = domainStates(state);
+  if (domains.length === 0) {
+    return { checked: 0, findings: [] };
+  }
+  const families = new Map(state.services.map(({ service, summary }) => [service.id, summary.state.family]));
+  const all = domains.flatMap((domain) => domain.reasons.map((reason) => ({ ...domain, reason })));
+  // The domains of a route fail together.
+  const causes = Map.groupBy(all, ({ routeId, reason }) => `${routeId} ${reason.code}`);
+  const findings = [...causes.values()].flatMap((group): Finding | [] => {
+    const [first] = group;
+    const [subject, ...affects] = domainSubjects(group);
+    return first === undefined || subject === undefined
+      ? []
+      : { subject, affects, reason: first.reason, ...rate(first, families.get(first.claim.owner.id)) };
+  });
+  findings.push(...proxyFindings(state, domains));
+  // Without tasks, it is unknown whether they would serve requests.
+  const unsettled = findings
+    .filter(({ reason }) => reason.code === 'domain.noTasks')
+    .flatMap((each) =>
+      ['domain.refused', 'domain.failing'].map((code) => keyOf({ ...each, reason: { code, params: {} } })),
+    );
+  return { checked: domains.length, findings, unsettled };
+}
+
+function rate(
+  { reason, claim, isFailing }: DomainState & { readonly reason: Reason },
+  service?: Family,
+): Rating {
+  if (reason.code !== 'domain.noTasks' || service === 'ok') {
+    return RATINGS[reason.code] ?? OUTAGE;
+  }
+  if (service === 'off') {
+    // A service that is scaled to zero is a problem only if clients still request it.
+    const isExpected = claim.owner.service?.stopped !== undefined || claim.route.maintenance === true;
+    return isFailing && !isExpected ? { ...OUTAGE, severity: 'warning' } : { severity: 'info' };
+  }
+  // The alert of the service has the cause.
+  return service === 'go' ? { severity: 'unknown' } : { severity: 'error', alert: false };
+}
+
+/** The check of the nodes reports the other problems of proxies. */
+function proxyFindings({ tx, nodes }: ClusterState, domains: readonly DomainState[]): Finding[] {
+  const reason = proxyReasons(nodes, proxySettingsOf(tx.cluster())).find(
+    ({ code }) => code === 'proxy.noNodes' || code === 'proxy.outdated',
+  );
+  return reason === undefined
+    ? []
+    : [{ subject: CLUSTER, affects: domainSubjects(domains), reason, ...(RATINGS[reason.code] ?? OUTAGE) }];
+}

@@ -1,0 +1,46 @@
+import type { Check } from '../check.ts';
+import { checkAutoscaling } from './autoscaling.ts';
+import { checkBackups } from './backups.ts';
+import { checkCertificates, checkClusterCa, checkDockerCertificates } from './certificates.ts';
+import { checkDomains } from './domains.ts';
+import { checkEncryption } from './encryption.ts';
+import { checkExposure } from './exposure.ts';
+import { checkControllers, checkHistory } from './manager-reports.ts';
+import { checkManagers } from './managers.ts';
+import { checkDataPath, checkNodes } from './nodes.ts';
+import { checkNotifications } from './notifications.ts';
+import { checkRebalance, checkTransfers, checkUpgrade } from './operations.ts';
+import { checkImageWatches, checkServices } from './services.ts';
+import { checkSettings } from './settings.ts';
+import { checkStacks } from './stacks.ts';
+import { checkSubnets } from './subnets.ts';
+import { checkUsage } from './usage.ts';
+import { checkVolumes } from './volumes.ts';
+
+/** All checks of a cluster, in the order in which they are shown. The names are part of the API. */
+export const CHECKS = {
+  managers: checkManagers,
+  nodes: checkNodes,
+  'data path': checkDataPath,
+  usage: checkUsage,
+  services: checkServices,
+  autoscaling: checkAutoscaling,
+  images: checkImageWatches,
+  stacks: checkStacks,
+  domains: checkDomains,
+  certificates: checkCertificates,
+  CA: checkClusterCa,
+  'Docker API': checkDockerCertificates,
+  volumes: checkVolumes,
+  transfers: checkTransfers,
+  backups: checkBackups,
+  subnets: checkSubnets,
+  encryption: checkEncryption,
+  internet: checkExposure,
+  settings: checkSettings,
+  upgrade: checkUpgrade,
+  rebalance: checkRebalance,
+  notifications: checkNotifications,
+  'history database': checkHistory,
+  controllers: checkControllers,
+} satisfies Readonly<Record<string, Check>>;

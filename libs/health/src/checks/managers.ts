@@ -1,0 +1,54 @@
+import type { Node } from '@skep/model';
+import { faultTolerance, nodeProblem, quorumReason } from '@skep/reasons';
+
+import type { CheckResult, ClusterState } from '../check.ts';
+import type { Finding } from '../finding.ts';
+import { CLUSTER, nodeSubject } from '../subjects.ts';
+import { HOUR_MS, MINUTE_MS } from '../time.ts';
+import { raftFindings } from './manager-reports.ts';
+
+const MANAGERS_MAX = 7;
+
+export function checkManagers(state: ClusterState): CheckResult {
+  const managers = state.nodes.filter(({ manager }) => manager !== undefined);
+  return {
+    checked: managers.length,
+    findings: [
+      ...leaderFindings(state),
+      ...lostFindings(managers),
+      ...sizeFindings(managers.length),
+      ...raftFindings(state),
+    ],
+  };
+}
+
+function leaderFindings({ nodes, isLeader, leaderlessSinceMs }: ClusterState): Finding[] {
+  if (leaderlessSinceMs !== undefined) {
+    const reason = { ...quorumReason(nodes), sinceMs: leaderlessSinceMs };
+    return [{ subject: CLUSTER, severity: 'error', reason }];
+  }
+  const reason = { code: 'cluster.notLeader', params: {} };
+  return isLeader ? [] : [{ subject: CLUSTER, severity: 'unknown', reason }];
+}
+
+function lostFindings(managers: readonly Node[]): Finding[] {
+  const severity = faultTolerance(managers).tolerance === 0 ? 'error' : 'warning';
+  return managers.flatMap((node) => {
+    const reason = nodeProblem(node, managers);
+    // A manager has a minute to reconnect, for example after an election.
+    const alert = { holdMs: MINUTE_MS };
+    return reason?.code === 'manager.lost'
+      ? { key: `manager:${node.id}`, subject: nodeSubject(node), severity, reason, alert }
+      : [];
+  });
+}
+
+/** Raft needs a majority, so an even number tolerates no more failures than the odd number below it. */
+function sizeFindings(count: number): Finding[] {
+  if (count <= MANAGERS_MAX && (count === 0 || count % 2 === 1)) {
+    return [];
+  }
+  const code = count === 2 ? 'manager.two' : count > MANAGERS_MAX ? 'manager.many' : 'manager.even';
+  const reason = { code, params: { count: String(count), fewer: String(count - 1) } };
+  return [{ subject: CLUSTER, severity: 'warning', reason, alert: { holdMs: HOUR_MS } }];
+}

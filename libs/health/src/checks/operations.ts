@@ -1,0 +1,77 @@
+import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
+import { nodeName } from '@skep/reasons';
+
+import type { CheckResult, ClusterState } from '../check.ts';
+import type { Finding } from '../finding.ts';
+import { nodeSubject, serviceSubject, stackSubject } from '../subjects.ts';
+import { DAY_MS } from '../time.ts';
+
+/** How long a failed operation that left everything running is shown, unless it is repeated. */
+const SHOWN_MS = DAY_MS;
+
+export function checkUpgrade({ tx, nodeOf }: ClusterState): CheckResult {
+  const upgrade = latestUpgrade(tx);
+  const nodes = upgrade?.state === 'running' || upgrade?.state === 'paused' ? upgrade.nodes : [];
+  const findings = nodes.flatMap(({ nodeId, failure }): Finding | [] => {
+    const node = nodeOf(nodeId);
+    if (node === undefined || failure === undefined) {
+      return [];
+    }
+    const reason = { code: 'upgrade.failed', params: { node: nodeName(node), error: failure } };
+    return { subject: nodeSubject(node), severity: 'error', reason, alert: { holdMs: 0 } };
+  });
+  return { checked: nodes.length, findings };
+}
+
+/** A task that cannot start on another node would not survive a failover either. */
+export function checkRebalance({ tx, nowMs }: ClusterState): CheckResult {
+  const { run, failures = [] } = tx.cluster()?.rebalance ?? {};
+  const findings = failures.flatMap(({ serviceId, specVersion, atMs }): Finding | [] => {
+    const service = tx.get('service', serviceId);
+    const move = run?.moves.find((each) => each.serviceId === serviceId && each.state === 'failed');
+    if (service?.specVersion !== specVersion || move === undefined || nowMs - atMs > SHOWN_MS) {
+      return [];
+    }
+    const params = { self: move.service, node: move.toNode, error: move.error ?? move.reason };
+    const reason = { code: 'rebalance.failed', params, sinceMs: atMs };
+    return { subject: serviceSubject(service), severity: 'warning', reason };
+  });
+  return { checked: run?.moves.length ?? 0, findings };
+}
+
+/** Shows the failed moves and restores of volumes and stacks. Each was sent as a one-time event. */
+export function checkTransfers({ tx, nowMs, nodeOf }: ClusterState): CheckResult {
+  const latestBy = <T extends { createdAtMs: number; updatedAtMs: number }>(
+    all: T[],
+    nameOf: (each: T) => string,
+  ): T[] => {
+    const recent = all.filter(({ updatedAtMs }) => nowMs - updatedAtMs < SHOWN_MS);
+    recent.sort((a, b) => a.createdAtMs - b.createdAtMs);
+    return [...new Map(recent.map((each) => [nameOf(each), each])).values()];
+  };
+  const restores = latestBy(tx.list('stackRestore'), ({ stack }) => stack);
+  const transfers = latestBy(
+    tx
+      .list('volumeTransfer')
+      .flatMap((transfer) => transfer.volumes.map(({ name }) => ({ ...transfer, name }))),
+    ({ name }) => name,
+  );
+  const ofStacks = restores
+    .filter(({ phase }) => phase === 'failed')
+    .map(({ stack, error, isPartial, endedAtMs }): Finding => ({
+      subject: stackSubject(stack),
+      severity: isPartial === true ? 'error' : 'info',
+      reason: { code: 'stack.restoreFailed', params: { self: stack, why: error }, sinceMs: endedAtMs },
+      alert: false,
+    }));
+  const ofVolumes = transfers
+    .filter(({ phase }) => phase === 'failed')
+    .map(({ name, backup, toNodeId, error, updatedAtMs }): Finding => {
+      const node = nodeOf(toNodeId);
+      const params = { volume: name, node: node ? nodeName(node) : toNodeId, why: error };
+      const code = backup === undefined ? 'volume.move-failed' : 'volume.restore-failed';
+      const reason = { code, params, sinceMs: updatedAtMs };
+      return { subject: { kind: 'volume', id: name, name }, severity: 'info', reason };
+    });
+  return { checked: restores.length + transfers.length, findings: [...ofStacks, ...ofVolumes] };
+}

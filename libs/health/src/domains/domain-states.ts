@@ -1,0 +1,134 @@
+import {
+  certificateChooser,
+  domainClaimsOf,
+  formatDomain,
+  isAwaitingPort,
+  isServingTask,
+  routeIdOf,
+  terminatesTls,
+  type Certificate,
+  type DomainClaim,
+  type Subject,
+} from '@skep/model';
+import { routeOwnersOf, routeTargetOf, trafficSpecOf, type StoredRouteOwner } from '@skep/orchestrator';
+import { stackOf, type Reason } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
+
+import type { ClusterState, RouteFailure } from '../check.ts';
+import { serviceSubject } from '../subjects.ts';
+import { middlewareFinder } from './middleware-reasons.ts';
+
+type Claim = DomainClaim<StoredRouteOwner>;
+
+export interface DomainState {
+  readonly claim: Claim;
+  readonly routeId: string;
+  readonly port: number;
+  /** The number of tasks or managers that serve it. */
+  readonly targets: number;
+  readonly certificate: Certificate | undefined;
+  /** Whether its latest requests all failed. */
+  readonly isFailing: boolean;
+  /** What keeps its route from working, apart from the certificate and the proxies. */
+  readonly reasons: readonly Reason[];
+}
+
+export function domainStates({ tx, usage }: Pick<ClusterState, 'tx' | 'usage'>): DomainState[] {
+  const certificateOf = certificateFinder(tx.list('certificate'));
+  const owners = routeOwnersOf(tx);
+  const targetCounts = new Map(owners.map((owner) => [owner, countTargets(tx, owner)]));
+  const claims = domainClaimsOf(owners);
+  const middlewareReasons = middlewareFinder(tx, claims, targetCounts);
+  return claims.map((claim) => {
+    const { host, owner, route } = claim;
+    const routeId = routeIdOf(owner.id, route.name);
+    const targets = targetCounts.get(owner) ?? 0;
+    const port = portOf(tx, claim);
+    const traffic = usage.route(routeId);
+    const reason = routeReason(
+      { ...claim, route: { ...route, port } },
+      targets,
+      failureOf(tx, claim, traffic),
+    );
+    return {
+      claim,
+      routeId,
+      port,
+      targets,
+      certificate: terminatesTls(route) ? certificateOf(host) : undefined,
+      isFailing: traffic?.failingAtMs !== undefined,
+      reasons: [...middlewareReasons(claim), ...(reason === undefined ? [] : [reason])],
+    };
+  });
+}
+
+/** Returns the subjects of domains, followed by those of their services. */
+export function domainSubjects(domains: readonly DomainState[]): Subject[] {
+  const services = new Set(domains.flatMap(({ claim }) => claim.owner.service ?? []));
+  const subjects = domains.map(({ claim }): Subject => {
+    const name = formatDomain(claim);
+    return { kind: 'domain', id: name, name, stack: stackOf(claim.owner.service?.spec.labels) };
+  });
+  return [...subjects, ...[...services].map(serviceSubject)];
+}
+
+/** Finds the certificate that is served for a host, or else the one that is being obtained. */
+function certificateFinder(certificates: readonly Certificate[]): (host: string) => Certificate | undefined {
+  const served = certificateChooser(certificates);
+  const automatic = certificates.filter(({ source }) => source !== 'uploaded');
+  const byName = new Map(automatic.map((certificate) => [certificate.name, certificate]));
+  return (host) => served(host) ?? byName.get(host);
+}
+
+/** Returns the port that a serving task uses, which can come from its image or from an earlier revision. */
+function portOf(tx: ReadTx, { owner: { service }, route }: Claim): number {
+  const tasks = service === undefined ? [] : tx.tasksByService(service.id);
+  const task = tasks.find(isServingTask) ?? tasks.find(isAwaitingPort);
+  return service && task ? routeTargetOf(route, trafficSpecOf(service, task), task).port : route.port;
+}
+
+function countTargets(tx: ReadTx, { service }: StoredRouteOwner): number {
+  return service === undefined
+    ? tx.list('node').filter(({ manager }) => manager?.reachability === 'reachable').length
+    : tx.tasksByService(service.id).filter((task) => isServingTask(task) && task.networks.length > 0).length;
+}
+
+/** Returns the reason code for a route whose latest requests all failed. */
+function failureOf(
+  tx: ReadTx,
+  { owner, route }: Claim,
+  traffic: RouteFailure | undefined,
+): string | undefined {
+  const { refusedPort, failingAtMs } = traffic ?? {};
+  if (refusedPort !== undefined) {
+    return refusedPort === route.port ? 'domain.refused' : undefined;
+  }
+  if (failingAtMs === undefined || route.maintenance === true) {
+    return undefined;
+  }
+  // Errors from before the current tasks started do not describe them.
+  const serving = tx.tasksByService(owner.id).filter(isServingTask);
+  return serving.some(({ startedAtMs = 0 }) => startedAtMs <= failingAtMs) ? 'domain.failing' : undefined;
+}
+
+function routeReason(claim: Claim, targets: number, failure: string | undefined): Reason | undefined {
+  const { owner, route, isRedirect, shadowedBy } = claim;
+  const params = { domain: formatDomain(claim), service: owner.service?.spec.name };
+  if (shadowedBy !== undefined) {
+    const holder = shadowedBy.owner.service?.spec.name ?? shadowedBy.owner.id;
+    const isIncoming = owner.service?.handover?.incoming.includes(params.domain) === true;
+    return {
+      code: isIncoming ? 'domain.incoming' : 'domain.conflict',
+      params: { ...params, other: formatDomain(shadowedBy), holder },
+    };
+  }
+  if (isRedirect || owner.service === undefined) {
+    return undefined;
+  }
+  if (targets === 0) {
+    return { code: 'domain.noTasks', params };
+  }
+  return failure === undefined
+    ? undefined
+    : { code: failure, params: { ...params, port: String(route.port) } };
+}

@@ -1,0 +1,91 @@
+import { errorMessage } from '@skep/kernel';
+import { FindingSeverity, SubjectKind } from '@skep/model';
+
+import type { Check, CheckResult, ClusterState } from './check.ts';
+import { keyOf, openAlert, type Finding } from './finding.ts';
+import { CLUSTER } from './subjects.ts';
+
+export interface ReportedFinding extends Finding {
+  readonly key: string;
+  readonly check: string;
+  /** The start time of its reason, or else when it was first observed. */
+  readonly sinceMs: number;
+}
+
+interface CheckStatus {
+  readonly name: string;
+  readonly status: 'ok' | Exclude<FindingSeverity, 'info'>;
+  readonly checked: number;
+}
+
+/** The result of all checks. */
+export interface HealthReport {
+  /** Most severe first. Nodes come before the services that they may have broken. */
+  readonly findings: readonly ReportedFinding[];
+  /** Peaks of usage that have not lasted long enough to be shown. */
+  readonly pending: readonly ReportedFinding[];
+  readonly checks: readonly CheckStatus[];
+  readonly unsettled: ReadonlySet<string>;
+  readonly isFrozen: boolean;
+  readonly rev: number;
+}
+
+/** Runs the checks. The previous report supplies the start times that the store does not have. */
+export function evaluate(
+  checks: Readonly<Record<string, Check>>,
+  state: ClusterState,
+  previous?: HealthReport,
+): HealthReport {
+  const { tx, nowMs } = state;
+  const earlier = previous === undefined ? [] : [...previous.findings, ...previous.pending];
+  const startTimes = new Map(earlier.map(({ key, sinceMs }) => [key, sinceMs]));
+  const results = Object.entries(checks).map(([name, check]) => ({ name, ...run(name, check, state) }));
+  const all = results.flatMap(({ name, findings }) =>
+    findings.map((finding): ReportedFinding => {
+      const key = keyOf(finding);
+      const sinceMs = finding.reason.sinceMs ?? startTimes.get(key) ?? openAlert(tx, key)?.atMs ?? nowMs;
+      return { ...finding, key, check: name, sinceMs: Math.min(sinceMs, nowMs) };
+    }),
+  );
+  const isPending = ({ alert = false, key, sinceMs }: ReportedFinding): boolean =>
+    alert && alert.isContinuous === true && nowMs - sinceMs < alert.holdMs && !openAlert(tx, key);
+  const findings = all.filter((each) => !isPending(each)).sort(compareFindings);
+  const isFrozen = state.leaderlessSinceMs !== undefined;
+  return {
+    findings,
+    pending: all.filter(isPending),
+    checks: results.map(({ name, checked }) => {
+      const worst = findings.find(({ check }) => check === name)?.severity ?? 'info';
+      return { name, checked, status: worst !== 'info' ? worst : isFrozen ? 'unknown' : 'ok' };
+    }),
+    unsettled: new Set(results.flatMap(({ unsettled = [] }) => unsettled)),
+    isFrozen,
+    rev: tx.logIndex,
+  };
+}
+
+/** A bug in one check must not hide the findings of the others, or resolve an alert. */
+function run(name: string, check: Check, state: ClusterState): CheckResult {
+  try {
+    return check(state);
+  } catch (error) {
+    const reason = { code: 'check.failed', params: { check: name, error: errorMessage(error) } };
+    return {
+      checked: 0,
+      findings: [{ subject: { ...CLUSTER, id: name }, severity: 'warning', reason }],
+      unsettled: Object.keys(state.tx.cluster()?.notified?.things ?? {}),
+    };
+  }
+}
+
+const SEVERITIES = FindingSeverity.options;
+const KINDS = SubjectKind.options;
+
+/** The findings of one subject keep the order of the checks. */
+function compareFindings(a: Finding, b: Finding): number {
+  return (
+    SEVERITIES.indexOf(b.severity) - SEVERITIES.indexOf(a.severity) ||
+    KINDS.indexOf(a.subject.kind) - KINDS.indexOf(b.subject.kind) ||
+    Number(a.subject.name > b.subject.name) - Number(a.subject.name < b.subject.name)
+  );
+}

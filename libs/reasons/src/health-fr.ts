@@ -1,0 +1,58 @@
+/** The French texts of findings about managers, backups, operations and the checks themselves. */
+export const healthFr = {
+  problems: {
+    'check.failed': 'La vérification « {check} » n’a pas pu s’exécuter : {error}',
+    'cluster.notLeader':
+      'L’utilisation, le trafic, l’autoscaling et les notifications ne sont pas vérifiés : le leader a une version plus ancienne ou n’a pas répondu.',
+    'cluster.unprobed':
+      'Le chemin de données n’est pas vérifié sur {nodes} : version plus ancienne, sonde sans résultat ou aucun pair qui sonde.',
+    'cluster.certificateEarly': 'Le certificat de {node} n’est pas encore valide.',
+    'usage.unknown':
+      'Le CPU, la mémoire et le disque ne sont pas vérifiés sur {nodes} : aucune mesure récente.',
+    'manager.two': 'Deux managers ne tolèrent aucune panne : si l’un tombe, le cluster perd le quorum.',
+    'manager.even': '{count} managers ne tolèrent pas plus de pannes que {fewer}.',
+    'manager.many': '{count} managers ralentissent chaque modification.',
+    'manager.unchecked': 'Le manager {node} n’a pas signalé l’état de son disque ni de sa base d’historique.',
+    'manager.leftBehind': 'Le manager {node} ne reçoit plus les modifications du cluster.',
+    'manager.diskFull':
+      'Le disque du manager {node} est plein. Il cesse d’écrire et cède le rôle de leader si possible.',
+    'manager.diskSlow': 'Les écritures du manager {node} sont lentes. Il cède le rôle de leader si possible.',
+    'manager.controller': 'Un traitement de fond du manager {node} échoue sans cesse : {error}',
+    'history.off': 'La base d’historique est désactivée sur {node}.',
+    'history.down': 'La base d’historique de {node} ne fonctionne pas : {reason}',
+    'service.inProgress': 'Démarrage ou mise à jour, {healthy} sur {desired} en cours d’exécution.',
+    'service.jobInProgress': 'Job en cours, {healthy} sur {desired} terminées.',
+    'stack.stopped': 'La stack {self} est arrêtée.',
+    'backup.none': 'Aucune sauvegarde n’est encore terminée.',
+    'backup.unscheduled': 'Les sauvegardes ne sont pas planifiées.',
+    'channel.failing': 'Les notifications vers {self} ne sont pas remises : {error}',
+    'upgrade.failed': 'La mise à niveau s’est arrêtée à {node} : {error}',
+    'rebalance.failed': 'Une tâche n’a pas pu être déplacée vers {node} : {error}',
+  },
+  next: {
+    'check.failed': 'Signalez ce bug. Aucune alerte n’est résolue tant qu’il persiste.',
+    'cluster.notLeader': 'Mettez à niveau tous les managers, ou réessayez.',
+    'cluster.unprobed': 'Attendez la prochaine sonde, ou mettez ces nœuds à niveau.',
+    'cluster.certificateEarly': 'Vérifiez les horloges des managers et de ce nœud.',
+    'usage.unknown': 'Attendez la prochaine mesure. Si aucune n’arrive, vérifiez ces nœuds.',
+    'manager.two': 'Ajoutez un troisième manager, ou rétrogradez-en un.',
+    'manager.even': 'Ajoutez un manager, ou rétrogradez-en un.',
+    'manager.many': 'Rétrogradez-en certains. Trois ou cinq suffisent pour tout cluster.',
+    'manager.unchecked': 'Si cela dure, mettez le manager à niveau ou lisez son journal.',
+    'manager.leftBehind':
+      'Il est rétrogradé dès qu’il joint les autres managers. Sinon, exécutez-y swarm leave --force et rejoignez le cluster.',
+    'manager.diskFull': 'Libérez-y de l’espace disque.',
+    'manager.diskSlow': 'Déplacez ses données vers un disque plus rapide.',
+    'manager.controller': 'Lisez le journal de ce manager. Le traitement est réessayé automatiquement.',
+    'history.off': 'Activez-la pour conserver le journal d’audit, les événements et les révisions.',
+    'history.down': 'Lisez le journal de ce manager. Les services ne sont pas affectés.',
+    'service.inProgress': 'Attendez ses tâches.',
+    'service.jobInProgress': 'Attendez ses tâches.',
+    'stack.stopped': 'Démarrez-la pour relancer ses services.',
+    'backup.none': 'Lancez une sauvegarde maintenant.',
+    'backup.unscheduled': 'Planifiez-les vers une destination extérieure au cluster.',
+    'channel.failing': 'Corrigez le canal, puis envoyez un message de test.',
+    'upgrade.failed': 'Corrigez la cause, puis reprenez ou annulez la mise à niveau.',
+    'rebalance.failed': 'Corrigez la cause ou ajoutez une contrainte de placement, puis rééquilibrez.',
+  },
+} as const;
