@@ -72,6 +72,7 @@ async function main(): Promise<void> {
     logger,
     randomBytes: (count) => randomBytes(count),
     usageDir: join(config.dataRoot, 'raft', 'usage'),
+    outagePath: join(config.dataRoot, 'raft', 'outage.json'),
   });
   await apiServer.start();
   projector.start();

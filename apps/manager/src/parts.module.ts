@@ -7,6 +7,7 @@ import {
 } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
 import { certificateNetwork, type CertificateNetwork } from '@skep/controlplane/certificates';
+import { OutageFile } from '@skep/controlplane/notifications';
 import { ComposeReader } from '@skep/controlplane/stacks';
 import { UsageHistory } from '@skep/controlplane/usage-history';
 import { processTimers } from '@skep/io/timers';
@@ -38,6 +39,8 @@ export interface AppParts {
   readonly usageHistory?: UsageHistory | undefined;
   /** The directory that stores the usage history. Default: it is kept only in memory. */
   readonly usageDir?: string | undefined;
+  /** The file that records a loss of quorum. Default: it is kept only in memory. */
+  readonly outagePath?: string | undefined;
   /** Default: the real ACME client, DNS and HTTP. */
   readonly certificateNetwork?: CertificateNetwork | undefined;
   /** Default: a new reader, with a new worker thread. */
@@ -64,6 +67,7 @@ export class PartsModule implements OnApplicationShutdown {
       { provide: tokens.CONSOLE_BUILD, useValue: parts.build },
       { provide: tokens.CONTROLLER_PORTS, inject: [Ids], useFactory: (ids: Ids) => dutyPorts(parts, ids) },
       { provide: ComposeReader, useValue: parts.composeReader ?? new ComposeReader(parts.logger) },
+      { provide: OutageFile, useValue: new OutageFile(parts.outagePath, parts.logger) },
       Duties,
       Ids,
       LeaderClient,

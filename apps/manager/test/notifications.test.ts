@@ -13,7 +13,7 @@ import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotificationChannel } from '@skep/orchestrator/control/notification';
 import { pino } from 'pino';
 import { SMTPServer } from 'smtp-server';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import type { CallInput, Client } from '@skep/contract';
 
@@ -109,6 +109,72 @@ describe('notification channel API', () => {
   const put = (body: Channel, channel = 'team') =>
     admin.call('putNotificationChannel', { params: { channel }, body });
   const sendTest = (channel = 'team') => admin.call('testNotificationChannel', { params: { channel } });
+
+  const auditTrail = () => JSON.stringify(cluster.first.historyAfter(0, Infinity));
+  const heartbeat = async () => (await admin.call('getHeartbeat')).item;
+
+  test('calls the heartbeat URL, reports its failure and never reveals it', async () => {
+    await expect(admin.call('putHeartbeat', { body: {} })).rejects.toThrow('is required');
+    await admin.call('putHeartbeat', { body: { url: `${hook.url}/secret-part?status=up` } });
+    await until('the first call', async () => (await heartbeat())?.sentAtMs !== undefined);
+    expect(hook.got).toMatchObject([{ path: '/secret-part?status=up', body: '' }]);
+    await expect(admin.call('putHeartbeat', { body: { caPem: 'other' } })).rejects.toThrow('is required');
+
+    hook.behaviour = 'repeat';
+    await admin.call('putHeartbeat', { body: { intervalMs: 30_000 } });
+    await expect(admin.call('testHeartbeat')).rejects.toThrow('HTTP 404');
+    expect((await heartbeat())?.error).toContain('HTTP 404');
+    const silence = { match: { code: 'cluster.heartbeat' }, durationMs: 60_000, reason: 'New monitor' };
+    await admin.call('createSilence', { body: silence });
+    const findings = (await admin.call('listFindings', {})).items.filter(
+      ({ check }) => check === 'heartbeat',
+    );
+    expect(findings).toMatchObject([{ severity: 'warning', silence: { reason: 'New monitor' } }]);
+    const visible = [findings, await heartbeat(), cluster.first.view(requireCluster), auditTrail()];
+    expect(JSON.stringify(visible)).not.toContain('secret-part');
+    expect(JSON.stringify(await admin.call('getCluster'))).not.toContain('encryptedUrl');
+
+    await admin.call('removeHeartbeat');
+    expect(await heartbeat()).toBeNull();
+  });
+
+  test('sends no heartbeat without a confirmed quorum, or from a restored copy', async () => {
+    const catchUp = vi.spyOn(cluster.first, 'catchUp').mockRejectedValue(new Error('no majority'));
+    await admin.call('putHeartbeat', { body: { url: hook.url } });
+    await until('the failure', async () => (await heartbeat())?.error === 'no majority');
+    catchUp.mockRestore();
+    cluster.commit((tx) => tx.patch('cluster', cluster.clusterId, { recovery: { sinceMs: 1 } }));
+    await expect(admin.call('testHeartbeat')).rejects.toThrow('disaster recovery');
+    expect(hook.got).toEqual([]);
+  });
+
+  test('validates, audits, limits and removes silences', async () => {
+    const valid = { match: { stack: 'shop' }, durationMs: 60_000, reason: 'Migration' };
+    const create = (change = {}) => admin.call('createSilence', { body: { ...valid, ...change } });
+    for (const change of [
+      { match: {} },
+      { match: { all: true, stack: 'shop' } },
+      { match: { kind: 'pod' } },
+      { reason: ' ' },
+      { reason: 'a\nb' },
+      { durationMs: 31 * 86_400_000 },
+    ]) {
+      await expect(create(change)).rejects.toMatchObject({ code: 'invalid_argument' });
+    }
+    const { item } = await create();
+    expect(auditTrail()).toMatch(/stack=shop until \S+: Migration/);
+    await admin.call('removeSilence', { params: { silence: item.id.slice(0, 12) } });
+    expect((await admin.call('listSilences')).items).toEqual([]);
+
+    const silences = Array.from({ length: 100 }, (_, at) => ({
+      ...item,
+      ...(at === 0 && { expiresAtMs: 1 }),
+    }));
+    cluster.commit((tx) => tx.patch('cluster', cluster.clusterId, { silences }));
+    expect((await admin.call('listSilences')).items).toHaveLength(99);
+    await create({ match: { all: true } });
+    await expect(create()).rejects.toThrow('limit of 100');
+  });
 
   test('signs webhook requests and never reveals the URL', async () => {
     const url = `${hook.url}/T0/secret-part`;

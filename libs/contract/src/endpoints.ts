@@ -12,6 +12,7 @@ import { deploymentEndpoints } from './endpoints/deployments.ts';
 import { dockerListenerEndpoints } from './endpoints/docker-listener.ts';
 import { domainEndpoints } from './endpoints/domains.ts';
 import { findingEndpoints } from './endpoints/findings.ts';
+import { heartbeatEndpoints } from './endpoints/heartbeat.ts';
 import { imageEndpoints } from './endpoints/images.ts';
 import { nodeEndpoints } from './endpoints/nodes.ts';
 import { notificationEndpoints } from './endpoints/notifications.ts';
@@ -23,6 +24,7 @@ import { configEndpoints, networkEndpoints, secretEndpoints } from './endpoints/
 import { scheduleEndpoints } from './endpoints/schedules.ts';
 import { serviceEndpoints } from './endpoints/services.ts';
 import { sessionEndpoints } from './endpoints/session.ts';
+import { silenceEndpoints } from './endpoints/silences.ts';
 import { stackGitEndpoints } from './endpoints/stack-git.ts';
 import { stackRestoreEndpoints } from './endpoints/stack-restores.ts';
 import { stackEndpoints } from './endpoints/stacks.ts';
@@ -43,6 +45,8 @@ export type Endpoints = typeof sessionEndpoints &
   typeof caEndpoints &
   typeof backupEndpoints &
   typeof notificationEndpoints &
+  typeof heartbeatEndpoints &
+  typeof silenceEndpoints &
   typeof nodeEndpoints &
   typeof serviceEndpoints &
   typeof redeployEndpoints &
@@ -85,6 +89,8 @@ export const ENDPOINTS: Endpoints = {
   ...caEndpoints,
   ...backupEndpoints,
   ...notificationEndpoints,
+  ...heartbeatEndpoints,
+  ...silenceEndpoints,
   ...nodeEndpoints,
   ...serviceEndpoints,
   ...redeployEndpoints,

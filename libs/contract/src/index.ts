@@ -45,6 +45,7 @@ export {
 } from './endpoints/builds.ts';
 export { ImageView } from './endpoints/images.ts';
 export { NodePatch } from './endpoints/nodes.ts';
+export { HeartbeatView } from './endpoints/heartbeat.ts';
 export { NotificationChannelView } from './endpoints/notifications.ts';
 export { DiskUsageRow, PruneItem } from './endpoints/prune.ts';
 export { RegistryLoginView } from './endpoints/registries.ts';

@@ -46,3 +46,4 @@ export { isMetadataAddress } from './transport/metadata-address.ts';
 export { streamFileDurably } from './consensus/wal/durable-file.ts';
 export { consoleProxyKeyOf, historyKeyOf } from './cluster/ca/derived-keys.ts';
 export type { RouteTraffic } from './cluster/dispatcher/nodes/route-traffic.ts';
+export { lastChangeMs, observeQuorumLoss } from './cluster/membership/quorum-loss.ts';

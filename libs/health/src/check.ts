@@ -1,5 +1,5 @@
-import type { AutoscaleStatus, ManagerReport, Node, Service } from '@skep/model';
-import type { NodeLookup, ServiceSummary } from '@skep/reasons';
+import type { AutoscaleStatus, HeartbeatStatus, ManagerReport, Node, Service } from '@skep/model';
+import type { NodeLookup, QuorumLoss, ServiceSummary } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import type { Finding } from './finding.ts';
@@ -27,8 +27,9 @@ export interface Usage {
 /** What a manager knows in addition to the store. Only the leader knows all of it. */
 export interface Observations {
   readonly isLeader: boolean;
-  /** Since when this manager has had no leader. Its state is frozen at that time. */
-  readonly leaderlessSinceMs?: number | undefined;
+  /** Present while this manager has no leader. */
+  readonly quorumLoss?: QuorumLoss | undefined;
+  readonly heartbeat?: HeartbeatStatus | undefined;
   readonly usage: Usage;
   readonly autoscalers?: readonly AutoscaleStatus[];
   readonly managers?: readonly ManagerReport[];

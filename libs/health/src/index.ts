@@ -5,4 +5,5 @@ export { domainStates } from './domains/domain-states.ts';
 export { proxyReasons, proxyStateOf, type ProxyState } from './domains/proxy-states.ts';
 export { evaluate, type HealthReport, type ReportedFinding } from './report.ts';
 export { parseKey } from './finding.ts';
-export { serviceSubject } from './subjects.ts';
+export { silenceOf } from './silences.ts';
+export { CLUSTER, serviceSubject } from './subjects.ts';

@@ -1,8 +1,9 @@
 import { errorMessage } from '@skep/kernel';
-import { FindingSeverity, SubjectKind } from '@skep/model';
+import { FindingSeverity, SubjectKind, type Silence } from '@skep/model';
 
 import type { Check, CheckResult, ClusterState } from './check.ts';
 import { keyOf, openAlert, type Finding } from './finding.ts';
+import { silenceOf } from './silences.ts';
 import { CLUSTER } from './subjects.ts';
 
 export interface ReportedFinding extends Finding {
@@ -10,6 +11,7 @@ export interface ReportedFinding extends Finding {
   readonly check: string;
   /** The start time of its reason, or else when it was first observed. */
   readonly sinceMs: number;
+  readonly silence?: Silence | undefined;
 }
 
 interface CheckStatus {
@@ -44,13 +46,14 @@ export function evaluate(
     findings.map((finding): ReportedFinding => {
       const key = keyOf(finding);
       const sinceMs = finding.reason.sinceMs ?? startTimes.get(key) ?? openAlert(tx, key)?.atMs ?? nowMs;
-      return { ...finding, key, check: name, sinceMs: Math.min(sinceMs, nowMs) };
+      const silence = silenceOf(finding, tx.cluster()?.silences, nowMs);
+      return { ...finding, key, check: name, silence, sinceMs: Math.min(sinceMs, nowMs) };
     }),
   );
   const isPending = ({ alert = false, key, sinceMs }: ReportedFinding): boolean =>
     alert && alert.isContinuous === true && nowMs - sinceMs < alert.holdMs && !openAlert(tx, key);
   const findings = all.filter((each) => !isPending(each)).sort(compareFindings);
-  const isFrozen = state.leaderlessSinceMs !== undefined;
+  const isFrozen = state.quorumLoss !== undefined;
   return {
     findings,
     pending: all.filter(isPending),

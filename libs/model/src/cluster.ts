@@ -4,6 +4,7 @@ import { AlertThresholds } from './alert-thresholds.ts';
 import { CaRotation, SigningCa } from './cluster-ca.ts';
 import { DockerListener } from './docker-listener.ts';
 import { FailoverOverrides } from './failover.ts';
+import { Heartbeat } from './heartbeat.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
@@ -12,6 +13,7 @@ import { PORT_RANGE_FORMAT, PORT_TAKEOVER_DELAY_MAX_MS, parsePortRange } from '.
 import { ProxySettings } from './proxy-settings.ts';
 import { RebalanceState } from './rebalance.ts';
 import { LogDriver } from './service.ts';
+import { SILENCES_MAX, Silence } from './silence.ts';
 import { TEMPLATE_REPOSITORIES_MAX, TemplateRepository } from './template-repository.ts';
 
 export const ClusterSpec = z.strictObject({
@@ -134,6 +136,8 @@ export const Cluster = z.strictObject({
    */
   notificationChannels: z.array(NotificationChannel).max(16).optional(),
   notified: NotificationState.optional(),
+  heartbeat: Heartbeat.optional(),
+  silences: z.array(Silence).max(SILENCES_MAX).optional(),
   /** Absent until a setting is changed; see `proxySettingsOf`. */
   proxy: ProxySettings.optional(),
   /** Absent until the listener is first enabled. */

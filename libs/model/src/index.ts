@@ -187,6 +187,8 @@ export {
   WebhookDestination,
   notificationFilterShape,
 } from './notification.ts';
+export { Heartbeat, HeartbeatStatus } from './heartbeat.ts';
+export { SILENCES_MAX, Silence, SilenceMatcher, activeSilences, formatSilenceMatcher } from './silence.ts';
 export { nextCount, toCounter64 } from './counter.ts';
 export { Int64, Labels, ObjectMeta, Uint64, objectMetaShape } from './meta.ts';
 export { DeviceAccess, GpuRequest, HostAccess } from './host-access.ts';

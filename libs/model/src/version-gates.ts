@@ -140,6 +140,10 @@ export const VERSION_GATES = {
   /** `hooks.preStart` and `Service.preStart`. */
   storedPreStart: { manager: 8 },
   systemReserved: { manager: 8 },
+  /** A manager without a leader sends an alert. */
+  quorumAlerts: { manager: 8 },
+  heartbeatUrl: { manager: 8 },
+  silences: { manager: 8 },
   deployments: { manager: 8 },
   /** `Cluster.reservedPorts` and `Cluster.portTakeoverDelayMs`. */
   storedReservedPorts: { manager: 8 },

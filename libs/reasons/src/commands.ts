@@ -156,6 +156,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'channel.failing': ['swarm notification test {self}'],
   'upgrade.failed': ['swarm upgrade status'],
   'rebalance.failed': ['swarm service ps {self}'],
+  'cluster.heartbeat': ['swarm heartbeat test'],
   'cluster.backup': ['swarm backup run'],
   'cluster.backupDamaged': ['swarm backup ls'],
   'cluster.recovery': ['swarm recover --dry-run'],

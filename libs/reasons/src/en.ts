@@ -144,8 +144,12 @@ export const en = {
     'manager.lost': 'Manager {node} is unreachable. Remaining fault tolerance: {tolerance}.',
     'manager.lostLast': 'Manager {node} is unreachable. The cluster cannot tolerate another manager failure.',
     'cluster.quorum':
-      'Quorum lost, {reachable} of {managers} managers reachable. Tasks keep running, but no changes are possible.',
+      'Manager {node} has lost quorum: it cannot reach {unreachable}. It rejects changes, and its data is frozen since {since}.',
     'cluster.quorumUncounted': 'Quorum lost. Tasks keep running, but no changes are possible.',
+    'cluster.noLeader':
+      'Manager {node} has no leader. It rejects changes, and its data is frozen since {since}.',
+    'cluster.heartbeatPending': 'No heartbeat to {host} is confirmed yet.',
+    'cluster.heartbeat': 'The heartbeat to {host} failed: {error}',
     'cluster.backup': 'Backups need attention: {why}',
     'cluster.backupDamaged': 'A backup may not be restorable: {why}',
     'cluster.recovery': 'Scheduled backups are paused until the cluster recovery is finished.',
@@ -275,7 +279,9 @@ export const en = {
     'node.cloned': 'Run this command on the cloned host to leave the cluster, then join it as a new node.',
     'manager.lost': 'Bring the host back online, or replace it with another manager.',
     'cluster.quorum':
-      'Bring the unreachable managers back online. Quorum requires more than half of the managers.',
+      'Restart the unreachable managers, or repair the network. If they are still running, they may have a quorum: do not force a new cluster.',
+    'cluster.noLeader': 'If no leader is elected within a minute, check the logs and disks of the managers.',
+    'cluster.heartbeat': 'Check the heartbeat URL, and that the leader can reach it.',
     'cluster.backup': 'Fix the cause, then run a new backup.',
     'cluster.backupDamaged':
       'Fix the cause and run a new backup. Then repeat the drill, or remove the damaged backup.',

@@ -62,7 +62,8 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'node.diskPressure': ['node.diskPressure', 'node.diskPressureInodes'],
   'node.disconnected': ['node.disconnectedUntil', 'node.disconnected'],
   'manager.lost': ['manager.lost', 'manager.lostLast'],
-  'cluster.quorum': ['cluster.quorum', 'cluster.quorumUncounted'],
+  'cluster.heartbeat': ['cluster.heartbeat', 'cluster.heartbeatPending'],
+  'cluster.quorum': ['cluster.quorum', 'cluster.noLeader', 'cluster.quorumUncounted'],
 };
 
 /** Codes whose next step overrides that of their cause. For example, a rollback helps whatever the cause is. */

@@ -145,9 +145,13 @@ export const fr: Texts = {
     'manager.lostLast':
       'Le manager {node} est injoignable. Le cluster ne tolère plus aucune panne de manager.',
     'cluster.quorum':
-      'Quorum perdu, managers joignables : {reachable} sur {managers}. Les tâches continuent, mais aucune modification n’est possible.',
+      'Le manager {node} a perdu le quorum : il ne peut pas joindre {unreachable}. Il rejette les modifications, et ses données sont figées depuis {since}.',
     'cluster.quorumUncounted':
       'Quorum perdu. Les tâches continuent, mais aucune modification n’est possible.',
+    'cluster.noLeader':
+      'Le manager {node} n’a pas de leader. Il rejette les modifications, et ses données sont figées depuis {since}.',
+    'cluster.heartbeatPending': 'Aucun heartbeat vers {host} n’est encore confirmé.',
+    'cluster.heartbeat': 'Le heartbeat vers {host} a échoué : {error}',
     'cluster.backup': 'Les sauvegardes nécessitent une intervention : {why}',
     'cluster.backupDamaged': 'Une sauvegarde risque de ne pas être restaurable : {why}',
     'cluster.recovery':
@@ -286,7 +290,10 @@ export const fr: Texts = {
       'Lancez cette commande sur l’hôte cloné pour quitter le cluster, puis ajoutez-le comme nouveau nœud.',
     'manager.lost': 'Remettez l’hôte en ligne, ou remplacez-le par un autre manager.',
     'cluster.quorum':
-      'Remettez en ligne les managers injoignables. Le quorum exige plus de la moitié des managers.',
+      'Redémarrez les managers injoignables, ou réparez le réseau. S’ils fonctionnent encore, ils ont peut-être le quorum : ne forcez pas un nouveau cluster.',
+    'cluster.noLeader':
+      'Si aucun leader n’est élu en une minute, vérifiez les logs et les disques des managers.',
+    'cluster.heartbeat': 'Vérifiez l’URL de heartbeat, et que le leader peut la joindre.',
     'cluster.backup': 'Corrigez la cause, puis lancez une nouvelle sauvegarde.',
     'cluster.backupDamaged':
       'Corrigez la cause et lancez une sauvegarde. Relancez ensuite le test de restauration, ou supprimez la sauvegarde endommagée.',
@@ -343,11 +350,11 @@ export const fr: Texts = {
     'service.created': '{by} a créé le service {name}.',
     'service.updated': '{by} a modifié le service {name}.',
     'service.removed': '{by} a supprimé le service {name}.',
-    'service.watchFailed': 'La surveillance de l’image du service {name} a échoué : {why}',
+    'service.watchFailed': 'La surveillance de l’image du service {name} a échoué : {why}',
     'service.imageSkipped':
       'La surveillance de l’image du service {name} a ignoré {image}, qui a fait l’objet d’un rollback.',
     'stack.deployed': '{by} a déployé la révision {revision} de la stack {name}.',
-    'stack.rollbackFailed': 'Le rollback automatique de la stack {name} a échoué : {why}',
+    'stack.rollbackFailed': 'Le rollback automatique de la stack {name} a échoué : {why}',
     'stack.restored': '{by} a restauré la stack {name} depuis {backup}.',
     'stack.restoreFailed': 'La restauration de la stack {name} n’a pas abouti : {why}',
     'stack.removed': '{by} a supprimé la stack {name}.',

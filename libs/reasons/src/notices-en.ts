@@ -28,6 +28,7 @@ export const noticesEn = {
   'over.service': '{name} is healthy again',
   'over.rollout': 'Update of {name} is no longer stalled',
   'over.node': 'Node {name} has recovered',
+  'over.quorum': 'Manager {name} has a quorum again',
   'over.manager': 'Manager {name} is reachable again',
   'over.backup': 'Alert resolved: {name}',
   'over.certificate': 'The certificate of {name} was renewed',

@@ -28,6 +28,7 @@ export const noticesFr = {
   'over.service': '{name} est rétabli',
   'over.rollout': 'La mise à jour de {name} n’est plus bloquée',
   'over.node': 'Le nœud {name} est rétabli',
+  'over.quorum': 'Le manager {name} a retrouvé le quorum',
   'over.manager': 'Le manager {name} est de nouveau joignable',
   'over.backup': 'Alerte résolue : {name}',
   'over.certificate': 'Le certificat de {name} a été renouvelé',

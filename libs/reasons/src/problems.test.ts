@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { explainReason, type Reason, type Why } from './explain.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
 import { LANGUAGES, type Language } from './languages.ts';
-import { nodeProblem, quorumReason, serviceProblem, taskCause, taskProblem } from './problems.ts';
+import { nodeProblem, serviceProblem, taskCause, taskProblem } from './problems.ts';
+import { quorumLossReason } from './quorum.ts';
 import { summarise } from './service-state.ts';
 
 const NOW = 1_000_000_000;
@@ -188,12 +189,10 @@ describe('nodes and managers', () => {
     const five = [...three, manager('d', 'reachable'), manager('e', 'reachable')];
     expect(explain(nodeProblem(five[2]!, five))?.headline).toMatch(/Remaining fault tolerance: 1\.$/);
   });
-  test('quorum loss includes the reachable count only if it is below a majority', () => {
-    const lost = [manager('a', 'reachable'), manager('b', 'unreachable'), manager('c', 'unreachable')];
-    expect(explain(quorumReason(lost))?.headline).toMatch(/Quorum lost, 1 of 3 managers reachable/);
-    expect(explain(quorumReason([manager('a', 'reachable')]))?.headline).toMatch(
-      /Quorum lost\. Tasks keep running/,
-    );
+  test('quorum loss names the unreachable managers, if there are any', () => {
+    const loss = { sinceMs: 0, observer: 'a', managers: 3, reachable: 1, unreachable: ['b', 'c'] };
+    expect(explain(quorumLossReason(loss))?.headline).toMatch(/a has lost quorum: it cannot reach b, c/);
+    expect(explain(quorumLossReason({ ...loss, unreachable: [] }))?.headline).toMatch(/a has no leader/);
   });
 });
 

@@ -184,7 +184,7 @@ function isSameAccount(
   );
 }
 
-function readText(path: string): string {
+export function readText(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
@@ -194,7 +194,7 @@ function readText(path: string): string {
   }
 }
 
-function readFirstLine(path: string | undefined): string | undefined {
+export function readFirstLine(path: string | undefined): string | undefined {
   return path === undefined ? undefined : (readText(path).split('\n')[0] ?? '').trim();
 }
 

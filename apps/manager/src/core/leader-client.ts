@@ -1,8 +1,16 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { ControlPlane, ForwardedResponse, ForwardedRequest } from '@skep/controlplane';
+import {
+  lastChangeMs,
+  observeQuorumLoss,
+  type ControlPlane,
+  type ForwardedResponse,
+  type ForwardedRequest,
+} from '@skep/controlplane';
+import { OutageFile } from '@skep/controlplane/notifications';
 import { resolvesWithin, sleep } from '@skep/io/timers';
 import { SwarmError, isSwarmError, isRecord, tryParseJson, type Clock } from '@skep/kernel';
+import type { QuorumLoss } from '@skep/reasons';
 
 import { CLOCK, CONTROL_PLANE } from './tokens.ts';
 
@@ -15,19 +23,25 @@ const RETRY_MS = 30;
 export interface Freshness {
   /** This manager's node, whose state it always knows. */
   readonly selfId: string;
-  readonly leaderlessSinceMs: number | undefined;
+  readonly frozenSinceMs: number | undefined;
+  /** Whether this manager has a connection to another, if that is known. */
+  readonly isConnected: (nodeId: string) => boolean | undefined;
 }
 
 /** Tracks whether there is a leader, and forwards requests to it. */
 @Injectable()
 export class LeaderClient {
   #leaderlessSinceMs: number | undefined;
+  #hasSeenLeader = false;
+  #lastChange: { readonly rev: number; readonly atMs: number | undefined } | undefined;
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) clock: Clock,
+    @Inject(OutageFile) private readonly outageFile: OutageFile,
   ) {
     const onStatus = (): void => {
+      this.#hasSeenLeader ||= this.hasLeader();
       this.#leaderlessSinceMs = this.hasLeader() ? undefined : (this.#leaderlessSinceMs ?? clock.nowMs());
     };
     onStatus();
@@ -39,8 +53,36 @@ export class LeaderClient {
     return this.#leaderlessSinceMs;
   }
 
+  /** The time until which this manager's state was current. It can precede a restart. Undefined while there is a leader. */
+  get frozenSinceMs(): number | undefined {
+    if (this.#hasSeenLeader) {
+      return this.#leaderlessSinceMs;
+    }
+    const rev = this.controlPlane.appliedRev();
+    if (this.#lastChange?.rev !== rev) {
+      this.#lastChange = { rev, atMs: this.controlPlane.view(lastChangeMs) };
+    }
+    const { atMs } = this.#lastChange;
+    const recordedMs = this.outageFile.state.outage?.sinceMs ?? 0;
+    return atMs === undefined ? this.#leaderlessSinceMs : Math.max(atMs, recordedMs);
+  }
+
+  /** Undefined while there is a leader. */
+  get quorumLoss(): QuorumLoss | undefined {
+    const { controlPlane, frozenSinceMs } = this;
+    return frozenSinceMs === undefined
+      ? undefined
+      : controlPlane.view((tx) => observeQuorumLoss(tx, controlPlane.status(), frozenSinceMs));
+  }
+
   get freshness(): Freshness {
-    return { selfId: this.controlPlane.nodeId, leaderlessSinceMs: this.#leaderlessSinceMs };
+    const selfId = this.controlPlane.nodeId;
+    return {
+      selfId,
+      frozenSinceMs: this.frozenSinceMs,
+      isConnected: (id) =>
+        id === selfId || this.controlPlane.status().managers.find(({ nodeId }) => nodeId === id)?.isConnected,
+    };
   }
 
   hasLeader(): boolean {
@@ -60,7 +102,7 @@ export class LeaderClient {
       }
     });
     if (!(await resolvesWithin(elected.promise, timeoutMs).finally(stop))) {
-      throw noLeader();
+      throw this.#noLeader();
     }
   }
 
@@ -82,10 +124,19 @@ export class LeaderClient {
         return response;
       }
       if (performance.now() >= deadlineMs) {
-        throw noLeader();
+        throw this.#noLeader();
       }
       await sleep(RETRY_MS);
     }
+  }
+
+  #noLeader(): SwarmError {
+    const { observer = '', unreachable = [] } = this.quorumLoss ?? {};
+    const cause = unreachable.length === 0 ? '' : `: ${observer} cannot reach ${unreachable.join(', ')}`;
+    return new SwarmError(
+      'unavailable',
+      `the managers have no leader${cause}; tasks keep running, but changes fail until quorum is restored`,
+    );
   }
 
   /** Returns the leader's response, or undefined if the request had no effect and is safe to retry. */
@@ -102,13 +153,6 @@ export class LeaderClient {
       throw error;
     }
   }
-}
-
-function noLeader(): SwarmError {
-  return new SwarmError(
-    'unavailable',
-    'the managers have no leader, because fewer than a majority of them are reachable; tasks keep running, but changes fail until quorum is restored',
-  );
 }
 
 /** Reports whether the recipient had lost leadership. The request had no effect then. */

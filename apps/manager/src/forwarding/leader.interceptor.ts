@@ -30,7 +30,7 @@ import { isUnknownRoute } from '../request/unknown-route.ts';
 /** Response header of writes: the log index from which every manager shows the change. */
 export const REV_HEADER = 'x-skep-rev';
 
-/** Response header of possibly stale reads: the time at which this manager lost the leader. */
+/** Response header of possibly stale reads: the time since which this manager's state is frozen. */
 export const KNOWN_UNTIL_HEADER = 'x-skep-known-until';
 
 /** A request that this manager rejects because it has just lost leadership goes to the new leader. */
@@ -58,7 +58,7 @@ export class LeaderInterceptor implements NestInterceptor {
     const request = http.getRequest<Request>();
     const mayFallBack = endpoint.hasLocalFallback && !contextOf(request).isForwarded;
     if (mayFallBack ? !this.leader.hasLeader() : !endpoint.isWrite && !endpoint.isAtLeader) {
-      const sinceMs = this.leader.leaderlessSinceMs;
+      const sinceMs = this.leader.frozenSinceMs;
       if (sinceMs !== undefined) {
         response.setHeader(KNOWN_UNTIL_HEADER, new Date(sinceMs).toISOString());
       }

@@ -6,7 +6,7 @@ import { evidenceOf, explainReason, type Reader, type Reason } from '@skep/reaso
 const AFFECTED_MAX = 200;
 
 export function toFindingView(finding: ReportedFinding, reader: Reader): FindingView {
-  const { key, check, subject, affects = [], severity, reason, sinceMs, taskId } = finding;
+  const { key, check, subject, affects = [], severity, reason, sinceMs, taskId, silence } = finding;
   return defined({
     id: key,
     check,
@@ -17,6 +17,7 @@ export function toFindingView(finding: ReportedFinding, reader: Reader): Finding
     sinceMs,
     evidence: withCauses(reason).map(evidenceOf),
     taskId,
+    silence,
   });
 }
 

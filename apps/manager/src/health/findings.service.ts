@@ -37,7 +37,7 @@ export class FindingsService {
   #observe(): Observations {
     const observations: Observations = {
       isLeader: this.controlPlane.status().isLeader,
-      leaderlessSinceMs: this.leader.leaderlessSinceMs,
+      quorumLoss: this.leader.quorumLoss,
       usage: this.controlPlane.usage(),
       managers: this.managers.all(),
     };

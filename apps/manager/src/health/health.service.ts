@@ -56,6 +56,7 @@ export class HealthService {
       },
       rev: status.appliedRev,
       quorum: this.leader.hasLeader(),
+      frozenSinceMs: this.leader.frozenSinceMs,
       leader: status.leader?.nodeId ?? null,
       lagMs: this.#lagMs(status),
       managers: this.managers(),

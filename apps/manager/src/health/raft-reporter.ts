@@ -8,12 +8,12 @@ import {
   type ManagerInfo,
 } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
+import { observedReachability } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import { LeaderClient, type Freshness } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
-import { markStale } from '../views/node-freshness.ts';
 
 /** Reports the state of the Raft group as this manager sees it. */
 @Injectable()
@@ -34,6 +34,7 @@ export class RaftReporter {
       leaderId: status.leader?.nodeId ?? null,
       isLeader: status.isLeader,
       hasQuorum,
+      frozenSinceMs: this.leader.frozenSinceMs,
       term: status.term,
       commitIndex: status.commitRev,
       appliedIndex: status.appliedRev,
@@ -43,9 +44,14 @@ export class RaftReporter {
       members,
       summary: summaryOf(members, hasQuorum),
       advice: [
-        ...managerAdvice(
-          members.map(({ name, reachability }) => ({ name, isReachable: reachability !== 'unreachable' })),
-        ),
+        ...(hasQuorum
+          ? managerAdvice(
+              members.map(({ name, reachability }) => ({
+                name,
+                isReachable: reachability !== 'unreachable',
+              })),
+            )
+          : recoveryAdvice(members)),
         ...diskAdvice(status.disk),
         ...(status.isLeftBehind === true ? [LEFT_BEHIND] : []),
       ],
@@ -53,12 +59,13 @@ export class RaftReporter {
   }
 
   managers(): ManagerView[] {
-    return this.view().members.map((member) =>
+    const { members, hasQuorum } = this.view();
+    return members.map((member) =>
       defined({
         id: member.nodeId,
         name: member.name,
         url: member.apiUrl,
-        reachable: member.reachability !== 'unreachable',
+        reachable: hasQuorum ? member.reachability !== 'unreachable' : member.reachability === 'reachable',
         leader: member.isLeader,
       }),
     );
@@ -68,6 +75,13 @@ export class RaftReporter {
 const LEFT_BEHIND =
   'this manager no longer receives changes from the cluster. The node is demoted to a worker automatically when ' +
   'it reaches the other managers; if that does not happen, run "swarm leave --force" on it and join again';
+
+/** A manager cannot be removed without a quorum, so the usual advice does not apply. */
+function recoveryAdvice(members: readonly RaftMemberView[]): string[] {
+  return members
+    .filter(({ reachability }) => reachability === 'unreachable')
+    .map(({ name }) => `${name} is unreachable from this manager. Restart it, or repair the network`);
+}
 
 function diskAdvice(disk: ControlPlaneStatus['disk']): string[] {
   switch (disk) {
@@ -90,8 +104,7 @@ function toMember(
   leaderId: string | undefined,
   freshness: Freshness,
 ): RaftMemberView {
-  const stored = tx.get('node', manager.nodeId);
-  const node = stored === undefined ? undefined : markStale(stored, freshness);
+  const node = tx.get('node', manager.nodeId);
   return defined({
     raftId: manager.raftId,
     nodeId: manager.nodeId,
@@ -99,7 +112,10 @@ function toMember(
     addr: manager.addr,
     role: manager.isLearner === true ? 'learner' : 'voter',
     isLeader: manager.nodeId === leaderId,
-    reachability: node?.manager?.reachability ?? 'unknown',
+    reachability:
+      freshness.frozenSinceMs === undefined
+        ? (node?.manager?.reachability ?? 'unknown')
+        : observedReachability(freshness.isConnected(manager.nodeId)),
     apiUrl: manager.apiUrl,
     matchIndex: manager.matchIndex,
   });

@@ -1,28 +1,13 @@
 import type { Node } from '@skep/model';
+import { frozenNode } from '@skep/reasons';
 
 import type { Freshness } from '../core/leader-client.ts';
 
-/**
- * Returns a node as it may be shown. Only the leader receives heartbeats, so without a leader the stored state is stale
- * and is shown as unknown.
- */
-export function markStale(node: Node, { selfId, leaderlessSinceMs }: Freshness): Node {
-  if (leaderlessSinceMs === undefined) {
+/** Returns a node as it may be shown: without a leader, only with what this manager observes. */
+export function markStale(node: Node, { selfId, frozenSinceMs, isConnected }: Freshness): Node {
+  if (frozenSinceMs === undefined) {
     return node;
   }
-  const { manager } = node;
-  const isSelf = node.id === selfId;
-  const status = {
-    ...node.status,
-    state: 'unknown',
-    sinceMs: leaderlessSinceMs,
-    message: `the managers have no leader; the last known state of the node is ${node.status.state}`,
-  } as const;
-  return {
-    ...node,
-    ...(isSelf ? {} : { status }),
-    ...(manager === undefined
-      ? {}
-      : { manager: { ...manager, isLeader: false, reachability: isSelf ? 'reachable' : 'unknown' } }),
-  };
+  const frozen = frozenNode(node, frozenSinceMs, isConnected(node.id));
+  return node.id === selfId ? { ...frozen, status: node.status } : frozen;
 }

@@ -53,6 +53,8 @@ export function toClusterView(cluster: Cluster): ClusterView {
     dockerListener: _dockerListener,
     notificationChannels: _channels,
     notified: _notified,
+    heartbeat: _heartbeat,
+    silences: _silences,
     templateRepositories: _templateRepositories,
     changedFrom: _changedFrom,
     deployerRights: deployerPermissions,

@@ -182,6 +182,7 @@ export class StreamGateway
       resumed,
       managers: health.managers,
       quorum: health.quorum,
+      frozenSinceMs: health.frozenSinceMs,
       deps: { db: health.deps.db, metrics: health.deps.metrics },
     };
   }
@@ -197,8 +198,8 @@ export class StreamGateway
     if (this.#sessions.size === 0) {
       return;
     }
-    const { quorum, leader, lagMs, managers, deps } = this.health.view();
-    const status = { quorum, leader, managers, deps: { db: deps.db, metrics: deps.metrics } };
+    const { quorum, frozenSinceMs, leader, lagMs, managers, deps } = this.health.view();
+    const status = { quorum, frozenSinceMs, leader, managers, deps: { db: deps.db, metrics: deps.metrics } };
     // Lag is reported when it crosses the threshold, not on every change.
     const key = JSON.stringify([status, lagMs > 2000]);
     if (key !== this.#lastHealth) {

@@ -15,6 +15,12 @@ import { renamedFrom } from '../schemas/renamed-fields.ts';
 const { least, ...otherFilters } = notificationFilterShape;
 const filterShape = { minSeverity: renamedFrom('least', least), ...otherFilters };
 
+export const WebhookUrl = z
+  .string()
+  .max(4096)
+  .regex(/^https?:\/\/[^\s@]+$/, 'must be an http:// or https:// URL without credentials')
+  .refine((url) => URL.canParse(url), 'must be a URL such as https://hooks.example.com/team');
+
 const Webhook = z.strictObject({
   ...WebhookDestination.omit({ form: true }).shape,
   format: renamedFrom('form', WebhookDestination.shape.form),
@@ -63,12 +69,7 @@ export const notificationEndpoints = {
           z.strictObject({
             ...Webhook.omit({ host: true }).shape,
             /** Defaults to the URL of the existing channel. */
-            url: z
-              .string()
-              .max(4096)
-              .regex(/^https?:\/\/[^\s@]+$/, 'must be an http:// or https:// URL without credentials')
-              .refine((url) => URL.canParse(url), 'must be a URL such as https://hooks.example.com/team')
-              .optional(),
+            url: WebhookUrl.optional(),
             /** The key for the `x-skep-signature-256` header. Null disables signing. */
             signingKey: renamedFrom('signWith', z.string().min(8).max(1024).nullable().optional()),
           }),

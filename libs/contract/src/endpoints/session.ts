@@ -18,6 +18,8 @@ export const BootstrapView = z.strictObject({
   build: z.string(),
   clusterName: z.string(),
   nodeName: z.string(),
+  /** Present while this manager has no leader, which prevents a sign-in. */
+  isFrozen: z.boolean().optional(),
 });
 export type BootstrapView = z.infer<typeof BootstrapView>;
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { FindingSeverity } from '@skep/model';
+import { FindingSeverity, Silence } from '@skep/model';
 
 import { WhyView } from './why.ts';
 
@@ -28,6 +28,8 @@ export const FindingView = z.strictObject({
   evidence: z.array(z.strictObject({ code: z.string(), params: z.record(z.string(), z.string()) })),
   /** The task whose status and logs show the cause. */
   taskId: z.string().optional(),
+  /** The silence that suppresses its alert. */
+  silence: Silence.optional(),
 });
 export type FindingView = z.infer<typeof FindingView>;
 

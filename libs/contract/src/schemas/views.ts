@@ -141,6 +141,8 @@ export const RaftView = z.strictObject({
   leaderId: z.string().nullable(),
   isLeader: z.boolean(),
   hasQuorum: z.boolean(),
+  /** Without a quorum: the time since which the state of this manager is frozen. */
+  frozenSinceMs: z.int().optional(),
   term: z.int().nonnegative(),
   commitIndex: z.int().nonnegative(),
   appliedIndex: z.int().nonnegative(),
@@ -377,6 +379,8 @@ export const HealthView = z.strictObject({
   node: z.strictObject({ id: z.string(), name: z.string(), role: NodeRole }),
   rev: z.int().nonnegative(),
   quorum: z.boolean(),
+  /** Without a quorum: the time since which the state of this manager is frozen. */
+  frozenSinceMs: z.int().optional(),
   leader: z.string().nullable(),
   lagMs: z.number().nonnegative(),
   managers: z.array(ManagerView),

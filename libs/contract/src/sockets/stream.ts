@@ -142,6 +142,7 @@ export type StreamServerFrame =
       readonly resumed: boolean;
       readonly managers: readonly ManagerView[];
       readonly quorum: boolean;
+      readonly frozenSinceMs?: number | undefined;
       readonly deps: StreamDependencies;
     }
   | {
@@ -165,6 +166,7 @@ export type StreamServerFrame =
   | {
       readonly t: 'health';
       readonly quorum: boolean;
+      readonly frozenSinceMs?: number | undefined;
       readonly leader: string | null;
       readonly lagMs: number;
       readonly deps: StreamDependencies;

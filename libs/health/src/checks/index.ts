@@ -8,7 +8,7 @@ import { checkExposure } from './exposure.ts';
 import { checkControllers, checkHistory } from './manager-reports.ts';
 import { checkManagers } from './managers.ts';
 import { checkDataPath, checkNodes } from './nodes.ts';
-import { checkNotifications } from './notifications.ts';
+import { checkHeartbeat, checkNotifications } from './notifications.ts';
 import { checkRebalance, checkTransfers, checkUpgrade } from './operations.ts';
 import { checkImageWatches, checkServices } from './services.ts';
 import { checkSettings } from './settings.ts';
@@ -41,6 +41,7 @@ export const CHECKS = {
   upgrade: checkUpgrade,
   rebalance: checkRebalance,
   notifications: checkNotifications,
+  heartbeat: checkHeartbeat,
   'history database': checkHistory,
   controllers: checkControllers,
 } satisfies Readonly<Record<string, Check>>;

@@ -1,5 +1,5 @@
 import type { Node } from '@skep/model';
-import { faultTolerance, nodeProblem, quorumReason } from '@skep/reasons';
+import { faultTolerance, nodeProblem, quorumLossReason } from '@skep/reasons';
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';
@@ -15,17 +15,20 @@ export function checkManagers(state: ClusterState): CheckResult {
     checked: managers.length,
     findings: [
       ...leaderFindings(state),
-      ...lostFindings(managers),
+      // Without a leader, the stored reachability is outdated.
+      ...(state.quorumLoss === undefined ? lostFindings(managers) : []),
       ...sizeFindings(managers.length),
       ...raftFindings(state),
     ],
   };
 }
 
-function leaderFindings({ nodes, isLeader, leaderlessSinceMs }: ClusterState): Finding[] {
-  if (leaderlessSinceMs !== undefined) {
-    const reason = { ...quorumReason(nodes), sinceMs: leaderlessSinceMs };
-    return [{ subject: CLUSTER, severity: 'error', reason }];
+function leaderFindings({ nodes, isLeader, quorumLoss }: ClusterState): Finding[] {
+  if (quorumLoss !== undefined) {
+    const affects = nodes.map(nodeSubject).filter(({ name }) => quorumLoss.unreachable.includes(name));
+    return [
+      { subject: CLUSTER, affects, severity: 'error', reason: quorumLossReason(quorumLoss), alert: false },
+    ];
   }
   const reason = { code: 'cluster.notLeader', params: {} };
   return isLeader ? [] : [{ subject: CLUSTER, severity: 'unknown', reason }];

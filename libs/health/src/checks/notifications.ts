@@ -1,5 +1,6 @@
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';
+import { CLUSTER } from '../subjects.ts';
 
 /** The other channels receive the alert about a channel that fails. */
 export function checkNotifications({ tx, deliveryErrorOf }: ClusterState): CheckResult {
@@ -17,4 +18,21 @@ export function checkNotifications({ tx, deliveryErrorOf }: ClusterState): Check
     };
   });
   return { checked: deliveryErrorOf === undefined ? 0 : channels.length, findings };
+}
+
+export function checkHeartbeat({ tx, heartbeat: status = {} }: ClusterState): CheckResult {
+  const host = tx.cluster()?.heartbeat?.host;
+  const { sentAtMs, error, failingSinceMs } = status;
+  if (host === undefined) {
+    return { checked: 0, findings: [] };
+  }
+  if (error === undefined && sentAtMs !== undefined) {
+    return { checked: 1, findings: [] };
+  }
+  const params = error === undefined ? { host } : { host, error };
+  const reason = { code: 'cluster.heartbeat', params, sinceMs: failingSinceMs };
+  return {
+    checked: 1,
+    findings: [{ subject: CLUSTER, severity: error === undefined ? 'unknown' : 'warning', reason }],
+  };
 }

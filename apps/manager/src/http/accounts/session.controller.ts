@@ -13,6 +13,7 @@ import { PasswordLinks } from '../../auth/password-links.ts';
 import { SessionService, type OpenedSession } from '../../auth/session.service.ts';
 import { SetupService } from '../../auth/setup.service.ts';
 import { BUILD, type ManagerConfig } from '../../core/config.ts';
+import { LeaderClient } from '../../core/leader-client.ts';
 import { CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { acceptedPermissions, withAcceptedRole } from '../../request/released-clients.ts';
@@ -30,6 +31,7 @@ export class SessionController {
     @Inject(PasswordLinks) private readonly links: PasswordLinks,
     @Inject(FailureAudit) private readonly failures: FailureAudit,
     @Inject(UsersService) private readonly users: UsersService,
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
   ) {}
 
   @Handles('getBootstrap')
@@ -39,6 +41,7 @@ export class SessionController {
       build: BUILD,
       clusterName: this.controlPlane.view((tx) => tx.cluster()?.spec.name) ?? '',
       nodeName: this.config.hostname,
+      ...(this.leader.hasLeader() ? {} : { isFrozen: true }),
     };
   }
 

@@ -28,10 +28,7 @@ export function toStoredChannel(
 ): NotificationChannel {
   const previous = cluster.notificationChannels?.find((each) => each.name === name);
   const visible = publicDestination(destination, previous);
-  const host = hostOf(visible.host);
-  if (isMetadataAddress(host)) {
-    throw invalidField('destination', `must not point to ${host}, which is a cloud metadata service`);
-  }
+  assertAllowedHost('destination', visible.host);
   const stored = previous?.place.type === destination.type ? storedCredentials(cluster, previous) : {};
   const credentials =
     destination.type === 'webhook'
@@ -45,6 +42,14 @@ export function toStoredChannel(
     setAtMs,
     sealed: encryptCredentials(cluster, credentials, randomBytes),
   });
+}
+
+/** @throws SwarmError `invalid_argument` that names the field. */
+export function assertAllowedHost(field: string, hostAndPort: string): void {
+  const host = hostOf(hostAndPort);
+  if (isMetadataAddress(host)) {
+    throw invalidField(field, `must not point to ${host}, which is a cloud metadata service`);
+  }
 }
 
 /** Credentials that cannot be decrypted must be entered again. */
@@ -123,7 +128,7 @@ function isSameAccount(a: MailDestination, b: MailDestination): boolean {
   return a.host === b.host && a.port === b.port && a.username === b.username && a.caPem === b.caPem;
 }
 
-function invalidField(path: string, problem: string): SwarmError {
+export function invalidField(path: string, problem: string): SwarmError {
   const message = `${path} ${problem}`;
   return new SwarmError('invalid_argument', message, { fields: [{ path, code: 'invalid', message }] });
 }

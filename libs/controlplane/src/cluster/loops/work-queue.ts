@@ -73,7 +73,7 @@ function unblocksReplacement(before: Task | undefined, after: Task | undefined):
 
 /** Whether a cluster change can affect services. Metadata and the state of rebalancing and alerts cannot. */
 function affectsServices(before: Cluster | undefined, after: Cluster | undefined): boolean {
-  const ignored = { rebalance: 0, notified: 0, version: 0, updatedAtMs: 0, changedFrom: 0 };
+  const ignored = { rebalance: 0, notified: 0, silences: 0, version: 0, updatedAtMs: 0, changedFrom: 0 };
   return !isDeepEqual({ ...before, ...ignored }, { ...after, ...ignored });
 }
 

@@ -14,6 +14,8 @@ export interface ManagerInfo {
   readonly matchIndex?: number;
   /** A learner is still catching up and does not count toward the quorum. */
   readonly isLearner?: boolean;
+  /** Whether this manager has a connection to it. Absent until the first attempt has a result. */
+  readonly isConnected?: boolean;
 }
 
 /** The state of this manager's local Raft log. */
@@ -55,9 +57,17 @@ export function managersOf(
   raft: RaftStatus,
   self: { readonly nodeId: string; readonly apiUrl: string | undefined },
 ): ManagerInfo[] {
-  return raft.members.map(({ nodeId, raftId, addr, role, match: matchIndex }) => {
+  return raft.members.map(({ nodeId, raftId, addr, role, match: matchIndex, isConnected }) => {
     const apiUrl = nodeId === self.nodeId ? self.apiUrl : tx.get('node', nodeId)?.manager?.apiUrl;
-    return defined({ nodeId, raftId, addr, apiUrl, matchIndex, isLearner: role === 'learner' || undefined });
+    return defined({
+      nodeId,
+      raftId,
+      addr,
+      apiUrl,
+      matchIndex,
+      isConnected,
+      isLearner: role === 'learner' || undefined,
+    });
   });
 }
 

@@ -68,6 +68,8 @@ export interface RaftMemberStatus extends Member {
   readonly state?: 'probe' | 'replicate' | 'snapshot';
   /** Active within the last election timeout. Only known on the leader. */
   readonly isReachable?: boolean;
+  /** Whether this manager has a connection to the member, if that is known yet. It needs no leader. */
+  readonly isConnected?: boolean | undefined;
 }
 
 export interface RaftStatus {

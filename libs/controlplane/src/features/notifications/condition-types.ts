@@ -8,7 +8,7 @@ export interface Subject {
   readonly name: string;
   readonly stack?: string | undefined;
   /** Selects the titles of grouped and resolved alerts. The default is those of the kind. */
-  readonly metric?: UsageMetric | 'autoscale' | 'failover' | 'finding' | undefined;
+  readonly metric?: UsageMetric | 'autoscale' | 'failover' | 'quorum' | 'finding' | undefined;
   /** The code that the title of a resolved `finding` shows. */
   readonly code?: string | undefined;
 }
@@ -21,6 +21,8 @@ export interface Condition extends Subject {
   readonly reason: Reason;
   /** Absent for a one-time event. */
   readonly finding?: ReportedFinding;
+  /** A silenced alert waits for the end of its silence. A silenced one-time event is dropped. */
+  readonly isSilenced?: boolean;
   /** How long the condition must hold before the alert fires. */
   readonly holdMs: number;
   /** Any evaluation at which the condition is clear or unknown restarts the hold time, so that short peaks do not add up. */

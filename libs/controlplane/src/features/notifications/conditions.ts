@@ -1,4 +1,4 @@
-import type { HealthReport, ReportedFinding } from '@skep/health';
+import { serviceSubject, silenceOf, type HealthReport, type ReportedFinding } from '@skep/health';
 import type { ReadTx } from '@skep/store';
 
 import { NOTIFICATION_KINDS, alertSubject } from './alert-subjects.ts';
@@ -25,7 +25,7 @@ export function evaluateConditions(
       ...jobs.flatMap((job) => unreportedRun(tx, job, nowMs) ?? []).filter(({ key }) => !current.has(key)),
       ...jobs.flatMap((job) => missedRunEvent(job, nowMs) ?? []),
       ...events.map((event) => incidentOf(tx, event)),
-    ],
+    ].map((condition) => (isSilenced(tx, condition, nowMs) ? { ...condition, isSilenced: true } : condition)),
     indeterminate: new Set([
       ...unsettled,
       ...findings.filter(({ severity }) => severity === 'unknown').map(({ key }) => key),
@@ -41,4 +41,19 @@ function conditionOf(tx: ReadTx, finding: ReportedFinding, nowMs: number): Condi
   }
   const named = alertSubject(tx, key, nowMs) ?? { ...subject, kind: NOTIFICATION_KINDS[subject.kind] };
   return { ...named, ...alert, key, severity, reason, finding };
+}
+
+/** An event counts at the time when it occurred. It can name several services, all of which must be silenced. */
+function isSilenced(tx: ReadTx, { finding, kind, name, stack, reason }: Condition, nowMs: number): boolean {
+  if (finding !== undefined) {
+    return finding.silence !== undefined;
+  }
+  return name.split(', ').every((each) => {
+    const service = tx.byName('service', each);
+    const subject =
+      service === undefined
+        ? ({ kind: kind === 'rollout' ? 'stack' : 'volume', id: each, name: each, stack } as const)
+        : serviceSubject(service);
+    return silenceOf({ subject, reason }, tx.cluster()?.silences, reason.sinceMs ?? nowMs) !== undefined;
+  });
 }

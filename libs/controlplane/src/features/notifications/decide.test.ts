@@ -189,3 +189,15 @@ test('an alert that no channel receives uses neither the rate limit nor a Raft e
   expect(leaders.writes).toBe(writes);
   expect(leaders.run(MINUTE, () => [...many('warning'), ...many('error')])).toHaveLength(HOURLY_MAX);
 });
+
+test('a silence delays an alert, drops an event, and does not resolve an open alert', () => {
+  const leaders = new Leaders();
+  const lasting = [down('open'), down('lasting'), down('event', { key: 'news:event', holdMs: 0 })];
+  expect(leaders.run(5 * MINUTE, () => [down('open')])).toHaveLength(1);
+  const silenced = [...lasting, down('brief')].map((each) => ({ ...each, isSilenced: true }));
+  expect(leaders.run(10 * MINUTE, () => silenced)).toEqual([]);
+  expect(leaders.run(10 * SECOND, () => lasting)).toMatchObject([
+    { state: 'problem', items: [{ name: 'lasting' }] },
+  ]);
+  expect(leaders.run(4 * MINUTE, () => lasting)).toEqual([]);
+});

@@ -95,6 +95,11 @@ export function decide(
       observations,
     };
   }
+  // Silenced events are recorded as sent. They may take only half of the records, so they cannot block an alert.
+  const dropped = evaluation.conditions
+    .filter(({ key, isSilenced }) => isSilenced === true && isOneTimeEvent(key) && !records.has(key))
+    .slice(0, Math.max(0, RECORDS_MAX / 2 - records.size));
+  dropped.forEach(({ key, severity }) => records.set(key, { atMs: nowMs, severity }));
   const drafts = [
     ...firingDrafts(evaluation, { records, observations }, nowMs).filter(({ notice }) => hasReceiver(notice)),
     ...resolvedDrafts(evaluation, { records, observations }, nowMs),
@@ -129,7 +134,7 @@ export function decide(
     notices,
     observations,
     notified:
-      notices.length === 0
+      notices.length + dropped.length === 0
         ? undefined
         : defined({
             things: Object.fromEntries(
@@ -243,7 +248,9 @@ function firingDrafts(
     return holdMs === 0 ? 1 : (nowMs - sinceMs) / holdMs;
   };
   const groups = Map.groupBy(
-    conditions.map((condition) => ({ condition, ripe: progressOf(condition) })),
+    conditions
+      .filter(({ isSilenced }) => isSilenced !== true)
+      .map((condition) => ({ condition, ripe: progressOf(condition) })),
     ({ condition }) => groupKey(condition),
   );
   return [...groups.values()].flatMap((group): Draft[] => {

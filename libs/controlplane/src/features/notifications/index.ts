@@ -5,4 +5,7 @@ export {
   type NotificationLoop,
   type NotificationPorts,
 } from './notification-controller.ts';
-export { sendMessage } from './senders/send-message.ts';
+export { sendHeartbeat, sendMessage } from './senders/send-message.ts';
+export { heartbeatLoop, type HeartbeatLoop } from './heartbeat-controller.ts';
+export { OutageFile } from './outage-file.ts';
+export { quorumNotifier } from './quorum-notifier.ts';

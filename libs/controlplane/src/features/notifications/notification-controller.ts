@@ -1,12 +1,10 @@
 import type { HealthReport } from '@skep/health';
 import { SwarmError, defined, errorMessage, isFromFuture } from '@skep/kernel';
 import type { NotificationChannel, NotificationState, QueuedMessage } from '@skep/model';
-import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { setNotified } from '@skep/orchestrator/control/notification';
 import type { WriteTx } from '@skep/store';
 
 import { readerFor } from '../../cluster/audit/utc-reader.ts';
-import type { CredentialUse } from '../../cluster/credentials/credential-audit.ts';
 import {
   ControllerLoop,
   type Controller,
@@ -15,9 +13,9 @@ import {
 } from '../../consensus/leadership/controller.ts';
 import type { DutySet } from '../../consensus/leadership/leadership.ts';
 import type { EventDraft, ChangesState, WatchesState } from '../../consensus/state/state-access.ts';
-import { decryptCredentials, type ChannelCredentials } from './channel-credentials.ts';
 import { evaluateConditions } from './conditions.ts';
 import { decide, type Notice, type Observations } from './decide.ts';
+import { deliver, requireChannel, type DeliveryPorts } from './deliver.ts';
 import { renderMessage, testMessage, filterNotice, type Envelope, type Message } from './message.ts';
 import { Outbox, type DeliveryStatus } from './outbox.ts';
 import { limitQueue } from './queue-limits.ts';
@@ -28,17 +26,11 @@ const EVALUATION_INTERVAL_MS = 10_000;
 const DEQUEUE_DELAY_MS = 200;
 const EVENT_CHARS_MAX = 1000;
 
-export interface NotificationPorts extends ControllerPorts, ChangesState, WatchesState {
+export interface NotificationPorts
+  extends ControllerPorts, ChangesState, WatchesState, Omit<DeliveryPorts, 'view'> {
   readonly hostname: string;
   readonly newId: () => string;
   readonly health: () => HealthReport;
-  /** Makes one delivery attempt. Rejects with an error whose message is shown to users. */
-  readonly send: (
-    destination: NotificationChannel['place'],
-    credentials: ChannelCredentials,
-    message: Message,
-  ) => Promise<void>;
-  readonly auditCredentialUse: (use: CredentialUse) => void;
 }
 
 export type NotificationLoop = ControllerLoop<NotificationController>;
@@ -67,7 +59,11 @@ export class NotificationController implements Controller {
     this.#volumeEvents = volumeEvents;
     this.#outbox = new Outbox({
       send: async ({ channel, body }) =>
-        this.#deliver(this.#requireChannel(channel), JSON.parse(body) as Message),
+        deliver(
+          ports,
+          ports.view((tx) => requireChannel(tx, channel)),
+          JSON.parse(body) as Message,
+        ),
       stored: () => (term.signal.aborted ? [] : ports.view((tx) => tx.cluster()?.notified?.queue ?? [])),
       clock: ports.clock,
       onFinished: () => term.wake(DEQUEUE_DELAY_MS),
@@ -98,10 +94,10 @@ export class NotificationController implements Controller {
 
   /** Sends a test message at once, without retries. @throws SwarmError that describes the failure. */
   async sendTest(name: string): Promise<NotificationChannel> {
-    const channel = this.#requireChannel(name);
+    const channel = this.#ports.view((tx) => requireChannel(tx, name));
     const envelope = this.#newEnvelope();
     try {
-      await this.#deliver(channel, testMessage(name, envelope, readerFor(channel.language)));
+      await deliver(this.#ports, channel, testMessage(name, envelope, readerFor(channel.language)));
       this.#outbox.recordResult(name);
       return channel;
     } catch (error) {
@@ -170,38 +166,9 @@ export class NotificationController implements Controller {
     return this.#ports.view((tx) => tx.cluster()?.notificationChannels ?? []);
   }
 
-  /** @throws SwarmError `not_found`. */
-  #requireChannel(name: string): NotificationChannel {
-    const channel = this.#channels().find((each) => each.name === name);
-    if (channel === undefined) {
-      throw new SwarmError(
-        'not_found',
-        `notification channel ${name} not found; list channels with "swarm notification ls"`,
-      );
-    }
-    return channel;
-  }
-
   #newEnvelope(): Envelope {
     const cluster = this.#ports.view((tx) => tx.cluster()?.spec.name ?? '');
     return { id: this.#ports.newId(), atMs: this.#ports.clock.nowMs(), cluster };
-  }
-
-  async #deliver({ name, place, sealed }: NotificationChannel, message: Message): Promise<void> {
-    const credentials = decryptCredentials(this.#ports.view(requireCluster), sealed);
-    const audit = (error?: unknown): void => {
-      if (place.type === 'webhook' || place.username !== undefined) {
-        const target = { kind: 'notificationChannel', name };
-        this.#ports.auditCredentialUse({ target, sentTo: place.host, error });
-      }
-    };
-    try {
-      await this.#ports.send(place, credentials, message);
-      audit();
-    } catch (error) {
-      audit(error);
-      throw error;
-    }
   }
 }
 

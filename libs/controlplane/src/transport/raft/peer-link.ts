@@ -60,6 +60,11 @@ export class PeerLink {
     return this.#socket?.readyState === WebSocket.OPEN;
   }
 
+  /** Whether the connection was lost or could not be made. False during the first attempt. */
+  get hasFailed(): boolean {
+    return this.#failures > 0;
+  }
+
   /** The local IP address of the connection. Undefined while it is down. */
   get localAddress(): string | undefined {
     return this.isOpen ? this.#localAddress : undefined;

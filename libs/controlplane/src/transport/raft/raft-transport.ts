@@ -169,6 +169,15 @@ export class RaftTransport {
     return [...this.#peers.values()].map((peer) => peer.links.control.localAddress).find(Boolean);
   }
 
+  /** Whether either link to a peer is up. Undefined until the first attempt has a result. */
+  canReach(raftId: number): boolean | undefined {
+    const links = Object.values(this.#peers.get(raftId)?.links ?? {});
+    if (links.some((link) => link.isOpen)) {
+      return true;
+    }
+    return links.some((link) => link.hasFailed) ? false : undefined;
+  }
+
   /** Sends messages, batched into one frame per link. Undeliverable messages are dropped and reported. */
   send(messages: readonly Message[]): void {
     const batches = new Map<PeerLink, Message[]>();

@@ -1,4 +1,4 @@
-import { isJoint, type Membership, type RaftNodeStatus } from '@skep/raft';
+import { isJoint, type RaftNodeStatus } from '@skep/raft';
 
 import type { RaftMemberStatus, RaftStatus, DiskState } from '../raft-handle.ts';
 
@@ -10,6 +10,7 @@ export interface StatusInput {
   readonly hasQuorum: boolean;
   /** A peer reported that this member was removed. */
   readonly isRemoved: boolean;
+  readonly isConnected?: (raftId: number) => boolean | undefined;
   readonly disk: DiskState;
   readonly slowestWriteMs?: number | undefined;
 }
@@ -28,7 +29,7 @@ export function toRaftStatus(input: StatusInput): RaftStatus {
     applied: input.applied,
     lastIndex: node.lastIndex,
     snapshotIndex: input.snapshotIndex,
-    members: membersOf(node, membership),
+    members: membersOf(node, input),
     isChangingMembership: isJoint(membership),
     hasQuorum: input.hasQuorum && !input.isRemoved,
     isRemoved: input.isRemoved || membership.removed.includes(node.raftId),
@@ -42,13 +43,15 @@ function withoutGroup(node: RaftNodeStatus): RaftNodeStatus {
   return { ...node, role: node.role === 'leader' ? 'follower' : node.role, leaderId: 0 };
 }
 
-function membersOf(node: RaftNodeStatus, membership: Membership): readonly RaftMemberStatus[] {
+function membersOf(node: RaftNodeStatus, { isConnected }: StatusInput): readonly RaftMemberStatus[] {
+  const { membership } = node;
   return membership.members.map((member) => {
     const follower = node.followers.find((item) => item.raftId === member.raftId);
     return {
       ...member,
       role: membership.voters.includes(member.raftId) ? 'voter' : 'learner',
       isLeader: member.raftId === node.leaderId,
+      isConnected: member.raftId === node.raftId || isConnected?.(member.raftId),
       ...(follower === undefined
         ? {}
         : {

@@ -284,6 +284,7 @@ class RaftThread {
       snapshotIndex: this.#loop.snapshotter.snapshotIndex,
       hasQuorum: this.#node.hasQuorum,
       isRemoved: this.#isRemoved,
+      isConnected: (raftId) => this.#transport.canReach(raftId),
       disk: this.#loop.disk,
       slowestWriteMs: this.#loop.slowestWriteMs,
     });

@@ -29,19 +29,42 @@ export async function sendWebhook(
   { form, host, caPem }: WebhookDestination,
   { url = '', signWith }: ChannelCredentials,
   message: Message,
-  { egress, timeoutMs }: SendOptions,
+  options: SendOptions,
 ): Promise<void> {
-  const address = new URL(url);
-  assertAllowed(address.hostname, egress);
   const body = webhookBody(message, form);
   const headers = {
     'content-type': 'application/json',
     'content-length': String(Buffer.byteLength(body)),
-    'user-agent': 'skep',
     ...(signWith === undefined ? {} : { 'x-skep-signature-256': signatureOf(body, signWith) }),
   };
+  await callUrl({ url, host, ca: caPem, method: 'POST', headers, body, remedies: REMEDIES }, options);
+}
+
+interface UrlCall {
+  readonly url: string;
+  readonly host: string;
+  readonly ca: string | undefined;
+  readonly method: 'GET' | 'POST';
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+  /** By HTTP status. */
+  readonly remedies?: Readonly<Record<number, string>>;
+}
+
+/** Sends a request to a secret URL. @throws SwarmError with a message for the user, which never contains the URL. */
+export async function callUrl(
+  { url, host, headers, remedies = {}, ...request }: UrlCall,
+  { egress, timeoutMs }: SendOptions,
+): Promise<void> {
+  const address = new URL(url);
+  assertAllowed(address.hostname, egress);
   const signal = AbortSignal.timeout(timeoutMs);
-  const options = { method: 'POST', headers, body, ca: caPem, lookup: egress.lookup, signal };
+  const options = {
+    ...request,
+    headers: { ...headers, 'user-agent': 'skep' },
+    lookup: egress.lookup,
+    signal,
+  };
   let result: WebhookResponse;
   try {
     result = await readResponse(await sendRequest(address, options));
@@ -51,7 +74,7 @@ export async function sendWebhook(
       : `cannot connect to ${host}: ${errorMessage(error)}`;
     throw new SwarmError('unavailable', text);
   }
-  assertDelivered(host, { ...result, text: redactUrl(result.text, address) });
+  assertDelivered(host, { ...result, text: redactUrl(result.text, address) }, remedies[result.status]);
 }
 
 /** Servers often echo an unknown path, and the path of a webhook is its secret. */
@@ -88,7 +111,11 @@ const REMEDIES: Readonly<Record<number, string>> = {
   429: 'rate limited; try again later',
 };
 
-function assertDelivered(host: string, { status, location, text }: WebhookResponse): void {
+function assertDelivered(
+  host: string,
+  { status, location, text }: WebhookResponse,
+  remedy: string | undefined,
+): void {
   if (status >= 200 && status < 300) {
     return;
   }
@@ -105,7 +132,6 @@ function assertDelivered(host: string, { status, location, text }: WebhookRespon
     .replace(/\p{Cc}+/gu, ' ')
     .trim()
     .slice(0, SHOWN_CHARS_MAX);
-  const remedy = REMEDIES[status];
   throw new SwarmError(
     'failed_precondition',
     `${host} returned HTTP ${String(status)}${excerpt === '' ? '' : ` (${excerpt})`}${remedy === undefined ? '' : `: ${remedy}`}`,
