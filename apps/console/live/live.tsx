@@ -5,6 +5,7 @@ import { createContext, useCallback, useContext, useMemo, useSyncExternalStore, 
 import { summarise, type Cluster, type ServiceSummary, type SummarisedService } from '@skep/reasons';
 
 import { useNow } from './clock.ts';
+import { toFrozenNode, toFrozenSummary } from './frozen.ts';
 import type { Topic } from './protocol.ts';
 import type { NodeRow, RowTypes, TaskRow } from './rows.ts';
 import type { LiveStore } from './store.ts';
@@ -40,6 +41,14 @@ export function useConnection(): Connection {
   );
 }
 
+/** Returns the connection while there is no quorum. Otherwise, its changes cause no render. */
+function useFrozenConnection(isEnabled = true): Connection | undefined {
+  const { client } = useLive();
+  const subscribe = useCallback((listener: () => void) => client.subscribe(listener), [client]);
+  const read = () => (isEnabled && !client.connection.quorum ? client.connection : undefined);
+  return useSyncExternalStore(subscribe, read, read);
+}
+
 function useStoreSelector<T>(key: string, read: (store: LiveStore) => T): T {
   const { store } = useLive();
   const subscribe = useCallback((listener: () => void) => store.subscribe(key, listener), [store, key]);
@@ -56,9 +65,12 @@ export function useIsLoaded(): boolean {
 
 export function useRow<T extends Topic>(topic: T, id: string | undefined): RowTypes[T] | undefined {
   const key = id === undefined ? 'none' : `${topic}/${id}`;
-  return useStoreSelector(key, (store) => (id === undefined ? undefined : store.get(topic, id))) as
-    | RowTypes[T]
-    | undefined;
+  const row = useStoreSelector(key, (store) => (id === undefined ? undefined : store.get(topic, id)));
+  const frozen = useFrozenConnection(topic === 'nodes');
+  return useMemo(
+    () => (frozen === undefined || row === undefined ? row : toFrozenNode(row as NodeRow, frozen)),
+    [row, frozen],
+  ) as RowTypes[T] | undefined;
 }
 
 /** Returns the last state of a row that was removed recently. */
@@ -69,6 +81,16 @@ export function useRemovedRow<T extends Topic>(topic: T, id: string): RowTypes[T
 }
 
 export function useRows<T extends Topic>(topic: T): readonly RowTypes[T][] {
+  const rows = useStoredRows(topic);
+  const frozen = useFrozenConnection(topic === 'nodes');
+  return useMemo(
+    () =>
+      frozen === undefined ? rows : rows.map((row) => toFrozenNode(row as NodeRow, frozen) as RowTypes[T]),
+    [rows, frozen],
+  );
+}
+
+function useStoredRows<T extends Topic>(topic: T): readonly RowTypes[T][] {
   return useStoreSelector(topic, (store) =>
     store.list(topic),
   ) as readonly unknown[] as readonly RowTypes[T][];
@@ -108,12 +130,13 @@ export function useNodeOf(): (id: string) => NodeRow | undefined {
 
 export function useSummary(service: RowTypes['services'] | undefined): ServiceSummary | undefined {
   const tasks = useTasksOf('service', service?.id);
-  const nodes = useRows('nodes');
+  const nodes = useStoredRows('nodes');
+  const isFrozen = useFrozenConnection() !== undefined;
   const nowMs = useNow(5_000);
-  return useMemo(
-    () => (service === undefined ? undefined : summarise(service, tasks, nodeLookup(nodes), nowMs)),
-    [service, tasks, nodes, nowMs],
-  );
+  return useMemo(() => {
+    const summary = service && summarise(service, tasks, nodeLookup(nodes), nowMs);
+    return summary !== undefined && isFrozen ? toFrozenSummary(summary) : summary;
+  }, [service, tasks, nodes, nowMs, isFrozen]);
 }
 
 /** Returns all services with their summaries, updated on every change and at least every 5 s. */
@@ -121,13 +144,15 @@ export function useSummaries(): readonly SummarisedService[] {
   const { store } = useLive();
   const services = useRows('services');
   const tasks = useRows('tasks');
-  const nodes = useRows('nodes');
+  const nodes = useStoredRows('nodes');
+  const isFrozen = useFrozenConnection() !== undefined;
   const nowMs = useNow(5_000);
   return useMemo(() => {
     const tasksOf = (id: string) =>
       store.indexed('tasksByService', id) as readonly unknown[] as readonly TaskRow[];
-    return summariesOf({ services, tasks, tasksOf, nodes }, nowMs);
-  }, [store, services, tasks, nodes, nowMs]);
+    const all = summariesOf({ services, tasks, tasksOf, nodes }, nowMs);
+    return isFrozen ? all.map((each) => ({ ...each, summary: toFrozenSummary(each.summary) })) : all;
+  }, [store, services, tasks, nodes, nowMs, isFrozen]);
 }
 
 export function useCluster(): Cluster {

@@ -194,12 +194,12 @@ test('keeps the time at which quorum was first lost', () => {
   harness.welcome(7);
   const health = { t: 'health', quorum: false, leader: null, lagMs: 0, deps: { db: 'ok' }, managers: [] };
   harness.receive(health);
-  const since = harness.client.connection.quorumLostAtMs;
+  const since = harness.client.connection.frozenSinceMs;
   harness.advance(2_000);
   harness.receive(health);
-  expect(harness.client.connection).toMatchObject({ quorum: false, quorumLostAtMs: since });
+  expect(harness.client.connection).toMatchObject({ quorum: false, frozenSinceMs: since });
   harness.receive({ ...health, quorum: true });
-  expect(harness.client.connection.quorumLostAtMs).toBeUndefined();
+  expect(harness.client.connection.frozenSinceMs).toBeUndefined();
 });
 
 test('takes the manager list and the retry delay from a bye frame', () => {

@@ -12,7 +12,7 @@ import {
 } from './protocol.ts';
 import type { LiveStore } from './store.ts';
 
-export type Freshness = 'connecting' | 'live' | 'catching-up' | 'reconnecting' | 'offline';
+export type Freshness = 'connecting' | 'live' | 'frozen' | 'catching-up' | 'reconnecting' | 'offline';
 
 export interface Connection {
   readonly freshness: Freshness;
@@ -22,7 +22,8 @@ export interface Connection {
   readonly skewMs: number;
   readonly lagMs: number;
   readonly quorum: boolean;
-  readonly quorumLostAtMs: number | undefined;
+  /** Without a quorum: the time since which the data is frozen, on the manager's clock. */
+  readonly frozenSinceMs: number | undefined;
   readonly leader: string | null | undefined;
   readonly deps: Dependencies;
   readonly managers: readonly ManagerAddress[];
@@ -71,7 +72,7 @@ const INITIAL_CONNECTION: Connection = {
   skewMs: 0,
   lagMs: 0,
   quorum: true,
-  quorumLostAtMs: undefined,
+  frozenSinceMs: undefined,
   leader: undefined,
   deps: { db: 'ok', metrics: 'off' },
   managers: [],
@@ -219,7 +220,7 @@ export class StreamClient {
         break;
       case 'health':
         this.#set({
-          ...this.#quorum(frame.quorum, now),
+          ...this.#quorum(frame, now),
           leader: frame.leader,
           lagMs: frame.lagMs,
           deps: frame.deps,
@@ -252,13 +253,16 @@ export class StreamClient {
       lagMs: 0,
       skewMs: frame.now - now,
       leader: frame.managers.find((manager) => manager.leader)?.id ?? null,
-      ...this.#quorum(frame.quorum, now),
+      ...this.#quorum(frame, now),
     });
   }
 
-  #quorum(quorum: boolean, now: number): Pick<Connection, 'quorum' | 'quorumLostAtMs'> {
-    const since = this.#connection.quorumLostAtMs ?? now;
-    return { quorum, quorumLostAtMs: quorum ? undefined : since };
+  #quorum(
+    { quorum, frozenSinceMs }: Pick<WelcomeFrame, 'quorum' | 'frozenSinceMs'>,
+    now: number,
+  ): Pick<Connection, 'quorum' | 'frozenSinceMs'> {
+    const since = frozenSinceMs ?? this.#connection.frozenSinceMs ?? now;
+    return { quorum, frozenSinceMs: quorum ? undefined : since };
   }
 
   #onClose(): void {
@@ -311,6 +315,9 @@ export class StreamClient {
   #freshness(now: number): Freshness {
     const hasData = this.#options.store.resume !== undefined;
     if (this.#lostAtMs === undefined) {
+      if (!this.#connection.quorum) {
+        return 'frozen';
+      }
       return hasData ? (this.#connection.lagMs > LAGGING_MS ? 'catching-up' : 'live') : 'connecting';
     }
     const lostMs = now - this.#lostAtMs;
@@ -329,7 +336,7 @@ export class StreamClient {
       (key) => key === 'asOfMs' || Object.is(next[key], this.#connection[key]),
     );
     // In these states every frame advances `asOfMs`, and that alone must not rerender the page.
-    const isSilent = isSame && (next.freshness === 'live' || next.freshness === 'connecting');
+    const isSilent = isSame && ['live', 'frozen', 'connecting'].includes(next.freshness);
     this.#connection = isSilent ? Object.assign(this.#connection, change) : next;
     if (!isSilent) {
       for (const listener of this.#listeners) {

@@ -18,9 +18,15 @@ export interface QuorumStatus {
   readonly missing: number;
 }
 
-export function quorumStatusOf({ members }: Pick<RaftView, 'members'>): QuorumStatus {
+export function quorumStatusOf({
+  members,
+  hasQuorum = true,
+}: Pick<RaftView, 'members'> & { readonly hasQuorum?: boolean }): QuorumStatus {
   const voters = members.filter(({ role }) => role === 'voter');
-  const reachable = voters.filter(({ reachability }) => reachability !== 'unreachable').length;
+  // With a leader, only a manager that has just joined is unknown.
+  const reachable = voters.filter(
+    ({ reachability }) => reachability === 'reachable' || (hasQuorum && reachability === 'unknown'),
+  ).length;
   const majority = Math.floor(voters.length / 2) + 1;
   return {
     managers: voters.length,

@@ -31,7 +31,7 @@ import {
   type Member,
 } from './manager-state.ts';
 
-const Recovery = lazyNamed(async () => (await import('./recovery.tsx')).Recovery);
+const Recovery = lazyNamed(async () => (await import('../session/recovery.tsx')).Recovery);
 
 const POLL_INTERVAL_MS = 2_000;
 

@@ -19,6 +19,8 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import { HeartbeatPanel } from './heartbeat-panel.tsx';
+import { SilencesPanel } from './silences-panel.tsx';
 
 const ChannelDialog = lazyDialog(async () => (await import('./channel-dialog.tsx')).ChannelDialog);
 
@@ -136,6 +138,10 @@ export function NotificationsScreen() {
           )}
         />
       </QueryFrame>
+      <div className="grid grid-cols-1 items-start gap-4 p-4 sm:px-6 lg:grid-cols-2">
+        <SilencesPanel />
+        <HeartbeatPanel />
+      </div>
       {isAdding || editing !== undefined ? (
         <ChannelDialog
           channel={editing}

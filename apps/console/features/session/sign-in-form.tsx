@@ -9,6 +9,7 @@ import { Button } from '../../ui/controls/button.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
+import { QuorumNotice } from './quorum-notice.tsx';
 import { useSession } from './session.tsx';
 
 /** Username and password form. It supports paste and password managers. */
@@ -23,31 +24,33 @@ export function SignInForm({ name = '', onDone }: { readonly name?: string; read
     onDone?.();
   });
   return (
-    <Form className="space-y-4" onSubmit={() => void action.run()}>
-      <TextField
-        label={t('username')}
-        name="username"
-        autoComplete="username"
-        autoCapitalize="none"
-        required
-        autoFocus={name === ''}
-        value={username}
-        onChange={setUsername}
-      />
-      <TextField
-        label={t('password')}
-        name="password"
-        type="password"
-        autoComplete="current-password"
-        required
-        autoFocus={name !== ''}
-        value={password}
-        onChange={setPassword}
-      />
-      <InlineProblem error={action.error} messages={{ unauthenticated: t('invalidCredentials') }} />
-      <Button type="submit" tone="primary" busy={action.isBusy} className="h-9! w-full">
-        {t('signIn')}
-      </Button>
-    </Form>
+    <QuorumNotice>
+      <Form className="space-y-4" onSubmit={() => void action.run()}>
+        <TextField
+          label={t('username')}
+          name="username"
+          autoComplete="username"
+          autoCapitalize="none"
+          required
+          autoFocus={name === ''}
+          value={username}
+          onChange={setUsername}
+        />
+        <TextField
+          label={t('password')}
+          name="password"
+          type="password"
+          autoComplete="current-password"
+          required
+          autoFocus={name !== ''}
+          value={password}
+          onChange={setPassword}
+        />
+        <InlineProblem error={action.error} messages={{ unauthenticated: t('invalidCredentials') }} />
+        <Button type="submit" tone="primary" busy={action.isBusy} className="h-9! w-full">
+          {t('signIn')}
+        </Button>
+      </Form>
+    </QuorumNotice>
   );
 }

@@ -22,6 +22,7 @@ import { ActivityBell } from './activity-bell.tsx';
 const DOTS = {
   connecting: 'bg-wait animate-pulse-soft',
   live: 'bg-ok',
+  frozen: 'bg-bad',
   'catching-up': 'bg-warn',
   reconnecting: 'bg-warn animate-pulse-soft',
   offline: 'bg-bad',
@@ -31,11 +32,11 @@ const DOTS = {
 function FreshnessPill() {
   const t = useTranslations('shell.freshness');
   const format = useFormatter();
-  const { freshness, asOfMs, lagMs } = useConnection();
+  const { freshness, asOfMs, frozenSinceMs, lagMs } = useConnection();
   // Without a first connection, there is no state whose time could be shown.
   const key =
     asOfMs === 0 && (freshness === 'reconnecting' || freshness === 'offline') ? 'neverConnected' : freshness;
-  const time = format.dateTime(asOfMs, { timeStyle: 'medium', hourCycle: 'h23' });
+  const time = format.dateTime(frozenSinceMs ?? asOfMs, { timeStyle: 'medium', hourCycle: 'h23' });
   const text = t(key, { time, lag: format.number(lagMs / 1_000, { maximumFractionDigits: 1 }) });
   return (
     <Tooltip text={t(`${key}Hint`, { time })}>

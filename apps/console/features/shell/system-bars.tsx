@@ -4,11 +4,9 @@ import clsx from 'clsx';
 import type { ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import { useNow } from '../../live/clock.ts';
 import { useConnection } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { useDuration } from '../../ui/format/quantity.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { ManagerLinks } from '../session/manager-links.tsx';
 
@@ -49,23 +47,22 @@ export function SystemBars() {
 
 function useQuorumBar(): Bar | undefined {
   const t = useTranslations('shell.bars');
-  const duration = useDuration();
-  const { quorum, quorumLostAtMs, managers } = useConnection();
-  const nowMs = useNow(1_000);
-  if (quorum) {
+  const format = useFormatter();
+  const { frozenSinceMs, managers } = useConnection();
+  if (frozenSinceMs === undefined) {
     return undefined;
   }
   // The store is frozen without quorum. Only the serving manager knows which peers it can reach.
-  const reachable = managers.filter((manager) => manager.reachable).length;
-  const missing = Math.floor(managers.length / 2) + 1 - reachable;
+  const lost = managers.filter(({ reachable }) => !reachable).map(({ name }) => name);
+  const time = format.dateTime(frozenSinceMs, { dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' });
   return {
     key: 'quorum',
     tone: 'bad',
     role: 'alert',
     text: (
       <>
-        {missing > 0 ? t('quorum', { reachable, managers: managers.length, missing }) : t('quorumUnclear')}{' '}
-        {quorumLostAtMs === undefined ? null : t('since', { age: duration(nowMs - quorumLostAtMs) })}
+        {lost.length > 0 ? t('quorum', { names: format.list(lost.sort()) }) : t('quorumUnclear')}{' '}
+        {t('since', { time })}
       </>
     ),
     action: <LinkButton href={routes.managers()}>{t('recover')}</LinkButton>,

@@ -8,7 +8,7 @@ import type { RaftView } from '@skep/contract';
 import { useConnection } from '../../live/live.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';
-import { ManagerLinks } from '../session/manager-links.tsx';
+import { ManagerLinks } from './manager-links.tsx';
 
 const COMMANDS = {
   restart: 'systemctl start skep',
@@ -17,13 +17,13 @@ const COMMANDS = {
   addManagers: 'swarm join-token manager',
 } as const;
 
-/** Shows the steps of `docs/runbooks/lost-majority.md` with this cluster's node names. */
-export function Recovery({ raft }: { readonly raft: RaftView }) {
+/** Shows the steps of `docs/runbooks/lost-majority.md`. Anonymous visitors get no `raft`, and so no node names. */
+export function Recovery({ raft }: { readonly raft?: RaftView }) {
   const t = useTranslations('recovery');
   const format = useFormatter();
   const { managers } = useConnection();
-  const missing = raft.members.filter(({ reachability }) => reachability === 'unreachable');
-  const local = raft.members.find(({ nodeId }) => nodeId === raft.nodeId);
+  const missing = raft?.members.filter(({ reachability }) => reachability === 'unreachable') ?? [];
+  const local = raft?.members.find(({ nodeId }) => nodeId === raft.nodeId);
   return (
     <Panel title={t('title')}>
       <ol className="list-decimal space-y-5 pl-5 marker:font-semibold marker:text-muted">
@@ -32,9 +32,14 @@ export function Recovery({ raft }: { readonly raft: RaftView }) {
             ? t('restartText')
             : t('restartNamed', { names: format.list(missing.map(({ name }) => name)) })}
         </Step>
+        <Step title={t('partition')}>
+          <Banner tone="warn">{t('partitionText')}</Banner>
+        </Step>
         <Step title={t('choose')} command={COMMANDS.compare}>
-          {t('chooseText', { name: local?.name ?? raft.nodeId, index: raft.appliedIndex })}{' '}
-          <ManagerLinks managers={managers} />
+          {raft === undefined
+            ? t('chooseAnonymous')
+            : t('chooseText', { name: local?.name ?? raft.nodeId, index: raft.appliedIndex })}{' '}
+          {raft === undefined ? null : <ManagerLinks managers={managers} />}
         </Step>
         <Step title={t('keepOffline')}>{t('keepOfflineText')}</Step>
         <Step title={t('forceNewCluster')} command={COMMANDS.forceNewCluster}>
