@@ -21,6 +21,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 ca: a cluster that rotates its root CA;
                 prestart: releases with pre_start steps;
                 oneoff: a cluster with one-off tasks;
+                outages: a cluster that loses its quorum;
                 releases: a cluster with good and bad releases;
                 pools: an ingress network that grows and changes its subnets;
                 combined: a random subset of all features, with availability checks

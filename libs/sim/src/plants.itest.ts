@@ -16,6 +16,7 @@ const SEEDS_MAX: Readonly<Record<World, number>> = {
   rebalance: 8,
   ca: 12,
   releases: 30,
+  outages: 12,
   pools: 8,
   combined: 12,
 };
@@ -117,6 +118,10 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   ignoreDeadline: ['releases', 14, 'eventually_updateHasOutcome'],
   retryWithoutDelay: ['releases', 6, 'anytime_noHotLoop'],
   neverComplete: ['releases', 1, 'eventually_goodReleaseGoesLive'],
+  everySurvivorSends: ['outages', 1, 'anytime_oneQuorumAlert'],
+  forgetOutage: ['outages', 1, 'eventually_quorumAlertResolves'],
+  ignoreSilences: ['outages', 1, 'anytime_silenceHolds'],
+  skipQuorumCheck: ['outages', 1, 'anytime_heartbeatNeedsQuorum'],
   releaseUsedSubnet: ['pools', 1, 'anytime_nothingGivenTwice'],
   stopLostTasks: ['combined', 1, 'anytime_healthyTaskStays'],
   preferReplacement: ['combined', 1, 'anytime_originalIsKept'],

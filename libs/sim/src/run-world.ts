@@ -3,6 +3,7 @@ import { Violation } from '@skep/orchestrator/checkers';
 import { drawCombinedScenario } from './combined/combined-scenario.ts';
 import { combinedExtensions } from './combined/combined-world.ts';
 
+import { OutageExtension, drawOutageScenario } from './alerts/outage-extension.ts';
 import { CA_EXTENSIONS, drawCaScenario } from './ca-rotation/ca-rotation-world.ts';
 import { CONTROLLER_EXTENSIONS, drawControllersScenario } from './controllers/controllers-world.ts';
 import { isRaftPlant, type PLANTS, type Plant } from './core/plants.ts';
@@ -66,6 +67,9 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   ca: cluster('ca', drawCaScenario, withServices(CA_EXTENSIONS)),
   releases: cluster('releases', drawReleasesScenario, () => RELEASE_WORLD_EXTENSIONS),
   pools: cluster('pools', drawSwarmScenario, () => POOL_EXTENSIONS),
+  outages: cluster('outages', drawOutageScenario, () => ({
+    outages: (context) => new OutageExtension(context),
+  })),
   combined: cluster('combined', drawCombinedScenario, combinedExtensions),
 };
 

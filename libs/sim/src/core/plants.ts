@@ -94,6 +94,7 @@ export const PLANTS = {
     'retryWithoutDelay',
     'neverComplete',
   ],
+  outages: ['everySurvivorSends', 'forgetOutage', 'ignoreSilences', 'skipQuorumCheck'],
   pools: ['releaseUsedSubnet'],
   combined: [
     'stopLostTasks',
