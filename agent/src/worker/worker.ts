@@ -35,6 +35,7 @@ import { adoptedStatus } from './task/adopted-status.ts';
 import { followHealth } from './task/follow-health.ts';
 import { observe } from './task/observe-container.ts';
 import type { RunnerPorts } from './task/runner-ports.ts';
+import { Sidecars } from './task/sidecars.ts';
 import { listTaskContainers, removeTaskContainer } from './task/task-containers.ts';
 import { taskNodeOf, type TaskNode } from './task/task-files.ts';
 import { TaskRunner } from './task/task-runner.ts';
@@ -188,9 +189,7 @@ export class Worker {
   /** Stops the worker. Containers keep running. */
   async stop(options: { readonly isRestart?: boolean } = {}): Promise<void> {
     this.#unsubscribe();
-    this.#runners.forEach((runner) => {
-      runner.close();
-    });
+    this.#runners.forEach((runner) => runner.close());
     // Before the session closes, so that the ends of exec sessions can be reported.
     this.#streams.stop();
     await this.#session.stop(options);
@@ -269,6 +268,7 @@ export class Worker {
         ...credentialsSource(this.#options),
       }),
       starts: limitConcurrency(parallelStarts),
+      sidecars: new Sidecars(this.#runners),
       trials: new TrialQueue(parallelStarts, timers),
       writers: this.#writers,
       copies: this.#options.volumes,

@@ -1,6 +1,6 @@
 import { updateOrderOf, type OrderSource, type RolloutPhase } from '@skep/model/update-order';
 
-/** Returns the effective order. `forced` is start-first that runs as stop-first to keep a single volume writer. */
+/** Returns the effective order. `forced` is start-first that runs as stop-first because tasks must not overlap. */
 export function updateOrder(
   service: OrderSource,
   phase: RolloutPhase,

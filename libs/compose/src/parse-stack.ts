@@ -34,6 +34,7 @@ import { toPayloads } from './specs/payloads.ts';
 import { relationsOf } from './specs/relations.ts';
 import { findDataDirectories } from './specs/relative-mounts.ts';
 import { oneShotCandidates, toServiceSpec } from './specs/service.ts';
+import { resolveSidecars } from './specs/sidecars.ts';
 import { checkSingleService } from './specs/single-service.ts';
 import type { StackContext } from './specs/stack-context.ts';
 import { PROJECT_NAME } from './text/builtin-variables.ts';
@@ -286,10 +287,11 @@ function toStackSpecs(
     report({ severity: 'error', path: ['services'], message: 'a stack needs at least one service' });
   }
   checkSingleService(context);
-  const services = [...(file.services ?? [])].map(([key, service]) => {
+  const specs = [...(file.services ?? [])].map(([key, service]) => {
     checkService(key, service, context);
     return validate(ServiceSpec, toServiceSpec(key, service, context), ['services', key], report);
   });
+  const services = resolveSidecars(specs, context);
   checkVolumes(services, context);
   const attached = new Set(services.flatMap(({ task }) => (task.networks ?? []).map(({ target }) => target)));
   const networks = toNetworks(attached, context);

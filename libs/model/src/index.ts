@@ -228,7 +228,14 @@ export {
   isWireGuardKey,
   wireGuardIdentityOf,
 } from './network-encryption.ts';
-export { IpamConfig, Network, NetworkSpec, VXLAN_OPTION, isPredefinedNetwork } from './network.ts';
+export {
+  IpamConfig,
+  Network,
+  NetworkSpec,
+  VXLAN_OPTION,
+  isNetworkMode,
+  isPredefinedNetwork,
+} from './network.ts';
 export {
   HOST_NETWORKS_LABEL,
   IMAGE_PORT_LABEL,
@@ -480,3 +487,4 @@ export {
   SubjectKind,
   type Subject,
 } from './finding.ts';
+export { isSidecar, parseSidecarNetwork, sidecarNetwork, sidecarTargetOf } from './sidecar.ts';

@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { Labels, objectMetaShape } from './meta.ts';
 import { ObjectName } from './name.ts';
+import { parseSidecarNetwork } from './sidecar.ts';
 
 /** Docker's driver option with the VXLAN network identifier (VNI) of an overlay network. */
 export const VXLAN_OPTION = 'com.docker.network.driver.overlay.vxlanid_list';
@@ -51,3 +52,7 @@ export type Network = z.infer<typeof Network>;
 export function isPredefinedNetwork(target: string): boolean {
   return target === 'host' || target === 'bridge' || target === 'none';
 }
+
+/** Whether an attachment's target needs no network object: a predefined network, or that of another service. */
+export const isNetworkMode = (target: string): boolean =>
+  isPredefinedNetwork(target) || parseSidecarNetwork(target) !== undefined;

@@ -239,6 +239,8 @@ export const Service = z.strictObject({
   endpoint: ServiceEndpoint.optional(),
   /** Present while `Cluster.startFirst` is on and the service has a domain. See `updateOrderOf`. */
   prefersStartFirst: z.literal(true).optional(),
+  /** Present while the service has a sidecar whose tasks must not overlap. See `updateOrderOf`. */
+  hasExclusiveSidecar: z.literal(true).optional(),
   handover: DomainHandover.optional(),
   updateStatus: UpdateStatus.optional(),
   waitingFor: DependencyWait.optional(),

@@ -102,6 +102,10 @@ export const Task = z.strictObject({
   lostAtMs: z.int().optional(),
   /** The ID of the task that a rebalance replaces with this one. */
   replaces: z.string().optional(),
+  /** For a sidecar: the task whose network namespace it joins. Both have the same slot number and node. */
+  targetTaskId: z.string().optional(),
+  /** The IDs of the sidecar services that must run in this task's network namespace before it counts as running. */
+  awaitedSidecars: z.array(z.string()).optional(),
   /** Set for a task of `swarm run` or of a `pre_start` step. */
   oneOff: OneOff.optional(),
   /** The request that caused the task, for correlation in logs. */

@@ -4,11 +4,12 @@ import type { Mount } from './container-spec.ts';
 import { dataDirectoryOf } from './data-directories.ts';
 import { hasPeerDiscovery } from './peer-discovery.ts';
 import type { Service, ServiceSpec, UpdateConfig } from './service.ts';
+import { isSidecar } from './sidecar.ts';
 import { mountStorageOf, needsExclusiveWriter } from './volume-storage.ts';
 
 type Order = NonNullable<UpdateConfig['order']>;
 export type RolloutPhase = 'update' | 'rollback';
-export type OrderSource = Pick<Service, 'spec' | 'lastGood' | 'prefersStartFirst'>;
+export type OrderSource = Pick<Service, 'spec' | 'lastGood' | 'prefersStartFirst' | 'hasExclusiveSidecar'>;
 
 /** Whether a task and its replacement mount the same data. It avoids `volumeClaimsOf`, which needs the template engine. */
 function isShared({ type, source = '' }: Mount, { labels }: ServiceSpec): boolean {
@@ -37,7 +38,8 @@ export function hasSlotIdentity(spec: ServiceSpec): boolean {
 const mayHoldData = ({ type, readOnly, source = '' }: Mount): boolean =>
   type === 'bind' && readOnly !== true && !source.endsWith('.sock');
 
-function hasExclusiveResource(spec: ServiceSpec): boolean {
+/** Whether two tasks of a slot may contend for something. */
+export function hasExclusiveResource(spec: ServiceSpec): boolean {
   const { container, resources, placement } = spec.task;
   return (
     hasExclusiveVolume(spec) ||
@@ -64,7 +66,9 @@ export function defaultOrderOf(
   return mayOverlap ? 'start-first' : 'stop-first';
 }
 
-const mustNotOverlap = (spec: ServiceSpec): boolean => hasAtMostOnceLabel(spec) || hasExclusiveVolume(spec);
+/** Whether two tasks of a slot must never run at the same time. */
+export const mustNotOverlap = (spec: ServiceSpec): boolean =>
+  hasAtMostOnceLabel(spec) || hasExclusiveVolume(spec);
 
 /** Returns the order that is in effect. It is `stop-first`, whatever the spec says, if two tasks must not overlap. */
 export function updateOrderOf(
@@ -73,5 +77,7 @@ export function updateOrderOf(
 ): Order {
   const isFull = service.updateStatus?.lacksSpareCapacity === true;
   const order = service.spec[phase]?.order ?? (isFull ? 'stop-first' : defaultOrderOf(service, phase));
-  return order === 'start-first' && mustNotOverlap(service.spec) ? 'stop-first' : order;
+  // Two tasks of a sidecar would listen on the same ports.
+  const isForSidecar = service.hasExclusiveSidecar === true || isSidecar(service.spec);
+  return order === 'start-first' && (isForSidecar || mustNotOverlap(service.spec)) ? 'stop-first' : order;
 }

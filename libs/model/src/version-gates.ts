@@ -89,6 +89,8 @@ export const VERSION_GATES = {
   copyLineage: { session: 10 },
   /** The host request `hasProgram`. */
   programQueries: { session: 10 },
+  /** `Task.targetTaskId` and `Task.awaitedSidecars`. */
+  sidecars: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -139,6 +141,7 @@ export const VERSION_GATES = {
   timeRepair: { manager: 8 },
   /** `hooks.preStart` and `Service.preStart`. */
   storedPreStart: { manager: 8 },
+  storedSidecars: { manager: 8 },
   systemReserved: { manager: 8 },
   /** A manager without a leader sends an alert. */
   quorumAlerts: { manager: 8 },

@@ -181,3 +181,11 @@ export { UNIDENTIFIED_DATA, faultOf, problemOf } from './volumes/copy-problems.t
 export { dueMarkOf } from './volumes/marks.ts';
 export { restoreWarnings } from './volumes/restore-warnings.ts';
 export { followData } from './volumes/succession.ts';
+export {
+  followTargets,
+  sidecarEvictionOf,
+  syncAwaitedSidecars,
+  syncSidecarFields,
+  targetTasksOf,
+} from './reconciler/sidecar-targets.ts';
+export { targetServiceOf } from './tasks/sidecars.ts';

@@ -48,6 +48,10 @@ export const en = {
     'sched.subnet': 'Network {net} has no subnet, because no subnet or VXLAN ID is free.',
     'sched.staticAddress': 'The service’s static address on network {net} is not available.',
     'sched.portRange': 'No port is free in the range for dynamically published ports.',
+    'sched.sidecar': 'No node can run both this task and its sidecar {sidecar}.',
+    'sched.target': 'This task uses the network of {target}, whose task has no node yet.',
+    'sched.colocation': 'This task must run on {node} with {target}, but cannot: {cause}.',
+    'start.sidecar': 'The task is waiting for its sidecar {service} to start.',
     'sched.after': 'Waiting for service {service}.',
     'sched.afterUnnamed': 'Waiting for dependencies.',
     'stack.restoreFailed': 'The restore of stack {self} did not complete: {why}',
@@ -186,6 +190,11 @@ export const en = {
     'sched.portRange': 'Publish a fixed port, or free a published or reserved port from 30000 to 32767.',
     'sched.network':
       'Disconnect unused services and containers from the network, or use a network with a larger subnet.',
+    'sched.sidecar':
+      'Compare the constraints, platforms and volumes of both services. The node must also run Skep 0.4.0 or later.',
+    'sched.target': 'Find out why {target} is pending.',
+    'sched.colocation': 'Fix that on {node}, or restart {target} to move both tasks to a suitable node.',
+    'start.sidecar': 'Find out why {service} does not start.',
     'sched.after':
       'The task starts when its dependencies are ready. If this takes too long, check their status.',
     'stack.restoreFailed': 'Fix the cause, then restore the stack again.',

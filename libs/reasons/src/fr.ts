@@ -44,6 +44,10 @@ export const fr: Texts = {
     'sched.subnet': 'Le réseau {net} n’a pas de sous-réseau, faute de sous-réseau ou d’ID VXLAN libre.',
     'sched.staticAddress': 'L’adresse statique du service sur le réseau {net} n’est pas disponible.',
     'sched.portRange': 'Aucun port n’est libre dans la plage des ports publiés dynamiquement.',
+    'sched.sidecar': 'Aucun nœud ne peut exécuter à la fois cette tâche et son sidecar {sidecar}.',
+    'sched.target': 'Cette tâche utilise le réseau de {target}, dont la tâche n’a pas encore de nœud.',
+    'sched.colocation': 'Cette tâche doit tourner sur {node} avec {target}, mais ne le peut pas ({cause}).',
+    'start.sidecar': 'La tâche attend le démarrage de son sidecar {service}.',
     'sched.after': 'En attente du service {service}.',
     'sched.afterUnnamed': 'En attente des dépendances.',
     'stack.restoreFailed': 'La restauration de la stack {self} n’a pas abouti : {why}',
@@ -191,6 +195,12 @@ export const fr: Texts = {
     'sched.portRange': 'Publiez un port fixe, ou libérez un port publié ou réservé entre 30000 et 32767.',
     'sched.network':
       'Déconnectez du réseau les services et conteneurs inutiles, ou utilisez un réseau avec un sous-réseau plus grand.',
+    'sched.sidecar':
+      'Comparez les contraintes, les plateformes et les volumes des deux services. Le nœud doit aussi exécuter Skep 0.4.0 ou une version ultérieure.',
+    'sched.target': 'Cherchez pourquoi {target} est en attente.',
+    'sched.colocation':
+      'Corrigez cela sur {node}, ou redémarrez {target} pour déplacer les deux tâches vers un nœud adapté.',
+    'start.sidecar': 'Cherchez pourquoi {service} ne démarre pas.',
     'sched.after':
       'La tâche démarre dès que ses dépendances sont prêtes. Si l’attente se prolonge, vérifiez leur état.',
     'stack.restoreFailed': 'Corrigez la cause, puis relancez la restauration.',

@@ -11,7 +11,7 @@ import { isAboutRollout } from './rollout-state.ts';
 import {
   isAwaitingHealthCheck,
   isWaitingForLostVolume,
-  isWaitingForPort,
+  isWaitingOnNode,
   isWaitingForTransfer,
   type ServiceSummary,
 } from './service-state.ts';
@@ -215,7 +215,7 @@ function stateProblem(
   }
   if (
     !isUnhealthy &&
-    [isWaitingForTransfer, isWaitingForPredecessor, isWaitingForPort, isAwaitingHealthCheck].some((waits) =>
+    [isWaitingForTransfer, isWaitingForPredecessor, isWaitingOnNode, isAwaitingHealthCheck].some((waits) =>
       waits(culprit),
     )
   ) {

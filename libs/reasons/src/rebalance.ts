@@ -7,6 +7,10 @@ const REASONS: Readonly<Record<string, Readonly<Record<Language, string>>>> = {
   global: text('global service', 'service global'),
   job: text('job', 'job'),
   optedOut: text('excluded by the label skep.rebalance', 'exclu par le label skep.rebalance'),
+  sidecar: text(
+    'shares its network namespace with another service',
+    'partage son espace de noms réseau avec un autre service',
+  ),
   staticAddress: text('has a static IP address', 'a une adresse IP statique'),
   volume: text('mounts a volume', 'monte un volume'),
   hostData: text(

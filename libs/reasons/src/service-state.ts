@@ -117,10 +117,12 @@ export const TRANSFER_GRACE_MS = 900_000;
 
 const reasonCodeOf = (task: TaskFacts | undefined): string => task?.status.reason?.code ?? '';
 
-/** Whether a task waits on its node until another process releases a host port, or until it listens itself. */
-export const isWaitingForPort = (task: Pick<TaskFacts, 'status'> | undefined): boolean =>
-  task?.status.state === 'starting' &&
-  ['start.port', 'start.listen'].includes(task.status.reason?.code ?? '');
+/** Whether a task waits on its node: for a host port, until it listens, or for its sidecar or target. */
+export const isWaitingOnNode = (task: TaskFacts | undefined): boolean =>
+  task?.status.state === 'ready'
+    ? task.desiredState === 'running' && reasonCodeOf(task) === 'sched.after'
+    : ['preparing', 'starting'].includes(task?.status.state ?? '') &&
+      ['start.port', 'start.listen', 'start.sidecar'].includes(reasonCodeOf(task));
 
 /** Whether a task waits for a move or restore that a user has started. */
 export const isWaitingForTransfer = (task: TaskFacts | undefined): boolean =>
@@ -448,7 +450,7 @@ export function summarise(
             ...failures,
             ...unplacedTasks,
             ...held,
-            waiting.map(latestOf).find((task) => isWaitingForPort(task) || isWaitingForPredecessor(task)),
+            waiting.map(latestOf).find((task) => isWaitingOnNode(task) || isWaitingForPredecessor(task)),
             ...(isOneShot ? givenUp : []),
             isAboutRollout(state) ? failedRolloutTask(service, tasks) : undefined,
           ].find((task) => task !== undefined) ??

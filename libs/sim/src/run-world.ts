@@ -15,6 +15,7 @@ import { drawScenario } from './raft/scenario.ts';
 import { REBALANCE_EXTENSIONS, drawRebalanceScenario } from './rebalance/rebalance-world.ts';
 import { RELEASE_WORLD_EXTENSIONS, drawReleasesScenario } from './releases/releases-world.ts';
 import { SCHEDULE_EXTENSIONS, drawSchedulesScenario } from './schedules/schedules-world.ts';
+import { SIDECAR_EXTENSIONS } from './sidecars/sidecars-world.ts';
 import { RollbackExtension } from './stacks/rollback-extension.ts';
 import { STACK_EXTENSIONS, drawStacksScenario } from './stacks/stacks-world.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
@@ -58,6 +59,7 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   controllers: cluster('controllers', drawControllersScenario, withServices(CONTROLLER_EXTENSIONS)),
   schedules: cluster('schedules', drawSchedulesScenario, () => SCHEDULE_EXTENSIONS),
   prestart: cluster('pre-start', drawOneOffScenario, () => PRE_START_EXTENSIONS),
+  sidecars: cluster('sidecars', drawOneOffScenario, () => SIDECAR_EXTENSIONS),
   stacks: cluster('stacks', drawStacksScenario, () => ({
     ...STACK_EXTENSIONS,
     'stack rollbacks': (context) => new RollbackExtension(context),

@@ -6,6 +6,7 @@ import {
   liveSpecs,
   routesOf,
   slotOrNodeOf,
+  sidecarTargetOf,
   type Attachment,
   type Deployment,
   type Network,
@@ -20,7 +21,7 @@ import { isNamed, nameOf, type Kind, type ObjectOf } from './objects.ts';
 export interface BucketsOf {
   readonly deployment: 'target';
   readonly task: 'service' | 'node' | 'slot';
-  readonly service: 'hostPort' | 'domain' | 'stoppedStack';
+  readonly service: 'hostPort' | 'domain' | 'stoppedStack' | 'sidecarTarget';
 }
 
 export type BucketName = BucketsOf[keyof BucketsOf];
@@ -71,6 +72,10 @@ function serviceBucketKeys(service: Service): readonly BucketKey[] {
   const stack = spec.labels?.[STACK_LABEL];
   if (stopped !== undefined && stack !== undefined) {
     keys.push({ bucket: 'stoppedStack', key: stack });
+  }
+  const target = sidecarTargetOf(spec.task);
+  if (target !== undefined) {
+    keys.push({ bucket: 'sidecarTarget', key: target });
   }
   return keys;
 }
@@ -137,7 +142,7 @@ const isActive = (task: Task): boolean => compareTaskStates(task.desiredState, '
 function taskClaims(task: Task): readonly string[] {
   const claims: string[] = [];
   if (isActive(task)) {
-    const slot = slotOrNodeOf(task);
+    const slot = task.targetTaskId ?? slotOrNodeOf(task);
     const generation = task.generation === undefined ? '' : `/${String(task.generation)}`;
     claims.push(`slot/${task.serviceId}/${slot}/${String(task.specVersion)}${generation}`);
   }

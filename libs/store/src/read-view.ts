@@ -72,6 +72,10 @@ export abstract class ReadQueries implements ReadTx {
     return this.objectsIn('service', 'hostPort', portClaim(protocol, port));
   }
 
+  sidecarsOf(serviceName: string): Service[] {
+    return this.objectsIn('service', 'sidecarTarget', serviceName);
+  }
+
   servicesByDomain(host: string): Service[] {
     return this.objectsIn('service', 'domain', host);
   }

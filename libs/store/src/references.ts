@@ -1,11 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import {
-  isPredefinedNetwork,
-  retainedSpecs,
-  type Attachment,
-  type Service,
-  type ServiceSpec,
-} from '@skep/model';
+import { isNetworkMode, retainedSpecs, type Attachment, type Service, type ServiceSpec } from '@skep/model';
 
 import { KIND_TITLES, titleOf, type Kind } from './objects.ts';
 import type { PendingChange } from './overlay.ts';
@@ -22,7 +16,7 @@ function referencesOfSpec(spec: ServiceSpec, kind: ReferencedKind): readonly str
   const { networks, container } = spec.task;
   switch (kind) {
     case 'network':
-      return (networks ?? []).map(({ target }) => target).filter((target) => !isPredefinedNetwork(target));
+      return (networks ?? []).map(({ target }) => target).filter((target) => !isNetworkMode(target));
     case 'secret':
       return (container.secrets ?? []).map(({ secretId }) => secretId);
     case 'config':

@@ -71,6 +71,7 @@ export function newBucketTable(): BucketTable {
     hostPort: new Buckets(),
     domain: new Buckets(),
     stoppedStack: new Buckets(),
+    sidecarTarget: new Buckets(),
   };
 }
 

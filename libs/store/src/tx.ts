@@ -35,6 +35,8 @@ export interface ReadTx {
   servicesByHostPort(protocol: string, port: number): Service[];
   /** Returns the services with a route or redirect for exactly this host, except those that are pending deletion. */
   servicesByDomain(host: string): Service[];
+  /** Returns the services that use the network namespace of a service, except those that are pending deletion. */
+  sidecarsOf(serviceName: string): Service[];
   /** Returns the stopped services of a stack, except those that are pending deletion. */
   stoppedServices(stack: string): Service[];
   deploymentsByTarget(kind: Deployment['kind'], name: string): Deployment[];

@@ -12,7 +12,6 @@ const REJECTED: Readonly<Record<string, string>> = {
   'volumes: ["data:a"]': 'absolute path',
   'volumes: ["/a:ro"]': 'absolute path',
   'volumes_from: ["container:other"]': 'not a service',
-  'network_mode: "service:db"': 'different nodes',
   'security_opt: ["writable-cgroups=true"]': 'unsupported security option',
 };
 

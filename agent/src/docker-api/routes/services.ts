@@ -14,7 +14,7 @@ import {
   type Filters,
 } from '@skep/docker-api';
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import type { ServiceSpec } from '@skep/model';
+import { isNetworkMode, isPredefinedNetwork, type ServiceSpec } from '@skep/model';
 
 import type { RegistryCredentials } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
@@ -105,7 +105,6 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
 }
 
 /** Docker's predefined networks. Clients refer to them by the ID of the local network. */
-const PREDEFINED = ['bridge', 'host', 'none'];
 
 /** Resolves networks to cluster IDs. @throws SwarmError `not_found`, or `permission_denied` for a local network. */
 async function withNetworkIds(
@@ -124,7 +123,7 @@ async function withNetworkIds(
 
   async function networkId(target: string): Promise<string> {
     // Earlier versions allowed a cluster network with such a name.
-    if (PREDEFINED.includes(target)) {
+    if (isNetworkMode(target)) {
       return target;
     }
     try {
@@ -138,7 +137,7 @@ async function withNetworkIds(
     if (local === undefined) {
       throw new SwarmError('not_found', `network ${target} not found`);
     }
-    if (PREDEFINED.includes(local.name)) {
+    if (isPredefinedNetwork(local.name)) {
       return local.name;
     }
     throw new SwarmError(

@@ -20,7 +20,7 @@ export function connectSwarm(managerSocketPath: string): LocalManager {
   const connection = connectManager(managerSocketPath);
   const withCredentials = (headers: Readonly<Record<string, string>>): SwarmApi => ({
     // As in Docker, reads are linearizable: a write through one manager is immediately visible through another.
-    ...createClient(connection.transport, { ...LINEARIZABLE, ...headers }),
+    ...createClient(connection.transport, { ...LINEARIZABLE, 'x-skep-via': 'docker', ...headers }),
     logs: managerLogs(managerSocketPath, headers),
   });
   return { ...withCredentials({}), ...connection, withCredentials };

@@ -4,6 +4,7 @@ import type { Task, TaskStatus } from '@skep/model';
 import type { ImagePuller } from '../pull/image-puller.ts';
 import type { WatcherPorts } from './port-watcher.ts';
 import type { ReplicaStepPorts } from './replica-steps.ts';
+import type { Sidecars } from './sidecars.ts';
 import type { HookPorts } from './task-hooks.ts';
 import type { TrialQueue } from './trial-queue.ts';
 import type { FencePorts } from './volume-fence.ts';
@@ -20,6 +21,7 @@ export interface RunnerPorts extends HookPorts, WatcherPorts, ReplicaStepPorts, 
   readonly puller: ImagePuller;
   /** Limits concurrent container creations and starts. */
   readonly starts: Limiter;
+  readonly sidecars: Sidecars;
   readonly trials: TrialQueue;
   readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
   /** Resolves when the network state of the latest assignments has been applied. */

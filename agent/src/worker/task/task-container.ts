@@ -8,6 +8,7 @@ import {
   taskNameOf,
   withoutOptions,
   isClientRun,
+  sidecarTargetOf,
   type BindPropagation,
   type ContainerSpec,
   type Mount,
@@ -145,6 +146,16 @@ function endpointOptionsOf({ spec }: Task, networkId: string): NetworkAttachment
   return options && withoutOptions(options, ignoredEndpointOptions(options));
 }
 
+/** Returns the mode of a task without attachments. The allocator creates none for a sidecar or a predefined network. */
+function networkModeOf({ spec, slot, nodeId, targetTaskId: id }: Task): string | undefined {
+  const serviceName = sidecarTargetOf(spec);
+  if (serviceName === undefined) {
+    return spec.networks?.find(({ target }) => isPredefinedNetwork(target))?.target;
+  }
+  // A sidecar must never fall back to the default bridge, which would bypass a VPN.
+  return id === undefined ? 'none' : `container:${taskNameOf({ serviceName, slot, nodeId, id })}`;
+}
+
 function toNetwork(task: Task): NetworkConfig {
   const { container } = task.spec;
   const attachments = task.networks.map(({ networkId, addresses, aliases }) =>
@@ -165,10 +176,8 @@ function toNetwork(task: Task): NetworkConfig {
         hostPort: publishedPort === 0 ? undefined : publishedPort,
       }),
     );
-  // The allocator creates no attachment for a predefined network.
-  const predefined = task.spec.networks?.find(({ target }) => isPredefinedNetwork(target))?.target;
   return defined<NetworkConfig>({
-    mode: attachments[0]?.network ?? predefined,
+    mode: attachments[0]?.network ?? networkModeOf(task),
     attachments: attachments.length === 0 ? undefined : attachments,
     publications: publications.length === 0 ? undefined : publications,
     dns:

@@ -15,6 +15,7 @@ import type { WireTask } from '@skep/wire';
 
 import type { HealthState } from '../../engine/api/container-api.ts';
 import { POST_START_DONE, isPostStartDone } from './legacy-status.ts';
+import type { SidecarWait } from './sidecars.ts';
 import type { PostStart } from './task-hooks.ts';
 import {
   startFailureReason,
@@ -65,6 +66,8 @@ export interface TaskSnapshot {
     | 'unknown'
     | { readonly ports: TaskStatus['ports']; readonly awaitedPort: number | undefined }
     | undefined;
+  /** Why the task must stay in its state, because of its target or its sidecars. */
+  readonly sidecarWait?: SidecarWait | undefined;
   /** Whether the container has passed the step `check`. */
   readonly isChecked?: boolean;
   /** Whether `makeReady` has been called for the container. */
@@ -164,6 +167,17 @@ function report(
   };
 }
 
+/** Reports the next state, unless the task waits for another one in its network namespace. */
+function advance(snapshot: TaskSnapshot, next: Pick<TaskStatus, 'state' | 'message'>): TaskStep {
+  const { sidecarWait, status } = snapshot;
+  if (sidecarWait === undefined) {
+    return report(snapshot, next);
+  }
+  return status.message === sidecarWait.message
+    ? WAIT
+    : report(snapshot, { state: status.state, ...sidecarWait });
+}
+
 /** Returns why an exited container counts as failed, or undefined after a clean exit. */
 function exitFailure(
   task: Task,
@@ -210,7 +224,7 @@ function stepPreparing(snapshot: TaskSnapshot): TaskStep {
     snapshot.container.kind === 'created' &&
     snapshot.task.preflight !== undefined &&
     snapshot.isChecked !== true;
-  return isUnchecked ? { kind: 'check' } : report(snapshot, { state: 'ready', message: 'prepared' });
+  return isUnchecked ? { kind: 'check' } : advance(snapshot, { state: 'ready', message: 'prepared' });
 }
 
 function stepStarting(snapshot: TaskSnapshot): TaskStep {
@@ -262,7 +276,7 @@ function runningStep(snapshot: TaskSnapshot, health: Health): TaskStep {
   // A task that an older version started is reported again, so that no rebalance moves it.
   const isOutdated = state === 'running' && hasVolumes && !hasAnonymousVolumes(snapshot.status);
   if ((state === 'starting' && health !== 'starting') || isOutdated) {
-    return report(snapshot, {
+    return advance(snapshot, {
       state: 'running',
       message: hasVolumes ? STARTED_WITH_ANONYMOUS_VOLUMES : 'started',
     });
@@ -317,6 +331,7 @@ function mayConflictWithPredecessor({ endpointPorts = [], spec }: Task): boolean
 /** The `pre_start` steps of a replica use its addresses first. */
 const canSetUpEarly = (task: Task): boolean =>
   task.oneOff === undefined &&
+  task.targetTaskId === undefined &&
   !mayConflictWithPredecessor(task) &&
   replicaStepsOf(task.spec.container).length === 0;
 
@@ -345,7 +360,7 @@ export function nextStep(snapshot: TaskSnapshot): TaskStep {
       if (compareTaskStates(task.desiredState, 'running') < 0) {
         return snapshot.isPrepared === true || !canSetUpEarly(task) ? WAIT : { kind: 'makeReady' };
       }
-      return report(snapshot, { state: 'starting', message: 'starting' });
+      return advance(snapshot, { state: 'starting', message: 'starting' });
     case 'starting':
       return stepStarting(snapshot);
     default:

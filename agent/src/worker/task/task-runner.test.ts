@@ -20,6 +20,7 @@ import { ImagePuller } from '../pull/image-puller.ts';
 import { hostPortsOf } from './host-ports.ts';
 import { observe } from './observe-container.ts';
 import type { RunnerPorts } from './runner-ports.ts';
+import { Sidecars } from './sidecars.ts';
 import type { ObservedContainer } from './task-machine.ts';
 import { TaskRunner } from './task-runner.ts';
 import { TrialQueue } from './trial-queue.ts';
@@ -129,6 +130,7 @@ class FakeHost {
       volumes: { acquire: () => Promise.resolve('') },
       puller: new ImagePuller(images as ImageApi, { log, nowMs: () => 0 }),
       starts: limitConcurrency(1),
+      sidecars: new Sidecars(new Map()),
       trials: new TrialQueue(1, processTimers),
       writers: { busyVolume: () => undefined, changed: () => undefined },
       node: () => ({ id: 'n1', hostname: 'h1', os: 'linux', architecture: 'x86_64' }),

@@ -100,6 +100,10 @@ export class TaskRunner {
     return this.#container.kind === 'none' ? undefined : this.#container.id;
   }
 
+  get health(): Health | undefined {
+    return this.#container.kind === 'running' ? this.#container.health : undefined;
+  }
+
   /** Whether the task is being stopped or removed while its container may still run. */
   get isStopping(): boolean {
     return (
@@ -134,6 +138,7 @@ export class TaskRunner {
   healthChanged(health: Health): void {
     if (this.#container.kind === 'running' && this.#container.health !== health) {
       this.#container = { ...this.#container, health };
+      this.#ports.sidecars.changed();
       this.reconcile();
     }
   }
@@ -176,6 +181,7 @@ export class TaskRunner {
       health: this.#health,
       postStart: this.#hooks.postStartOf(this.#task),
       preStopFailure: this.#hooks.preStopFailure,
+      sidecarWait: this.#ports.sidecars.waitOf(this.#task, this.#status),
       isChecked: this.#isChecked,
       isPrepared: this.#earlySetup !== undefined,
       nowMs: this.#ports.nowMs(),
@@ -242,6 +248,7 @@ export class TaskRunner {
     const isUrgent =
       status.state === 'preparing' ? imageDigest !== undefined : status.state === this.#task.desiredState;
     this.#ports.report(this.id, status, { imageDigest, isUrgent });
+    this.#ports.sidecars.changed();
   }
 
   #reportDigest(): boolean {
@@ -347,6 +354,7 @@ export class TaskRunner {
     const canContinue = await this.#try('start', () => this.#fenced(() => this.#start()));
     this.#isStarting = false;
     writers.changed();
+    this.#ports.sidecars.changed();
     return canContinue;
   }
 
@@ -424,6 +432,7 @@ export class TaskRunner {
       })
       .finally(() => {
         this.#ports.writers.changed();
+        this.#ports.sidecars.changed();
         this.reconcile();
       });
   }
@@ -439,7 +448,8 @@ export class TaskRunner {
     // Withdraw the endpoints on all nodes before sending the signal.
     this.#recordHealth(isUnhealthy ? id : undefined)
       .then(() => this.#ports.networkReady())
-      .then(() => this.#ports.withdrawn(this.#task, id))
+      .then(() => this.#ports.withdrawn(this.#ports.sidecars.endpointOwnerOf(this.#task), id))
+      .then(() => this.#ports.sidecars.stopped(this.#task))
       .then(() => this.#hooks.beforeStop(this.#task, id))
       .then((remainingMs) => {
         const { stopSignal: signal } = this.#task.spec.container;

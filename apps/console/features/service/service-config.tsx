@@ -7,6 +7,7 @@ import { useTranslations } from 'use-intl';
 import { formatHost } from '@skep/kernel/host-port';
 import { hasPeerDiscovery } from '@skep/model/peer-discovery';
 import { hasSecretVariables, secretVariableOf } from '@skep/model/secret-variables';
+import { isSidecar } from '@skep/model/sidecar';
 
 import { EnvironmentFacts, MountFacts, EmptyFact } from '../../components/cluster/spec-facts.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
@@ -158,7 +159,7 @@ function SecretVariables({ container }: { readonly container: Container }) {
 function SlotNames({ spec }: Pick<ServiceRow, 'spec'>) {
   const t = useTranslations('service');
   const [network] = spec.task.networks ?? [];
-  if (network === undefined || network.target === 'host' || network.target === 'none') {
+  if (network === undefined || network.target === 'host' || network.target === 'none' || isSidecar(spec)) {
     return null;
   }
   const name = network.aliases?.[0] ?? spec.name;

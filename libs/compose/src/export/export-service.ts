@@ -5,6 +5,8 @@ import {
   START_AFTER_LABEL,
   secretVariableOf,
   startAfterOf,
+  parseSidecarNetwork,
+  sidecarNetwork,
   type ContainerSpec,
   type FileTarget,
   type Mount,
@@ -123,6 +125,10 @@ function exportPorts({ endpoint }: ServiceSpec): object[] | undefined {
 
 function exportNetworks(key: string, { networks = [] }: TaskSpec, context: ExportContext): object {
   const [first] = networks;
+  const service = parseSidecarNetwork(first?.target);
+  if (service !== undefined) {
+    return { network_mode: sidecarNetwork(keyInStack(context.stackName, service) ?? service) };
+  }
   if (first?.target === 'host' || first?.target === 'none') {
     return { network_mode: first.target };
   }

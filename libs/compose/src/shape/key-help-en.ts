@@ -116,7 +116,8 @@ export const keyHelp: KeyHelp = {
   'services.networks.interface_name': 'No effect; interfaces are named `eth0`, `eth1` and so on',
   'services.networks.priority': 'The network with the highest priority is attached first',
   'services.networks.gw_priority': 'The network with the highest value provides the default route',
-  'services.network_mode': '`host`: use the host’s network. `none`: no networking',
+  'services.network_mode':
+    '`host`: use the host’s network. `none`: no networking. `service:NAME`: run as a sidecar of that service',
   'services.links': 'Services to start first; `service:alias` adds a DNS name',
   'services.external_links': 'No effect; attach both to an external network',
   'services.mac_address': 'No effect; each task gets its address automatically',

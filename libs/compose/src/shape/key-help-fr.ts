@@ -126,7 +126,8 @@ export const keyHelp: KeyHelp = {
   'services.networks.interface_name': 'Sans effet ; les interfaces s’appellent `eth0`, `eth1`, etc.',
   'services.networks.priority': 'Le réseau de plus haute priorité est connecté en premier',
   'services.networks.gw_priority': 'Le réseau ayant la valeur la plus élevée fournit la route par défaut',
-  'services.network_mode': '`host` : utilise le réseau de l’hôte. `none` : aucun réseau',
+  'services.network_mode':
+    '`host` : utilise le réseau de l’hôte. `none` : aucun réseau. `service:NAME` : sidecar de ce service',
   'services.links': 'Services à démarrer en premier ; `service:alias` ajoute un nom DNS',
   'services.external_links': 'Sans effet ; connectez les deux à un réseau externe',
   'services.mac_address': 'Sans effet ; chaque tâche reçoit son adresse automatiquement',

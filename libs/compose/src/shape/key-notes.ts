@@ -53,7 +53,7 @@ export const SERVICE_NOTES: Notes = {
   restart: quiet('supported', 'deploy.restart_policy takes precedence; unless-stopped is treated as always'),
   scale: quiet('supported', 'deploy.replicas takes precedence'),
   network_mode: partial(
-    'host and none are supported; bridge uses the networks of the stack; other values are rejected',
+    'host, none and service:NAME are supported; bridge uses the networks of the stack; other values are rejected',
   ),
   shm_size: quiet('supported', 'mounts a tmpfs of that size at /dev/shm'),
   tmpfs: partial(

@@ -5,6 +5,8 @@ import {
   isIpv6Pool,
   staticAddressProblem,
   overlayOptionProblem,
+  parseSidecarNetwork,
+  sidecarNetwork,
   type IpamConfig,
   type NetworkSpec,
   type TaskSpec,
@@ -14,7 +16,7 @@ import type { DocumentPath } from '../diagnostics/diagnostics.ts';
 import { noEffect } from '../diagnostics/warnings.ts';
 import type { ComposeNetwork, ComposeService } from '../shape/compose-file.ts';
 import { toRecord } from '../shape/scalars.ts';
-import { declaredName, scopedName } from './names.ts';
+import { declaredName, scopedName, keyInStack } from './names.ts';
 import type { StackContext } from './stack-context.ts';
 
 const DEFAULT = 'default';
@@ -34,8 +36,18 @@ export function toAttachments(
     }
     return [{ target: mode }];
   }
+  const target = parseSidecarNetwork(mode);
+  if (target !== undefined) {
+    const isInStack =
+      context.service === undefined || keyInStack(context.stackName, context.service) !== undefined;
+    return [
+      {
+        target: sidecarNetwork(isInStack ? scopedName(context.stackName, target) : target),
+      },
+    ];
+  }
   if (mode !== undefined && !['bridge', 'default', ''].includes(mode)) {
-    const message = `network_mode ${mode} is not supported, because tasks may run on different nodes; attach both services to the same network`;
+    const message = `network_mode ${mode} is not supported, because tasks may run on different nodes; use service:NAME, or attach both services to the same network`;
     context.report({ severity: 'error', path: [...path, 'network_mode'], message });
   }
   // Only a stack creates the default network. A single-service file gets only the networks that it names.

@@ -1,5 +1,7 @@
+import { parseSidecarNetwork } from '@skep/model';
+
 import { DIAGNOSTICS_MAX } from '../diagnostics/diagnostics.ts';
-import type { ComposeFile } from '../shape/compose-file.ts';
+import type { ComposeFile, ComposeService } from '../shape/compose-file.ts';
 
 type DependencyGraph = ReadonlyMap<string, readonly string[]>;
 
@@ -20,7 +22,8 @@ export function relationsOf({ services }: ComposeFile): Relations {
   const linkedServices = new Map<string, string[]>();
   const awaited = new Set<string>();
   const graph = new Map<string, string[]>();
-  for (const [key, { links = [], volumes_from: sharing = [], depends_on: dependsOn }] of services ?? []) {
+  for (const [key, service] of services ?? []) {
+    const { links = [], volumes_from: sharing = [], depends_on: dependsOn } = service;
     linkedServices.set(
       key,
       [...links, ...sharing].map((link) => link.split(':')[0] ?? ''),
@@ -38,7 +41,7 @@ export function relationsOf({ services }: ComposeFile): Relations {
         awaited.add(other);
       }
     }
-    graph.set(key, [...(dependsOn?.keys() ?? [])]);
+    graph.set(key, requiredKeysOf(service));
   }
   const blocked = blockedByCycles(graph);
   const all = new Map(
@@ -51,6 +54,11 @@ export function relationsOf({ services }: ComposeFile): Relations {
     awaited,
     inCycle: new Set(stuck.filter((key) => isInCycle(key, graph))),
   };
+}
+
+/** Returns the services that must start first. */
+function requiredKeysOf({ depends_on: dependsOn, network_mode: mode }: ComposeService): string[] {
+  return [...(dependsOn?.keys() ?? []), parseSidecarNetwork(mode)].filter((key) => key !== undefined);
 }
 
 /** Returns the services that a topological sort (Kahn's algorithm) leaves over: those in or behind a cycle. */

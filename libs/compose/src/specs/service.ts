@@ -10,6 +10,7 @@ import {
   STACK_LABEL,
   START_AFTER_LABEL,
   formatStartAfter,
+  parseSidecarNetwork,
   type ServiceMode,
   type ServiceSpec,
   type StartAfter,
@@ -72,10 +73,10 @@ export const CONDITIONS = {
 
 function startOrder(
   name: string,
-  { depends_on: dependsOn }: ComposeService,
+  { depends_on: dependsOn, network_mode: mode }: ComposeService,
   context: StackContext,
 ): Record<string, string> {
-  const linked = context.relations.linkedServices.get(name) ?? [];
+  const linked = [context.relations.linkedServices.get(name) ?? [], parseSidecarNetwork(mode) ?? []].flat();
   const others: NonNullable<typeof dependsOn> = new Map([
     ...linked.map((key) => [key, {}] as const),
     ...(dependsOn ?? []),

@@ -71,7 +71,7 @@ export function attachmentsOf(service: ProjectService, links: readonly Link[]): 
   const { NetworkMode: mode = 'default', Links: legacyLinks } = container.HostConfig;
   if (mode.startsWith('container:')) {
     report.blocker(
-      'shares the network namespace of another container, which is not supported; remove network_mode, and attach both services to the same network',
+      'shares the network namespace of another container, which cannot be migrated; deploy its Compose file with "swarm stack deploy", which supports network_mode: service:NAME',
     );
     return [];
   }

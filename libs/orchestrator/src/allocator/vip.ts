@@ -1,7 +1,7 @@
 import { fail, ok, type Result } from '@skep/kernel';
 import {
   staticAddressProblem,
-  isPredefinedNetwork,
+  isNetworkMode,
   type Network,
   type NetworkAttachment,
   type Service,
@@ -43,7 +43,7 @@ export function membershipsOf(
   for (const { target, aliases, ipv4Address } of spec.task.networks ?? []) {
     const network = tx.get('network', target);
     if (network === undefined) {
-      if (isPredefinedNetwork(target)) {
+      if (isNetworkMode(target)) {
         continue;
       }
       return fail('failed_precondition', `network ${target} not found`, {

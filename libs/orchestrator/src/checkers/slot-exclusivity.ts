@@ -77,7 +77,7 @@ export class SlotExclusivityChecker {
 }
 
 function keyOf(task: Task): string {
-  return `${task.serviceId}/${slotOrNodeOf(task)}`;
+  return `${task.serviceId}/${task.targetTaskId ?? slotOrNodeOf(task)}`;
 }
 
 function isStartFirst(service: Service): boolean {

@@ -97,7 +97,10 @@ export class UpdateParallelismChecker {
   #checkStop(tx: ReadTx, after: Task): void {
     const replacement = tx
       .tasksBySlot(after.serviceId, after.slot)
-      .find((task) => isActive(task) && task.specVersion > after.specVersion);
+      .find(
+        (task) =>
+          isActive(task) && task.specVersion > after.specVersion && task.targetTaskId === after.targetTaskId,
+      );
     if (replacement === undefined) {
       return;
     }

@@ -2,6 +2,8 @@ import { SwarmError, defined } from '@skep/kernel';
 import {
   STACK_LABEL,
   supports,
+  isSidecar,
+  sidecarTargetOf,
   type Actor,
   type OneOffOptions,
   type Service,
@@ -16,6 +18,7 @@ import { nameOfNode } from '../nodes/node-name.ts';
 import { oneOffNetworks } from '../one-off/one-off-networks.ts';
 import { oneOffSpecOf } from '../one-off/one-off-spec.ts';
 import { placeOneOff } from '../one-off/place-one-off.ts';
+import { targetTasksOf } from '../reconciler/sidecar-targets.ts';
 import type { Placement } from '../scheduler/schedule.ts';
 import { isActive, isAlive } from '../tasks/slot.ts';
 import { concurrentTasks, exclusiveClaims, isGlobal } from '../volumes/claims.ts';
@@ -56,7 +59,7 @@ export function createOneOff(
     const message = `Skep on ${nameOfNode(selected)} is too old for one-off tasks; upgrade that node`;
     throw new SwarmError('failed_precondition', message);
   }
-  const { spec, slot, nodeId, generic, networks } =
+  const { spec, slot, nodeId, generic, networks, targetTaskId } =
     sandbox === undefined
       ? {
           ...placeWithService(tx, service, options, { id, nodeId: selected?.id }),
@@ -65,6 +68,7 @@ export function createOneOff(
       : {
           ...sandbox,
           spec: oneOffSpecOf({ ...service, spec: { ...service.spec, task: sandbox.task } }, options),
+          targetTaskId: undefined,
           generic: [],
           networks: [],
         };
@@ -85,6 +89,7 @@ export function createOneOff(
       status: { state: 'assigned' as const, atMs: tx.nowMs, message: 'scheduler assigned task to node' },
       desiredState: 'running' as const,
       networks,
+      targetTaskId,
       assignedGenericResources: generic.length === 0 ? undefined : [...generic],
       requestId,
     }),
@@ -96,11 +101,26 @@ function placeWithService(
   service: Service,
   options: OneOffOptions,
   { id, nodeId }: { readonly id: string; readonly nodeId: string | undefined },
-): Placement & Pick<Task, 'spec' | 'slot'> {
+): Placement & Pick<Task, 'spec' | 'slot' | 'targetTaskId'> {
   assertNoSecondWriter(tx, service, options);
   const spec = oneOffSpecOf(service, options);
   const slot = slotOf(tx, service, { slot: options.slot, nodeId });
-  return { ...placeOneOff(tx, { service, task: { id, spec, slot }, nodeId }), spec, slot };
+  const target = isSidecar(service.spec) ? targetToJoin(tx, service, { slot, nodeId }) : undefined;
+  const placement = placeOneOff(tx, { service, task: { id, spec, slot }, nodeId: target?.nodeId ?? nodeId });
+  return { ...placement, spec, slot, targetTaskId: target?.id };
+}
+
+/** Returns the task whose network namespace a one-off task of a sidecar joins. */
+function targetToJoin(tx: ReadTx, service: Service, { slot, nodeId }: Pick<Task, 'slot' | 'nodeId'>): Task {
+  const target = targetTasksOf(tx, service)
+    ?.filter((task) => isActive(task) && ['starting', 'running'].includes(task.status.state))
+    .find((task) => task.slot === slot && (nodeId === undefined || task.nodeId === nodeId));
+  if (target === undefined) {
+    const name = sidecarTargetOf(service.spec.task) ?? '';
+    const problem = `${service.spec.name} uses the network of ${name}, which has no running task for this slot or node`;
+    throw new SwarmError('failed_precondition', `${problem}; see "swarm service ps ${name}"`);
+  }
+  return target;
 }
 
 /** Without a command, the task would run the service's own program on data that another instance has open. */

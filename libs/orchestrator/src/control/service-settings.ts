@@ -4,7 +4,7 @@ import {
   PEER_DISCOVERY_LABEL,
   hasAtMostOnceLabel,
   hasPeerDiscovery,
-  isPredefinedNetwork,
+  isNetworkMode,
   isRouteLabel,
   routesOf,
   taggedNameOf,
@@ -78,7 +78,7 @@ function assertPeerDiscovery(spec: ServiceSpec, tx: ReadTx): void {
   if (!hasPeerDiscovery(spec)) {
     return;
   }
-  if ((spec.task.networks ?? []).every(({ target }) => isPredefinedNetwork(target))) {
+  if ((spec.task.networks ?? []).every(({ target }) => isNetworkMode(target))) {
     throw invalidField(
       'task.networks',
       `peer discovery needs an overlay network; attach the service to one, or remove the label ${PEER_DISCOVERY_LABEL}`,

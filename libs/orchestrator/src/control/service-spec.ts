@@ -4,7 +4,7 @@ import {
   hasTmpfsOptions,
   addressesOverlap,
   describeLogDriverProblem,
-  isPredefinedNetwork,
+  isNetworkMode,
   ignoredEndpointOptions,
   logDriverProblem,
   parseConstraints,
@@ -22,6 +22,7 @@ import type { ReadTx } from '@skep/store';
 import { hasIpv6HostAddress, hasStaticPort, hostModePorts, needsIngress } from '../allocator/ports.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { specsHoldingPorts } from '../tasks/good-revision.ts';
+import { withTargetReplicas } from '../tasks/sidecars.ts';
 import { assertAutoscale } from './autoscale.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
@@ -34,6 +35,7 @@ import { assertSchedule } from './schedule-labels.ts';
 import { assertSecretVariables } from './secret-variables.ts';
 import { assertRoutes } from './service-routes.ts';
 import { assertSettings, settingRules } from './service-settings.ts';
+import { assertSidecarSpec } from './sidecar-checks.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
 
 /**
@@ -48,6 +50,7 @@ export function resolveServiceSpec(
   isRollback?: boolean,
 ): ServiceSpec {
   const stored = ownId === undefined ? undefined : tx.get('service', ownId);
+  assertSidecarSpec(tx, spec, stored?.spec);
   assertMounts(spec.task);
   assertContainer(spec.task);
   assertPreStart(tx, spec.task.container);
@@ -87,7 +90,7 @@ export function resolveServiceSpec(
   assertSecretVariables(tx, resolved.task.container);
   assertRoutes(tx, resolved, ownId);
   assertAutoscale(tx, resolved, stored?.spec);
-  return resolved;
+  return withTargetReplicas(tx, resolved);
 }
 
 function newerRules(tx: ReadTx, stored: ServiceSpec | undefined): NewerRule[] {
@@ -277,7 +280,7 @@ function resolveNetworks(tx: ReadTx, task: TaskSpec): TaskSpec {
   const seen = new Set<string>();
   const networks: NetworkAttachmentConfig[] = [];
   task.networks.forEach((attachment, index) => {
-    const target = isPredefinedNetwork(attachment.target)
+    const target = isNetworkMode(attachment.target)
       ? attachment.target
       : networkId(tx, attachment.target, `task.networks[${String(index)}].target`);
     if (!seen.has(target)) {

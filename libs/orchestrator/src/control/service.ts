@@ -38,6 +38,7 @@ import {
   trafficFields,
   withTrafficFields,
 } from './service-traffic.ts';
+import { assertSidecarNotScaled, assertSidecarRelations } from './sidecar-checks.ts';
 import { assertStaysInStack, stoppedField } from './stopped-service.ts';
 
 /**
@@ -57,7 +58,7 @@ export function createService(
   const resolved = resolveServiceSpec(tx, spec);
   assertAccessLists(tx, resolved, { isStackDeploy });
   const specVersion = nextSpecVersion(tx);
-  return tx.create('service', {
+  const created = tx.create('service', {
     id: env.newId(),
     spec: withAutoscaledReplicas(resolved, undefined),
     changedFrom: tx.logIndex,
@@ -68,6 +69,10 @@ export function createService(
     ...stoppedField(tx, spec),
     ...trafficFields(tx, resolved),
   });
+  if (!isStackDeploy) {
+    assertSidecarRelations(tx, created);
+  }
+  return created;
 }
 
 const isJob = (spec: ServiceSpec): boolean =>
@@ -121,6 +126,10 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
     isRollback ? spec : specForRetry(service, spec),
     input,
   );
+  if (input.isStackDeploy !== true) {
+    assertSidecarRelations(tx, updated);
+    assertSidecarNotScaled(tx, isRollback ? spec : input.spec, service.spec);
+  }
   return isRollback && input.isStackDeploy !== true && isMigration(tx, updated)
     ? skipRun(tx, updated, service)
     : updated;
@@ -267,6 +276,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
       ...(isJob(spec) ? jobFields(tx, service, spec, true) : { updateStatus }),
     }),
   );
+  assertSidecarRelations(tx, restored);
   return isSkipped ? skipRun(tx, restored, service) : restored;
 }
 

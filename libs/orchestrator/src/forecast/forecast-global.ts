@@ -7,6 +7,7 @@ import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
 import { demandOf } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { schedulePreassigned } from '../scheduler/schedule.ts';
+import { targetServiceOf } from '../tasks/sidecars.ts';
 import { isAlive, isActive } from '../tasks/slot.ts';
 import { isTaskCurrent, specChange } from '../tasks/spec-change.ts';
 import { onePerSlot } from './one-per-slot.ts';
@@ -32,7 +33,9 @@ export function forecastGlobal(
     ([nodeId]) => unfitCauseOf(tx.get('node', nodeId), constraints) === undefined,
   );
   const filled = new Set(staying.map(([nodeId]) => nodeId));
-  const added = eligibleNodes(after, tx.list('node')).filter(({ id }) => !filled.has(id));
+  const added = eligibleNodes(targetServiceOf(tx, after.spec) ?? after, tx.list('node')).filter(
+    ({ id }) => !filled.has(id),
+  );
   const demand = demandOf(tx, after, { spec: after.spec.task });
   let because = '';
   const tryPlace = (nodeId: string): boolean => {

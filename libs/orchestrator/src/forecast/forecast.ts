@@ -5,7 +5,6 @@ import type { ReadTx, WriteTx } from '@skep/store';
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
 import { eligibleNodes } from '../reconciler/reconcile-global.ts';
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
-import { demandOf } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, type GroupResult } from '../scheduler/schedule.ts';
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
@@ -15,6 +14,7 @@ import { serviceClaims } from '../volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { forecastGlobal, type Forecast } from './forecast-global.ts';
+import { followerCountOf, forecastDemandOf } from './forecast-sidecars.ts';
 import { onePerSlot } from './one-per-slot.ts';
 
 /** Whether the scheduler has tried and failed to place the task. */
@@ -38,9 +38,12 @@ export function forecastTasks(
     return { started: 0, restarted: 0, stopped: tx.tasksByService(after.id).filter(isActive).length };
   }
   // A change of a scheduled job affects only its later runs.
-  return after?.schedule === undefined
-    ? forecastChange(tx, before, after, context)
-    : { started: 0, restarted: 0, stopped: 0 };
+  if (after?.schedule !== undefined) {
+    return { started: 0, restarted: 0, stopped: 0 };
+  }
+  const forecast = forecastChange(tx, before, after, context);
+  const followers = after === undefined ? 0 : followerCountOf(tx, after);
+  return { ...forecast, restarted: forecast.restarted * (1 + followers) };
 }
 
 function forecastChange(
@@ -137,7 +140,7 @@ function simulateUpdate({ nowMs, nodes, index, service, currentSlots, addedSlots
   /** Old tasks that keep running because the update is blocked. */
   readonly untouched: number;
 } {
-  const demand = demandOf(index.tx, service, { spec: service.spec.task });
+  const demand = forecastDemandOf(index, service);
   const { parallelism, order } = rolloutPolicy(service);
   const added = Array.from({ length: addedSlots }, (_, at) => `${ADDED_PREFIX}${service.id}/${String(at)}`);
   const slots = new Map([

@@ -2,6 +2,7 @@ import type { Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
+import { sidecarTasksOf, targetTaskOf } from '../tasks/sidecars.ts';
 import { isActive } from '../tasks/slot.ts';
 
 /** Whether a service has an update in which the old and the new task of a slot never run at the same time. */
@@ -14,20 +15,25 @@ export function stopsFirst(tx: ReadTx, serviceId: string): boolean {
  * Returns the IDs of each task's alternates: the tasks of another revision in its slot, in a stop-first update. Only one
  * of them runs at a time, so a task may be placed on the resources that its alternates hold.
  */
-export function alternatesOf(
-  tx: ReadTx,
-  serviceId: string,
-  tasks: readonly Task[],
-): ReadonlyMap<string, readonly string[]> {
-  const entries = (stopsFirst(tx, serviceId) ? tasks : []).map((task) => {
-    const others = task.slot === 0 ? tx.tasksByNode(task.nodeId ?? '') : tx.tasksBySlot(serviceId, task.slot);
-    const ids = others
-      .filter(
-        (other) => other.serviceId === serviceId && isActive(other) && other.specVersion !== task.specVersion,
-      )
-      .filter((other) => task.desiredState === 'ready' || other.desiredState === 'ready')
+export function alternatesOf(tx: ReadTx, tasks: readonly Task[]): ReadonlyMap<string, readonly string[]> {
+  const entries = tasks.map((task) => {
+    // A target and its sidecars are replaced as one.
+    const target = targetTaskOf(tx, task);
+    const ids = [...slotAlternatesOf(tx, task), ...(target === undefined ? [] : slotAlternatesOf(tx, target))]
+      .flatMap((other) => [other, ...sidecarTasksOf(tx, other)])
       .map(({ id }) => id);
     return [task.id, ids] as const;
   });
   return new Map(entries.filter(([, ids]) => ids.length > 0));
+}
+
+function slotAlternatesOf(tx: ReadTx, task: Task): Task[] {
+  const { serviceId, slot, specVersion, targetTaskId } = task;
+  if (!stopsFirst(tx, serviceId)) {
+    return [];
+  }
+  return (slot === 0 ? tx.tasksByNode(task.nodeId ?? '') : tx.tasksBySlot(serviceId, slot))
+    .filter((other) => other.serviceId === serviceId && other.targetTaskId === targetTaskId)
+    .filter((other) => isActive(other) && other.specVersion !== specVersion)
+    .filter((other) => task.desiredState === 'ready' || other.desiredState === 'ready');
 }

@@ -1,5 +1,5 @@
-import { isDeepEqual } from '@skep/kernel';
-import { serviceOfTask, type Service, type Task, type TaskReason, type Volume } from '@skep/model';
+import { isDeepEqual, defined } from '@skep/kernel';
+import { serviceOfTask, isSidecar, type Service, type Task, type TaskReason, type Volume } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { placementGate } from '../failover/start-gates.ts';
@@ -9,12 +9,20 @@ import { demandOf, type Demand } from '../scheduler/demand.ts';
 import type { Explanation } from '../scheduler/explain.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, schedulePreassigned, type GroupResult } from '../scheduler/schedule.ts';
+import { targetTaskOf } from '../tasks/sidecars.ts';
 import { isRunning, isActive } from '../tasks/slot.ts';
 import { claimsOf } from '../volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { alternatesOf, stopsFirst } from './alternates.ts';
 import { withServiceName } from './fit.ts';
+import {
+  currentSidecarTasks,
+  hasAllSidecarTasks,
+  pinnedReasonOf,
+  sidecarWaitOf,
+  withSidecars,
+} from './sidecar-demand.ts';
 
 /** Tasks with the same service and spec version, and therefore the same scheduling requirements. */
 export interface TaskGroup {
@@ -67,15 +75,41 @@ export function scheduleTasks(
 ): number {
   const waitOf = placementGate(tx, group.service);
   const tasks: Task[] = [];
-  for (const task of group.tasks) {
-    const explanation = waitOf(task);
+  // A sidecar may have been placed with its target since the groups were formed.
+  const pending = group.tasks.filter(
+    ({ id, targetTaskId }) => targetTaskId === undefined || tx.get('task', id)?.status.state === 'pending',
+  );
+  for (const task of pending) {
+    const explanation =
+      task.targetTaskId === undefined ? waitOf(task) : sidecarWaitOf(index, group.service, task);
     if (explanation === undefined) {
       tasks.push(task);
     } else {
       recordUnschedulable(tx, task.id, { explanation, reason: explanation.reason });
     }
   }
-  return group.tasks.length - tasks.length + placeGroup(tx, nodes, { ...group, tasks }, index);
+  const { spec } = group.service;
+  const place = isSidecar(spec) || tx.sidecarsOf(spec.name).length > 0 ? placeTogether : placeGroup;
+  return pending.length - tasks.length + place(tx, nodes, { ...group, tasks }, index);
+}
+
+/** Places a sidecar on its target's node, and a target directly before its sidecars, so that no other task takes their capacity. */
+function placeTogether(
+  tx: WriteTx,
+  nodes: NodeSet,
+  { service, tasks }: TaskGroup,
+  index: VolumeIndex,
+): number {
+  let unplaced = 0;
+  for (const task of tasks) {
+    const pinned = defined<Task>({ ...task, nodeId: targetTaskOf(tx, task)?.nodeId ?? task.nodeId });
+    if (!hasAllSidecarTasks(tx, task) || placeGroup(tx, nodes, { service, tasks: [pinned] }, index) > 0) {
+      unplaced += 1;
+    } else {
+      groupTasks(tx, currentSidecarTasks(tx, task)).forEach((each) => scheduleTasks(tx, nodes, each, index));
+    }
+  }
+  return unplaced;
 }
 
 function placeGroup(tx: WriteTx, nodes: NodeSet, group: TaskGroup, index: VolumeIndex): number {
@@ -83,8 +117,8 @@ function placeGroup(tx: WriteTx, nodes: NodeSet, group: TaskGroup, index: Volume
   if (first === undefined) {
     return 0;
   }
-  const demand = demandOf(tx, group.service, first);
-  const alternates = alternatesOf(tx, group.service.id, group.tasks);
+  const demand = withSidecars(index, demandOf(tx, group.service, first), currentSidecarTasks(tx, first));
+  const alternates = alternatesOf(tx, group.tasks);
   const inPlace = <T>(task: Task, place: () => T): T =>
     nodes.ignoring(alternates.get(task.id) ?? [], 'all', place);
   // With a per-node limit, a task may replace only the task in its slot.
@@ -270,10 +304,11 @@ function writeResult(tx: WriteTx, result: GroupResult): void {
 function recordUnschedulable(
   tx: WriteTx,
   taskId: string,
-  { explanation, reason }: { readonly explanation: Explanation; readonly reason: TaskReason },
+  { explanation, reason: cause }: { readonly explanation: Explanation; readonly reason: TaskReason },
 ): void {
-  const status = tx.get('task', taskId)?.status;
-  if (status?.err === explanation.text && isDeepEqual(status.reason, reason)) {
+  const task = tx.get('task', taskId);
+  const reason = (task && pinnedReasonOf(tx, task, explanation)) ?? cause;
+  if (task?.status.err === explanation.text && isDeepEqual(task.status.reason, reason)) {
     return;
   }
   tx.setTaskStatus(taskId, {

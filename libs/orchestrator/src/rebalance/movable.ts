@@ -4,6 +4,7 @@ import {
   hasSlotIdentity,
   rebalanceChoiceOf,
   supports,
+  isSidecar,
   type Service,
   type Task,
 } from '@skep/model';
@@ -32,6 +33,7 @@ export function serviceStayReason(tx: ReadTx, service: Service): string | undefi
     return 'staticAddress';
   }
   return (
+    sidecarReason(tx, service) ??
     dataReason(service) ??
     (hasAtMostOnceLabel(service.spec) ? 'atMostOnce' : undefined) ??
     (isReplaceable(service) ? undefined : 'noRestart') ??
@@ -39,6 +41,9 @@ export function serviceStayReason(tx: ReadTx, service: Service): string | undefi
     (isUpdating(tx, service) ? 'updating' : undefined)
   );
 }
+
+const sidecarReason = (tx: ReadTx, { spec }: Service): string | undefined =>
+  isSidecar(spec) || tx.sidecarsOf(spec.name).length > 0 ? 'sidecar' : undefined;
 
 function dataReason(service: Service): string | undefined {
   const { mounts = [] } = service.spec.task.container;

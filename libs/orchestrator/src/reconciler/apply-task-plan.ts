@@ -64,7 +64,10 @@ export function newTask(
     ...(planned.startAfterMs === undefined ? {} : { startAfterMs: planned.startAfterMs }),
     ...(planned.restarts === undefined ? {} : { restarts: planned.restarts }),
     ...(planned.generation === undefined ? {} : { generation: planned.generation }),
-    ...(planned.replaces === undefined ? {} : { replaces: planned.replaces }),
+    ...defined<Pick<Task, 'replaces' | 'targetTaskId'>>({
+      replaces: planned.replaces,
+      targetTaskId: planned.targetTaskId,
+    }),
     ...(planned.loop === undefined ? {} : { loop: planned.loop }),
   };
 }

@@ -1,4 +1,4 @@
-import { isServingTask, startAfterOf, type Service } from '@skep/model';
+import { isServingTask, startAfterOf, isSidecar, type Service } from '@skep/model';
 
 import { isGone, slotsByNumber, stoppingTasks, type SlotFacts } from '../tasks/slot.ts';
 import { reconcileSlot } from './reconcile-slot.ts';
@@ -18,6 +18,7 @@ export function isSettled(service: Service, plan: TaskPlan): boolean {
   const canGrow = plan.growth !== undefined && plan.progress === undefined;
   return (
     mode.type === 'replicated' &&
+    !isSidecar(service.spec) &&
     service.stopped === undefined &&
     (plan.hasMore !== true || canGrow) &&
     plan.updateStatus === undefined &&

@@ -6,6 +6,7 @@ import { holdBack } from './hold.ts';
 import { reconcileGlobal } from './reconcile-global.ts';
 import { reconcileGlobalJob, reconcileReplicatedJob, reconcileScheduledJob } from './reconcile-job.ts';
 import { reconcileReplicated } from './reconcile-replicated.ts';
+import { reconcileSidecar } from './reconcile-sidecar.ts';
 import { reconcileStopped } from './reconcile-stopped.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
@@ -36,6 +37,9 @@ export function reconcileService(base: ReconcileInput & { readonly nodes: () => 
 }
 
 function reconcileMode(input: ReconcileInput & { readonly nodes: () => readonly Node[] }): TaskPlan {
+  if (input.targets !== undefined) {
+    return reconcileSidecar(input, input.targets);
+  }
   const { mode } = input.service.spec;
   switch (mode.type) {
     case 'replicated':

@@ -1,6 +1,7 @@
 import { effectiveStopGraceNs, startAfterOf, type Service, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { targetServiceOf } from '../tasks/sidecars.ts';
 import { isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
 import { STOP_WAIT_EXTRA_MS } from './reconcile-slot.ts';
 import { STOP_MAX, emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
@@ -29,8 +30,8 @@ export function reconcileStopped({ tasks, hasRunningDependents, nowMs }: Reconci
 export function dependencyIdsOf(tx: ReadTx, service: Service): Set<string> {
   const found = new Map<string, Service>([[service.id, service]]);
   for (const { spec } of found.values()) {
-    for (const { service: name } of startAfterOf(spec.labels)) {
-      const dependency = tx.byName('service', name);
+    const listed = startAfterOf(spec.labels).map(({ service: name }) => tx.byName('service', name));
+    for (const dependency of [...listed, targetServiceOf(tx, spec)]) {
       if (dependency !== undefined) {
         found.set(dependency.id, dependency);
       }

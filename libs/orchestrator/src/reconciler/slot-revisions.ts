@@ -14,6 +14,7 @@ import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { byNewest, isActive, isAlive, isNodeReachable, isRunning } from '../tasks/slot.ts';
 import { isQueuedRetry } from './retry-queue.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
+import { positionOf } from './successor.ts';
 import { isLastGoodTask, isUpToDate } from './task-fitness.ts';
 import type { NewTask, ReconcileInput } from './task-plan.ts';
 
@@ -143,8 +144,7 @@ function afterFailure(successor: NewTask | undefined, service: Service): NewTask
   if (successor === undefined || !hasReleaseFailed(service)) {
     return undefined;
   }
-  const { slot, nodeId } = successor;
-  return { slot, desiredState: 'running', ...(nodeId === undefined ? {} : { nodeId }) };
+  return { ...positionOf(successor), desiredState: 'running' };
 }
 
 /** Whether the update that is being rolled out has raised the replica count itself. */

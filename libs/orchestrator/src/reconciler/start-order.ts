@@ -11,6 +11,7 @@ import {
   startAfterOf,
   isRunSkipped,
   blockingPreStart,
+  sidecarTargetOf,
   type DependencyWait,
   type Service,
   type StartAfter,
@@ -20,6 +21,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { canStoreRolloutState } from '../nodes/manager-level.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
+import { targetServiceOf } from '../tasks/sidecars.ts';
 import { needsUnfinishedRun } from '../tasks/skipped-run.ts';
 import { isAlive, isRunning, isActive, slotsByNode, slotsByNumber } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
@@ -44,6 +46,14 @@ interface Search {
  * result is derived from the store each time, so the service continues as soon as the dependency recovers.
  */
 export function blockingDependency(tx: ReadTx, service: Service, nowMs: number): DependencyWait | undefined {
+  const target = sidecarTargetOf(service.spec.task);
+  if (
+    target !== undefined &&
+    service.pendingDelete !== true &&
+    targetServiceOf(tx, service.spec) === undefined
+  ) {
+    return { service: target };
+  }
   return service.pendingDelete === true || startAfterOf(service.spec.labels).length === 0
     ? undefined
     : findWait(service, { tx, nowMs, originId: service.id, visited: new Set() });
@@ -52,7 +62,10 @@ export function blockingDependency(tx: ReadTx, service: Service, nowMs: number):
 function findWait(service: Service, search: Search): DependencyWait | undefined {
   const { tx } = search;
   let first: DependencyWait | undefined;
-  for (const { service: name, condition } of pendingConditions(tx, service)) {
+  // A sidecar waits for its target on the node, task by task.
+  const target = sidecarTargetOf(service.spec.task);
+  const conditions = pendingConditions(tx, service).filter((each) => each.service !== target);
+  for (const { service: name, condition } of conditions) {
     const dependency = tx.byName('service', name);
     // A service that does not exist, is stopped, has no replicas or runs on a schedule is not waited for.
     if (dependency === undefined || isOff(dependency) || dependency.schedule !== undefined) {
@@ -63,7 +76,11 @@ function findWait(service: Service, search: Search): DependencyWait | undefined 
       return { service: name, failure: { service: name, cause: 'rolledBack' } };
     }
     const slots = currentSlots(tx, dependency);
-    if (isRunSkipped(dependency) || isMet(dependency, condition, slots)) {
+    if (
+      isRunSkipped(dependency) ||
+      isMet(dependency, condition, slots) ||
+      needsSidecars(tx, dependency, slots)
+    ) {
       continue;
     }
     const failure = failureOf(dependency, { condition, slots }, search);
@@ -199,6 +216,16 @@ function isMet(service: Service, condition: StartAfter['condition'], slots: read
   const isUnfinished =
     mode.type === 'global-job' && (tasks.some(isAlive) || slots.some((slot) => hasGivenUp(service, slot)));
   return tasks.filter(isComplete).length >= required && !isUnfinished;
+}
+
+/** Whether a healthy task lacks only what a sidecar provides, while that sidecar waits for a service that may wait for it. */
+function needsSidecars(tx: ReadTx, { spec }: Service, slots: readonly Attempts[]): boolean {
+  const isWaiting = ({ status }: Task): boolean =>
+    status.state === 'starting' && ['start.listen', 'start.sidecar'].includes(status.reason?.code ?? '');
+  return (
+    tx.sidecarsOf(spec.name).some(({ waitingFor }) => waitingFor !== undefined) &&
+    slots.flat().some(isWaiting)
+  );
 }
 
 /** A replacement is created in the same transaction that retires a task, so a retired newest task is final. */

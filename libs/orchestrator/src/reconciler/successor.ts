@@ -17,8 +17,10 @@ import { retryDelayMs } from '../tasks/update-deadline.ts';
 import type { Eviction } from './task-fitness.ts';
 import type { NewTask, PlannedEvent, ReconcileInput, TaskPlan } from './task-plan.ts';
 
-export function positionOf(slot: Slot): Pick<NewTask, 'slot' | 'nodeId'> {
-  return slot.nodeId === undefined ? { slot: slot.slot } : { slot: 0, nodeId: slot.nodeId };
+type Position = Pick<NewTask, 'slot' | 'nodeId' | 'targetTaskId'>;
+
+export function positionOf({ slot, nodeId, targetTaskId }: Position): Position {
+  return defined({ slot: nodeId === undefined ? slot : 0, nodeId, targetTaskId });
 }
 
 /** Whether the update retries a task, whatever the restart policy is. */

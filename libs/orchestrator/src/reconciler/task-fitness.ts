@@ -11,7 +11,8 @@ export type Eviction = UnfitCause | TaskReason;
 
 /** Returns why a task must leave its node now. New placement rules do not evict: the rollout replaces such tasks. */
 export function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | undefined {
-  if (task.nodeId === undefined) {
+  // A sidecar leaves together with its target; see `sidecarEvictionOf`.
+  if (task.nodeId === undefined || task.targetTaskId !== undefined) {
     return undefined;
   }
   // A disconnected node cannot report a start, so such a task would never get traffic. A pending task waits for its node.

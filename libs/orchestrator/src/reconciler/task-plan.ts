@@ -17,6 +17,7 @@ export interface NewTask {
   readonly loop?: CrashLoop;
   readonly generation?: number;
   readonly replaces?: string;
+  readonly targetTaskId?: string;
   /** The run of a scheduled job, which can have several at a time. */
   readonly jobIteration?: number;
   /** Why the task does not start immediately. */
@@ -112,6 +113,8 @@ export interface ReconcileInput {
   readonly service: Service;
   /** All tasks of the service, in any order. */
   readonly tasks: readonly Task[];
+  /** For a sidecar: the tasks of its target. */
+  readonly targets?: readonly Task[] | undefined;
   /** IDs of the tasks that exceed `maxReplicasPerNode`. */
   readonly overNodeLimit?: ReadonlySet<string>;
   readonly node: (id: string) => Node | undefined;

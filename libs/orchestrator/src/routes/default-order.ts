@@ -1,4 +1,5 @@
 import type { Service } from '@skep/model';
+import { hasExclusiveResource } from '@skep/model/update-order';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { servedRoutesOf } from './served-routes.ts';
@@ -11,7 +12,10 @@ export function prefersStartFirst(
   return (
     (tx.cluster()?.startFirst === true &&
       !service.spec.mode.type.endsWith('job') &&
-      servedRoutesOf(service).length > 0) ||
+      servedRoutesOf(service).length > 0 &&
+      !tx
+        .sidecarsOf(service.spec.name)
+        .some(({ spec }) => hasExclusiveResource(spec) || spec.update?.order === 'stop-first')) ||
     undefined
   );
 }

@@ -7,12 +7,14 @@ import {
   isEncryptedNetwork,
   levelOf,
   replicaStepsOf,
+  isSidecar,
   type ConstraintSubject,
   type GenericResource,
   type Platform,
   type PortConfig,
   type Service,
   type Task,
+  type TaskReason,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
@@ -25,6 +27,7 @@ import {
 } from '../allocator/ports.ts';
 import { compileConstraint } from '../nodes/node-fitness.ts';
 import { hostPortText } from './host-ports.ts';
+import type { NodeInfo, Usage } from './node-info.ts';
 
 /** A task's scheduling requirements. Tasks with the same service and spec share them, so they are placed as a group. */
 export interface Demand {
@@ -56,15 +59,17 @@ export interface Demand {
   readonly among?: (nodeId: string) => boolean;
   /** A node that may take the task despite disk pressure; see `restartNodeOf`. */
   readonly restartsOn?: string;
+  /** The task joins one that is already on its node, so a pause, a drain or disk pressure does not exclude that node. */
+  readonly isSidecar?: boolean;
+  /** Returns why one of the task's sidecars cannot run on a node; see `withSidecars`. */
+  readonly sidecarLack?: (info: NodeInfo) => SidecarLack | undefined;
   /** Node attributes to spread over, outermost first. */
   readonly spread: readonly string[];
 }
 
-/** The resources that a task reserves on its node. */
-export interface Usage {
-  readonly nanoCpus: number;
-  readonly memoryBytes: number;
-  readonly hostPorts: readonly string[];
+export interface SidecarLack {
+  readonly sidecar: string;
+  readonly reason: TaskReason;
 }
 
 const NO_PORTS: readonly string[] = [];
@@ -109,6 +114,7 @@ export function demandOf(tx: NetworkReader, service: Service, task: Pick<Task, '
     hostPorts: staticHostPorts(ports),
     hostAddresses: hostAddressesOf(service.spec),
     ...networks,
+    isSidecar: isSidecar(service.spec),
     sessionLevel: Math.max(
       sessionLevelFor(
         task,
@@ -140,6 +146,9 @@ function networkDemandOf(
 }
 
 function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean): number {
+  if (isSidecar({ task: spec })) {
+    return levelOf('sidecars');
+  }
   if (replicaStepsOf(spec.container).length > 0) {
     return levelOf('preStart');
   }

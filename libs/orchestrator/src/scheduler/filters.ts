@@ -27,6 +27,7 @@ export interface Filter {
     | 'ipv6'
     | 'host-address'
     | 'host-port'
+    | 'sidecar'
     | 'disk'
     | 'max-replicas';
   /** Whether placing a task on the node can change the result. */
@@ -47,7 +48,7 @@ const ready: Filter = {
   name: 'ready',
   isDynamic: false,
   appliesTo: () => true,
-  fits: (_demand, info) => info.isReady,
+  fits: (demand, info) => (demand.isSidecar === true ? info.node.status.state === 'ready' : info.isReady),
   explain: (count = 1) => `${String(count)} node${count === 1 ? '' : 's'} not available for new tasks`,
   reason: () => ({ code: 'sched.drained' }),
 };
@@ -266,11 +267,25 @@ const maxReplicas: Filter = {
   reason: (demand) => ({ code: 'sched.maxreplicas', params: { n: String(demand.maxReplicasPerNode) } }),
 };
 
+const sidecar: Filter = {
+  name: 'sidecar',
+  isDynamic: true,
+  appliesTo: (demand) => demand.sidecarLack !== undefined,
+  fits: (demand, info) => demand.sidecarLack?.(info) === undefined,
+  explain: onNodes('requirements of a sidecar not satisfied'),
+  reason: (demand, rejected) => {
+    const lacks = rejected.flatMap((info) => demand.sidecarLack?.(info) ?? []);
+    // A rollout reacts to this code, and its figures are the sum of all reservations.
+    const capacity = lacks.find(({ reason }) => reason.code === 'sched.resources');
+    return capacity?.reason ?? { code: 'sched.sidecar', params: { sidecar: lacks[0]?.sidecar ?? '' } };
+  },
+};
+
 /** The last filter, so that it only rejects nodes that fit otherwise. */
 const disk: Filter = {
   name: 'disk',
   isDynamic: false,
-  appliesTo: () => true,
+  appliesTo: (demand) => demand.isSidecar !== true,
   fits: (demand, info) => !hasDiskPressure(info.node) || demand.restartsOn === info.id,
   explain: onNodes('disk pressure'),
   reason: (_demand, [info]) => ({
@@ -295,5 +310,6 @@ export const FILTERS: readonly Filter[] = [
   hostAddress,
   hostPort,
   maxReplicas,
+  sidecar,
   disk,
 ];

@@ -2,13 +2,19 @@ import { hostOf } from '@skep/kernel';
 import { constraintSubject, type ConstraintSubject, type GenericResource, type Node } from '@skep/model';
 import { NO_SYSTEM_RESERVED, systemReservedOn, type CpuAndMemory } from '@skep/model/system-reserved';
 
-import type { Usage } from './demand.ts';
 import { GenericPool } from './generic-resources.ts';
 import { HostPortTable } from './host-ports.ts';
 
 /** A node is ranked last for a service after `FAILURES_MAX` failures within this window. These are Swarm's values. */
 export const FAILURE_WINDOW_MS = 5 * 60_000;
 export const FAILURES_MAX = 5;
+
+/** The resources that a task reserves on its node. */
+export interface Usage {
+  readonly nanoCpus: number;
+  readonly memoryBytes: number;
+  readonly hostPorts: readonly string[];
+}
 
 /** The scheduler's view of a node: its attributes, free resources and task counts. */
 export class NodeInfo {

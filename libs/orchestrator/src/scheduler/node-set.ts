@@ -10,8 +10,8 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import { isActive } from '../tasks/slot.ts';
-import { usageOf, type Demand, type Usage } from './demand.ts';
-import { NodeInfo } from './node-info.ts';
+import { usageOf, type Demand } from './demand.ts';
+import { NodeInfo, type Usage } from './node-info.ts';
 
 /** The resources that a task holds on its node. */
 interface Reservation {

@@ -5,6 +5,8 @@ export interface Slot {
   readonly key: string;
   readonly slot: number;
   readonly nodeId?: string;
+  /** Set for a sidecar, whose slots are the tasks of its target. */
+  readonly targetTaskId?: string;
   /** Newest first. */
   readonly tasks: readonly Task[];
 }

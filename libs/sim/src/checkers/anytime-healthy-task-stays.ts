@@ -114,6 +114,10 @@ export class AnytimeHealthyTaskStays {
     if (!isHealthy(container) || this.#requested.covers(tx, task) || this.#rollouts.covers(task)) {
       return 'justified';
     }
+    // The stop of its target is judged instead.
+    if (task.targetTaskId !== undefined && !isKept(tx.get('task', task.targetTaskId))) {
+      return 'justified';
+    }
     const slot = [...this.#tasks.values()].filter((each) => slotOf(each.task) === slotOf(task));
     const substitute = slot.find((each) => each !== tracked && isServing(tx, each));
     if (substitute === undefined) {

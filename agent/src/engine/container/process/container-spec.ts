@@ -20,7 +20,7 @@ import { prepareProfile } from '../config/apparmor-options.ts';
 import { findInitProgram } from '../config/init-program.ts';
 import { networkFileMounts, readSecretVariables } from '../mounts/managed-files.ts';
 import { linkedEnvironment } from '../network/links.ts';
-import { chooseNamespaces, prepareShm, type PreparedNamespaces } from './namespaces.ts';
+import { chooseNamespaces, prepareShm, resolverFilesOf, type PreparedNamespaces } from './namespaces.ts';
 
 const PASSWD_BYTES_MAX = 1024 * 1024;
 /** crun(1): a base64 BPF program that is used in place of the profile. */
@@ -62,7 +62,10 @@ export function makeSpec(
         namespaces: chooseNamespaces(context, record, prepared),
         idMap: record.idMap,
         binds: [
-          ...withoutOverridden(networkFileMounts(paths, config.readOnlyRootfs), prepared.binds),
+          ...withoutOverridden(
+            networkFileMounts({ ...paths, ...resolverFilesOf(context, record) }, config.readOnlyRootfs),
+            prepared.binds,
+          ),
           ...initMounts,
           ...gpus.mounts,
           ...prepared.binds,

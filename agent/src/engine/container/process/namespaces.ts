@@ -186,6 +186,24 @@ export function joinedContainer(context: EngineContext, mode: string): Container
   return record;
 }
 
+/** Returns the `hosts` and `resolv.conf` of the container that owns the network namespace. A VPN client edits them. */
+export function resolverFilesOf(
+  context: EngineContext,
+  record: ContainerRecord,
+): { readonly hosts: string; readonly resolvConf: string } {
+  const chain = new Set([record]);
+  let owner = record;
+  for (owner of chain) {
+    const mode = owner.config.network?.mode ?? '';
+    const joined = mode.startsWith(CONTAINER_PREFIX)
+      ? context.containers.lookUp(mode.slice(CONTAINER_PREFIX.length))
+      : undefined;
+    chain.add(joined?.record ?? owner);
+  }
+  const { hosts, resolvConf } = context.paths.container(owner.id);
+  return { hosts, resolvConf };
+}
+
 /** Returns the host directory for a shared /dev/shm, or undefined for a private tmpfs. */
 export function prepareShm(context: EngineContext, record: ContainerRecord): string | undefined {
   const mode = record.config.namespaces?.ipc ?? '';

@@ -2,7 +2,7 @@ import type { ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import {
   hasAutoscaleLabels,
-  isPredefinedNetwork,
+  isNetworkMode,
   nextCount,
   type ServiceMode,
   type ServiceSpec,
@@ -66,7 +66,7 @@ async function updateService(
   const before = await client.call('getService', { params });
   const ids = new Map<string, string>();
   const targets = (before.spec.task.networks ?? []).map(({ target }) => target);
-  for (const target of targets.filter((each) => !isPredefinedNetwork(each))) {
+  for (const target of targets.filter((each) => !isNetworkMode(each))) {
     const network = await client.call('getNetwork', { params: { network: target } });
     ids.set(network.spec.name, network.id);
   }

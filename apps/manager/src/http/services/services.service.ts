@@ -35,6 +35,7 @@ import {
   scaleService,
   updateService,
 } from '@skep/orchestrator/control/service';
+import { assertNoSidecars } from '@skep/orchestrator/control/sidecar-checks';
 import { type Reader } from '@skep/reasons';
 import type { WriteTx } from '@skep/store';
 
@@ -242,7 +243,13 @@ export class ServicesService {
         target,
         events: ({ id, spec }) => [changeEvent('removed', { id, name: spec.name }, caller)],
       },
-      (tx) => removeService(tx, ref),
+      (tx) => {
+        // `docker stack rm` removes the services one by one, in the order of their names.
+        if (caller.actor.via !== 'docker') {
+          assertNoSidecars(tx, ref);
+        }
+        return removeService(tx, ref);
+      },
     );
     return { rev };
   }

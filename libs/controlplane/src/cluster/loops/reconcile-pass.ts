@@ -1,4 +1,4 @@
-import type { Task } from '@skep/model';
+import { isSidecar, type Task } from '@skep/model';
 import {
   VolumeIndex,
   adoptTasks,
@@ -52,12 +52,31 @@ export function runPass(tx: WriteTx, context: PassContext): PassResult {
     }
   };
   const deferredSlots = reconcileDirtySlots(tx, shared, reconcile);
-  work.services.forEach(reconcile);
+  for (const id of work.services) {
+    if (!isSidecarId(tx, id)) {
+      reconcile(id);
+    }
+  }
+  const sidecarIds = sidecarsToReconcile(tx, work);
   continueScaleUps(tx, shared);
+  sidecarIds.forEach(reconcile);
   const unplacedCount = placeTasks(tx, tasksToPlace(tx, created, work), shared);
   releaseNetworks(tx);
   reconcileIngressSubnets(tx);
   return { unfinished, deferredSlots, unplacedCount };
+}
+
+function isSidecarId(tx: ReadTx, id: string): boolean {
+  const service = tx.get('service', id);
+  return service !== undefined && isSidecar(service.spec);
+}
+
+/** Returns the queued sidecars and those of queued targets. They follow their targets in the same transaction. */
+function sidecarsToReconcile(tx: ReadTx, work: WorkQueue): Set<string> {
+  const sidecars = [...work.services, ...work.slots.keys(), ...work.growth.keys()]
+    .flatMap((id) => tx.get('service', id) ?? [])
+    .flatMap((service) => (isSidecar(service.spec) ? [service] : tx.sidecarsOf(service.spec.name)));
+  return new Set(sidecars.map(({ id }) => id));
 }
 
 /**

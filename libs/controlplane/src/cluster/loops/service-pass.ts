@@ -1,4 +1,4 @@
-import { isLostTask, isRunSkipped, type Service, type Task } from '@skep/model';
+import { isLostTask, isRunSkipped, isSidecar, type Service, type Task } from '@skep/model';
 import {
   allocateService,
   handoverWakeAtMs,
@@ -26,6 +26,11 @@ import {
   runPreStart,
   serviceNameOfGroup,
   superviseSteps,
+  followTargets,
+  sidecarEvictionOf,
+  syncAwaitedSidecars,
+  syncSidecarFields,
+  targetTasksOf,
   type ReconcileInput,
   type VolumeIndex,
 } from '@skep/orchestrator';
@@ -51,7 +56,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   if (schedule.mustCommit) {
     return true;
   }
-  const routed = syncDefaultOrder(tx, settleHandover(tx, recoverLastGood(tx, stored)));
+  const routed = syncDefaultOrder(tx, settleHandover(tx, recoverLastGood(tx, syncSidecarFields(tx, stored))));
   const { service, error } = allocateService(tx, routed, context.allocator);
   if (error !== undefined) {
     work.unallocated.set(serviceId, error);
@@ -69,8 +74,10 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   const wait = blockingDependency(tx, service, tx.nowMs);
   recordWait(tx, service, wait);
   const hold = runPreStart(tx, service, wait && dependencyHold(tx, wait), context);
+  const targets = targetTasksOf(tx, service);
   const plan = reconcileService({
     ...input,
+    targets,
     tasks,
     service: tx.get('service', serviceId) ?? service,
     hold,
@@ -79,6 +86,9 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     createMax: context.createMax - context.created.length,
   });
   context.created.push(...applyTaskPlan(tx, service, plan, context.newId));
+  if (targets !== undefined) {
+    syncAwaitedSidecars(tx, service, targets);
+  }
   const current = tx.get('service', serviceId);
   const isIdle = plan.create.length + plan.stop.length + plan.start.length === 0;
   const reapAtMs = reapTasks(tx, isIdle ? tasks : tx.tasksByService(serviceId), current);
@@ -166,9 +176,12 @@ export function runSlotPass(
 
 function inputOf(tx: WriteTx, service: Service, context: ServiceContext): Omit<ReconcileInput, 'tasks'> {
   let canKeepLost: boolean | undefined;
+  const hasSidecars = tx.sidecarsOf(service.spec.name).length > 0;
   return {
     service,
-    eviction: (task) => evictionOf(context.volumes, service, task),
+    eviction: (task) =>
+      evictionOf(context.volumes, service, task) ??
+      (hasSidecars ? sidecarEvictionOf(context.volumes, task) : undefined),
     canOverlap: () => canStoreRolloutState(tx),
     canKeepLost: () => (canKeepLost ??= canDeferFailover(tx)),
     isOnlyAddressWaiter: () =>
@@ -185,7 +198,7 @@ function inputOf(tx: WriteTx, service: Service, context: ServiceContext): Omit<R
   };
 }
 
-/** Adopts or stops lost tasks. Returns the resulting tasks, and when to check again. */
+/** Adopts or stops lost tasks, and the tasks of a sidecar whose target has stopped. Returns the resulting tasks, and when to check again. */
 function settleLostTasks(
   tx: WriteTx,
   input: Omit<ReconcileInput, 'tasks'>,
@@ -193,10 +206,11 @@ function settleLostTasks(
   { newId }: ServiceContext,
 ): { readonly tasks: readonly Task[]; readonly wakeAtMs?: number | undefined } {
   const tasks = read();
-  if (!tasks.some(isLostTask)) {
+  const isFollower = isSidecar(input.service.spec);
+  if (!isFollower && !tasks.some(isLostTask)) {
     return { tasks };
   }
-  const plan = planLostTasks(tx, { ...input, tasks });
+  const plan = isFollower ? followTargets(tx, tasks) : planLostTasks(tx, { ...input, tasks });
   applyTaskPlan(tx, input.service, plan, newId);
   return { tasks: read(), wakeAtMs: plan.wakeAtMs };
 }

@@ -14,6 +14,7 @@ import {
   faultOf,
   heldNodeOf,
   isActive,
+  targetServiceOf,
   type PendingScaleUp,
   type RolloutProgress,
   type TaskPlan,
@@ -26,6 +27,9 @@ function isWaiting(task: Task | undefined): boolean {
     task !== undefined && isActive(task) && (task.status.state === 'new' || task.status.state === 'pending')
   );
 }
+
+const isPlacedLater = (task: Task | undefined): boolean =>
+  (task?.replaces ?? task?.targetTaskId) !== undefined;
 
 /** Whether a task change can affect its service's plan. Intermediate start states cannot. */
 function affectsService(before: Task | undefined, after: Task | undefined): boolean {
@@ -156,6 +160,7 @@ export class WorkQueue {
           break;
         case 'service':
           this.#onService(event.id, event.new);
+          this.#addRelatives(tx, event.new ?? event.old);
           this.isRetryDue = true;
           break;
         case 'node':
@@ -254,12 +259,19 @@ export class WorkQueue {
     }
   }
 
+  /** Queues the target and the sidecars of a service, which store fields that depend on it. */
+  #addRelatives(tx: ReadTx, service: Service | undefined): void {
+    const relatives =
+      service && [targetServiceOf(tx, service.spec) ?? [], tx.sidecarsOf(service.spec.name)].flat();
+    relatives?.forEach(({ id }) => this.services.add(id));
+  }
+
   #onTask(id: string, before: Task | undefined, after: Task | undefined): void {
     const hasFreedResources = this.nodes.syncTask(id, after);
     if (isWaiting(after)) {
       this.waiting.add(id);
-      // A rebalance creates its tasks outside a pass, so no pass has tried to place them.
-      this.isRetryDue ||= before === undefined && after?.replaces !== undefined;
+      // A rebalance creates its tasks outside a pass, so no pass has tried to place them. A target waits for its sidecars.
+      this.isRetryDue ||= before === undefined && isPlacedLater(after);
     } else {
       this.waiting.delete(id);
     }

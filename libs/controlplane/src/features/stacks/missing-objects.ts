@@ -1,6 +1,6 @@
 import type { StackSpecs } from '@skep/compose';
 import { isSwarmError } from '@skep/kernel';
-import { isPredefinedNetwork, type ServiceSpec } from '@skep/model';
+import { isNetworkMode, type ServiceSpec } from '@skep/model';
 import { resolveNetwork } from '@skep/orchestrator/control/resolve';
 import type { ReadTx } from '@skep/store';
 
@@ -70,6 +70,6 @@ function exists(tx: ReadTx, { kind, name }: Reference): boolean {
     if (!isSwarmError(error)) {
       throw error;
     }
-    return isPredefinedNetwork(name);
+    return isNetworkMode(name);
   }
 }

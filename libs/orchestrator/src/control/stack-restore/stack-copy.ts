@@ -13,6 +13,8 @@ import {
   isEncryptedNetwork,
   normalizeHostPath,
   startAfterOf,
+  parseSidecarNetwork,
+  sidecarNetwork,
   type Labels,
   type Mount,
   type NetworkSpec,
@@ -134,6 +136,10 @@ export class StackCopy {
       }
       if (this.#source.networks.some((network) => network.name === target)) {
         return { target: this.nameOf(target), aliases: [...new Set([...aliases, name])] };
+      }
+      const service = parseSidecarNetwork(target);
+      if (service !== undefined) {
+        return { target: sidecarNetwork(this.nameOf(service)) };
       }
       return target === 'none'
         ? { target }

@@ -14,6 +14,7 @@ import type { WriteTx } from '@skep/store';
 import { withAutoscaledReplicas } from '../../tasks/autoscale-policy.ts';
 import { runsOnce } from '../../tasks/good-revision.ts';
 import { restoreImageDigest } from '../../tasks/image-digests.ts';
+import { withTargetReplicas } from '../../tasks/sidecars.ts';
 import { isMigration, runStateOf, skipRun, waitsForCompletion } from '../../tasks/skipped-run.ts';
 import type { ControlEnv } from '../env.ts';
 import { resolveService } from '../resolve.ts';
@@ -134,7 +135,7 @@ function applyDefinition(
     op: changeService(tx, existing, target, rollback !== undefined),
     id: existing.id,
     name: spec.name,
-    ...(isUnchanged ? { desired: fromFile } : {}),
+    ...(isUnchanged ? { desired: withTargetReplicas(tx, fromFile) } : {}),
   };
 }
 

@@ -2,6 +2,8 @@ import { SwarmError, defined, isDeepEqual, runSteps } from '@skep/kernel';
 import {
   STACK_LABEL,
   isEncryptedNetwork,
+  isSidecar,
+  sidecarTargetOf,
   type Config,
   type ConfigSpec,
   type NetworkSpec,
@@ -24,6 +26,7 @@ import { createPayload } from '../payload.ts';
 import { objectIdsOf } from '../retained-objects.ts';
 import { assertStackDomains } from '../service-routes.ts';
 import { removeService } from '../service.ts';
+import { assertSidecarRelations } from '../sidecar-checks.ts';
 import { displacedServices, servicesToDefer } from './deferred-removal.ts';
 import { copiesOf } from './stack-copies.ts';
 import { gitOfRevision } from './stack-git.ts';
@@ -189,6 +192,9 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     }
     yield* prune(tx, input.name, new Set(kept));
   }
+  for (const service of input.services.flatMap(({ name }) => tx.byName('service', name) ?? [])) {
+    withServiceContext(service.spec.name, () => assertSidecarRelations(tx, service));
+  }
   assertStackDomains(tx, input.name, droppedServices(tx, input));
   assertAccessEntries(tx, accessEntries, countAccessEntries(tx));
 }
@@ -232,7 +238,12 @@ function deferredServices(
     (input.deployed?.size ?? 0) > 0 ||
     rollouts.some((each) => each.before?.specVersion !== each.after.specVersion);
   const { deferredIds = [] } = tx.byName('stack', input.name)?.releases ?? {};
-  const dropped = droppedServices(tx, input).filter(({ id }) => isRelease || deferredIds.includes(id));
+  // The new tasks of a target would wait for a dropped sidecar, whose ports they may need.
+  const hasKeptTarget = ({ spec }: Service): boolean =>
+    input.services.some(({ name }) => name === sidecarTargetOf(spec.task));
+  const dropped = droppedServices(tx, input)
+    .filter((service) => !hasKeptTarget(service))
+    .filter(({ id }) => isRelease || deferredIds.includes(id));
   return tx.cluster()?.startFirst === true && canRecordDeployments(tx)
     ? servicesToDefer(tx, dropped, rollouts)
     : [];
@@ -246,8 +257,11 @@ function usedIds(tx: ReadTx, { services }: DeployStackInput): string[] {
   });
 }
 
+/** Sidecars come first: a target from an earlier batch would be placed without their requirements. */
 function servicesToDeploy({ services, deployed }: DeployStackInput): ServiceSpec[] {
-  return services.filter(({ name }) => deployed?.has(name) !== true);
+  return services
+    .filter(({ name }) => deployed?.has(name) !== true)
+    .sort((a, b) => Number(isSidecar(b)) - Number(isSidecar(a)));
 }
 
 function replacedPayloads(stack: Stack | undefined, changes: readonly StackChange[]): Set<string> {

@@ -96,7 +96,7 @@ function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
 function taskFingerprint(task: WireTask): string {
   const networks = task.networks.map(({ networkId, addresses }) => `${networkId}=${addresses.join(',')}`);
   const ending = JSON.stringify(stopSettingsOf(task.spec.container));
-  return `${task.desiredState}|${isStatusStale(task.status) ? '?' : ''}|${String(task.specVersion)}|${String(task.startAfterMs ?? 0)}|${ending}|${String(task.digestRequest?.mustWait ?? task.spec.container.image)}|${networks.join(';')}`;
+  return `${task.desiredState}|${isStatusStale(task.status) ? '?' : ''}|${String(task.specVersion)}|${String(task.startAfterMs ?? 0)}|${ending}|${String(task.digestRequest?.mustWait ?? task.spec.container.image)}|${networks.join(';')}|${task.awaitedSidecars?.join(',') ?? ''}`;
 }
 
 /**
@@ -424,6 +424,10 @@ export class AssignmentSet {
   #desiredTask(view: AssignmentView, id: string): DesiredObject | undefined {
     const task = view.tasks.get(id);
     if (task?.nodeId !== this.nodeId || !isAssigned(task)) {
+      return undefined;
+    }
+    // A node that was downgraded would start a sidecar on the default bridge.
+    if (task.targetTaskId !== undefined && !sessionSupports(this.#sessionLevel, 'sidecars')) {
       return undefined;
     }
     const service = view.services.get(task.serviceId);

@@ -195,17 +195,22 @@ function hasSameSettings(before: Cluster | undefined, after: Cluster | undefined
   );
 }
 
+const ASSIGNED_FIELDS = [
+  'desiredState',
+  'nodeId',
+  'specVersion',
+  'startAfterMs',
+  'networks',
+  'awaitedSidecars',
+] as const;
+
 /** Whether a task change can alter any assignment. Most changes are status reports, which cannot. */
 function affectsAssignments(before: Task | undefined, after: Task | undefined): boolean {
   return (
     before === undefined ||
     after === undefined ||
-    before.desiredState !== after.desiredState ||
+    ASSIGNED_FIELDS.some((field) => before[field] !== after[field]) ||
     before.lostAtMs !== undefined ||
-    before.nodeId !== after.nodeId ||
-    before.specVersion !== after.specVersion ||
-    before.startAfterMs !== after.startAfterMs ||
-    before.networks !== after.networks ||
     isAssigned(before) !== isAssigned(after) ||
     isLive(before) !== isLive(after) ||
     // A one-off task may wait for a digest, and changes of its service do not reach it.

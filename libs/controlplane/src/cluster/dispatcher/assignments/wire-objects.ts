@@ -185,10 +185,14 @@ export function toWireTask(
   { service, sessionLevel }: { readonly service: Service | undefined; readonly sessionLevel: number },
 ): WireTask {
   const task = withoutManagerFields(
-    // A node that was downgraded may have reported ports before.
+    // A node that was downgraded may have reported ports and run sidecars before.
     sessionSupports(sessionLevel, 'portReadiness')
       ? stored
-      : { ...stored, status: defined({ ...stored.status, ports: undefined }) },
+      : defined({
+          ...stored,
+          awaitedSidecars: undefined,
+          status: defined({ ...stored.status, ports: undefined }),
+        }),
   );
   const { networks } = task.spec;
   const container = withoutReleaseSteps(task.spec.container);
