@@ -20,14 +20,9 @@ export function parseShortPort(text: string): Result<PortConfig[]> {
   const protocol = match[4] === 'udp' || match[4] === 'sctp' ? match[4] : 'tcp';
   const targets = portRange(match[3] ?? '');
   const published = match[2] === undefined || match[2] === '0' ? undefined : portRange(match[2]);
-  if (targets.length === 0 || published?.length === 0) {
-    return fail(
-      'invalid_argument',
-      `port "${text}": ports must be from 1 to 65535, and a range must be ascending`,
-    );
-  }
-  if (published !== undefined && published.length !== targets.length) {
-    return fail('invalid_argument', `port "${text}": both ranges must have the same length`);
+  const problem = rangeProblem(targets.length, (published ?? targets).length);
+  if (problem !== undefined) {
+    return fail('invalid_argument', `port "${text}": ${problem}`);
   }
   const publishing = publishingOn(match[1] ?? '');
   if (publishing === undefined) {
@@ -37,8 +32,13 @@ export function parseShortPort(text: string): Result<PortConfig[]> {
     );
   }
   return ok(
-    targets.map((targetPort, index) =>
-      defined<PortConfig>({ protocol, targetPort, publishedPort: published?.[index], ...publishing }),
+    Array.from({ length: targets.length }, (_, index) =>
+      defined<PortConfig>({
+        protocol,
+        targetPort: targets.first + index,
+        publishedPort: published && published.first + index,
+        ...publishing,
+      }),
     ),
   );
 }
@@ -59,19 +59,25 @@ export function publishingOn(address: string): Pick<PortConfig, 'publishMode' | 
   return parseIp(unbracketed) === undefined ? undefined : { publishMode: 'ingress' };
 }
 
-function portRange(text: string): number[] {
-  const [first, last = first] = text.split('-').map(Number);
-  if (
-    first === undefined ||
-    last === undefined ||
-    first < 1 ||
-    last > 65_535 ||
-    last < first ||
-    last - first >= RANGE_MAX
-  ) {
-    return [];
+function rangeProblem(targetCount: number, publishedCount: number): string | undefined {
+  if (targetCount === 0 || publishedCount === 0) {
+    return 'ports must be from 1 to 65535, and a range must be ascending';
   }
-  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+  if (targetCount !== publishedCount) {
+    return 'both ranges must have the same length';
+  }
+  return targetCount > RANGE_MAX
+    ? `the range has ${String(targetCount)} ports, but a service can publish at most ${String(RANGE_MAX)}; use a smaller range or the host network`
+    : undefined;
+}
+
+/** An invalid range has no ports. */
+function portRange(text: string): { readonly first: number; readonly length: number } {
+  const [first, last = first] = text.split('-').map(Number);
+  if (first === undefined || last === undefined || first < 1 || last > 65_535 || last < first) {
+    return { first: 0, length: 0 };
+  }
+  return { first, length: last - first + 1 };
 }
 
 /** Options that have no effect on Linux or in a cluster. */
