@@ -150,6 +150,25 @@ test('a stack plan checks neither the images that it builds nor those that it le
   }
 });
 
+test('a plan with resolveImage never contacts no registry, and the next plan does', async () => {
+  const remote: string[] = [];
+  cluster.first.streams = (request) => {
+    const question =
+      request.kind === 'host' && request.open.kind === 'host' ? request.open.question : undefined;
+    if (question !== undefined && !(question.ask === 'imageVolumes' && question.isLocalOnly === true)) {
+      remote.push(question.ask);
+    }
+    const stream = new FakeStream();
+    stream.end(NOT_FOUND);
+    return stream;
+  };
+  const [params, source] = [{ stack: 's' }, 'services: {web: {image: "app:9"}}'];
+  await api.call('planStack', { params, body: { source, resolveImage: 'never' } });
+  expect(remote).toEqual([]);
+  await api.call('planStack', { params, body: { source } });
+  expect(remote).toEqual(expect.arrayContaining(['imageVolumes', 'resolveImage']));
+});
+
 test('listing tags requires the permissions for deploying the image', async () => {
   await api.call('patchCluster', { body: { restrictLoopback: true } });
   const params = { repository: 'localhost:5000/app' };

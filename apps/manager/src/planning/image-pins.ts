@@ -64,15 +64,18 @@ export class ImagePins {
     specs: readonly ServiceSpec[],
     caller: Caller,
     built: readonly string[] = [],
+    resolveImage: 'changed' | 'never' = 'changed',
   ): Promise<ImageProblems> {
+    const isLocalOnly = resolveImage === 'never';
     await this.#checkAddedRegistries(specs, caller);
     // Viewers may request plans, but must not browse private repositories with the stored credentials.
-    const pulled = roleHolds(caller.principal.role, 'service.write')
-      ? specs.filter((spec) => !built.includes(imageOf(spec).split('@')[0] ?? ''))
-      : [];
+    const pulled =
+      !isLocalOnly && roleHolds(caller.principal.role, 'service.write')
+        ? specs.filter((spec) => !built.includes(imageOf(spec).split('@')[0] ?? ''))
+        : [];
     const [problems] = await Promise.all([
       this.controlPlane.images.settle(specs.map(imageOf)).then(() => this.#imageProblems(pulled)),
-      this.volumes.prepare(specs, 'plan'),
+      this.volumes.prepare(specs, 'plan', isLocalOnly),
     ]);
     await this.#compareBuilds(pulled);
     return problems;

@@ -44,8 +44,15 @@ export class VolumeChecks {
   }
 
   /** Call before the transaction. It never fails: without the config of an image, that one warning is left out. */
-  async prepare(specs: readonly ServiceSpec[], purpose: keyof typeof WAIT_MS): Promise<void> {
-    await Promise.all([this.#loadImages(specs, WAIT_MS[purpose]), this.#awaitExternalVolumes(specs)]);
+  async prepare(
+    specs: readonly ServiceSpec[],
+    purpose: keyof typeof WAIT_MS,
+    isLocalOnly = false,
+  ): Promise<void> {
+    await Promise.all([
+      this.#loadImages(specs, WAIT_MS[purpose], isLocalOnly),
+      this.#awaitExternalVolumes(specs),
+    ]);
   }
 
   problems(tx: ReadTx, updates: readonly ServiceUpdate[]): VolumeProblems {
@@ -55,7 +62,7 @@ export class VolumeChecks {
     return volumeProblems(tx, updates, pathsOf);
   }
 
-  async #loadImages(specs: readonly ServiceSpec[], waitMs: number): Promise<void> {
+  async #loadImages(specs: readonly ServiceSpec[], waitMs: number, isLocalOnly: boolean): Promise<void> {
     const nowMs = performance.now();
     const references = this.#hosts.view((tx) =>
       specs
@@ -70,7 +77,7 @@ export class VolumeChecks {
     [...images]
       .filter(([image]) => !this.#isCached(image, nowMs))
       .slice(0, LOOKUPS_PER_REQUEST_MAX)
-      .forEach(([image, serviceId]) => this.#start(image, serviceId, nowMs));
+      .forEach(([image, serviceId]) => this.#start(image, serviceId, nowMs, isLocalOnly));
     const lookups = [...images.keys()].flatMap((image) => this.#lookups.get(keyOf(image)) ?? []);
     // Counted from the start of each lookup, so that a slow registry delays one request and not all of them.
     const pending = lookups.filter(({ startedAtMs, paths }) => !paths && startedAtMs + waitMs > nowMs);
@@ -85,7 +92,7 @@ export class VolumeChecks {
     return lookup !== undefined && (isFinal || nowMs - lookup.startedAtMs < CACHE_MS);
   }
 
-  #start(image: string, serviceId: string, nowMs: number): void {
+  #start(image: string, serviceId: string, nowMs: number, isLocalOnly: boolean): void {
     const nodeIds = this.#hosts.view((tx) => candidateNodes(tx, serviceId));
     const [first] = nodeIds;
     if (first === undefined) {
@@ -100,11 +107,16 @@ export class VolumeChecks {
       return this.#hosts.send(first, { ...request, logins }, REGISTRY_TIMEOUT_MS);
     };
     const found = Promise.any(local);
-    const done = found.catch(fromRegistry).then(
+    const done = (isLocalOnly ? found : found.catch(fromRegistry)).then(
       ({ paths }) => {
         lookup.paths = paths;
       },
-      () => undefined,
+      () => {
+        // The next request may use the registry.
+        if (isLocalOnly) {
+          this.#lookups.delete(keyOf(image));
+        }
+      },
     );
     const lookup: Lookup = {
       startedAtMs: nowMs,

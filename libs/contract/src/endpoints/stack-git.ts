@@ -7,7 +7,7 @@ import { Plan } from '../schemas/plan.ts';
 import { Ref, Removed, changed } from '../schemas/query.ts';
 import { renamedFrom } from '../schemas/renamed-fields.ts';
 import { RunningSync, StackGitView } from '../schemas/stack-git-view.ts';
-import { StackDeployed } from './stacks.ts';
+import { StackDeployed, resolveImage } from './stacks.ts';
 
 const StackParams = z.strictObject({ stack: ObjectName });
 
@@ -126,7 +126,7 @@ export const stackGitEndpoints = {
     summary: 'Plan a deploy from a Git repository. Errors in the files are returned in `blockers`',
     access: 'stack.write',
     params: StackParams,
-    body: z.strictObject({ ...settingsShape, reset }).omit({ pollIntervalMs: true }),
+    body: z.strictObject({ ...settingsShape, reset, resolveImage }).omit({ pollIntervalMs: true }),
     response: Plan,
     example: { address: exampleAddress, ref: 'main' },
   }),

@@ -28,6 +28,9 @@ export const StackDeployed = z.object({
 });
 export type StackDeployed = z.infer<typeof StackDeployed>;
 
+/** With `never`, a plan sends no request to a registry. */
+export const resolveImage = z.enum(['changed', 'never']).optional();
+
 export const stackEndpoints = {
   listStacks: endpoint({
     method: 'GET',
@@ -72,7 +75,7 @@ export const stackEndpoints = {
       'Plan the deploy of a Compose file or revision. Errors are returned with line and column in `blockers`',
     access: 'stack.write',
     params: StackParams,
-    body: z.strictObject(stackInputShape).check(requireSourceOrRevision),
+    body: z.strictObject({ ...stackInputShape, resolveImage }).check(requireSourceOrRevision),
     response: Plan,
     example: { source: exampleSource },
   }),

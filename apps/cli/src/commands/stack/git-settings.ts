@@ -66,6 +66,13 @@ export function explainOldManager(cause: unknown): never {
       'the managers are too old to keep the stored variables; upgrade them, or pass all variables to "swarm stack deploy --git"';
     throw new SwarmError('failed_precondition', message, { cause });
   }
+  if (rejects('resolveImage')) {
+    throw new SwarmError(
+      'failed_precondition',
+      'the managers are too old for --resolve-image; upgrade them',
+      { cause },
+    );
+  }
   throw rejects('rebuild')
     ? new SwarmError('failed_precondition', 'the managers are too old for --rebuild; upgrade them', { cause })
     : cause;

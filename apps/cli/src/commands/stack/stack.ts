@@ -40,6 +40,10 @@ interface PlanOptions extends FileOptions, GitOptions, TemplateOptions {
   readonly reset?: boolean;
 }
 
+interface PreviewOptions extends PlanOptions {
+  readonly resolveImage?: 'changed' | 'never';
+}
+
 interface DeployOptions extends PlanOptions, WaitFlags {
   readonly message?: string;
   readonly buildNode?: string;
@@ -160,8 +164,13 @@ function registerPlan(stack: Command): void {
           ? 'preview the changes of a deploy'
           : 'preview the changes of a deploy (same as "stack plan")',
       )
+      .option(
+        '--resolve-image <changed|never>',
+        'look up changed images in their registries, or none (default: changed)',
+      )
       .examples(`swarm stack ${verb} -c compose.yaml shop`);
-    addGitOptions(addFileOptions(plan)).handle<PlanOptions>(async ({ connection, options, args }) => {
+    addGitOptions(addFileOptions(plan)).handle<PreviewOptions>(async ({ connection, options, args }) => {
+      const lookups = options.resolveImage === 'never' ? { resolveImage: options.resolveImage } : {};
       const [name = ''] = args;
       const params = { stack: name };
       const template = await readTemplate(connection, name, options);
@@ -171,7 +180,7 @@ function registerPlan(stack: Command): void {
         const body = withStoredSource({ ...gitSource, ...planOptions(options) }, stored);
         printPlan(
           await withBuildSetting(stored, options, (setting) =>
-            connection.client.call('planStackGit', { params, body: { ...body, ...setting } }),
+            connection.client.call('planStackGit', { params, body: { ...body, ...setting, ...lookups } }),
           ).catch(explainOldManager),
         );
         return;
@@ -180,8 +189,8 @@ function registerPlan(stack: Command): void {
       await assertSettingsSupported(connection.client, input);
       printPlannedBuilds(input);
       const text = await withExistingImages({ connection, stack: name, input });
-      const body = { ...text, ...planOptions(options) };
-      printPlan(await connection.client.call('planStack', { params, body }), input);
+      const body = { ...text, ...planOptions(options), ...lookups };
+      printPlan(await connection.client.call('planStack', { params, body }).catch(explainOldManager), input);
     });
   }
 }

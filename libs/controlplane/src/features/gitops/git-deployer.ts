@@ -83,9 +83,10 @@ export class GitDeployer<C extends Requester> {
     {
       prune,
       reset,
+      resolveImage,
       build,
       ...location
-    }: GitLocation & Pick<StackGit, 'build'> & { readonly prune?: boolean; readonly reset?: boolean },
+    }: GitLocation & Pick<StackGit, 'build'> & Pick<StackBody, 'prune' | 'reset' | 'resolveImage'>,
     { name, caller, timeoutMs }: GitDeployRequest<C>,
   ): Promise<Plan> {
     const fetched = await this.#fetcher.read(name, location, {
@@ -101,7 +102,7 @@ export class GitDeployer<C extends Requester> {
     const images = new Map([...placeholderImages(planBuilds(fetched)), ...parseBuiltImages(deployed ?? '')]);
     const plan = await this.#ports.stacks.plan(
       name,
-      { ...bodyOf(fetched, images), ...defined({ prune, reset }) },
+      { ...bodyOf(fetched, images), ...defined({ prune, reset, resolveImage }) },
       caller,
     );
     const planned = builds.map(({ services, recipe }) => ({

@@ -120,7 +120,7 @@ export class StackDeployer<C extends Requester> {
     }
     try {
       const built = [...stack.builtNames.values()];
-      const imageProblems = await this.#ports.images.review(stack.services, caller, built);
+      const imageProblems = await this.#ports.images.review(stack.services, caller, built, body.resolveImage);
       await this.#ports.yieldToEventLoop();
       const { value, ...review } = await dryRunWithReview(
         this.#ports,

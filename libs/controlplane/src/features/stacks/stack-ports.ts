@@ -38,7 +38,12 @@ export type SpecMask = (spec: ServiceSpec, current: ServiceSpec | undefined) => 
 interface ImageResolver<C> {
   settle(specs: readonly ServiceSpec[], caller: C): Promise<void>;
   /** Replaces `settle` in a plan. It also checks that new images exist, except those that are `built`. */
-  review(specs: readonly ServiceSpec[], caller: C, built?: readonly string[]): Promise<ImageProblems>;
+  review(
+    specs: readonly ServiceSpec[],
+    caller: C,
+    built?: readonly string[],
+    resolveImage?: 'changed' | 'never',
+  ): Promise<ImageProblems>;
   pinned(tx: ReadTx, spec: ServiceSpec, before?: ServiceSpec): ServiceSpec;
   ofStack(tx: ReadTx, specs: readonly ServiceSpec[]): ReadonlyMap<string, string>;
   outdatedBuild(tx: ReadTx, spec: ServiceSpec): FieldProblem[];
