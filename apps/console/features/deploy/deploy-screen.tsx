@@ -9,12 +9,12 @@ import type { Plan } from '@skep/contract';
 import { call, useSyncedCall } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { currentData, useMutation } from '../../api/use-request.ts';
-import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
+import { PlanRegion } from '../../components/changes/plan-region.tsx';
 import { RestoredDraft } from '../../components/changes/restored-draft.tsx';
 import { toSpec } from '../../edit/service/form-to-spec.ts';
 import { EMPTY_FORM, completeForm, type ServiceForm } from '../../edit/service/service-form.ts';
 import { routes } from '../../navigation/routes.ts';
-import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyNamed, lazyPanel, usePreload } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Page } from '../../ui/layout/page.tsx';
@@ -28,6 +28,8 @@ import { DeployFields } from './deploy-fields.tsx';
 import { focusFirstError, useFieldErrors } from './field-errors.ts';
 
 const EditScreen = lazyNamed(async () => (await import('./edit-screen.tsx')).EditScreen);
+const PlanPanel = lazyPanel(async () => (await import('../../components/changes/plan-panel.tsx')).PlanPanel);
+const PANELS = [PlanPanel];
 const Rollout = lazyNamed(async () => (await import('./rollout.tsx')).Rollout);
 
 const PLAN_DEBOUNCE_MS = 400;
@@ -102,6 +104,7 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
   const formRef = useRef<HTMLFormElement>(null);
   const [isSubmitted, setSubmitted] = useState(false);
   const { spec, errors } = useMemo(() => toSpec(form), [form]);
+  usePreload(PANELS);
   const planQuery = usePlanQuery<Plan>(
     errors.length > 0 ? undefined : JSON.stringify(spec),
     (signal) => call('createPlan', { body: { kind: 'service', spec }, signal }),
@@ -164,7 +167,11 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
                   {form.image.trim() === '' ? t('planEmpty') : t('planErrors', { count: errors.length })}
                 </p>
               ) : null}
-              {planQuery.data === undefined ? null : <PlanPanel plan={planQuery.data} />}
+              {planQuery.data === undefined ? null : (
+                <LazyBoundary>
+                  <PlanPanel plan={planQuery.data} />
+                </LazyBoundary>
+              )}
               {errors.length === 0 && planQuery.data === undefined && planQuery.error === undefined ? (
                 <p className="text-muted">{t('planning')}</p>
               ) : null}

@@ -8,7 +8,8 @@ import { call } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import type { QueryResult } from '../../api/use-request.ts';
 import { PlanDuration } from '../../components/changes/plan-duration.tsx';
-import { PlanPanel, PlanRegion } from '../../components/changes/plan-panel.tsx';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { PlanRegion } from '../../components/changes/plan-region.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 
 const PLAN_DEBOUNCE_MS = 250;

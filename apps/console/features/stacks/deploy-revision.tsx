@@ -7,7 +7,8 @@ import type { Plan } from '@skep/contract';
 
 import { call, useSyncedCall } from '../../api/call.ts';
 import { currentData, useMutation, useQuery } from '../../api/use-request.ts';
-import { PlanPanel, isDrifted, PlanRegion } from '../../components/changes/plan-panel.tsx';
+import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
+import { PlanRegion } from '../../components/changes/plan-region.tsx';
 import { useRows } from '../../live/live.tsx';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
