@@ -11,17 +11,18 @@ interface Sample<Name extends string> {
 
 type HostFigure = 'cpus' | `${'memory' | 'disk'}${'' | 'Free'}Bytes` | 'files' | 'filesFree';
 
-/** The result of the latest requests to a route, if they failed. */
-export interface RouteFailure {
+/** The result of the latest requests to a route. */
+export interface RouteOutcome {
   readonly refusedPort?: number | undefined;
   readonly failingAtMs?: number | undefined;
+  readonly wasServed?: boolean | undefined;
 }
 
 /** The latest measurements of the nodes. Undefined means unknown. */
 export interface Usage {
   node(nodeId: string): Sample<HostFigure> | undefined;
   task(nodeId: string, taskId: string): Sample<'memoryBytes'> | undefined;
-  route(routeId: string): RouteFailure | undefined;
+  route(routeId: string): RouteOutcome | undefined;
 }
 
 /** What a manager knows in addition to the store. Only the leader knows all of it. */

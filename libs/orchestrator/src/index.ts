@@ -48,7 +48,7 @@ export {
 export { writingRevision } from './backups/writing-revision.ts';
 export { dueBackup, newestBackupsFirst, nextBackupTime } from './backups/timing.ts';
 export { certificateConfigOf, patchCertificateConfig } from './certificates/config.ts';
-export { certificateUsage } from './certificates/demand.ts';
+export { certificateIdOf, certificateUsage } from './certificates/demand.ts';
 export {
   afterFailure,
   afterIssuance,

@@ -1,6 +1,7 @@
 /** The English texts about domains and the ingress proxy. */
 export const domainsEn = {
   problems: {
+    'domain.unverified': 'It is unknown whether {domain} works: no recent request was served.',
     'start.listen': 'The task is waiting for its port {port} to accept connections.',
     'domain.conflict': '{domain} is not served, because it conflicts with {other} of {holder}.',
     'domain.incoming': '{holder} serves {domain} until {service} is ready.',
@@ -29,6 +30,7 @@ export const domainsEn = {
     'node.proxyFailed': 'The proxy on {node} does not have the current routes: {error}',
   },
   next: {
+    'domain.unverified': 'Send a request to the domain.',
     'start.listen':
       'If this lasts, check the port and that the application listens on 0.0.0.0. To skip the wait, set the service label skep.port-readiness=false.',
     'domain.conflict': 'Remove the domain from one of them.',

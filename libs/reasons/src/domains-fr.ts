@@ -1,6 +1,7 @@
 /** The French texts about domains and the ingress proxy. */
 export const domainsFr = {
   problems: {
+    'domain.unverified': 'On ignore si {domain} fonctionne : aucune requête récente n’a été servie.',
     'start.listen': 'La tâche attend que son port {port} accepte les connexions.',
     'domain.conflict': '{domain} n’est pas servi, car il est en conflit avec {other} de {holder}.',
     'domain.incoming': '{holder} sert {domain} jusqu’à ce que {service} soit prêt.',
@@ -30,6 +31,7 @@ export const domainsFr = {
     'node.proxyFailed': 'Le proxy de {node} n’a pas les routes actuelles : {error}',
   },
   next: {
+    'domain.unverified': 'Envoyez une requête au domaine.',
     'start.listen':
       'Si cela dure, vérifiez le port et que l’application écoute sur 0.0.0.0. Pour ne pas attendre, ajoutez le label de service skep.port-readiness=false.',
     'domain.conflict': 'Retirez le domaine de l’un des deux.',

@@ -1,10 +1,10 @@
-import { proxySettingsOf } from '@skep/model';
+import { formatDomain, proxySettingsOf } from '@skep/model';
 import type { Family, Reason } from '@skep/reasons';
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import { domainStates, domainSubjects, type DomainState } from '../domains/domain-states.ts';
 import { proxyReasons } from '../domains/proxy-states.ts';
-import { keyOf, type Finding } from '../finding.ts';
+import type { Finding } from '../finding.ts';
 import { CLUSTER } from '../subjects.ts';
 import { MINUTE_MS } from '../time.ts';
 
@@ -12,6 +12,7 @@ type Rating = Pick<Finding, 'severity' | 'alert'>;
 
 const OUTAGE: Rating = { severity: 'error', alert: { holdMs: MINUTE_MS } };
 const RATINGS: Readonly<Record<string, Rating>> = {
+  'domain.unverified': { severity: 'unknown' },
   'domain.incoming': { severity: 'info' },
   'domain.maintenance': { severity: 'info' },
   'domain.optionsIgnored': { severity: 'warning' },
@@ -24,7 +25,7 @@ export function checkDomains(state: ClusterState): CheckResult {
     return { checked: 0, findings: [] };
   }
   const families = new Map(state.services.map(({ service, summary }) => [service.id, summary.state.family]));
-  const all = domains.flatMap((domain) => domain.reasons.map((reason) => ({ ...domain, reason })));
+  const all = domains.flatMap((domain) => reasonsOf(domain).map((reason) => ({ ...domain, reason })));
   // The domains of a route fail together.
   const causes = Map.groupBy(all, ({ routeId, reason }) => `${routeId} ${reason.code}`);
   const findings = [...causes.values()].flatMap((group): Finding | [] => {
@@ -35,17 +36,26 @@ export function checkDomains(state: ClusterState): CheckResult {
       : { subject, affects, reason: first.reason, ...rate(first, families.get(first.claim.owner.id)) };
   });
   findings.push(...proxyFindings(state, domains));
-  // Without tasks, it is unknown whether they would serve requests.
-  const unsettled = findings
-    .filter(({ reason }) => reason.code === 'domain.noTasks')
-    .flatMap((each) =>
-      ['domain.refused', 'domain.failing'].map((code) => keyOf({ ...each, reason: { code, params: {} } })),
+  // Only a request that is served resolves an alert about failed requests, also after a failover.
+  const unsettled = domains
+    .filter(({ outcome }) => outcome.wasServed !== true)
+    .flatMap(({ claim, isListening, outcome }) =>
+      ['failing', ...((outcome.wasServed ?? isListening) === true ? [] : ['refused'])].map(
+        (code) => `domain:${formatDomain(claim)}:domain.${code}`,
+      ),
     );
   return { checked: domains.length, findings, unsettled };
 }
 
+/** A route is known to work if its latest requests were served, or if it has had none and its port is open. */
+function reasonsOf({ reasons, claim, outcome, isListening }: DomainState): readonly Reason[] {
+  return reasons.length > 0 || claim.isRedirect || (outcome.wasServed ?? isListening) === true
+    ? reasons
+    : [{ code: 'domain.unverified', params: { domain: formatDomain(claim) } }];
+}
+
 function rate(
-  { reason, claim, isFailing }: DomainState & { readonly reason: Reason },
+  { reason, claim, outcome }: DomainState & { readonly reason: Reason },
   service?: Family,
 ): Rating {
   if (reason.code !== 'domain.noTasks' || service === 'ok') {
@@ -54,7 +64,9 @@ function rate(
   if (service === 'off') {
     // A service that is scaled to zero is a problem only if clients still request it.
     const isExpected = claim.owner.service?.stopped !== undefined || claim.route.maintenance === true;
-    return isFailing && !isExpected ? { ...OUTAGE, severity: 'warning' } : { severity: 'info' };
+    return outcome.failingAtMs !== undefined && !isExpected
+      ? { ...OUTAGE, severity: 'warning' }
+      : { severity: 'info' };
   }
   // The alert of the service has the cause.
   return service === 'go' ? { severity: 'unknown' } : { severity: 'error', alert: false };

@@ -55,9 +55,16 @@ export function checkHistory(state: ClusterState): CheckResult {
 
 /** Covers every controller, including the failures that the check of its feature does not anticipate. */
 export function checkControllers(state: ClusterState): CheckResult {
+  if (!state.isLeader) {
+    // Much work fails while the leader is missing or too old.
+    return { checked: 0, findings: [] };
+  }
   return checkReports(state, (report) => {
     const failing = (report?.controllers ?? []).filter(
-      ({ sinceMs }) => state.nowMs - sinceMs >= CONTROLLER_GRACE_MS,
+      ({ name, sinceMs }) =>
+        state.nowMs - sinceMs >= CONTROLLER_GRACE_MS &&
+        // The check of the history database has the cause.
+        (name !== 'UsageArchiver' || report?.database.state === 'ok'),
     );
     const error = failing.map((each) => `${each.name}: ${each.error}`).join('; ');
     const [first] = failing;

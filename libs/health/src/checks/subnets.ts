@@ -33,8 +33,8 @@ export function checkSubnets({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
           subject: { kind: 'network', id, name: spec.name, stack: stackOf(spec.labels) },
           severity: 'warning',
           reason: { code: 'subnet.overlap', params },
-          key: `subnet:${id}:${subnet}`,
         });
+        break;
       } else if (near.length > 0) {
         nearby.push(network);
       }

@@ -9,12 +9,13 @@ import {
   type Certificate,
   type DomainClaim,
   type Subject,
+  type Task,
 } from '@skep/model';
 import { routeOwnersOf, routeTargetOf, trafficSpecOf, type StoredRouteOwner } from '@skep/orchestrator';
 import { stackOf, type Reason } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import type { ClusterState, RouteFailure } from '../check.ts';
+import type { ClusterState, RouteOutcome } from '../check.ts';
 import { serviceSubject } from '../subjects.ts';
 import { middlewareFinder } from './middleware-reasons.ts';
 
@@ -27,8 +28,9 @@ export interface DomainState {
   /** The number of tasks or managers that serve it. */
   readonly targets: number;
   readonly certificate: Certificate | undefined;
-  /** Whether its latest requests all failed. */
-  readonly isFailing: boolean;
+  readonly outcome: RouteOutcome;
+  /** Whether a serving task has opened the port. Undefined if the tasks do not report their ports. */
+  readonly isListening: boolean | undefined;
   /** What keeps its route from working, apart from the certificate and the proxies. */
   readonly reasons: readonly Reason[];
 }
@@ -44,11 +46,14 @@ export function domainStates({ tx, usage }: Pick<ClusterState, 'tx' | 'usage'>):
     const routeId = routeIdOf(owner.id, route.name);
     const targets = targetCounts.get(owner) ?? 0;
     const port = portOf(tx, claim);
-    const traffic = usage.route(routeId);
+    const outcome = usage.route(routeId) ?? {};
+    const isListening = listensOn(tx, claim);
+    const resolved = { ...claim, route: { ...route, port } };
+    const isClosed = isListening === false && outcome.wasServed !== true;
     const reason = routeReason(
-      { ...claim, route: { ...route, port } },
+      resolved,
       targets,
-      failureOf(tx, claim, traffic),
+      isClosed ? 'domain.refused' : failureOf(tx, claim, outcome),
     );
     return {
       claim,
@@ -56,7 +61,8 @@ export function domainStates({ tx, usage }: Pick<ClusterState, 'tx' | 'usage'>):
       port,
       targets,
       certificate: terminatesTls(route) ? certificateOf(host) : undefined,
-      isFailing: traffic?.failingAtMs !== undefined,
+      outcome,
+      isListening,
       reasons: [...middlewareReasons(claim), ...(reason === undefined ? [] : [reason])],
     };
   });
@@ -87,6 +93,18 @@ function portOf(tx: ReadTx, { owner: { service }, route }: Claim): number {
   return service && task ? routeTargetOf(route, trafficSpecOf(service, task), task).port : route.port;
 }
 
+function listensOn(tx: ReadTx, { owner: { service }, route }: Claim): boolean | undefined {
+  if (service === undefined) {
+    return true;
+  }
+  const tasks = tx.tasksByService(service.id).filter(isServingTask);
+  const listens = (task: Task): boolean =>
+    task.status.ports?.listening.includes(routeTargetOf(route, trafficSpecOf(service, task), task).port) ===
+    true;
+  const reporting = tasks.filter(({ status }) => status.ports !== undefined);
+  return reporting.some(listens) || (reporting.length < tasks.length ? undefined : false);
+}
+
 function countTargets(tx: ReadTx, { service }: StoredRouteOwner): number {
   return service === undefined
     ? tx.list('node').filter(({ manager }) => manager?.reachability === 'reachable').length
@@ -97,9 +115,8 @@ function countTargets(tx: ReadTx, { service }: StoredRouteOwner): number {
 function failureOf(
   tx: ReadTx,
   { owner, route }: Claim,
-  traffic: RouteFailure | undefined,
+  { refusedPort, failingAtMs }: RouteOutcome,
 ): string | undefined {
-  const { refusedPort, failingAtMs } = traffic ?? {};
   if (refusedPort !== undefined) {
     return refusedPort === route.port ? 'domain.refused' : undefined;
   }

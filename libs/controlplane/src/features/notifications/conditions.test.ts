@@ -3,7 +3,8 @@ import { rootCertificates } from 'node:tls';
 
 import { expect, test } from 'vitest';
 
-import { CERTIFICATE_CONFIG_ID, certificateIdOf, type Node, type Service } from '@skep/model';
+import { CERTIFICATE_CONFIG_ID, type Node, type Service } from '@skep/model';
+import { certificateIdOf } from '@skep/orchestrator';
 
 import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
 import { NO_USAGE, conditionsOf, stateOf, type Objects } from './testing/conditions-of.ts';

@@ -95,7 +95,7 @@ test('missing data is reported at once, even without a task, and resolved when i
     users: [{ service: 'shop_db', slot: 1 }],
   };
   const sent = messages((nowMs) => {
-    const observed = nowMs < START + 300_000 ? { driver: 'local', missing: 'empty' } : { driver: 'local' };
+    const observed = nowMs < START + 300_000 ? { storage: 'local', missing: 'empty' } : { storage: 'local' };
     return { service: [service], volume: [{ ...copy, observed }] };
   });
   expect(sent).toMatchObject([

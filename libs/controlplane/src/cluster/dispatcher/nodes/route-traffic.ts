@@ -27,6 +27,8 @@ export interface RouteTraffic {
   readonly refusedPort?: number | undefined;
   /** Set if the latest requests, in the last few minutes, all got a server error: the start of their last interval. */
   readonly failingAtMs?: number | undefined;
+  /** Whether the latest requests, however old, were served. Absent if this leader has seen none. */
+  readonly wasServed?: boolean | undefined;
 }
 
 /** The request rate of some routes on one proxy node. */
@@ -198,19 +200,24 @@ export class RouteTrafficCache {
   }
 
   /** The node that had requests last decides, so that one good request clears the problem. */
-  #problems(routeId: string, monotonicMs: number): Pick<RouteTraffic, 'refusedPort' | 'failingAtMs'> {
-    let latest: Outcome = {
-      refusedPort: undefined,
-      failures: 0,
-      startMs: 0,
-      receivedMs: monotonicMs - REFUSAL_MEMORY_MS,
-    };
+  #problems(
+    routeId: string,
+    monotonicMs: number,
+  ): Pick<RouteTraffic, 'refusedPort' | 'failingAtMs' | 'wasServed'> {
+    let latest: Outcome | undefined;
     for (const { outcomes } of this.#nodes.values()) {
       const outcome = outcomes.get(routeId);
-      latest = outcome !== undefined && outcome.receivedMs >= latest.receivedMs ? outcome : latest;
+      latest = outcome !== undefined && outcome.receivedMs >= (latest?.receivedMs ?? 0) ? outcome : latest;
     }
-    const { refusedPort, failures, startMs } = latest;
-    return { refusedPort, failingAtMs: failures >= FAILURES_MIN ? startMs : undefined };
+    if (latest === undefined) {
+      return {};
+    }
+    const { refusedPort, failures, startMs, receivedMs } = latest;
+    const failingAtMs = failures >= FAILURES_MIN ? startMs : undefined;
+    const wasServed = refusedPort === undefined && failingAtMs === undefined;
+    return monotonicMs - receivedMs > REFUSAL_MEMORY_MS
+      ? { wasServed }
+      : { refusedPort, failingAtMs, wasServed };
   }
 
   #latencyRates(routeId: string, monotonicMs: number): LatencyHistogram | undefined {
