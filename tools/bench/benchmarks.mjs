@@ -91,6 +91,11 @@ const SINGLE = {
       seconds: integer('duration of the steady state', 20),
     },
   },
+  findings: {
+    entry: 'libs/controlplane/src/bench/agents/findings-bench.ts',
+    summary: 'Measure the CPU usage and the delay of findings with 500 nodes and 20,000 tasks',
+    options: { json, seconds: integer('duration of each phase', 60) },
+  },
   schedules: {
     entry: 'libs/controlplane/src/bench/agents/schedules-bench.ts',
     summary: 'Measure the start latency and the idle CPU usage of a leader with 1,000 scheduled jobs',
