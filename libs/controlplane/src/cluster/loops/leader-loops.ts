@@ -1,6 +1,6 @@
 import { processTimers } from '@skep/io/timers';
 import { errorMessage, isSwarmError, type Timers, type Clock } from '@skep/kernel';
-import type { Actor } from '@skep/model';
+import type { Actor, ControllerFailure } from '@skep/model';
 import type { AppliedEntry } from '@skep/store';
 import type { Logger } from 'pino';
 
@@ -22,7 +22,8 @@ const ACTOR: Actor = { name: 'system', from: 'leader', via: 'system' };
 /** Adapts the control loops to the ports of the control plane. This is the default of its `loops` option. */
 export function leaderLoops(ports: LoopPorts, timers: Timers = processTimers): LeaderDuty {
   let passes = 0;
-  return new ControlLoops({
+  let failure: ControllerFailure | undefined;
+  const loops = new ControlLoops({
     clock: ports.clock,
     timers,
     log: ports.log,
@@ -40,8 +41,13 @@ export function leaderLoops(ports: LoopPorts, timers: Timers = processTimers): L
       ports
         .updateInBatches({ actor: ACTOR, requestId, placesTasks: true }, fn)
         .then(
-          () => !hasConflict,
+          () => {
+            failure = undefined;
+            return !hasConflict;
+          },
           (error: unknown) => {
+            const sinceMs = failure?.sinceMs ?? ports.clock.nowMs();
+            failure = { name: ControlLoops.name, error: errorMessage(error), sinceMs };
             if (isSwarmError(error)) {
               ports.log.debug({ code: error.code, err: error.message }, 'the control loops failed to write');
             } else {
@@ -59,4 +65,14 @@ export function leaderLoops(ports: LoopPorts, timers: Timers = processTimers): L
         });
     },
   });
+  return {
+    start: () => {
+      failure = undefined;
+      loops.start();
+    },
+    stop: () => loops.stop(),
+    get failure() {
+      return failure;
+    },
+  };
 }

@@ -1,4 +1,4 @@
-import { errorMessage, isWithinLast, type Clock } from '@skep/kernel';
+import { isWithinLast, type Clock } from '@skep/kernel';
 import type { Upgrade, UpgradeReport } from '@skep/model';
 import {
   advanceUpgrade,
@@ -35,6 +35,7 @@ export const isActive = (upgrade: Upgrade | undefined): upgrade is Upgrade =>
 
 /** Leader controller that runs a cluster upgrade. `advanceUpgrade` decides each step from the store and the nodes' reports. */
 export class UpgradeController implements Controller {
+  readonly retryMs = INTERVAL_MS;
   readonly #ports: UpgradeControllerPorts;
   readonly #copyPackages: () => void;
   readonly #reports = new Map<string, UpgradeReport & { readonly atMs: number }>();
@@ -56,13 +57,9 @@ export class UpgradeController implements Controller {
       return INTERVAL_MS;
     }
     this.#copyPackages();
-    try {
-      this.#notifyNodes(upgrade);
-      if (this.#ports.view((tx) => this.#next(tx, upgrade)) !== upgrade) {
-        await this.#advance();
-      }
-    } catch (error) {
-      this.#ports.log.warn({ err: errorMessage(error) }, 'failed to advance the upgrade');
+    this.#notifyNodes(upgrade);
+    if (this.#ports.view((tx) => this.#next(tx, upgrade)) !== upgrade) {
+      await this.#advance();
     }
     return INTERVAL_MS;
   }

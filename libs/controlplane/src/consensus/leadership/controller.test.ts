@@ -56,11 +56,14 @@ test('wake-ups during a pass cause one more pass after it', async () => {
   expect(passes).toEqual([0, 100]);
 });
 
-test('logs and retries a pass that throws', async () => {
-  const { log, passes } = setUp(vi.fn().mockRejectedValueOnce(new Error('disk full')));
+test('retries a pass that throws, warns once, and reports the failure until a pass succeeds', async () => {
+  const error = new Error('disk full');
+  const { loop, log, passes } = setUp(vi.fn().mockRejectedValueOnce(error).mockRejectedValueOnce(error));
+  await vi.advanceTimersByTimeAsync(1500);
+  expect(loop.failure).toMatchObject({ error: 'disk full', sinceMs: 0 });
   await vi.advanceTimersByTimeAsync(5000);
-  expect(passes).toEqual([0, 1000]);
-  expect(log.warn.mock.calls).toEqual([[{ reason: 'disk full' }, expect.any(String)]]);
+  expect([passes, loop.failure]).toEqual([[0, 1000, 2000], undefined]);
+  expect(log.warn.mock.calls).toMatchObject([[{ reason: 'disk full' }, expect.any(String)]]);
 });
 
 test('stopping aborts the term, and the next term gets a new controller', async () => {

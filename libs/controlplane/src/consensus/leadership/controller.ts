@@ -1,4 +1,4 @@
-import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
+import { SwarmError, errorMessage, isSwarmError, type Clock, type Timers } from '@skep/kernel';
 import type { ControllerFailure } from '@skep/model';
 
 import type { LeaderDuty } from './leadership.ts';
@@ -17,6 +17,8 @@ export interface LoopLog {
 export interface Controller {
   /** Runs one pass. Returns the delay until the next one, or undefined to wait for {@link Term.wake}. */
   reconcile(): number | undefined | Promise<number | undefined>;
+  /** The delay after a pass that threw. Passes that keep throwing become a finding. */
+  readonly retryMs?: number;
   /** Releases subscriptions when the term ends. A pass may still be running. */
   stop?(): void;
 }
@@ -35,8 +37,9 @@ export interface ControllerPorts {
   readonly log: LoopLog;
 }
 
-/** The delay after a pass that threw. */
 const RETRY_MS = 1_000;
+/** Errors that are normal during a failover. */
+const TRANSIENT_CODES: ReadonlySet<string> = new Set(['unavailable', 'not_leader', 'deadline_exceeded']);
 
 /** Runs a {@link Controller} as a duty: a new instance per term, a first pass at once, and one pass at a time. */
 export class ControllerLoop<C extends Controller> implements LeaderDuty {
@@ -126,12 +129,14 @@ class RunningTerm<C extends Controller> implements Term {
       this.failure = undefined;
       return delayMs;
     } catch (error) {
-      const { sinceMs = this.#ports.clock.nowMs() } = this.failure ?? {};
-      this.failure = { name: this.controller.constructor.name, error: errorMessage(error), sinceMs };
-      if (!this.signal.aborted) {
-        this.#ports.log.warn({ reason: errorMessage(error) }, 'controller pass failed; retrying');
-      }
-      return RETRY_MS;
+      const reason = errorMessage(error);
+      const isTransient = this.signal.aborted || (isSwarmError(error) && TRANSIENT_CODES.has(error.code));
+      const { name } = this.controller.constructor;
+      // An outage causes one warning.
+      const level = isTransient || reason === this.failure?.error ? 'debug' : 'warn';
+      this.#ports.log[level]({ controller: name, reason }, 'controller pass failed; retrying');
+      this.failure = { name, error: reason, sinceMs: this.failure?.sinceMs ?? this.#ports.clock.nowMs() };
+      return this.controller.retryMs ?? RETRY_MS;
     }
   }
 }

@@ -85,6 +85,10 @@ export class ClusterBackups implements LeaderDuty {
     this.#syncLoop();
   }
 
+  get failure(): BackupLoop['failure'] {
+    return this.#loop.failure;
+  }
+
   readonly startJob: BackupLoop['startJob'] = (request) => this.#loop.startJob(request);
   readonly job: BackupLoop['job'] = (id) => this.#loop.job(id);
   readonly remove: BackupLoop['remove'] = (name, options) => this.#loop.remove(name, options);

@@ -43,6 +43,7 @@ export interface ArchiverPorts extends Pick<ControllerPorts, 'clock' | 'timers'>
 
 /** Rolls completed hours up into the archive, and enforces the retention in memory and there. It runs on every manager. */
 export class UsageArchiver implements Controller {
+  readonly retryMs = 10_000;
   readonly #ports: ArchiverPorts;
   readonly #replica: UsageReplica;
 

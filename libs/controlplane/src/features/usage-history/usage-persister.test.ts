@@ -140,13 +140,12 @@ test('removes the temporary file of an interrupted write', async () => {
   expect(paths()).toEqual([]);
 });
 
-test('backs off after a failed write, and then saves the entire history', async () => {
-  const { replica, persister, log, run } = await start();
+test('saves the entire history after a failed write', async () => {
+  const { replica, persister, run } = await start();
   await run(1);
   rmSync(directory, { recursive: true });
   sample(replica, 1);
-  expect(await persister.reconcile()).toBe(5 * MINUTE);
-  expect(log.warn).toHaveBeenCalledOnce();
+  await expect(persister.reconcile()).rejects.toThrow('ENOENT');
   await run(1);
   expect(minutesOf((await start()).replica)).toBe('111');
 });

@@ -33,6 +33,7 @@ interface Saved {
  * so any subset of the files is a valid history.
  */
 export class UsagePersister implements Controller {
+  readonly retryMs = RETRY_MS;
   readonly #ports: ControllerPorts;
   readonly #replica: UsageReplica;
   readonly #directory: string;
@@ -47,19 +48,13 @@ export class UsagePersister implements Controller {
   }
 
   async reconcile(): Promise<number> {
-    try {
-      this.#sequence ??= await this.#load();
-      const { untilMs } = this.#replica.position;
-      if (untilMs > 0 && untilMs !== this.#saved?.untilMs) {
-        this.#sequence += 1;
-        await this.#save(`${String(this.#sequence).padStart(12, '0')}.usage`, untilMs);
-      }
-      return SAVE_INTERVAL_MS;
-    } catch (error) {
-      const fields = { err: errorMessage(error), directory: this.#directory };
-      this.#ports.log.warn(fields, 'failed to store the usage history on disk; retrying in 5 minutes');
-      return RETRY_MS;
+    this.#sequence ??= await this.#load();
+    const { untilMs } = this.#replica.position;
+    if (untilMs > 0 && untilMs !== this.#saved?.untilMs) {
+      this.#sequence += 1;
+      await this.#save(`${String(this.#sequence).padStart(12, '0')}.usage`, untilMs);
     }
+    return SAVE_INTERVAL_MS;
   }
 
   /** Merges all files, oldest first. Returns the number of the newest. */

@@ -25,6 +25,7 @@ export interface UsageLeaderClient {
  * restart has less history than its followers, and they backfill it.
  */
 export class UsageReplicator implements Controller {
+  readonly retryMs = 10_000;
   readonly #client: UsageLeaderClient;
   readonly #replica: UsageReplica;
   readonly #signal: AbortSignal;

@@ -19,6 +19,7 @@ export interface SamplerPorts extends ControllerPorts, ReadsState, ReadsUsage {}
 
 /** Writes the latest reports of the nodes into the history. It runs on the leader, which alone receives them. */
 export class UsageSampler implements Controller {
+  readonly retryMs = 10_000;
   readonly #ports: SamplerPorts;
   readonly #replica: UsageReplica;
   readonly #signal: AbortSignal;
