@@ -8,7 +8,7 @@ import { endpointTable } from './apps/console/tools/endpoint-table.ts';
 const ISOLATED = [
   'agent/src/engine/container/logs/{log-limits,log-store,drivers/log-forwarder}.test.ts',
   'agent/src/network/{encryption/network-encryption,reconciler/{kernel-reconciler,nft-tables}}.test.ts',
-  'apps/cli/src/commands/{why/why,engine/image-push}.test.ts',
+  'apps/cli/src/commands/{findings,engine/image-push}.test.ts',
   'apps/cli/src/migrate/apply/apply.test.ts',
   'apps/console/logs/logs.worker.test.ts',
   'apps/console/ui/format/wall-time.test.ts',

@@ -186,7 +186,7 @@ describe.each(RELEASES)('data stored by $version', (release) => {
     }, EVENTUALLY);
     if (release.storeLevel < 7) {
       expect(await doctor()).toContain('db: compress is ignored');
-      expect(await doctor()).toMatch(/\bdb\b.*--volume-failover=false/);
+      expect(await doctor()).toMatch(/\bdb\b[^\n]* would start.*--volume-failover=false/s);
       await fixture.swarmOk('h1', 'update', '--volume-failover=false');
     }
     expect(await doctor()).not.toContain('--volume-failover');

@@ -96,7 +96,7 @@ test('a state from before the moves waits for the node with the newest copy', as
 test('a disk that is not mounted holds the task until it is back', async () => {
   await fixture.lab.start('h3');
   await waitForOutput(/on h3 had data, but its directory or disk is missing/, 'why', 'shop_db');
-  expect((await fixture.swarm('h1', 'doctor')).stdout).toContain('mount its disk');
+  expect((await fixture.swarm('h1', 'doctor')).stdout).toContain('Mount its disk');
   await mountDisk('h3');
   await expectData('moved', 'h3');
 });

@@ -47,7 +47,7 @@ test('every command shows the result of each commit, without the history databas
   await expectFailedSync(/deployment \w+: failed/);
   await expectFailedSync(/deployment \w+: failed: shop_migrate/);
   expect(await swarm('deployment logs shop')).toMatch(/^==> migration: failed.*\| no such column/s);
-  expect(await swarm('stack ls')).toMatch(/^shop .* failed$/m);
+  expect(await swarm('stack ls')).toMatch(/^shop .* failed +\S/m);
 
   const image = `${fixture.report.registry}/shop/late:1`;
   git.commit(compose('true', { image }), 'Early');
@@ -63,7 +63,7 @@ test('every command shows the result of each commit, without the history databas
   git.commit(compose('true', { pre_start: steps }, { failure_action: 'rollback' }), 'Hook');
   await expectFailedSync(/deployment \w+: (failed|rolled back)/);
   await expect.poll(() => swarm('stack history shop'), WAIT).toMatch(/ live .*\n.* rolled back .*Hook/);
-  expect(await swarm('stack ls')).toMatch(/^shop .* rolled back$/m);
+  expect(await swarm('stack ls')).toMatch(/^shop .* rolled back +\S/m);
   expect(await swarm('deployment logs --phase migration shop')).toContain('table is locked');
 
   await fixture.dockerOk('h1', 'service update -d --update-failure-action rollback --args false shop_web');

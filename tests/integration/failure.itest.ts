@@ -240,10 +240,10 @@ test('a node with a full disk reports it, gets no tasks, allows removals and rec
       fill,
     );
     await waitForWhy('h4', /The disk of h4 \(.*\) is (?:99|100)% full/);
-    expect(await fixture.swarmOk('h1', 'node ls')).toMatch(/h4 +ready .* diskPressure$/m);
+    expect(await fixture.swarmOk('h1', 'node ls')).toMatch(/h4 +ready .* diskPressure +The disk/m);
     const { stdout: onWorker } = await fixture.swarm('h4', 'doctor');
     expect(onWorker.match(/^BAD .*/gm)).toEqual([expect.stringContaining('this host: The disk of h4')]);
-    expect(onWorker).toContain('hint cluster: not checked');
+    expect(onWorker).toContain('???  cluster: Not checked');
     // Changes the assignments and the network state that h4 stores.
     await fixture.dockerOk('h1', ...sleeper('beside', 3, '--network', 'full'));
     expect(await fixture.dockerOk('h1', 'service ps beside --format {{.Node}}')).not.toContain('h4');

@@ -68,7 +68,7 @@ test('a restored cluster suspends its services and backups until the volumes are
       interval: 500,
     })
     .toContain('swarm recover');
-  expect((await fixture.swarm('h1', 'doctor')).stdout).toContain('scheduled backups are suspended');
+  expect((await fixture.swarm('h1', 'doctor')).stdout).toContain('Scheduled backups are paused');
   expect(await fixture.dockerOk('h2', 'volume', 'ls', '--quiet')).toBe('');
 });
 
@@ -78,7 +78,7 @@ test('one command restores the image and the volume, and backups resume', async 
     'built\norders',
   );
   expect(await fixture.swarmOk('h1', 'backup', 'run')).toContain('h2/shop_data');
-  expect((await fixture.swarm('h1', 'doctor')).stdout).not.toContain('suspended');
+  expect((await fixture.swarm('h1', 'doctor')).stdout).not.toContain('backups are paused');
 });
 
 test('the endpoint of 0.2.0 restores a volume', async () => {

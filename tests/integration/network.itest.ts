@@ -448,7 +448,7 @@ describe('underlay failures', () => {
         'h3 (10.88.0.3) receives no overlay traffic from h1 (10.88.0.1) on UDP port 4789',
       );
       expect(text).toContain('h3 (10.88.0.3) receives only small overlay packets from h2 (10.88.0.2)');
-      expect(text).toContain('BAD  data path: probes to h3 are lost');
+      expect(text).toContain('BAD  data path: h3 ');
       expect(await fixture.swarmOk('h1', 'why', 'h1')).toContain('receives no overlay traffic from h1');
     } finally {
       await shell('h3', 'nft delete table ip underlay');

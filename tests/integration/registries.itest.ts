@@ -148,9 +148,11 @@ test('a credential helper on the manager provides the credentials and runs unpri
 test('doctor reports a manager that lacks the program of the DNS provider', async () => {
   const doctor = async (): Promise<string> => (await fixture.swarm('h1', 'doctor')).stdout;
   await fixture.swarmOk('h1', 'certificate', 'settings', '--dns-hook', 'lab');
-  expect(await doctor()).toContain('BAD  DNS provider: skep-dns-lab is not installed on h1;');
+  await expect
+    .poll(doctor, { timeout: 30_000 })
+    .toContain('BAD  DNS provider: skep-dns-lab is not installed on h1;');
   writeFileSync(join(folder, 'skep-dns-lab'), '#!/bin/sh\n', { mode: 0o755 });
-  expect(await doctor()).toContain('skep-dns-lab is installed on all managers');
+  await expect.poll(doctor, { timeout: 30_000 }).toContain('ok   DNS provider:');
   await fixture.swarmOk('h1', 'certificate', 'settings', '--reset', 'dns-provider');
 });
 

@@ -53,7 +53,7 @@ describe.concurrent('waiting for convergence', () => {
     const updated = await swarm('service', 'update', '--args', 'sh -c "exit 7"', 'back');
     expect(updated, updated.stderr).toMatchObject({ exitCode: 6 });
     expect(lastLine(updated)).toMatch(
-      /^error: service back: The last update was rolled back\. back\.1: The container exited with code 7/,
+      /^error: service back: The last update was rolled back\. .*exited with code 7/,
     );
     expect(
       await swarmOk('service', 'inspect', '--format', '{{.Spec.Task.Container.Args}}', 'back'),
@@ -80,7 +80,7 @@ describe.concurrent('waiting for convergence', () => {
       `echo tired of ${name}; exit ${String(code)}`,
     );
     expect(created, created.stderr).toMatchObject({ exitCode: 6 });
-    const loop = new RegExp(`${name}\\.1: Exited \\d+ times since .*with code ${String(code)}`);
+    const loop = new RegExp(`${name}\\b.* Exited \\d+ times since .*with code ${String(code)}`);
     expect(lastLine(created)).toMatch(loop);
     expect(created.stderr).toContain(`  tired of ${name}\n`);
     const [tasks, services, doctor] = await Promise.all([

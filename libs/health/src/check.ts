@@ -25,6 +25,13 @@ export interface Usage {
   route(routeId: string): RouteOutcome | undefined;
 }
 
+interface DnsProgramProbe {
+  readonly program?: { readonly names: readonly string[]; readonly remedy: string } | undefined;
+  readonly managers: readonly { nodeId: string; node: string; isInstalled: boolean }[];
+  /** The managers that did not respond. */
+  readonly missing: readonly { nodeId: string; node: string; reason: string }[];
+}
+
 /** What a manager knows in addition to the store. Only the leader knows all of it. */
 export interface Observations {
   readonly isLeader: boolean;
@@ -34,6 +41,11 @@ export interface Observations {
   readonly usage: Usage;
   readonly autoscalers?: readonly AutoscaleStatus[];
   readonly managers?: readonly ManagerReport[];
+  readonly dnsProgram?: DnsProgramProbe | undefined;
+  /** The results of TLS handshakes with the Docker API of each manager. */
+  readonly dockerEndpoints?:
+    | readonly { readonly node: string; readonly error?: string | undefined }[]
+    | undefined;
   /** Returns why the last delivery to a notification channel failed. */
   readonly deliveryErrorOf?: (channel: string) => string | undefined;
 }

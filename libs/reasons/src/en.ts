@@ -426,8 +426,6 @@ export const en = {
     colon: ': ',
     noFailure: 'No failure found.',
     notRunning: 'No failure found, but not running normally (state: {state}).',
-    uncheckedDataPath:
-      'Not checked: the overlay data path of {nodes} (older version, no probe result yet, or no peer to probe it).',
     uncheckedQuorum: 'Not checked: the managers have no quorum, so this information may be outdated.',
     noIssues: 'No issues found.',
     since: 'Since',

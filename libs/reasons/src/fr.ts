@@ -436,8 +436,6 @@ export const fr: Texts = {
     colon: ' : ',
     noFailure: 'Aucune panne détectée.',
     notRunning: 'Aucune panne détectée, mais l’état n’est pas nominal ({state}).',
-    uncheckedDataPath:
-      'Non vérifié : le chemin de données overlay de {nodes} (version antérieure, sonde sans résultat ou sans pair).',
     uncheckedQuorum:
       'Non vérifié : les managers n’ont pas de quorum, ces informations peuvent être périmées.',
     noIssues: 'Aucun problème détecté.',

@@ -68,7 +68,6 @@ export {
   formatAutoscaleValue,
   isAutoscaleProblem,
 } from './autoscale.ts';
-export { imageWatchReasons } from './image-watch.ts';
 export { formatNames, formatNodeNames } from './name-lists.ts';
 export { principalName } from './principal-name.ts';
 export { portConflictReasons } from './port-conflicts.ts';

@@ -1,6 +1,14 @@
 /** Texts about the setup of hosts, networks, volumes and cluster settings. */
 export const setupEn = {
   problems: {
+    'cluster.caRotating': 'A CA rotation is in progress.',
+    'unchecked.probe': 'The leader has no recent result from the managers.',
+    'unchecked.remote': 'Not checked, because the CLI is connected to {url}.',
+    'unchecked.worker': 'Not checked on a worker.',
+    'unchecked.request': 'The check could not run: {error}',
+    'unchecked.version':
+      'Managers before 0.4.0 report only Raft, nodes and services. The rest is not checked.',
+    'manager.advice': 'The managers need attention: {advice}.',
     'host.inactive': 'This host is not part of a cluster.',
     'host.locked': 'This manager is locked.',
     'host.notActive': 'This host is not active. Its state is {state}.',
@@ -53,6 +61,13 @@ export const setupEn = {
     'dockerApi.unreachable': 'The leader cannot connect to the Docker API of {node}: {cause}',
   },
   next: {
+    'cluster.caRotating': 'Follow it with “swarm ca --status”.',
+    'unchecked.probe': 'Check again in a few seconds.',
+    'unchecked.remote': 'To check a host, run “swarm doctor” on it.',
+    'unchecked.worker': 'Run “swarm doctor” on a manager.',
+    'unchecked.request': 'Fix the cause, or run “swarm doctor” on another manager.',
+    'unchecked.version': 'Upgrade the managers, or use the CLI of their version.',
+    'manager.advice': 'Check the managers with “swarm node ls”.',
     'host.inactive': 'Create a cluster with “swarm init”, or join one with “swarm join”.',
     'host.locked': 'Enter the unlock key.',
     'host.notActive': 'Check the log of swarmd.',

@@ -66,7 +66,7 @@ describe.each([true, false])(
 
     test('doctor lists the open ports, and reports plain text', async () => {
       const { stdout } = await fixture.swarm('h1', 'doctor');
-      expect(stdout).toMatch(/public address of h1[^]*443\/tcp +domains\s+8080\/tcp +service web/);
+      expect(stdout).toMatch(/faces the internet on h1[^]*443\/tcp \(proxy\), 8080\/tcp \(web\)/);
       expect(stdout.includes('in plain text: ingress')).toBe(!isEncrypted);
     });
   },

@@ -1,7 +1,8 @@
 import type { DomainView } from '@skep/contract';
 
-import { note, noteWarnings, printList, type ListOptions } from '../terminal/output.ts';
+import { note, noteWarnings, type ListOptions } from '../terminal/output.ts';
 import type { Command } from './command.ts';
+import { printListWithNotes } from './list-notes.ts';
 
 function targetOf({ redirectTo, route, service }: DomainView): string {
   if (redirectTo !== undefined) {
@@ -24,8 +25,11 @@ export function registerDomain(program: Command): void {
       );
       const service = services.map(({ id }) => id);
       const { items } = await client.call('listDomains', { query: { service } });
-      printList<DomainView>(
+      await printListWithNotes<DomainView>(
+        client,
         {
+          kind: 'domain',
+          key: ({ domain }) => domain,
           items,
           header: ['DOMAIN', 'TARGET', 'PROTOCOL', 'TASKS', 'URL', 'PROBLEMS'],
           row: (item) => [

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 
 import { WIREGUARD_LABEL, WIREGUARD_PROBLEM_LABEL, type Node } from '@skep/model';
 
-import { encryptionFindings } from './doctor/encryption.ts';
 import { rotationProgress } from './network-keys.ts';
 
 const node = (hostname: string, state: string, labels: Record<string, string>): Node =>
@@ -19,17 +18,4 @@ test.each([
   [3, { isDone: false, text: 'New keys: 0 of 2 nodes; waiting for h1' }],
 ])('a rotation to generation %i waits only for connected nodes with a key', (generation, progress) => {
   expect(rotationProgress(NODES, generation)).toMatchObject(progress);
-});
-
-test('doctor names the nodes that cannot encrypt, and the networks that the default does not cover', () => {
-  const networks = [{ spec: { name: 'ingress' } }, { spec: { name: 'db', driverOpts: { encrypted: '' } } }];
-  expect(encryptionFindings({ encryptNetworks: true }, networks, NODES)).toEqual([
-    { isOk: true, text: 'encryption: WireGuard is available on h1' },
-    { isOk: false, text: 'encryption: h3 cannot join encrypted networks: wg is not installed' },
-    {
-      isOk: true,
-      isHint: true,
-      text: 'encryption: these networks are not encrypted: ingress; recreate them to encrypt them',
-    },
-  ]);
 });

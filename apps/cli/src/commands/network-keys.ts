@@ -1,10 +1,10 @@
 import { wireGuardIdentityOf, type Node } from '@skep/model';
+import { formatNodeNames } from '@skep/reasons';
 
 import { print } from '../terminal/output.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
 import { pollUntilDone } from '../wait/poll.ts';
 import type { Command } from './command.ts';
-import { formatNodeNames } from './doctor/network.ts';
 
 /** A node waits up to 3 minutes for a peer that has just gone off. */
 const WAIT_MS = 300_000;

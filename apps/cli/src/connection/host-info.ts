@@ -1,22 +1,12 @@
-import type { ObservedCondition } from '@skep/model';
+import type { HostState } from '@skep/health/host';
 
 import type { Connection } from './connection.ts';
 
 /** The host status from swarmd. Most fields are empty outside a cluster. */
-export interface HostInfo {
+export interface HostInfo extends HostState {
   readonly version?: string;
-  readonly hostname?: string;
-  readonly state?: string;
   readonly role?: string;
-  readonly nodeId?: string;
   readonly nodeAddr?: string;
-  readonly error?: string;
-  readonly conditions?: readonly ObservedCondition[];
-  /** Whether the node has a session with the leader. Older versions do not report this and `networkProblems`. */
-  readonly isConnected?: boolean;
-  readonly certificateProblem?: string;
-  readonly networkProblems?: readonly string[];
-  readonly managers?: readonly { readonly nodeId: string; readonly addr: string }[];
   /** The ports for cluster traffic. Absent outside a cluster, and in older versions. */
   readonly ports?: { readonly manager: number; readonly dataPath: number; readonly image: number };
   /** The host permissions of deployers, from a manager. Null if they were never restricted. */

@@ -1,4 +1,4 @@
-import type { NodeView } from '@skep/contract';
+import { LINEARIZABLE, type NodeView } from '@skep/contract';
 import { pollUntil } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
@@ -149,7 +149,8 @@ async function drainAndDemote(
   if (!isForced && node.status.state !== 'down') {
     report('draining the node');
     const what = node.description?.hostname ?? node.id;
-    const tasks = async () => (await client.call('listTasks', { query: { node: [node.id] } })).items;
+    const tasks = async () =>
+      (await client.call('listTasks', { query: { node: [node.id] }, headers: LINEARIZABLE })).items;
     await waitForTasksToStop(connection, { subject: what, tasks }, {});
   }
   if (node.manager !== undefined || node.spec.role === 'manager') {

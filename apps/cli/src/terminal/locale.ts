@@ -10,6 +10,11 @@ export function terminalLanguage(environment: Environment = process.env): Langua
   return languageOfEnvironment(environment);
 }
 
+/** Requests the manager's explanations in the user's language. */
+export function languageHeader(): Record<string, string> {
+  return { 'accept-language': terminalLanguage() };
+}
+
 /** Returns the user's locale for diagnostics. Times are local, and include the date when older than a day. */
 export function terminalReader(nowMs: number, environment: Environment = process.env): Reader {
   const language = terminalLanguage(environment);

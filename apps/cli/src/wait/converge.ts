@@ -2,10 +2,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { LINEARIZABLE } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
-import { blockingPreStart, type Node } from '@skep/model';
+import { blockingPreStart, isTerminalState, type Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { terminalReader } from '../terminal/locale.ts';
+import { languageHeader, terminalReader } from '../terminal/locale.ts';
 import { note } from '../terminal/output.ts';
 import { ProgressLine } from '../terminal/progress-line.ts';
 import { formatSchedule } from '../terminal/schedule-text.ts';
@@ -20,7 +20,7 @@ import { WaitDeadline } from './deadline.ts';
 import { lastLogLines, lastStepLines } from './last-lines.ts';
 import { failedDependency, partialRollback, type Observed } from './outcome.ts';
 import { unfinishedStepOf, withPreStart } from './pre-start.ts';
-import { formatProblem, type MessageContext } from './slot-problems.ts';
+import { describeTask } from './slot-problems.ts';
 import { volumeWaitOf } from './volume-wait.ts';
 
 export const POLL_MS = 250;
@@ -118,8 +118,6 @@ class ServiceWaiter {
   #observed: Observed | undefined;
   #status: Convergence | undefined;
   #lastResponseMs = performance.now();
-  /** Fetched once, for the node names in messages. */
-  #nodes: readonly Node[] | undefined;
 
   constructor(
     connection: Connection,
@@ -147,10 +145,7 @@ class ServiceWaiter {
       return [];
     }
     await this.#showLastLines(convergence);
-    const cause =
-      convergence.problem === undefined
-        ? convergence.blocked
-        : formatProblem(convergence.problem, this.#messageContext());
+    const cause = convergence.task === undefined ? convergence.blocked : this.#causeOf(convergence.task);
     return [
       `service ${this.name}: not finished: ${convergence.text}${cause === undefined ? '' : `  (${cause})`}`,
     ];
@@ -203,9 +198,8 @@ class ServiceWaiter {
     nowMs: number,
   ): Promise<'waiting' | Failure> {
     const { name, mode } = this.#target.spec;
-    const taskProblem = convergence.state === 'waiting' ? convergence.problem : undefined;
-    const problem = volume === undefined ? taskProblem : ({ kind: 'waits', task: volume.task } as const);
-    const cause = problem === undefined ? '' : formatProblem(problem, this.#messageContext());
+    const task = volume?.task ?? (convergence.state === 'waiting' ? convergence.task : undefined);
+    const cause = task === undefined ? '' : this.#causeOf(task);
     const reason = cause === '' ? '' : `  (${cause})`;
     this.#line.show(`${name}: ${convergence.text}${reason}`, name);
     const blocked = convergence.state === 'waiting' ? convergence.blocked : undefined;
@@ -215,12 +209,8 @@ class ServiceWaiter {
         : blockedFailure(name, blocked);
     }
     const isBusy =
-      volume !== undefined || this.#isRunningSteps() || (mode.type.endsWith('-job') && problem === undefined);
-    const expiry = this.#deadline.check(
-      convergence.text,
-      { hasReason: problem !== undefined, isBusy },
-      nowMs,
-    );
+      volume !== undefined || this.#isRunningSteps() || (mode.type.endsWith('-job') && task === undefined);
+    const expiry = this.#deadline.check(convergence.text, { hasReason: task !== undefined, isBusy }, nowMs);
     if (expiry === undefined) {
       return 'waiting';
     }
@@ -238,8 +228,8 @@ class ServiceWaiter {
     if (stepId !== undefined) {
       return lastStepLines(this.#connection, stepId);
     }
-    const problem = convergence.state === 'converged' ? undefined : convergence.problem;
-    return problem === undefined ? [] : lastLogLines(this.#connection, problem.task);
+    const task = convergence.state === 'converged' ? undefined : convergence.task;
+    return task === undefined ? [] : lastLogLines(this.#connection, task);
   }
 
   #staysBlocked(isBlocked: boolean, nowMs: number): boolean {
@@ -265,31 +255,27 @@ class ServiceWaiter {
   async #fetchSnapshot(): Promise<ServiceSnapshot> {
     const { client } = this.#connection;
     const { id } = this.#target;
-    const [view, tasks] = await Promise.all([
-      client.call('getService', { params: { service: id }, headers: LINEARIZABLE }),
-      client.call('listTasks', { query: { service: [id], limit: 10_000 }, headers: LINEARIZABLE }),
+    // A manager without a leader rejects linearizable reads, so frozen data never counts as converged.
+    const headers = { ...LINEARIZABLE, ...languageHeader() };
+    const [view, { items: tasks }] = await Promise.all([
+      client.call('getService', { params: { service: id }, headers }),
+      client.call('listTasks', { query: { service: [id] }, headers }),
     ]);
-    const isStopping = tasks.items.some(
+    const isStopping = tasks.some(
       ({ status, desiredState }) => status.state === 'running' && desiredState !== 'running',
     );
-    const nodes = isStopping ? await client.call('listNodes', { query: { state: 'down' } }) : { items: [] };
-    const downNodeIds = new Set(nodes.items.map((node) => node.id));
-    this.#nodes ??= await client.call('listNodes', {}).then(
-      ({ items }) => items,
-      () => undefined,
-    );
-    return {
-      view,
-      tasks: tasks.items,
-      downNodeIds,
-      nowMs: Date.now(),
-      context: this.#messageContext(),
-    };
+    const down = isStopping
+      ? (await client.call('listNodes', { query: { state: 'down' }, headers })).items
+      : [];
+    const nowMs = Date.now();
+    const downNodeIds = new Set(down.map((node) => node.id));
+    return { view, tasks, downNodeIds, nowMs, reader: terminalReader(nowMs) };
   }
 
-  #messageContext(): MessageContext {
-    const nodeOf = (id: string): Node | undefined => this.#nodes?.find((node) => node.id === id);
-    return { reader: terminalReader(Date.now()), nodeOf };
+  /** The service explains failed attempts, including their count. A task explains why it waits. */
+  #causeOf(task: Task): string {
+    const why = isTerminalState(task.status.state) ? this.#observed?.view.why : undefined;
+    return why?.headline ?? describeTask(task);
   }
 
   /** Prints the last log lines of the failing task, which often contain the only explanation. */
@@ -297,7 +283,7 @@ class ServiceWaiter {
     const lines = await this.#lastLines(convergence);
     if (lines.length > 0) {
       this.#line.clear();
-      note(`${this.#target.spec.name}: ${this.#messageContext().reader.texts.labels.lines}`);
+      note(`${this.#target.spec.name}: ${terminalReader(Date.now()).texts.labels.lines}`);
       lines.forEach((text) => note(`  ${text}`));
     }
   }

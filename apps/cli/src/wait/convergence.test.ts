@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import type { ServiceView } from '@skep/contract';
 import type { ServiceMode, Task, UpdateStatus } from '@skep/model';
+import { explainReason, serviceProblem, summarise, taskFacts } from '@skep/reasons';
 
 import { terminalReader } from '../terminal/locale.ts';
 import { evaluateConvergence, type Convergence } from './convergence.ts';
@@ -50,15 +51,18 @@ const updateStatusOf = (state: UpdateStatus['state'], message = ''): UpdateStatu
   message,
 });
 
-const context = { reader: terminalReader(NOW, { TZ: 'UTC' }) };
+const reader = terminalReader(NOW, { TZ: 'UTC' });
+const nodeOf = () => undefined;
 
+/** Adds `why` to the service, as a manager does. */
 function evaluate(view: ServiceView, tasks: readonly Task[] = [], target = aService()): Convergence {
+  const problem = serviceProblem(view, summarise(view, tasks.map(taskFacts), nodeOf, NOW), nodeOf);
   return evaluateConvergence(target, {
-    view,
+    view: { why: problem && explainReason(problem, reader), ...view },
     tasks,
     downNodeIds: new Set(['away']),
     nowMs: NOW,
-    context,
+    reader,
   });
 }
 
@@ -88,14 +92,20 @@ describe('convergence', () => {
     expect(evaluate(rolledBack, [failed])).toMatchObject({
       state: 'failed',
       code: 'failed_precondition',
-      reason: expect.stringMatching(/rolled back\. web\.1: The container exited with code 3\.$/) as string,
+      reason: expect.stringMatching(/rolled back\. Down, .* The container exited with code 3\.$/) as string,
     });
     const rollingBack = aService({ specVersion: 6, updateStatus: updateStatusOf('rollback_started') });
     expect(evaluate(rollingBack, [failed]).state).toBe('waiting');
     const paused = aService({ updateStatus: updateStatusOf('paused', 'update paused') });
     expect(evaluate(paused, [failed])).toMatchObject({
-      reason: expect.stringMatching(/^Update paused\. web\.1: /) as string,
+      reason: expect.stringMatching(/^Update paused\. The container exited with code 3/) as string,
     });
+  });
+
+  test("shows the manager's explanation unchanged", () => {
+    const why = { code: 'service.paused', headline: 'A cause from a later version.', next: '' };
+    const view = aService({ updateStatus: updateStatusOf('paused'), why });
+    expect(evaluate(view, [aTask('failed', ended(3))])).toHaveProperty('reason', why.headline);
   });
 
   test('is reached after a requested rollback has completed', () => {
@@ -130,10 +140,13 @@ describe('convergence', () => {
     });
     const paused = aService({ updateStatus: updateStatusOf('paused') });
     expect([evaluate(aService(), [rejected, retry]), evaluate(paused, [rejected])]).toMatchObject([
-      { state: 'failed', reason: 'web.1: Image web:typo was not found in docker.io.' },
       {
         state: 'failed',
-        reason: 'Update paused. web.1: Image web:typo was not found in docker.io. Down, 0 of 1 running.',
+        reason: 'Image pull failed, 0 of 1 running. Image web:typo was not found in docker.io.',
+      },
+      {
+        state: 'failed',
+        reason: 'Update paused. Image web:typo was not found in docker.io. Down, 0 of 1 running.',
       },
     ]);
   });
@@ -153,11 +166,11 @@ describe('convergence', () => {
     const last = ended(1);
     const exhausted = aTask('failed', { ...last, status: { ...last.status!, reason } });
     expect(evaluate(aService(), [exhausted])).toMatchObject({
-      reason: 'web.1: Gave up after 2 attempts. The container exited with code 1.',
+      reason: 'Down, 0 of 1 running. Gave up after 2 attempts. The container exited with code 1.',
     });
     expect(evaluate(aService(), [aTask('complete', ended(0))])).toMatchObject({
       reason: expect.stringMatching(
-        /^web\.1: Not restarted because of the restart policy \(any\)\. .*exited with code 0/,
+        /^Not restarted because of the restart policy \(any\)\. .*exited with code 0/,
       ) as string,
     });
     const next = aTask('pending', { id: 't2', createdAtMs: 5 });
@@ -175,10 +188,12 @@ describe('convergence', () => {
   test('fails in a crash loop, even with exit code 0', () => {
     const loop = (count: number): Task =>
       aTask('pending', { loop: { count, sinceMs: NOW - 20_000, lastMs: NOW - 1000, exitCode: 0 } });
-    expect(evaluate(aService(), [loop(3)])).toMatchObject({ state: 'waiting', problem: { kind: 'loops' } });
+    expect(evaluate(aService(), [loop(3)])).toMatchObject({ state: 'waiting', task: { id: 't1' } });
     expect(evaluate(aService(), [loop(5)])).toMatchObject({
       state: 'failed',
-      reason: expect.stringMatching(/^web\.1: Exited 5 times since .*, most recently with code 0/) as string,
+      reason: expect.stringMatching(
+        /^Crash loop, .* Exited 5 times since .*, most recently with code 0/,
+      ) as string,
     });
   });
 

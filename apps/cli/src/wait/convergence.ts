@@ -1,30 +1,32 @@
 import type { ServiceView } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { ErrorCode } from '@skep/kernel';
-import { CRASH_LOOP_COUNT_FAILED, isUpdating, isRunSkipped, type Task } from '@skep/model';
 import {
-  dependencyReason,
+  CRASH_LOOP_COUNT_FAILED,
+  effectiveRestartPolicy,
+  isUpdating,
+  isRunSkipped,
+  type Task,
+} from '@skep/model';
+import {
+  explainReason,
   isOfCurrentRun,
   mayComplete,
   pausedBy,
   recordedCause,
-  rolloutNotes,
   rolloutState,
-  summarise,
-  taskFacts,
-  explainReason,
+  type Reader,
 } from '@skep/reasons';
 
 import { formatStopped } from '../terminal/stopped-text.ts';
 import {
+  describeTask,
   findUpdateFailure,
   findExhaustedSlots,
   findCrashLoops,
   groupBySlot,
-  findFirstProblem,
-  formatProblem,
-  type MessageContext,
-  type SlotProblem,
+  findStalledTask,
+  type SlotLoop,
 } from './slot-problems.ts';
 
 /** The service as the change returned it, which is the state to wait for. */
@@ -40,16 +42,16 @@ export interface ServiceSnapshot {
   /** Nodes that are down, whose task status may be stale. */
   readonly downNodeIds: ReadonlySet<string>;
   readonly nowMs: number;
-  readonly context: MessageContext;
+  readonly reader: Reader;
 }
 
-/** The convergence state of a service. `text` is its progress in one line. */
+/** The convergence state of a service. `text` is its progress in one line, and `task` holds it up. */
 export type Convergence =
   /** `blocked` describes a failed dependency. */
   | {
       readonly state: 'waiting';
       readonly text: string;
-      readonly problem?: SlotProblem;
+      readonly task?: Task;
       readonly blocked?: string;
     }
   /** `hasCrashed` marks a recent crash loop, after which the service must be stable for longer. */
@@ -59,7 +61,7 @@ export type Convergence =
       readonly text: string;
       readonly code: ErrorCode;
       readonly reason: string;
-      readonly problem?: SlotProblem;
+      readonly task?: Task;
     };
 
 export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnapshot): Convergence {
@@ -67,94 +69,76 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
     ...observed,
     tasks: observed.tasks.filter((task) => isOfCurrentRun(observed.view, task)),
   };
-  const { view, tasks, nowMs, context } = snapshot;
+  const { view, tasks, nowMs } = snapshot;
   const text = formatProgress(view) + formatPreparing(snapshot);
-  const fail = (code: ErrorCode, reason: string, problem?: SlotProblem): Convergence =>
-    defined({
-      state: 'failed',
-      text,
-      code,
-      reason,
-      problem,
-    });
+  const fail = (code: ErrorCode, reason: string, task?: Task): Convergence =>
+    defined({ state: 'failed', text, code, reason, task });
   if (view.pendingDelete === true) {
     return fail('not_found', 'removed while waiting');
   }
   if (view.stopped !== undefined) {
     return fail('failed_precondition', formatStopped(view));
   }
-  const problem = findCrashLoops(tasks, nowMs)[0] ?? findFirstProblem(tasks);
-  const cause = findUpdateFailure(tasks, target.specVersion) ?? problem;
-  const changed = evaluateUpdate(target, snapshot, cause);
+  const [looping] = findCrashLoops(tasks, nowMs);
+  const task = looping?.task ?? findStalledTask(tasks);
+  const cause = findUpdateFailure(tasks, target.specVersion) ?? task;
+  const changed = evaluateUpdate(target, snapshot);
   if (changed !== undefined) {
     return changed === 'waiting' ? waiting(text, cause) : fail(changed.code, changed.reason, cause);
   }
-  const dependency = dependencyReason(view);
-  if (dependency !== undefined) {
-    const { headline } = explainReason(dependency, context.reader);
-    return dependency.cause === undefined
-      ? waiting(`${text}  (${headline})`, problem)
-      : { state: 'waiting', text, blocked: [headline, ...notesOf(snapshot)].join(' ') };
+  if (view.waitingFor !== undefined) {
+    const headline = view.why?.headline ?? `waiting for ${view.waitingFor.service}`;
+    return view.waitingFor.failure === undefined
+      ? waiting(`${text}  (${headline})`, task)
+      : { state: 'waiting', text, blocked: headline };
   }
-  return evaluateTasks(snapshot, text, problem);
-}
-
-function evaluateTasks(
-  snapshot: ServiceSnapshot,
-  text: string,
-  problem: SlotProblem | undefined,
-): Convergence {
-  const { view, tasks, context } = snapshot;
-  const fail = (cause: SlotProblem): Convergence => ({
-    state: 'failed',
-    text,
-    code: 'failed_precondition',
-    reason: formatProblem(cause, context) + oneShotHint(cause),
-    problem: cause,
-  });
   if (isRunSkipped(view) || isDone(snapshot)) {
-    return { state: 'converged', text, hasCrashed: problem?.kind === 'loops' };
+    return { state: 'converged', text, hasCrashed: looping !== undefined };
   }
-  if (view.updateStatus?.state === 'updating') {
-    return waiting(text, problem);
-  }
-  const exhausted = findExhaustedSlot(view, tasks);
-  if (exhausted !== undefined) {
-    return fail(exhausted);
-  }
-  return problem?.kind === 'loops' && problem.loop.count >= CRASH_LOOP_COUNT_FAILED
-    ? fail(problem)
-    : waiting(text, problem);
+  const failure = view.updateStatus?.state === 'updating' ? undefined : finalFailure(snapshot, looping);
+  return failure === undefined
+    ? waiting(text, task)
+    : fail('failed_precondition', failure.reason, failure.task);
 }
 
-function oneShotHint(problem: SlotProblem): string {
-  return problem.kind === 'loops' && problem.loop.exitCode === 0
-    ? ' If it is meant to run once, set restart: "no" (--restart-condition none).'
-    : '';
+/** Returns a slot for which waiting longer is pointless. */
+function finalFailure(
+  { view, tasks, reader }: ServiceSnapshot,
+  looping: SlotLoop | undefined,
+): { readonly task: Task; readonly reason: string } | undefined {
+  const task = findExhaustedSlot(view, tasks);
+  if (task !== undefined) {
+    const { condition } = effectiveRestartPolicy(view.spec.task.restart);
+    const { headline } = explainReason({ code: 'run.left', params: { condition } }, reader);
+    const cause = view.why?.headline ?? describeTask(task);
+    return { task, reason: task.status.reason?.code === 'run.maxattempts' ? cause : `${headline} ${cause}` };
+  }
+  if (looping === undefined || looping.loop.count < CRASH_LOOP_COUNT_FAILED) {
+    return undefined;
+  }
+  const hint =
+    looping.loop.exitCode === 0
+      ? ' If it is meant to run once, set restart: "no" (--restart-condition none).'
+      : '';
+  return { task: looping.task, reason: (view.why?.headline ?? describeTask(looping.task)) + hint };
 }
 
-function waiting(text: string, problem: SlotProblem | undefined): Convergence {
-  return defined({ state: 'waiting', text, problem });
+function waiting(text: string, task: Task | undefined): Convergence {
+  return defined({ state: 'waiting', text, task });
 }
 
 /** Detects a change that was superseded, paused or rolled back. */
 function evaluateUpdate(
   target: ServiceTarget,
-  snapshot: ServiceSnapshot,
-  cause: SlotProblem | undefined,
+  { view, reader }: ServiceSnapshot,
 ): { readonly code: ErrorCode; readonly reason: string } | 'waiting' | undefined {
-  const { view, context } = snapshot;
   const state = view.updateStatus?.state;
   const by = pausedBy(view);
   const stopped = (code: string) => {
-    const recorded = recordedCause(view, cause?.task);
-    const { headline } = explainReason(
-      { code, params: { self: view.spec.name, by }, cause: recorded },
-      context.reader,
-    );
-    const observed = cause === undefined || recorded !== undefined ? [] : [formatProblem(cause, context)];
-    const reason = [headline, ...observed, ...notesOf(snapshot)].join(' ');
-    return { code: 'failed_precondition', reason } as const;
+    // A more urgent problem, such as an outage, replaces the outcome of the update in `why`.
+    const outcome = { code, params: { by }, cause: recordedCause(view) };
+    const parts = [view.why?.code === code ? [] : explainReason(outcome, reader), view.why ?? []].flat();
+    return { code: 'failed_precondition', reason: parts.map(({ headline }) => headline).join(' ') } as const;
   };
   const isReplaced = view.specVersion > target.specVersion;
   const wasPaused = target.updateStatus?.state === state && !isReplaced;
@@ -172,12 +156,6 @@ function evaluateUpdate(
   return isReplaced || JSON.stringify(view.spec.mode) !== JSON.stringify(target.spec.mode)
     ? { code: 'version_conflict', reason: 'superseded by another update' }
     : undefined;
-}
-
-function notesOf({ view, tasks, nowMs, context }: ServiceSnapshot): string[] {
-  const { reader, nodeOf = () => undefined } = context;
-  const summary = summarise(view, tasks.map(taskFacts), nodeOf, nowMs);
-  return rolloutNotes(view, summary, nodeOf).map((note) => explainReason(note, reader).headline);
 }
 
 /** The old tasks still run while their replacements are prepared, so the task counts show no progress. */
@@ -227,7 +205,7 @@ function countRunOnce(view: ServiceView, tasks: readonly Task[]): number {
 }
 
 /** Finds a required slot that will not be restarted. A completed task of a job satisfies its slot. */
-function findExhaustedSlot(view: ServiceView, tasks: readonly Task[]): SlotProblem | undefined {
+function findExhaustedSlot(view: ServiceView, tasks: readonly Task[]): Task | undefined {
   const { spec, specVersion, tasks: counts } = view;
   const isJob = spec.mode.type.endsWith('-job');
   if (spec.mode.type === 'replicated' && counts.running >= counts.desired) {
@@ -235,10 +213,10 @@ function findExhaustedSlot(view: ServiceView, tasks: readonly Task[]): SlotProbl
   }
   const slots = groupBySlot(tasks).filter((slotTasks) => !isJob || !slotTasks.some(hasCompleted));
   // A global service retains the last task of a node on which it does not run any more.
-  const matters = ({ task }: SlotProblem): boolean =>
+  const matters = (task: Task): boolean =>
     spec.mode.type !== 'global' || (mayComplete(view) && task.specVersion === specVersion);
-  return findExhaustedSlots(slots.flat(), spec.task.restart).find(
-    (problem) => matters(problem) && !(mayComplete(view) && hasCompleted(problem.task)),
+  return findExhaustedSlots(slots.flat()).find(
+    (task) => matters(task) && !(mayComplete(view) && hasCompleted(task)),
   );
 }
 

@@ -1,4 +1,3 @@
-import { allPages } from '@skep/contract';
 import { isSwarmError } from '@skep/kernel';
 import { routesOf } from '@skep/model';
 
@@ -16,7 +15,7 @@ export async function noteDomains(
 ): Promise<void> {
   const ids = new Set(services.filter(({ spec }) => routesOf(spec).length > 0).map(({ id }) => id));
   try {
-    const all = ids.size === 0 ? [] : await allPages((query) => client.call('listDomains', { query }));
+    const all = ids.size === 0 ? [] : (await client.call('listDomains', {})).items;
     const domains = all.filter(({ service }) => ids.has(service?.id ?? ''));
     const addresses = domains.flatMap(({ service, url, redirectTo }) =>
       url === undefined || redirectTo !== undefined || isQuiet ? [] : [`${service?.name ?? ''}: ${url}`],

@@ -1,9 +1,9 @@
 import { isSwarmError } from '@skep/kernel';
-import { pausedBy, portConflictReasons, explainReason } from '@skep/reasons';
+import { pausedBy } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
+import { readFindings } from '../connection/findings.ts';
 import { parseMilliseconds } from '../flags/parse.ts';
-import { terminalReader } from '../terminal/locale.ts';
 import { noteWarnings } from '../terminal/output.ts';
 import { converge } from './converge.ts';
 import type { ServiceTarget } from './convergence.ts';
@@ -54,14 +54,11 @@ async function warnOnPortConflicts(
 ): Promise<void> {
   const publishing = services.filter(({ spec }) => (spec.endpoint?.ports ?? []).length > 0);
   try {
-    const nodes = publishing.length === 0 ? [] : (await client.call('listNodes', {})).items;
-    const reader = terminalReader(Date.now());
-    for (const { id, spec } of nodes.some(({ status }) => status.conditions !== undefined)
-      ? publishing
-      : []) {
-      const service = await client.call('getService', { params: { service: id } });
-      const texts = portConflictReasons(service, nodes).map((finding) => explainReason(finding, reader));
-      noteWarnings(texts.map(({ headline, next }) => `service ${spec.name}: ${headline} ${next}`));
+    const all = publishing.length === 0 ? undefined : await readFindings(client, { kind: ['node'] });
+    for (const { id, spec } of all?.items.some(isPortConflict) === true ? publishing : []) {
+      const { items = [] } = (await readFindings(client, { subject: [id] })) ?? {};
+      const conflicts = items.filter(isPortConflict);
+      noteWarnings(conflicts.map(({ headline, next }) => `service ${spec.name}: ${headline} ${next}`));
     }
   } catch (error) {
     if (!isSwarmError(error)) {
@@ -69,3 +66,5 @@ async function warnOnPortConflicts(
     }
   }
 }
+
+const isPortConflict = ({ code }: { readonly code: string }): boolean => code.startsWith('node.port');

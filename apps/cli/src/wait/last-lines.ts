@@ -25,6 +25,20 @@ export async function lastLogLines(
   return lines.slice(-count).map(({ text }) => text.slice(0, LINE_CHARS_MAX));
 }
 
+/** Like {@link lastLogLines}, for the task that a finding names. A task that never had a container has no logs. */
+export async function lastLogLinesOf(
+  connection: Connection,
+  taskId: string | undefined,
+  count: number,
+): Promise<string[]> {
+  if (taskId === undefined) {
+    return [];
+  }
+  const task = await connection.client.call('getTask', { params: { task: taskId } }).catch(() => undefined);
+  const hasRun = (task?.status.container?.containerId ?? task?.loop?.exitCode) !== undefined;
+  return task !== undefined && hasRun ? lastLogLines(connection, task, count) : [];
+}
+
 /** Returns the end of the log of a `pre_start` step. */
 export async function lastStepLines(connection: Connection, taskId: string): Promise<string[]> {
   const page = await read(connection, { task: [taskId], previous: true, tail: STEP_LINES });

@@ -1,17 +1,15 @@
 import type { ServiceView } from '@skep/contract';
 import { isUpdating } from '@skep/model';
-import { explainReason, preStartReason } from '@skep/reasons';
 
 import type { Convergence, ServiceSnapshot, ServiceTarget } from './convergence.ts';
 
 /** Adds the `pre_start` run, which has no task of the service and, in a first deploy, no update status. */
-export function withPreStart(convergence: Convergence, { view, context }: ServiceSnapshot): Convergence {
-  const finding = preStartReason(view);
-  if (finding === undefined || convergence.state !== 'waiting') {
+export function withPreStart(convergence: Convergence, { view }: ServiceSnapshot): Convergence {
+  if (view.why?.code.startsWith('service.preStart') !== true || convergence.state !== 'waiting') {
     return convergence;
   }
   const { text } = convergence;
-  const { headline } = explainReason(finding, context.reader);
+  const { headline } = view.why;
   // The update status reports a failed update, and the last good revision can still be scaled.
   const isFailed = view.preStart?.state === 'failed' && !isUpdating(view) && view.lastGood === undefined;
   return isFailed || view.preStart?.retryUntilMs !== undefined

@@ -1,10 +1,4 @@
-import {
-  LINEARIZABLE,
-  allPages,
-  type ServiceView,
-  type StackDeployed,
-  type StackGitDeployed,
-} from '@skep/contract';
+import { LINEARIZABLE, type ServiceView, type StackDeployed, type StackGitDeployed } from '@skep/contract';
 
 import type { Connection } from '../connection/connection.ts';
 import { retryWhileNoLeader } from '../connection/retry.ts';
@@ -17,10 +11,8 @@ export interface DeployResponse extends Pick<StackDeployed, 'services' | 'deploy
   readonly item: { readonly deployedAtMs: number } | { readonly updatedAtMs: number };
 }
 
-export function servicesOf({ client }: Connection, stack: string): Promise<readonly ServiceView[]> {
-  return allPages((page) =>
-    client.call('listServices', { query: { stack, ...page }, headers: LINEARIZABLE }),
-  );
+export async function servicesOf({ client }: Connection, stack: string): Promise<readonly ServiceView[]> {
+  return (await client.call('listServices', { query: { stack }, headers: LINEARIZABLE })).items;
 }
 
 /** Waits for the services of a deploy to converge, unless `--detach` is set. */

@@ -1,10 +1,11 @@
 import { describe, expect, test, vi } from 'vitest';
 
+import { LINEARIZABLE } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { tasksOfRemoved, waitForTasksToStop } from './task-stop.ts';
+import { listWithOneOffTasks, tasksOfRemoved, waitForTasksToStop } from './task-stop.ts';
 
 const tasks = (): Promise<readonly Task[]> =>
   Promise.resolve([{ id: 't1', nodeId: 'n2', status: { state: 'running' } } as Task]);
@@ -71,4 +72,13 @@ describe('the tasks of a removed service', () => {
     const error = new SwarmError('invalid_argument', 'unknown field oneOff');
     expect(await idsWith(() => Promise.reject(error))).toEqual(['replica']);
   });
+});
+
+test('the tasks to wait for are read in full, and not from a frozen manager', async () => {
+  const call = vi.fn().mockResolvedValue({ items: [] });
+  await listWithOneOffTasks({ call }, { node: ['n'] });
+  expect(call.mock.calls).toEqual([
+    ['listTasks', { query: { node: ['n'] }, headers: LINEARIZABLE }],
+    ['listTasks', { query: { node: ['n'], oneOff: true }, headers: LINEARIZABLE }],
+  ]);
 });

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { LINEARIZABLE } from '@skep/contract';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { isTerminalState, originServiceIdOf, type Task } from '@skep/model';
 
@@ -106,12 +107,13 @@ export function tasksOfRemoved(
 /** Lists the tasks that match a filter, including the one-off tasks, which the API returns separately. */
 export async function listWithOneOffTasks(
   client: Connection['client'],
-  filter: { readonly name: string[] } | { readonly node: string[] },
+  query: { readonly name: string[] } | { readonly node: string[] },
 ): Promise<readonly Task[]> {
-  const query = { ...filter, limit: 10_000 };
+  // A manager that lags or has no leader may not know all tasks.
+  const headers = LINEARIZABLE;
   const pages = await Promise.all([
-    client.call('listTasks', { query }),
-    client.call('listTasks', { query: { ...query, oneOff: true } }).catch((error: unknown) => {
+    client.call('listTasks', { query, headers }),
+    client.call('listTasks', { query: { ...query, oneOff: true }, headers }).catch((error: unknown) => {
       // Managers up to 0.2.0 reject the parameter, and have no one-off tasks.
       if (isSwarmError(error, 'invalid_argument')) {
         return { items: [] };

@@ -23,6 +23,8 @@ export const ExplainView = z.strictObject({
   /** The name of the diagnosed object. */
   name: z.string(),
   ...whyShape,
+  /** The state of a service or task that is not running normally, such as `starting`. */
+  state: z.string().optional(),
   /** The task that shows the cause. */
   taskId: z.string().optional(),
   exit: z.strictObject({ code: z.int(), meaning: z.string().optional() }).optional(),

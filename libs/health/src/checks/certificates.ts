@@ -12,6 +12,7 @@ import { domainStates, domainSubjects } from '../domains/domain-states.ts';
 import type { Finding } from '../finding.ts';
 import { nodeSubject } from '../subjects.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../time.ts';
+import { dockerListenerFindings } from './manager-probes.ts';
 
 const CA_WARNING_MS = 30 * DAY_MS;
 /** Nodes renew their certificate at half of its lifetime. With less than this fraction left, renewal is failing. */
@@ -97,11 +98,17 @@ function rotationFindings(tx: ReadTx): Finding[] {
     // A rotation that no node blocks needs attention only if it does not end.
     alert: { holdMs: 15 * MINUTE_MS, isContinuous: waiting.every(({ state }) => state === 'pending') },
   };
-  return waiting.length === 0 ? [] : [finding];
+  const progress: Finding = {
+    subject: finding.subject,
+    severity: 'info',
+    reason: { code: 'cluster.caRotating', params: {} },
+  };
+  return waiting.length === 0 ? [] : [finding, progress];
 }
 
-/** Checks the CA of the Docker API, and the client certificates that can connect. Server certificates are renewed. */
-export function checkDockerCertificates({ tx, nowMs, expiryOf }: ClusterState): CheckResult {
+/** Checks the listeners of the Docker API, its CA, and the client certificates that can connect. */
+export function checkDockerCertificates(state: ClusterState): CheckResult {
+  const { tx, nowMs, expiryOf } = state;
   const listener = activeDockerListener(tx);
   if (listener === undefined) {
     return { checked: 0, findings: [] };
@@ -119,5 +126,5 @@ export function checkDockerCertificates({ tx, nowMs, expiryOf }: ClusterState): 
     const severity = (reason?.expiryMs ?? 0) > nowMs ? 'warning' : 'error';
     return reason ? { key: `docker:${subject.id}`, subject, severity, reason, alert: { holdMs: 0 } } : [];
   });
-  return { checked: all.length, findings };
+  return { checked: all.length, findings: [...findings, ...dockerListenerFindings(state)] };
 }

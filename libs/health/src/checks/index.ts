@@ -5,6 +5,7 @@ import { checkCertificates, checkClusterCa, checkDockerCertificates } from './ce
 import { checkDomains } from './domains.ts';
 import { checkEncryption } from './encryption.ts';
 import { checkExposure } from './exposure.ts';
+import { checkDnsProgram } from './manager-probes.ts';
 import { checkControllers, checkHistory } from './manager-reports.ts';
 import { checkManagers } from './managers.ts';
 import { checkDataPath, checkNodes } from './nodes.ts';
@@ -29,6 +30,7 @@ export const CHECKS = {
   stacks: checkStacks,
   domains: checkDomains,
   certificates: checkCertificates,
+  'DNS provider': checkDnsProgram,
   CA: checkClusterCa,
   'Docker API': checkDockerCertificates,
   volumes: checkVolumes,

@@ -11,6 +11,7 @@ import {
   type Service,
   type Volume,
 } from '@skep/model';
+import { certificateConfigOf, patchCertificateConfig } from '@skep/orchestrator';
 import { explainReason } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 import { Store, type ReadTx, type WriteTx } from '@skep/store';
@@ -18,6 +19,7 @@ import { Store, type ReadTx, type WriteTx } from '@skep/store';
 import type { CheckResult } from '../check.ts';
 import { checkEncryption } from './encryption.ts';
 import { checkExposure } from './exposure.ts';
+import { checkDnsProgram, dockerListenerFindings } from './manager-probes.ts';
 import { checkSettings } from './settings.ts';
 import { checkSubnets } from './subnets.ts';
 import { checkVolumes } from './volumes.ts';
@@ -216,4 +218,32 @@ describe('volumes', () => {
     expect(check(service({}), copy('h1', 1))).toEqual(matching([/db would start.*--volume-failover=false/]));
     expect(check(service({ mode: { type: 'global' } }), copy('h1', 0))).toEqual([]);
   });
+});
+
+test('a manager without the DNS program is a warning, and one without a result is unknown', () => {
+  const provider: Add = (tx) =>
+    patchCertificateConfig(tx, {
+      settings: { ...certificateConfigOf(tx).settings, dnsProvider: { type: 'hook', name: 'lab' } },
+    });
+  const dnsProgram = {
+    program: { names: ['lexicon'], remedy: 'install it' },
+    managers: ['m1', 'm2'].map((name) => ({ nodeId: name, node: name, isInstalled: name === 'm1' })),
+    missing: [{ nodeId: 'm3', node: 'm3', reason: 'down' }],
+  };
+  expect(run(checkDnsProgram, {})).toEqual([]);
+  expect(run(checkDnsProgram, {}, provider)).toEqual(matching([/^unknown .*no recent result/]));
+  expect(run(({ tx }) => checkDnsProgram({ tx, dnsProgram }), {}, provider)).toEqual(
+    matching([/^warning lexicon is not installed on m2; install it/, /^unknown .* on m3: down/]),
+  );
+});
+
+test.each([
+  [false, undefined, []],
+  [true, undefined, [/^unknown .*no recent result/]],
+  [true, [{ node: 'm1' }, { node: 'm2', error: 'expired' }], [/^unknown .* of m2: expired/]],
+])('a Docker listener (enabled: %s) with the handshakes %j', (isEnabled, dockerEndpoints, expected) => {
+  const lines = run(({ tx }) => ({ checked: 1, findings: dockerListenerFindings({ tx, dockerEndpoints }) }), {
+    dockerListener: { isEnabled, port: 2376, hosts: [] },
+  });
+  expect(lines).toEqual(matching(expected));
 });

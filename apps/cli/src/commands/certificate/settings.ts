@@ -1,10 +1,9 @@
-import type { BodyOf, CertificateSettingsView } from '@skep/contract';
+import type { BodyOf, CertificateSettingsView, Client } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/kernel';
 import { DNS_API_NAMES } from '@skep/model/dns-apis';
 
 import { noteWarnings, print, printObject } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
-import { checkDnsProgram } from '../doctor/dns-program.ts';
 import { readSecretFile } from '../read-bytes.ts';
 import { dnsProviderOf, type DnsProviderFlags } from './dns-provider-flags.ts';
 import { readPemFile } from './pem-file.ts';
@@ -93,11 +92,20 @@ export function registerSettings(group: Command): void {
         printObject(settings, options.format);
       }
       if (body.dnsProvider) {
-        // The settings are saved, so a failed check must not fail the command.
-        const findings = await checkDnsProgram({ client }).catch(() => []);
-        noteWarnings(findings.filter(({ isOk }) => !isOk).map(({ text }) => text));
+        await warnOfMissingProgram(client);
       }
     });
+}
+
+/** The settings are saved, so a failed request must not fail the command. */
+async function warnOfMissingProgram(client: Client): Promise<void> {
+  const { program, managers = [] } = (await client.call('getDnsProgram', {}).catch(() => undefined)) ?? {};
+  const nodes = managers.flatMap(({ node, isInstalled }) => (isInstalled ? [] : node)).join(', ');
+  if (program !== undefined && nodes !== '') {
+    noteWarnings([
+      `DNS provider: ${program.names.join(' or ')} is not installed on ${nodes}; ${program.remedy}`,
+    ]);
+  }
 }
 
 const invalid = (message: string): SwarmError => new SwarmError('invalid_argument', message);

@@ -17,7 +17,7 @@ export function remedyFor({ state, name, error = '' }: NodeProgress): string {
   return state === 'outdated' ? 'upgrade Skep on the node' : error;
 }
 
-export const isBlocking = ({ state }: NodeProgress): boolean => state !== 'done' && state !== 'pending';
+const isBlocking = ({ state }: NodeProgress): boolean => state !== 'done' && state !== 'pending';
 
 /** Describes a rotation in one line, with the first node that blocks it. */
 export function describeRotation({ phase, isCancelled, nodes }: Rotation): string {

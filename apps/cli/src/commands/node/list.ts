@@ -1,7 +1,8 @@
 import type { NodeView } from '@skep/contract';
 
 import type { Connection } from '../../connection/connection.ts';
-import { print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
+import { print, shortId, type ListOptions } from '../../terminal/output.ts';
+import { printListWithNotes } from '../list-notes.ts';
 
 /** Prints nodes as `swarm node ls` does, and marks the connected manager. */
 export async function printNodes(
@@ -11,8 +12,11 @@ export async function printNodes(
 ): Promise<void> {
   const self = await client.call('getNode', { params: { node: 'self' } });
   const hasConditions = items.some((item) => conditionKinds(item).length > 0);
-  printList<NodeView>(
+  await printListWithNotes<NodeView>(
+    client,
     {
+      kind: 'node',
+      key: ({ id }) => id,
       items,
       header: [
         'ID',

@@ -1,10 +1,9 @@
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { terminalReader } from '../../terminal/locale.ts';
 import { note, noteWarnings, print, type ListOptions } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
-import { findFirstProblem, formatProblem } from '../../wait/slot-problems.ts';
+import { describeTask, findStalledTask } from '../../wait/slot-problems.ts';
 import { listWithOneOffTasks, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { collect, type Command } from '../command.ts';
 import { toQuery } from '../filters.ts';
@@ -214,9 +213,9 @@ async function drainWithVolumes(
 /** Warns about evicted tasks that no other node can run. */
 async function warnOnUnschedulable({ client }: Connection): Promise<void> {
   const { items } = await client.call('listTasks', { query: { state: ['pending'] } });
-  const reason = findFirstProblem(items);
-  if (reason !== undefined) {
-    const text = formatProblem(reason, { reader: terminalReader(Date.now()) });
+  const task = findStalledTask(items);
+  if (task !== undefined) {
+    const text = describeTask(task);
     note(
       `Warning: ${String(items.length)} ${items.length === 1 ? 'task' : 'tasks'} cannot be scheduled on another node: ${text}`,
     );

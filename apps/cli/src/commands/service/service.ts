@@ -1,23 +1,15 @@
-import { allPages, type ServiceView } from '@skep/contract';
+import type { ServiceView } from '@skep/contract';
 import { formatHost, SwarmError } from '@skep/kernel';
-import type { PortConfig, Task } from '@skep/model';
+import type { PortConfig } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { parseCount } from '../../flags/parse.ts';
-import { terminalReader } from '../../terminal/locale.ts';
-import {
-  noteWarnings,
-  print,
-  printRaw,
-  printList,
-  shortId,
-  type ListOptions,
-} from '../../terminal/output.ts';
+import { noteWarnings, print, printRaw, shortId, type ListOptions } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
-import { findCrashLoops, formatProblem } from '../../wait/slot-problems.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import type { Command } from '../command.ts';
 import { toQuery } from '../filters.ts';
+import { printListWithNotes } from '../list-notes.ts';
 import { imageTitle } from '../task/image-title.ts';
 import { registerLogs } from '../task/logs.ts';
 import { addTaskListOptions, printServiceTasks, type TaskListOptions } from '../task/task.ts';
@@ -26,7 +18,6 @@ import { registerAutoscale } from './autoscale.ts';
 import { registerServiceCreate } from './create.ts';
 import { formatReplicas } from './replicas.ts';
 import { registerRevisions } from './revisions.ts';
-import { rolloutNote } from './rollout-notes.ts';
 import { registerRollout } from './rollout.ts';
 import { registerServiceUpdate } from './update.ts';
 import { registerWebhook } from './webhook.ts';
@@ -57,59 +48,25 @@ function registerLs(service: Command): void {
     .listOptions()
     .handle<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const filters = toQuery(options.filter, FILTERS);
-      const items = await allPages((paging) =>
-        connection.client.call('listServices', { query: { ...filters, ...paging } }),
-      );
-      const notes =
-        options.quiet === true ? new Map<string, string>() : await serviceNotes(connection, items);
-      printServices(items, notes, options);
+      const { items } = await connection.client.call('listServices', { query: filters });
+      await printServices(connection, items, options);
     });
 }
 
-/** Services per task query, limited because their IDs are part of the URL. */
-const BATCH_SIZE = 100;
-
-/** Returns a note, by service id, for each problem that the task counts do not explain. Skips the tasks of healthy services. */
-export async function serviceNotes(
-  { client }: Pick<Connection, 'client'>,
-  all: readonly Pick<ServiceView, 'id' | 'why'>[],
-): Promise<ReadonlyMap<string, string>> {
-  const unhealthy = all
-    .filter((service) => service.why !== undefined && rolloutNote(service) === undefined)
-    .map(({ id }) => id);
-  const tasks: Task[] = [];
-  for (let first = 0; first < unhealthy.length; first += BATCH_SIZE) {
-    const service = unhealthy.slice(first, first + BATCH_SIZE);
-    const query = { service, desiredState: ['running' as const, 'ready' as const] };
-    const found = await allPages((paging) => client.call('listTasks', { query: { ...query, ...paging } }));
-    found.forEach((task) => tasks.push(task));
-  }
-  const services = Map.groupBy(tasks, ({ serviceId }) => serviceId);
-  const nowMs = Date.now();
-  const reader = terminalReader(nowMs);
-  return new Map(
-    all.flatMap((service) => {
-      const [worst] = findCrashLoops(services.get(service.id) ?? [], nowMs);
-      const { code, headline } = service.why ?? {};
-      const stalled = code === 'service.updating' || code === 'service.rollingBack' ? headline : undefined;
-      const text = worst === undefined ? (rolloutNote(service) ?? stalled) : formatProblem(worst, { reader });
-      return text === undefined ? [] : [[service.id, text] as const];
-    }),
-  );
-}
-
-/** Prints a table of services. The NOTE column appears only if a service has a note. */
-export function printServices(
+export async function printServices(
+  { client }: Connection,
   items: readonly ServiceView[],
-  notes: ReadonlyMap<string, string>,
   options: ListOptions,
-): void {
-  const hasNotes = items.some(({ id }) => notes.has(id));
+): Promise<void> {
   const isTable = (options.format ?? 'table') === 'table';
-  printList<ServiceView>(
+  await printListWithNotes<ServiceView>(
+    client,
     {
+      kind: 'service',
+      key: ({ spec }) => spec.name,
+      defaultNote: ({ why }) => why?.headline,
       items,
-      header: ['ID', 'NAME', 'MODE', 'REPLICAS', 'IMAGE', 'PORTS', ...(hasNotes ? ['NOTE'] : [])],
+      header: ['ID', 'NAME', 'MODE', 'REPLICAS', 'IMAGE', 'PORTS'],
       row: (service) => {
         const { id, spec, endpoint } = service;
         return [
@@ -119,11 +76,9 @@ export function printServices(
           formatReplicas(service, Date.now()),
           isTable ? imageTitle(spec.task.container.image) : spec.task.container.image,
           (endpoint?.ports ?? []).map(formatPort).join(', '),
-          ...(hasNotes ? [notes.get(id) ?? ''] : []),
         ];
       },
       id: ({ id }) => shortId(id),
-      fields: ({ id }) => ({ Note: notes.get(id) ?? '' }),
     },
     options,
   );

@@ -5,13 +5,14 @@ import { SwarmError, defined } from '@skep/kernel';
 import { ignoreMissingEndpoint } from '../../connection/errors.ts';
 import { parseBuildTimeout } from '../../flags/build.ts';
 import { formatTerm } from '../../terminal/deployment-text.ts';
-import { ago, note, print, printJson, printList, printRaw, type ListOptions } from '../../terminal/output.ts';
+import { ago, note, print, printJson, printRaw, type ListOptions } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import { waitForDeploy } from '../../wait/stack-deploy.ts';
 import { tasksOfRemoved, waitForTasksToStop } from '../../wait/task-stop.ts';
 import { collect, type Command } from '../command.ts';
+import { printListWithNotes } from '../list-notes.ts';
 import { formatCounts } from '../service/replicas.ts';
-import { serviceNotes, printServices } from '../service/service.ts';
+import { printServices } from '../service/service.ts';
 import { registerLogs } from '../task/logs.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/task.ts';
 import { noteRemainingVolumes } from '../volume/placements.ts';
@@ -341,8 +342,11 @@ function registerLists(stack: Command): void {
     .handle<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listStacks', {});
       const nowMs = Date.now();
-      printList<StackView>(
+      await printListWithNotes<StackView>(
+        connection.client,
         {
+          kind: 'stack',
+          key: ({ name }) => name,
           items,
           header: ['NAME', 'SERVICES', 'TASKS', 'REVISION', 'DEPLOYED', 'BY', 'RESULT'],
           row: (item) => [
@@ -366,7 +370,7 @@ function registerLists(stack: Command): void {
     .listOptions()
     .handle<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listServices', { query: { stack: args[0] ?? '' } });
-      printServices(items, await serviceNotes(connection, items), options);
+      await printServices(connection, items, options);
     });
   addTaskListOptions(
     stack.command('ps <stack>').description('list the tasks of a stack').examples('swarm stack ps shop'),

@@ -11,7 +11,7 @@ import { print, printJson, printObject, type ListOptions } from '../../terminal/
 import { sanitizeLine } from '../../terminal/sanitize.ts';
 import { VERSION } from '../../version.ts';
 import type { Command } from '../command.ts';
-import { runDoctor } from '../doctor/doctor.ts';
+import { registerDoctor } from '../doctor/doctor.ts';
 import { registerDisk } from './disk.ts';
 import { registerTop } from './top.ts';
 
@@ -43,11 +43,7 @@ export function registerSystem(program: Command): void {
     .examples('swarm version')
     .option('--format <format>', 'output format: table, json, or a Go template', 'table')
     .handle<ListOptions>(({ connection, options }) => printVersions(connection, options));
-  program
-    .command('doctor')
-    .description('check the health of this host and the cluster; exit with code 1 if a check fails')
-    .examples('swarm doctor')
-    .handle(({ connection }) => runDoctor(connection));
+  registerDoctor(program);
 }
 
 async function printVersions(connection: Connection, { format = 'table' }: ListOptions): Promise<void> {

@@ -1,5 +1,5 @@
+import type { TaskView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import type { Task } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 
@@ -11,7 +11,7 @@ export async function findTask(
   { client }: Connection,
   name: string,
   { isRunning }: { readonly isRunning: boolean },
-): Promise<Task> {
+): Promise<TaskView> {
   const { items } = await client.call('listTasks', {
     query: isRunning ? { state: ['running'] } : {},
   });

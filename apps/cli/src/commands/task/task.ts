@@ -1,17 +1,18 @@
 import { compareTaskStates, oneOffKindOf, type Node, type Task } from '@skep/model';
-import { explainReason, taskFacts, taskProblem, type NodeLookup, type Reader } from '@skep/reasons';
+import {
+  causeReason,
+  explainReason,
+  taskFacts,
+  taskProblem,
+  type NodeLookup,
+  type Reader,
+} from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { ago, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
-import {
-  findCrashLoops,
-  slotName,
-  formatProblem,
-  type MessageContext,
-  type SlotProblem,
-} from '../../wait/slot-problems.ts';
+import { findCrashLoops, slotName, type SlotLoop } from '../../wait/slot-problems.ts';
 import type { Command } from '../command.ts';
 import { toQuery } from '../filters.ts';
 import { imageTitle } from './image-title.ts';
@@ -97,14 +98,15 @@ export async function printTasks(
 /** Prints the restart count, start time and last log lines of each crash loop. */
 async function printCrashLoops(
   connection: Connection,
-  loops: readonly SlotProblem[],
-  context: MessageContext,
+  loops: readonly SlotLoop[],
+  { reader, nodeOf }: Omit<ProblemContext, 'nowMs'>,
 ): Promise<void> {
-  for (const loop of loops) {
-    const lines = await lastLogLines(connection, loop.task);
-    print(`\n${formatProblem(loop, context)}`);
+  for (const { task, loop } of loops) {
+    const lines = await lastLogLines(connection, task);
+    const reason = causeReason({ culprit: taskFacts(task), loop: { ...loop, places: 1 } }, nodeOf);
+    print(`\n${slotName(task)}: ${reason === undefined ? '' : explainReason(reason, reader).headline}`);
     if (lines.length > 0) {
-      print(`  ${context.reader.texts.labels.lines}`);
+      print(`  ${reader.texts.labels.lines}`);
       lines.forEach((line) => print(`    ${line}`));
     }
   }

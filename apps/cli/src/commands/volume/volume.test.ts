@@ -6,7 +6,6 @@ import { SwarmError } from '@skep/kernel';
 import * as prompts from '../../terminal/prompts.ts';
 import { fakeManager, inSequence, type Routes } from '../../testing/fake-manager.ts';
 import { ByteProgress } from '../../wait/byte-progress.ts';
-import { checkVolumes } from '../doctor/volumes.ts';
 
 const on = (node: string) => ({ node, nodeId: `id-${node}` });
 const meta = { version: 1, createdAtMs: 0, updatedAtMs: 0 };
@@ -266,8 +265,10 @@ describe('transfers', () => {
 test('a waiting command continues during a move, and fails when the task is blocked', async () => {
   let nowMs = 0;
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
-  const pending = (code: string) =>
-    tasks({ state: 'pending', reason: { code, params: { volume: 'data', node: 'h2' } } });
+  const pending = (code: string) => {
+    const { items } = tasks({ state: 'pending', reason: { code } });
+    return { rev: 1, items: items.map((task) => ({ ...task, why: { code, headline: code, next: '' } })) };
+  };
   const moving = pending('sched.volumeMoving');
   const next = inSequence(moving, moving, moving, pending('sched.volumeNodeDrained'));
   const { swarm } = await fakeManager({
@@ -281,7 +282,7 @@ test('a waiting command continues during a move, and fails when the task is bloc
   });
   const { exitCode, stderr } = await swarm('service scale db=1');
   clock.mockRestore();
-  expect(stderr).toMatch(/^warning: each replica.*error:.* service db: .*h2.*drained/s);
+  expect(stderr).toMatch(/^warning: each replica.*error:.* service db: db.1: sched.volumeNodeDrained/s);
   expect(exitCode).toBe(6);
 });
 
@@ -374,38 +375,5 @@ describe('backups and recovery', () => {
     expect((await swarm('volume restore h2/data')).stdout).toContain('restored from b1 to h2');
     expect((await swarm('volume restore data --replace')).exitCode).toBe(10);
     expect((await swarm('volume move data')).exitCode).toBe(10);
-    expect((await swarm('doctor')).stdout).not.toContain('volumes');
-  });
-});
-
-describe('doctor', () => {
-  const saved = { lastBackup: { name: 'b1', atMs: 0 } };
-  const replica = (slot: number) => ({ ...saved, users: [{ service: 'db', slot, serviceId: 's1' }] });
-
-  test.each<[string, VolumePlacementView[], object, RegExp | undefined]>([
-    ['a volume without a backup', [placed('h1')], {}, undefined],
-    ['one copy for each replica', [placed('h1', replica(1)), placed('h2', replica(2))], {}, undefined],
-    ['a global service with failover', [placed('h1', replica(0))], { isFailoverEnabled: true }, undefined],
-    ['failover', [placed('h1')], { isFailoverEnabled: true }, /db would start.*--volume-failover=false/],
-    ['an unexplained copy', [placed('h1'), placed('h2', { state: 'unused', users: [] })], {}, /several/],
-    [
-      'an unavailable volume',
-      [placed('h1', { ...UNAVAILABLE, ...saved })],
-      {},
-      /is unavailable \(node down.*swarm recover h1/,
-    ],
-    ['a stale copy', [placed('h1', STALE), placed('h2')], {}, /volume rm data --node h1/],
-    ['a recovery', [], { recoverySinceMs: 0 }, /swarm recover/],
-  ])('%s', (_title, items, extra, expected) => {
-    const findings = checkVolumes({ rev: 1, items, isFailoverEnabled: false, ...extra }, 5000);
-    const texts = findings.filter(({ isOk, isHint }) => !isOk || isHint).map(({ text }) => text);
-    expect(texts.filter((text) => !text.includes('no backup includes'))).toEqual(
-      expected === undefined ? [] : [expect.stringMatching(expected)],
-    );
-    expect(texts.some((text) => text.includes('no backup includes'))).toBe(
-      items.some((copy) => copy.state === 'bound' && !copy.lastBackup),
-    );
-    // Scripts rely on the exit code, so only data that is unavailable fails the check.
-    expect(findings.some(({ isOk }) => !isOk)).toBe(expected?.source.includes('swarm recover') === true);
   });
 });

@@ -1,19 +1,19 @@
-import type { ExplainView } from '@skep/contract';
+import type { ExplainView, FindingView, WhyView } from '@skep/contract';
 import { formatDurationMs } from '@skep/kernel';
-import { exitMeaning, groupByLacks, type Reader, type Why } from '@skep/reasons';
+import { exitMeaning, groupByLacks, type Reader } from '@skep/reasons';
 
-/** The result of `swarm why` for a service, stack, task or node. */
+/** The result of `swarm why`. */
 export interface Report {
   readonly name: string;
   /** Absent if no failure was found. */
-  readonly why?: Why;
-  /** Further conditions of a node. */
-  readonly others?: readonly Why[];
+  readonly why?: WhyView;
+  /** Further failures. */
+  readonly others?: readonly WhyView[];
   /** Without `why`: the state of an object that has not failed but is not running, such as `starting`. */
   readonly state?: string;
-  /** Without `why`: how to leave that state. */
+  /** Advice, such as how to leave that state. */
   readonly hint?: string;
-  /** Without `why`: what could not be verified. */
+  /** What could not be verified. */
   readonly unchecked?: readonly string[];
   /** The state of a service's autoscaler, if it is not a problem. */
   readonly autoscaling?: string;
@@ -25,6 +25,7 @@ export interface Report {
   readonly placement?: ExplainView['placement'];
   /** The reports of a stack's services. */
   readonly services?: readonly Report[];
+  readonly findings: readonly FindingView[];
 }
 
 type Row = readonly [label: string, value: string | undefined];
@@ -39,7 +40,8 @@ export function renderReport(report: Report, reader: Reader, nowMs: number): str
   return [report, ...noted].map((each) => renderObject(each, reader, nowMs)).join('\n\n');
 }
 
-const hasRemark = ({ why, state, unchecked }: Report): boolean => (why ?? state ?? unchecked) !== undefined;
+const hasRemark = ({ why, state, hint, unchecked }: Report): boolean =>
+  (why ?? state ?? hint ?? unchecked) !== undefined;
 
 function renderObject(report: Report, reader: Reader, nowMs: number): string {
   const { name, why, exitCode, error, lines = [], placement } = report;
@@ -66,18 +68,20 @@ function renderObject(report: Report, reader: Reader, nowMs: number): string {
       labels.lines,
       lines.map((line) => `    ${line}`),
     ),
-    ...(report.others ?? []).map((other) => renderReport({ name, why: other }, reader, nowMs)),
+    ...(report.others ?? []).map((other) => renderReport({ name, why: other, findings: [] }, reader, nowMs)),
+    ...notesOf(report),
   ].join('\n');
 }
 
-function withoutFailure(
-  { name, state, unchecked = [], autoscaling, hint, services = [] }: Report,
-  { texts: { labels } }: Reader,
-): string {
-  const running = unchecked.length === 0 && !services.some(hasRemark) ? labels.noIssues : labels.noFailure;
+function withoutFailure(report: Report, { texts: { labels } }: Reader): string {
+  const { name, state, services = [] } = report;
+  const running = [report, ...services].some(hasRemark) ? labels.noFailure : labels.noIssues;
   const headline = state === undefined ? running : labels.notRunning.replace('{state}', state);
-  const notes = [hint, autoscaling, ...unchecked].filter((line) => line !== undefined);
-  return [`${name}${labels.colon}${headline}`, ...notes.map((line) => `  ${line}`)].join('\n');
+  return [`${name}${labels.colon}${headline}`, ...notesOf(report)].join('\n');
+}
+
+function notesOf({ hint, autoscaling, unchecked = [] }: Report): string[] {
+  return [hint?.split('\n') ?? [], autoscaling ?? [], unchecked].flat().map((line) => `  ${line}`);
 }
 
 function section(title: string, lines: readonly string[]): readonly string[] {

@@ -3,14 +3,16 @@ import { Controller, Inject } from '@nestjs/common';
 import type { CertificateSettingsView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { dnsProgramOf, readCertificates, type CertificateNetwork } from '@skep/controlplane/certificates';
-import { defined } from '@skep/kernel';
+import { defined, type Clock } from '@skep/kernel';
 import type { CertificateSettings, DnsProvider } from '@skep/model';
 import { certificateConfigOf } from '@skep/orchestrator';
 import { updateCertificateSettings } from '@skep/orchestrator/control/certificate';
 
 import { HostsService } from '../../agents/hosts.service.ts';
 import { Writer } from '../../audit/writer.ts';
-import { CERTIFICATE_NETWORK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { CERTIFICATE_NETWORK, CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { BackgroundProbe } from '../../health/background-probe.ts';
+import { FindingsService } from '../../health/findings.service.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 
@@ -25,7 +27,15 @@ export class CertificateSettingsController {
     @Inject(Writer) private readonly writer: Writer,
     @Inject(HostsService) private readonly hosts: HostsService,
     @Inject(CERTIFICATE_NETWORK) private readonly network: CertificateNetwork,
-  ) {}
+    @Inject(FindingsService) findings: FindingsService,
+    @Inject(CLOCK) clock: Clock,
+  ) {
+    const probe = new BackgroundProbe(clock, () => this.getDnsProgram());
+    findings.addSource(() => {
+      const { dnsProvider } = controlPlane.view(certificateConfigOf).settings;
+      return { dnsProgram: probe.read(controlPlane.status().isLeader ? dnsProvider : undefined) };
+    });
+  }
 
   @Handles('getCertificateSettings')
   get(): ResponseOf<'getCertificateSettings'> {

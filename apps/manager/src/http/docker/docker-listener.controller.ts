@@ -19,6 +19,8 @@ import type { ReadTx } from '@skep/store';
 import { Writer } from '../../audit/writer.ts';
 import { nodeName } from '../../core/lookup.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { BackgroundProbe } from '../../health/background-probe.ts';
+import { FindingsService } from '../../health/findings.service.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 
@@ -43,7 +45,14 @@ export class DockerListenerController {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(CLOCK) private readonly clock: Clock,
-  ) {}
+    @Inject(FindingsService) findings: FindingsService,
+  ) {
+    const probe = new BackgroundProbe(clock, () => this.get());
+    findings.addSource(() => {
+      const listener = controlPlane.status().isLeader ? controlPlane.view(activeDockerListener) : undefined;
+      return { dockerEndpoints: probe.read(listener)?.endpoints };
+    });
+  }
 
   @Handles('getDockerListener')
   async get(): Promise<DockerListenerView> {

@@ -13,6 +13,9 @@ import {
   lacksOf,
   nodeProblem,
   smallestChange,
+  taskFacts,
+  taskState,
+  type ViewState,
   type Reason,
   type NodeFit,
   type Reader,
@@ -61,7 +64,8 @@ export class ExplainController {
     const [view, task] = this.controlPlane.view((tx) => {
       const found = resolveTask(tx, params.task);
       const finding = problemOfTask(tx, found, nowMs) ?? dataPathFailure(tx, overlayNodeIds([found]));
-      return [explain(tx, { name: taskName(found), finding, task: found }, { reader, nowMs }), found];
+      const state = taskState(taskFacts(found), tx.get('node', found.nodeId ?? ''));
+      return [explain(tx, { name: taskName(found), finding, task: found, state }, { reader, nowMs }), found];
     });
     return this.#withLines(view, task, caller);
   }
@@ -78,9 +82,9 @@ export class ExplainController {
       const finding =
         problemOfService(tx, found, nowMs) ??
         dataPathFailure(tx, overlayNodeIds(tx.tasksByService(found.id)));
-      const culprit = tx.get('task', serviceSummary(tx, found, nowMs).culprit?.id ?? '');
-      const subject = { name: found.spec.name, finding, task: finding === undefined ? undefined : culprit };
-      return [explain(tx, subject, { reader, nowMs }), subject.task];
+      const { culprit, state } = serviceSummary(tx, found, nowMs);
+      const shown = finding && tx.get('task', culprit?.id ?? '');
+      return [explain(tx, { name: found.spec.name, finding, task: shown, state }, { reader, nowMs }), shown];
     });
     return this.#withLines(view, task, caller);
   }
@@ -115,11 +119,26 @@ interface Subject {
   readonly name: string;
   readonly finding: Reason | undefined;
   readonly task?: Task | undefined;
+  readonly state?: ViewState;
 }
 
-function explain(tx: ReadTx, { name, finding, task }: Subject, context: ExplainContext): ExplainView {
+const STATE_NAMES: Readonly<Record<string, string>> = {
+  'service.zero': '0 replicas',
+  'service.jobRunning': 'job running',
+};
+
+function stateName({ family, label }: ViewState): string | undefined {
+  return family === 'ok' ? undefined : (STATE_NAMES[label] ?? label.slice(label.indexOf('.') + 1));
+}
+
+function explain(tx: ReadTx, subject: Subject, context: ExplainContext): ExplainView {
+  const { name, finding, task } = subject;
   const { reader } = context;
-  const view = withWhy({ name, chain: [], lines: [] }, finding, reader);
+  const view = withWhy(
+    { name, state: subject.state && stateName(subject.state), chain: [], lines: [] },
+    finding,
+    reader,
+  );
   if (task === undefined) {
     return view;
   }

@@ -1,0 +1,29 @@
+import type { CallInput, Client, FindingView, ResponseOf } from '@skep/contract';
+import { defined } from '@skep/kernel';
+
+import { languageHeader } from '../terminal/locale.ts';
+import { ignoreMissingEndpoint } from './errors.ts';
+
+export type Health = Pick<ResponseOf<'listFindings'>, 'items' | 'checks' | 'isFrozen'>;
+
+export type FindingFilter = NonNullable<CallInput<'listFindings'>['query']>;
+
+/** Returns the findings, most severe first, or undefined if the manager is older than 0.4.0. */
+export function readFindings(
+  client: Client,
+  query: FindingFilter = {},
+  signal?: AbortSignal,
+): Promise<Health | undefined> {
+  return client
+    .call('listFindings', { query, headers: languageHeader(), ...defined({ signal }) })
+    .catch(ignoreMissingEndpoint);
+}
+
+/** A severity from a later version counts as a failure. */
+export const isFailure = ({ severity }: FindingView): boolean =>
+  severity !== 'info' && severity !== 'unknown';
+
+/** Returns the headline for a place that does not name the subject. Those of services and stacks omit their name. */
+export function namedHeadline({ subject: { kind, name }, headline }: FindingView): string {
+  return kind === 'service' || kind === 'stack' ? `${name}: ${headline}` : headline;
+}
