@@ -3,6 +3,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { unmountImages } from './container/mounts/image-mounts.ts';
+import { removeFileView } from './container/mounts/stopped-mounts.ts';
 import { isMounted } from './container/rootfs/rootfs.ts';
 import type { EngineContext } from './context/engine-context.ts';
 import { deleteContainer } from './runtime/oci-runtime.ts';
@@ -33,6 +34,11 @@ export async function removeOrphans(context: EngineContext): Promise<void> {
   };
   const isUnowned = (id: string): boolean => context.containers.find(id) === undefined;
   const removeTree = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
+  await each(
+    paths.fileViews,
+    () => true,
+    (name) => removeFileView(join(paths.fileViews, name)),
+  );
   // These mounts exist only during a start, so all of them are from interrupted starts.
   await each(
     paths.mapped,

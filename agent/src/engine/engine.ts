@@ -216,8 +216,8 @@ export class Engine implements EngineApi {
     const { programs } = host;
     const runtimes = findRuntimes(paths, programs);
     const stateRoots = [...runtimes.values()].map(({ stateRoot }) => stateRoot);
-    const { runRoot, exits, bundles, execs, mapped, sealed } = paths;
-    const runDirectories = [runRoot, exits, bundles, execs, mapped, sealed, ...stateRoots];
+    const { runRoot, exits, bundles, execs, mapped, fileViews, sealed } = paths;
+    const runDirectories = [runRoot, exits, bundles, execs, mapped, fileViews, sealed, ...stateRoots];
     for (const directory of runDirectories) {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
     }

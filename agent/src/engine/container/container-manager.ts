@@ -332,7 +332,7 @@ export class ContainerManager implements ContainerApi {
     const entry = this.#resolve(ref);
     const { user } = entry.record.effective;
     const owner = options.copyUidGid === true && user !== '' ? await this.#files.findUser(entry) : undefined;
-    await this.#files.use({ entry, path }, (at) =>
+    await this.#files.use({ entry, path, isWrite: true }, (at) =>
       putArchive(this.#context.transferPool, at, {
         path,
         tar,

@@ -7,11 +7,17 @@ import { mountFlagsOf } from '../runtime/system-calls.ts';
 import type { ContainerEntry } from '../state/container-record.ts';
 import { resolveUser, type ResolvedUser } from '../state/user-lookup.ts';
 import type { ContainerLifecycle } from './lifecycle/container-lifecycle.ts';
-import { openMountOfPath } from './mounts/stopped-mounts.ts';
+import { FileView } from './mounts/stopped-mounts.ts';
 import { readUserDatabase } from './process/container-spec.ts';
 import { discardPreparedProcess } from './process/prepared-processes.ts';
 import type { ArchiveRoot } from './rootfs/archive.ts';
 import { releaseHostMount, acquireHostMount, rootOfProcess } from './rootfs/root-references.ts';
+
+interface FileTarget {
+  readonly entry: ContainerEntry;
+  readonly path?: string;
+  readonly isWrite?: boolean;
+}
 
 interface RootLease {
   readonly at: ArchiveRoot;
@@ -30,15 +36,14 @@ export class FileAccessor {
 
   /**
    * Runs `work` on the container's view of `path` or, without a path, on its root filesystem without mounts. Mounts
-   * what is needed until `work` ends or the stream that it returns closes. A path in a volume of a stopped container
-   * resolves to that volume.
+   * what is needed until `work` ends or the stream that it returns closes.
    */
   async use<T>(
-    target: { readonly entry: ContainerEntry; readonly path?: string },
+    target: FileTarget,
     work: (at: ArchiveRoot) => Promise<T>,
     streamOf?: (result: T) => Readable,
   ): Promise<T> {
-    const { at, release } = await this.#acquire(target.entry, target.path);
+    const { at, release } = await this.#acquire(target);
     let stream: Readable | undefined;
     try {
       const result = await work(at);
@@ -59,7 +64,7 @@ export class FileAccessor {
     );
   }
 
-  #acquire(entry: ContainerEntry, path: string | undefined): Promise<RootLease> {
+  #acquire({ entry, path, isWrite = false }: FileTarget): Promise<RootLease> {
     return this.#lifecycle.exclusive(entry, async () => {
       // The mounts of a prepared process would hide the container's files.
       await discardPreparedProcess(this.#context, entry);
@@ -67,26 +72,31 @@ export class FileAccessor {
       const owners = { containerName: name, ...(idMap === undefined ? {} : { idMap }) };
       const running = rootOfProcess(entry.record);
       if (running !== undefined && path !== undefined) {
-        const isReadOnlyAt = (resolved: string): boolean =>
-          mountFlagsOf(`${running}${resolved}`).includes('ro');
-        return { at: { ...owners, root: running, isReadOnlyAt }, release: () => undefined };
+        const readOnlyErrorAt = (resolved: string): string | undefined =>
+          mountFlagsOf(`${running}${resolved}`).includes('ro')
+            ? `${resolved} is on a read-only mount of the container`
+            : undefined;
+        return { at: { ...owners, root: running, readOnlyErrorAt }, release: () => undefined };
       }
       const rootfs = acquireHostMount(this.#context, entry.record);
       const release = once(
         () => void this.#lifecycle.exclusive(entry, () => releaseHostMount(this.#context, entry.record)),
       );
       try {
-        const opened =
+        const view =
           path === undefined
             ? undefined
-            : await openMountOfPath(this.#context, entry.record, { path, rootfs });
-        if (opened === undefined) {
+            : await FileView.open(this.#context, entry.record, { path, rootfs, isWrite });
+        if (view === undefined) {
           return { at: { ...owners, root: rootfs }, release };
         }
-        const { root, destination: mountedAt, isReadOnly } = opened;
+        const readOnlyErrorAt = (resolved: string): string | undefined =>
+          view.isReadOnlyAt(resolved) ? 'mounted volume is marked read-only' : undefined;
+        const warn = (err: unknown): void =>
+          this.#context.log.warn({ err }, 'failed to unmount after a file copy');
         return {
-          at: { ...owners, root, mountedAt, isReadOnly },
-          release: once(() => void opened.release().finally(release)),
+          at: { ...owners, root: view.root, readOnlyErrorAt },
+          release: once(() => void view.close().catch(warn).finally(release)),
         };
       } catch (error: unknown) {
         release();

@@ -62,6 +62,11 @@ export class EnginePaths {
     return `${this.runRoot}/files`;
   }
 
+  /** The files of stopped containers, during a copy. */
+  get fileViews(): string {
+    return `${this.runRoot}/file-views`;
+  }
+
   /** Temporary ID-mapped mounts. */
   get mapped(): string {
     return `${this.runRoot}/mapped`;

@@ -43,16 +43,6 @@ export const FILE_SCENARIOS: readonly Scenario[] = [
     name: 'archives',
     differences: [
       {
-        labels: ['stat /etc/.'],
-        skep: [200, ['etc', 2147484141, '']],
-        reason: 'Skep reports the name of the directory.',
-      },
-      {
-        labels: ['stat /broken'],
-        skep: [200, ['broken', 134218239, '']],
-        reason: 'Skep reports only link targets that exist.',
-      },
-      {
         labels: ['put /etc/passwd'],
         skep: [400, 'extraction point is not a directory'],
         reason: CLIENT_ERROR,

@@ -5,14 +5,13 @@ import { IgnorePatterns } from '@skep/buildkit/patterns';
 import { rawPath, readNames } from '@skep/io/raw-path';
 import { chrootThread } from '@skep/io/syscalls';
 import { SwarmError, assert, errorMessage, isSwarmError } from '@skep/kernel';
-import { ConfinedWorker } from '@skep/oci/confined';
+import { ConfinedWorker, statOf } from '@skep/oci/confined';
 
 import { copyFiles } from './copy-files.ts';
 import { digestFiles } from './digest-files.ts';
 import type { FileJob } from './file-job.ts';
 import { findLfsPointer } from './find-lfs-pointer.ts';
 import { packLayer } from './pack-layer.ts';
-import { statOf } from './root-path.ts';
 import { matchPaths } from './select-files.ts';
 
 const STEPS_PER_ABORT_CHECK = 256;

@@ -16,11 +16,11 @@ import { decodeDevice } from '@skep/io/device';
 import { rawPath, readLink } from '@skep/io/raw-path';
 import { makeNode, setXattr } from '@skep/io/syscalls';
 import { SwarmError } from '@skep/kernel';
-import { readXattrs } from '@skep/oci/confined';
+import { readXattrs, resolveInRoot, statOf } from '@skep/oci/confined';
 
 import { parseModeChange, type ModeChange } from '../../dockerfile/file-mode.ts';
 import type { CopyTarget, SelectedFiles } from './file-job.ts';
-import { makeDirectories, parentOf, resolveInRoot, statOf } from './root-path.ts';
+import { makeDirectories, parentOf } from './root-path.ts';
 import { selectFiles, type FileEntry } from './select-files.ts';
 
 /** Copies files as COPY does: a directory's content is merged into the destination. Yields after each file. */

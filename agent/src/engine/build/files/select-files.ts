@@ -4,9 +4,9 @@ import { posix } from 'node:path';
 import { IgnorePatterns, hasWildcard, nameMatcher } from '@skep/buildkit/patterns';
 import { rawPath, readNames } from '@skep/io/raw-path';
 import { SwarmError } from '@skep/kernel';
+import { resolveInRoot, statOf } from '@skep/oci/confined';
 
 import type { SelectedFiles } from './file-job.ts';
-import { resolveInRoot, statOf } from './root-path.ts';
 
 export interface FileEntry {
   /** Has no symbolic link before its last component. */

@@ -1,7 +1,8 @@
 import { lstatSync, rmdirSync, unlinkSync, utimesSync } from 'node:fs';
 
 import { rawPath, readNames } from '@skep/io/raw-path';
-import { makeDirectories, missingPaths, parentOf, resolveInRoot, statOf } from '../files/root-path.ts';
+import { resolveInRoot, statOf } from '@skep/oci/confined';
+import { makeDirectories, missingPaths, parentOf } from '../files/root-path.ts';
 
 /** Returns the paths that exist only for the sake of mounts, the innermost first. */
 export function prepareMountStubs(root: string, targets: readonly string[]): readonly string[] {

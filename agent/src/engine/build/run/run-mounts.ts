@@ -2,11 +2,11 @@ import { hash } from 'node:crypto';
 import { chmodSync, chownSync, writeFileSync } from 'node:fs';
 
 import { SwarmError, present } from '@skep/kernel';
+import { resolveInRoot } from '@skep/oci/confined';
 
 import type { FileAccess, Mount } from '../../dockerfile/build-plan.ts';
 import type { OciMount } from '../../runtime/oci-types.ts';
 import { cacheKey } from '../cache/cache-key.ts';
-import { resolveInRoot } from '../files/root-path.ts';
 import { memoized, type Build } from '../session/build.ts';
 import { forwardSshAgent } from '../session/ssh-socket.ts';
 import type { OpenedInput } from '../sources/step-inputs.ts';

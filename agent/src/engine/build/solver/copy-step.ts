@@ -5,12 +5,13 @@ import { IgnorePatterns } from '@skep/buildkit/patterns';
 import { rawPath } from '@skep/io/raw-path';
 import { defined, isSwarmError } from '@skep/kernel';
 import { decompress, decompressArchive, detectCompression } from '@skep/oci';
+import { resolveInRoot, statOf } from '@skep/oci/confined';
 
 import { readUserDatabase } from '../../container/process/container-spec.ts';
 import type { CopyOperation } from '../../dockerfile/build-plan.ts';
 import { resolveUser } from '../../state/user-lookup.ts';
 import type { Owner } from '../files/file-job.ts';
-import { makeDirectories, resolveInRoot, statOf } from '../files/root-path.ts';
+import { makeDirectories } from '../files/root-path.ts';
 import type { Build } from '../session/build.ts';
 import type { OpenedInput } from '../sources/step-inputs.ts';
 

@@ -6,11 +6,11 @@ import { pipeline } from 'node:stream/promises';
 
 import { proxyFor } from '@skep/io/proxy';
 import { SwarmError, unwrap } from '@skep/kernel';
+import { resolveInRoot, statOf } from '@skep/oci/confined';
 
 import type { Input } from '../../dockerfile/build-plan.ts';
 import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
 import { cacheKey } from '../cache/cache-key.ts';
-import { resolveInRoot, statOf } from '../files/root-path.ts';
 import { downloadCheckOf } from '../session/blocked-networks.ts';
 import type { Build } from '../session/build.ts';
 import { newRunDirectory } from '../session/run-directory.ts';

@@ -89,7 +89,7 @@ async function populateVolume(
     return;
   }
   const [stat] = await context.pool.stat({ kind: 'stat', root: rootfs, paths: [target] });
-  if (stat === undefined || stat.resolvedPath === '') {
+  if (stat === undefined || stat.isDangling) {
     return;
   }
   const [resolved] = await context.pool.stat({ kind: 'stat', root: rootfs, paths: [stat.resolvedPath] });

@@ -12,20 +12,17 @@ const S_IFDIR = 0o040000;
 /** The root directory for archive operations on a container. */
 export interface ArchiveRoot {
   readonly containerName: string;
-  /** The container's mounted root filesystem, or /proc/<pid>/root while it runs. */
+  /** The container's root filesystem with its mounts: /proc/<pid>/root while it runs. */
   readonly root: string;
   /** Maps the container's user and group IDs to the host's. */
   readonly idMap?: IdMap;
-  /** The mount point in the container, if `root` is a volume or another mount. */
-  readonly mountedAt?: string;
-  readonly isReadOnly?: boolean;
-  /** Whether a resolved path of the running container is on a read-only mount. */
-  readonly isReadOnlyAt?: (path: string) => boolean;
+  /** Returns the error message for a resolved path that is on a read-only mount. */
+  readonly readOnlyErrorAt?: (path: string) => string | undefined;
 }
 
 /** Stats a path without following a final symbolic link. */
 export async function statArchivePath(pool: ArchivePool, at: ArchiveRoot, path: string): Promise<PathStat> {
-  return toPathStat(at, path, await find(pool, at, path));
+  return toPathStat(path, await find(pool, at, path));
 }
 
 /** Returns a path as a tar stream. The top-level entry is the path's base name, as `docker cp` expects. */
@@ -35,22 +32,23 @@ export async function getArchive(
   path: string,
 ): Promise<{ stat: PathStat; tar: Readable }> {
   const stat = await find(pool, at, path);
-  const clean = posix.normalize(`/${path}`);
-  const isContentOnly = path.endsWith('/.') || clean === '/';
-  const base = posix.basename(clean);
-  if (clean.replace(/(.)\/$/, '$1') === at.mountedAt) {
-    const packRoot = { kind: 'pack', root: at.root, path: '/', asLayer: false, ...mapOf(at) } as const;
-    const tar = pool.pack({ ...packRoot, name: isContentOnly ? '.' : base });
-    return { stat: toPathStat(at, path, stat), tar };
+  if (stat.isKernelFile) {
+    throw new SwarmError(
+      'invalid_argument',
+      `cannot copy ${path}: the kernel generates its content; use exec to read it with cat`,
+    );
   }
-  const parent = pathInRoot(at, isContentOnly ? clean : posix.dirname(clean));
-  const [directory] = await pool.stat({ kind: 'stat', root: at.root, paths: [parent] });
-  const real = isContentOnly
-    ? (directory?.resolvedPath ?? pathInRoot(at, clean))
-    : posix.join(directory?.resolvedPath ?? parent, base);
-  const name = isContentOnly ? (clean === '/' ? '' : '.') : base;
-  const tar = pool.pack({ kind: 'pack', root: at.root, path: real, name, asLayer: false, ...mapOf(at) });
-  return { stat: toPathStat(at, path, stat), tar };
+  const pathStat = toPathStat(path, stat);
+  const source = stat.linkTarget === '' ? stat.resolvedPath : absolutePath(path);
+  const tar = pool.pack({
+    kind: 'pack',
+    root: at.root,
+    path: source,
+    name: pathStat.name,
+    asLayer: false,
+    ...mapOf(at),
+  });
+  return { stat: pathStat, tar };
 }
 
 /** Unpacks a tar into a directory of the container. */
@@ -64,18 +62,15 @@ export async function putArchive(
     readonly owner?: { readonly uid: number; readonly gid: number };
   },
 ): Promise<void> {
-  if (at.isReadOnly === true) {
-    throw new SwarmError('permission_denied', 'mounted volume is marked read-only');
-  }
   const stat = await find(pool, at, request.path);
   const directory = stat.resolvedPath;
-  const [target] =
-    directory === '' ? [] : await pool.stat({ kind: 'stat', root: at.root, paths: [directory] });
+  const [target] = await pool.stat({ kind: 'stat', root: at.root, paths: [directory] });
   if (target === undefined || (target.mode & S_IFMT) !== S_IFDIR) {
     throw new SwarmError('invalid_argument', 'extraction point is not a directory');
   }
-  if (at.mountedAt === undefined && at.isReadOnlyAt?.(directory) === true) {
-    throw new SwarmError('permission_denied', `${directory} is on a read-only mount of the container`);
+  const readOnlyError = at.readOnlyErrorAt?.(directory);
+  if (readOnlyError !== undefined) {
+    throw new SwarmError('permission_denied', readOnlyError);
   }
   await pool.unpack(
     {
@@ -96,27 +91,27 @@ function mapOf({ idMap }: ArchiveRoot): { readonly idMap?: IdMap } {
 }
 
 async function find(pool: ArchivePool, at: ArchiveRoot, path: string): Promise<ConfinedStat> {
-  const clean = pathInRoot(at, posix.normalize(`/${path}`));
-  const [stat] = await pool.stat({ kind: 'stat', root: at.root, paths: [clean] });
+  const [stat] = await pool.stat({ kind: 'stat', root: at.root, paths: [absolutePath(path)] });
   if (stat === undefined) {
     throw new SwarmError('not_found', `Could not find the file ${path} in container ${at.containerName}`);
   }
   return stat;
 }
 
-/** Converts a container path to a path below `root`. */
-function pathInRoot({ mountedAt }: ArchiveRoot, clean: string): string {
-  return mountedAt === undefined ? clean : `/${clean.slice(mountedAt.length).replace(/^\//, '')}`;
+/** Keeps a trailing `/` or `/.`, which requires a directory and follows a final symbolic link. */
+function absolutePath(path: string): string {
+  const clean = posix.normalize(`/${path}`);
+  return posix.basename(path) === '.' ? `${clean}/.` : clean;
 }
 
-function toPathStat({ mountedAt = '' }: ArchiveRoot, path: string, stat: ConfinedStat): PathStat {
-  const base = posix.basename(posix.normalize(`/${path}`));
+function toPathStat(path: string, stat: ConfinedStat): PathStat {
+  const base = posix.basename(absolutePath(path));
   return {
     name: base === '' ? '/' : base,
     sizeBytes: stat.sizeBytes,
     mode: stat.mode,
     modifiedAtMs: Math.round(stat.modifiedAtMs),
     // Clients follow links themselves and want an absolute target.
-    linkTarget: stat.linkTarget === '' ? '' : `${mountedAt}${stat.resolvedPath}`,
+    linkTarget: stat.linkTarget === '' ? '' : stat.resolvedPath,
   };
 }

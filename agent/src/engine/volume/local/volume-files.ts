@@ -36,7 +36,7 @@ export abstract class VolumeFiles {
       return this.#streamWhileHeld(name, (root) => pool.content({ kind: 'content', root, path }));
     }
     const [found] = await this.#whileHeld(name, (root) => pool.stat({ kind: 'stat', root, paths: [path] }));
-    if (found === undefined || found.resolvedPath === '') {
+    if (found === undefined || found.isDangling) {
       throw new SwarmError('not_found', `${path} not found in this volume`);
     }
     const { resolvedPath } = found;

@@ -185,20 +185,33 @@ async function extract(archive: AsyncIterable<Uint8Array>, extractor: LocalExtra
   }
 }
 
-async function upload(copy: Copy): Promise<void> {
-  const { connection, options, task, remote, local, track } = copy;
-  const existing = await statRemote(copy, posix.resolve('/', remote), true).catch((error: unknown) => {
-    if (isSwarmError(error, 'not_found') && local !== '-') {
-      return undefined;
+/** Follows a link at the destination, even if its target does not exist yet. */
+async function findDestination(
+  copy: Copy,
+): Promise<{ readonly path: string; readonly isDirectory: boolean | undefined }> {
+  let path = copy.remote;
+  try {
+    const named = await statRemote(copy, posix.resolve('/', path), false);
+    path = named.linkTarget ?? named.path;
+    const { type } = named.linkTarget === undefined ? named : await statRemote(copy, path, false);
+    return { path, isDirectory: type === 'directory' };
+  } catch (error: unknown) {
+    if (isSwarmError(error, 'not_found') && copy.local !== '-') {
+      return { path, isDirectory: undefined };
     }
     throw error;
-  });
+  }
+}
+
+async function upload(copy: Copy): Promise<void> {
+  const { connection, options, task, local, track } = copy;
+  const destination = await findDestination(copy);
   const send = async (path: string, archive: AsyncIterable<Uint8Array>): Promise<void> => {
     const body = Readable.from(archive, { objectMode: false });
     await text(await connection.bytes('uploadTaskArchive', { params: { task }, query: { path }, body }));
   };
   if (local === '-') {
-    await send(existing?.path ?? remote, track(process.stdin));
+    await send(destination.path, track(process.stdin));
     return;
   }
   if (lstatSync(local, { throwIfNoEntry: false }) === undefined) {
@@ -214,9 +227,9 @@ async function upload(copy: Copy): Promise<void> {
   }
   const { directory, name } = planCopy(
     { path: local, paths: localPaths, isDirectory: source.isDirectory() },
-    { path: existing?.path ?? remote, paths: posix, isDirectory: existing && existing.type === 'directory' },
+    { ...destination, paths: posix },
   );
-  if (existing === undefined) {
+  if (destination.isDirectory === undefined) {
     // A manager reports a missing directory only after it has received the archive.
     await statRemote(copy, directory, false);
   }

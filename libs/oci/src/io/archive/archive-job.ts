@@ -53,7 +53,7 @@ export interface StatJob {
   readonly paths: readonly string[];
 }
 
-export interface ConfinedStat {
+export interface FileMetadata {
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;
@@ -61,8 +61,15 @@ export interface ConfinedStat {
   readonly modifiedAtMs: number;
   /** The target of a symbolic link, otherwise empty. */
   readonly linkTarget: string;
-  /** The absolute path within the root after resolving all symbolic links. Empty for a dangling link. */
+}
+
+export interface ConfinedStat extends FileMetadata {
+  /** The absolute path within the root after resolving all symbolic links. */
   readonly resolvedPath: string;
+  /** Nothing exists at `resolvedPath`. */
+  readonly isDangling: boolean;
+  /** It is on a file system such as proc or sysfs. */
+  readonly isKernelFile: boolean;
 }
 
 /** Lists a directory below `root`. */
@@ -75,7 +82,7 @@ export interface ListJob {
 
 export interface DirectoryListing {
   /** Sorted by name. */
-  readonly entries: readonly (Omit<ConfinedStat, 'resolvedPath'> & { readonly name: string })[];
+  readonly entries: readonly (FileMetadata & { readonly name: string })[];
   /** Whether the listing was truncated at `entriesMax`. */
   readonly isCut: boolean;
 }

@@ -3,12 +3,10 @@ import {
   chmodSync,
   createReadStream,
   lchownSync,
-  lstatSync,
   lutimesSync,
   mkdirSync,
   openSync,
   readFileSync,
-  realpathSync,
   statSync,
 } from 'node:fs';
 import { Transform, type Readable } from 'node:stream';
@@ -20,6 +18,7 @@ import { cleanEntryPath } from '../../core/layer-entry.ts';
 import { detectCompression } from '../../core/media-types.ts';
 import { TarReader } from '../../core/tar-reader.ts';
 import { ConfinedWorker } from '../confined/confined-worker.ts';
+import { resolveInRoot, statOf } from '../confined/resolve-in-root.ts';
 import { waitReadable } from '../confined/wait-readable.ts';
 import type {
   AdjustJob,
@@ -32,6 +31,7 @@ import type {
 } from './archive-job.ts';
 import { decompress } from './decompress.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
+import { isKernelFile } from './kernel-files.ts';
 import { packArchive } from './pack-archive.ts';
 import { describeFile, listDirectory, readContent, replaceFile } from './volume-files.ts';
 
@@ -196,14 +196,16 @@ async function sendAll(chunks: Iterable<Uint8Array>): Promise<null> {
 function statPaths(job: StatJob): (ConfinedStat | undefined)[] {
   return job.paths.map((path) => {
     const absolute = `/${path.replace(/^\/+/, '')}`;
-    const stats = lstatSync(absolute, { throwIfNoEntry: false });
+    const stats = statOf(absolute);
     if (stats === undefined) {
       return undefined;
     }
+    const resolvedPath = resolveInRoot('', absolute) || '/';
     return {
       ...describeFile(absolute, stats),
-      resolvedPath:
-        statSync(absolute, { throwIfNoEntry: false }) === undefined ? '' : realpathSync.native(absolute),
+      resolvedPath,
+      isDangling: statOf(resolvedPath) === undefined,
+      isKernelFile: isKernelFile(absolute, stats),
     };
   });
 }

@@ -7,6 +7,7 @@ import { toContainerOwner, toHostId, type IdMap } from '../../core/id-map.ts';
 import { opaqueName, whiteoutName } from '../../core/layer-entry.ts';
 import type { TarEntryType } from '../../core/tar-entry.ts';
 import { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput } from '../../core/tar-writer.ts';
+import { isKernelFile } from './kernel-files.ts';
 
 const CAPABILITY_XATTR = 'security.capability';
 const READ_BYTES = 256 * 1024;
@@ -36,7 +37,8 @@ export interface PackOptions {
 
 /**
  * Synchronously generates a tar archive of a file or directory tree, sorted by name, with owners, modes, times,
- * devices, hard links and extended attributes. Sockets are skipped, because tar cannot store them.
+ * devices, hard links and extended attributes. Sockets are skipped, because tar cannot store them. Directories
+ * such as /proc stay empty.
  */
 export function* packArchive(options: PackOptions): Generator<Uint8Array> {
   const links = new Map<string, string>();
@@ -81,7 +83,7 @@ function* packEntry(
   if (name !== '') {
     yield encodeTarHeader(base);
   }
-  if (type === 'directory') {
+  if (type === 'directory' && !isKernelFile(absolute, stats)) {
     yield* packChildren(options, links, path, name);
   }
 }
@@ -102,7 +104,12 @@ function* packChildren(
     if (options.skipEmpty?.includes(`/${childPath}`) === true && isEmpty(`${options.root}/${childPath}`)) {
       continue;
     }
-    yield* packEntry(options, links, childPath, name === '' ? child : `${name}/${child}`);
+    yield* packEntry(
+      options,
+      links,
+      childPath,
+      name === '' || name === '/' ? `${name}${child}` : `${name}/${child}`,
+    );
   }
 }
 

@@ -24,7 +24,7 @@ import type { Readable } from 'node:stream';
 import { errnoOf } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 
-import type { ConfinedStat, DirectoryListing } from './archive-job.ts';
+import type { FileMetadata, DirectoryListing } from './archive-job.ts';
 import { describeDiskError } from './no-space.ts';
 
 const READ_BYTES = 256 * 1024;
@@ -63,7 +63,7 @@ export function listDirectory(path: string, entriesMax: number): DirectoryListin
   return { entries, isCut };
 }
 
-export function describeFile(path: string, stats: Stats): Omit<ConfinedStat, 'resolvedPath'> {
+export function describeFile(path: string, stats: Stats): FileMetadata {
   const { mode, uid, gid, size: sizeBytes, mtimeMs: modifiedAtMs } = stats;
   const linkTarget = stats.isSymbolicLink() ? readlinkSync(path) : '';
   return { mode, uid, gid, sizeBytes, modifiedAtMs, linkTarget };
