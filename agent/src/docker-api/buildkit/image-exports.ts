@@ -1,4 +1,5 @@
 import { CONTROL, sendFiles, type Exporter, type GrpcRequest, type SolveRequest } from '@skep/buildkit';
+import { readXattrs } from '@skep/oci/confined';
 
 import type { EngineApi } from '../../engine/api/engine-api.ts';
 import type { BuildRun } from './build-run.ts';
@@ -89,7 +90,7 @@ export async function saveFiles(
   const files = await engine.builds.openFiles(imageId);
   try {
     if (type === 'local') {
-      await sendFiles(call, files.directory, epochMs);
+      await sendFiles(call, files.directory, { fixedTimeMs: epochMs, readXattrs });
     } else {
       for await (const bytes of files.pack(signal, epochMs) as AsyncIterable<Buffer>) {
         for (let start = 0; start < bytes.length; start += CHUNK_BYTES) {

@@ -49,7 +49,7 @@ async function serve(listener: RequestListener): Promise<string> {
 const read = (root: string, name = 'f'): string => readFileSync(join(root, name), 'latin1');
 const GZIPPED = gzipSync('plain');
 
-test.each([
+test.each<readonly [string, Buffer, string]>([
   ['gzip', GZIPPED, 'plain'],
   ['GZip', GZIPPED, 'plain'],
   ['gzip', Buffer.alloc(0), ''],

@@ -6,13 +6,15 @@ import { pipeline } from 'node:stream/promises';
 
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Readable } from 'node:stream';
+import { PassThrough, type Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
 import { sendRequest } from '@skep/io/http';
 import { proxyFor, type ProxySettings } from '@skep/io/proxy';
 import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, type Result } from '@skep/kernel';
 
 /** A download fails after this long without data. */
 const IDLE_TIMEOUT_MS = 60_000;
+const NOT_MODIFIED = 304;
 const REDIRECTS_MAX = 10;
 const BYTES_MAX = 64 * 1024 ** 3;
 
@@ -27,7 +29,13 @@ export function parseSourceUrl(text: string): Result<URL> {
     : fail('invalid_argument', `the URL must start with http:// or https://: ${text.slice(0, 200)}`);
 }
 
-/** Downloads a URL to a file. The modification time is 0 if the server reports none. */
+interface Download {
+  /** 0 if the server reports none. */
+  readonly modifiedAtMs: number;
+  readonly etag: string | undefined;
+}
+
+/** Downloads a URL to a file. Returns undefined, and keeps the file, if the URL still has the ETag `to.etag`. */
 export async function fetchSource(
   url: URL,
   to: {
@@ -35,8 +43,9 @@ export async function fetchSource(
     readonly signal: AbortSignal;
     readonly proxies: ProxySettings | undefined;
     readonly checkAddress?: AddressCheck | undefined;
+    readonly etag?: string | undefined;
   },
-): Promise<{ readonly modifiedAtMs: number }> {
+): Promise<Download | undefined> {
   const idle = new AbortController();
   const timer = setTimeout(() => {
     idle.abort(new Error(`no data received for ${String(IDLE_TIMEOUT_MS / 1000)} seconds`));
@@ -45,7 +54,13 @@ export async function fetchSource(
   // Omit the query, which may contain a secret.
   const shown = `${url.origin}${url.pathname}`;
   try {
-    const response = await get(url, { signal, proxies: to.proxies ?? {}, checkAddress: to.checkAddress });
+    const response = await get(url, { ...to, signal, proxies: to.proxies ?? {} });
+    const { etag, 'content-encoding': encoding, 'last-modified': modified = '' } = response.headers;
+    // Some servers send an ETag but ignore If-None-Match.
+    if (to.etag !== undefined && (response.statusCode === NOT_MODIFIED || etag === to.etag)) {
+      response.destroy();
+      return undefined;
+    }
     const bounded = async function* (chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
       let bytes = 0;
       for await (const chunk of chunks) {
@@ -57,8 +72,13 @@ export async function fetchSource(
         yield chunk;
       }
     };
-    await pipeline(response, bounded, (chunks) => writeFile(to.path, chunks, { mode: 0o600 }), { signal });
-    return { modifiedAtMs: Date.parse(response.headers['last-modified'] ?? '') || 0 };
+    // Like Docker, decode only the encoding that was requested.
+    const isGzip = encoding?.toLowerCase() === 'gzip' && response.headers['content-length'] !== '0';
+    const decoder = isGzip ? createGunzip() : new PassThrough();
+    await pipeline(response, decoder, bounded, (chunks) => writeFile(to.path, chunks, { mode: 0o600 }), {
+      signal,
+    });
+    return { modifiedAtMs: Date.parse(modified) || 0, etag };
   } catch (cause: unknown) {
     if (to.signal.aborted) {
       throw new SwarmError('cancelled', 'the download was cancelled', { cause });
@@ -79,19 +99,25 @@ async function get(
   options: {
     readonly signal: AbortSignal;
     readonly proxies: ProxySettings;
-    readonly checkAddress: AddressCheck | undefined;
+    readonly checkAddress?: AddressCheck | undefined;
+    readonly etag?: string | undefined;
   },
   redirects = 0,
 ): Promise<IncomingMessage> {
-  const headers = { 'user-agent': `skep/${VERSION}`, accept: '*/*' };
-  const { signal, proxies, checkAddress } = options;
+  const { signal, proxies, checkAddress, etag } = options;
+  const headers = {
+    'user-agent': `skep/${VERSION}`,
+    accept: '*/*',
+    'accept-encoding': 'gzip',
+    ...(etag === undefined ? {} : { 'if-none-match': etag }),
+  };
   const checked = checkAddress && (await checkedLookup(url, proxies, checkAddress));
   const response = await sendRequest(url, { signal, proxies, headers, lookup: checked });
   const {
     statusCode = 0,
     headers: { location },
   } = response;
-  if (statusCode < 300) {
+  if (statusCode < 300 || (statusCode === NOT_MODIFIED && etag !== undefined)) {
     return response;
   }
   response.destroy();

@@ -30,6 +30,12 @@ export function toGoMode(mode: number): number {
   return (mode & 0o777) + special + (GO_TYPE_BITS[mode & TYPE_MASK] ?? 0);
 }
 
+interface SendOptions {
+  /** Replaces all modification times. */
+  readonly fixedTimeMs?: number | undefined;
+  readonly readXattrs?: (path: string) => ReadonlyMap<string, Uint8Array>;
+}
+
 /**
  * Sends a directory tree with BuildKit's DiffCopy protocol: lists all entries, then sends the requested contents.
  * Resolves when the receiver is done.
@@ -38,7 +44,7 @@ export function toGoMode(mode: number): number {
 export async function sendFiles(
   call: MessageStream & { readonly end: () => void },
   directory: string,
-  fixedTimeMs?: number,
+  { fixedTimeMs, readXattrs }: SendOptions = {},
 ): Promise<void> {
   const send = (packet: Partial<Packet>): Promise<void> => call.send(SESSION.packet.encode(packet));
   const paths: string[] = [];
@@ -46,10 +52,11 @@ export async function sendFiles(
   // Avoids an unhandled rejection. The promise is awaited below, unless the walk fails first.
   incoming.catch(() => undefined);
   try {
-    for await (const stat of walk(directory, '')) {
+    for await (const stat of walk(directory, '', new Map())) {
       paths.push(isRegularFile(stat) ? stat.path : '');
       const modTime = fixedTimeMs === undefined ? stat.modTime : String(BigInt(fixedTimeMs) * 1_000_000n);
-      await send({ type: PACKET.stat, stat: { ...stat, modTime } });
+      const xattrs = Object.fromEntries(readXattrs?.(join(directory, stat.path)) ?? []);
+      await send({ type: PACKET.stat, stat: { ...stat, modTime, xattrs } });
     }
     await send({ type: PACKET.stat });
   } catch (error) {
@@ -84,7 +91,11 @@ export async function sendFiles(
 }
 
 /** Yields parents first and sorts each directory by name. Receivers rely on this order. */
-async function* walk(root: string, directory: string): AsyncGenerator<FileStat, void, undefined> {
+async function* walk(
+  root: string,
+  directory: string,
+  pathsByInode: Map<string, string>,
+): AsyncGenerator<FileStat, void, undefined> {
   const names = (await readdir(join(root, directory))).sort((a, b) =>
     Buffer.compare(Buffer.from(a), Buffer.from(b)),
   );
@@ -92,6 +103,11 @@ async function* walk(root: string, directory: string): AsyncGenerator<FileStat, 
     const path = directory === '' ? name : `${directory}/${name}`;
     const stats = await lstat(join(root, path), { bigint: true });
     const mode = toGoMode(Number(stats.mode));
+    const inode = [stats.dev, stats.ino].join(':');
+    const hardLink = pathsByInode.get(inode);
+    if (hardLink === undefined && stats.isFile() && stats.nlink > 1) {
+      pathsByInode.set(inode, path);
+    }
     yield {
       path,
       mode,
@@ -99,12 +115,12 @@ async function* walk(root: string, directory: string): AsyncGenerator<FileStat, 
       gid: Number(stats.gid),
       size: stats.isFile() ? String(stats.size) : 0,
       modTime: String(stats.mtimeNs),
-      linkname: stats.isSymbolicLink() ? await readlink(join(root, path)) : '',
+      linkname: stats.isSymbolicLink() ? await readlink(join(root, path)) : (hardLink ?? ''),
       ...(stats.isCharacterDevice() || stats.isBlockDevice() ? deviceOf(stats.rdev) : {}),
       xattrs: {},
     };
     if (stats.isDirectory()) {
-      yield* walk(root, path);
+      yield* walk(root, path, pathsByInode);
     }
   }
 }

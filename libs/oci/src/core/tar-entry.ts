@@ -1,3 +1,5 @@
+import { SwarmError } from '@skep/kernel';
+
 /** The supported entry types. The reader rejects others. */
 export type TarEntryType =
   | 'file'
@@ -41,3 +43,7 @@ export const TYPE_LETTERS: Readonly<Record<TarEntryType, string>> = {
 
 /** Prefix of the pax records that carry extended attributes. */
 export const XATTR_RECORD_PREFIX = 'SCHILY.xattr.';
+
+export function malformed(what: string): SwarmError {
+  return new SwarmError('invalid_argument', `the tar archive is malformed: ${what}`);
+}

@@ -1,11 +1,13 @@
-import { SwarmError, decodeFileName } from '@skep/kernel';
+import { SwarmError, decodeFileName, encodeFileName } from '@skep/kernel';
 import {
   TAR_BLOCK_BYTES,
   TYPE_LETTERS,
   XATTR_RECORD_PREFIX,
+  malformed,
   type TarEntry,
   type TarEntryType,
 } from './tar-entry.ts';
+import { SparseDecoder } from './tar-sparse.ts';
 
 /** Size limit for pax headers and GNU long names. */
 const EXTENDED_HEADER_BYTES_MAX = 1024 * 1024;
@@ -18,6 +20,8 @@ export interface TarSink {
   entry(entry: TarEntry): void;
   /** Content of the current entry. The array is valid only during the call. */
   data(chunk: Uint8Array): void;
+  /** A run of zeros in a sparse file. Without this method, sparse files are rejected. */
+  hole?(sizeBytes: number): void;
   /** Called when the current entry is complete. */
   entryEnd(): void;
 }
@@ -51,6 +55,7 @@ export class TarReader {
   #longPath: string | undefined;
   #longLink: string | undefined;
   #zeroBlocks = 0;
+  #sparse: SparseDecoder | undefined;
 
   constructor(sink: TarSink) {
     this.#sink = sink;
@@ -125,6 +130,7 @@ export class TarReader {
       return;
     }
     const entry = this.#parseEntry(block, letter);
+    this.#sparse = entry.type === 'file' ? this.#openSparse() : undefined;
     this.#pax = new Map();
     this.#longPath = undefined;
     this.#longLink = undefined;
@@ -162,7 +168,7 @@ export class TarReader {
       this.#longLink = readText(bytes, 0, bytes.length);
     } else {
       const target = this.#extendedType === 'g' ? this.#globalPax : this.#pax;
-      for (const [key, value] of parsePaxRecords(bytes)) {
+      for (const [key, value] of withSparseMap(parsePaxRecords(bytes))) {
         target.set(key, value);
       }
     }
@@ -184,17 +190,14 @@ export class TarReader {
       }
       return parsed;
     };
-    if (letter === 'S' || text('GNU.sparse.major') !== undefined || text('GNU.sparse.map') !== undefined) {
-      throw new SwarmError(
-        'unimplemented',
-        'the tar archive contains a sparse file in GNU format; repack it without --sparse',
-      );
+    if (letter === 'S') {
+      throw unsupportedSparse('with --format=pax');
     }
     const type = TYPES_BY_LETTER.get(letter);
     if (type === undefined) {
       throw malformed(`it has an entry of unknown type ${JSON.stringify(letter)}`);
     }
-    const path = text('path') ?? this.#longPath ?? readPath(block);
+    const path = text('GNU.sparse.name') ?? text('path') ?? this.#longPath ?? readPath(block);
     const hasContent = type === 'file';
     return {
       path,
@@ -212,11 +215,30 @@ export class TarReader {
     };
   }
 
+  #openSparse(): SparseDecoder | undefined {
+    const text = (key: string): string | undefined => {
+      const value = this.#pax.get(`GNU.sparse.${key}`);
+      return value && decoder.decode(value);
+    };
+    const size = text('realsize') ?? text('size');
+    if ((size ?? text('major') ?? text('map')) === undefined) {
+      return undefined;
+    }
+    const sink = this.#sink;
+    const version = `${text('major') ?? 0}.${text('minor') ?? 0}`;
+    if (sink.hole === undefined || !['0.0', '0.1', '1.0'].includes(version)) {
+      throw unsupportedSparse('without --sparse');
+    }
+    const map = version === '1.0' ? undefined : (text('map') ?? '');
+    return new SparseDecoder({ data: sink.data.bind(sink), hole: sink.hole.bind(sink) }, size ?? '', map);
+  }
+
   #startEntry(entry: TarEntry): void {
-    this.#sink.entry(entry);
+    this.#sink.entry(this.#sparse === undefined ? entry : { ...entry, sizeBytes: this.#sparse.sizeBytes });
     this.#contentLeft = entry.sizeBytes;
     this.#state = 'content';
     if (entry.sizeBytes === 0) {
+      this.#sparse?.finish();
       this.#sink.entryEnd();
       this.#state = 'header';
     } else {
@@ -226,9 +248,10 @@ export class TarReader {
 
   #consumeContent(chunk: Uint8Array, offset: number): number {
     const count = Math.min(this.#contentLeft, chunk.length - offset);
-    this.#sink.data(chunk.subarray(offset, offset + count));
+    (this.#sparse ?? this.#sink).data(chunk.subarray(offset, offset + count));
     this.#contentLeft -= count;
     if (this.#contentLeft === 0) {
+      this.#sparse?.finish();
       this.#sink.entryEnd();
       this.#state = this.#paddingLeft === 0 ? 'header' : 'padding';
       this.#afterPadding = 'header';
@@ -243,8 +266,19 @@ export class TarReader {
   }
 }
 
-function malformed(what: string): SwarmError {
-  return new SwarmError('invalid_argument', `the tar archive is malformed: ${what}`);
+function unsupportedSparse(remedy: string): SwarmError {
+  return new SwarmError(
+    'unimplemented',
+    `the tar archive contains a sparse file in an unsupported format; repack it ${remedy}`,
+  );
+}
+
+/** Converts the repeated records of the sparse format 0.0 to the single one of 0.1. */
+function withSparseMap(records: [string, Uint8Array][]): [string, Uint8Array][] {
+  const numbers = records
+    .filter(([key]) => key === 'GNU.sparse.offset' || key === 'GNU.sparse.numbytes')
+    .map(([, value]) => decoder.decode(value));
+  return numbers.length === 0 ? records : [...records, ['GNU.sparse.map', encodeFileName(numbers.join(','))]];
 }
 
 function paddingOf(sizeBytes: number): number {

@@ -117,7 +117,7 @@ describe('tar', () => {
     expect(() => read(header, 512)).toThrow('size');
   });
 
-  test('rejects sparse files with a specific error', () => {
+  test('rejects the old GNU sparse format, as Docker does', () => {
     const header = encodeTarHeader({ path: 'a', type: 'file' });
     header[156] = 'S'.charCodeAt(0);
     header.set(new TextEncoder().encode('        '), 148);

@@ -4,13 +4,14 @@ import { join } from 'node:path';
 
 import type { BuildCacheRecord, ListedFile } from '../../api/build-api.ts';
 
-const COPIES_MAX = 32;
+const COPIES_MAX = 64;
 /** Limits the memory for file versions. */
 const FILES_MAX = 100_000;
 
-/** The files that a client sent for an earlier build. */
+/** The files that a client sent for an earlier build, or a download with its ETag as the version. */
 export interface ContextCopy {
   readonly directory: string;
+  readonly description?: string;
   readonly versions: FileVersions;
   /** The content keys of inputs that were computed since the last change. */
   readonly digests: Map<string, string>;
@@ -20,7 +21,7 @@ export interface ContextCopy {
   readonly usageCount: number;
 }
 
-/** Keeps build contexts until the daemon exits, so that a client sends only the files that have changed. */
+/** Keeps build contexts and downloads until the daemon exits, so that only changed files are transferred. */
 export class ContextCopies {
   readonly #directory: string;
   /** The least recently used comes first. */
@@ -55,7 +56,7 @@ export class ContextCopies {
   }
 
   records(): readonly BuildCacheRecord[] {
-    return [...this.#idle].map(([id, { sizeBytes, createdAtMs, lastUsedAtMs, usageCount }]) => ({
+    return [...this.#idle].map(([id, { description, sizeBytes, createdAtMs, lastUsedAtMs, usageCount }]) => ({
       id,
       sizeBytes,
       createdAtMs,
@@ -65,7 +66,7 @@ export class ContextCopies {
       isShared: false,
       kind: 'context',
       parent: undefined,
-      description: 'local source for context',
+      description: description ?? 'local source for context',
     }));
   }
 

@@ -5,7 +5,6 @@ import {
   lchownSync,
   linkSync,
   lstatSync,
-  lutimesSync,
   mkdirSync,
   symlinkSync,
   unlinkSync,
@@ -16,7 +15,7 @@ import { decodeDevice } from '@skep/io/device';
 import { rawPath, readLink } from '@skep/io/raw-path';
 import { makeNode, setXattr } from '@skep/io/syscalls';
 import { SwarmError } from '@skep/kernel';
-import { readXattrs, resolveInRoot, statOf } from '@skep/oci/confined';
+import { readXattrs, resolveInRoot, setFileTime, statOf } from '@skep/oci/confined';
 
 import { parseModeChange, type ModeChange } from '../../dockerfile/file-mode.ts';
 import type { CopyTarget, SelectedFiles } from './file-job.ts';
@@ -52,7 +51,7 @@ export function* copyFiles(files: SelectedFiles, to: CopyTarget): Generator<unde
 }
 
 function copyTime({ mtimeMs }: Stats, target: string): void {
-  lutimesSync(rawPath(target), mtimeMs / 1000, mtimeMs / 1000);
+  setFileTime(target, mtimeMs);
 }
 
 class Copier {
@@ -89,13 +88,13 @@ class Copier {
     if (existing?.isDirectory() !== true) {
       this.#create(entry, target);
     }
-    // In this order, because a change of the owner clears setuid bits and capabilities.
+    // In this order, because a change of the owner clears setuid bits and capabilities, and an ACL sets the mode.
     const { uid, gid } = this.#to.owner ?? stats;
     lchownSync(rawPath(target), uid, gid);
+    readXattrs(entry.path).forEach((value, name) => setXattr(target, name, value));
     if (!stats.isSymbolicLink()) {
       chmodSync(rawPath(target), this.#changeMode(stats.mode, stats.isDirectory()));
     }
-    readXattrs(entry.path).forEach((value, name) => setXattr(target, name, value));
     copyTime(stats, target);
   }
 

@@ -53,7 +53,10 @@ export async function copyInputs(
   }
 }
 
-/** Resolves `user[:group]` in the image. As in Docker, a lone uid is also the gid, and an unknown name means root. */
+/**
+ * Resolves `user[:group]` in the image. As in Docker, an unknown user means root, and a missing or unknown group means
+ * the user's primary group. For a numeric user, that is the same number.
+ */
 export async function resolveOwner(
   { progress }: Build,
   root: string,
@@ -63,16 +66,17 @@ export async function resolveOwner(
     return undefined;
   }
   const database = readUserDatabase(root);
-  const find = async (name: string): Promise<Owner> => {
+  const find = async (name: string, fallback: Owner): Promise<Owner> => {
     const found = resolveUser(name, [], database);
     if (!found.ok) {
-      await progress.warn(`${found.error.message}; the files are owned by root instead`);
+      await progress.warn(`${found.error.message}; the files get the ID ${fallback.gid} instead`);
     }
-    return found.ok ? found.value : { uid: 0, gid: 0 };
+    return found.ok ? found.value : fallback;
   };
-  const [user = '', group] = text.split(':');
-  const { uid, gid } = await find(/^\d+$/.test(user) ? `${user}:${user}` : user);
-  return { uid, gid: group === undefined ? gid : (await find(`0:${group || '0'}`)).gid };
+  // The name root needs no entry in the image.
+  const [user = '', group = ''] = text.split(':').map((name) => (name === 'root' ? '0' : name));
+  const { uid, gid } = await find(/^\d+$/.test(user) ? `${user}:${user}` : user, { uid: 0, gid: 0 });
+  return { uid, gid: group === '' ? gid : (await find(`0:${group}`, { uid, gid })).gid };
 }
 
 /** Decides by content, not by name: a compressed file that holds no tar archive is copied as it is. */

@@ -23,6 +23,7 @@ import { SCRATCH, snapshotOf, topChainId, withStep, type Snapshot } from '../ses
 import { StepInputs, type OpenedInput, type Trees } from '../sources/step-inputs.ts';
 import type { CacheImport } from './cache-import.ts';
 import { executeStep, unpackLayers } from './execute-step.ts';
+import { StageRuns } from './stage-runs.ts';
 import { StepKeys } from './step-keys.ts';
 
 const DESCRIPTION_LENGTH_MAX = 300;
@@ -52,6 +53,7 @@ export class Solver {
   readonly #plan: BuildPlan;
   readonly #sources: SolverSources;
   readonly #keys: StepKeys;
+  readonly #runs: StageRuns;
   readonly #stages = new Map<number, Promise<Snapshot>>();
   readonly #limit = limitConcurrency(Math.max(4, availableParallelism()));
 
@@ -61,6 +63,11 @@ export class Solver {
     this.#sources = sources;
     this.inputs = new StepInputs(build, { ...sources, snapshot: (source) => this.#snapshot(source) });
     this.#keys = new StepKeys(plan, build.request, (input) => this.inputs.contentKey(input));
+    this.#runs = new StageRuns(plan, {
+      snapshot: (source) => this.#snapshot(source),
+      find: async ({ key }, stage, step) =>
+        this.#candidates(await this.#keys.definition(key, stage, step))[0],
+    });
   }
 
   /** Returns or throws only after all stages have stopped. */
@@ -143,7 +150,7 @@ export class Solver {
     const hit = this.#keys.trustsDefinition(stage, step)
       ? await this.#find(definitionKey, parent)
       : undefined;
-    if (hit !== undefined) {
+    if (hit !== undefined && !(await this.#runs.isOutdated(step, hit))) {
       return { snapshot: this.#record(at, hit, definitionKey), isCached: true };
     }
     sourcesOf(stage.steps.slice(stage.steps.indexOf(step))).forEach((source) => void this.#snapshot(source));
@@ -168,13 +175,18 @@ export class Solver {
     });
   }
 
+  /** The newer of two results comes first, as in Docker. */
+  #candidates(key: string): readonly StepResult[] {
+    return [this.#build.steps.find(key), this.#sources.imported.find(key)]
+      .filter((each) => each !== undefined)
+      .sort((a, b) => b.createdAtMs - a.createdAtMs);
+  }
+
   /** Returns a cached result only if its layer is in the store or could be downloaded. */
   async #find(key: string, parent: Snapshot): Promise<StepResult | undefined> {
-    const { steps, workspace, progress, signal } = this.#build;
+    const { workspace, progress, signal } = this.#build;
     const { imported } = this.#sources;
-    // The newer of two results comes first, as in Docker.
-    const candidates = [steps.find(key), imported.find(key)].filter((each) => each !== undefined);
-    for (const result of candidates.sort((a, b) => b.createdAtMs - a.createdAtMs)) {
+    for (const result of this.#candidates(key)) {
       const layers = [...parent.layers, result.layer];
       workspace.pinLayers(layers);
       try {

@@ -14,7 +14,7 @@ import { cacheKey } from '../cache/cache-key.ts';
 import { memoized } from '../session/build.ts';
 
 /** Increase it when the same operation starts to produce a different layer. */
-const VERSION = 1;
+const VERSION = 2;
 
 type ContentKey = (input: Input) => Promise<string>;
 

@@ -1,16 +1,17 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { utimes } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 
 import { proxyFor } from '@skep/io/proxy';
-import { SwarmError, unwrap } from '@skep/kernel';
-import { resolveInRoot, statOf } from '@skep/oci/confined';
+import { SwarmError, present, unwrap } from '@skep/kernel';
+import { resolveInRoot, setFileTime, statOf } from '@skep/oci/confined';
 
 import type { Input } from '../../dockerfile/build-plan.ts';
 import { fetchSource, parseSourceUrl } from '../../image/url-source.ts';
 import { cacheKey } from '../cache/cache-key.ts';
+import type { ContextCopy } from '../cache/context-copies.ts';
 import { downloadCheckOf } from '../session/blocked-networks.ts';
 import type { Build } from '../session/build.ts';
 import { newRunDirectory } from '../session/run-directory.ts';
@@ -24,22 +25,46 @@ export interface FetchedInput {
   readonly digest: string;
 }
 
-/** Downloads the file of `ADD URL` into a new directory, and verifies its checksum. */
+/** Downloads the file of `ADD URL` and verifies its checksum. A file with an ETag is cached for conditional requests. */
 export async function download(
-  { request, workspace, signal, registries }: Build,
+  { request, workspace, signal, registries, contextCopies }: Build,
   { url, name, checksum }: Extract<Input, { kind: 'url' }>,
 ): Promise<FetchedInput> {
-  const directory = workspace.newDirectory();
+  const source = unwrap(parseSourceUrl(url));
+  const key = cacheKey(request.cacheScope, url, name, checksum);
+  const copy = contextCopies.take(key, Date.now());
+  let cached: ContextCopy | undefined;
+  workspace.defer(() =>
+    cached === undefined ? contextCopies.discard(copy) : contextCopies.keep(key, cached),
+  );
+  const { directory } = copy;
   const path = join(directory, name);
-  const { proxies } = registries;
-  const checkAddress = downloadCheckOf(request.blockedNetworks);
-  const { modifiedAtMs } = await fetchSource(unwrap(parseSourceUrl(url)), {
+  const fetched = await fetchSource(source, {
     path,
     signal,
-    proxies,
-    checkAddress,
+    proxies: registries.proxies,
+    checkAddress: downloadCheckOf(request.blockedNetworks),
+    etag: request.noCache === true ? undefined : copy.versions.get(name),
   });
-  await utimes(path, modifiedAtMs / 1000, modifiedAtMs / 1000);
+  if (fetched === undefined) {
+    cached = copy;
+    return { directory, digest: present(copy.digests.get(name), 'the digest of a cached download') };
+  }
+  setFileTime(path, fetched.modifiedAtMs);
+  const digest = await verifiedDigest(path, checksum, signal);
+  if (fetched.etag) {
+    cached = {
+      ...copy,
+      description: `http url ${source.origin}${source.pathname}`,
+      versions: new Map([[name, fetched.etag]]),
+      digests: new Map([[name, digest]]),
+      sizeBytes: (await stat(path)).size,
+    };
+  }
+  return { directory, digest };
+}
+
+async function verifiedDigest(path: string, checksum: string, signal: AbortSignal): Promise<string> {
   const algorithm = checksum.replace(/:.*/, '') || 'sha256';
   const hash = createHash(algorithm);
   await pipeline(createReadStream(path), hash, { signal });
@@ -47,7 +72,7 @@ export async function download(
   if (checksum !== '' && digest !== checksum) {
     throw new SwarmError('failed_precondition', `digest mismatch ${digest}: ${checksum}`);
   }
-  return { directory, digest };
+  return digest;
 }
 
 /** Checks out one commit of a git repository, with the client's credentials. */

@@ -3,7 +3,6 @@ import {
   chmodSync,
   createReadStream,
   lchownSync,
-  lutimesSync,
   mkdirSync,
   openSync,
   readFileSync,
@@ -31,6 +30,7 @@ import type {
 } from './archive-job.ts';
 import { decompress } from './decompress.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
+import { setFileTime } from './file-time.ts';
 import { isKernelFile } from './kernel-files.ts';
 import { packArchive } from './pack-archive.ts';
 import { describeFile, listDirectory, readContent, replaceFile } from './volume-files.ts';
@@ -227,7 +227,7 @@ function adjust(job: AdjustJob): null {
     lchownSync(absolute, uid, gid);
     chmodSync(absolute, mode & 0o7777);
     if (modifiedAtMs !== undefined) {
-      lutimesSync(absolute, modifiedAtMs / 1000, modifiedAtMs / 1000);
+      setFileTime(absolute, modifiedAtMs);
     }
   }
   return null;

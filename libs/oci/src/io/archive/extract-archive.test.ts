@@ -56,3 +56,31 @@ test.each(['.', './', '/', './.'])('applies the entry %s to the destination only
   extract(archive, true);
   expect(statSync(root)).toMatchObject({ mode: 0o40755, mtimeMs: 1000 });
 });
+
+/** One byte per chunk. */
+function sparseArchive(map: string, data: string, size: number): Uint8Array[] {
+  const content = Buffer.from(map.replaceAll(' ', '\n').padEnd(512, '\0') + data);
+  const header = encodeTarHeader(
+    { path: 'GNUSparseFile.0/hosts', type: 'file', sizeBytes: content.length },
+    { 'GNU.sparse.major': '1', 'GNU.sparse.name': 'hosts', 'GNU.sparse.realsize': String(size) },
+  );
+  return [...header, ...content].map((byte) => Uint8Array.of(byte));
+}
+
+test('expands a sparse file', () => {
+  extract(sparseArchive('2 1 2 5 1 ', 'abc', 7));
+  expect(contents()).toEqual(['\0ab\0\0c\0']);
+});
+
+test.each([
+  ['overlapping regions', '2 1 2 2 1 ', 7, 'malformed'],
+  ['a region after its end', '1 5 3 ', 7, 'malformed'],
+  ['missing data', '1 0 4 ', 7, 'malformed'],
+  ['excess data', '1 0 2 ', 7, 'malformed'],
+  ['an incomplete map', '2 0 3 ', 7, 'malformed'],
+  ['too many regions', '500001 ', 7, 'regions'],
+  ['holes beyond the size limit', '1 0 3 ', 101, 'more than 100 bytes'],
+])('rejects a sparse file with %s', (_, map, size, message) => {
+  expect(() => extract(sparseArchive(map, 'abc', size))).toThrow(message);
+  expect(contents()).toEqual(['old']);
+});

@@ -4,11 +4,11 @@ import {
   closeSync,
   fchmodSync,
   fchownSync,
+  ftruncateSync,
   futimesSync,
   lchownSync,
   linkSync,
   lstatSync,
-  lutimesSync,
   mkdirSync,
   openSync,
   renameSync,
@@ -26,6 +26,7 @@ import { toHostId, toHostOwner, type IdMap } from '../../core/id-map.ts';
 import { cleanEntryPath, classifyEntry } from '../../core/layer-entry.ts';
 import type { TarEntry } from '../../core/tar-entry.ts';
 import type { TarSink } from '../../core/tar-reader.ts';
+import { setFileTime, toFileTime } from './file-time.ts';
 import { noSpaceError } from './no-space.ts';
 
 const OPAQUE_XATTR = 'trusted.overlay.opaque';
@@ -66,6 +67,8 @@ export class ArchiveExtractor implements TarSink {
   readonly #lostXattrs = new Set<string>();
   readonly #directoryTimes = new Map<string, number>();
   #current: { entry: TarEntry; path: string; fd: number; replaces?: string } | undefined;
+  /** The offset in the current file. */
+  #position = 0;
   #bytes = 0;
   #entries = 0;
 
@@ -93,6 +96,7 @@ export class ArchiveExtractor implements TarSink {
   }
 
   entry(entry: TarEntry): void {
+    this.#position = 0;
     this.#entries += 1;
     if (this.#entries > this.#options.entriesMax) {
       throw new SwarmError(
@@ -109,7 +113,21 @@ export class ArchiveExtractor implements TarSink {
   }
 
   data(chunk: Uint8Array): void {
-    this.#bytes += chunk.length;
+    this.#append(chunk.length, (fd) => {
+      let offset = 0;
+      while (offset < chunk.length) {
+        offset += writeSync(fd, chunk, offset, chunk.length - offset, this.#position + offset);
+      }
+    });
+  }
+
+  /** Holes count towards the size limit, because packing the file again expands them. */
+  hole(sizeBytes: number): void {
+    this.#append(sizeBytes, (fd) => ftruncateSync(fd, this.#position + sizeBytes));
+  }
+
+  #append(sizeBytes: number, write: (fd: number) => void): void {
+    this.#bytes += sizeBytes;
     if (this.#bytes > this.#options.bytesMax) {
       throw new SwarmError(
         'too_large',
@@ -121,10 +139,8 @@ export class ArchiveExtractor implements TarSink {
     }
     const { fd, entry } = this.#current;
     try {
-      let offset = 0;
-      while (offset < chunk.length) {
-        offset += writeSync(fd, chunk, offset, chunk.length - offset);
-      }
+      write(fd);
+      this.#position += sizeBytes;
     } catch (error: unknown) {
       throw toExtractError(error, entry);
     }
@@ -142,7 +158,7 @@ export class ArchiveExtractor implements TarSink {
       fchownSync(fd, uid, gid);
       fchmodSync(fd, entry.mode);
       this.#setXattrs(path, entry);
-      futimesSync(fd, entry.modifiedAtMs / 1000, entry.modifiedAtMs / 1000);
+      futimesSync(fd, toFileTime(entry.modifiedAtMs), toFileTime(entry.modifiedAtMs));
       if (replaces !== undefined) {
         renameSync(rawPath(this.#absolute(path)), rawPath(this.#absolute(replaces)));
       }
@@ -157,7 +173,7 @@ export class ArchiveExtractor implements TarSink {
   /** Restores the modification times of directories. Call it after the last entry. */
   finish(): void {
     for (const [path, modifiedAtMs] of [...this.#directoryTimes].reverse()) {
-      lutimesSync(rawPath(this.#absolute(path)), modifiedAtMs / 1000, modifiedAtMs / 1000);
+      setFileTime(this.#absolute(path), modifiedAtMs);
     }
   }
 
@@ -309,7 +325,7 @@ export class ArchiveExtractor implements TarSink {
     lchownSync(rawPath(absolute), uid, gid);
     chmodSync(rawPath(absolute), entry.mode);
     this.#setXattrs(path, entry);
-    lutimesSync(rawPath(absolute), entry.modifiedAtMs / 1000, entry.modifiedAtMs / 1000);
+    setFileTime(absolute, entry.modifiedAtMs);
   }
 
   #finishSpecial(entry: TarEntry, path: string): void {
@@ -317,7 +333,7 @@ export class ArchiveExtractor implements TarSink {
     const { uid, gid } = this.#owner(entry);
     lchownSync(rawPath(absolute), uid, gid);
     this.#setXattrs(path, entry);
-    lutimesSync(rawPath(absolute), entry.modifiedAtMs / 1000, entry.modifiedAtMs / 1000);
+    setFileTime(absolute, entry.modifiedAtMs);
   }
 
   #finishDirectory(entry: TarEntry, path: string): void {

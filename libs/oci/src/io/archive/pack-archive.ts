@@ -10,6 +10,12 @@ import { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput } from '../../c
 import { isKernelFile } from './kernel-files.ts';
 
 const CAPABILITY_XATTR = 'security.capability';
+/** The extended attributes that each operation keeps. As in Docker, archives have no ACLs. */
+const XATTRS = {
+  layer: /^security\.capability$/,
+  archive: /^(?:security\.capability$|user\.)/,
+  copy: /^(?:security\.capability$|user\.|system\.posix_acl_)/,
+};
 const READ_BYTES = 256 * 1024;
 
 export interface PackOptions {
@@ -65,7 +71,7 @@ function* packEntry(
   const modifiedAtMs =
     options.fixedTimeMs ??
     Math.min(Math.floor(stats.mtimeMs / 1000) * 1000, options.latestTimeMs ?? Infinity);
-  const xattrs = readXattrs(absolute, options.skipsUserXattrs);
+  const xattrs = readXattrs(absolute, options.skipsUserXattrs === true ? XATTRS.layer : XATTRS.archive);
   const base = mapToContainer(
     { ...baseEntry(absolute, stats, type, name), modifiedAtMs, xattrs },
     options.idMap,
@@ -134,14 +140,11 @@ function baseEntry(absolute: string, stats: Stats, type: TarEntryType, name: str
   };
 }
 
-/** Returns the extended attributes of a file that belong in an image. */
-export function readXattrs(absolute: string, skipsUser = false): ReadonlyMap<string, Buffer> {
+/** Returns the extended attributes of a file, by default those that a copy keeps. */
+export function readXattrs(absolute: string, names = XATTRS.copy): ReadonlyMap<string, Buffer> {
   const xattrs = new Map<string, Buffer>();
   for (const key of listXattrs(absolute).sort()) {
-    const value =
-      (key.startsWith('user.') && !skipsUser) || key === CAPABILITY_XATTR
-        ? getXattr(absolute, key)
-        : undefined;
+    const value = names.test(key) ? getXattr(absolute, key) : undefined;
     if (value !== undefined) {
       xattrs.set(key, value);
     }
