@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { Harness } from './testing/harness.ts';
@@ -98,7 +100,8 @@ test('passes every parameter to the engine', async () => {
 });
 
 test.each([
-  ['version=2', 501, /version=2 is not supported/],
+  ['version=3', 400, /invalid version/],
+  ['version=2&remote=client-session', 400, /need a session/],
   ['outputs=%5B%7B%22Type%22%3A%22tar%22%7D%5D', 501, /outputs is not supported/],
   ['squash=1', 400, /squash is only supported/],
   ['buildargs=%7B', 400, /error reading buildargs/],
@@ -130,4 +133,24 @@ test('lists and prunes the build cache', async () => {
   expect((await prune({ id: { ef: true } })).json.CachesDeleted).toBeNull();
   expect((await harness.call('POST', '/v1.48/build/prune?min-free-space=0')).status).toBe(200);
   expect((await harness.call('POST', '/v1.48/build/prune?min-free-space=1')).status).toBe(501);
+});
+
+test('version=2 builds without a session, and reports the result as BuildKit does', async () => {
+  const { imageId, requests } = harness.engine.builds;
+  const { lines } = await build(query({ version: '2', buildargs: '{"A":"1"}' }));
+  expect(requests[0]).toMatchObject({ buildArgs: { A: '1' }, source: { kind: 'archive' } });
+  expect(lines[0]).toMatchObject({ id: 'moby.buildkit.trace' });
+  expect(lines.at(-1)).toEqual({ id: 'moby.image.id', aux: { ID: imageId } });
+  expect((await build('version=2&q=1')).lines).toEqual([{ stream: `${imageId}\n` }]);
+  expect((await build('version=2&target=broken')).lines.at(-1)).toMatchObject({ error: 'it broke' });
+});
+
+test('cancels a build by its ID', async () => {
+  harness.engine.builds.onBuild = async ({ signal = AbortSignal.abort() }) => {
+    await Promise.all([once(signal, 'abort'), harness.call('POST', '/build/cancel?id=one')]);
+    signal.throwIfAborted();
+  };
+  expect((await build('version=2&buildid=one')).lines.at(-1)).toMatchObject({
+    error: 'the build was cancelled',
+  });
 });

@@ -49,7 +49,6 @@ describe('errors', () => {
     ['GET', '/exec/nosuch/json', 404, 'No such exec instance: nosuch'],
     ['GET', '/networks/nosuch', 404, 'network nosuch not found'],
     ['GET', '/volumes/nosuch', 404, 'get nosuch: no such volume'],
-    ['POST', '/build?version=2', 501, /version=2 is not supported/],
     ['GET', '/images/search', 400, /term: a search term is required/],
     ['GET', '/images/search?term=x&limit=101', 400, /limit: 101 is outside/],
     ['GET', '/images/search?term=x&filters={"colour":["red"]}', 400, "invalid filter 'colour'"],

@@ -10,6 +10,10 @@ const StringMap = z.record(z.string(), z.string().nullable());
 
 const StringList = z.array(z.string()).nullable();
 
+const Outputs = z
+  .array(z.object({ Type: z.string(), Attrs: z.record(z.string(), z.string()).nullish() }))
+  .nullable();
+
 const Ulimits = z.array(
   z.object({
     Name: z.string().default(''),
@@ -84,6 +88,13 @@ export function parseStringMap(text: string | undefined, name: string): Record<s
 /** Parses a query parameter with a JSON list of strings, such as `cachefrom`. Null and absent mean empty. */
 export function parseStringList(text: string | undefined, name: string): readonly string[] {
   return parseBody(StringList, parseJson(text, name, [])) ?? [];
+}
+
+export function parseBuildOutputs(
+  text: string | undefined,
+): readonly { readonly type: string; readonly attrs: Readonly<Record<string, string>> }[] {
+  const outputs = parseBody(Outputs, parseJson(text, 'outputs', [])) ?? [];
+  return outputs.map(({ Type, Attrs }) => ({ type: Type, attrs: Attrs ?? {} }));
 }
 
 export function parseBuildUlimits(

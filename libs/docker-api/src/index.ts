@@ -13,6 +13,7 @@ export { compact, orOmit, parseBody } from './body.ts';
 export {
   BUILD_CACHE_TYPES,
   buildCacheToDocker,
+  parseBuildOutputs,
   parseBuildUlimits,
   parseRegistryConfig,
   parseStringList,

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import type { Readable } from 'node:stream';
 
 import type { DockerApiContext } from '../context.ts';
 import { BuildHistory } from './build-history.ts';
@@ -10,6 +11,9 @@ import { Rendezvous } from './rendezvous.ts';
 export class ActiveBuilds {
   readonly runs = new Rendezvous<BuildRun>('the build');
   readonly sessions = new Rendezvous<ClientSession>('the session');
+  /** The builds of `POST /build?version=2` and their uploaded contexts, by the client's `buildid`. */
+  readonly httpBuilds = new Rendezvous<AbortController>('the build');
+  readonly uploads = new Rendezvous<Readable>('the context of the build');
   readonly history: BuildHistory;
 
   constructor({ buildHistoryDirectory, log }: DockerApiContext) {

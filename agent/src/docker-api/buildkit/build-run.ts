@@ -3,12 +3,15 @@ import { randomBytes } from 'node:crypto';
 import type { SolveRequest } from '@skep/buildkit';
 import { newHexId } from '@skep/kernel';
 
+import type { BuildRequest } from '../../engine/api/build-api.ts';
 import { BuildLog } from './build-log.ts';
 import { BuildProgress } from './build-progress.ts';
 
 /** State of one build, from the Control.Solve request through the client's gateway calls to the response. */
 export class BuildRun {
   readonly request: SolveRequest;
+  /** The options of `POST /build`, which replace those of the frontend. */
+  readonly overrides: Partial<BuildRequest>;
   readonly ref: string;
   readonly sessionId: string;
   readonly progress: BuildProgress;
@@ -26,7 +29,8 @@ export class BuildRun {
   readonly #abortController = new AbortController();
   readonly #returned = Promise.withResolvers<string | undefined>();
 
-  constructor(request: SolveRequest) {
+  constructor(request: SolveRequest, overrides: Partial<BuildRequest> = {}) {
+    this.overrides = overrides;
     this.request = request;
     this.ref = request.ref;
     this.sessionId = request.session;

@@ -10,7 +10,6 @@ import {
   openTunnel,
   type GrpcCall,
   type GrpcMethod,
-  type SolveRequest,
 } from '@skep/buildkit';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
@@ -54,8 +53,8 @@ export function controlMethods(
     Info: unaryMethod(CONTROL.empty, CONTROL.info, () => ({
       buildkit: { package: 'skep', version: `v${versions.product}`, revision: versions.gitCommit ?? '' },
     })),
-    Solve: unaryMethod(CONTROL.solveRequest, CONTROL.solveResponse, async (request, call) => ({
-      exporterResponse: await solve(context, builds, { request, call, temporaryImages }),
+    Solve: unaryMethod(CONTROL.solveRequest, CONTROL.solveResponse, async (request, { signal }) => ({
+      exporterResponse: await solve(context, builds, { run: new BuildRun(request), signal, temporaryImages }),
     })),
     Status: serverStreamingMethod(CONTROL.statusRequest, ({ ref }, call) => sendProgress(builds, ref, call)),
     ...historyMethods(builds.history),
@@ -91,20 +90,20 @@ export function controlMethods(
 }
 
 /** Handles Control.Solve. If the request names no frontend, the client drives the build through the gateway API. */
-async function solve(
+export async function solve(
   context: DockerApiContext,
   builds: ActiveBuilds,
-  options: { readonly request: SolveRequest; readonly call: GrpcCall; readonly temporaryImages: Set<string> },
+  options: { readonly run: BuildRun; readonly signal: AbortSignal; readonly temporaryImages: Set<string> },
 ): Promise<Record<string, string>> {
-  const { request, call, temporaryImages } = options;
+  const { run, signal, temporaryImages } = options;
+  const { request } = run;
   if (request.ref === '') {
     throw new GrpcError(GRPC.invalidArgument, 'the build has no ref');
   }
-  const run = new BuildRun(request);
   const cancel = (): void => {
     run.end(new SwarmError('cancelled', 'the build was cancelled'));
   };
-  call.signal.addEventListener('abort', cancel, { once: true });
+  signal.addEventListener('abort', cancel, { once: true });
   builds.runs.put(run.ref, run);
   let isExported = false;
   let recordOutcome: ((outcome: BuildOutcome) => void) | undefined;
@@ -153,7 +152,7 @@ async function solve(
     if (!isExported) {
       run.newImages.forEach((imageId) => temporaryImages.add(imageId));
     }
-    call.signal.removeEventListener('abort', cancel);
+    signal.removeEventListener('abort', cancel);
     run.end(new SwarmError('cancelled', 'the build has finished'));
     setTimeout(() => builds.runs.remove(run.ref, run), FINISHED_RUN_TTL_MS).unref();
   }

@@ -31,6 +31,7 @@ export interface DockerfileBuild {
   readonly engine: Pick<EngineApi, 'builds' | 'info'>;
   readonly run: BuildRun;
   readonly request: FrontendSolve;
+  readonly session: ClientSession | undefined;
   readonly findSession: (id: string) => Promise<ClientSession>;
   readonly signal: AbortSignal;
 }
@@ -50,32 +51,34 @@ async function runBuild(
   options: FrontendOptions,
   errorContext: { file?: SourceFile },
 ): Promise<string | CallResult> {
-  const { engine, run, signal } = build;
+  const { engine, run, session, signal } = build;
+  const { overrides } = run;
+  const requested = { ...options.request, ...overrides };
   const files = new ClientFiles(build, options);
-  const dockerfile = await files.dockerfile();
+  const dockerfile = overrides.source === undefined ? await files.dockerfile() : undefined;
   if (dockerfile !== undefined) {
     errorContext.file = { name: options.filename, text: dockerfile.text };
   }
   const contexts = Object.entries(options.contexts);
-  const session = await files.session();
   const steps = new StepReporter(run.progress);
   options.warnings.forEach((text) => steps.handleEvent({ kind: 'warning', text }));
   const dockerfileOptions = defined({ dockerfileText: dockerfile?.text, isFiltered: true });
   try {
     const request: BuildRequest = {
-      ...options.request,
+      ...requested,
       ...dockerfileOptions,
-      ...solveSettings(run.request, options.request),
+      ...solveSettings(run.request, requested),
       dockerfile: options.filename,
-      source: await files.source(options.context, dockerfile?.ignored),
+      source: overrides.source ?? (await files.source(options.context, dockerfile?.ignored)),
       contexts: Object.fromEntries(
         await Promise.all(
           contexts.map(async ([name, location]) => [name, await files.named(location)] as const),
         ),
       ),
-      secret: (id) => session.secret(id),
-      sshAgent: (id) => session.sshAgent(id),
-      credentials: (registry) => session.credentials(registry === HUB.domain ? HUB.host : registry),
+      ...(session && { secret: (id) => session.secret(id), sshAgent: (id) => session.sshAgent(id) }),
+      credentials: async (registry, repository) =>
+        (await overrides.credentials?.(registry, repository)) ??
+        session?.credentials(registry === HUB.domain ? HUB.host : registry),
       onEvent: (event) => {
         steps.handleEvent(event);
         return run.progress.drained();

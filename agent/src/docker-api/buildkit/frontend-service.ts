@@ -116,14 +116,15 @@ export async function solveFrontend(
       ),
     );
   }
-  const session = await builds.sessions.find(run.sessionId, signal);
+  const session = run.sessionId === '' ? undefined : await builds.sessions.find(run.sessionId, signal);
   // Closing the session cancels the build.
   return buildDockerfile({
     engine,
     run,
     request,
+    session,
     findSession: (id) => builds.sessions.find(id, signal),
-    signal: AbortSignal.any([signal, session.signal]),
+    signal: AbortSignal.any([signal, session?.signal ?? signal]),
   });
 }
 

@@ -48,7 +48,7 @@ function clockHeader(): Record<string, string> {
   return { 'buildkit-current-timestamp': new Date().toISOString() };
 }
 
-async function removeTemporaryImages(
+export async function removeTemporaryImages(
   { engine, log }: DockerApiContext,
   temporaryImages: ReadonlySet<string>,
 ): Promise<void> {
@@ -67,7 +67,8 @@ async function upgradeToHttp2(exchange: Exchange): Promise<Duplex> {
   if (!exchange.isHijackable) {
     throw new SwarmError('invalid_argument', `${exchange.path} requires an upgrade to HTTP/2 (h2c)`);
   }
-  await exchange.skipBody();
+  // dockerode sends an empty chunked body, whose last chunk must not reach the HTTP/2 parser.
+  await exchange.json();
   const connection = exchange.hijack('application/grpc');
   if ('encrypted' in connection) {
     // TLS writes are asynchronous. Node aborts if one that began before an HTTP/2 session completes during it.

@@ -1,9 +1,10 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { findDebianClient } from '@skep/lab/clients';
+import { buildTar } from '@skep/oci/testing';
 import { SwarmdFixture, type CliResult } from '../testing/swarmd-fixture.ts';
 
 const program = findDebianClient('docker-20.10');
@@ -128,5 +129,33 @@ describe.skipIf(program === undefined)('docker CLI 20.10', () => {
     await expect
       .poll(() => ok('events', '--since', since, '--until', '0s', ...filters), { timeout: 15_000 })
       .toBe('create\nattach\nstart\ndie\ndestroy');
+  });
+
+  test('builds with DOCKER_BUILDKIT=1, from a directory and from standard input', async () => {
+    const directory = mkdtempSync(join(host.root, 'build-'));
+    const build = (args: string, input = Buffer.alloc(0)): Promise<CliResult> =>
+      host.client(program ?? 'docker', ['build', ...args.split(' ')], {
+        directory,
+        input,
+        env: { DOCKER_BUILDKIT: '1' },
+      });
+    writeFileSync(join(directory, 'secret'), 'hidden');
+    writeFileSync(
+      join(directory, 'Dockerfile'),
+      'FROM busybox AS one\nRUN --mount=type=secret,id=s mkdir /o && cp /run/secrets/s /o/a && ln /o/a /o/b\nFROM scratch\nCOPY --from=one /o /',
+    );
+    const failed = await build('.');
+    expect(failed.code).toBe(1);
+    expect(failed.stderr).toContain('did not complete successfully: exit code: 1');
+
+    const exported = await build('--secret id=s,src=secret -o out .');
+    expect(exported.code, exported.stderr).toBe(0);
+    expect(readFileSync(join(directory, 'out/b'), 'utf8')).toBe('hidden');
+    expect(statSync(join(directory, 'out/b')).nlink).toBe(2);
+
+    const archive = buildTar([{ path: 'Dockerfile', type: 'file', content: 'FROM scratch\nCOPY . /' }]);
+    const uploaded = await build('-q -t uploaded -', Buffer.from(archive));
+    expect(uploaded.code, uploaded.stderr).toBe(0);
+    expect(uploaded.stdout.trim()).toBe(await ok('inspect', '-f', '{{.Id}}', 'uploaded'));
   });
 });

@@ -1,4 +1,10 @@
-import { parseBuildUlimits, parseRegistryConfig, parseStringList, parseStringMap } from '@skep/docker-api';
+import {
+  parseBuildOutputs,
+  parseBuildUlimits,
+  parseRegistryConfig,
+  parseStringList,
+  parseStringMap,
+} from '@skep/docker-api';
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { BuildRequest, BuildResources, BuildSource, NamedContext } from '../../engine/api/build-api.ts';
@@ -6,6 +12,7 @@ import type { ActiveBuilds } from '../buildkit/active-builds.ts';
 import { matchesCacheFilters } from '../buildkit/cache-usage.ts';
 import type { ClientSession } from '../buildkit/client-session.ts';
 import { parseContextLocation, type ContextLocation } from '../buildkit/frontend-options.ts';
+import { buildOverHttp, cancelBuild } from '../buildkit/http-build.ts';
 import { saveFiles } from '../buildkit/image-exports.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
@@ -31,13 +38,18 @@ const CACHE_FILTERS = [
 
 export function buildRoutes(context: DockerApiContext, builds: ActiveBuilds): Route[] {
   return [
-    route('POST /build', (exchange) => build(context, builds, exchange)),
+    route('POST /build', (exchange) => {
+      rejectUnsupported(exchange);
+      return exchange.text('version') === '2'
+        ? buildOverHttp(context, builds, exchange, readRequest(exchange))
+        : build(context, builds, exchange);
+    }),
+    route('POST /build/cancel', (exchange) => cancelBuild(builds, exchange)),
     route('POST /build/prune', (exchange) => prune(context, exchange)),
   ];
 }
 
 async function build({ engine }: DockerApiContext, builds: ActiveBuilds, exchange: Exchange): Promise<void> {
-  rejectUnsupported(exchange);
   const session = await sessionOf(builds, exchange);
   const request = { ...readRequest(exchange), ...sessionInputsOf(session, exchange) };
   const isQuiet = exchange.flag('q');
@@ -118,17 +130,12 @@ function contextOf(location: ContextLocation, session: ClientSession, signal: Ab
 }
 
 function rejectUnsupported(exchange: Exchange): void {
-  if (exchange.text('version') === '2') {
-    throw new SwarmError(
-      'unimplemented',
-      'version=2 is not supported by POST /build: set DOCKER_BUILDKIT=0, or use docker CLI 23 or later',
-    );
+  const version = exchange.text('version') ?? '1';
+  if (version !== '1' && version !== '2') {
+    throw new SwarmError('invalid_argument', `invalid version "${version.slice(0, 20)}": use 1 or 2`);
   }
-  if (!['', 'null', '[]'].includes(exchange.text('outputs') ?? '')) {
-    throw new SwarmError(
-      'unimplemented',
-      'outputs is not supported by POST /build: use docker build --output with docker CLI 23 or later',
-    );
+  if (version === '1' && parseBuildOutputs(exchange.text('outputs')).length > 0) {
+    throw new SwarmError('unimplemented', 'outputs is not supported by the classic API: set version=2');
   }
   if (exchange.flag('squash')) {
     throw new SwarmError('invalid_argument', 'squash is only supported with experimental mode');

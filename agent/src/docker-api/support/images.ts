@@ -8,7 +8,6 @@ import {
   rejected,
   rejectedLater,
   served,
-  unserved,
   type Entry,
 } from './rows.ts';
 import { HEALTHCHECK } from './shared-fields.ts';
@@ -75,7 +74,8 @@ export const BUILDS: readonly Entry[] = [
       noEffect('rm forcerm', 'as with BuildKit, there are no intermediate containers'),
       rejected('cgroupparent', 'limit the build with the memory and CPU options'),
       rejected('securityopt isolation=process isolation=hyperv', 'it requires Windows'),
-      rejectedLater('version=2 outputs', 'use docker CLI 23 or later, which builds through `/grpc`'),
+      honoured('version=2', 'with or without a session'),
+      honoured('outputs', 'with `version=2`'),
       rejectedLater('squash', 'experimental in Docker'),
     ),
     headers('X-Registry-Config', noEffect('Content-Type', 'the format is detected from the content')),
@@ -88,6 +88,5 @@ export const BUILDS: readonly Entry[] = [
       noEffect('label label!', 'cache records have no labels'),
     ),
   ),
-  served('POST /session, POST /grpc'),
-  unserved('POST /build/cancel', 'close the connection of the build to cancel it'),
+  served('POST /session, POST /grpc, POST /build/cancel'),
 ];

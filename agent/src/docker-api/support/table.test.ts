@@ -22,7 +22,7 @@ function casesOf(...statuses: Status[]): [string, Field][] {
 
 /** Fields that the server compares with its state or with the only valid value. Their sample is a mismatch. */
 const MISMATCHES: readonly (readonly [RegExp, RegExp])[] = [
-  [/query:version/, /out of sequence/],
+  [/query:version$/, /out of sequence/],
   [/images\/(\{|get).* query:platform/, /does not provide the specified platform/],
   [/query:scope/, /not found/],
   [/query:link/, /default link name|No such container/],

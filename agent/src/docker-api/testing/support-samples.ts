@@ -39,6 +39,7 @@ const BODIES: Rules<readonly [z.ZodType, object]> = [
 
 /** Other request fields that a field needs to take effect. Patterns match `METHOD /path location:field`. */
 const CONTEXTS: Rules<ProbeRequest> = [
+  [/query:outputs/, { query: { version: '2', q: '1' } }],
   [/logs query:stdout/, { query: { stderr: '1' } }],
   [/logs /, { query: { stdout: '1' } }],
   [/attach query:std/, { query: { stream: '1' } }],
@@ -97,6 +98,7 @@ const VALUES: Rules<unknown> = [
   [/query:scope|body:Scope/, 'swarm'],
   [/query:type/, 'volume'],
   [/query:(buildargs|labels)/, '{"a":"b"}'],
+  [/query:outputs/, '[{"Type":"cacheonly"}]'],
   [/query:cachefrom/, '["a"]'],
   [/query:ulimits/, '[{"Name":"nofile"}]'],
   [/containers\/json filter:(before|since)/, 'running'],

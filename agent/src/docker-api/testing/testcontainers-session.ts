@@ -67,7 +67,9 @@ async function buildImage(): Promise<string> {
     join(directory, 'Dockerfile'),
     'FROM busybox\nARG WORD\nRUN echo $WORD > /word\nCMD cat /word\n',
   );
-  const image = await GenericContainer.fromDockerfile(directory).withBuildArgs({ WORD: 'built' }).build();
+  const builder = GenericContainer.fromDockerfile(directory);
+  await builder.withBuildArgs({ WORD: 'classic' }).build();
+  const image = await builder.withBuildArgs({ WORD: 'built' }).withBuildkit().build();
   const container = await image.withWaitStrategy(Wait.forOneShotStartup()).start();
   let output = '';
   for await (const line of await container.logs()) {
