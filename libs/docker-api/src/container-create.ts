@@ -180,6 +180,8 @@ export type DockerEndpointConfig = z.infer<typeof DockerEndpointConfig>;
 /** Body of `POST /containers/create`. */
 export const DockerContainerCreate = z.object({
   ...configShape,
+  /** docker-py's `create_container` sends it here. As in Docker, it applies only without `HostConfig`. */
+  Runtime: z.string().optional(),
   HostConfig: DockerHostConfig.optional(),
   NetworkingConfig: z
     .object({ EndpointsConfig: z.record(z.string(), DockerEndpointConfig.nullable()).optional() })

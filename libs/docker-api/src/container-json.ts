@@ -146,7 +146,7 @@ export interface DockerNetworkSettings {
 
 /** `Config` in responses. Fields without `omitempty` are always present, and absent lists and maps are null. */
 export type DockerContainerConfigJson = Readonly<Record<keyof typeof CONFIG_DEFAULTS, unknown>> &
-  Omit<DockerContainerCreate, keyof typeof CONFIG_DEFAULTS | 'HostConfig' | 'NetworkingConfig'>;
+  Omit<DockerContainerCreate, keyof typeof CONFIG_DEFAULTS | 'HostConfig' | 'NetworkingConfig' | 'Runtime'>;
 
 /** `HostConfig` in responses. */
 export type DockerHostConfigJson = Readonly<Record<keyof typeof HOST_CONFIG_DEFAULTS, unknown>> &

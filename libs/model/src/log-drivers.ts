@@ -157,6 +157,7 @@ export function logDriverProblem(driver: {
   if (!LOG_DRIVER_NAMES.includes(name)) {
     return {
       message: `logger: no log driver named '${truncate(name)}' is registered`,
+      isDockerMessage: true,
       remedy: `use one of ${LOG_DRIVER_NAMES.join(', ')}`,
     };
   }

@@ -10,7 +10,12 @@ const NANOS_PER_MS = 1e6;
 /** Returns the `Config` of a container: the create request merged with the values from the image. */
 export function configToDocker(details: ContainerDetails): DockerContainerConfigJson {
   const { effective, config } = details;
-  const { HostConfig: _host, NetworkingConfig: _networking, ...requested } = createRequestOf(details) ?? {};
+  const {
+    HostConfig: _host,
+    NetworkingConfig: _networking,
+    Runtime: _runtime,
+    ...requested
+  } = createRequestOf(details) ?? {};
   return {
     ...CONFIG_DEFAULTS,
     Tty: config.tty ?? false,

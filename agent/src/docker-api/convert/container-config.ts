@@ -84,7 +84,7 @@ export function containerConfigOf(
     },
     init: host.Init,
     readOnlyRootfs: host.ReadonlyRootfs,
-    runtime: orOmit(host.Runtime),
+    runtime: orOmit((body.HostConfig ?? body).Runtime),
     annotations: host.Annotations,
     echo: options.echo,
   });

@@ -231,4 +231,39 @@ result = [client.ping(), client.version()['Os'], client.info()['OSType'], sorted
       ['BuildCache', 'Containers', 'Images', 'LayersSize', 'Volumes'],
     ]);
   });
+
+  test('reports an unknown log driver, the runtime and the parent of a commit as Docker does', async () => {
+    const output = await python(`
+result = [refusal(lambda: client.containers.create('busybox', log_config={'type': 'asdf'}))[2]]
+box = client.containers.get(client.api.create_container('busybox', runtime='runc')['Id'])
+child = box.commit('child')
+built, _ = client.images.build(fileobj=io.BytesIO(b'FROM child\\nENV A=1'))
+result += [box.attrs['HostConfig']['Runtime'], child.attrs['Parent'] == box.image.id, built.attrs['Parent']]
+box.remove()
+`);
+    expect(output).toEqual(["logger: no log driver named 'asdf' is registered", 'runc', true, '']);
+  });
+
+  test('cache_from replaces the local cache', async () => {
+    const output = await python(`
+def hits(**options):
+    _, log = client.images.build(fileobj=io.BytesIO(b'FROM busybox\\nENV B=2\\nRUN touch /b'), **options)
+    return sum('Using cache' in line.get('stream', '') for line in log)
+result = [hits(tag='first'), hits(cache_from=['first']), hits(cache_from=['nosuch']), hits()]
+`);
+    expect(output).toEqual([0, 2, 0, 2]);
+  });
+
+  test('accepts but does not assign an address in an unused IPv6 subnet', async () => {
+    const output = await python(`
+network = client.networks.create('unused', ipam=docker.types.IPAMConfig(pool_configs=[docker.types.IPAMPool(subnet='fd00:9::/64')]))
+box = client.containers.run('busybox', 'sleep 1000', detach=True)
+network.connect(box, ipv6_address='fd00:9::9')
+box.restart(timeout=0); box.reload()
+endpoint = box.attrs['NetworkSettings']['Networks']['unused']
+result = [endpoint['IPAMConfig']['IPv6Address'], endpoint['GlobalIPv6Address']]
+box.remove(force=True); network.remove()
+`);
+    expect(output).toEqual(['fd00:9::9', '']);
+  });
 });

@@ -53,18 +53,19 @@ async function build({ engine }: DockerApiContext, builds: ActiveBuilds, exchang
   const session = await sessionOf(builds, exchange);
   const request = { ...readRequest(exchange), ...sessionInputsOf(session, exchange) };
   const isQuiet = exchange.flag('q');
-  // Docker shows stderr in red. The swarm CLI sends no User-Agent and prints the text as it is.
-  const isColoured = exchange.header('user-agent') !== undefined;
+  // The swarm CLI sends no User-Agent. It gets stderr without colour, and always uses the local cache.
+  const isDockerClient = exchange.header('user-agent') !== undefined;
   const progress = new ProgressStream(exchange);
   await progress.run(async () => {
     const { imageId, tags } = await engine.builds.build({
       ...request,
+      skipsLocalCache: isDockerClient && (request.cacheFrom ?? []).length > 0,
       onAccepted: progress.open,
       onOutput: (text, stream) =>
         isQuiet
           ? undefined
           : progress.writeAll({
-              stream: isColoured && stream === 'stderr' ? `\x1b[91m${text}\x1b[0m` : text,
+              stream: isDockerClient && stream === 'stderr' ? `\x1b[91m${text}\x1b[0m` : text,
             }),
       ...(isQuiet ? {} : { onProgress: progress.onProgress }),
       signal: exchange.signal,

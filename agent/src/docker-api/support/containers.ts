@@ -66,6 +66,7 @@ export const CONTAINERS: readonly Entry[] = [
   served(
     'POST /containers/create',
     query('name platform'),
+    honoured('Runtime', 'without `HostConfig`'),
     `Cmd Domainname Entrypoint Env ExposedPorts Hostname Image Labels MacAddress NetworkDisabled OpenStdin
      Shell StdinOnce StopSignal StopTimeout Tty User Volumes WorkingDir`,
     noEffect('AttachStdin AttachStdout AttachStderr OnBuild', 'only returned by inspect'),

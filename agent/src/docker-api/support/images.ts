@@ -41,7 +41,7 @@ export const IMAGES: readonly Entry[] = [
     'DELETE /images/{name*}',
     query(
       'force',
-      differs('noprune', 'images have no parent images to keep, and unused layers are always deleted'),
+      differs('noprune', 'parent images are always kept, and unused layers are always deleted'),
       honoured('platforms', 'one platform'),
     ),
   ),

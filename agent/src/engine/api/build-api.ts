@@ -68,6 +68,8 @@ export interface BuildRequest {
   readonly allowsHostNetwork?: boolean;
   /** Local or remote images whose steps count as cached. */
   readonly cacheFrom?: readonly string[];
+  /** Only the steps of `cacheFrom` count as cached, as in Docker's classic builder. */
+  readonly skipsLocalCache?: boolean;
   /**
    * Set for the build of a stack: the images that it runs, as `name@digest`. One that has the same inputs is the result,
    * and no step runs.

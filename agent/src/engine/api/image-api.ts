@@ -43,6 +43,8 @@ export interface PullResult {
 export interface ImageSummary {
   /** `sha256:...` of the configuration. */
   readonly id: string;
+  /** The image that a commit started from, if this host has it. */
+  readonly parentId?: string | undefined;
   /** Familiar names with tags: `busybox:latest`. */
   readonly tags: readonly string[];
   /** Familiar names with digests: `busybox@sha256:...`. */

@@ -27,6 +27,7 @@ export async function addImageLayer(
     readonly layers: StoredImage['manifest']['layers'];
     readonly createdBy: string;
     readonly author?: string;
+    readonly parent?: string;
   },
 ): Promise<StoredImage> {
   const { base, options } = input;
@@ -56,7 +57,7 @@ export async function addImageLayer(
     const comment = options.message ?? '';
     const history = { created, createdBy: input.createdBy, author, comment, isEmptyLayer: false };
     const config = { ...changed, created, author, comment, diffIds, history: [...base.history, history] };
-    const text = renderImageConfig(config);
+    const text = renderImageConfig(config, { parent: input.parent });
     const configDigest = await images.content.putDocument(text, pin);
     const manifestDigest = await images.content.putDocument(
       JSON.stringify({

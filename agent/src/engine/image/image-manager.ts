@@ -413,6 +413,7 @@ export class ImageManager implements ImageApi {
         layers,
         createdBy,
         author: options.author ?? '',
+        parent: image.id,
       });
       const imageRef = this.#publishTag(committed.id, options.reference);
       publishContainerEvent(this.#context, entry, 'commit', {
@@ -444,6 +445,7 @@ export class ImageManager implements ImageApi {
     // Managers assume that a registry has every digest name of an image that is in a registry.
     const hasLocalDigest = references.some((name) => images.reference(name)?.isLocal === true);
     return toImageSummary(image, {
+      parentId: image.config.parent && images.find(image.config.parent)?.id,
       references,
       isInRegistry: hasLocalDigest
         ? images.canPullAgain(image.id)

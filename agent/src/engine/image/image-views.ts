@@ -3,6 +3,7 @@ import { familiarReference, parseReferenceParts, type StoredImage, type Unpacked
 import type { ImageDetails, ImageSummary } from '../api/image-api.ts';
 
 export interface ImageInfo {
+  readonly parentId: string | undefined;
   /** Full references. */
   readonly references: readonly string[];
   readonly isInRegistry: boolean;
@@ -20,6 +21,7 @@ export function toImageSummary(image: StoredImage, info: ImageInfo): ImageSummar
   });
   return {
     id: image.id,
+    parentId: info.parentId,
     tags: names.filter((name) => !name.isDigest).map((name) => name.text),
     digests: names.filter((name) => name.isDigest).map((name) => name.text),
     isInRegistry: info.isInRegistry,

@@ -212,6 +212,9 @@ function allocateAddress(
   family: IpFamily,
 ): LocalAttachment['ipv6'] {
   const requested = family === 4 ? attachment.ipv4Address : attachment.ipv6Address;
+  if (family === 6 && requested !== undefined && isInUnusedIpv6Pool(network, requested)) {
+    return undefined;
+  }
   const pools =
     requested === undefined ? poolsOfFamily(network, family) : [requirePool(network, requested, family)];
   for (const pool of pools) {
@@ -225,6 +228,14 @@ function allocateAddress(
     }
   }
   return undefined;
+}
+
+/** Like Docker, accept but do not assign an address in the IPv6 subnet of a network that has IPv6 disabled. */
+function isInUnusedIpv6Pool({ kind, network }: JoinableNetwork, address: string): boolean {
+  const pools = kind === 'local' && network.ipv6 === undefined ? (network.requestedPools ?? []) : [];
+  return pools.some(
+    ({ subnet }) => subnet !== undefined && containsIp(requirePrefix(subnet), requireIp(address)),
+  );
 }
 
 function requirePool(network: JoinableNetwork, address: string, family: IpFamily): AddressPool {

@@ -7,7 +7,7 @@ import { DockerNetworkCreate } from '../network.ts';
 
 export const COMPOSE_LABEL_PREFIX = 'com.docker.compose.';
 
-const Config = DockerContainerCreate.omit({ HostConfig: true, NetworkingConfig: true });
+const Config = DockerContainerCreate.omit({ HostConfig: true, NetworkingConfig: true, Runtime: true });
 
 /** Unknown fields are kept, so that the settings of a newer Docker are reported. */
 const HostConfig = DockerHostConfig.extend({ OomKillDisable: pointer(z.boolean()) }).loose();

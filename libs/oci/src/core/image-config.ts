@@ -44,6 +44,7 @@ const imageConfigSchema = z.object({
   created: z.string().nullish(),
   author: z.string().nullish(),
   comment: z.string().nullish(),
+  parent: z.string().optional().catch(undefined),
   architecture: z.string().default(''),
   os: z.string().default('linux'),
   variant: z.string().nullish(),
@@ -75,6 +76,8 @@ export interface ImageHistory {
 
 /** An image configuration with defaults applied (OCI image spec, config, with Docker's extensions). */
 export interface ImageConfig {
+  /** The image that a commit started from. It is not rendered, so that derived images do not inherit it. */
+  readonly parent?: string;
   readonly created: string;
   readonly author: string;
   readonly comment: string;
@@ -145,6 +148,7 @@ export function parseImageConfig(bytes: Uint8Array): Result<ImageConfig> {
 function toImageConfig(data: z.infer<typeof imageConfigSchema>): ImageConfig {
   const config = data.config ?? {};
   return {
+    ...(data.parent !== undefined && isDigest(data.parent) ? { parent: data.parent } : {}),
     created: text(data.created),
     author: text(data.author),
     comment: text(data.comment),

@@ -120,7 +120,7 @@ export class Solver {
     const snapshot = withStep(parent, step.createdBy);
     const key = cacheKey(snapshot.key, step.createdBy ?? step.text);
     const wasBuilt =
-      this.#build.steps.useSetting(key) ||
+      (this.#build.steps.useSetting(key) && this.#build.request.skipsLocalCache !== true) ||
       this.#sources.imported.hasHistory([...snapshot.baseHistory, ...snapshot.history]);
     await (await this.#start(stage, step)).finish(key, followsCached && wasBuilt);
     return { snapshot, isCached: followsCached && wasBuilt };
@@ -177,7 +177,8 @@ export class Solver {
 
   /** The newer of two results comes first, as in Docker. */
   #candidates(key: string): readonly StepResult[] {
-    return [this.#build.steps.find(key), this.#sources.imported.find(key)]
+    const { request, steps } = this.#build;
+    return [request.skipsLocalCache === true ? undefined : steps.find(key), this.#sources.imported.find(key)]
       .filter((each) => each !== undefined)
       .sort((a, b) => b.createdAtMs - a.createdAtMs);
   }
