@@ -161,9 +161,9 @@ test('reports expiring certificates and full disks', () => {
 
 function backups(...records: object[]): Given {
   const place = { type: 'folder', path: '/b' };
-  const common = { place: '/b', name: 'skep-20270115T080000Z', endedAtMs: NOW };
+  const common = { place: '/b', name: 'skep-20270115T080000Z.backup', endedAtMs: NOW };
   return {
-    backupPlan: [{ id: 'p', place, everyMs: DAY }],
+    backupPlan: [{ id: 'p', place, timing: { type: 'interval', everyMs: DAY } }],
     backup: records.map((each, index) => ({ id: String(index), ...common, ...each })),
   };
 }
@@ -280,7 +280,7 @@ test('every alert about a CA keeps its subject after the repair, so that it reso
     nowMs: CA_EXPIRY_MS - DAY,
   });
   const { subjectOf } = evaluate({ ...dockerCa({ certificatePem: '' }), cluster: [{ dockerListener }] });
-  expect(conditions.map(({ key }) => subjectOf(key)?.name)).toEqual(['CA', 'CA rotation', 'Docker API CA']);
+  expect(conditions.map(({ key }) => subjectOf(key)?.name)).toEqual(['CA', 'Docker API CA', 'CA rotation']);
 });
 
 test('a disconnected node is a warning, which becomes an error when the node is down', () => {

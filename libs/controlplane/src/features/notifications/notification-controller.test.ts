@@ -75,7 +75,7 @@ test.each([
   ['sends a message whose record was committed without a response', 'inDoubt', 1],
 ] as const)('%s', async (_title, outcome, count) => {
   const { elect, requests } = setUp(outcome);
-  expect(await elect().reconcile()).toBe(10_000);
+  await expect(elect().reconcile()).rejects.toThrow('no quorum');
   expect(requests).toHaveLength(count);
 });
 

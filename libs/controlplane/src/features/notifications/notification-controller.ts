@@ -48,6 +48,8 @@ export function notificationDuties(ports: NotificationPorts): DutySet & { readon
  * The next leader sends what remains, with the same IDs.
  */
 export class NotificationController implements Controller {
+  readonly retryMs = EVALUATION_INTERVAL_MS;
+  readonly #term: Term;
   readonly #ports: NotificationPorts;
   readonly #volumeEvents: VolumeEvents;
   readonly #outbox: Outbox;
@@ -56,6 +58,7 @@ export class NotificationController implements Controller {
 
   constructor(ports: NotificationPorts, volumeEvents: VolumeEvents, term: Term) {
     this.#ports = ports;
+    this.#term = term;
     this.#volumeEvents = volumeEvents;
     this.#outbox = new Outbox({
       send: async ({ channel, body }) =>
@@ -73,12 +76,13 @@ export class NotificationController implements Controller {
 
   async reconcile(): Promise<number> {
     const channels = this.#channels();
-    if (channels.length > 0) {
-      await this.#evaluate(channels).catch((error: unknown) => {
-        this.#ports.log.warn({ reason: errorMessage(error) }, 'failed to evaluate alerts');
-      });
+    try {
+      if (channels.length > 0) {
+        await this.#evaluate(channels);
+      }
+    } finally {
+      this.#outbox.tick();
     }
-    this.#outbox.tick();
     return EVALUATION_INTERVAL_MS;
   }
 
@@ -90,6 +94,7 @@ export class NotificationController implements Controller {
   onChannelChanged(name: string): void {
     const exists = this.#channels().some((channel) => channel.name === name);
     this.#outbox.reset(name, exists);
+    this.#term.wake();
   }
 
   /** Sends a test message at once, without retries. @throws SwarmError that describes the failure. */
