@@ -14,6 +14,7 @@ const LAB = process.env['SKEP_LAB'] ?? 'e2e';
 // The daemons start before Playwright's global setup.
 process.once('exit', isolateEnvironment());
 
+const filters = process.argv.slice(2).filter((word) => !word.startsWith('-'));
 const lab = await Lab.up(
   {
     hosts: 4,
@@ -21,6 +22,7 @@ const lab = await Lab.up(
     spares: 1,
     isBare: false,
     isWithoutAdmin: true,
+    hasClocks: filters.length === 0 || filters.some((filter) => filter.includes('health')),
     onProgress: (line) => process.stderr.write(`  ${line}\n`),
   },
   LAB,

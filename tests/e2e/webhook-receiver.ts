@@ -4,13 +4,16 @@ import type { AddressInfo } from 'node:net';
 
 interface WebhookPayload {
   readonly status: string;
+  readonly kind?: string;
   readonly test: boolean;
-  readonly objects: readonly { readonly name: string }[];
+  readonly objects: readonly { readonly name: string; readonly code?: string }[];
 }
 
 /** A webhook receiver in the lab's client network, which the managers can reach. */
 export class WebhookReceiver {
   readonly messages: WebhookPayload[] = [];
+  /** The status of its responses. */
+  status = 200;
   readonly #server: Server;
   readonly #address: string;
 
@@ -20,8 +23,10 @@ export class WebhookReceiver {
       const chunks: Buffer[] = [];
       request.on('data', (chunk: Buffer) => chunks.push(chunk));
       request.on('end', () => {
-        this.messages.push(JSON.parse(Buffer.concat(chunks).toString()) as WebhookPayload);
-        response.end();
+        if (chunks.length > 0) {
+          this.messages.push(JSON.parse(Buffer.concat(chunks).toString()) as WebhookPayload);
+        }
+        response.writeHead(this.status).end();
       });
     });
   }

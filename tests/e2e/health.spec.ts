@@ -1,0 +1,160 @@
+import { expect as baseExpect, test, type Page } from '@playwright/test';
+
+import type { FindingView } from '@skep/contract';
+
+import { Cluster } from './health/cluster.ts';
+import type { Fault } from './health/fault.ts';
+import { FAULTS } from './health/faults.ts';
+import { PASSWORD, consoleUrl, lab } from './swarm-lab.ts';
+import { WebhookReceiver } from './webhook-receiver.ts';
+
+/** Breaks each feature in turn. Every place that shows health must show the same finding, until the repair. */
+const expect = baseExpect.configure({ timeout: 20_000 });
+const EVENTUALLY = { timeout: 120_000, intervals: [300] };
+/** The browser and Prometheus use a follower, and the CLI uses the leader. */
+const FOLLOWER = consoleUrl('h2');
+const USER = `ada${String(process.pid)}`;
+const CLI_LISTS = new Set(['service', 'stack', 'node', 'domain']);
+const CONSOLE_LISTS = new Set([...CLI_LISTS, 'volume', 'certificate']);
+
+let cluster: Cluster;
+let receiver: WebhookReceiver;
+
+/** Saving a channel also makes the leader evaluate the alerts. */
+const saveChannel = () =>
+  cluster.call('PUT', '/cluster/notification-channels/ops', {
+    destination: { type: 'webhook', format: 'json', url: receiver.url },
+  });
+
+test.beforeAll(async () => {
+  cluster = new Cluster();
+  await cluster.call('POST', '/users', { name: USER, role: 'admin', password: PASSWORD });
+  // The hosts share the CPUs of the machine with other tests.
+  await cluster.swarm('update --alert-cpu 0');
+  await cluster.cleanUp();
+});
+
+test.beforeEach(async () => {
+  cluster = new Cluster();
+  receiver = await WebhookReceiver.open(lab.switch.clientAddress);
+  await saveChannel();
+});
+
+test.afterEach(async () => {
+  await cluster.call('DELETE', '/cluster/notification-channels/ops');
+  receiver.close();
+  await cluster.cleanUp();
+});
+
+/** Returns whether each place shows the finding. */
+async function placesOf(page: Page, finding: FindingView): Promise<Record<string, boolean>> {
+  const { id, code, severity, subject, headline } = finding;
+  const doctor = await cluster.trySwarm('doctor --format', '{{.id}} {{.code}} {{.severity}}');
+  const why = await cluster.trySwarm('why --format json', subject.name);
+  const { findings = [] } = JSON.parse(why.stdout || '{}') as { findings?: FindingView[] };
+  const places = {
+    doctor:
+      doctor.stdout.includes(`${id} ${code} ${severity}`) && (severity === 'info' || doctor.exitCode === 1),
+    why: findings.some((each) => each.id === id && each.code === code),
+  };
+  if (severity === 'info') {
+    return places;
+  }
+  const metrics = await page.request.get(`${FOLLOWER}/metrics`, { failOnStatusCode: true });
+  const labels = `code="${code}",severity="${severity}",kind="${subject.kind}",name="${subject.name}"`;
+  const list = CLI_LISTS.has(subject.kind) && (await cluster.trySwarm(`${subject.kind} ls`));
+  return {
+    ...places,
+    metrics: (await metrics.text()).includes(labels),
+    ...(list && { list: (list.stdout + list.stderr).includes(headline.slice(0, 25)) }),
+  };
+}
+
+async function expectShown(page: Page, finding: FindingView, isShown: boolean): Promise<void> {
+  // A session does not outlast the skipped time.
+  await page.request.post(`${FOLLOWER}/api/v1/session`, {
+    data: { name: USER, password: PASSWORD },
+    headers: { 'x-requested-with': 'skep' },
+    failOnStatusCode: true,
+  });
+  const places = Object.entries(await placesOf(page, finding));
+  expect(places).toEqual(places.map(([name]) => [name, isShown]));
+
+  const { code, severity, subject } = finding;
+  await page.goto(`${FOLLOWER}/health`);
+  await expect(page.getByRole('heading', { name: 'Checks' })).toBeVisible();
+  await expect(page.locator(`li[data-finding="${code}"]`).first()).toBeAttached({ attached: isShown });
+  if (
+    isShown &&
+    severity !== 'info' &&
+    CONSOLE_LISTS.has(subject.kind) &&
+    finding.check !== 'CA' &&
+    finding.check !== 'Docker API'
+  ) {
+    await page.goto(`${FOLLOWER}/${subject.kind}s`);
+    await expect(page.locator(`tr [data-finding="${code}"]`).first()).toBeVisible();
+  }
+  await page.goto('about:blank');
+}
+
+type Message = WebhookReceiver['messages'][number];
+
+async function waitForMessage(matches: (message: Message) => boolean): Promise<Message> {
+  await expect(async () => {
+    await cluster.skipMinutes(4);
+    await saveChannel();
+    expect(receiver.messages.some(matches), JSON.stringify(receiver.messages)).toBe(true);
+  }).toPass(EVENTUALLY);
+  return receiver.messages.find(matches)!;
+}
+
+async function waitForFinding({ check, code, subject, isDelayed }: Fault, isPresent: boolean) {
+  let found: FindingView | undefined;
+  await expect(async () => {
+    if (isDelayed === true && isPresent) {
+      await cluster.skipMinutes(2);
+    }
+    const all = await cluster.findings();
+    found = all.find((each) => each.check === check && each.code === code && each.subject.name === subject);
+    expect(found !== undefined, all.map((each) => `${each.code}: ${each.headline}`).join('\n')).toBe(
+      isPresent,
+    );
+  }).toPass(EVENTUALLY);
+  return found;
+}
+
+/** Returns the finding, and the message about it. A hint sends none. */
+async function expectReported(page: Page, fault: Fault) {
+  const finding = (await waitForFinding(fault, true))!;
+  await expectShown(page, finding, true);
+  if (fault.wait !== undefined) {
+    expect(await cluster.trySwarm(fault.wait)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining(finding.next),
+    });
+  }
+  const code = fault.event ?? fault.code;
+  const isSent = finding.severity !== 'info' || fault.event !== undefined;
+  const message = isSent
+    ? await waitForMessage(({ objects }) => objects.some((each) => each.code === code))
+    : undefined;
+  return { finding, message };
+}
+
+for (const fault of FAULTS) {
+  test(`${fault.check}: ${fault.title}`, async ({ page }) => {
+    test.slow();
+    const repair = await fault.inject(cluster);
+    const { finding, message } = await expectReported(page, fault).finally(repair);
+    await waitForFinding(fault, false);
+    await expectShown(page, finding, false);
+    if (message !== undefined && fault.event === undefined) {
+      expect(message).toMatchObject({ status: 'firing', severity: finding.severity });
+      const [{ name } = { name: '' }] = message.objects;
+      await waitForMessage(
+        ({ status, kind, objects }) =>
+          status === 'resolved' && kind === message.kind && objects.some((each) => each.name === name),
+      );
+    }
+  });
+}

@@ -1,0 +1,216 @@
+import { GitServer } from '@skep/controlplane/testing';
+import { REGISTRY, pushSample, run } from '@skep/lab';
+
+import { listenInLab, startAcme } from '../../integration/lab-servers.ts';
+import type { Cluster } from './cluster.ts';
+import type { Fault } from './fault.ts';
+
+const SERVE = 'httpd -f -h /etc';
+const FILL_MEMORY = 'head -c 12000000 /dev/zero >/dev/shm/data; sleep 9999';
+
+const plainDomain = (host: string): string =>
+  `--label skep.domain=${host} --label skep.domain.certificate=none`;
+
+/** Requests a page five times a second, until the test ends. */
+function sendRequests(cluster: Cluster, host: string, path: string): void {
+  const url = `http://${cluster.lab.host('h1').paths.address}${path}`;
+  const timer = setInterval(
+    () => void run(['curl', '--noproxy', '*', '-sm2', '-H', `Host: ${host}`, url]),
+    200,
+  );
+  cluster.defer(() => clearInterval(timer));
+}
+
+function composeOf(web: object, more: object = {}): string {
+  const deploy = { update_config: { monitor: '3s' } };
+  return JSON.stringify({
+    ...more,
+    services: { web: { command: 'sleep 9999', stop_signal: 'KILL', deploy, ...web } },
+  });
+}
+
+export const APPLICATION_FAULTS: readonly Fault[] = [
+  {
+    title: 'no node can run a service',
+    check: 'services',
+    controllers: ['ControlLoops'],
+    code: 'service.unplaced',
+    subject: 'trainer',
+    wait: 'service scale --timeout 5s trainer=1',
+    inject: async (cluster) => {
+      await cluster.service('trainer', '--detach --constraint node.labels.gpu==yes');
+      return () => cluster.swarm('node update --label-add gpu=yes h4');
+    },
+  },
+  {
+    title: 'a scheduled job fails',
+    check: 'services',
+    code: 'service.runFailed',
+    subject: 'report',
+    inject: async (cluster) => {
+      const job = '--mode replicated-job --restart-condition none --label skep.schedule=manual';
+      await cluster.service('report', `--detach --env CODE=3 ${job}`, 'exit $CODE');
+      await cluster.trySwarm('schedule run report');
+      return async () => {
+        await cluster.swarm('service update --detach --env-add CODE=0 report');
+        await cluster.swarm('schedule run report');
+      };
+    },
+  },
+  {
+    title: 'a migration fails',
+    check: 'services',
+    controllers: ['OneOffController'],
+    code: 'service.preStartFailed',
+    subject: 'crm_web',
+    inject: async (cluster) => {
+      const deploy = (command: string) =>
+        `stack deploy -c ${cluster.file('crm.yaml', composeOf({ image: cluster.image, pre_start: [{ command }] }))} crm`;
+      cluster.defer(() => cluster.swarm('stack rm crm'));
+      await cluster.trySwarm(deploy('false'));
+      return () => cluster.swarm(deploy('true'));
+    },
+  },
+  {
+    title: 'a task is close to its memory limit',
+    check: 'usage',
+    code: 'usage.serviceMemory',
+    subject: 'cache',
+    isDelayed: true,
+    inject: async (cluster) => {
+      await cluster.swarm('update --alert-service-memory 30');
+      await cluster.service('cache', '--limit-memory 32m', FILL_MEMORY);
+      return () => cluster.swarm('exec cache rm /dev/shm/data');
+    },
+  },
+  {
+    title: 'an autoscaler is at its maximum',
+    check: 'autoscaling',
+    controllers: ['AutoscaleController'],
+    code: 'autoscale.atMaximum',
+    subject: 'queue',
+    inject: async (cluster) => {
+      await cluster.service('queue', '--replicas 2', FILL_MEMORY);
+      await cluster.swarm('service autoscale set --min 2 --max 2 --memory 4m --up-window 10s queue');
+      return () => cluster.swarm('service autoscale set --memory 64m queue');
+    },
+  },
+  {
+    title: 'a watched tag does not exist',
+    check: 'images',
+    controllers: ['ImageWatchController'],
+    code: 'service.watchFailing',
+    subject: 'watched',
+    inject: async (cluster) => {
+      const image = `${REGISTRY}/skep/late:1`;
+      cluster.defer(() => cluster.swarm('service rm watched'));
+      await cluster.swarm(
+        `service create --detach --name watched --replicas 0 --label skep.image.watch=1m ${image}`,
+      );
+      return () => pushSample(cluster.lab.paths, 'sample', [image]);
+    },
+  },
+  {
+    title: 'a pushed commit does not build',
+    check: 'stacks',
+    controllers: ['GitSyncController'],
+    code: 'stack.syncFailed',
+    subject: 'blog',
+    inject: async (cluster) => {
+      const git = new GitServer();
+      await git.start(await listenInLab(cluster.lab, cluster.lab.switch.clientAddress));
+      cluster.defer(() => git.stop());
+      const push = (command: string) =>
+        git.commit(
+          { 'compose.yaml': composeOf({ build: '.' }), Dockerfile: `FROM ${cluster.image}\nRUN ${command}` },
+          command,
+          'blog',
+        );
+      push('true');
+      await cluster.swarm(`stack deploy --git ${git.address('blog')} blog`);
+      cluster.defer(() => cluster.swarm('stack rm blog'));
+      push('false');
+      await cluster.trySwarm('stack git --sync blog');
+      return () => {
+        push('echo fixed');
+        return cluster.swarm('stack git --sync blog');
+      };
+    },
+  },
+  {
+    title: 'a release fails, and its stack is rolled back',
+    check: 'stacks',
+    controllers: ['DeploymentController', 'ReleaseController'],
+    code: 'stack.rolledBack',
+    subject: 'shop',
+    event: 'deployment.undone',
+    inject: async (cluster) => {
+      const atomic = { 'x-skep': { failure_action: 'rollback' } };
+      const deploy = (command: string) =>
+        `stack deploy -c ${cluster.file('shop.yaml', composeOf({ image: cluster.image, command }, atomic))} shop`;
+      await cluster.swarm(deploy('sleep 9999'));
+      cluster.defer(() => cluster.swarm('stack rm shop'));
+      await cluster.trySwarm(deploy('false'));
+      return () => cluster.swarm(deploy('sleep 8888'));
+    },
+  },
+  {
+    title: 'a domain without traffic has the wrong port',
+    check: 'domains',
+    code: 'domain.refused',
+    subject: 'quiet.example.com',
+    inject: async (cluster) => {
+      await cluster.service('quiet', plainDomain('quiet.example.com'), SERVE);
+      await cluster.swarm('service update --detach --label-add skep.domain.port=81 quiet');
+      return () => cluster.swarm('service update --label-add skep.domain.port=80 quiet');
+    },
+  },
+  {
+    title: 'a domain returns only 503',
+    check: 'domains',
+    code: 'domain.failing',
+    subject: 'api.example.com',
+    inject: async (cluster) => {
+      const page = String.raw`printf '#!/bin/sh\nprintf "Status: 503 Down\\r\\n\\r\\n"' >/etc/cgi-bin/app`;
+      await cluster.service(
+        'api',
+        plainDomain('api.example.com'),
+        `mkdir /etc/cgi-bin; ${page}; chmod +x /etc/cgi-bin/app; ${SERVE}`,
+      );
+      sendRequests(cluster, 'api.example.com', '/cgi-bin/app');
+      return () => cluster.swarm('exec api sed -i s/503/200/ /etc/cgi-bin/app');
+    },
+  },
+  {
+    title: 'a domain has no DNS record',
+    check: 'certificates',
+    controllers: ['CertificateController'],
+    code: 'certificate.missing',
+    subject: 'www.example.com',
+    isDelayed: true,
+    inject: async (cluster) => {
+      let acme = await startAcme(cluster.lab, {});
+      cluster.defer(() => acme.stop());
+      await cluster.service('www', '--detach --label skep.domain=www.example.com', SERVE);
+      return async () => {
+        await acme.stop();
+        acme = await startAcme(cluster.lab, { 'www.example.com': [cluster.lab.host('h1').paths.address] });
+      };
+    },
+  },
+  {
+    title: 'a task cannot move to another node',
+    check: 'rebalance',
+    controllers: ['RebalanceController'],
+    code: 'rebalance.failed',
+    subject: 'picky',
+    inject: async (cluster) => {
+      await cluster.swarm('node update --label-add picky=yes h4');
+      const flags = '--replicas 4 --constraint node.labels.picky==yes --env NODE={{.Node.Hostname}}';
+      await cluster.service('picky', flags, '[ $NODE = h4 ] && sleep 9999');
+      await cluster.swarm('node update --label-add picky=yes h3');
+      await cluster.trySwarm('rebalance --yes picky');
+      return () => cluster.swarm('service update --detach --env-add NODE=h4 picky');
+    },
+  },
+];

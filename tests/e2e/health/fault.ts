@@ -1,0 +1,22 @@
+import type { CHECKS } from '@skep/health';
+
+import type { Cluster } from './cluster.ts';
+
+/** A way to break a feature, and the finding that must result. */
+export interface Fault {
+  readonly title: string;
+  readonly check: keyof typeof CHECKS;
+  /** The controllers whose failures its check reports. */
+  readonly controllers?: readonly string[];
+  readonly code: string;
+  /** The name of the finding's subject. */
+  readonly subject: string;
+  /** Causes the fault, and returns its repair. */
+  readonly inject: (cluster: Cluster) => Promise<() => Promise<unknown>>;
+  /** A command that waits for the subject. It must fail with the remedy of the finding. */
+  readonly wait?: string;
+  /** The finding appears only after minutes. */
+  readonly isDelayed?: boolean;
+  /** The code of a notification that is sent once and is never resolved. */
+  readonly event?: string;
+}

@@ -1,0 +1,6 @@
+import { APPLICATION_FAULTS } from './application-faults.ts';
+import { CLUSTER_FAULTS } from './cluster-faults.ts';
+import { DATA_FAULTS } from './data-faults.ts';
+import type { Fault } from './fault.ts';
+
+export const FAULTS: readonly Fault[] = [...APPLICATION_FAULTS, ...DATA_FAULTS, ...CLUSTER_FAULTS];
