@@ -55,9 +55,9 @@ test('an external volume of docker stack deploy stays external through a service
       { Type: 'volume', Source: 'added', Target: '/added' },
     ],
   });
-  expect(externalOf(harness.swarm.services.get(id)!.spec)).toEqual(['old']);
+  expect(externalOf(harness.swarm.cluster.view.get('service', id)!.spec)).toEqual(['old']);
   await updateImage('pg:2');
-  expect(externalOf(harness.swarm.services.get(id)!.spec)).toEqual(['old']);
+  expect(externalOf(harness.swarm.cluster.view.get('service', id)!.spec)).toEqual(['old']);
 });
 
 /** Makes `app:1` the only image of the node, and a last copy. Returns whether a prune would remove it. */

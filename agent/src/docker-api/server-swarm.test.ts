@@ -89,7 +89,7 @@ describe('membership', () => {
         SubnetSize: 26,
       },
     });
-    expect([response.status, response.json]).toEqual([200, [...harness.swarm.nodes.keys()][0]]);
+    expect([response.status, response.json]).toEqual([200, 'h1']);
     expect(harness.node.lastInit).toEqual({
       advertiseAddr: '10.0.0.1',
       availability: 'active',
@@ -132,10 +132,10 @@ describe('membership', () => {
   test('returns the join tokens and rotates one', async () => {
     await harness.makeManager();
     const { json } = await harness.call('GET', '/swarm');
-    expect(json.JoinTokens).toEqual({ Worker: 'SWMTKN-1-w', Manager: 'SWMTKN-1-m' });
+    expect(json.JoinTokens).toEqual({ Worker: 'SWMTKN-1-worker', Manager: 'SWMTKN-1-manager' });
     const path = `/swarm/update?version=${String(json.Version.Index)}&rotateWorkerToken=true`;
     expect((await harness.call('POST', path, { body: json.Spec })).status).toBe(200);
-    expect((await harness.call('GET', '/swarm')).json.JoinTokens.Worker).toBe('SWMTKN-1-w-rotated');
+    expect((await harness.call('GET', '/swarm')).json.JoinTokens.Worker).toBe('SWMTKN-1-rotated');
     expect((await harness.call('POST', '/swarm/update?version=1', { body: json.Spec })).json.message).toBe(
       'update out of sequence',
     );
@@ -156,11 +156,13 @@ describe('membership', () => {
     await harness.call('POST', '/swarm/init', { body: { Spec: { CAConfig: { ForceRotate: 6 } } } });
     const { json } = await harness.call('GET', '/swarm');
     expect(json.Spec.CAConfig.ForceRotate).toBe(6);
+    const call = vi.spyOn(harness.swarm, 'call');
+    const rotations = () => call.mock.calls.filter(([operation]) => operation === 'rotateCa');
     const path = `/swarm/update?version=${String(json.Version.Index)}`;
     expect((await harness.call('POST', path, { body: json.Spec })).status).toBe(200);
-    expect(harness.swarm.caChanges).toEqual([]);
+    expect(rotations()).toEqual([]);
     expect((await harness.call('POST', path, { body: { CAConfig: { ForceRotate: 7 } } })).status).toBe(200);
-    expect(harness.swarm.caChanges).toEqual([{}]);
+    expect(rotations()).toEqual([['rotateCa', { body: {} }]]);
     expect((await harness.call('GET', '/swarm')).json.Spec.CAConfig.ForceRotate).toBe(7);
   });
 
@@ -182,7 +184,9 @@ describe('membership', () => {
       ...SPEC,
       TaskTemplate: { ContainerSpec: { Image: 'nginx', Privileges } },
     });
-    expect(harness.swarm.services.get(id)?.spec.task.container.privileges?.seccomp?.profile).toBe(profile);
+    expect(
+      harness.swarm.cluster.view.get('service', id)?.spec.task.container.privileges?.seccomp?.profile,
+    ).toBe(profile);
     const { json } = await harness.call('GET', '/services/web');
     expect(json.Spec.TaskTemplate.ContainerSpec.Privileges).toMatchObject(Privileges);
   });
@@ -278,7 +282,7 @@ describe('services', () => {
 
   test('an update preserves fields that Docker’s JSON lacks', async () => {
     const id = await createService();
-    const { spec } = harness.swarm.services.get(id) ?? {};
+    const { spec } = harness.swarm.cluster.view.get('service', id) ?? {};
     const nonDockerFields = {
       domainname: 'example.org',
       hostAccess: { privileged: true, deviceRules: ['c 10:229 rwm'] },
@@ -290,7 +294,8 @@ describe('services', () => {
       params: { service: id },
       body: { ...spec, task: { ...spec?.task, container } } as ServiceSpec,
     });
-    const containerNow = (): object | undefined => harness.swarm.services.get(id)?.spec.task.container;
+    const containerNow = (): object | undefined =>
+      harness.swarm.cluster.view.get('service', id)?.spec.task.container;
     const update = async (change: object): Promise<void> => {
       const { json } = await harness.call('GET', `/services/${id}`);
       const ContainerSpec = { ...json.Spec.TaskTemplate.ContainerSpec, ...change };
@@ -309,12 +314,15 @@ describe('services', () => {
     const port = { protocol: 'tcp', targetPort: 80, publishedPort: 80, publishMode: 'host' } as const;
     const ports = [{ ...port, hostIp: '127.0.0.1' }];
     const id = await createService();
-    const service = harness.swarm.services.get(id)!;
-    harness.swarm.services.set(id, { ...service, spec: { ...service.spec, endpoint: { ports } } });
+    const service = harness.swarm.cluster.view.get('service', id)!;
+    await harness.swarm.call('putService', {
+      params: { service: id },
+      body: { ...service.spec, endpoint: { ports } },
+    });
     const { json } = await harness.call('GET', `/services/${id}`);
     const body = { ...json.Spec, Labels: { changed: 'yes' } };
     await harness.call('POST', `/services/${id}/update?version=${String(json.Version.Index)}`, { body });
-    expect(harness.swarm.services.get(id)?.spec).toMatchObject({
+    expect(harness.swarm.cluster.view.get('service', id)?.spec).toMatchObject({
       labels: { changed: 'yes' },
       endpoint: { ports },
     });
@@ -356,16 +364,20 @@ describe('services', () => {
   );
 
   test('forwards registry credentials to the managers and never returns them', async () => {
+    const call = vi.spyOn(harness.swarm, 'call');
     const auth = Buffer.from('{"username":"u","password":"hunter2"}').toString('base64url');
     const created = await harness.call('POST', '/services/create', {
       body: SPEC,
       headers: { 'x-registry-auth': auth },
     });
     expect(created.json.Warnings).toBeUndefined();
-    expect(harness.swarm.registryCredentials.get(created.json.ID)).toEqual({
-      username: 'u',
-      password: 'hunter2',
-    });
+    expect(call.mock.calls.find(([name]) => name === 'createService')?.[1]).toHaveProperty(
+      'body.registryLogin',
+      {
+        username: 'u',
+        password: 'hunter2',
+      },
+    );
     const inspected = await harness.call('GET', `/services/${String(created.json.ID)}`);
     expect(created.text + inspected.text).not.toContain('hunter2');
   });
@@ -378,7 +390,10 @@ describe('services', () => {
       details: { nodes: ['h2'] },
     }),
   ])('omits the credentials with a warning if the managers do not support them: $code', async (error) => {
-    harness.swarm.credentialsError = error;
+    const { call } = harness.swarm;
+    vi.spyOn(harness.swarm, 'call').mockImplementation((...args) =>
+      JSON.stringify(args).includes('registryLogin') ? Promise.reject(error) : call(...args),
+    );
     const headers = {
       'x-registry-auth': Buffer.from('{"username":"u","password":"p"}').toString('base64url'),
     };
@@ -388,7 +403,6 @@ describe('services', () => {
     const path = `/services/${String(ID)}/update?version=${String(Version.Index)}`;
     const updated = await harness.call('POST', path, { body: SPEC, headers });
     expect(updated.json.Warnings).toEqual(created.json.Warnings);
-    expect(harness.swarm.registryCredentials.size).toBe(0);
   });
 
   test('returns Docker’s message when there is no leader', async () => {
@@ -411,6 +425,7 @@ describe('services', () => {
 
   test('logs are multiplexed and include details and timestamps', async () => {
     const id = await createService();
+    const logs = vi.spyOn(harness.swarm, 'logs');
     harness.swarm.logLines = [
       {
         tsNs: '1700000000123456789',
@@ -437,7 +452,7 @@ describe('services', () => {
         `2023-11-14T22:13:20.223456789Z com.docker.swarm.node.id=n2,com.docker.swarm.service.id=${id},com.docker.swarm.task.id=t2 oops\n`,
       ],
     ]);
-    expect(harness.swarm.lastLogOptions).toMatchObject({
+    expect(logs.mock.lastCall?.[0]).toMatchObject({
       services: [id],
       tail: 5,
       sinceMs: 1_700_000_000_000,
@@ -467,16 +482,19 @@ describe('tasks, nodes, secrets and configs', () => {
   });
 
   test('lists the stopped tasks of a stack only until their service is removed', async () => {
-    await createService();
-    const { tasks, services } = harness.swarm;
-    [...tasks.values()].forEach((task, index) => {
+    const id = await createService();
+    const { cluster } = harness.swarm;
+    cluster.loops.stop();
+    cluster.view.list('task').forEach((task, index) => {
       const status = { ...task.status, state: index === 0 ? 'failed' : 'running' } as const;
-      tasks.set(task.id, { ...task, status, labels: { 'com.docker.stack.namespace': 'shop' } });
+      cluster.run((tx) =>
+        tx.patch('task', task.id, { status, labels: { 'com.docker.stack.namespace': 'shop' } }),
+      );
     });
     const list = async (): Promise<unknown> =>
       (await harness.call('GET', '/tasks?filters={"label":["com.docker.stack.namespace=shop"]}')).json;
     expect(await list()).toHaveLength(2);
-    services.clear();
+    cluster.run((tx) => tx.remove('service', id));
     expect(await list()).toMatchObject([{ Status: { State: 'running' } }]);
     expect((await harness.call('GET', '/tasks')).json).toHaveLength(2);
   });

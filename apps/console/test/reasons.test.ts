@@ -26,7 +26,7 @@ function explainUnschedulable(
     mode: { type: 'replicated', replicas: 3 },
     ...more,
   });
-  world.advance(1_000);
+  world.pass(1_000);
   const waiting = world.view.list('task').find((each) => each.status.reason !== undefined);
   return waiting === undefined
     ? undefined
@@ -86,9 +86,9 @@ describe('a failed release', () => {
     const world = new World({ managers: 1, workers: 1, nowMs: 0 });
     const spec = { name: 'web', ...withImage('web:1'), mode: { type: 'replicated', replicas: 2 } } as const;
     world.createService(spec);
-    world.advance(10_000);
+    world.pass(10_000);
     world.changeInBatches((tx) => void updateService(tx, { service: 'web', spec: { ...spec, ...change } }));
-    world.advance(60_000);
+    world.pass(60_000);
     return world;
   }
 
@@ -117,7 +117,7 @@ describe('a failed release', () => {
   test('mentions its retries until they end', () => {
     const world = release(withImage('missing'));
     expect(explain(world)).toMatch(/^warn: Update paused\. .*missing.* Retrying until TIME.*keeps serving/);
-    world.advance(600_000);
+    world.pass(600_000);
     expect(explain(world)).toMatch(/^warn: Update paused\. (?!.*Retrying).*missing.*keeps serving/);
   });
 

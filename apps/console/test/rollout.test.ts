@@ -8,7 +8,7 @@ import { taskFacts } from '@skep/reasons';
 
 import { rolloutReport } from '../features/service/rollout/rollout-report.ts';
 import type { RolloutReport } from '../features/service/rollout/rollout-report.ts';
-import { World, newId } from './fake-manager/world.ts';
+import { World } from './fake-manager/world.ts';
 
 const SECOND_NS = 1e9;
 
@@ -21,7 +21,7 @@ function rollOut(image: string, update: UpdateConfig = {}): World {
     mode: { type: 'replicated' as const, replicas: 6 },
   };
   world.createService(spec);
-  world.advance(10_000);
+  world.pass(10_000);
   world.changeInBatches((tx) => {
     updateService(tx, { service: 'web', spec: { ...spec, task: { container: { image } }, update } });
   });
@@ -60,7 +60,7 @@ function advanceUntil(world: World, condition: () => boolean): void {
     if (steps > 600) {
       throw new Error(`it never came: ${JSON.stringify(currentReport(world).wait)}`);
     }
-    world.advance(50);
+    world.pass(50);
   }
 }
 
@@ -85,26 +85,26 @@ describe('a rollout', () => {
     ],
   ])('that waits for %s continues at the reported time', (_what, kind, policy) => {
     const world = rollOut('web:2', policy);
-    world.advance(4_000);
+    world.pass(4_000);
     const before = currentReport(world);
     expect(before).toMatchObject({ done: 2, batch: { at: 1, of: 3 }, wait: { kind } });
-    world.advance(leftMs(before) - 500);
+    world.pass(leftMs(before) - 500);
     expect(currentReport(world).fresh).toHaveLength(2);
-    world.advance(1_500);
+    world.pass(1_500);
     expect(currentReport(world).fresh.length).toBeGreaterThan(2);
     expect(currentReport(world).batch).toEqual({ at: 2, of: 3 });
   });
 
   test('completes after the reported monitor period, and not before the estimated minimum', () => {
     const world = rollOut('web:2', { parallelism: 3, delayNs: 6 * SECOND_NS, monitorNs: 8 * SECOND_NS });
-    world.advance(4_000);
+    world.pass(4_000);
     const earliestEndMs = world.nowMs + (currentReport(world).minRemainingMs ?? 0);
     advanceUntil(world, () => currentReport(world).done === 6);
     const last = currentReport(world);
     expect(last).toMatchObject({ old: [], wait: { kind: 'watching' } });
-    world.advance(leftMs(last) - 500);
+    world.pass(leftMs(last) - 500);
     expect(stateOf(world)).toBe('updating');
-    world.advance(1_500);
+    world.pass(1_500);
     expect(stateOf(world)).toBe('completed');
     expect(world.nowMs).toBeGreaterThanOrEqual(earliestEndMs);
     expect(currentReport(world)).toMatchObject({ isFinished: true, done: 6 });
@@ -121,7 +121,7 @@ describe('a rollout', () => {
 
   test('that fails reports the first failure and the number of tolerated failures', () => {
     const world = rollOut('crash/web:2', { maxFailurePerMille: 200 });
-    world.advance(60_000);
+    world.pass(60_000);
     expect(stateOf(world)).toBe('paused');
     const report = currentReport(world);
     expect(report).toMatchObject({ wait: { kind: 'paused' }, allowed: 1, failure: { count: 2 } });
@@ -134,7 +134,7 @@ describe('a rollout', () => {
     advanceUntil(world, () => stateOf(world) !== 'updating');
     // The failed task does not count as rolled back.
     expect(currentReport(world)).toMatchObject({ isAutomatic: true, isFinished: false, done: 5 });
-    world.advance(60_000);
+    world.pass(60_000);
     const report = currentReport(world);
     expect(report).toMatchObject({ isAutomatic: true, isRollback: true, isFinished: true, done: 6 });
     expect(report.cause?.first.image).toBe('crash/web:2');
@@ -212,7 +212,7 @@ test('a rejection is no longer a failure once its retry has succeeded', () => {
   advanceUntil(world, () => stateOf(world) === 'paused');
   expect(currentReport(world).failure?.count).toBe(1);
   world.changeInBatches((tx) => {
-    setRegistryCredentials(tx, { registry: 'registry.test', helper: 'test' }, { newId });
+    setRegistryCredentials(tx, { registry: 'registry.test', helper: 'test' }, world);
   });
   advanceUntil(world, () => stateOf(world) === 'updating');
   expect(currentReport(world).failure).toBeUndefined();

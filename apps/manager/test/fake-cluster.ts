@@ -7,6 +7,7 @@ import {
   ImageResolver,
   Leadership,
   encryptBackup,
+  withHistory,
   type Backup,
   type ControlPlane,
   type ControlPlaneStatus,
@@ -48,19 +49,22 @@ import { filterRetainedTasks, type RetainedLogsFilter } from '@skep/wire';
 
 const newId = (): string => newObjectId((count) => randomBytes(count));
 
-/** Cluster without Raft. It applies each entry synchronously to the stores of all managers. */
+/** Managers without Raft or control loops, for tests of the API. They share one store. */
 export class FakeCluster {
   readonly managers: FakeManager[] = [];
   readonly clusterId = newId();
   leader: FakeManager | undefined;
   /** Incremented by every election. */
   term = 1;
-  #logIndex = 0;
+  readonly store = new Store();
+  /** The clock for new log entries. */
+  nowMs: () => number;
   /** If set, updates wait until it resolves. */
   gate: Promise<void> | undefined;
   hasQuorum = true;
 
-  constructor(count = 1) {
+  constructor(count = 1, nowMs = (): number => Date.now()) {
+    this.nowMs = nowMs;
     for (let index = 0; index < count; index += 1) {
       this.managers.push(new FakeManager(this, index + 1));
     }
@@ -96,26 +100,20 @@ export class FakeCluster {
   }
 
   get logIndex(): number {
-    return this.#logIndex;
+    return this.store.logIndex;
   }
 
-  /** Plans a transaction on the leader's state and applies it on all managers. */
   commit<T>(fn: (tx: WriteTx) => T, requestId?: string): { value: T; rev: number } {
-    const store = (this.leader ?? this.first).store;
-    const planned = store.plan(fn, { nowMs: Date.now() });
+    const planned = this.store.plan(fn, { nowMs: this.nowMs() });
     const entry = toEntry(planned, defined({ newId, requestId }));
     this.apply(entry);
-    return { value: planned.value, rev: this.#logIndex };
+    return { value: planned.value, rev: this.store.logIndex };
   }
 
   apply(entry: Entry): void {
-    const bytes = encodeEntry(entry);
-    this.#logIndex += 1;
-    for (const manager of this.managers) {
-      const { error } = manager.store.apply(bytes, this.#logIndex);
-      if (error !== undefined) {
-        throw error;
-      }
+    const { error } = this.store.apply(encodeEntry(entry), this.logIndex + 1);
+    if (error !== undefined) {
+      throw error;
     }
   }
 
@@ -132,7 +130,7 @@ export class FakeCluster {
 export class FakeManager implements ControlPlane {
   readonly nodeId = newId();
   readonly name: string;
-  readonly store = new Store();
+  readonly store: Store;
   readonly cluster: FakeCluster;
   readonly raftId: number;
   readonly backups: ClusterBackups;
@@ -168,6 +166,7 @@ export class FakeManager implements ControlPlane {
 
   constructor(cluster: FakeCluster, raftId: number) {
     this.cluster = cluster;
+    this.store = cluster.store;
     this.raftId = raftId;
     this.name = `manager-${String(raftId)}`;
     const ignore = (): void => undefined;
@@ -213,19 +212,7 @@ export class FakeManager implements ControlPlane {
     if (!this.cluster.hasQuorum) {
       throw new SwarmError('unavailable', 'no majority of the managers answers');
     }
-    return this.cluster.commit((tx) => {
-      const value = fn(tx);
-      const { audit, events } = context;
-      const draft = typeof audit === 'function' ? audit(value) : audit;
-      if (draft !== undefined) {
-        const { actor, requestId } = context;
-        tx.record({ type: 'audit', outcome: 'ok', ...draft, atMs: tx.nowMs, actor, requestId });
-      }
-      for (const event of (typeof events === 'function' ? events(value) : events) ?? []) {
-        tx.record({ type: 'event', ...event, atMs: tx.nowMs });
-      }
-      return value;
-    }, context.requestId);
+    return this.cluster.commit(withHistory(context, fn), context.requestId);
   }
 
   appliedRev(): number {
@@ -290,10 +277,7 @@ export class FakeManager implements ControlPlane {
     if (leader?.handler === undefined) {
       throw new SwarmError('unavailable', 'no leader is known');
     }
-    return leader.handler(
-      JSON.parse(JSON.stringify(request, identity), revive) as ForwardedRequest,
-      this.nodeId,
-    );
+    return leader.handler(JSON.parse(JSON.stringify(request), revive) as ForwardedRequest, this.nodeId);
   }
 
   onForwardedRequest(handler: ForwardedRequestHandler): void {
@@ -399,10 +383,6 @@ export class FakeManager implements ControlPlane {
   onCertificate(): () => void {
     return () => undefined;
   }
-}
-
-function identity(_key: string, value: unknown): unknown {
-  return value;
 }
 
 /** Restores Buffers, which JSON encodes as `{type: 'Buffer', data: [...]}`. */

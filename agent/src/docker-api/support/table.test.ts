@@ -24,6 +24,8 @@ function casesOf(...statuses: Status[]): [string, Field][] {
 const MISMATCHES: readonly (readonly [RegExp, RegExp])[] = [
   [/query:version$/, /out of sequence/],
   [/images\/(\{|get).* query:platform/, /does not provide the specified platform/],
+  [/services.*update body:Name$/, /renaming services/],
+  [/\.(Secret|Config)(ID|Name)$/, /(secret|config) not found/],
   [/query:scope/, /not found/],
   [/query:link/, /default link name|No such container/],
   [/query:detachKeys/, /detach keys/i],

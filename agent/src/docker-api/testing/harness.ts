@@ -7,10 +7,10 @@ import { pino } from 'pino';
 
 import type { DockerApiContext } from '../context.ts';
 import { DockerApiServer } from '../server.ts';
+import { ClusterApi, NODE_ID } from './cluster-api.ts';
 import { FakeEngine } from './fake-engine.ts';
 import { FakeNetworks } from './fake-networks.ts';
 import { FakeNode } from './fake-node.ts';
-import { FakeSwarm } from './fake-swarm.ts';
 
 export interface ApiResponse {
   readonly status: number;
@@ -35,18 +35,16 @@ export interface CallOptions {
 export class Harness {
   readonly engine = new FakeEngine();
   readonly networks = new FakeNetworks();
-  readonly swarm: FakeSwarm;
-  readonly node: FakeNode;
+  readonly swarm = new ClusterApi();
+  readonly node = new FakeNode(NODE_ID);
   readonly context: DockerApiContext;
   readonly socketPath: string;
   readonly #directory: string;
   readonly #server: DockerApiServer;
 
-  private constructor(directory: string, certificatePem: string | undefined) {
+  private constructor(directory: string) {
     this.#directory = directory;
     this.socketPath = join(directory, 'docker.sock');
-    this.swarm = new FakeSwarm(certificatePem);
-    this.node = new FakeNode([...this.swarm.nodes.keys()][0] ?? '');
     this.context = {
       engine: this.engine,
       networks: this.networks,
@@ -61,9 +59,9 @@ export class Harness {
     this.#server = new DockerApiServer(this.context);
   }
 
-  static async start(certificatePem?: string): Promise<Harness> {
+  static async start(): Promise<Harness> {
     const directory = await mkdtemp(join(tmpdir(), 'skep-docker-api-'));
-    const harness = new Harness(directory, certificatePem);
+    const harness = new Harness(directory);
     await harness.#server.listen(harness.socketPath, { mode: 0o600 });
     return harness;
   }

@@ -1,5 +1,7 @@
 import { Stream } from 'node:stream';
 
+import type { Task } from '@skep/model';
+
 import type { ContainerConfig } from '../../engine/api/container-config.ts';
 import { toContainerConfig } from '../../worker/task/task-container.ts';
 import { Harness } from './harness.ts';
@@ -22,11 +24,18 @@ export interface Outcome {
   readonly taskContainer: () => ContainerConfig | undefined;
 }
 
+const SWARM_KINDS = new Set(['nodes', 'services', 'tasks', 'networks', 'secrets', 'configs']);
+const MODES = {
+  Replicated: { type: 'replicated', replicas: 1 },
+  Global: { type: 'global' },
+  GlobalJob: { type: 'global-job' },
+  ReplicatedJob: { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
+} as const;
 const LABELS = { seeded: 'yes' };
 const NODE = { id: 'n', hostname: 'h1', os: 'linux', architecture: 'x86_64' };
 
-/** Creates objects of every kind, and returns the one that a path refers to, by its first segment. */
-async function seed({ engine, networks, swarm }: Harness): Promise<Record<string, string | undefined>> {
+/** Creates local objects of every kind, and returns the one that a path refers to, by its first segment. */
+async function seed({ engine, networks }: Harness): Promise<Record<string, string | undefined>> {
   const config = { image: 'busybox', labels: LABELS };
   await engine.containers.create({ ...config, name: 'exited', cmd: ['echo', 'hello'] });
   await engine.containers.create({ ...config, name: 'running' });
@@ -44,29 +53,51 @@ async function seed({ engine, networks, swarm }: Harness): Promise<Record<string
       ipam: [...view.ipam, { subnet: 'fd00::/64', gateway: 'fd00::1' }],
     });
   }
+  const exec = await engine.execs.create('running', { cmd: ['echo'], tty: true, attachStdout: true });
+  return { images: 'busybox', distribution: 'busybox', exec };
+}
+
+async function seedSwarm({ swarm }: Harness, request: ProbeRequest): Promise<Record<string, string>> {
+  const json = JSON.stringify(request);
+  // An update cannot change the mode, and a cluster has at most one ingress network.
+  const mode = Object.entries(MODES).find(([key]) => json.includes(`"${key}"`))?.[1] ?? MODES.Replicated;
+  if (json.includes('"Driver":"overlay"')) {
+    await swarm.call('removeNetwork', { params: { network: 'ingress' } });
+  }
+  swarm.cluster.addNode('h2');
   await swarm.call('createNetwork', { body: { name: 'overlay' } });
-  await swarm.call('createSecret', { body: { name: 'seeded', data: 'eA==' } });
-  await swarm.call('createConfig', { body: { name: 'seeded', data: 'eA==' } });
+  swarm.cluster.run((tx) => {
+    for (const id of ['a', 'seeded']) {
+      const payload = { id, spec: { name: id }, data: Buffer.from('x') };
+      tx.create('secret', payload);
+      tx.create('config', payload);
+    }
+  });
   const body = {
     name: 'seeded',
     task: { container: { image: 'busybox' } },
-    mode: { type: 'global' as const },
+    mode,
   };
   await swarm.call('createService', { body });
-  await swarm.call('putService', { params: { service: 'seeded' }, body });
-  const [task = ''] = swarm.tasks.keys();
+  await swarm.call('putService', { params: { service: 'seeded' }, body: { ...body, labels: LABELS } });
+  const task = swarm.cluster.view.list('task')[0]!.id;
   swarm.logLines = [
     { taskId: task, service: 'seeded', slot: 1, node: 'n', stream: 'stdout', tsNs: '1', text: 'hello' },
   ];
-  const exec = await engine.execs.create('running', { cmd: ['echo'], tty: true, attachStdout: true });
-  return { images: 'busybox', distribution: 'busybox', nodes: 'h1', tasks: task, exec };
+  return { nodes: 'h2', tasks: task };
 }
 
 /** The version that an update of the seeded object must name. */
-async function versionOf({ swarm }: Harness, kind: string): Promise<number | undefined> {
-  return kind === 'nodes' || kind === 'services' || kind === 'secrets' || kind === 'configs'
-    ? [...swarm[kind].values()][0]?.version
-    : (await swarm.call('getCluster')).version;
+function versionOf({ swarm }: Harness, path: string): number | undefined {
+  const kind = (['node', 'service', 'secret', 'config'] as const).find((each) => `${each}s` === path);
+  return swarm.cluster.view.list(kind ?? 'cluster').at(-1)?.version;
+}
+
+/** Has a fixed ID, because another ID proves no effect, and the service's spec, because stop settings replace no task. */
+function newestTask({ swarm: { cluster } }: Harness): Task | undefined {
+  const task = cluster.view.list('task').at(-1);
+  const service = task && cluster.view.get('service', task.serviceId);
+  return service && { ...task, id: 'task', spec: service.spec.task };
 }
 
 function record(harness: Harness, callbackInputs: Readonly<Record<string, unknown>>): string[] {
@@ -108,7 +139,10 @@ export async function probe(endpoint: string, request: ProbeRequest): Promise<Ou
   const harness = await Harness.start();
   try {
     const { engine, node, swarm } = harness;
-    const refs = await seed(harness);
+    const refs = {
+      ...(await seed(harness)),
+      ...(SWARM_KINDS.has(kind) && (await seedSwarm(harness, request))),
+    };
     refs['containers'] = /\/(exec|kill|restart|start|stats)$/.test(pattern) ? 'running' : 'exited';
     if (!/\/(init|join)$/.test(pattern)) {
       await harness.makeManager();
@@ -118,7 +152,7 @@ export async function probe(endpoint: string, request: ProbeRequest): Promise<Ou
     }
     const filters = Object.entries(request.filter ?? {}).map(([key, value]) => [key, [value]]);
     const query = new URLSearchParams({
-      ...(pattern.endsWith('/update') ? { version: String(await versionOf(harness, kind)) } : {}),
+      ...(pattern.endsWith('/update') ? { version: String(versionOf(harness, kind)) } : {}),
       ...request.query,
       filters: JSON.stringify(Object.fromEntries(filters)),
     });
@@ -138,7 +172,7 @@ export async function probe(endpoint: string, request: ProbeRequest): Promise<Ou
         pattern.endsWith('/wait') ||
         request.query?.[pattern.endsWith('/stats') ? 'stream' : 'follow'] === '1',
     });
-    const task = [...swarm.tasks.values()].at(-1);
+    const task = kind === 'services' ? newestTask(harness) : undefined;
     return {
       status,
       text,

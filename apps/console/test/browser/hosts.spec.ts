@@ -1,5 +1,4 @@
 import { PASSWORD } from '../fake-manager/password.ts';
-import { newId } from '../fake-manager/world.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
 
 test.beforeEach(async ({ context, manager }) => {
@@ -190,7 +189,7 @@ test('a volume moves with its service, and the source stays as a stale copy', as
   await dialog.getByRole('button', { name: 'Move', exact: true }).click();
   await expect(page.getByRole('img', { name: '300 MiB of 734 MiB' })).toBeVisible();
   manager.volumes.isCopyPaused = false;
-  manager.world.advance(2_000);
+  manager.world.pass(2_000);
   await expect(page.getByRole('row', { name: /^Bound db_data worker-3 .* db / })).toBeVisible();
   await expect(page.getByRole('row', { name: /^Stale db_data worker-2/ })).toBeVisible();
   await page.getByRole('listitem').getByRole('link', { name: 'db_data' }).click();
@@ -231,7 +230,7 @@ test('recovery restores the volumes of a lost node, and names those without a ba
   expect(manager.world.view.list('volumeTransfer')).toEqual([]);
   await page.getByRole('button', { name: 'Restore 1 volume' }).click();
   await expect(line('restore on worker-3')).toBeVisible();
-  manager.world.advance(2_000);
+  manager.world.pass(2_000);
   await expect(line('restore on worker-3')).toContainText('Completed');
   await openLive(page, '/service?name=queue');
   await expect(page.getByRole('link', { name: 'Volume queue_data' })).toBeVisible();
@@ -352,7 +351,7 @@ test('shows the progress of a joining node, and generates cloud-init user data',
 }) => {
   await openLive(page, '/nodes/add');
   await expect(page.getByText('Waiting for a host to join.')).toBeVisible();
-  const id = newId();
+  const id = manager.world.newId();
   const addr = '10.88.0.99';
   manager.world.changeInBatches((tx) => {
     tx.create('node', {

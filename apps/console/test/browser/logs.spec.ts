@@ -117,7 +117,7 @@ test('marks where a log is cut off, also in the download, and loads older lines'
     task: { container: { image: 'nginx' } },
     mode: { type: 'replicated', replicas: 1 },
   });
-  manager.world.advance(10_000);
+  manager.world.pass(10_000);
   await openLive(page, '/logs?services=busy,clock');
   const notice = page.getByText('Older lines are not loaded.');
   await expect(notice).toBeVisible();

@@ -35,7 +35,7 @@ test.describe('with usage history', () => {
           mode: { type: 'replicated', replicas: 1 },
         })),
       );
-      manager.world.advance(1_000);
+      manager.world.pass(1_000);
       await expect(problems).toHaveCount(to);
       await expect(problems.nth(4)).toBeInViewport({ ratio: 0.9 });
       await expectOneScreen(page);

@@ -16,7 +16,7 @@ test.beforeEach(async ({ context, manager }) => {
       task: { container: { image: 'shop/api:1', env: ['STRIPE_KEY=sk_live'] } },
     },
   });
-  manager.world.advance(10_000);
+  manager.world.pass(10_000);
 });
 
 test('the first screen has the link, revision, usage, logs and volumes', async ({
@@ -26,7 +26,7 @@ test('the first screen has the link, revision, usage, logs and volumes', async (
 }) => {
   const mounts = [{ type: 'volume', source: 'uploads', target: '/data' }];
   await manager.admin.call('patchService', { params, body: { task: { container: { mounts } } } });
-  manager.world.advance(120_000);
+  manager.world.pass(120_000);
   await openLive(page, '/service?name=api');
   await expect(page.getByRole('link', { name: /:8080/ })).toHaveAttribute('href', /^http:.+:8080$/);
   await expect(page.getByText(/^Deployed by/)).toBeInViewport();
@@ -44,7 +44,7 @@ test('a failed update shows what still runs, explains the failure once and offer
     params,
     body: { task: { container: { image: 'missing/api:2' } } },
   });
-  manager.world.advance(10_000);
+  manager.world.pass(10_000);
   await openLive(page, '/service?name=api');
   const rollout = page.getByRole('region', { name: 'Update', exact: true });
   await expect(rollout.getByRole('button', { name: 'Roll back' })).toHaveClass(/bg-accent/);

@@ -103,7 +103,7 @@ test('previews an upgrade, stops at a failed node, and resumes to completion', a
   await dialog.getByRole('button', { name: 'Upgrade 7 nodes' }).click();
   // Speed up the simulated time.
   const fastForward = setInterval(() => {
-    manager.world.advance(1_000);
+    manager.world.pass(1_000);
   }, 20);
   const reason = page.getByRole('main').getByRole('alert');
   await expect(reason).toContainText('Stopped at worker-2');

@@ -90,7 +90,7 @@ test.describe('with failing services', () => {
     const line = page.getByRole('listitem').filter({ hasText: 'tick' }).first();
     await line.getByRole('link', { name: 'Explain' }).click();
     const id = new URL((await loading).url()).searchParams.get('id') ?? '';
-    manager.world.advance(120_000);
+    manager.world.pass(120_000);
     const tasks = manager.world.view.list('task').filter(({ serviceName }) => serviceName === 'tick');
     expect(tasks.map((task) => task.id)).not.toContain(id);
     await expect(line.getByRole('link', { name: 'Explain' })).not.toHaveAttribute('href', new RegExp(id));

@@ -1,6 +1,6 @@
 import { recordBackup, setBackupPlan } from '@skep/orchestrator/control/backup';
 
-import { newId, type World } from './world.ts';
+import type { World } from './world.ts';
 
 const DAY_MS = 86_400_000;
 const DESTINATION = '/mnt/backups';
@@ -20,7 +20,7 @@ export function seedBackups(world: World): void {
         keep: { daily: 7, weekly: 4, monthly: 6 },
         passphrase: 'correct horse battery',
       },
-      { newId },
+      world,
     );
   });
   for (const nights of [3, 2, 1, 0]) {
@@ -37,7 +37,7 @@ export function seedBackups(world: World): void {
         checkedAtMs: endedAtMs,
         contents: { cluster: 1, node: 7, service: 8, stack: 2, secret: 3, config: 1, network: 3, user: 1 },
       };
-      recordBackup(tx, result, { newId });
+      recordBackup(tx, result, world);
     });
   }
 }
@@ -55,7 +55,7 @@ export function seedFailedBackups(world: World): void {
         endedAtMs,
         error,
       };
-      recordBackup(tx, result, { newId });
+      recordBackup(tx, result, world);
     });
   }
 }

@@ -17,7 +17,7 @@ import { Upgrades } from './upgrades.ts';
 import { FakeUsageHistory } from './usage-history.ts';
 import { fakeUsage } from './usage.ts';
 import { Volumes } from './volumes.ts';
-import { World, newId } from './world.ts';
+import { World } from './world.ts';
 
 export interface FakeManagerOptions {
   readonly scenario: string;
@@ -165,7 +165,7 @@ export class FakeManager {
 
   #startClock(stepMs: number): void {
     const catchUp = () => {
-      this.world.advance(Math.max(0, Date.now() - this.world.nowMs));
+      this.world.pass(Math.max(0, Date.now() - this.world.nowMs));
     };
     catchUp();
     this.#timer = setInterval(catchUp, stepMs);
@@ -185,7 +185,7 @@ export class FakeManager {
           endsAtMs,
           from: '127.0.0.1',
         },
-        { newId },
+        this.world,
       ),
     );
   }

@@ -107,13 +107,13 @@ async function seedHealthyCluster({ world, admin, viewer }: ScenarioContext): Pr
     body: { registry: '123456789012.dkr.ecr.eu-west-1.amazonaws.com', helper: 'ecr-login' },
   });
   seedBackups(world);
-  world.advance(2 * HOUR_MS);
+  world.pass(2 * HOUR_MS);
   await deploy(admin, 'infra', INFRA);
-  world.advance(HOUR_MS);
+  world.pass(HOUR_MS);
   await deploy(admin, 'shop', SHOP);
   await createService(admin, 'clock', { image: 'busybox:1.37' });
   await createService(admin, 'mailer', { image: 'registry.example.net/tools/mailer:1.0.14', replicas: 2 });
-  world.advance(HOUR_MS);
+  world.pass(HOUR_MS);
   await expectDenied(viewer.call('removeService', { params: { service: 'mailer' } }));
 }
 
@@ -130,9 +130,9 @@ async function addFailures({ world, admin }: ScenarioContext): Promise<void> {
   });
   await world.loseNode('worker-4');
   // Long enough for crashing tasks to exit three times.
-  world.advance(40_000);
+  world.pass(40_000);
   await deploy(admin, 'shop', SHOP.replace('shop/api:2.4.1', 'shop/api:2.5.0'));
-  world.advance(500);
+  world.pass(500);
 }
 
 /** Adds a service with oversized reservations, which is restarted and then has an OOM kill. */
@@ -145,15 +145,23 @@ async function addOversizedService({ world, admin }: ScenarioContext): Promise<v
   await admin.call('createService', {
     body: { name: 'importer', task, mode: { type: 'replicated', replicas: 3 } },
   });
-  world.advance(30 * MINUTE_MS);
+  world.pass(30 * MINUTE_MS);
   await admin.call('restartService', { params: { service: 'importer' }, body: {} });
-  world.advance(15 * MINUTE_MS);
+  world.pass(15 * MINUTE_MS);
   const id = world.service('importer')?.id ?? '';
   const running = world.view.tasksByService(id).find(({ status }) => status.state === 'running');
   if (running === undefined) {
     throw new Error('the importer does not run');
   }
-  world.agents.runOutOfMemory(running);
+  const status = {
+    state: 'failed',
+    atMs: world.nowMs,
+    message: 'started',
+    err: 'task: non-zero exit (137): out of memory',
+    reason: { code: 'run.oom' },
+    container: { containerId: running.id, exitCode: 137, oomKilled: true },
+  } as const;
+  world.run((tx) => tx.setTaskStatus(running.id, status));
 }
 
 async function seedManyServices({ world, admin }: ScenarioContext): Promise<void> {
@@ -164,14 +172,14 @@ async function seedManyServices({ world, admin }: ScenarioContext): Promise<void
       replicas: 10,
     });
   }
-  world.advance(10_000);
+  world.pass(10_000);
 }
 
 /** Creates stacks of four services each, with ten tasks per three services. */
 function seedManyStacks(services: number): Scenario['run'] {
   return ({ world }) => {
     world.createServices(Array.from({ length: services }, (_, index) => stackServiceSpec(index)));
-    world.advance(10_000);
+    world.pass(10_000);
     return Promise.resolve();
   };
 }

@@ -4,7 +4,7 @@ import type { UpgradeOrder, UpgradeReport } from '@skep/model';
 import { advanceUpgrade, orderFor, observeCluster } from '@skep/orchestrator';
 import { replaceUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrade';
 
-import { newId, type World } from './world.ts';
+import type { World } from './world.ts';
 
 const RECONCILE_INTERVAL_MS = 1_000;
 
@@ -43,7 +43,7 @@ export class Upgrades {
     });
     const next = advanceUpgrade(upgrade, observed, nowMs);
     if (next !== upgrade) {
-      cluster.commit((tx) => replaceUpgrade(tx, next, { newId }));
+      cluster.commit((tx) => replaceUpgrade(tx, next, this.#world));
     }
   }
 

@@ -1,16 +1,23 @@
+import { randomUUID } from 'node:crypto';
+
 import { isTransferActive, type VolumeTransfer } from '@skep/model';
 import { applyInventories, enterPhase, nextTransferStep } from '@skep/orchestrator';
 import { recordBackup } from '@skep/orchestrator/control/backup';
 import type { WriteTx } from '@skep/store';
 
-import { newId, type World } from './world.ts';
+import type { World } from './world.ts';
 
 const STEP_MS = 100;
 const MIB = 1024 ** 2;
 const NEXT_PHASE = { copy: 'stopping', sync: 'switching', commit: 'completed' } as const;
 
 function report(tx: WriteTx, nodeId: string, names: readonly string[]): void {
-  const volumes = names.map((name) => ({ name, storage: 'local' as const, copyId: newId(), hasData: true }));
+  const volumes = names.map((name) => ({
+    name,
+    storage: 'local' as const,
+    copyId: randomUUID(),
+    hasData: true,
+  }));
   applyInventories(tx, [{ nodeId, volumes, transferIds: [], isComplete: false }]);
 }
 
@@ -48,14 +55,16 @@ export class Volumes {
       task: { container: { image: 'postgres:17', mounts: [{ type: 'volume', source, target: '/data' }] } },
       mode: { type: 'replicated', replicas: 1 },
     });
-    world.advance(2_000);
+    world.pass(2_000);
   }
 
   /** Reports copies of the same data that each have their own writes. */
   diverge(name: string, nodes: readonly string[]): void {
     const inventories = nodes.map((node) => {
       const lineage = { dataId: name, clock: { origin: 2, [node]: 1 }, epoch: 0 };
-      const volumes = [{ name, storage: 'local' as const, copyId: newId(), hasData: true, lineage }];
+      const volumes = [
+        { name, storage: 'local' as const, copyId: this.#world.newId(), hasData: true, lineage },
+      ];
       return { nodeId: this.#world.node(node).id, volumes, transferIds: [], isComplete: false };
     });
     this.#world.changeInBatches((tx) => {
@@ -70,7 +79,11 @@ export class Volumes {
     const volumes = [{ node, name, sizeBytes: 734 * MIB, uploadedBytes: 9 * MIB, frozenMs: 120 }];
     const result = { name: backup, place: '/mnt/backups', nodeId: cluster.first.nodeId, endedAtMs: nowMs };
     cluster.commit((tx) => {
-      recordBackup(tx, { ...result, rev: 5_000, sizeBytes: 48_300, checkedAtMs: nowMs, volumes }, { newId });
+      recordBackup(
+        tx,
+        { ...result, rev: 5_000, sizeBytes: 48_300, checkedAtMs: nowMs, volumes },
+        this.#world,
+      );
     });
     Object.assign(cluster.first.backups, { listCopies: () => Promise.resolve([{ backup, node, name }]) });
   }

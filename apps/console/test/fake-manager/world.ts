@@ -1,21 +1,22 @@
-import { ControlLoops, ControllerLoop } from '@skep/controlplane';
+import { ControllerLoop } from '@skep/controlplane';
 import { DeploymentController } from '@skep/controlplane/deployments';
+import { MiniCluster, type ImageBehaviour } from '@skep/controlplane/mini-cluster';
 import { Dispatcher } from '@skep/controlplane/parts';
-import { Prng, newObjectId, sha256Hex, type Timers } from '@skep/kernel';
+import { sha256Hex } from '@skep/kernel';
 import {
   SESSION_LEVEL_LABEL,
   UPGRADE_LABEL,
   levelOf,
   MANAGER_LEVEL,
+  imageRepositoryOf,
   type Node,
   type Service,
   type ServiceSpec,
 } from '@skep/model';
 import { createService } from '@skep/orchestrator/control/service';
-import { toEntries, toEntry, type Kind, type ReadTx, type WriteTx } from '@skep/store';
+import type { Kind, ReadTx } from '@skep/store';
 
 import { FakeCluster } from '../../../manager/test/fake-cluster.ts';
-import { Agents } from './agents.ts';
 
 export interface WorldOptions {
   readonly managers: number;
@@ -23,90 +24,44 @@ export interface WorldOptions {
   readonly nowMs: number;
 }
 
-interface Timer {
-  readonly atMs: number;
-  readonly run: () => void;
-}
-
-/** Discards the logs of the control loops and the dispatcher. */
-const LOG = { debug: ignore, info: ignore, warn: ignore, error: ignore };
-
-function ignore(): void {
-  // No-op.
-}
-
-/** Returns a fake cluster that stamps its log entries with the simulated time. */
-function clusterAt(nowMs: () => number, managers: number): FakeCluster {
-  return new (class extends FakeCluster {
-    override commit<T>(fn: (tx: WriteTx) => T, requestId?: string): { value: T; rev: number } {
-      const planned = (this.leader ?? this.first).store.plan(fn, { nowMs: nowMs() });
-      const request = requestId === undefined ? {} : { requestId };
-      this.apply(toEntry(planned, { newId, ...request }));
-      return { value: planned.value, rev: this.logIndex };
-    }
-  })(managers);
-}
-
-const prng = new Prng(1);
-
-export function newId(): string {
-  return newObjectId((count) => Uint8Array.from({ length: count }, () => prng.nextInt(256)));
-}
-
-/**
- * A simulated cluster without Raft or hosts. It runs the real store, control loops and task state machine on a manual
- * clock.
- */
-export class World implements Timers {
+/** The in-memory cluster, with the managers and the nodes that the console shows. */
+export class World extends MiniCluster {
+  override commitMs = 0;
+  override stepMs = 500;
   readonly cluster: FakeCluster;
-  readonly agents: Agents;
-  readonly #loops: ControlLoops;
-  readonly #deployments: ControllerLoop<DeploymentController>;
-  #timers: Timer[] = [];
-  nowMs: number;
+  readonly #deployments = new ControllerLoop(
+    this.ports,
+    (term) => new DeploymentController(this.ports, term),
+  );
 
   constructor({ managers, workers, nowMs }: WorldOptions) {
-    this.nowMs = nowMs;
-    this.cluster = clusterAt(() => this.nowMs, managers);
-    this.agents = new Agents(this);
+    const cluster = new FakeCluster(managers, () => nowMs);
+    super(1, { store: cluster.store, nowMs });
+    cluster.nowMs = () => this.nowMs;
+    this.cluster = cluster;
     this.#addNodes(workers);
-    const { store } = this.cluster.first;
-    this.#loops = new ControlLoops({
-      clock: { nowMs: () => this.nowMs },
-      timers: this,
-      log: LOG,
-      newId,
-      view: (fn) => fn(store.view()),
-      onApplied: (callback) => store.onApplied(callback),
-      onRestored: (callback) => store.onRestored(callback),
-      change: (fn, onDone) => {
-        this.changeInBatches(fn);
-        this.after(0, () => {
-          onDone(true);
-        });
-      },
-    });
-    this.#loops.start();
-    this.#deployments = this.#deploymentLoop();
     this.#deployments.start();
   }
 
-  #deploymentLoop(): ControllerLoop<DeploymentController> {
-    const { first } = this.cluster;
-    const ports = {
-      clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
-      timers: this,
-      log: LOG,
-      newId,
-      view: first.view.bind(first),
-      update: first.update.bind(first),
-      watch: first.store.watch.bind(first.store),
-    };
-    return new ControllerLoop(ports, (term) => new DeploymentController(ports, term));
-  }
-
-  get view(): ReadTx {
-    return this.cluster.first.store.view();
+  /** The image name selects the behaviour. */
+  protected override behaviourOf(ref: string): ImageBehaviour {
+    const { registry, repository } = imageRepositoryOf(ref);
+    if (ref.startsWith('missing')) {
+      const err = `manifest for ${ref} not found`;
+      return { endsAs: 'rejected', reason: 'image.notfound', params: { ref, registry }, err };
+    }
+    if (
+      repository.startsWith('private/') &&
+      !this.view.list('login').some((login) => login.registry === registry)
+    ) {
+      const params = { ref, registry, command: `swarm registry login --username NAME ${registry}` };
+      const err = `${registry} requires credentials for ${ref}`;
+      return { endsAs: 'rejected', reason: 'image.login', params, err };
+    }
+    if (ref.startsWith('brief')) {
+      return { endsAs: 'complete', runsMs: 2_000 };
+    }
+    return ref.startsWith('crash') ? { endsAs: 'failed' } : {};
   }
 
   service(name: string): Service | undefined {
@@ -121,21 +76,13 @@ export class World implements Timers {
     return found;
   }
 
-  /** Applies a change, split into as many log entries as necessary. */
-  changeInBatches(fn: (tx: WriteTx) => void): void {
-    const planned = this.cluster.first.store.plan(fn, { nowMs: this.nowMs });
-    toEntries(planned, { newId }).forEach((entry) => {
-      this.cluster.apply(entry);
-    });
-  }
-
   createService(spec: ServiceSpec): void {
     this.createServices([spec]);
   }
 
   createServices(specs: readonly ServiceSpec[]): void {
     this.changeInBatches((tx) => {
-      specs.forEach((spec) => createService(tx, spec, { newId }));
+      specs.forEach((spec) => createService(tx, spec, this));
     });
   }
 
@@ -162,7 +109,7 @@ export class World implements Timers {
         const name = `worker-${String(index + 1)}`;
         const { addr, ...fields } = nodeFields(name, managers.length + index);
         tx.create('node', {
-          id: newId(),
+          id: this.newId(),
           ...fields,
           spec: { ...fields.spec, role: 'worker' },
           certificate: certificateOf(name, this.nowMs),
@@ -172,34 +119,9 @@ export class World implements Timers {
     });
   }
 
-  after(delayMs: number, run: () => void): () => void {
-    const timer = { atMs: this.nowMs + delayMs, run };
-    this.#timers.push(timer);
-    return () => {
-      this.#timers = this.#timers.filter((other) => other !== timer);
-    };
-  }
-
-  /** Advances the clock and fires the timers that become due. */
-  advance(durationMs: number): void {
-    const endMs = this.nowMs + durationMs;
-    for (;;) {
-      const due = this.#timers.filter(({ atMs }) => atMs <= endMs);
-      const [first] = due;
-      if (first === undefined) {
-        break;
-      }
-      const next = due.reduce((best, timer) => (timer.atMs < best.atMs ? timer : best), first);
-      this.#timers = this.#timers.filter((timer) => timer !== next);
-      this.nowMs = Math.max(this.nowMs, next.atMs);
-      next.run();
-    }
-    this.nowMs = Math.max(this.nowMs, endMs);
-  }
-
   /** Simulates the loss of a majority of the managers. */
   loseQuorum(): void {
-    this.#loops.stop();
+    this.loops.stop();
     this.#deployments.stop();
     this.cluster.elect(undefined);
   }
@@ -207,26 +129,18 @@ export class World implements Timers {
   /** Simulates a power loss on a node. A real dispatcher that sees only this node marks it as down. */
   async loseNode(name: string): Promise<void> {
     const lost = this.node(name);
-    this.agents.silence(lost.id);
-    const manager = this.cluster.first;
+    this.silent.add(lost.id);
     const dispatcher = new Dispatcher({
+      ...this.ports,
       // The dispatcher's own node is outside the cluster.
-      nodeId: newId(),
-      clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
-      timers: this,
-      log: LOG as never,
-      newId,
-      view: (fn) => manager.view((tx) => fn(viewWithOnly(tx, lost))),
-      update: (context, fn) => manager.update(context, fn),
-      updateInBatches: (context, fn) => manager.update(context, fn),
+      nodeId: this.newId(),
+      view: (fn) => fn(viewWithOnly(this.view, lost)),
       managers: () => [],
       leaderAddr: () => undefined,
     });
     dispatcher.leadershipGained();
     while (this.node(name).status.state !== 'down') {
-      this.advance(500);
-      // The dispatcher writes on a later event loop iteration.
-      await new Promise((resolve) => setImmediate(resolve));
+      await this.passAsync(500);
     }
     dispatcher.stop();
   }

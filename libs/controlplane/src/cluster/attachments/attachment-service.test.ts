@@ -1,28 +1,18 @@
 import { allocateNetwork } from '@skep/orchestrator';
 import { createNetwork } from '@skep/orchestrator/control/network';
-import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 import type { WireContainer } from '@skep/wire';
 import { expect, test } from 'vitest';
 
+import { MemoryState } from '../../consensus/state/testing/memory-state.ts';
 import type { RpcServerPorts } from '../../transport/rpc-server.ts';
 import { RpcLoopback, following } from '../../transport/testing/rpc-loopback.ts';
 import { AttachmentService } from './attachment-service.ts';
 
 /** Nodes n1 and n2, and the attachable network `open`. */
 function newCluster(ports: Partial<RpcServerPorts> = {}) {
-  const store = new Store();
-  let ids = 0;
-  const newId = (): string => `id${String((ids += 1))}`;
-  const run = <T>(fn: (tx: WriteTx) => T): { value: T; rev: number } => {
-    const planned = store.plan(fn, { nowMs: 1 });
-    const rev = store.logIndex + 1;
-    const { error } = store.apply(encodeEntry(toEntry(planned, { newId })), rev);
-    if (error !== undefined) {
-      throw error;
-    }
-    return { value: planned.value, rev };
-  };
-  run((tx) => {
+  const state = new MemoryState();
+  const { store, newId } = state;
+  state.run((tx) => {
     for (const id of ['n1', 'n2']) {
       const status = { state: 'ready', addr: '10.1.0.1' } as const;
       tx.create('node', { id, spec: { role: 'worker', availability: 'active' }, status });
@@ -32,11 +22,7 @@ function newCluster(ports: Partial<RpcServerPorts> = {}) {
     allocateNetwork(tx, createNetwork(tx, { name: 'closed', ipam: closed }, { newId }));
     allocateNetwork(tx, createNetwork(tx, { name: 'open', attachable: true, ipam: { configs } }, { newId }));
   });
-  const service = new AttachmentService({
-    newId,
-    view: (fn) => fn(store.view()),
-    update: (_context, fn) => Promise.resolve().then(() => run(fn)),
-  });
+  const service = new AttachmentService(state.ports);
   const attach = async (nodeId: string, containers: readonly WireContainer[], isOpen = true) => {
     const loopback = new RpcLoopback(
       {

@@ -1,7 +1,6 @@
-import type { WriteTx } from '@skep/store';
 import { expect, test } from 'vitest';
 
-import { newNodeKey, silentLog } from '../../testing/test-cluster.ts';
+import { newNodeKey } from '../../testing/test-cluster.ts';
 import type { Channel } from '../../transport/channel.ts';
 import { MiniCluster } from '../loops/testing/mini-cluster.ts';
 import { createRootCa } from './authority.ts';
@@ -14,13 +13,10 @@ test('a ready node repeats the renewal of an expired certificate, but only with 
   const root = await createRootCa(nowMs);
   cluster.run((tx) => tx.patch('cluster', tx.cluster()?.id ?? '', { ca: { ...root, fingerprint: '' } }));
   const service = new CertificateService({
+    ...cluster.ports,
     clock: { nowMs: () => nowMs },
-    newId: cluster.newId,
-    log: silentLog,
     managers: () => [],
     clientCertificate: () => undefined,
-    view: (fn: (tx: unknown) => unknown) => fn(cluster.store.view()),
-    update: async (_context: unknown, fn: (tx: WriteTx) => unknown) => ({ value: cluster.run(fn) }),
   } as unknown as CertificatePorts);
   const renew = ({ csrPem }: { csrPem: string }, expiredPem?: string) =>
     service.renew({ csrPem }, {

@@ -1,10 +1,10 @@
 import { SwarmError } from '@skep/kernel';
 import type { Login, Task } from '@skep/model';
-import { Store, encodeEntry, toEntry, type NewObject, type WriteTx } from '@skep/store';
+import type { NewObject } from '@skep/store';
 import type { RpcResponse } from '@skep/wire';
-import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
+import { MemoryState } from '../../consensus/state/testing/memory-state.ts';
 import type { RpcServerPorts } from '../../transport/rpc-server.ts';
 import { RpcLoopback, following } from '../../transport/testing/rpc-loopback.ts';
 import { CredentialService, type CredentialPorts } from './credential-service.ts';
@@ -17,12 +17,8 @@ function newCluster(
   ports: Partial<CredentialPorts> = {},
   server: Partial<RpcServerPorts> = {},
 ) {
-  const store = new Store();
-  const run = (fn: (tx: WriteTx) => unknown): void => {
-    const planned = store.plan(fn, { nowMs: 1 });
-    const index = store.logIndex + 1;
-    store.apply(encodeEntry(toEntry(planned, { newId: () => `e${String(index)}` })), index);
-  };
+  const state = new MemoryState();
+  const run = state.run.bind(state);
   const task: NewObject<Task> = {
     id: 't1',
     serviceId: 's1',
@@ -42,9 +38,7 @@ function newCluster(
     });
   });
   const service = new CredentialService({
-    clock: { nowMs: () => 0, monotonicMs: () => 0 },
-    log: pino({ level: 'silent' }),
-    view: (fn) => fn(store.view()),
+    ...state.ports,
     audit: () => undefined,
     getHelperCredentials: () => Promise.reject(new SwarmError('failed_precondition', 'no login')),
     ...ports,

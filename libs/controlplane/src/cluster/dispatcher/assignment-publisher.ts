@@ -2,9 +2,8 @@ import type { Clock, Timers } from '@skep/kernel';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import type { ReadsState } from '../../consensus/state/state-access.ts';
-import type { ChangedObject } from './assignments/assignment-view.ts';
 import { ChangeCache } from './assignments/change-cache.ts';
-import { NetworkIndex, assignmentView } from './assignments/network-index.ts';
+import { NetworkIndex, assignmentView, indexEvent } from './assignments/network-index.ts';
 import { SubscriberIndex } from './assignments/subscriber-index.ts';
 import { retargetedTasks } from './assignments/task-traffic.ts';
 import { reachOf, networkIdsOf } from './assignments/wire-objects.ts';
@@ -68,7 +67,7 @@ export class AssignmentPublisher {
   /** Queues the changes of an applied entry for the affected sessions. */
   applied(tx: ReadTx, events: readonly StoreEvent[]): void {
     for (const event of events) {
-      const changed = this.#changeOf(event);
+      const changed = indexEvent(this.#indexes, event);
       if (changed === undefined) {
         continue;
       }
@@ -78,29 +77,6 @@ export class AssignmentPublisher {
         changes.forEach((change) => session.enqueue(change));
         this.#scheduleFlush(session);
       }
-    }
-  }
-
-  #changeOf({ kind, id, new: object }: StoreEvent): ChangedObject | undefined {
-    const { members, services } = this.#indexes;
-    switch (kind) {
-      case 'task':
-      case 'attachment': {
-        const formerNetworkIds = members.set(id, object === undefined ? [] : networkIdsOf(object));
-        return { kind, id, formerNetworkIds };
-      }
-      case 'service':
-        services.set(id, object === undefined ? [] : reachOf(object));
-        return { kind, id };
-      case 'node':
-      case 'network':
-      case 'secret':
-      case 'config':
-      case 'cluster':
-      case 'certificate':
-        return { kind, id };
-      default:
-        return undefined;
     }
   }
 

@@ -2,7 +2,6 @@ import { decodeCbor } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, levelOf, SESSION_LEVEL } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 import { SESSION_PROTOCOL_VERSION, encodeFrame, type AgentMessage, type ManagerMessage } from '@skep/wire';
-import { pino } from 'pino';
 import { describe, expect, test } from 'vitest';
 
 import type { UpdateContext, UpdateResult } from '../../consensus/state/state-access.ts';
@@ -29,13 +28,9 @@ class Leader {
     cluster.run(prepare);
     this.dispatcher = new Dispatcher({
       nodeId: 'another',
-      clock: { nowMs: () => cluster.nowMs, monotonicMs: () => cluster.nowMs },
-      timers: { after: (delayMs, callback) => cluster.after(delayMs, callback) },
-      log: pino({ level: 'silent' }),
-      newId: cluster.newId,
+      ...cluster.ports,
       managers: () => [],
       leaderAddr: () => undefined,
-      view: (fn) => fn(cluster.store.view()),
       update: (context, fn) => this.#update(context, fn),
       updateInBatches: (context, fn) => this.#update(context, fn),
     });

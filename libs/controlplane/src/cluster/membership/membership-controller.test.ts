@@ -1,31 +1,16 @@
-import { newObjectId } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
 import type { Node, NodeRole } from '@skep/model';
-import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
-import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
 import type { RaftMemberStatus } from '../../consensus/driver/raft-handle.ts';
+import { MemoryState } from '../../consensus/state/testing/memory-state.ts';
 import { MembershipController, type MembershipPorts } from './membership-controller.ts';
-
-let ids = 0;
-const newId = (): string => {
-  ids += 1;
-  return newObjectId((count) => new Uint8Array(count).fill(ids));
-};
 
 /** Creates nodes with the given desired roles. The first is the leader and the only Raft member. */
 function clusterOf(roles: readonly NodeRole[]) {
-  const store = new Store();
-  let logIndex = 0;
-  const run = <T>(fn: (tx: WriteTx) => T): T => {
-    const planned = store.plan(fn, { nowMs: 1 });
-    logIndex += 1;
-    store.apply(encodeEntry(toEntry(planned, { newId })), logIndex);
-    return planned.value;
-  };
+  const state = new MemoryState();
   roles.forEach((role, index) => {
-    run((tx) =>
+    state.run((tx) =>
       tx.create('node', {
         id: `n${String(index + 1)}`,
         spec: { role, availability: 'active' },
@@ -40,19 +25,13 @@ function clusterOf(roles: readonly NodeRole[]) {
     role: 'voter',
     isLeader: true,
   };
-  const view: MembershipPorts['view'] = (fn) => fn(store.view());
-  const update: MembershipPorts['update'] = (_context, fn) =>
-    Promise.resolve({ value: run(fn), rev: logIndex });
   const controller = new MembershipController({
     nodeId: 'n1',
-    newId,
-    log: pino({ level: 'silent' }),
+    ...state.ports,
     isLeading: () => true,
     raftStatus: () => ({ members: [leader], isChangingMembership: false }),
-    view,
-    update,
   } as unknown as MembershipPorts);
-  const node = (id: string): Node | undefined => store.view().get('node', id);
+  const node = (id: string): Node | undefined => state.view.get('node', id);
   return { controller, node };
 }
 

@@ -1,11 +1,8 @@
-import { ManualClock } from '@skep/kernel';
 import { UPGRADE_LABEL, type UpgradePackage } from '@skep/model';
 import { beginUpgrade, latestUpgrade } from '@skep/orchestrator/control/upgrade';
-import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
-import { pino } from 'pino';
 import { beforeEach, expect, test } from 'vitest';
 
-import type { EventDraft } from '../../consensus/state/state-access.ts';
+import { MemoryState } from '../../consensus/state/testing/memory-state.ts';
 import { UpgradeService } from './upgrade-service.ts';
 
 const DEB: UpgradePackage = {
@@ -16,20 +13,11 @@ const DEB: UpgradePackage = {
   version: '0.2.0',
 };
 
-let store: Store;
-let clock: ManualClock;
+let state: MemoryState;
 let notified: string[];
-let events: string[];
 let hasPackage: boolean;
-let ids = 0;
 
-const run = <T>(fn: (tx: WriteTx) => T): T => {
-  const planned = store.plan(fn, { nowMs: clock.nowMs() });
-  const index = store.logIndex + 1;
-  store.apply(encodeEntry(toEntry(planned, { newId: () => `e${String(index)}` })), index);
-  return planned.value;
-};
-const newId = (): string => `id${String((ids += 1))}`;
+const events = (): string[] => state.recordedEvents().map(({ message }) => message);
 
 /** The timers never fire: each test runs the passes itself. */
 function newService(): UpgradeService {
@@ -41,18 +29,8 @@ function newService(): UpgradeService {
     },
   };
   return new UpgradeService({
-    clock,
-    log: pino({ level: 'silent' }),
-    newId,
+    ...state.ports,
     packages,
-    timers: { after: () => () => undefined },
-    view: (fn) => fn(store.view()),
-    update: (context, fn) => {
-      const value = run(fn);
-      const drafts = typeof context.events === 'function' ? context.events(value) : [];
-      events.push(...drafts.map(({ message }: EventDraft) => message));
-      return Promise.resolve({ value, rev: store.logIndex });
-    },
     leaderAddr: () => '10.0.0.1:2377',
     isBehind: () => false,
     notify: (nodeId) => notified.push(nodeId),
@@ -71,7 +49,7 @@ function newLeader(): UpgradeService {
 }
 
 function version(nodeId: string, shown: string): void {
-  run((tx) =>
+  state.run((tx) =>
     tx.patch('node', nodeId, {
       description: {
         hostname: `host-${nodeId}`,
@@ -84,12 +62,10 @@ function version(nodeId: string, shown: string): void {
 }
 
 beforeEach(() => {
-  store = new Store();
-  clock = new ManualClock(1_000_000);
+  state = new MemoryState();
   notified = [];
-  events = [];
   hasPackage = true;
-  run((tx) =>
+  state.run((tx) =>
     tx.create('node', {
       id: 'n1',
       spec: { role: 'worker', availability: 'active' },
@@ -98,7 +74,7 @@ beforeEach(() => {
   );
   version('n1', '0.1.0');
   const input = { packages: [DEB], parallel: 1, monitorMs: 0, timeoutMs: 60_000, skipMissing: false };
-  run((tx) => beginUpgrade(tx, input, { newId }));
+  state.run((tx) => beginUpgrade(tx, input, state));
 });
 
 const report = (more: object = {}) => ({ report: { holds: [], ...more } });
@@ -120,23 +96,23 @@ test('notifies a node, serves its package, and completes its upgrade across a fa
 
   version('n1', '0.2.0');
   const next = newLeader();
-  const { run: id } = latestUpgrade(store.view())!;
+  const { run: id } = latestUpgrade(state.view)!;
   next.server.report(report({ installation: { run: id, attempt: 1, exitCode: 0, words: '' } }), 'n1');
   for (let index = 0; index < 3; index += 1) {
     await reconcile(next);
   }
-  expect(events).toEqual(['Node host-n1 upgraded to 0.2.0', 'Upgrade completed']);
+  expect(events()).toEqual(['Node host-n1 upgraded to 0.2.0', 'Upgrade completed']);
   expect(next.server.report(report(), 'n1')).toEqual({ t: 'order', order: { do: 'end' } });
 });
 
 test('a new leader waits one interval before it acts', async () => {
   const service = newService();
   service.loop.start();
-  const { logIndex } = store;
+  const { logIndex } = state.store;
   expect(await reconcile(service)).toBe(1_000);
-  expect([notified, store.logIndex]).toEqual([[], logIndex]);
+  expect([notified, state.store.logIndex]).toEqual([[], logIndex]);
   await reconcile(service);
-  expect([notified, store.logIndex]).toEqual([['n1'], logIndex + 1]);
+  expect([notified, state.store.logIndex]).toEqual([['n1'], logIndex + 1]);
 });
 
 test('serves a node only its ordered package, and redirects to the leader on a follower', async () => {
@@ -152,7 +128,7 @@ test('serves a node only its ordered package, and redirects to the leader on a f
 
 test('managers read any package of the upgrade, from any manager that has it', async () => {
   const read = { digest: DEB.digest, offset: 0 };
-  run((tx) =>
+  state.run((tx) =>
     tx.create('node', {
       id: 'm2',
       spec: { role: 'manager', availability: 'active' },
@@ -172,10 +148,12 @@ test('notifies a silent node repeatedly, and reports it after the timeout', asyn
   const service = newLeader();
   for (let index = 0; index < 70; index += 1) {
     await reconcile(service);
-    clock.advance(1_000);
+    state.jumpClock(1_000);
   }
   expect(notified.length).toBeGreaterThan(5);
-  expect(events).toEqual([expect.stringContaining('Upgrade stopped at host-n1: the node stopped reporting')]);
+  expect(events()).toEqual([
+    expect.stringContaining('Upgrade stopped at host-n1: the node stopped reporting'),
+  ]);
 });
 
 test('notifies a restarted agent immediately', async () => {
@@ -195,7 +173,7 @@ test('deletes the packages on every manager when the upgrade ends', () => {
   const change = [{ kind: 'upgrade' }] as never;
   service.onApplied({ events: change } as never);
   expect(hasPackage).toBe(true);
-  run((tx) => {
+  state.run((tx) => {
     const { id, ...upgrade } = latestUpgrade(tx)!;
     tx.remove('upgrade', id);
     tx.create('upgrade', { ...upgrade, id: 'over', state: 'cancelled' });

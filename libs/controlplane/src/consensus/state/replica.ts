@@ -1,7 +1,6 @@
 import { Mutex, limitConcurrency } from '@skep/io/concurrency';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
-import type { HistoryRecord } from '@skep/model';
 import {
   Store,
   encodeEntry,
@@ -16,7 +15,7 @@ import type { Logger } from 'pino';
 
 import type { CommittedEntry, RaftHandle } from '../driver/raft-handle.ts';
 import { ApplyQueue } from './apply-queue.ts';
-import type { UpdateContext, UpdateResult } from './state-access.ts';
+import { withHistory, type UpdateContext, type UpdateResult } from './state-access.ts';
 
 /** Maximum attempts of a change that conflicts with concurrent changes. */
 const ATTEMPTS_MAX = 12;
@@ -182,17 +181,7 @@ export class Replica {
 
   /** Plans a change without proposing it. Includes the history records of `fn` and of the context. */
   plan<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Planned<T> {
-    const nowMs = this.#options.clock.nowMs();
-    return this.store.plan(
-      (tx) => {
-        const value = fn(tx);
-        historyOf(context, value, nowMs).forEach((record) => {
-          tx.record(record);
-        });
-        return value;
-      },
-      { nowMs },
-    );
+    return this.store.plan(withHistory(context, fn), { nowMs: this.#options.clock.nowMs() });
   }
 
   /**
@@ -303,22 +292,3 @@ export async function encodeImage(parts: Iterable<Uint8Array>): Promise<Uint8Arr
 }
 
 /** Returns the audit and event records that a context adds to a change. */
-function historyOf<T>(context: UpdateContext<T>, value: T, nowMs: number): HistoryRecord[] {
-  const records: HistoryRecord[] = [];
-  const audit = typeof context.audit === 'function' ? context.audit(value) : context.audit;
-  if (audit !== undefined) {
-    records.push({
-      ...audit,
-      type: 'audit',
-      atMs: nowMs,
-      actor: context.actor,
-      requestId: context.requestId,
-      outcome: audit.outcome ?? 'ok',
-    });
-  }
-  const events = typeof context.events === 'function' ? context.events(value) : (context.events ?? []);
-  for (const event of events) {
-    records.push({ ...event, type: 'event', atMs: nowMs });
-  }
-  return records;
-}

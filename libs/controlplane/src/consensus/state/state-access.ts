@@ -77,3 +77,26 @@ export function leaderContext<T>(
 ): UpdateContext<T> {
   return { actor: { name: 'system', from: 'leader', via: 'system' }, requestId: newId(), events };
 }
+
+/** Extends a change so that it also records the audit entry and the events of its context. */
+export function withHistory<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): (tx: WriteTx) => T {
+  const { actor, requestId, audit, events = [] } = context;
+  return (tx) => {
+    const value = fn(tx);
+    const draft = typeof audit === 'function' ? audit(value) : audit;
+    if (draft !== undefined) {
+      tx.record({
+        ...draft,
+        type: 'audit',
+        atMs: tx.nowMs,
+        actor,
+        requestId,
+        outcome: draft.outcome ?? 'ok',
+      });
+    }
+    for (const event of typeof events === 'function' ? events(value) : events) {
+      tx.record({ ...event, type: 'event', atMs: tx.nowMs });
+    }
+    return value;
+  };
+}

@@ -1,9 +1,7 @@
-import { setImmediate } from 'node:timers/promises';
-
 import { expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
-import { defaultClusterSpec, formatBackupDestination, type DrilledVolume } from '@skep/model';
+import { formatBackupDestination, type DrilledVolume } from '@skep/model';
 import { backupProblems, backupStateOf, type BackupStatus, type StoredVolumeCopy } from '@skep/orchestrator';
 import {
   setBackupPlan,
@@ -11,9 +9,9 @@ import {
   setStackBackupPlan,
 } from '@skep/orchestrator/control/backup';
 import { createCluster } from '@skep/orchestrator/control/cluster';
-import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 
-import type { UpdateContext } from '../../consensus/state/state-access.ts';
+import { aCluster } from '../../cluster/loops/testing/mini-cluster.ts';
+import { MemoryState } from '../../consensus/state/testing/memory-state.ts';
 import type { BackupDestination } from './backup-destination.ts';
 import { BackupLoop } from './backup-loop.ts';
 
@@ -29,13 +27,12 @@ class Files {
 }
 
 /** A store, a clock and two destinations in memory. */
-class World extends Files {
+class World extends MemoryState {
+  readonly primary = new Files();
   readonly secondary = new Files();
   readonly selections: unknown[] = [];
   drillOutcome: DrilledVolume['outcome'] = 'passed';
-  readonly store = new Store();
-  readonly events: string[] = [];
-  nowMs = Date.parse('2026-12-01T00:00:00Z');
+  override nowMs = Date.parse('2026-12-01T00:00:00Z');
   /** The names of the volumes on the nodes. */
   names = ['db'];
   hookError: string | undefined;
@@ -44,33 +41,19 @@ class World extends Files {
   onSave = (): Promise<void> => Promise.resolve();
   onPrune = (): void => undefined;
   loop = this.newLoop();
-  readonly #timers = new Set<{ atMs: number; run: () => void }>();
-  #ids = 0;
-  readonly newId = (): string => `id${String((this.#ids += 1))}`;
 
   constructor() {
     super();
-    this.commit((tx) => {
-      const ca = { certificatePem: 'c', keyPem: 'k', fingerprint: 'sha256:00' };
-      const network = { addressPools: ['10.0.0.0/8'], subnetPrefixLength: 24, dataPathPort: 4789 };
-      const joinTokens = { worker: 'w', manager: 'm' };
-      createCluster(
-        tx,
-        { id: 'c1', spec: defaultClusterSpec('t'), ca, joinTokens, deployerRights: [], ...network },
-        this,
-      );
-    });
+    this.run((tx) => createCluster(tx, { ...aCluster(), id: 'c1' }, this));
     this.loop.start();
   }
 
-  commit<T>(fn: (tx: WriteTx) => T): { value: T; rev: number } {
-    const planned = this.store.plan(fn, { nowMs: this.nowMs });
-    this.store.apply(encodeEntry(toEntry(planned, this)), this.store.logIndex + 1);
-    return { value: planned.value, rev: this.store.logIndex };
+  get events(): string[] {
+    return this.recordedEvents().map(({ action }) => action);
   }
 
   async schedule(last: number): Promise<void> {
-    this.commit((tx) =>
+    this.run((tx) =>
       tx.create('backupPlan', {
         id: 'plan',
         place: { type: 'folder', path: '/b' },
@@ -80,11 +63,11 @@ class World extends Files {
         volumes: 'all',
       }),
     );
-    await this.advance(0);
+    await this.passAsync(0);
   }
 
   setRecovery(isOn: boolean): void {
-    this.commit((tx) => tx.patch('cluster', 'c1', { recovery: isOn ? { sinceMs: this.nowMs } : undefined }));
+    this.run((tx) => tx.patch('cluster', 'c1', { recovery: isOn ? { sinceMs: this.nowMs } : undefined }));
   }
 
   get records() {
@@ -103,49 +86,16 @@ class World extends Files {
   async failOver(): Promise<void> {
     this.loop.stop();
     this.loop.start();
-    await this.advance(0);
-  }
-
-  async advance(ms: number): Promise<void> {
-    const endMs = this.nowMs + ms;
-    for (;;) {
-      await setImmediate();
-      const [next] = [...this.#timers].sort((a, b) => a.atMs - b.atMs);
-      if (next === undefined || next.atMs > endMs) {
-        this.nowMs = endMs;
-        return;
-      }
-      this.#timers.delete(next);
-      this.nowMs = Math.max(this.nowMs, next.atMs);
-      next.run();
-    }
+    await this.passAsync(0);
   }
 
   newLoop(): BackupLoop {
-    const ignore = (): void => undefined;
     return new BackupLoop({
       nodeId: 'n1',
-      newId: () => this.newId(),
-      clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
-      log: { debug: ignore, info: ignore, warn: ignore },
-      timers: {
-        after: (delayMs, run) => {
-          const timer = { atMs: this.nowMs + delayMs, run };
-          this.#timers.add(timer);
-          return () => this.#timers.delete(timer);
-        },
-      },
-      view: (fn) => fn(this.store.view()),
-      update: <T>({ events = [] }: UpdateContext<T>, fn: (tx: WriteTx) => T) => {
-        const result = this.commit(fn);
-        this.events.push(
-          ...(typeof events === 'function' ? events(result.value) : events).map(({ action }) => action),
-        );
-        return Promise.resolve(result);
-      },
-      onApplied: (callback) => this.store.onApplied(callback),
+      ...this.ports,
       confirmLeadership: () => Promise.resolve(),
-      open: ({ place }) => this.#destination(formatBackupDestination(place) === '/b' ? this : this.secondary),
+      open: ({ place }) =>
+        this.#destination(formatBackupDestination(place) === '/b' ? this.primary : this.secondary),
       drill: (copies) =>
         Promise.resolve(copies.map(({ node, name }) => ({ node, name, outcome: this.drillOutcome }))),
     });
@@ -187,7 +137,7 @@ class World extends Files {
       copiesUsing: () => Promise.resolve(files.volumes.map((copy) => ({ ...copy, kind: 'volume' }))),
       copyFrom: (_source, backup) => {
         files.backups.push(backup);
-        files.volumes.push(...this.volumes.filter((copy) => copy.backup === backup));
+        files.volumes.push(...this.primary.volumes.filter((copy) => copy.backup === backup));
         return Promise.resolve();
       },
       checkState: () => Promise.resolve(state),
@@ -225,24 +175,24 @@ test('neither skips nor repeats a backup across a failover, and deletes expired 
   world.loop.stop();
   const next = world.newLoop();
   next.start();
-  await world.advance(MINUTE);
-  expect(timesOf(world.backups)).toEqual(['000000']);
+  await world.passAsync(MINUTE);
+  expect(timesOf(world.primary.backups)).toEqual(['000000']);
   next.stop();
-  await world.advance(3 * HOUR);
+  await world.passAsync(3 * HOUR);
   world.loop.start();
-  await world.advance(HOUR);
-  expect(timesOf(world.backups)).toEqual(['030100', '040000']);
-  expect(world.records.map(({ name }) => name)).toEqual(world.backups);
+  await world.passAsync(HOUR);
+  expect(timesOf(world.primary.backups)).toEqual(['030100', '040000']);
+  expect(world.records.map(({ name }) => name)).toEqual(world.primary.backups);
 });
 
 test('retries and counts failures, reports them once, and clears them after a successful backup', async () => {
   const world = new World();
   world.onSave = () => Promise.reject(new SwarmError('failed_precondition', 'no space'));
   await world.schedule(1);
-  await world.advance(21 * MINUTE);
+  await world.passAsync(21 * MINUTE);
   expect(world.records).toMatchObject([{ failures: 3, error: 'no space' }]);
   world.onSave = () => Promise.resolve();
-  await world.advance(10 * MINUTE);
+  await world.passAsync(10 * MINUTE);
   expect(world.records.map(({ error }) => error)).toEqual([undefined]);
   expect(world.events).toEqual(['backup.failed', 'backup.made']);
 });
@@ -251,15 +201,16 @@ test('a request during a backup waits, gets a newer state and its own name, and 
   const world = new World();
   const release = block(world);
   await world.schedule(1);
-  const { rev } = world.commit((tx) => tx.patch('cluster', 'c1', { volumeFailover: true }));
+  world.run((tx) => tx.patch('cluster', 'c1', { volumeFailover: true }));
+  const rev = world.store.logIndex;
   const { job, done } = world.loop.startJob({ type: 'backup' });
   expect(job.state).toBe('queued');
   expect(world.loop.startJob({ type: 'backup' }).job.id).toBe(job.id);
   release();
   expect((await done).rev).toBeGreaterThanOrEqual(rev);
-  await world.advance(MINUTE);
+  await world.passAsync(MINUTE);
   expect(world.loop.job(job.id).state).toBe('completed');
-  expect(timesOf(world.backups)).toEqual(['000000', '000001']);
+  expect(timesOf(world.primary.backups)).toEqual(['000000', '000001']);
 });
 
 test('the queue is bounded, and stop() ends its jobs without a record', async () => {
@@ -271,21 +222,21 @@ test('the queue is bounded, and stop() ends its jobs without a record', async ()
   world.loop.stop();
   await expect(jobs.at(-1)?.done).rejects.toThrow(/leader changed/);
   release();
-  await world.advance(MINUTE);
-  expect([world.records, world.volumes]).toEqual([[], []]);
+  await world.passAsync(MINUTE);
+  expect([world.records, world.primary.volumes]).toEqual([[], []]);
 });
 
 test('a destination that hangs fails the backup, and gets no new work until it responds', async () => {
   const world = new World();
   const release = block(world);
   await world.schedule(3);
-  await world.advance(29 * MINUTE);
+  await world.passAsync(29 * MINUTE);
   expect(world.records).toEqual([]);
-  await world.advance(2 * MINUTE);
+  await world.passAsync(2 * MINUTE);
   expect(world.records[0]?.error).toMatch(/has not responded/);
   await expect(world.loop.startJob({ type: 'backup' }).done).rejects.toMatchObject({ code: 'unavailable' });
   release();
-  await world.advance(0);
+  await world.passAsync(0);
   expect(await world.loop.startJob({ type: 'backup' }).done).not.toHaveProperty('error');
 });
 
@@ -294,7 +245,7 @@ test('a failed hook fails the job, and the last good backup stays', async () => 
   await world.schedule(1);
   world.hookError = 'skep.backup.before exited with 1';
   const { job } = world.loop.startJob({ type: 'backup' });
-  await world.advance(MINUTE);
+  await world.passAsync(MINUTE);
   expect(world.loop.job(job.id)).toMatchObject({ state: 'failed', backup: { volumes: [{ name: 'db' }] } });
   expect(world.records.map(({ error }) => error)).toEqual([
     undefined,
@@ -306,12 +257,12 @@ test('a failed hook fails the job, and the last good backup stays', async () => 
 test('retains the copy that precedes a damaged one', async () => {
   const world = new World();
   await world.schedule(2);
-  await world.advance(HOUR);
+  await world.passAsync(HOUR);
   world.damaged = ['db'];
   await expect(world.loop.startJob({ type: 'check' }).done).rejects.toMatchObject({ code: 'data_loss' });
   world.names = [];
-  await world.advance(3 * HOUR);
-  expect(timesOf(world.volumes.map(({ backup }) => backup))).toEqual(['000000']);
+  await world.passAsync(3 * HOUR);
+  expect(timesOf(world.primary.volumes.map(({ backup }) => backup))).toEqual(['000000']);
   expect(world.records[0]).toMatchObject({ isKeptForVolumes: true, volumes: [{ name: 'db' }] });
 });
 
@@ -319,26 +270,26 @@ test('suspends the schedule and deletion during recovery, and reconciles the rec
   const world = new World();
   await world.schedule(1);
   const found = 'skep-c1-20261201T001000Z.backup';
-  world.backups = [found];
-  world.volumes = [{ backup: found, node: 'a', name: 'db', dataId: 'x' }];
+  world.primary.backups = [found];
+  world.primary.volumes = [{ backup: found, node: 'a', name: 'db', dataId: 'x' }];
   world.setRecovery(true);
-  await world.advance(2 * HOUR);
+  await world.passAsync(2 * HOUR);
   expect(world.records).toMatchObject([{ name: found, volumes: [{ node: 'a', name: 'db' }] }]);
   await world.loop.startJob({ type: 'backup' }).done;
   await expect(world.loop.remove(found, { force: true, context: CONTEXT })).rejects.toThrow(/swarm recover/);
-  expect(timesOf(world.backups)).toEqual(['001000', '020000']);
+  expect(timesOf(world.primary.backups)).toEqual(['001000', '020000']);
   world.setRecovery(false);
-  await world.advance(0);
-  expect(timesOf(world.backups)).toEqual(['020000', '020001']);
+  await world.passAsync(0);
+  expect(timesOf(world.primary.backups)).toEqual(['020000', '020001']);
 });
 
 test('a restore that starts during a prune keeps its backup', async () => {
   const world = new World();
   await world.schedule(1);
-  const [name = ''] = world.backups;
+  const [name = ''] = world.primary.backups;
   world.onPrune = () => {
     world.onPrune = () => undefined;
-    world.commit((tx) =>
+    world.run((tx) =>
       tx.create('volumeTransfer', {
         id: 't',
         volumes: [],
@@ -348,12 +299,12 @@ test('a restore that starts during a prune keeps its backup', async () => {
       }),
     );
   };
-  await world.advance(2 * HOUR);
-  expect(timesOf(world.volumes.map(({ backup }) => backup))).toEqual(['000000', '020000']);
+  await world.passAsync(2 * HOUR);
+  expect(timesOf(world.primary.volumes.map(({ backup }) => backup))).toEqual(['000000', '020000']);
   await expect(world.loop.remove(name, { force: true, context: CONTEXT })).rejects.toThrow(/being restored/);
-  world.commit((tx) => tx.patch('volumeTransfer', 't', { phase: 'completed' }));
+  world.run((tx) => tx.patch('volumeTransfer', 't', { phase: 'completed' }));
   await world.loop.remove(name, { force: false, context: CONTEXT });
-  expect(timesOf(world.backups)).toEqual(['020000']);
+  expect(timesOf(world.primary.backups)).toEqual(['020000']);
 });
 
 test('damage marks the backups that share the file, and survives a rewound or lost state', async () => {
@@ -362,7 +313,7 @@ test('damage marks the backups that share the file, and survives a rewound or lo
   await world.loop.startJob({ type: 'backup' }).done;
   const [earlier] = world.records;
   await world.loop.markDamage('/b', earlier!.name, { node: 'a', name: 'db', message: 'bad', file: 'pack' });
-  world.commit((tx) => {
+  world.run((tx) => {
     world.records.forEach(({ id }) => tx.remove('backup', id));
     tx.create('backup', { ...earlier!, id: 'rewound' });
   });
@@ -377,35 +328,34 @@ test('damage marks the backups that share the file, and survives a rewound or lo
 test('backups return with their marks after a run on an empty mount point', async () => {
   const world = new World();
   await world.schedule(3);
-  await world.loop.markDamage('/b', world.backups[0]!, { node: 'a', name: 'db', message: 'bad' });
-  const { backups, volumes, statuses } = world;
-  Object.assign(world, new Files());
-  await world.advance(HOUR);
+  await world.loop.markDamage('/b', world.primary.backups[0]!, { node: 'a', name: 'db', message: 'bad' });
+  const { backups, volumes, statuses } = world.primary;
+  Object.assign(world.primary, new Files());
+  await world.passAsync(HOUR);
   expect(world.events).toContain('backup.missing');
-  Object.assign(world, { backups, volumes, statuses });
-  await world.advance(HOUR);
+  Object.assign(world.primary, { backups, volumes, statuses });
+  await world.passAsync(HOUR);
   expect(world.records.map(backupStateOf)).toEqual(['damaged', 'good']);
 });
 
 test('a new leader gives the backups of 0.3.0 their identity and a status, and marks files only while they are missing', async () => {
   const world = new World();
   await world.schedule(3);
-  world.statuses.clear();
-  world.commit((tx) =>
+  world.primary.statuses.clear();
+  world.run((tx) =>
     tx.patch('backup', world.records[0]!.id, {
       volumes: [{ node: 'a', name: 'db' }],
       statusVersion: undefined,
     }),
   );
   await world.failOver();
-  expect([...world.records, ...world.statuses.values()].map(({ volumes }) => volumes?.[0]?.dataId)).toEqual([
-    'x',
-    'x',
-  ]);
-  const removed = world.volumes.splice(0);
+  expect(
+    [...world.records, ...world.primary.statuses.values()].map(({ volumes }) => volumes?.[0]?.dataId),
+  ).toEqual(['x', 'x']);
+  const removed = world.primary.volumes.splice(0);
   await world.failOver();
   expect(world.problems).toEqual(['damaged /b']);
-  world.volumes = removed;
+  world.primary.volumes = removed;
   await world.failOver();
   expect(world.problems).toEqual([]);
 });
@@ -414,7 +364,7 @@ test('a status does not quote the output of a hook', async () => {
   const world = new World();
   world.hookError = 'password hunter2';
   await world.schedule(1);
-  expect(JSON.stringify([...world.statuses])).not.toContain('hunter2');
+  expect(JSON.stringify([...world.primary.statuses])).not.toContain('hunter2');
   expect(world.records[0]?.error).toContain('hunter2');
 });
 
@@ -424,39 +374,39 @@ test('reports a failed retention, what the next one deleted, and an overdue back
     throw new SwarmError('failed_precondition', 'access denied');
   };
   await world.schedule(1);
-  const first = [...world.backups];
+  const first = [...world.primary.backups];
   expect(world.problems).toEqual(['retention /b']);
   world.onPrune = () => undefined;
-  await world.advance(HOUR);
+  await world.passAsync(HOUR);
   expect(world.records).toMatchObject([{ expiredBackups: first }]);
   expect(world.events).toEqual(['backup.made', 'backup.retentionFailed', 'backup.made', 'backup.expired']);
   world.loop.stop();
-  await world.advance(2 * HOUR);
+  await world.passAsync(2 * HOUR);
   expect(world.problems).toEqual([]);
-  await world.advance(MINUTE);
+  await world.passAsync(MINUTE);
   expect(world.problems).toEqual(['overdue']);
 });
 
 test('both destinations get one snapshot, and one that fails is retried alone', async () => {
   const world = new World();
   await world.schedule(1);
-  world.commit((tx) => setSecondaryDestination(tx, { type: 'folder', path: '/c' }));
-  await world.advance(HOUR);
-  expect(world.secondary.backups).toEqual(world.backups);
+  world.run((tx) => setSecondaryDestination(tx, { type: 'folder', path: '/c' }));
+  await world.passAsync(HOUR);
+  expect(world.secondary.backups).toEqual(world.primary.backups);
   expect(world.selections).toHaveLength(3);
-  world.isDown = true;
-  await world.advance(HOUR + 15 * MINUTE);
+  world.primary.isDown = true;
+  await world.passAsync(HOUR + 15 * MINUTE);
   expect(world.problems).toEqual(['failed /b']);
-  world.isDown = false;
-  await world.advance(10 * MINUTE);
-  expect(timesOf([...world.backups, ...world.secondary.backups])).toEqual(['022000', '020000']);
+  world.primary.isDown = false;
+  await world.passAsync(10 * MINUTE);
+  expect(timesOf([...world.primary.backups, ...world.secondary.backups])).toEqual(['022000', '020000']);
   expect(world.problems).toEqual([]);
 });
 
 test('a stack has its own schedule while it exists, which a new schedule of the cluster keeps', async () => {
   const world = new World();
   await world.schedule(1);
-  world.commit((tx) => {
+  world.run((tx) => {
     tx.create('stack', { id: 's', name: 'shop', revision: 1, deployedBy: 'ada' });
     const { place, timing, keep, volumes } = setStackBackupPlan(tx, 'shop', {
       timing: { type: 'interval', everyMs: 10 * MINUTE },
@@ -464,11 +414,11 @@ test('a stack has its own schedule while it exists, which a new schedule of the 
     });
     setBackupPlan(tx, { place, timing, keep, volumes }, world);
   });
-  await world.advance(HOUR + 20 * MINUTE);
+  await world.passAsync(HOUR + 20 * MINUTE);
   expect(world.records.map(({ stack }) => stack)).toEqual([undefined, 'shop', 'shop']);
   expect(world.selections).toContainEqual({ volumes: 'all', exceptStacks: ['shop'] });
-  world.commit((tx) => tx.remove('stack', 's'));
-  await world.advance(2 * HOUR);
+  world.run((tx) => tx.remove('stack', 's'));
+  await world.passAsync(2 * HOUR);
   expect([world.selections.at(-1), world.problems]).toEqual([{ volumes: 'all', exceptStacks: [] }, []]);
 });
 
@@ -476,13 +426,16 @@ test('a failed drill marks its backup, and is reported until a drill passes, als
   const world = new World();
   await world.schedule(1);
   world.drillOutcome = 'failed';
-  world.commit((tx) => tx.patch('backupPlan', 'plan', { drillIntervalMs: 2 * HOUR }));
-  await world.advance(MINUTE);
-  expect([...world.records, ...world.statuses.values()].map(backupStateOf)).toEqual(['damaged', 'damaged']);
+  world.run((tx) => tx.patch('backupPlan', 'plan', { drillIntervalMs: 2 * HOUR }));
+  await world.passAsync(MINUTE);
+  expect([...world.records, ...world.primary.statuses.values()].map(backupStateOf)).toEqual([
+    'damaged',
+    'damaged',
+  ]);
   world.drillOutcome = 'passed';
-  await world.advance(HOUR);
+  await world.passAsync(HOUR);
   expect(world.problems).toEqual(['drill']);
-  await world.advance(HOUR);
+  await world.passAsync(HOUR);
   expect(world.problems).toEqual([]);
   expect(world.events.filter((action) => action.includes('drill'))).toEqual([
     'backup.drillFailed',

@@ -17,7 +17,7 @@ import { setUp } from '../../cluster/loops/testing/cluster-helpers.ts';
 import { aSpec } from '../../cluster/loops/testing/mini-cluster.ts';
 import { ControllerLoop } from '../../consensus/leadership/controller.ts';
 import { conditionsOf } from '../notifications/testing/conditions-of.ts';
-import { DeploymentController, type DeploymentPorts } from './deployment-controller.ts';
+import { DeploymentController } from './deployment-controller.ts';
 import { GitAttempt } from './git-attempt.ts';
 import { recordServiceDeployment, recordStackDeployment } from './record.ts';
 
@@ -34,15 +34,7 @@ const once = (image: string): ServiceSpec['task'] => ({
 /** The controller with the real control loops. */
 class Fixture {
   readonly cluster = setUp(2);
-  readonly ports: DeploymentPorts = {
-    clock: { nowMs: () => this.cluster.nowMs, monotonicMs: () => this.cluster.nowMs },
-    timers: { after: (delayMs, fn) => this.cluster.after(delayMs, fn) },
-    log: { debug: vi.fn(), info: vi.fn(), warn: vi.fn() },
-    newId: this.cluster.newId,
-    view: (fn) => fn(this.cluster.store.view()),
-    update: (_context, fn) => Promise.resolve({ value: this.cluster.run(fn), rev: 0 }),
-    watch: (options) => this.cluster.store.watch(options),
-  };
+  readonly ports = { ...this.cluster.ports, log: { debug: vi.fn(), info: vi.fn(), warn: vi.fn() } };
   readonly loop = new ControllerLoop(this.ports, (term) => new DeploymentController(this.ports, term));
 
   constructor() {

@@ -1,60 +1,42 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
-import { globalTimers } from '@skep/kernel/testing';
 import { IMAGE_WATCH_LABEL, type Service, type ServiceSpec } from '@skep/model';
 import { setServiceCredentials } from '@skep/orchestrator/control/credentials';
 import { createService, rollbackService, updateService, withImage } from '@skep/orchestrator/control/service';
-import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 
 import { ControllerLoop } from '../../consensus/leadership/controller.ts';
+import { MemoryState } from '../../consensus/state/testing/memory-state.ts';
 import { ImageWatchController, type ImageWatchPorts } from './image-watch-controller.ts';
 import type { RedeployImages } from './redeploy.ts';
 
 const MINUTE_MS = 60_000;
 
 /** A leader with a real store and a fake registry. */
-class Fixture {
-  readonly store = new Store();
-  readonly events: string[] = [];
+class Fixture extends MemoryState {
   digest = 'sha256:1';
   jitter = 0;
   readonly originOf = vi.fn<RedeployImages['originOf']>(() => Promise.resolve({ type: 'unknown' }));
   readonly registryDigest = vi.fn<RedeployImages['registryDigest']>(() => Promise.resolve(this.digest));
   readonly loop: ControllerLoop<ImageWatchController>;
-  #ids = 0;
-  readonly newId = (): string => `id${String((this.#ids += 1))}`;
 
   constructor() {
+    super();
     const ports: ImageWatchPorts = {
-      clock: { nowMs: () => Date.now(), monotonicMs: () => Date.now() },
-      timers: globalTimers,
-      log: { debug: vi.fn(), info: vi.fn(), warn: vi.fn() },
-      newId: this.newId,
+      ...this.ports,
       random: () => this.jitter,
       images: {
         originOf: this.originOf,
         registryDigest: this.registryDigest,
         compareTasks: () => Promise.resolve(undefined),
       },
-      view: (fn) => fn(this.store.view()),
-      update: async ({ events = [] }, fn) => {
-        const value = this.run(fn);
-        this.events.push(
-          ...(typeof events === 'function' ? events(value) : events).map(({ action }) => action),
-        );
-        return { value, rev: this.store.logIndex };
-      },
     };
     this.loop = new ControllerLoop(ports, (term) => new ImageWatchController(ports, term));
     this.loop.start();
   }
 
-  run<T>(fn: (tx: WriteTx) => T): T {
-    const planned = this.store.plan(fn, { nowMs: Date.now() });
-    const { error } = this.store.apply(encodeEntry(toEntry(planned, this)), this.store.logIndex + 1);
-    expect(error).toBeUndefined();
-    return planned.value;
+  get events(): string[] {
+    return this.recordedEvents().map(({ action }) => action);
   }
 
   create(name = 'web', image = 'app:1@sha256:1', interval = '1m'): Service {
@@ -90,17 +72,15 @@ class Fixture {
 }
 
 let leader: Fixture;
-const firstPoll = (): Promise<unknown> => vi.advanceTimersByTimeAsync(7000);
-const minutes = (count: number): Promise<unknown> => vi.advanceTimersByTimeAsync(count * (MINUTE_MS + 2000));
+const firstPoll = (): Promise<unknown> => leader.passAsync(7000);
+const minutes = (count: number): Promise<unknown> => leader.passAsync(count * (MINUTE_MS + 2000));
 
 beforeEach(() => {
-  vi.useFakeTimers();
   leader = new Fixture();
 });
 
 afterEach(() => {
   leader.loop.stop();
-  vi.useRealTimers();
 });
 
 test('polls at the interval without writing, and deploys a new digest', async () => {
@@ -118,9 +98,9 @@ test('jitter shortens the interval by at most a tenth', async () => {
   leader.jitter = 0.999;
   leader.create('web', 'app:1@sha256:1', '10m');
   await firstPoll();
-  await vi.advanceTimersByTimeAsync(8.9 * MINUTE_MS);
+  await leader.passAsync(8.9 * MINUTE_MS);
   expect(leader.requests).toBe(1);
-  await vi.advanceTimersByTimeAsync(0.2 * MINUTE_MS);
+  await leader.passAsync(0.2 * MINUTE_MS);
   expect(leader.requests).toBe(2);
 });
 
@@ -143,7 +123,7 @@ test('waits for a running update, and then polls at once', async () => {
   await minutes(2);
   expect(leader.requests).toBe(0);
   leader.finishUpdate();
-  await vi.advanceTimersByTimeAsync(2000);
+  await leader.passAsync(2000);
   expect(leader.image()).toBe('app:1@sha256:1');
 });
 

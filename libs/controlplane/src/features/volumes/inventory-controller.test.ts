@@ -1,10 +1,10 @@
 import { createService, scaleService } from '@skep/orchestrator/control/service';
-import type { WriteTx } from '@skep/store';
 import { describe, expect, test } from 'vitest';
 
+import { VolumeReports } from '../../cluster/dispatcher/nodes/volume-reports.ts';
 import { MiniCluster } from '../../cluster/loops/testing/mini-cluster.ts';
 import type { Term } from '../../consensus/leadership/controller.ts';
-import { InventoryController, type InventoryPorts } from './inventory-controller.ts';
+import { InventoryController } from './inventory-controller.ts';
 
 /** Returns a cluster in which the slot `db.1` is bound to a volume that the node has not created yet. */
 function setUp() {
@@ -17,16 +17,7 @@ function setUp() {
     createService(tx, { name: 'db', mode: { type: 'replicated', replicas: 1 }, task }, cluster),
   );
   cluster.pass(1000);
-  const ports = {
-    clock: { nowMs: () => cluster.nowMs },
-    newId: cluster.newId,
-    log: console,
-    reports: { get: () => undefined, nodeIds: () => [], onReport: () => () => undefined },
-    onApplied: cluster.store.onApplied.bind(cluster.store),
-    view: (fn: (tx: unknown) => unknown) => fn(cluster.store.view()),
-    updateInBatches: (_context: unknown, fn: (tx: WriteTx) => unknown) =>
-      Promise.resolve({ value: cluster.run(fn) }),
-  } as unknown as InventoryPorts;
+  const ports = { ...cluster.ports, reports: new VolumeReports() };
   let isDue = false;
   const controller = new InventoryController(ports, { wake: () => void (isDue = true) } as unknown as Term);
   return {

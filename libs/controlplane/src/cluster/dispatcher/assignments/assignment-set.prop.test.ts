@@ -1,10 +1,12 @@
+import assert from 'node:assert';
+
 import { SESSION_LEVEL, type Task } from '@skep/model';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
 import type { AssignmentChange } from '@skep/wire';
 
-import { MemoryCluster, NODES, type Step } from '../testing/memory-cluster.ts';
+import { SampleState, NODES, type Step } from '../testing/sample-state.ts';
 import { AssignmentSet } from './assignment-set.ts';
 import { SubscriberIndex, type Subscriber } from './subscriber-index.ts';
 import { retargetedTasks } from './task-traffic.ts';
@@ -34,8 +36,7 @@ function applyTo(state: Map<string, unknown>, changes: readonly AssignmentChange
   for (const change of changes) {
     const key = `${change.kind}:${change.id}`;
     if (change.op === 'remove') {
-      expect(state.has(key)).toBe(true);
-      state.delete(key);
+      assert.ok(state.delete(key), `${key} was never sent`);
     } else if (change.kind === 'task') {
       const { desiredState, networks, nodeId, spec } = change.value;
       state.set(key, { desiredState, networks, nodeId, container: spec.container });
@@ -48,20 +49,24 @@ function applyTo(state: Map<string, unknown>, changes: readonly AssignmentChange
 test('incremental changes sent to the affected nodes converge on the complete assignment set', () => {
   fc.assert(
     fc.property(fc.array(fc.array(step, { minLength: 1, maxLength: 6 }), { maxLength: 12 }), (rounds) => {
-      const cluster = new MemoryCluster();
+      const cluster = new SampleState();
       const subscribers = new SubscriberIndex<Subscriber>();
       const sets = NODES.map((nodeId) => ({
         set: new AssignmentSet(nodeId, SESSION_LEVEL),
         known: new Map<string, unknown>(),
       }));
       for (const { set, known: state } of sets) {
-        applyTo(state, set.complete(cluster.view));
+        applyTo(state, set.complete(cluster.assignments));
         subscribers.upsert(set);
       }
       for (const round of rounds) {
         cluster.changed = [];
         round.forEach((next) => {
-          cluster.apply(next);
+          try {
+            cluster.apply(next);
+          } catch (error) {
+            expect(String(error)).toContain('is now in use');
+          }
         });
         const sent = cluster.changed.map(({ object, event }) => {
           const { new: now } = event as { new?: Pick<Task, 'networks'> };
@@ -70,17 +75,17 @@ test('incremental changes sent to the affected nodes converge on the complete as
             ...networkIdsOf({ networks: now?.networks ?? [] }),
           ];
           return {
-            objects: [object, ...retargetedTasks(cluster, event)],
-            to: new Set(subscribers.affectedBy(cluster, event, networkIds)),
+            objects: [object, ...retargetedTasks(cluster.view, event)],
+            to: new Set(subscribers.affectedBy(cluster.view, event, networkIds)),
           };
         });
         for (const { set, known: state } of sets) {
           const changed = sent.filter(({ to }) => to.has(set)).flatMap(({ objects }) => objects);
-          applyTo(state, set.incremental(cluster.view, changed));
+          applyTo(state, set.incremental(cluster.assignments, changed));
           subscribers.upsert(set);
           const fresh = new Map<string, unknown>();
-          applyTo(fresh, new AssignmentSet(set.nodeId, SESSION_LEVEL).complete(cluster.view));
-          expect(new Map([...state].sort())).toEqual(new Map([...fresh].sort()));
+          applyTo(fresh, new AssignmentSet(set.nodeId, SESSION_LEVEL).complete(cluster.assignments));
+          assert.deepStrictEqual(state, fresh);
         }
       }
     }),
@@ -89,14 +94,14 @@ test('incremental changes sent to the affected nodes converge on the complete as
 });
 
 test('a node gets secrets only of its own live tasks', () => {
-  const cluster = new MemoryCluster();
-  cluster.apply({ kind: 'secret', index: 1, value: 7, isGone: false });
-  cluster.apply({ kind: 'secret', index: 0, value: 7, isGone: false });
+  const cluster = new SampleState();
+  cluster.apply({ kind: 'secret', index: 1, value: 7 });
+  cluster.apply({ kind: 'secret', index: 0, value: 7 });
   // value 1: on n2, assigned, uses secret1.
-  cluster.apply({ kind: 'task', index: 1, value: 1, isGone: false });
+  cluster.apply({ kind: 'task', index: 1, value: 1 });
   const secretsOf = (nodeId: string): string[] =>
     new AssignmentSet(nodeId, SESSION_LEVEL)
-      .complete(cluster.view)
+      .complete(cluster.assignments)
       .filter(({ kind }) => kind === 'secret')
       .map(({ id }) => id);
   expect(secretsOf('n2')).toEqual(['secret1']);
@@ -104,33 +109,34 @@ test('a node gets secrets only of its own live tasks', () => {
 });
 
 test('only nodes that run the proxy get certificates, and only while a domain exists', () => {
-  const cluster = new MemoryCluster();
+  const cluster = new SampleState();
   const keysOf = (nodeId: string, level = SESSION_LEVEL): number =>
-    new AssignmentSet(nodeId, level).complete(cluster.view).filter(({ kind }) => kind === 'certificate')
-      .length;
+    new AssignmentSet(nodeId, level)
+      .complete(cluster.assignments)
+      .filter(({ kind }) => kind === 'certificate').length;
   // n1 has the label that the cluster's settings select.
-  [0, 1].forEach((index) => cluster.apply({ kind: 'node', index, value: index, isGone: false }));
+  [0, 1].forEach((index) => cluster.apply({ kind: 'node', index, value: index }));
   cluster.apply({ kind: 'cluster', index: 0, value: 0, isGone: true });
-  cluster.apply({ kind: 'certificate', index: 0, value: 1, isGone: false });
+  cluster.apply({ kind: 'certificate', index: 0, value: 1 });
   expect(keysOf('n1')).toBe(0);
-  cluster.apply({ kind: 'service', index: 0, value: 1, isGone: false });
+  cluster.apply({ kind: 'service', index: 0, value: 1 });
   expect([keysOf('n1'), keysOf('n2'), keysOf('n1', 8)]).toEqual([1, 0, 0]);
 });
 
 test.each(['shutdown', 'remove'] as const)(
   'a task with desired state %s keeps its network until it has ended',
   (desiredState) => {
-    const cluster = new MemoryCluster();
-    cluster.apply({ kind: 'network', index: 1, value: 1, isGone: false });
+    const cluster = new SampleState();
+    cluster.apply({ kind: 'network', index: 1, value: 1 });
     // value 2: on n3, running, on net1.
-    cluster.apply({ kind: 'task', index: 1, value: 2, isGone: false });
-    const running = cluster.tasks.get('task1')!;
+    cluster.apply({ kind: 'task', index: 1, value: 2 });
+    const running = cluster.view.get('task', 'task1')!;
     const set = new AssignmentSet('n3', SESSION_LEVEL);
-    set.complete(cluster.view);
+    set.complete(cluster.assignments);
     const change = (changes: Partial<Task>) => {
-      cluster.tasks.set('task1', { ...running, desiredState, ...changes });
+      cluster.put('task', { ...running, desiredState, ...changes });
       return set
-        .incremental(cluster.view, [{ kind: 'task', id: 'task1' }])
+        .incremental(cluster.assignments, [{ kind: 'task', id: 'task1' }])
         .map((sent) => [
           sent.op,
           sent.kind,
@@ -150,30 +156,30 @@ test.each(['shutdown', 'remove'] as const)(
 );
 
 test("a task's status report is not sent back to its node", () => {
-  const cluster = new MemoryCluster();
-  cluster.apply({ kind: 'task', index: 1, value: 1, isGone: false });
+  const cluster = new SampleState();
+  cluster.apply({ kind: 'task', index: 1, value: 1 });
   const set = new AssignmentSet('n2', SESSION_LEVEL);
-  set.complete(cluster.view);
-  const task = cluster.tasks.get('task1');
+  set.complete(cluster.assignments);
+  const task = cluster.view.get('task', 'task1');
   if (task === undefined) {
     throw new Error('task1 is missing');
   }
-  cluster.tasks.set('task1', {
+  cluster.put('task', {
     ...task,
     version: 99,
     status: { state: 'preparing', atMs: 5, message: 'preparing' },
   });
-  expect(set.incremental(cluster.view, [{ kind: 'task', id: 'task1' }])).toEqual([]);
+  expect(set.incremental(cluster.assignments, [{ kind: 'task', id: 'task1' }])).toEqual([]);
 });
 
 test('a standalone container attaches its node to the network, and its endpoint is sent to all members', () => {
-  const cluster = new MemoryCluster();
-  cluster.apply({ kind: 'network', index: 1, value: 1, isGone: false });
+  const cluster = new SampleState();
+  cluster.apply({ kind: 'network', index: 1, value: 1 });
   // value 2: on n3, running, on net1; the container is on n2, running, on net1.
-  cluster.apply({ kind: 'task', index: 1, value: 2, isGone: false });
-  cluster.apply({ kind: 'attachment', index: 1, value: 2, isGone: false });
+  cluster.apply({ kind: 'task', index: 1, value: 2 });
+  cluster.apply({ kind: 'attachment', index: 1, value: 2 });
   const sentTo = (nodeId: string, level: number) =>
-    new AssignmentSet(nodeId, level).complete(cluster.view).flatMap((sent) => {
+    new AssignmentSet(nodeId, level).complete(cluster.assignments).flatMap((sent) => {
       const endpoint = sent.op === 'put' && sent.kind === 'endpoint' ? sent.value : undefined;
       return endpoint === undefined ? [] : [[endpoint.taskName, endpoint.aliases]];
     });
@@ -188,14 +194,14 @@ test('a standalone container attaches its node to the network, and its endpoint 
 });
 
 test('only the nodes on an encrypted network get the keys of others, and an older agent gets neither', () => {
-  const cluster = new MemoryCluster();
+  const cluster = new SampleState();
   // From value 32 on, a network is encrypted and a node has a key.
-  cluster.apply({ kind: 'network', index: 1, value: 33, isGone: false });
-  NODES.forEach((_, index) => cluster.apply({ kind: 'node', index, value: 32 + index, isGone: false }));
-  cluster.apply({ kind: 'task', index: 1, value: 2, isGone: false });
+  cluster.apply({ kind: 'network', index: 1, value: 33 });
+  NODES.forEach((_, index) => cluster.apply({ kind: 'node', index, value: 32 + index }));
+  cluster.apply({ kind: 'task', index: 1, value: 2 });
   const sentTo = (nodeId: string, level: number) =>
     new AssignmentSet(nodeId, level)
-      .complete(cluster.view)
+      .complete(cluster.assignments)
       .filter(({ kind }) => kind === 'network' || kind === 'wireguardPeer')
       .map(({ id }) => id)
       .sort();

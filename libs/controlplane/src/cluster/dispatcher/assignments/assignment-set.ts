@@ -71,12 +71,12 @@ function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
   const networkIds = new Set<string>();
   const secretIds = new Set<string>();
   const configIds = new Set<string>();
-  for (const network of view.networks.all()) {
+  for (const network of view.tx.list('network')) {
     if (network.spec.ingress === true) {
       networkIds.add(network.id);
     }
   }
-  for (const task of view.tasks.onNode(nodeId)) {
+  for (const task of view.tx.tasksByNode(nodeId)) {
     if (!isLive(task)) {
       continue;
     }
@@ -84,7 +84,7 @@ function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
     task.spec.container.secrets?.forEach(({ secretId }) => secretIds.add(secretId));
     task.spec.container.configs?.forEach(({ configId }) => configIds.add(configId));
   }
-  for (const attachment of view.attachments.all()) {
+  for (const attachment of view.tx.list('attachment')) {
     if (attachment.nodeId === nodeId) {
       networkIdsOf(attachment).forEach((id) => networkIds.add(id));
     }
@@ -133,7 +133,7 @@ export class AssignmentSet {
     const keys = new Keys();
     keys.add('logSettings', LOG_SETTINGS_ID);
     keys.add('portSettings', PORT_SETTINGS_ID);
-    for (const task of view.tasks.onNode(this.nodeId)) {
+    for (const task of view.tx.tasksByNode(this.nodeId)) {
       keys.add('task', task.id);
     }
     for (const id of view.servicesOn(EVERYWHERE)) {
@@ -180,14 +180,16 @@ export class AssignmentSet {
       case 'task':
         return this.#addKeysOfTask(view, object, keys);
       case 'attachment': {
-        const attachment = view.attachments.get(object.id);
+        const attachment = view.tx.get('attachment', object.id);
         this.#addEndpointKeys(attachment, object, keys);
         // The node of a removed attachment is unknown.
         return attachment === undefined || attachment.nodeId === this.nodeId;
       }
       case 'network':
         keys.add('network', object.id);
-        return view.networks.get(object.id)?.spec.ingress === true || this.#scope.networkIds.has(object.id);
+        return (
+          view.tx.get('network', object.id)?.spec.ingress === true || this.#scope.networkIds.has(object.id)
+        );
       case 'node':
         keys.add('peer', object.id);
         keys.add('wireguardPeer', object.id);
@@ -196,8 +198,8 @@ export class AssignmentSet {
       case 'service':
         keys.add('service', object.id);
         keys.add('routes', object.id);
-        basicAuthSecretIdsOf(view.services.get(object.id)).forEach((id) => keys.add('users', id));
-        for (const task of view.tasks.onNode(this.nodeId)) {
+        basicAuthSecretIdsOf(view.tx.get('service', object.id)).forEach((id) => keys.add('users', id));
+        for (const task of view.tx.tasksByNode(this.nodeId)) {
           if (task.serviceId === object.id) {
             keys.add('task', task.id);
           }
@@ -248,7 +250,7 @@ export class AssignmentSet {
 
   #addKeysOfTask(view: AssignmentView, object: ChangedObject, keys: Keys): boolean {
     const { id } = object;
-    const task = view.tasks.get(id);
+    const task = view.tx.get('task', id);
     const isOwn = task?.nodeId === this.nodeId || this.#sent('task').has(id);
     if (isOwn) {
       keys.add('task', id);
@@ -363,7 +365,7 @@ export class AssignmentSet {
       case 'network':
         return this.#desiredNetwork(view, id);
       case 'peer': {
-        const node = id === this.nodeId ? undefined : view.nodes.get(id);
+        const node = id === this.nodeId ? undefined : view.tx.get('node', id);
         return node === undefined ? undefined : view.shared.peer(node);
       }
       case 'wireguardPeer':
@@ -391,22 +393,22 @@ export class AssignmentSet {
   ): DesiredObject | undefined {
     if (kind === 'logSettings') {
       return sessionSupports(this.#sessionLevel, 'retainedLogs')
-        ? withFingerprint({ op: 'put', kind, id, value: logSettingsOf(view.cluster()) })
+        ? withFingerprint({ op: 'put', kind, id, value: logSettingsOf(view.tx.cluster()) })
         : undefined;
     }
-    const value = portSettingsOf(view.cluster(), this.#sessionLevel);
+    const value = portSettingsOf(view.tx.cluster(), this.#sessionLevel);
     return value && withFingerprint({ op: 'put', kind, id, value });
   }
 
   #desiredService(view: AssignmentView, id: string): DesiredObject | undefined {
-    const service = view.services.get(id);
+    const service = view.tx.get('service', id);
     const { networkIds } = this.#scope;
     const value = service && toWireService(service, { networkIds, sessionLevel: this.#sessionLevel });
     return value && withFingerprint({ op: 'put', kind: 'service', id, value });
   }
 
   #desiredNetwork(view: AssignmentView, id: string): DesiredObject | undefined {
-    const network = this.#scope.networkIds.has(id) ? view.networks.get(id) : undefined;
+    const network = this.#scope.networkIds.has(id) ? view.tx.get('network', id) : undefined;
     // An older agent would ignore the option and send plain text.
     if (
       isEncryptedNetwork(network?.spec.driverOpts) &&
@@ -422,7 +424,7 @@ export class AssignmentSet {
   }
 
   #desiredTask(view: AssignmentView, id: string): DesiredObject | undefined {
-    const task = view.tasks.get(id);
+    const task = view.tx.get('task', id);
     if (task?.nodeId !== this.nodeId || !isAssigned(task)) {
       return undefined;
     }
@@ -430,14 +432,14 @@ export class AssignmentSet {
     if (task.targetTaskId !== undefined && !sessionSupports(this.#sessionLevel, 'sidecars')) {
       return undefined;
     }
-    const service = view.services.get(task.serviceId);
+    const service = view.tx.get('service', task.serviceId);
     const pinned = withRevisionDigest(view, task, this.#sessionLevel);
     const value = toWireTask(withPreflight(pinned, service, this.#sessionLevel), {
       service,
       sessionLevel: this.#sessionLevel,
     });
     const portCheck = sessionSupports(this.#sessionLevel, 'portReadiness')
-      ? portCheckOf(task, service, view.cluster())
+      ? portCheckOf(task, service, view.tx.cluster())
       : undefined;
     const change = {
       op: 'put',
@@ -450,7 +452,7 @@ export class AssignmentSet {
 
   #desiredPayload(view: AssignmentView, kind: 'secret' | 'config', id: string): DesiredObject | undefined {
     const isUsed = (kind === 'secret' ? this.#scope.secretIds : this.#scope.configIds).has(id);
-    const object = kind === 'secret' ? view.secrets.get(id) : view.configs.get(id);
+    const object = view.tx.get(kind, id);
     if (!isUsed || object === undefined) {
       return undefined;
     }
@@ -470,13 +472,13 @@ export class AssignmentSet {
       return undefined;
     }
     const memberId = id.slice(0, slash);
-    const task = view.tasks.get(memberId);
+    const task = view.tx.get('task', memberId);
     if (task !== undefined) {
-      const node = view.nodes.get(task.nodeId ?? '');
-      const service = view.services.get(task.serviceId);
+      const node = view.tx.get('node', task.nodeId ?? '');
+      const service = view.tx.get('service', task.serviceId);
       return view.shared.endpoint(id, task, { networkId, node, service, sessionLevel: this.#sessionLevel });
     }
-    const attachment = view.attachments.get(memberId);
+    const attachment = view.tx.get('attachment', memberId);
     const value =
       attachment === undefined
         ? undefined

@@ -1,35 +1,16 @@
-import type {
-  Attachment,
-  Certificate,
-  Cluster,
-  Config,
-  Network,
-  Node,
-  Secret,
-  Service,
-  Task,
-} from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
 import type { ChangeCache } from './change-cache.ts';
 import type { PeerList } from './sent-peers.ts';
 
-/** The part of the applied state from which assignments are computed. */
+/** The applied state and the indexes from which assignments are computed. */
 export interface AssignmentView {
-  readonly tasks: { get(id: string): Task | undefined; onNode(nodeId: string): Iterable<Task> };
-  /** Standalone containers. */
-  readonly attachments: { get(id: string): Attachment | undefined; all(): Iterable<Attachment> };
+  readonly tx: ReadTx;
   /** Ids of the tasks and attachments that have an address on a network. */
   readonly idsOnNetwork: (networkId: string) => Iterable<string>;
-  readonly services: { get(id: string): Service | undefined };
   /** IDs of the services that are reachable on a network, or on every node for `EVERYWHERE`. See `reachOf`. */
   readonly servicesOn: (networkId: string) => Iterable<string>;
-  readonly networks: { get(id: string): Network | undefined; all(): Iterable<Network> };
-  readonly nodes: { get(id: string): Node | undefined };
   readonly peers: () => PeerList;
-  readonly secrets: { get(id: string): Secret | undefined };
-  readonly configs: { get(id: string): Config | undefined };
-  readonly cluster: () => Cluster | undefined;
-  readonly certificates: { get(id: string): Certificate | undefined; all(): Iterable<Certificate> };
   /** Changes already computed for other nodes. */
   readonly shared: ChangeCache;
 }

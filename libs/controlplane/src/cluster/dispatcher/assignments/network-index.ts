@@ -1,8 +1,9 @@
-import type { ReadTx } from '@skep/store';
+import type { ReadTx, StoreEvent } from '@skep/store';
 
-import type { AssignmentView } from './assignment-view.ts';
+import type { AssignmentView, ChangedObject } from './assignment-view.ts';
 import type { ChangeCache } from './change-cache.ts';
 import { peerList } from './sent-peers.ts';
+import { networkIdsOf, reachOf } from './wire-objects.ts';
 
 /** Indexes object IDs by network, for the {@link AssignmentView} queries that the store has no index for. */
 export class NetworkIndex {
@@ -62,18 +63,36 @@ export function assignmentView(
   shared: ChangeCache,
 ): AssignmentView {
   return {
-    tasks: { get: (id) => tx.get('task', id), onNode: (nodeId) => tx.tasksByNode(nodeId) },
-    attachments: { get: (id) => tx.get('attachment', id), all: () => tx.list('attachment') },
+    tx,
     idsOnNetwork: (networkId) => members.idsOn(networkId),
     servicesOn: (networkId) => services.idsOn(networkId),
-    services: { get: (id) => tx.get('service', id) },
-    networks: { get: (id) => tx.get('network', id), all: () => tx.list('network') },
-    nodes: { get: (id) => tx.get('node', id) },
     peers: peerList(shared, () => tx.list('node')),
-    secrets: { get: (id) => tx.get('secret', id) },
-    configs: { get: (id) => tx.get('config', id) },
-    cluster: () => tx.cluster(),
-    certificates: { get: (id) => tx.get('certificate', id), all: () => tx.list('certificate') },
     shared,
   };
+}
+
+/** Updates the indexes. Returns the changed object, or undefined if no assignment depends on its kind. */
+export function indexEvent(
+  { members, services }: NetworkIndexes,
+  { kind, id, new: object }: StoreEvent,
+): ChangedObject | undefined {
+  switch (kind) {
+    case 'task':
+    case 'attachment': {
+      const formerNetworkIds = members.set(id, object === undefined ? [] : networkIdsOf(object));
+      return { kind, id, formerNetworkIds };
+    }
+    case 'service':
+      services.set(id, object === undefined ? [] : reachOf(object));
+      return { kind, id };
+    case 'node':
+    case 'network':
+    case 'secret':
+    case 'config':
+    case 'cluster':
+    case 'certificate':
+      return { kind, id };
+    default:
+      return undefined;
+  }
 }

@@ -28,8 +28,8 @@ export type ProxyKind = (typeof PROXY_KINDS)[number];
 
 /** Whether a node runs the proxy: the settings select it, and a domain exists. */
 export function runsProxy(view: AssignmentView, nodeId: string, sessionLevel: number): boolean {
-  const settings = proxySettingsOf(view.cluster());
-  const node = view.nodes.get(nodeId);
+  const settings = proxySettingsOf(view.tx.cluster());
+  const node = view.tx.get('node', nodeId);
   const [routed] = view.servicesOn(ROUTED);
   return (
     (routed !== undefined || settings.consoleDomain !== undefined) &&
@@ -47,9 +47,9 @@ export function proxyIdsOf(view: AssignmentView, kind: ProxyKind): string[] {
     case 'routes':
       return [CONSOLE_ROUTE_ID, ...view.servicesOn(ROUTED)];
     case 'users':
-      return [...view.servicesOn(ROUTED)].flatMap((id) => basicAuthSecretIdsOf(view.services.get(id)));
+      return [...view.servicesOn(ROUTED)].flatMap((id) => basicAuthSecretIdsOf(view.tx.get('service', id)));
     case 'certificate':
-      return [...view.certificates.all()].map(({ id }) => id);
+      return view.tx.list('certificate').map(({ id }) => id);
   }
 }
 
@@ -63,28 +63,28 @@ export function desiredProxyObject(
   const hasUserLists = sessionSupports(sessionLevel, 'userLists');
   switch (kind) {
     case 'certificate':
-      return memoize(converted, view.certificates.get(id), desiredCertificate);
+      return memoize(converted, view.tx.get('certificate', id), desiredCertificate);
     case 'proxy':
       if (!sessionSupports(sessionLevel, 'loadBalancers')) {
-        return memoize(olderProxies, view.cluster(), (cluster) => desiredProxy(basicSettingsOf(cluster)));
+        return memoize(olderProxies, view.tx.cluster(), (cluster) => desiredProxy(basicSettingsOf(cluster)));
       }
-      return view.nodes.get(nodeId)?.spec.availability === 'drain'
-        ? memoize(drainingProxies, view.cluster(), (cluster) =>
+      return view.tx.get('node', nodeId)?.spec.availability === 'drain'
+        ? memoize(drainingProxies, view.tx.cluster(), (cluster) =>
             desiredProxy({ ...settingsOf(cluster), isDraining: true }),
           )
-        : memoize(converted, view.cluster(), (cluster) => desiredProxy(settingsOf(cluster)));
+        : memoize(converted, view.tx.cluster(), (cluster) => desiredProxy(settingsOf(cluster)));
     case 'users': {
       const [serviceId] = view.servicesOn(guardedBy(id));
       return hasUserLists && serviceId !== undefined
-        ? memoize(converted, view.secrets.get(id), desiredUsers)
+        ? memoize(converted, view.tx.get('secret', id), desiredUsers)
         : undefined;
     }
     case 'routes': {
       if (id === CONSOLE_ROUTE_ID) {
-        const route = consoleRouteOf(proxySettingsOf(view.cluster()));
+        const route = consoleRouteOf(proxySettingsOf(view.tx.cluster()));
         return route && desiredRoutes({ id, createdAtMs: 0, routes: [route] });
       }
-      const routes = memoize(converted, view.services.get(id), desiredServiceRoutes);
+      const routes = memoize(converted, view.tx.get('service', id), desiredServiceRoutes);
       return hasUserLists && sessionSupports(sessionLevel, 'routeMiddleware')
         ? routes
         : memoize(converted, routes, (shared) => toOlderRoutes(view, shared));
@@ -176,7 +176,7 @@ function toOlderRoutes(view: AssignmentView, { change, fingerprint }: DesiredObj
   const routes = change.value.routes
     .map((route) => withoutMiddleware(route, change.value.routes))
     .map(({ usersId, ...route }) =>
-      usersId === undefined ? route : { ...route, userDigests: digestsOf(view.secrets.get(usersId)) },
+      usersId === undefined ? route : { ...route, userDigests: digestsOf(view.tx.get('secret', usersId)) },
     );
   return {
     change: { ...change, value: defined<WireRoutes>({ ...change.value, routes, ranks: undefined }) },

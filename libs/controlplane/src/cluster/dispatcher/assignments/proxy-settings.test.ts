@@ -1,20 +1,21 @@
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL, proxySettingsOf, type Cluster } from '@skep/model';
+import { SESSION_LEVEL, proxySettingsOf } from '@skep/model';
 
-import { MemoryCluster } from '../testing/memory-cluster.ts';
+import { aCluster } from '../../loops/testing/mini-cluster.ts';
+import { SampleState } from '../testing/sample-state.ts';
 import { AssignmentSet } from './assignment-set.ts';
 
 test('only a drained node is draining, and an older agent gets none of the newer settings', () => {
-  const cluster = new MemoryCluster();
+  const cluster = new SampleState();
   const proxy = { ...proxySettingsOf({}), proxyProtocolFrom: ['10.0.0.0/8'], preferHttp2: true };
-  cluster.clusters.set('cluster', { proxy } as Cluster);
-  cluster.apply({ kind: 'service', index: 0, value: 1, isGone: false });
+  cluster.put('cluster', { ...aCluster(), proxy });
+  cluster.apply({ kind: 'service', index: 0, value: 1 });
   // n2 is drained.
-  [0, 12].forEach((value, index) => cluster.apply({ kind: 'node', index, value, isGone: false }));
+  [0, 12].forEach((value, index) => cluster.apply({ kind: 'node', index, value }));
   const sentTo = (nodeId: string, level: number) =>
     new AssignmentSet(nodeId, level)
-      .complete(cluster.view)
+      .complete(cluster.assignments)
       .flatMap((change) => (change.op === 'put' && change.kind === 'proxy' ? [change.value] : []));
   expect(sentTo('n1', SESSION_LEVEL)).toEqual([proxy]);
   expect(sentTo('n2', SESSION_LEVEL)).toEqual([{ ...proxy, isDraining: true }]);

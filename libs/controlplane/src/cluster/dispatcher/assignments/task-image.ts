@@ -6,8 +6,8 @@ import type { AssignmentView } from './assignment-view.ts';
 
 /** Adds the digest of a task's revision to its image, which agents of every version understand, or requests the digest. */
 export function withRevisionDigest(view: AssignmentView, task: Task, sessionLevel: number): WireTask {
-  const service = view.services.get(originServiceIdOf(task));
-  const { image, digestRequest } = imageOfTask(service, task, view.cluster());
+  const service = view.tx.get('service', originServiceIdOf(task));
+  const { image, digestRequest } = imageOfTask(service, task, view.tx.cluster());
   if (digestRequest !== undefined && sessionSupports(sessionLevel, 'digestReports')) {
     return { ...task, digestRequest };
   }

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL, type Cluster, type Service, type ServiceSpec, type Task } from '@skep/model';
+import { SESSION_LEVEL, type Service, type ServiceSpec, type Task } from '@skep/model';
 
-import { MemoryCluster } from '../testing/memory-cluster.ts';
+import { aCluster } from '../../loops/testing/mini-cluster.ts';
+import { SampleState } from '../testing/sample-state.ts';
 import { AssignmentSet } from './assignment-set.ts';
 import { endpointTrafficOf, portCheckOf } from './task-traffic.ts';
 import { toWireService } from './wire-objects.ts';
@@ -69,14 +70,15 @@ test('the networks and aliases of the last good revision stay', () => {
 });
 
 test('an older agent receives none of the fields for port readiness', () => {
-  const cluster = new MemoryCluster();
-  cluster.apply({ kind: 'node', index: 0, value: 0, isGone: false });
-  cluster.clusters.set('cluster', { portReadiness: true } as Cluster);
-  cluster.services.set('a', service);
-  cluster.tasks.set('a', task);
+  const cluster = new SampleState();
+  cluster.apply({ kind: 'node', index: 0, value: 0 });
+  cluster.put('cluster', { ...aCluster(), portReadiness: true });
+  ['new', 'both'].forEach((id) => cluster.put('network', { id, spec: { name: id } }));
+  cluster.put('service', service);
+  cluster.put('task', task);
   const fields = ['portCheck', 'targets', 'isAwaitingPort', 'ranks', 'retriesRequests', 'listening'];
   const sentTo = (level: number) => {
-    const text = JSON.stringify(new AssignmentSet('n1', level).complete(cluster.view));
+    const text = JSON.stringify(new AssignmentSet('n1', level).complete(cluster.assignments));
     return [...fields, 'expectedPorts'].filter((field) => text.includes(`"${field}"`));
   };
   expect([sentTo(SESSION_LEVEL), sentTo(9)]).toEqual([fields, []]);

@@ -23,7 +23,7 @@ export function keyRotationOf(cluster: Cluster | undefined): NonNullable<WireGua
 }
 
 export function hasEncryptedNetwork(view: AssignmentView, networkIds: ReadonlySet<string>): boolean {
-  return [...networkIds].some((id) => isEncryptedNetwork(view.networks.get(id)?.spec.driverOpts));
+  return [...networkIds].some((id) => isEncryptedNetwork(view.tx.get('network', id)?.spec.driverOpts));
 }
 
 /**
@@ -36,13 +36,13 @@ export function desiredWireGuardPeer(
   receiver: { readonly nodeId: string; readonly needsPeerKeys: boolean },
 ): DesiredObject | undefined {
   const isSelf = id === receiver.nodeId;
-  const node = isSelf || receiver.needsPeerKeys ? view.nodes.get(id) : undefined;
+  const node = isSelf || receiver.needsPeerKeys ? view.tx.get('node', id) : undefined;
   const identity = wireGuardIdentityOf(node);
   if (identity === undefined) {
     return undefined;
   }
   const peer = { nodeId: id, publicKey: identity.publicKey, port: identity.port };
-  const value = isSelf ? { ...peer, rotation: keyRotationOf(view.cluster()) } : peer;
+  const value = isSelf ? { ...peer, rotation: keyRotationOf(view.tx.cluster()) } : peer;
   return {
     change: { op: 'put', kind: 'wireguardPeer', id, value },
     // All receivers share the label's string.

@@ -1,7 +1,6 @@
 import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type FailoverOverrides } from '@skep/model';
 import { failoverStageOf } from '@skep/orchestrator';
 import type { ManagerMessage } from '@skep/wire';
-import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
 import { MiniCluster } from '../../loops/testing/mini-cluster.ts';
@@ -26,14 +25,9 @@ class Leader {
     this.monitor = new NodeMonitor(
       {
         nodeId: 'n1',
-        clock: { nowMs: () => cluster.nowMs, monotonicMs: () => cluster.nowMs },
-        log: pino({ level: 'silent' }),
-        newId: cluster.newId,
-        view: (fn) => fn(cluster.store.view()),
-        update: (_context, fn) =>
-          this.isWritable
-            ? Promise.resolve({ value: cluster.run(fn) } as never)
-            : Promise.reject(new Error('timeout')),
+        ...cluster.ports,
+        update: (context, fn) =>
+          this.isWritable ? cluster.ports.update(context, fn) : Promise.reject(new Error('timeout')),
       },
       { timers: cluster, byNode: this.#sessions, timedOut: (id) => this.#sessions.delete(id) },
     );

@@ -5,14 +5,14 @@ import { AssignmentsAssembler, ManagerMessage, decodeFrame, type Assignments } f
 import { expect, test, vi } from 'vitest';
 
 import { HIGH_WATER_BYTES, type Channel } from '../../../transport/channel.ts';
-import { MemoryCluster } from '../testing/memory-cluster.ts';
+import { SampleState } from '../testing/sample-state.ts';
 import { AgentSession } from './agent-session.ts';
 
 const OLD_LEVEL = levelOf('ingressProxy');
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
 
 /** A session of node n2 whose agent reads only in `drain`. */
-function connect(cluster: MemoryCluster, level = SESSION_LEVEL) {
+function connect(cluster: SampleState, level = SESSION_LEVEL) {
   const link = { queuedBytes: 0, queuedBytesMax: 0, frameBytesMax: 0, totalBytes: 0 };
   const messages: ManagerMessage[] = [];
   const send = (frame: Uint8Array): boolean => {
@@ -36,7 +36,7 @@ function connect(cluster: MemoryCluster, level = SESSION_LEVEL) {
     do {
       link.queuedBytes = 0;
       session.unblock();
-      session.flush(cluster.view);
+      session.flush(cluster.assignments);
     } while (link.queuedBytes > 0);
     const assembler = new AssignmentsAssembler();
     return messages
@@ -47,18 +47,18 @@ function connect(cluster: MemoryCluster, level = SESSION_LEVEL) {
 }
 
 /** Each service has 32 routes, and all share a secret with 1,000 users. */
-function withSharedUsers(services: number): MemoryCluster {
-  const cluster = new MemoryCluster();
-  cluster.apply({ kind: 'node', index: 1, value: 0, isGone: false });
-  cluster.apply({ kind: 'secret', index: 1, value: 0, isGone: false });
-  cluster.secrets.get('secret1')!.data = new TextEncoder().encode(
+function withSharedUsers(services: number): SampleState {
+  const cluster = new SampleState();
+  cluster.apply({ kind: 'node', index: 1, value: 0 });
+  const data = new TextEncoder().encode(
     range(1000)
       .map((user) => `${String(user)}:password\n`)
       .join(''),
   );
-  range(services).forEach((index) => cluster.apply({ kind: 'service', index, value: 1, isGone: false }));
-  for (const { id, spec } of cluster.services.values()) {
-    spec.labels = Object.fromEntries(
+  cluster.put('secret', { id: 'secret1', spec: { name: 's' }, data });
+  range(services).forEach((index) => cluster.apply({ kind: 'service', index, value: 1 }));
+  for (const { id, spec } of cluster.view.list('service')) {
+    const routeLabels = Object.fromEntries(
       range(32)
         .map(String)
         .flatMap((route) => [
@@ -66,6 +66,7 @@ function withSharedUsers(services: number): MemoryCluster {
           [`skep.domain-r${route}.basic-auth`, 's'],
         ]),
     );
+    cluster.run((tx) => tx.patch('service', id, { spec: { ...spec, labels: routeLabels } }));
   }
   return cluster;
 }
@@ -102,8 +103,13 @@ test.each<[Record<string, string>, string[][]]>([
 ])('an older agent gets no middleware, and no open route that depends on it: %j', (options, allowLists) => {
   const cluster = withSharedUsers(1);
   const labels = Object.entries(options).map(([name, value]) => [`skep.domain.${name}`, value] as const);
-  for (const { spec } of cluster.services.values()) {
-    spec.labels = { 'skep.domain': 'a.test/Admin', 'skep.domain-b': 'b.test', ...Object.fromEntries(labels) };
+  for (const { id, spec } of cluster.view.list('service')) {
+    const routeLabels = {
+      'skep.domain': 'a.test/Admin',
+      'skep.domain-b': 'b.test',
+      ...Object.fromEntries(labels),
+    };
+    cluster.run((tx) => tx.patch('service', id, { spec: { ...spec, labels: routeLabels } }));
   }
   const routes = routesIn(connect(cluster, OLD_LEVEL).drain());
   expect(routes.map(({ allow }) => allow)).toEqual(allowLists);
@@ -124,17 +130,16 @@ test('an older agent gets all routes first, closed, if their users exceed a fram
 });
 
 test('tasks with large specs are encoded as the agent reads them, and arrive as one update', () => {
-  const cluster = new MemoryCluster();
-  range(80).forEach((index) => cluster.apply({ kind: 'task', index, value: 1, isGone: false }));
-  cluster.tasks.forEach(({ spec }) => {
-    spec.container.env = [`A=${'x'.repeat(100_000)}`];
-  });
+  const cluster = new SampleState();
+  range(80).forEach((index) => cluster.apply({ kind: 'task', index, value: 1 }));
+  const spec = { container: { image: 'busybox', env: [`A=${'x'.repeat(100_000)}`] } };
+  cluster.view.list('task').forEach((task) => cluster.put('task', { ...task, spec }));
   const { session, link, drain } = connect(cluster);
-  const { view } = cluster;
+  const view = cluster.assignments;
   const encode = vi.spyOn(view.shared, 'encode');
   session.flush(view);
   expect(encode.mock.calls.filter(([{ kind }]) => kind === 'task')).toHaveLength(11);
-  cluster.tasks.delete('task79');
+  cluster.run((tx) => tx.remove('task', 'task79'));
   session.enqueue({ kind: 'task', id: 'task79' });
   expect(drain().map(({ changes }) => changes.filter(({ kind }) => kind === 'task').length)).toEqual([80, 1]);
   expect(link.frameBytesMax).toBeLessThan(66_000);
@@ -142,7 +147,7 @@ test('tasks with large specs are encoded as the agent reads them, and arrive as 
 });
 
 test('acknowledgements and assignments overtake the data of many streams', () => {
-  const { session, link, messages, drain } = connect(new MemoryCluster());
+  const { session, link, messages, drain } = connect(new SampleState());
   range(100).forEach(() =>
     session.streams.open({ kind: 'loadVolume', name: 'v' }).send({ data: new Uint8Array(65_536) }),
   );
@@ -154,7 +159,7 @@ test('acknowledgements and assignments overtake the data of many streams', () =>
 });
 
 test('stream data that delays the heartbeats of an agent is acknowledged instead', () => {
-  const { session, messages } = connect(new MemoryCluster());
+  const { session, messages } = connect(new SampleState());
   range(100).forEach((tick) => session.receiveStreamPart({ t: 'stream', streamId: 1 }, 10 * tick));
   expect(messages).toEqual(range(4).map(() => ({ t: 'heartbeatAck' })));
 });

@@ -1,4 +1,6 @@
-import { Prng, newObjectId } from '@skep/kernel';
+import { hash } from 'node:crypto';
+
+import { defined } from '@skep/kernel';
 import {
   compareTaskStates,
   defaultClusterSpec,
@@ -10,17 +12,21 @@ import {
   type ServiceSpec,
   type Task,
   type TaskState,
+  type Cluster,
+  type TaskStatus,
 } from '@skep/model';
 import { createCluster } from '@skep/orchestrator/control/cluster';
-import { Store, encodeEntry, toEntries, toEntry, type WriteTx } from '@skep/store';
+import {
+  encodeEntry,
+  toEntries,
+  type WriteTx,
+  type NewObject,
+  type Store,
+  type StoreEvent,
+} from '@skep/store';
 
+import { MemoryState } from '../../../consensus/state/testing/memory-state.ts';
 import { ControlLoops, type ControlLoopPorts } from '../control-loops.ts';
-
-interface Timer {
-  atMs: number;
-  readonly order: number;
-  readonly fn: () => void;
-}
 
 /** How tasks of an image behave on a fake node. */
 export interface ImageBehaviour {
@@ -30,143 +36,69 @@ export interface ImageBehaviour {
   readonly runsMs?: number;
   /** The reason code of a rejection. */
   readonly reason?: string;
+  readonly params?: Readonly<Record<string, string>>;
+  /** The error message of a rejection. */
+  readonly err?: string;
+}
+
+interface Options extends Pick<ControlLoopPorts, 'createMax'> {
+  /** A store that already has a cluster object. */
+  readonly store?: Store;
+  readonly nowMs?: number;
 }
 
 /**
  * A deterministic single-manager cluster without Raft: the store, the control loops and fake agents on a simulated
  * clock. A commit takes `commitMs`, and each task state transition takes `stepMs`.
  */
-export class MiniCluster {
-  readonly store = new Store();
+export class MiniCluster extends MemoryState {
   readonly images = new Map<string, ImageBehaviour>();
+  /** The nodes whose agents do not respond. */
+  readonly silent = new Set<string>();
   /** Called after each applied entry. */
   check: (() => void) | undefined;
-  nowMs = 1_000_000;
   commitMs = 5;
   stepMs = 20;
   readonly loops: ControlLoops;
-  readonly newId: () => string;
-  #timers: Timer[] = [];
-  #order = 0;
-  #logIndex = 0;
-  readonly #silent = new Set<string>();
   readonly #busy = new Set<string>();
-  readonly #startedAt = new Map<string, number>();
+  /** The images and the silent nodes at the last applied entry. */
+  #environment = '';
 
-  constructor(seed = 1, options: Pick<ControlLoopPorts, 'createMax'> = {}) {
-    const prng = new Prng(seed);
-    const bytes = (count: number): Uint8Array => Uint8Array.from({ length: count }, () => prng.nextInt(256));
-    this.newId = () => newObjectId(bytes);
-    this.store.onApplied(() => {
+  constructor(seed = 1, { store, nowMs, ...limits }: Options = {}) {
+    super(seed, store);
+    this.nowMs = nowMs ?? this.nowMs;
+    this.store.onApplied(({ events }) => {
       this.check?.();
-      this.#stepAgents();
+      this.#affectedTasks(events).forEach((task) => this.#stepTask(task));
     });
-    this.loops = new ControlLoops({ ...this.#ports(), ...options });
-    this.run((tx) =>
-      createCluster(
-        tx,
-        {
-          id: 'cluster',
-          spec: defaultClusterSpec(),
-          ca: { certificatePem: '', keyPem: '', fingerprint: '' },
-          joinTokens: { worker: '', manager: '' },
-          addressPools: ['10.0.0.0/8'],
-          subnetPrefixLength: 24,
-          dataPathPort: 4789,
-        },
-        { newId: this.newId },
-      ),
-    );
+    this.loops = new ControlLoops({
+      ...this.ports,
+      ...limits,
+      change: (fn, onDone) => this.#commit(fn, onDone),
+    });
+    if (store === undefined) {
+      this.run((tx) => createCluster(tx, aCluster(), this));
+    }
     this.loops.start();
   }
 
-  #ports(): ControlLoopPorts {
-    const quiet = (): void => undefined;
-    return {
-      clock: { nowMs: () => this.nowMs },
-      timers: { after: (delayMs, fn) => this.after(delayMs, fn) },
-      log: { debug: quiet, info: quiet, warn: quiet },
-      newId: this.newId,
-      view: (fn) => fn(this.store.view()),
-      onApplied: (callback) => this.store.onApplied(callback),
-      onRestored: (callback) => this.store.onRestored(callback),
-      change: (fn, onDone) => {
-        const planned = this.store.plan(fn, { nowMs: this.nowMs });
-        const entries = toEntries(planned, { newId: this.newId }).map(encodeEntry);
-        this.after(this.commitMs, () => {
-          const isOk = entries.map((bytes) => this.#apply(bytes)).every(Boolean);
-          onDone(isOk);
-        });
-      },
-    };
-  }
-
-  #apply(bytes: Uint8Array): boolean {
-    this.#logIndex += 1;
-    return this.store.apply(bytes, this.#logIndex).error === undefined;
-  }
-
-  /** Plans a change and applies it immediately. Throws if the store rejects it. */
-  run<T>(fn: (tx: WriteTx) => T): T {
-    const planned = this.store.plan(fn, { nowMs: this.nowMs });
-    this.#logIndex += 1;
-    const applied = this.store.apply(encodeEntry(toEntry(planned, { newId: this.newId })), this.#logIndex);
-    if (applied.error !== undefined) {
-      throw applied.error;
-    }
-    return planned.value;
-  }
-
-  after(delayMs: number, fn: () => void): () => void {
-    const timer = { atMs: this.nowMs + delayMs, order: (this.#order += 1), fn };
-    this.#timers.push(timer);
-    return () => {
-      this.#timers = this.#timers.filter((other) => other !== timer);
-    };
+  #commit(fn: (tx: WriteTx) => void, onDone: (isOk: boolean) => void): void {
+    const entries = toEntries(this.store.plan(fn, this), this).map(encodeEntry);
+    this.after(this.commitMs, () => {
+      const results = entries.map((bytes) => this.store.apply(bytes, this.store.logIndex + 1));
+      onDone(results.every(({ error }) => error === undefined));
+    });
   }
 
   /** Advances the clock until `isDone`, by at most `limitMs`. Returns the elapsed time. */
   until(isDone: () => boolean, limitMs = 120_000): number {
     const startMs = this.nowMs;
     while (!isDone()) {
-      const next = this.#nextTimer();
-      if (next === undefined || next.atMs - startMs > limitMs) {
+      if (!this.fireNext(startMs + limitMs)) {
         throw new Error(`not reached within ${String(limitMs)} ms:\n${this.describe()}`);
       }
-      this.#fire(next);
     }
     return this.nowMs - startMs;
-  }
-
-  /** Advances the clock by `durationMs`. */
-  pass(durationMs: number): void {
-    const endMs = this.nowMs + durationMs;
-    for (let next = this.#nextTimer(); next !== undefined && next.atMs <= endMs; next = this.#nextTimer()) {
-      this.#fire(next);
-    }
-    this.nowMs = endMs;
-  }
-
-  /** Moves the wall clock. Timers keep their remaining delay, as real ones do. */
-  jumpClock(deltaMs: number): void {
-    this.nowMs += deltaMs;
-    this.#timers.forEach((timer) => (timer.atMs += deltaMs));
-  }
-
-  #nextTimer(): Timer | undefined {
-    return this.#timers.reduce<Timer | undefined>(
-      (best, timer) =>
-        best === undefined || timer.atMs < best.atMs || (timer.atMs === best.atMs && timer.order < best.order)
-          ? timer
-          : best,
-      undefined,
-    );
-  }
-
-  #fire(timer: Timer): void {
-    this.#timers = this.#timers.filter((other) => other !== timer);
-    this.nowMs = Math.max(this.nowMs, timer.atMs);
-    timer.fn();
   }
 
   addNode(id: string, changes: Partial<NodeSpec> = {}): void {
@@ -194,13 +126,13 @@ export class MiniCluster {
 
   /** Simulates a host failure: the agent goes silent, and the node gets `status` after `afterMs`. */
   killNode(id: string, afterMs = 3000, status: Omit<Node['status'], 'addr'> = { state: 'down' }): void {
-    this.#silent.add(id);
+    this.silent.add(id);
     this.after(afterMs, () => this.#setNodeState(id, status));
   }
 
   /** Brings a failed host back. */
   reviveNode(id: string): void {
-    this.#silent.delete(id);
+    this.silent.delete(id);
     this.#setNodeState(id, { state: 'ready' });
   }
 
@@ -213,17 +145,22 @@ export class MiniCluster {
     });
   }
 
-  #stepAgents(): void {
-    for (const task of this.store.view().list('task')) {
-      if (task.nodeId !== undefined && !this.#busy.has(task.id)) {
-        this.#stepTask(task);
-      }
-    }
+  /** Returns the changed tasks, or all tasks after the test has changed an image or a host. */
+  #affectedTasks(events: readonly StoreEvent[]): Task[] {
+    const previous = this.#environment;
+    this.#environment = JSON.stringify([...this.images, ...this.silent]);
+    return this.#environment === previous
+      ? events.flatMap((event) => (event.kind === 'task' && event.new !== undefined ? [event.new] : []))
+      : this.view.list('task');
+  }
+
+  protected behaviourOf(image: string): ImageBehaviour {
+    return this.images.get(image) ?? {};
   }
 
   /** Schedules the fake agent's next step for a task, if there is one. */
-  #stepTask(task: Task): void {
-    if (this.#silent.has(task.nodeId ?? '')) {
+  #stepTask(task: Task | undefined): void {
+    if (task?.nodeId === undefined || this.#busy.has(task.id) || this.silent.has(task.nodeId)) {
       return;
     }
     const isStopping = compareTaskStates(task.desiredState, 'running') > 0;
@@ -235,29 +172,22 @@ export class MiniCluster {
     if (next === undefined) {
       return;
     }
+    const details = detailsOf(task, next.state, this.behaviourOf(task.spec.container.image));
     this.#busy.add(task.id);
     this.after(next.inMs, () => {
       this.#busy.delete(task.id);
-      if (task.nodeId === undefined || this.#silent.has(task.nodeId)) {
+      if (task.nodeId === undefined || this.silent.has(task.nodeId)) {
         return;
       }
-      const code = next.state === 'rejected' ? this.images.get(task.spec.container.image)?.reason : undefined;
-      this.run((tx) =>
-        tx.setTaskStatus(task.id, {
-          state: next.state,
-          atMs: this.nowMs,
-          message: next.state,
-          ...(code === undefined ? {} : { reason: { code } }),
-          ...(next.state === 'failed' ? { container: { containerId: task.id, exitCode: 1 } } : {}),
-          ...(next.state === 'failed' || next.state === 'rejected' ? { err: 'task: non-zero exit (1)' } : {}),
-        }),
-      );
-      this.#stepAgents();
+      const status = { state: next.state, message: next.state, ...details, atMs: this.nowMs };
+      this.run((tx) => tx.setTaskStatus(task.id, status));
+      // An outdated report causes no event.
+      this.#stepTask(this.view.get('task', task.id));
     });
   }
 
   #nextState(task: Task): { state: TaskState; inMs: number } | undefined {
-    const behaviour = this.images.get(task.spec.container.image) ?? {};
+    const behaviour = this.behaviourOf(task.spec.container.image);
     switch (task.status.state) {
       case 'assigned':
         return behaviour.endsAs === 'rejected'
@@ -267,7 +197,6 @@ export class MiniCluster {
         if (task.desiredState === 'ready') {
           return undefined;
         }
-        this.#startedAt.set(task.id, this.nowMs);
         return behaviour.endsAs !== undefined && behaviour.runsMs === undefined
           ? { state: behaviour.endsAs, inMs: this.stepMs }
           : { state: 'running', inMs: this.stepMs };
@@ -282,8 +211,7 @@ export class MiniCluster {
 
   /** Returns the active tasks of a service. */
   tasks(serviceId: string): Task[] {
-    return this.store
-      .view()
+    return this.view
       .tasksByService(serviceId)
       .filter((task) => compareTaskStates(task.desiredState, 'running') <= 0)
       .sort((a, b) => a.slot - b.slot || (a.id < b.id ? -1 : 1));
@@ -294,8 +222,7 @@ export class MiniCluster {
   }
 
   describe(): string {
-    return this.store
-      .view()
+    return this.view
       .list('task')
       .map(
         (task) =>
@@ -305,12 +232,49 @@ export class MiniCluster {
   }
 }
 
+/** Returns the fields that an agent reports with a state. */
+function detailsOf({ id, spec }: Task, state: TaskState, behaviour: ImageBehaviour): Partial<TaskStatus> {
+  const containerId = hash('sha256', id);
+  const { reason: code, params, err = 'task: non-zero exit (1)' } = behaviour;
+  switch (state) {
+    case 'rejected':
+      return code === undefined ? { err } : { err, reason: defined({ code, params }) };
+    case 'failed':
+      return {
+        err,
+        reason: { code: 'run.exit', params: { code: '1' } },
+        container: { containerId, exitCode: 1 },
+      };
+    case 'running':
+      return {
+        container: { containerId, pid: 4711, ...(spec.container.healthcheck && { health: 'healthy' }) },
+      };
+    case 'complete':
+    case 'shutdown':
+      return { container: { containerId, exitCode: 0 } };
+    default:
+      return {};
+  }
+}
+
 function confirmedState({ status }: Task): { state: TaskState; inMs: number } | undefined {
   return isStatusStale(status) ? { state: status.state, inMs: 20 } : undefined;
 }
 
 function stoppedState(task: Task): { state: TaskState; inMs: number } | undefined {
   return isTerminalState(task.status.state) ? undefined : { state: 'shutdown', inMs: 50 };
+}
+
+export function aCluster(): NewObject<Cluster> {
+  return {
+    id: 'cluster',
+    spec: defaultClusterSpec(),
+    ca: { certificatePem: '', keyPem: '', fingerprint: '' },
+    joinTokens: { worker: 'SWMTKN-1-worker', manager: 'SWMTKN-1-manager' },
+    addressPools: ['10.0.0.0/8'],
+    subnetPrefixLength: 24,
+    dataPathPort: 4789,
+  };
 }
 
 export function aSpec(name: string, replicas: number, changes: Partial<ServiceSpec> = {}): ServiceSpec {

@@ -15,7 +15,7 @@ import type { WriteTx } from '@skep/store';
 
 import { MiniCluster } from '../../../cluster/loops/testing/mini-cluster.ts';
 import { ControllerLoop } from '../../../consensus/leadership/controller.ts';
-import { DeploymentController, type DeploymentPorts } from '../../deployments/deployment-controller.ts';
+import { DeploymentController } from '../../deployments/deployment-controller.ts';
 import { inProcessStackPorts } from '../in-process-ports.ts';
 import { ReleaseController } from '../release-controller.ts';
 import { StackDeployer, type DeployResult } from '../stack-deployer.ts';
@@ -37,7 +37,7 @@ export class StackCluster extends MiniCluster {
     this.run((tx) => tx.patch('cluster', 'cluster', { startFirst: true }));
     this.addNode('n1');
     const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
-    const { description } = resolveNode(this.store.view(), 'n1');
+    const { description } = resolveNode(this.view, 'n1');
     this.run((tx) => tx.patch('node', 'n1', { description: description && { ...description, engine } }));
     for (const tag of ['1', '2', '3']) {
       this.images.set(`once:${tag}`, { endsAs: 'complete', runsMs: 100 });
@@ -45,16 +45,7 @@ export class StackCluster extends MiniCluster {
       this.images.set(`reject:${tag}`, { endsAs: 'rejected' });
     }
     this.check = () => this.#running().forEach((task) => this.#started.set(task.id, task));
-    const quiet = (): void => undefined;
-    const ports: DeploymentPorts = {
-      clock: { nowMs: () => this.nowMs, monotonicMs: () => this.nowMs },
-      timers: { after: (delayMs, fn) => this.after(delayMs, fn) },
-      log: { debug: quiet, info: quiet, warn: quiet },
-      newId: this.newId,
-      view: (fn) => fn(this.store.view()),
-      update: (_context, fn) => Promise.resolve().then(() => ({ value: this.run(fn), rev: 0 })),
-      watch: (options) => this.store.watch(options),
-    };
+    const { ports } = this;
     this.#stacks = new StackDeployer(inProcessStackPorts(ports, () => Promise.resolve()));
     const releasePorts = { ...ports, stacks: this.#stacks, systemCaller: () => callerOf('system') };
     new ControllerLoop(ports, (term) => new DeploymentController(ports, term)).start();
@@ -87,15 +78,15 @@ export class StackCluster extends MiniCluster {
   }
 
   stack(): Stack {
-    return resolveStack(this.store.view(), 'shop');
+    return resolveStack(this.view, 'shop');
   }
 
   service(key: string): Service {
-    return resolveService(this.store.view(), `shop_${key}`);
+    return resolveService(this.view, `shop_${key}`);
   }
 
   result(revision = this.stack().revision): DeploymentState | undefined {
-    return deploymentOfRevision(this.store.view(), { ...this.stack(), revision })?.state;
+    return deploymentOfRevision(this.view, { ...this.stack(), revision })?.state;
   }
 
   /** Reports a digest for the running tasks of a service, as their node would, and returns it. */
@@ -122,9 +113,6 @@ export class StackCluster extends MiniCluster {
   }
 
   #running(): Task[] {
-    return this.store
-      .view()
-      .list('task')
-      .filter(({ status }) => status.state === 'running');
+    return this.view.list('task').filter(({ status }) => status.state === 'running');
   }
 }
