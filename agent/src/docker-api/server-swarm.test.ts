@@ -254,6 +254,12 @@ describe('services', () => {
     ]);
   });
 
+  test('names the ingress network that conflicts with a second one', async () => {
+    const body = { Name: 'second', Driver: 'overlay', Ingress: true };
+    const { status, json } = await harness.call('POST', '/networks/create', { body });
+    expect([status, json.message]).toEqual([409, 'ingress network (ingress) is already present']);
+  });
+
   test('generates a name if none is given', async () => {
     const id = await createService({ ...SPEC, Name: '' });
     const { json } = await harness.call('GET', `/services/${id}`);

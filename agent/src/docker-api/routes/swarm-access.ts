@@ -57,7 +57,6 @@ function toDockerError(
     case 'version_conflict':
       return new SwarmError('version_conflict', SWARM_MESSAGES.outOfSequence, options);
     case 'name_conflict':
-    case 'already_exists':
       return ref === undefined
         ? error
         : new SwarmError(
