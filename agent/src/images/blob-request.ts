@@ -9,36 +9,33 @@ export interface BlobRequest {
 export interface ByteRange {
   readonly first: number;
   readonly last: number;
+  /** Whether the request selected the range. */
+  readonly isPartial: boolean;
 }
 
 /** The repository is ignored, because the digest identifies the content. */
 const PATH = /^\/v2\/[\w./-]{1,255}\/(manifests|blobs)\/([a-z0-9]+:[0-9a-f]+)$/;
 
-/** Parses a request. Returns an HTTP error status if it is not supported. */
-export function parseBlobRequest(method: string | undefined, url: string | undefined): BlobRequest | number {
-  if (method !== 'GET' && method !== 'HEAD') {
-    return 405;
-  }
+/** Parses a GET or HEAD request. Returns undefined if the path names no blob or manifest. */
+export function parseBlobRequest(method: 'GET' | 'HEAD', url: string | undefined): BlobRequest | undefined {
   const [, kind, digest = ''] = PATH.exec(url ?? '') ?? [];
   return (kind === 'manifests' || kind === 'blobs') && isDigest(digest)
     ? { isHead: method === 'HEAD', kind, digest }
-    : 404;
+    : undefined;
 }
 
 /**
- * Parses a `range` header and clamps it to the size. Returns undefined for the entire blob, as for multiple ranges, and
- * `none` if the range is unsatisfiable.
+ * Parses a `range` header and clamps it to the size. An invalid header, or one with multiple ranges, selects the entire
+ * blob. Returns undefined if the range is unsatisfiable.
  */
-export function parseRange(header: string | undefined, sizeBytes: number): ByteRange | undefined | 'none' {
+export function parseRange(header: string | undefined, sizeBytes: number): ByteRange | undefined {
   const [, from = '', to = ''] = /^bytes=(\d{0,15})-(\d{0,15})$/.exec(header ?? '') ?? [];
-  if (from === '' && to === '') {
-    return undefined;
-  }
   const end = sizeBytes - 1;
-  const first = from === '' ? Math.max(0, sizeBytes - Number(to)) : Number(from);
-  const last = from === '' || to === '' ? end : Math.min(end, Number(to));
-  if (from !== '' && to !== '' && Number(to) < first) {
-    return undefined;
+  const hasBoth = from !== '' && to !== '';
+  if ((from === '' && to === '') || (hasBoth && Number(to) < Number(from))) {
+    return { first: 0, last: end, isPartial: false };
   }
-  return first > end || last < first ? 'none' : { first, last };
+  const first = from === '' ? Math.max(0, sizeBytes - Number(to)) : Number(from);
+  const last = hasBoth ? Math.min(end, Number(to)) : end;
+  return first > last ? undefined : { first, last, isPartial: true };
 }

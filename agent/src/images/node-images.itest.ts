@@ -133,6 +133,7 @@ test('serves and trusts only nodes of the cluster', async () => {
     await expect(get(url, strangers.worker('stranger'))).rejects.toThrow();
     expect(await get(url, fifth.tls)).toEqual({ status: 200, certificate: second.tls.certificatePem });
     expect(await get(url.replace(/\w{4}$/, '0000'), fifth.tls)).toMatchObject({ status: 404 });
+    expect(await get(url, fifth.tls, 'PUT')).toMatchObject({ status: 405 });
     const renewed = certificates.worker('second');
     second.renew(renewed);
     expect(await get(url, fifth.tls)).toEqual({ status: 200, certificate: renewed.certificatePem });
@@ -145,9 +146,10 @@ test('serves and trusts only nodes of the cluster', async () => {
 async function get(
   url: string,
   { certificatePem, keyPem }: Partial<NodeTls>,
+  method = 'GET',
 ): Promise<{ readonly status: number | undefined; readonly certificate: string | undefined }> {
   return new Promise((resolve, reject) => {
-    const options = { cert: certificatePem, key: keyPem, rejectUnauthorized: false, agent: false };
+    const options = { method, cert: certificatePem, key: keyPem, rejectUnauthorized: false, agent: false };
     request(url, options, (response) => {
       const certificate = (response.socket as TLSSocket).getPeerX509Certificate()?.toString();
       response.resume();

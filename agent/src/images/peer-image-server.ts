@@ -110,9 +110,13 @@ export class PeerImageServer {
       await route.serve(nodeId, request, response);
       return;
     }
+    if (request.method !== 'GET' && request.method !== 'HEAD') {
+      respondWithStatus(response, 405);
+      return;
+    }
     const blobRequest = parseBlobRequest(request.method, request.url);
-    if (typeof blobRequest === 'number') {
-      respondWithStatus(response, blobRequest);
+    if (blobRequest === undefined) {
+      respondWithStatus(response, 404);
       return;
     }
     const active = this.#transfers.get(nodeId) ?? 0;
@@ -155,18 +159,18 @@ export class PeerImageServer {
       return;
     }
     const range = parseRange(to.range, blob.sizeBytes);
-    if (range === 'none') {
+    if (range === undefined) {
       response.setHeader('content-range', `bytes */${String(blob.sizeBytes)}`);
       respondWithStatus(response, 416);
       return;
     }
-    const { first, last } = range ?? { first: 0, last: blob.sizeBytes - 1 };
-    response.writeHead(range === undefined ? 200 : 206, {
+    const { first, last, isPartial } = range;
+    response.writeHead(isPartial ? 206 : 200, {
       ...headersOf(digest, blob),
       'content-length': last - first + 1,
-      ...(range === undefined
-        ? {}
-        : { 'content-range': `bytes ${String(first)}-${String(last)}/${String(blob.sizeBytes)}` }),
+      ...(isPartial
+        ? { 'content-range': `bytes ${String(first)}-${String(last)}/${String(blob.sizeBytes)}` }
+        : {}),
     });
     if (isHead || blob.sizeBytes === 0) {
       response.end();

@@ -126,8 +126,8 @@ function signalStart(fd: number): void {
 }
 
 function pidOf(response: z.infer<typeof responseSchema>): number {
-  const pid = response.data ?? response.pid ?? -1;
-  if (pid <= 0) {
+  const pid = response.data ?? response.pid;
+  if (pid === undefined || pid <= 0) {
     const reason = cleanRuntimeMessage(response.message ?? 'the runtime reported no error message');
     throw new SwarmError('failed_precondition', reason, { temporary: false });
   }

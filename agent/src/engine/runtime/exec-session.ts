@@ -159,8 +159,8 @@ export async function runConmonExec(request: ExecRequest, attach: boolean): Prom
     start.destroy();
   }
   const response = await started;
-  const pid = response.data ?? response.pid ?? -1;
-  if (pid <= 0) {
+  const pid = response.data ?? response.pid;
+  if (pid === undefined || pid <= 0) {
     streams?.detach();
     await removeFiles(request);
     throw new SwarmError('invalid_argument', `OCI runtime exec failed: ${response.message ?? runtime.name}`);

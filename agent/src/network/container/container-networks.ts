@@ -14,13 +14,7 @@ import type { ResolverConfig } from '../dns/resolv-conf.ts';
 import type { HostNetwork } from '../host/host-network.ts';
 import type { VethLink } from '../kernel/kernel-object.ts';
 import { openSocket } from '../kernel/libc.ts';
-import {
-  closeDns,
-  openDns,
-  requireSuccess,
-  runIpBatch,
-  setNamespaceSysctls,
-} from '../kernel/namespace-setup.ts';
+import { closeDns, openDns, runIpBatch, setNamespaceSysctls } from '../kernel/namespace-setup.ts';
 import type { NamespaceDns } from '../kernel/namespace-setup.ts';
 import type { NetnsDirectory } from '../kernel/netns.ts';
 import type { HostPorts } from '../ports/host-ports.ts';
@@ -264,7 +258,7 @@ export class ContainerNetworks implements NetworkProvider {
     change: Parameters<typeof defaultRouteLines>[0],
   ): Promise<void> {
     for (const [family, lines] of defaultRouteLines(change)) {
-      requireSuccess(await this.#options.netns.enter(containerId, () => runIpBatch(family, lines)), name);
+      await this.#options.netns.enter(containerId, () => runIpBatch(family, lines, name));
     }
   }
 

@@ -6,8 +6,7 @@ import { SwarmError, isSwarmError, requireIp, type IpAddress, type IpFamily } fr
 import { freshProc } from '../../process/fresh-proc.ts';
 import type { DnsSockets } from '../dns/dns-server.ts';
 import { EMBEDDED_DNS_ADDRESS } from '../dns/resolv-conf.ts';
-import { runChild } from './child.ts';
-import type { ChildResult } from './child.ts';
+import { runChecked } from './checked-child.ts';
 import { closeFd, openSocket } from './libc.ts';
 import { NetlinkSocket } from './netlink-socket.ts';
 import type { NetlinkRequest } from './netlink.ts';
@@ -167,17 +166,15 @@ function openBoth(address: IpAddress, port: number): DnsSockets {
 }
 
 /** Runs `ip -batch` in the calling thread's current namespace. It stops at the first error. */
-export function runIpBatch(family: IpFamily, lines: readonly string[]): Promise<ChildResult> {
+export function runIpBatch(
+  family: IpFamily,
+  lines: readonly string[],
+  containerName: string,
+): Promise<string> {
   const option = `-${String(family)}`;
-  return runChild({ command: 'ip', args: [option, '-batch', '-'], input: `${lines.join('\n')}\n` });
-}
-
-/** @throws SwarmError `unavailable` with iproute2's message if a command failed. */
-export function requireSuccess(result: ChildResult, containerName: string): void {
-  if (result.exitCode !== 0) {
-    throw new SwarmError(
-      'unavailable',
-      `failed to set up networking for container ${containerName}: ${result.stderr.trim().slice(0, 500)}`,
-    );
-  }
+  const failure = `failed to set up networking for container ${containerName}`;
+  return runChecked(
+    { command: 'ip', args: [option, '-batch', '-'], input: `${lines.join('\n')}\n` },
+    failure,
+  );
 }

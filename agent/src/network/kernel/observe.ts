@@ -1,10 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 
-import { SwarmError } from '@skep/kernel';
-
 import type { Naming } from '../state/naming.ts';
 import type { Ipv6Facts } from '../state/plan-input.ts';
+import { runChecked, tryRun } from './checked-child.ts';
 import { runChild } from './child.ts';
 import { observeDockerMeshPorts } from './docker-engine.ts';
 import { toKernelState } from './kernel-object.ts';
@@ -16,18 +15,13 @@ const LISTINGS = 'address show\nroute show table all\nrule show\nneigh show nud 
 
 /** Reads all listings with three child processes. */
 export async function observeListings(): Promise<IpListings> {
+  const failure = 'failed to read the network configuration of the host';
   const [ip, bridge, rules6] = await Promise.all([
-    runChild({ command: 'ip', args: ['-d', '-j', '-batch', '-'], input: LISTINGS }),
-    runChild({ command: 'bridge', args: ['-j', 'fdb', 'show'] }),
+    runChecked({ command: 'ip', args: ['-d', '-j', '-batch', '-'], input: LISTINGS }, failure),
+    runChecked({ command: 'bridge', args: ['-j', 'fdb', 'show'] }, failure),
     runChild({ command: 'ip', args: ['-6', '-d', '-j', 'rule', 'show'] }),
   ]);
-  if (ip.exitCode !== 0 || bridge.exitCode !== 0) {
-    throw new SwarmError(
-      'unavailable',
-      `failed to read the network configuration of the host: ${ip.stderr.trim()} ${bridge.stderr.trim()}`,
-    );
-  }
-  const [addresses, routes, rules, neighbours] = ip.stdout.split('\n');
+  const [addresses, routes, rules, neighbours] = ip.split('\n');
   return {
     addresses: addresses ?? '',
     routes: routes ?? '',
@@ -35,7 +29,7 @@ export async function observeListings(): Promise<IpListings> {
     // The command fails on a kernel without IPv6.
     rules6: rules6.exitCode === 0 ? rules6.stdout : '',
     neighbours: neighbours ?? '',
-    fdb: bridge.stdout,
+    fdb: bridge,
   };
 }
 
@@ -120,12 +114,10 @@ export async function readSysctl(path: string): Promise<string | undefined> {
 /** Returns a table (`ip skep`) or only its sets as JSON. Empty if the table does not exist. */
 export async function observeNftJson(table: string, part: 'table' | 'sets' = 'table'): Promise<string> {
   const what = part === 'table' ? ['table'] : ['sets', 'table'];
-  const result = await runChild({ command: 'nft', args: ['-j', 'list', ...what, ...table.split(' ')] });
-  return result.exitCode === 0 ? result.stdout : '';
+  return (await tryRun({ command: 'nft', args: ['-j', 'list', ...what, ...table.split(' ')] })) ?? '';
 }
 
 /** Returns the text of a table (`ip skep`) without counters and handles, or undefined if it does not exist. */
-export async function observeNftTable(table: string): Promise<string | undefined> {
-  const result = await runChild({ command: 'nft', args: ['-s', '-n', 'list', 'table', ...table.split(' ')] });
-  return result.exitCode === 0 ? result.stdout : undefined;
+export function observeNftTable(table: string): Promise<string | undefined> {
+  return tryRun({ command: 'nft', args: ['-s', '-n', 'list', 'table', ...table.split(' ')] });
 }

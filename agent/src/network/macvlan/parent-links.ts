@@ -1,6 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
+import { runChecked } from '../kernel/checked-child.ts';
 import { runChild } from '../kernel/child.ts';
 import { deviceIndexOf } from '../kernel/libc.ts';
 import { vlanGroup, type Naming } from '../state/naming.ts';
@@ -11,10 +12,10 @@ const VLAN_ID_MAX = 4094;
 const Link = z.object({ ifname: z.string(), link_type: z.string(), address: z.string() }).partial();
 
 async function ipLink(...args: string[]): Promise<z.infer<typeof Link>[]> {
-  const { exitCode, stdout, stderr } = await runChild({ command: 'ip', args: ['-j', 'link', ...args] });
-  if (exitCode !== 0) {
-    throw new SwarmError('unavailable', `ip link ${args.join(' ')} failed: ${stderr.trim()}`);
-  }
+  const stdout = await runChecked(
+    { command: 'ip', args: ['-j', 'link', ...args] },
+    `ip link ${args.join(' ')} failed`,
+  );
   return z.array(Link).parse(JSON.parse(stdout.trim() || '[]'));
 }
 

@@ -1,9 +1,9 @@
 /** Finds the ports on which the host's own daemons listen. */
 import { open, readFile, readlink, realpath } from 'node:fs/promises';
 
-import { SwarmError, parseIp } from '@skep/kernel';
+import { parseIp } from '@skep/kernel';
 
-import { runChild } from '../kernel/child.ts';
+import { runChecked } from '../kernel/checked-child.ts';
 
 export interface ListenAddress {
   readonly protocol: string;
@@ -77,10 +77,7 @@ export function daemonOf(name: string, commandLine: string): HostListener['daemo
 
 /** Lists the listeners of this network namespace, except those of swarmd, its proxy and containers on the host network. */
 export async function observeListeners(proxyRunDir?: string): Promise<HostListener[]> {
-  const { exitCode, stdout, stderr } = await runChild({ command: 'ss', args: ['-Hlntup'] });
-  if (exitCode !== 0) {
-    throw new SwarmError('unavailable', `ss failed: ${stderr.trim()}`);
-  }
+  const stdout = await runChecked({ command: 'ss', args: ['-Hlntup'] });
   const ownNamespace = await readlink('/proc/self/ns/pid');
   const proxyDirectory = proxyRunDir && (await realpath(proxyRunDir).catch(() => undefined));
   const classify = async (name: string, pid: number): Promise<HostListener['daemon'] | undefined> => {

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { glob, readFile, readlink } from 'node:fs/promises';
 import { resolve } from 'node:path';
 
-import { SwarmError, formatIp, parseHostPort, parseIp } from '@skep/kernel';
+import { formatIp, parseHostPort, parseIp } from '@skep/kernel';
 
-import { runChild } from '../kernel/child.ts';
+import { runChecked } from '../kernel/checked-child.ts';
 import type { ListenAddress } from './host-listeners.ts';
 
 const UNITS = ['ssh.socket', 'sshd.socket', 'ssh.service', 'sshd.service'];
@@ -22,14 +22,7 @@ export async function observeConfiguredSsh(): Promise<ListenAddress[]> {
     return [];
   }
   const args = ['show', '--property=Id,UnitFileState,Listen', ...UNITS];
-  const { exitCode, stdout, stderr } = await runChild({
-    command: 'systemctl',
-    args,
-    timeoutMs: SYSTEMCTL_TIMEOUT_MS,
-  });
-  if (exitCode !== 0) {
-    throw new SwarmError('unavailable', `systemctl failed: ${stderr.trim()}`);
-  }
+  const stdout = await runChecked({ command: 'systemctl', args, timeoutMs: SYSTEMCTL_TIMEOUT_MS });
   return configuredSsh(stdout, '/etc/ssh');
 }
 

@@ -201,11 +201,11 @@ export class UnitLauncher implements ManagerLauncher {
   }
 }
 
-function processName(pid: number): string {
+function processName(pid: number): string | undefined {
   try {
     return readFileSync(`/proc/${String(pid)}/comm`, 'utf8').trim();
   } catch {
-    return '';
+    return undefined;
   }
 }
 

@@ -44,17 +44,18 @@ export function getActivatedSockets(environment: Environment, pid: number): Read
   const paths = listeningPaths(table);
   return new Map(
     descriptors.flatMap((fd) => {
-      const path = paths.get(inodeOf(fd));
+      const inode = inodeOf(fd);
+      const path = inode === undefined ? undefined : paths.get(inode);
       return path === undefined ? [] : [[path, fd] as const];
     }),
   );
 }
 
-/** Returns an empty string if the descriptor is not a socket, or if a wrapper program has closed it. */
-function inodeOf(fd: number): string {
+/** Returns undefined if the descriptor is not a socket, or if a wrapper program has closed it. */
+function inodeOf(fd: number): string | undefined {
   try {
-    return /^socket:\[(\d+)\]$/.exec(readlinkSync(`/proc/self/fd/${String(fd)}`))?.[1] ?? '';
+    return /^socket:\[(\d+)\]$/.exec(readlinkSync(`/proc/self/fd/${String(fd)}`))?.[1];
   } catch {
-    return '';
+    return undefined;
   }
 }

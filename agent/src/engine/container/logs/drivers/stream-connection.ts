@@ -105,10 +105,10 @@ export class StreamConnection implements LogConnection {
     }
   }
 
-  /** Returns the bytes that the peer has not acknowledged, or -1 if the socket is closed. */
-  #unsentBytes(): number {
-    const fd = (this.#socket as { _handle?: { fd?: number } | null })._handle?.fd ?? -1;
+  /** Returns the bytes that the peer has not acknowledged, or undefined if the socket is closed. */
+  #unsentBytes(): number | undefined {
+    const fd = (this.#socket as { _handle?: { fd?: number } | null })._handle?.fd;
     const count = Buffer.alloc(4);
-    return fd >= 0 && ioctl(fd, SIOCOUTQ, count) === 0 ? count.readInt32LE() : -1;
+    return fd !== undefined && ioctl(fd, SIOCOUTQ, count) === 0 ? count.readInt32LE() : undefined;
   }
 }
