@@ -1,7 +1,7 @@
 import { json } from 'node:stream/consumers';
 
 import { sendRequest } from '@skep/io/http';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, stringAt } from '@skep/kernel';
 
 const TIMEOUT_MS = 5000;
 
@@ -46,11 +46,10 @@ export async function assertTokenMayUseHost(
 async function getMe(
   authorization: string,
   socketPath: string,
-): Promise<{ readonly status: number | undefined; readonly role: unknown }> {
+): Promise<{ readonly status: number | undefined; readonly role: string | undefined }> {
   const response = await sendRequest(
     { socketPath, path: '/api/v1/me' },
     { headers: { authorization }, signal: AbortSignal.timeout(TIMEOUT_MS), keepAlive: true },
   );
-  const body = (await json(response)) as { role?: unknown } | null;
-  return { status: response.statusCode, role: body?.role };
+  return { status: response.statusCode, role: stringAt(await json(response), 'role') };
 }

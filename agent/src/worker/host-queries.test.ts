@@ -96,7 +96,7 @@ function aHost() {
           { name: 'd', mode: 0o040755, uid: 0, gid: 0, sizeBytes: 1, modifiedAtMs: 1.5, linkTarget: '' },
           { name: 'l', mode: 0o120777, uid: 0, gid: 0, sizeBytes: 1, modifiedAtMs: 1, linkTarget: 'd' },
         ],
-        isCut: false,
+        isTruncated: false,
       }),
   };
   const handler = new HostQueryHandler({ containers, images, volumes } as unknown as EngineApi);

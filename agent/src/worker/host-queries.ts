@@ -100,8 +100,8 @@ export class HostQueryHandler {
       case 'volumes':
         return this.#volumes(query);
       case 'files': {
-        const { entries, isCut } = await volumes.files(query.volume, query.path, FILES_MAX);
-        return { files: entries.map(toVolumeFile), isCut };
+        const { entries, isTruncated } = await volumes.files(query.volume, query.path, FILES_MAX);
+        return { files: entries.map(toVolumeFile), isCut: isTruncated };
       }
       case 'probes':
         return this.#probes(query.container);

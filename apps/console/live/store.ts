@@ -8,6 +8,7 @@ import {
   type Topic,
   type WelcomeFrame,
 } from './protocol.ts';
+import type { RowTypes } from './rows.ts';
 
 /**
  * The result of `ingest`. `resync` means that the frame does not follow the current state, and the client must resume.
@@ -319,8 +320,8 @@ export class LiveStore {
     return this.#rows.get(topic) ?? new Map<string, Row>();
   }
 
-  get(topic: Topic, id: string): Row | undefined {
-    return this.#table(topic).get(id);
+  get<T extends Topic>(topic: T, id: string): RowTypes[T] | undefined {
+    return this.#table(topic).get(id) as RowTypes[T] | undefined;
   }
 
   /** Returns the last state of a row that was removed recently. */

@@ -7,7 +7,7 @@ import type { Logger } from 'pino';
 
 import { PROBLEM_MEDIA_TYPE, toProblem } from '@skep/contract';
 import { isLocked, openBackup, unlockDirectory } from '@skep/controlplane';
-import { SwarmError, isSwarmError, tryParseJson } from '@skep/kernel';
+import { SwarmError, isSwarmError, tryParseJson, stringAt } from '@skep/kernel';
 import { BackupDestinationSpec } from '@skep/model';
 
 type OpenedBackup = Awaited<ReturnType<typeof openBackup>> & {
@@ -52,10 +52,8 @@ export class StartupServer {
     writeFileSync(this.#marker, '');
     logger.warn('manager is locked; waiting for the unlock key');
     const key = await this.#wait('/unlock', LOCKED, async (request) => {
-      const { key: unlockKey } = JSON.parse((await readBody(request, KEY_BYTES_MAX)).toString()) as {
-        key?: unknown;
-      };
-      return unlockDirectory(raftDir, typeof unlockKey === 'string' ? unlockKey : '');
+      const body = tryParseJson((await readBody(request, KEY_BYTES_MAX)).toString());
+      return unlockDirectory(raftDir, stringAt(body, 'key') ?? '');
     });
     rmSync(this.#marker, { force: true });
     logger.info('manager unlocked');

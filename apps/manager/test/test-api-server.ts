@@ -15,7 +15,7 @@ import WebSocket from 'ws';
 
 import { createClient, type Client, type HttpResponse, type Problem } from '@skep/contract';
 import { ComposeReader } from '@skep/controlplane/stacks';
-import { SwarmError, defined, type Timers } from '@skep/kernel';
+import { SwarmError, defined, tryParseJson, type Timers } from '@skep/kernel';
 
 import { ApiServer } from '../src/api-server.ts';
 import { readConfig, type ManagerConfig } from '../src/core/config.ts';
@@ -226,14 +226,6 @@ async function sendOverSocket(socketPath: string, request: SocketRequest): Promi
     });
     sent.end(body);
   });
-}
-
-function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 export type Frame = Record<string, unknown> & { readonly t: string };

@@ -14,6 +14,7 @@ import { type UsageView } from '@skep/controlplane';
 import { encodeCbor, type Timers } from '@skep/kernel';
 import { EMPTY_HISTOGRAM, LATENCY_BOUNDS_MS } from '@skep/wire';
 
+import { USAGE_CHANGES_PATH } from '../src/http/usage/usage-leader-client.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
 
@@ -306,7 +307,9 @@ test('a follower backfills a leader that was restarted', async () => {
   const { series } = await getHistory(leader, { range: '4h' });
   expect(series.cpusUsed?.avg).not.toContain(null);
   const backfillCount = (): number =>
-    cluster.managers[1]!.forwarded.filter(({ method }) => method === 'POST').length;
+    cluster.managers[1]!.forwarded.filter(
+      ({ method, path }) => method === 'POST' && path === USAGE_CHANGES_PATH,
+    ).length;
   expect(backfillCount()).toBe(1);
   await advance(2 * MINUTE);
   expect(backfillCount()).toBe(1);

@@ -11,7 +11,7 @@ import {
   type QueryOf,
   type ResponseOf,
 } from './endpoints.ts';
-import { isNewerValue } from './newer-values.ts';
+import { checkMessage } from './parse-message.ts';
 import type { WithBothNames, WithReleasedNames } from './released-types.ts';
 import type { Endpoint, Method } from './schemas/endpoint.ts';
 import { fromProblem } from './schemas/problem.ts';
@@ -179,16 +179,10 @@ function fromHttpResponse(endpoint: Endpoint, response: HttpResponse): unknown {
   }
   const body = withStandardNames(endpoint.response, tryParseJson(response.body));
   const excerpt = excerptOf(body);
-  const parsed = endpoint.response.safeParse(excerpt, { reportInput: true });
+  const parsed = endpoint.response.safeParse(excerpt);
   if (!parsed.success) {
-    const issue = parsed.error.issues.find((item) => !isNewerValue(item));
-    if (issue === undefined) {
-      return body;
-    }
-    throw new SwarmError(
-      'data_loss',
-      `invalid response from the manager: ${issue.path.join('.')} ${issue.message}`,
-    );
+    checkMessage(endpoint.response, excerpt, 'response from the manager');
+    return body;
   }
   return excerpt === body ? parsed.data : body;
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import type { Role } from '@skep/model';
+import { Role } from '@skep/model';
 
 import { PERMISSIONS, type Permission } from './schemas/permission.ts';
 
@@ -27,13 +27,14 @@ export const CERTIFICATE_SCHEME = 'Certificate';
 /** The address of the client. swarmd removes this header from the requests that it proxies from `skep.sock`. */
 export const CLIENT_ADDRESS_HEADER = 'x-skep-from';
 
-export interface DockerServerSettings {
-  readonly address: string;
-  readonly port: number;
-  readonly caPem: string;
+export const DockerServerSettings = z.object({
+  address: z.string(),
+  port: z.number(),
+  caPem: z.string(),
   /** The names in the server certificate. */
-  readonly hosts: readonly string[];
-}
+  hosts: z.array(z.string()).readonly(),
+});
+export type DockerServerSettings = z.infer<typeof DockerServerSettings>;
 
 /** What a route of the Docker API requires. `admin` is for operations that give root access to the host. */
 export type DockerAccess = Permission | 'signed-in' | 'admin';
@@ -50,8 +51,9 @@ export const DockerAccessRequest = z.strictObject({
 export type DockerAccessRequest = z.infer<typeof DockerAccessRequest>;
 
 /** The current access of a client certificate. */
-export interface DockerGrant {
-  readonly role: Role;
-  readonly permissions: readonly Permission[];
-  readonly isMasked: boolean;
-}
+export const DockerGrant = z.object({
+  role: Role,
+  permissions: z.array(z.enum(PERMISSIONS)).readonly(),
+  isMasked: z.boolean(),
+});
+export type DockerGrant = z.infer<typeof DockerGrant>;

@@ -72,13 +72,9 @@ export {
   ExecClientFrame,
   execPath,
   type ExecKept,
-  type ExecServerFrame,
+  ExecServerFrame,
 } from './sockets/exec.ts';
-export {
-  PortForwardStartFrame,
-  portForwardPath,
-  type PortForwardServerFrame,
-} from './sockets/port-forward.ts';
+export { PortForwardStartFrame, portForwardPath, PortForwardServerFrame } from './sockets/port-forward.ts';
 export { RUN_UNACKED_INPUT_BYTES_MAX, RunStartFrame, runPath } from './sockets/run.ts';
 export { HostUserView, MissingNode, NodeResult } from './schemas/host-lists.ts';
 export { isContinuation, logLevelOf } from './sockets/log-level.ts';
@@ -91,9 +87,11 @@ export {
   LogsSelect,
   type LogsLine,
   type LogsNotice,
-  type LogsServerFrame,
+  LogsServerFrame,
   type LogsTask,
 } from './sockets/logs.ts';
+export { HostStatus } from './host-status.ts';
+export { checkMessage, parseMessage } from './parse-message.ts';
 export { toOpenApi } from './openapi.ts';
 export {
   BASE_PERMISSIONS,
@@ -187,8 +185,8 @@ export {
   DOCKER_GATE_PATHS,
   DockerAccessRequest,
   type DockerAccess,
-  type DockerGrant,
-  type DockerServerSettings,
+  DockerGrant,
+  DockerServerSettings,
 } from './docker-gate.ts';
 export { type DockerCertificateView, type DockerListenerView } from './endpoints/docker-listener.ts';
 export type { DeploymentSummary, DeploymentView } from './schemas/deployment-view.ts';

@@ -59,7 +59,7 @@ export {
   type IpPrefix,
 } from './ip.ts';
 export { isJournal, journalLine } from './journal-lines.ts';
-export { isRecord, ownValue, tryParseJson } from './json.ts';
+export { isRecord, ownValue, stringAt, tryParseJson } from './json.ts';
 export { isLoopbackHost } from './loopback.ts';
 export { Prng } from './prng.ts';
 export { parseProcStat, type ProcStat } from './proc-stat.ts';

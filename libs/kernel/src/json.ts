@@ -16,3 +16,9 @@ export function tryParseJson(text: string): unknown {
     return undefined;
   }
 }
+
+/** Returns the string at a path of keys in parsed JSON, or undefined if there is none. */
+export function stringAt(value: unknown, ...path: readonly string[]): string | undefined {
+  const found = path.reduce((parent, key) => (isRecord(parent) ? parent[key] : undefined), value);
+  return typeof found === 'string' ? found : undefined;
+}

@@ -3,11 +3,13 @@ import {
   CLIENT_ADDRESS_HEADER,
   DOCKER_GATE_PATHS,
   fromProblem,
+  DockerGrant,
+  DockerServerSettings,
+  parseMessage,
   type DockerAccessRequest,
-  type DockerGrant,
-  type DockerServerSettings,
 } from '@skep/contract';
 import { defined, tryParseJson } from '@skep/kernel';
+import { z } from 'zod';
 
 import type { LocalManager, SwarmApi } from '../swarm/swarm-api.ts';
 
@@ -20,6 +22,9 @@ export interface Peer {
   readonly sha256: string;
   readonly address: string;
 }
+
+const SettingsResponse = z.object({ settings: DockerServerSettings.optional() });
+const CertificateResponse = z.object({ certificatePem: z.string() });
 
 type HeaderMap = Readonly<Record<string, string>>;
 
@@ -39,18 +44,17 @@ export class ManagerGate {
 
   /** Returns undefined while the listener is disabled. @throws SwarmError `not_found` if the manager is too old. */
   async settings(): Promise<DockerServerSettings | undefined> {
-    return (await this.#call<{ settings?: DockerServerSettings }>(DOCKER_GATE_PATHS.settings, AS_AGENT))
-      .settings;
+    return (await this.#call(SettingsResponse, DOCKER_GATE_PATHS.settings, AS_AGENT)).settings;
   }
 
   async signServerKey(publicKeyPem: string): Promise<string> {
     const path = DOCKER_GATE_PATHS.certificate;
-    return (await this.#call<{ certificatePem: string }>(path, AS_AGENT, { publicKeyPem })).certificatePem;
+    return (await this.#call(CertificateResponse, path, AS_AGENT, { publicKeyPem })).certificatePem;
   }
 
   /** @throws SwarmError `unauthenticated`, `permission_denied` or `unavailable`. */
   authorize(peer: Peer, request: DockerAccessRequest): Promise<DockerGrant> {
-    return this.#call(DOCKER_GATE_PATHS.authorize, credentialsOf(peer), request);
+    return this.#call(DockerGrant, DOCKER_GATE_PATHS.authorize, credentialsOf(peer), request);
   }
 
   /** Returns a REST client with the permissions of the peer. */
@@ -58,7 +62,7 @@ export class ManagerGate {
     return this.#manager.withCredentials(credentialsOf(peer));
   }
 
-  async #call<T>(path: string, headers: HeaderMap, body?: object): Promise<T> {
+  async #call<T>(schema: z.ZodType<T>, path: string, headers: HeaderMap, body?: object): Promise<T> {
     const response = await this.#manager.transport(
       defined({
         method: body === undefined ? ('GET' as const) : ('POST' as const),
@@ -71,6 +75,6 @@ export class ManagerGate {
     if (response.status > 299) {
       throw fromProblem(response.status, tryParseJson(response.body));
     }
-    return JSON.parse(response.body) as T;
+    return parseMessage(schema, response.body, 'response from the manager');
   }
 }

@@ -2,11 +2,12 @@ import {
   API_PREFIX,
   LOGS_PATH,
   LogReader,
+  LogsServerFrame,
+  parseMessage,
   type LogLine,
   type LogsClientFrame,
-  type LogsServerFrame,
 } from '@skep/contract';
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { WebSocket } from 'ws';
 
 export interface SwarmLogOptions {
@@ -110,9 +111,9 @@ function open(
   });
   socket.on('message', (data: Buffer) => {
     try {
-      inbox.put({ frame: JSON.parse(data.toString('utf8')) as LogsServerFrame, bytes: data.length });
+      inbox.put({ frame: parseMessage(LogsServerFrame, data, 'frame'), bytes: data.length });
     } catch (error) {
-      inbox.put({ closed: streamError('a frame is not valid JSON', error) });
+      inbox.put({ closed: streamError(errorMessage(error), error) });
     }
   });
   socket.once('error', (error) => {

@@ -374,7 +374,7 @@ export class FakeVolumes implements VolumeApi {
   }
 
   async files(): Promise<DirectoryListing> {
-    return { entries: [], isCut: false };
+    return { entries: [], isTruncated: false };
   }
 
   async readFile(): Promise<Readable> {

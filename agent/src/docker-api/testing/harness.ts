@@ -3,6 +3,7 @@ import { request, type IncomingHttpHeaders } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { tryParseJson } from '@skep/kernel';
 import { pino } from 'pino';
 
 import type { DockerApiContext } from '../context.ts';
@@ -103,7 +104,7 @@ export class Harness {
               headers: incoming.headers,
               bytes,
               text,
-              json: parse(text),
+              json: tryParseJson(text),
             });
           };
           incoming.on('end', finish);
@@ -116,13 +117,5 @@ export class Harness {
       outgoing.on('error', reject);
       outgoing.end(body);
     });
-  }
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }

@@ -1,3 +1,5 @@
+import { stringAt, tryParseJson } from '@skep/kernel';
+
 const LENGTH_MAX = 500;
 
 /** Lines that Node.js prints around an uncaught error: stack frames, properties and its version. */
@@ -17,15 +19,8 @@ export function findExitReason(log: string): string {
 
 /** Returns the message of a JSON log line. */
 function messageOf(line: string): string | undefined {
-  try {
-    const { msg, err, reason } = JSON.parse(line) as {
-      msg?: string;
-      err?: string | { message?: string };
-      reason?: string;
-    };
-    const cause = typeof err === 'string' ? err : (err?.message ?? reason);
-    return msg === undefined ? undefined : cause === undefined ? msg : `${msg}: ${cause}`;
-  } catch {
-    return undefined;
-  }
+  const entry = tryParseJson(line);
+  const message = stringAt(entry, 'msg');
+  const cause = stringAt(entry, 'err') ?? stringAt(entry, 'err', 'message') ?? stringAt(entry, 'reason');
+  return message === undefined || cause === undefined ? message : `${message}: ${cause}`;
 }

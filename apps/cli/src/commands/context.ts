@@ -6,7 +6,7 @@ import { connect as connectTls } from 'node:tls';
 import { password as promptPassword, confirm, isCancel } from '@clack/prompts';
 
 import { HttpPool } from '@skep/io/http-pool';
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, stringAt, tryParseJson } from '@skep/kernel';
 import { LOGIN_TOKEN_PREFIX } from '@skep/model';
 
 import { parseHostResponse } from '../connection/connection.ts';
@@ -124,14 +124,15 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
   if (session.statusCode >= 400) {
     throw new SwarmError(
       'unauthenticated',
-      (JSON.parse(text) as { detail?: string }).detail ?? 'sign-in failed',
+      stringAt(tryParseJson(text), 'detail') ??
+        `sign-in failed with HTTP status ${String(session.statusCode)}`,
     );
   }
   const cookie = [session.headers['set-cookie'] ?? []]
     .flat()
     .map((line) => line.split(';')[0] ?? '')
     .join('; ');
-  const { role } = JSON.parse(text) as { role: string };
+  const role = stringAt(tryParseJson(text), 'role');
   const createToken = (tokenName: string) =>
     call('POST', '/tokens', { name: tokenName, role, days: Number(options.days) }, { cookie });
   const tokenName = `${LOGIN_TOKEN_PREFIX}${hostname()}`.slice(0, 100);
@@ -143,7 +144,13 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
   }
   const response = await created.body.text();
   await call('DELETE', '/session', undefined, { cookie });
-  const { token } = parseHostResponse(created.statusCode, response) as { token: string };
+  const token = stringAt(parseHostResponse(created.statusCode, response), 'token');
+  if (token === undefined) {
+    throw new SwarmError(
+      'data_loss',
+      `${target.url} returned no token; check that it is the address of a manager`,
+    );
+  }
   const name = options.name ?? new URL(target.url).hostname;
   const file = readContexts();
   writeContexts({

@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSy
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, isRecord, stringAt, tryParseJson } from '@skep/kernel';
 
 export interface Context {
   readonly host: string;
@@ -30,11 +30,22 @@ export function readContexts(): ContextFile {
   if (!existsSync(path)) {
     return { current: DEFAULT_CONTEXT, contexts: {} };
   }
-  try {
-    return JSON.parse(readFileSync(path, 'utf8')) as ContextFile;
-  } catch (error) {
-    throw new SwarmError('data_loss', `${path} is not valid JSON; fix or remove the file`, { cause: error });
+  const file = tryParseJson(readFileSync(path, 'utf8'));
+  if (!isContextFile(file)) {
+    const problem =
+      file === undefined ? 'is not valid JSON' : 'needs "current", and "contexts" with a "host" each';
+    throw new SwarmError('data_loss', `${path} ${problem}; fix or remove the file`);
   }
+  return file;
+}
+
+function isContextFile(file: unknown): file is ContextFile {
+  return (
+    isRecord(file) &&
+    typeof file['current'] === 'string' &&
+    isRecord(file['contexts']) &&
+    Object.values(file['contexts']).every((context) => stringAt(context, 'host') !== undefined)
+  );
 }
 
 /** Writes the contexts atomically. The file holds tokens, so only its owner can read it. */

@@ -1,14 +1,9 @@
-import type { HostState } from '@skep/health/host';
+import { HostStatus, checkMessage } from '@skep/contract';
 
 import type { Connection } from './connection.ts';
 
-/** The host status from swarmd. Most fields are empty outside a cluster. */
-export interface HostInfo extends HostState {
-  readonly version?: string;
-  readonly role?: string;
-  readonly nodeAddr?: string;
-  /** The ports for cluster traffic. Absent outside a cluster, and in older versions. */
-  readonly ports?: { readonly manager: number; readonly dataPath: number; readonly image: number };
+/** The host status from swarmd, with settings of the cluster. */
+export interface HostInfo extends HostStatus {
   /** The host permissions of deployers, from a manager. Null if they were never restricted. */
   readonly deployerPermissions?: readonly string[] | null;
   /** The 0.2.0 name of `deployerPermissions`, for scripts that read `swarm info --format`. */
@@ -21,9 +16,14 @@ export interface HostInfo extends HostState {
   readonly recovery?: { readonly sinceMs: number };
 }
 
+/** @throws SwarmError `data_loss`. */
+export function toHostStatus(response: unknown): HostStatus {
+  return checkMessage(HostStatus, response, 'response from swarmd');
+}
+
 /** Fetches the status of the local host. */
 export async function hostInfo(connection: Connection): Promise<HostInfo> {
-  return (await connection.local('GET', '/local/v1/info')) as HostInfo;
+  return toHostStatus(await connection.local('GET', '/local/v1/info'));
 }
 
 /** Fetches the host status. On a manager, adds the cluster settings if they are available. */

@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import type { NodeView } from '@skep/contract';
-import { SwarmError, defined, isSwarmError, errorMessage } from '@skep/kernel';
+import { SwarmError, defined, isSwarmError, errorMessage, tryParseJson } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
-import type { HostInfo } from '../connection/host-info.ts';
+import { toHostStatus } from '../connection/host-info.ts';
 import { retryWhileNoLeader } from '../connection/retry.ts';
 import { parseHostFacts, type HostFacts } from './host-facts.ts';
 import { INSTALL, JOIN, INSPECT, START } from './host-scripts.ts';
@@ -132,7 +132,7 @@ async function join(host: RemoteHost, plan: AddPlan, facts: HostFacts): Promise<
     availability: plan.availability,
   });
   const output = await host.run(JOIN, { variables: { request: JSON.stringify(request) } });
-  const { nodeId } = JSON.parse(lastLine(output)) as HostInfo;
+  const { nodeId } = toHostStatus(tryParseJson(lastLine(output)));
   if (nodeId === undefined) {
     throw new SwarmError('internal', 'swarmd joined the cluster but did not return a node ID');
   }

@@ -1,6 +1,6 @@
 import { tryParseJson } from '@skep/kernel';
 
-import type { HostInfo } from '../connection/host-info.ts';
+import { toHostStatus, type HostInfo } from '../connection/host-info.ts';
 
 /** The result of inspecting a host. */
 export interface HostFacts {
@@ -37,6 +37,7 @@ export function parseHostFacts(text: string): HostFacts {
   });
   const facts = new Map(lines);
   const bytes = (name: string): number => Number(facts.get(name) ?? 0) * 1024;
+  const info = tryParseJson(facts.get('info') ?? '');
   return {
     clockS: Number(facts.get('clock') ?? 0),
     system: facts.get('system') ?? 'unknown system',
@@ -49,7 +50,7 @@ export function parseHostFacts(text: string): HostFacts {
     dataBytes: bytes('data'),
     skep: facts.get('skep'),
     installMethod: facts.get('means'),
-    info: tryParseJson(facts.get('info') ?? '') as HostInfo | undefined,
+    info: info === undefined ? undefined : toHostStatus(info),
     isInDockerSwarm: !['inactive', undefined].includes(facts.get('docker')),
     reachableManagers: lines.flatMap(([name, value]) => (name === 'reaches' ? [value] : [])),
   };

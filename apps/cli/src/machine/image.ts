@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
 
 import { run, spawn, waitForExit } from '@skep/io/process';
-import { SwarmError, formatBytes } from '@skep/kernel';
+import { SwarmError, formatBytes, stringAt, tryParseJson } from '@skep/kernel';
 
 import type { ImageArchitecture } from './record.ts';
 
@@ -72,7 +72,10 @@ export async function readImage(path: string): Promise<MachineImage> {
   await member.end.catch((error: unknown) => {
     throw invalidImage(error instanceof Error ? error.message : 'cannot read the file');
   });
-  const { version, architecture } = JSON.parse(json) as Omit<MachineImage, 'path'>;
+  const [version, architecture] = ['version', 'architecture'].map((key) => stringAt(tryParseJson(json), key));
+  if (version === undefined || architecture === undefined) {
+    throw invalidImage('machine.json lacks the version or the architecture');
+  }
   return { path, version, architecture };
 }
 

@@ -1,13 +1,7 @@
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 
-import { SwarmError, tryParseJson } from '@skep/kernel';
-
-interface Message {
-  readonly id?: number;
-  readonly return?: unknown;
-  readonly error?: { readonly desc?: string };
-}
+import { SwarmError, tryParseJson, isRecord, stringAt } from '@skep/kernel';
 
 /** Client for the QEMU Machine Protocol (QMP), which has one JSON line per command and response. */
 export class Monitor {
@@ -50,16 +44,18 @@ export class Monitor {
   }
 
   #onLine(line: string): void {
-    const message = (tryParseJson(line) ?? {}) as Message;
-    const request = message.id === undefined ? undefined : this.#pending.get(message.id);
-    if (request === undefined) {
+    const message = tryParseJson(line);
+    if (!isRecord(message) || typeof message['id'] !== 'number') {
       return; // The greeting or an event.
     }
-    this.#pending.delete(message.id ?? 0);
-    if (message.error === undefined) {
-      request.resolve(message.return);
+    const request = this.#pending.get(message['id']);
+    this.#pending.delete(message['id']);
+    if (message['error'] === undefined) {
+      request?.resolve(message['return']);
     } else {
-      request.reject(new SwarmError('internal', `qemu: ${message.error.desc ?? 'command failed'}`));
+      request?.reject(
+        new SwarmError('internal', `qemu: ${stringAt(message, 'error', 'desc') ?? 'command failed'}`),
+      );
     }
   }
 }

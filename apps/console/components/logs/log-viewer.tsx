@@ -8,7 +8,6 @@ import type { LogsSelect } from '@skep/contract';
 import { isEnded } from '@skep/reasons';
 
 import { useLive } from '../../live/live.tsx';
-import type { TaskRow } from '../../live/rows.ts';
 import type { LogRange } from '../../logs/messages.ts';
 import { longerTail } from '../../logs/range.ts';
 import {
@@ -111,7 +110,7 @@ function Viewer(props: LogViewerProps) {
   const { store } = useLive();
   const ended = isCurrentOnly
     ? logs.tasks.flatMap(([index, id]) => {
-        const task = store.get('tasks', id) as unknown as TaskRow | undefined;
+        const task = store.get('tasks', id);
         return task === undefined || isEnded(task) ? [index] : [];
       })
     : [];

@@ -165,8 +165,7 @@ function TaskCount({ view, nodes }: { readonly view: MapView; readonly nodes: nu
   const { store } = useLive();
   const tasks = useThrottledTasks().filter((task) => occupiesNode(task));
   const isShown = useMemo(() => memoizedFilter(view), [view]);
-  const nodeOf = ({ nodeId }: TaskRow) =>
-    (nodeId === undefined ? undefined : store.get('nodes', nodeId)) as unknown as NodeRow | undefined;
+  const nodeOf = ({ nodeId }: TaskRow) => (nodeId === undefined ? undefined : store.get('nodes', nodeId));
   if (view.terms.length === 0) {
     return <span className="text-muted figures">{t('counts', { ...countTasks(tasks, nodeOf), nodes })}</span>;
   }

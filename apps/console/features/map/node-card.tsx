@@ -11,7 +11,7 @@ import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
 import { NodeBadge } from '../../components/cluster/node-badge.tsx';
 import { clusterAllocation, type Allocation } from '../../live/allocation.ts';
 import { useIsLargeCluster, useLive, useTasksOf } from '../../live/live.tsx';
-import { nodeName, type NodeRow, type ServiceRow } from '../../live/rows.ts';
+import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
 import { gridHeight, useNearViewport } from '../../ui/browser/near-viewport.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
@@ -41,7 +41,7 @@ export const NodeCard = memo(function NodeCard({ node, usage, view, isNamed }: N
   const all = useMemo(() => (isNear ? tilesOf(tasks, node, view) : []), [isNear, tasks, node, view]);
   const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
   const fill = clusterAllocation([ready], tasks, (task) => {
-    const service = store.get('services', task.serviceId) as unknown as ServiceRow | undefined;
+    const service = store.get('services', task.serviceId);
     return service?.spec.task;
   });
   const name = nodeName(node);

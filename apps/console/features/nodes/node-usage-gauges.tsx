@@ -6,7 +6,7 @@ import { useNodeUsage } from '../../api/use-usage.ts';
 import { CapacityGauge } from '../../components/cluster/usage-gauges.tsx';
 import { clusterAllocation } from '../../live/allocation.ts';
 import { useLive, useTasksOf } from '../../live/live.tsx';
-import type { NodeRow, ServiceRow } from '../../live/rows.ts';
+import type { NodeRow } from '../../live/rows.ts';
 import { ThroughputGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 
@@ -18,7 +18,7 @@ export function NodeUsageGauges({ node }: { readonly node: NodeRow }) {
   const sample = usage.of(node.id)?.usage;
   const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
   const fill = clusterAllocation([ready], tasks, (task) => {
-    const service = store.get('services', task.serviceId) as unknown as ServiceRow | undefined;
+    const service = store.get('services', task.serviceId);
     return service?.spec.task;
   });
   return (

@@ -56,28 +56,31 @@ export type ExecClientFrame = z.infer<typeof ExecClientFrame>;
 export const EXEC_UNACKED_BYTES_MAX = 512 * 1024;
 
 /** A resumable exec session. Offsets count bytes from its start. */
-export interface ExecKept {
-  readonly id: string;
+export const ExecKept = z.object({
+  id: z.string(),
   /** The offset of the output that follows. */
-  readonly from: number;
+  from: z.number(),
   /** Output before this offset is a replay. */
-  readonly to: number;
+  to: z.number(),
   /** The number of input bytes received. */
-  readonly typed: number;
-}
+  typed: z.number(),
+});
+export type ExecKept = z.infer<typeof ExecKept>;
 
-export type ExecServerFrame =
+export const ExecServerFrame = z.discriminatedUnion('t', [
   /** `session` is absent without `keep`, and on older nodes. */
-  | {
-      readonly t: 'started';
-      /** Either `taskId` or `container` is set, according to the path. */
-      readonly taskId?: string;
-      readonly container?: string;
-      readonly node: string;
-      readonly session?: ExecKept;
-    }
+  z.object({
+    t: z.literal('started'),
+    /** Either `taskId` or `container` is set, according to the path. */
+    taskId: z.string().exactOptional(),
+    container: z.string().exactOptional(),
+    node: z.string(),
+    session: ExecKept.exactOptional(),
+  }),
   /** Only on the run WebSocket: the manager has passed on this many further bytes of input. */
-  | { readonly t: 'ack'; readonly bytes: number }
-  | { readonly t: 'exit'; readonly code: number }
+  z.object({ t: z.literal('ack'), bytes: z.number() }),
+  z.object({ t: z.literal('exit'), code: z.number() }),
   /** Resumable sessions add the codes `taken` (attached in another window) and `no_shell` (the image has no shell). */
-  | { readonly t: 'err'; readonly code: string; readonly message: string };
+  z.object({ t: z.literal('err'), code: z.string(), message: z.string() }),
+]);
+export type ExecServerFrame = z.infer<typeof ExecServerFrame>;

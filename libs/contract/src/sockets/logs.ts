@@ -68,27 +68,48 @@ export type LogsTask = readonly [
 ];
 
 /** Why logs of ended tasks are missing, for clients that translate the message. */
-export type LogsNotice =
-  | { readonly code: 'nodeUnreachable'; readonly node: string }
-  | { readonly code: 'truncated'; readonly shown: number; readonly total: number };
+export const LogsNotice = z.discriminatedUnion('code', [
+  z.object({ code: z.literal('nodeUnreachable'), node: z.string() }),
+  z.object({ code: z.literal('truncated'), shown: z.number(), total: z.number() }),
+]);
+export type LogsNotice = z.infer<typeof LogsNotice>;
 
-export type LogsServerFrame =
-  | { readonly t: 'tasks'; readonly add: readonly LogsTask[] }
-  | { readonly t: 'l'; readonly b: readonly LogsLine[] }
-  | {
-      readonly t: 'src';
-      /** Negative for a notice that is not about one task. */
-      readonly taskIndex: number;
-      readonly state: 'ended' | 'unreachable' | 'rate-limited';
-      readonly dropped?: number;
-      readonly message?: string;
-      readonly notice?: LogsNotice;
-    }
+const LineTuple: z.ZodType<LogsLine> = z.tuple([
+  z.string(),
+  z.number(),
+  z.literal([1, 2]),
+  z.literal(['E', 'W', 'I', 'D', null]),
+  z.string(),
+  z.number(),
+]);
+const TaskTuple: z.ZodType<LogsTask> = z.tuple([
+  z.number(),
+  z.string(),
+  z.string(),
+  z.number(),
+  z.string(),
+  z.number(),
+]);
+
+export const LogsServerFrame = z.discriminatedUnion('t', [
+  z.object({ t: z.literal('tasks'), add: z.array(TaskTuple).readonly() }),
+  z.object({ t: z.literal('l'), b: z.array(LineTuple).readonly() }),
+  z.object({
+    t: z.literal('src'),
+    /** Negative for a notice that is not about one task. */
+    taskIndex: z.number(),
+    state: z.enum(['ended', 'unreachable', 'rate-limited']),
+    dropped: z.number().exactOptional(),
+    message: z.string().exactOptional(),
+    notice: LogsNotice.exactOptional(),
+  }),
   /** The time of the last line sent, which a reconnecting client uses for `sinceMs`. */
-  | { readonly t: 'pos'; readonly tsNs: string }
+  z.object({ t: z.literal('pos'), tsNs: z.string() }),
   /** Sent once every source has ended. `isFinal`: only retained logs were selected, so a reconnect adds nothing. */
-  | { readonly t: 'end'; readonly isFinal?: boolean }
-  | { readonly t: 'error'; readonly code: string; readonly message: string };
+  z.object({ t: z.literal('end'), isFinal: z.boolean().exactOptional() }),
+  z.object({ t: z.literal('error'), code: z.string(), message: z.string() }),
+]);
+export type LogsServerFrame = z.infer<typeof LogsServerFrame>;
 
 /** The response of `GET /logs`. */
 export const LogsPage = z.object({

@@ -15,8 +15,10 @@ export const PortForwardStartFrame = z.strictObject({
 });
 export type PortForwardStartFrame = z.infer<typeof PortForwardStartFrame>;
 
-export type PortForwardServerFrame =
-  | { readonly t: 'started'; readonly taskId: string; readonly node: string }
-  | { readonly t: 'eof' }
+export const PortForwardServerFrame = z.discriminatedUnion('t', [
+  z.object({ t: z.literal('started'), taskId: z.string(), node: z.string() }),
+  z.object({ t: z.literal('eof') }),
   /** In addition to the usual codes, `connection_refused` means that nothing listens on the port. */
-  | { readonly t: 'err'; readonly code: string; readonly message: string };
+  z.object({ t: z.literal('err'), code: z.string(), message: z.string() }),
+]);
+export type PortForwardServerFrame = z.infer<typeof PortForwardServerFrame>;

@@ -3,7 +3,7 @@ import { SwarmError, formatHostPort } from '@skep/kernel';
 import { printAddressNotes } from './address-notes.ts';
 
 import type { Connection } from '../../connection/connection.ts';
-import { hostInfo, hostInfoWithCluster, type HostInfo } from '../../connection/host-info.ts';
+import { hostInfo, hostInfoWithCluster, toHostStatus, type HostInfo } from '../../connection/host-info.ts';
 import { note, noteWarnings, print, printObject } from '../../terminal/output.ts';
 import { collect, type Command } from '../command.ts';
 import { confirmHostData } from '../volume/node-data.ts';
@@ -70,7 +70,7 @@ function registerInit(program: Command): void {
           await forceNewCluster(connection, request, root);
           return;
         }
-        const created = (await connection.local('POST', '/local/v1/init', request)) as { nodeId?: string };
+        const created = toHostStatus(await connection.local('POST', '/local/v1/init', request));
         if (root !== undefined) {
           await useExternalCa(connection, root);
         }
@@ -113,9 +113,7 @@ function registerJoin(program: Command): void {
     .handle<InitOptions & { token: string }>(async ({ connection, options, args }) => {
       const [address = ''] = args;
       const request = { ...options, remoteAddrs: [address] };
-      const { ports, warnings } = (await connection.local('POST', '/local/v1/join', request)) as HostInfo & {
-        warnings?: string[];
-      };
+      const { ports, warnings } = toHostStatus(await connection.local('POST', '/local/v1/join', request));
       noteWarnings(warnings);
       print('This node joined the cluster.');
       printChangedPorts(ports);

@@ -2,11 +2,12 @@ import type { Socket } from 'node:net';
 
 import type { WebSocket } from 'ws';
 
-import { portForwardPath, type PortForwardServerFrame } from '@skep/contract';
+import { portForwardPath, PortForwardServerFrame } from '@skep/contract';
 import { trackRelayedBytes } from '@skep/io/buffer-gc';
 import { ERROR_CODES, SwarmError } from '@skep/kernel';
 
 import { unreachable, type Connection } from '../../connection/connection.ts';
+import { readFrame } from '../../connection/server-frames.ts';
 import { socketRejection } from '../../connection/socket-rejection.ts';
 import { onSilence } from '../task/process-relay.ts';
 
@@ -54,17 +55,17 @@ export function relayTunnel(
         }
         return;
       }
-      const frame = JSON.parse(data.toString()) as PortForwardServerFrame;
-      if (frame.t === 'started') {
+      const frame = readFrame(PortForwardServerFrame, data, reject);
+      if (frame?.t === 'started') {
         onConnected();
         local.on('drain', () => socket.resume());
         sendInput(local, socket);
-      } else if (frame.t === 'eof') {
+      } else if (frame?.t === 'eof') {
         hasEof = true;
         // An ended socket emits no `drain`.
         local.end();
         socket.resume();
-      } else {
+      } else if (frame?.t === 'err') {
         const code = ERROR_CODES.find((known) => known === frame.code) ?? 'failed_precondition';
         reject(new SwarmError(code, frame.message, { details: { code: frame.code } }));
       }

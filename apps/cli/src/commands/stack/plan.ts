@@ -10,12 +10,15 @@ export interface LocalWarning extends Pick<FieldProblem, 'path' | 'message'> {
   readonly deferred?: string;
 }
 
+/** Compares the text, because all Compose warnings share one code. A manager's other wording is printed, never dropped. */
+function hasDuplicate(warnings: readonly LocalWarning[], { path, message }: LocalWarning): boolean {
+  return warnings.some((warning) => warning.path === path && warning.message === message);
+}
+
 /** Omits the warnings about mounts that the plan does not confirm: only the managers know where a stack's data is. */
 export function printDeferred(warnings: readonly LocalWarning[], plan?: Plan): void {
   const applies = ({ path, message }: LocalWarning): boolean =>
-    plan === undefined ||
-    !/\.volumes\[\d+\]$/.test(path) ||
-    plan.warnings.some((warning) => warning.path === path && warning.message === message);
+    plan === undefined || !/\.volumes\[\d+\]$/.test(path) || hasDuplicate(plan.warnings, { path, message });
   for (const line of warnings.filter(applies).flatMap(({ deferred }) => deferred ?? [])) {
     note(line);
   }
@@ -33,7 +36,7 @@ export function renderPlan(
   texts: readonly NamedText[] = [],
 ): string {
   const isReported = ({ path, message }: LocalWarning): boolean =>
-    localWarnings.some((warning) => warning.path === path && warning.message === message) ||
+    hasDuplicate(localWarnings, { path, message }) ||
     // The manager lists only the images that are not built yet, so its message can differ.
     (isLegacyBuildWarning({ path, message }) && localWarnings.some(isLegacyBuildWarning));
   const located = ({ line, message }: FieldProblem): string => {

@@ -1,15 +1,10 @@
-import {
-  LOGS_PATH,
-  LogReader,
-  type LogTask,
-  type LogsClientFrame,
-  type LogsServerFrame,
-} from '@skep/contract';
+import { LOGS_PATH, LogReader, LogsServerFrame, type LogTask, type LogsClientFrame } from '@skep/contract';
 import { SwarmError, defined, isSwarmError, parseDurationMs } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound } from '../../connection/errors.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
+import { readFrame } from '../../connection/server-frames.ts';
 import { parseCount } from '../../flags/parse.ts';
 import { note, type ListOptions } from '../../terminal/output.ts';
 import { sanitizeLine } from '../../terminal/sanitize.ts';
@@ -162,7 +157,11 @@ function streamLogs(connection: Connection, start: StartFrame, options: LogsOpti
   return new Promise<void>((resolve, reject) => {
     socket.on('open', () => socket.send(JSON.stringify(start)));
     socket.on('message', (data: Buffer) => {
-      const frame = JSON.parse(data.toString()) as LogsServerFrame;
+      const frame = readFrame(LogsServerFrame, data, reject);
+      if (frame === undefined) {
+        socket.close();
+        return;
+      }
       try {
         printFrame(frame, reader, options);
       } catch (error) {

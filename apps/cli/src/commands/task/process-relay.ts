@@ -1,10 +1,11 @@
 import type { WebSocket } from 'ws';
 
-import type { ExecClientFrame, ExecServerFrame, RunStartFrame } from '@skep/contract';
+import { ExecServerFrame, type ExecClientFrame, type RunStartFrame } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
 import { unreachable } from '../../connection/connection.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
+import { readFrame } from '../../connection/server-frames.ts';
 import { socketRejection } from '../../connection/socket-rejection.ts';
 import type { Target } from '../../connection/target.ts';
 import { collect, type Command } from '../command.ts';
@@ -81,14 +82,14 @@ export function relayProcess(socket: WebSocket, relay: Relay): Promise<number> {
         acknowledge(data.length);
         return;
       }
-      const frame = JSON.parse(data.toString()) as ExecServerFrame;
-      if (frame.t === 'started') {
+      const frame = readFrame(ExecServerFrame, data, reject);
+      if (frame?.t === 'started') {
         relay.onStarted?.(frame);
-      } else if (frame.t === 'ack') {
+      } else if (frame?.t === 'ack') {
         onInputAck?.(frame.bytes);
-      } else if (frame.t === 'exit') {
+      } else if (frame?.t === 'exit') {
         resolve(frame.code);
-      } else {
+      } else if (frame?.t === 'err') {
         reject(new SwarmError('failed_precondition', frame.message, { details: { code: frame.code } }));
       }
     });

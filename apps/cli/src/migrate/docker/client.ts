@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 
 import { FrameDecoder, parseExactJson, writeExactJson } from '@skep/docker-api';
 import { sendRequest } from '@skep/io/http';
-import { SwarmError, errorMessage, isSwarmError, tryParseJson, type ErrorCode } from '@skep/kernel';
+import { SwarmError, errorMessage, isSwarmError, tryParseJson, stringAt, type ErrorCode } from '@skep/kernel';
 
 import type { Dialer } from './endpoint.ts';
 
@@ -77,7 +77,7 @@ export class DockerClient {
       return response;
     }
     const content = await text(response);
-    const { message = content.trim() } = (tryParseJson(content) ?? {}) as { message?: string };
+    const message = stringAt(tryParseJson(content), 'message') ?? content.trim();
     throw new SwarmError(
       CODE_BY_STATUS[statusCode] ?? 'failed_precondition',
       `Docker at ${this.name}: ${message}`,

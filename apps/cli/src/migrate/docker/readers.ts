@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 
 import type { DockerPayload, DockerService } from '@skep/docker-api';
 import { pollUntil } from '@skep/io/timers';
-import { SwarmError, errorMessage, tryParseJson, unwrap } from '@skep/kernel';
+import { SwarmError, errorMessage, tryParseJson, unwrap, stringAt } from '@skep/kernel';
 import { formatReference, parseReference } from '@skep/oci/reference';
 
 import { filters, ignoreNotFound, type DockerClient } from './client.ts';
@@ -122,7 +122,7 @@ export class DockerHelpers {
       const image = formatReference(unwrap(parseReference(this.#image)));
       const input = await engine.stream('POST', `/images/create?fromImage=${encodeURIComponent(image)}`);
       for await (const line of createInterface({ input })) {
-        const { error } = (tryParseJson(line) ?? {}) as { error?: string };
+        const error = stringAt(tryParseJson(line), 'error');
         if (error !== undefined) {
           throw new SwarmError('failed_precondition', error);
         }

@@ -29,7 +29,7 @@ export function ScaleProvider({ children }: { readonly children: ReactNode }) {
   const steps = useMemo(
     () =>
       new ScaleSteps({
-        stateOf: (id) => scaleStateOf(store.get('services', id) as unknown as ServiceRow | undefined),
+        stateOf: (id) => scaleStateOf(store.get('services', id)),
         send: async (change) => {
           const { rev } = await sendScale(change);
           await waitForRevision(rev);

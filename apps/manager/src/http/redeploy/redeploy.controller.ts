@@ -1,7 +1,7 @@
 import { Controller, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import type { Request } from 'express';
 
-import { API_PREFIX, RedeployQuery, type RedeployResult } from '@skep/contract';
+import { API_PREFIX, RedeployQuery, RedeployResult, parseMessage } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { assert } from '@skep/kernel';
 import { invalidField } from '@skep/orchestrator/control/env';
@@ -53,6 +53,6 @@ export class RedeployController {
     if (response.status > 299) {
       throw new RelayedError(response);
     }
-    return JSON.parse(Buffer.from(response.body).toString()) as RedeployResult;
+    return parseMessage(RedeployResult, response.body, 'response from the leader');
   }
 }

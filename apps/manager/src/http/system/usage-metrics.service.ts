@@ -1,6 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { Logger } from 'pino';
 
+import { parseMessage } from '@skep/contract';
 import { type ControlPlane } from '@skep/controlplane';
 import { withTimeout } from '@skep/io/timers';
 import { errorMessage } from '@skep/kernel';
@@ -8,7 +9,7 @@ import { errorMessage } from '@skep/kernel';
 import { CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 import { FindingsService } from '../../health/findings.service.ts';
 import { findingMetrics } from './finding-metrics.ts';
-import { usageMetrics, type UsageMetrics } from './usage-metrics.ts';
+import { usageMetrics, UsageMetrics } from './usage-metrics.ts';
 
 /** The route on which followers fetch the usage metrics, which only the leader has. */
 export const USAGE_METRICS_PATH = '/internal/v1/usage-metrics';
@@ -40,7 +41,7 @@ export class UsageMetricsService {
       const request = this.controlPlane.forward({ method: 'GET', path: USAGE_METRICS_PATH, headers: {} });
       const response = await withTimeout(request, RESPONSE_TIMEOUT_MS, 'the request to the leader timed out');
       return response.status === 200
-        ? (JSON.parse(Buffer.from(response.body).toString('utf8')) as UsageMetrics[])
+        ? parseMessage(UsageMetrics.array(), response.body, 'response from the leader')
         : [];
     } catch (error: unknown) {
       this.logger.debug({ err: errorMessage(error) }, 'failed to get resource usage from the leader');

@@ -1,7 +1,7 @@
 import type { UsageView } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
-import type { LatencyHistogram } from '@skep/wire';
+import { z } from 'zod';
 
 import { nodeName, taskName } from '../../core/lookup.ts';
 import { measureRoutes } from '../domains/route-usage.ts';
@@ -46,11 +46,12 @@ const ROUTE_METRICS = {
 } as const;
 
 /** The metrics of one node, task or route. Unknown values are absent. */
-export interface UsageMetrics {
-  readonly labels: Readonly<Record<string, string>>;
-  readonly values: Readonly<Record<string, number>>;
-  readonly latency?: LatencyHistogram | undefined;
-}
+export const UsageMetrics = z.object({
+  labels: z.record(z.string(), z.string()),
+  values: z.record(z.string(), z.number()),
+  latency: z.array(z.number()).readonly().optional(),
+});
+export type UsageMetrics = z.infer<typeof UsageMetrics>;
 
 /** Returns the resource usage of nodes and tasks, and the traffic of routes, as Prometheus metrics. */
 export function usageMetrics(tx: ReadTx, usage: UsageView): UsageMetrics[] {

@@ -1,6 +1,6 @@
 import type { ControlPlane } from '@skep/controlplane';
-import type { UsageChanges, UsageLeaderClient } from '@skep/controlplane/usage-history';
-import { decodeCbor, encodeCbor } from '@skep/kernel';
+import { decodeUsageChanges, type UsageLeaderClient } from '@skep/controlplane/usage-history';
+import { encodeCbor } from '@skep/kernel';
 
 import { CBOR_TYPE } from '../../request/body.ts';
 
@@ -18,7 +18,7 @@ export function usageLeaderClient(controlPlane: Pick<ControlPlane, 'status' | 'f
       const query = new URLSearchParams({ since: String(sinceMs), after });
       const path = `${USAGE_CHANGES_PATH}?${query.toString()}`;
       const { status, body } = await controlPlane.forward({ method: 'GET', path, headers: {} });
-      return status === 200 ? (decodeCbor(body) as UsageChanges) : undefined;
+      return status === 200 ? decodeUsageChanges(body) : undefined;
     },
     backfill: async (changes) => {
       const { status } = await controlPlane.forward({

@@ -1,11 +1,11 @@
 import { Controller, Get, Inject, Post, Query, Req, Res } from '@nestjs/common';
-import { UsageReplica, type UsageChanges } from '@skep/controlplane/usage-history';
+import { UsageReplica, decodeUsageChanges } from '@skep/controlplane/usage-history';
 import type { ReadTx } from '@skep/store';
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { SwarmError, decodeCbor, encodeCbor, type Clock } from '@skep/kernel';
+import { SwarmError, encodeCbor, type Clock } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
 import { nodeName, taskName } from '../../core/lookup.ts';
@@ -112,7 +112,7 @@ export class UsageController {
     if (!(body instanceof Uint8Array)) {
       throw new SwarmError('invalid_argument', `the body must be ${CBOR_TYPE}`);
     }
-    await this.replica.backfill(decodeCbor(body) as UsageChanges);
+    await this.replica.backfill(decodeUsageChanges(body));
     response.status(204).end();
   }
 

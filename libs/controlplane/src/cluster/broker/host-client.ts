@@ -51,7 +51,7 @@ export class HostClient {
         `no response within ${String(Math.round(timeoutMs / 1000))} seconds`,
       );
     }
-    return parseResponse(request, await response);
+    return parseHostResponse(request, await response);
   }
 
   /** Reads from a node with backpressure. Destroying the stream cancels the operation on the node. */
@@ -119,7 +119,7 @@ async function readResponse(stream: AsyncIterable<Buffer>): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-function parseResponse<Q extends HostRequest>(request: Q, text: string): HostResponse<Q['ask']> {
+export function parseHostResponse<Q extends HostRequest>(request: Q, text: string): HostResponse<Q['ask']> {
   const parsed = HOST_RESPONSES[request.ask].safeParse(tryParseJson(text));
   if (!parsed.success) {
     throw new SwarmError('data_loss', `invalid response from the node: ${parsed.error.message}`);

@@ -1,11 +1,13 @@
 import type { Readable } from 'node:stream';
-import { json } from 'node:stream/consumers';
+import { text } from 'node:stream/consumers';
 
+import { parseMessage } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { supports, type Node } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostStreamOpen, StreamOpen } from '@skep/wire';
+import { z } from 'zod';
 
 import type { ReadsState } from '../../consensus/state/state-access.ts';
 import { controlsOf, readPipe, writePipe, type BytePipe } from '../../transport/byte-pipe.ts';
@@ -65,7 +67,10 @@ export function nodeVolumes(ports: Ports): NodeVolumes {
   };
   return {
     open,
-    list: async (nodeId) => (await json(readPipe(open(nodeId, { kind: 'listVolumes' })))) as string[],
+    list: async (nodeId) => {
+      const names = await text(readPipe(open(nodeId, { kind: 'listVolumes' })));
+      return parseMessage(z.array(z.string()), names, `volume list from node ${nodeId}`);
+    },
     save: (nodeId, name) => readPipe(open(nodeId, { kind: 'saveVolume', name })),
     load: (nodeId, name, tar) => writePipe(open(nodeId, { kind: 'loadVolume', name }), tar),
   };

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, stringAt, tryParseJson } from '@skep/kernel';
 import { EMPTY_MEMBERSHIP } from '@skep/raft';
 import type { Store } from '@skep/store';
 
@@ -51,8 +51,8 @@ export async function saveDiagnostics(divergence: Divergence, store: Store): Pro
 export function assertNotDiverged(raftDir: string): void {
   const path = join(raftDir, FOLDER, REPORT);
   if (existsSync(path)) {
-    const { message } = JSON.parse(readFileSync(path, 'utf8')) as { readonly message: string };
-    throw divergedError(message);
+    const message = stringAt(tryParseJson(readFileSync(path, 'utf8')), 'message');
+    throw divergedError(message ?? `the state of this manager has diverged; see ${path}`);
   }
 }
 

@@ -6,17 +6,10 @@ import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout'
 import { createService, rollbackService, updateService, withImage } from '@skep/orchestrator/control/service';
 
 import { serviceSummary } from '../../consensus/state/service-summary.ts';
-import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
+import { setUp } from './testing/cluster-helpers.ts';
+import { aSpec, MiniCluster } from './testing/mini-cluster.ts';
 
 const SECOND = 1e9;
-
-function setUp(nodeCount = 3): MiniCluster {
-  const cluster = new MiniCluster();
-  for (let i = 1; i <= nodeCount; i += 1) {
-    cluster.addNode(`n${String(i)}`);
-  }
-  return cluster;
-}
 
 function deploy(cluster: MiniCluster, spec: ServiceSpec): string {
   return cluster.run((tx) => createService(tx, spec, cluster)).id;

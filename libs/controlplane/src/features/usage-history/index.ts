@@ -8,3 +8,4 @@ export { usageDuties } from './usage-duties.ts';
 export { UsagePersister } from './usage-persister.ts';
 export { UsageReplica } from './usage-replica.ts';
 export type { UsageLeaderClient } from './usage-replicator.ts';
+export { decodeUsageChanges } from './usage-file.ts';

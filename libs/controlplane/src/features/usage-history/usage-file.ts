@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import { checkMessage } from '@skep/contract';
 import { SwarmError, decodeCbor, encodeCbor } from '@skep/kernel';
 
 import { crc32c } from '../../consensus/wal/crc32c.ts';
@@ -22,6 +23,17 @@ const Page = z.object({
   widths: z.record(z.string(), z.int()),
   series: z.array(z.object({ key: z.string(), fine: Steps, coarse: Steps })),
 });
+
+const ExchangedPage = Page.extend({
+  beginMs: z.number().exactOptional(),
+  restoredUntilMs: z.number().exactOptional(),
+  next: z.string().exactOptional(),
+});
+
+/** Decodes a page from another manager. @throws SwarmError `data_loss`. */
+export function decodeUsageChanges(bytes: Uint8Array): UsageChanges {
+  return checkMessage(ExchangedPage, decodeCbor(bytes), 'usage history from another manager');
+}
 
 export function encodePage(page: UsageChanges): Buffer {
   const payload = encodeCbor(page);

@@ -84,7 +84,7 @@ export interface DirectoryListing {
   /** Sorted by name. */
   readonly entries: readonly (FileMetadata & { readonly name: string })[];
   /** Whether the listing was truncated at `entriesMax`. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
 }
 
 /** Reads a regular file below `root`, of any size; the bytes are the job's output. */

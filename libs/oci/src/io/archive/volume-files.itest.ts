@@ -52,14 +52,14 @@ const write = (path: string, source: Readable | string) =>
   );
 
 test('lists a directory with file metadata', async () => {
-  const { entries, isCut } = await list('/');
+  const { entries, isTruncated } = await list('/');
   expect(entries.map(({ name }) => name)).toEqual(['absolute', 'conf', 'folder', 'inside', 'round', 'up']);
-  expect(isCut).toBe(false);
+  expect(isTruncated).toBe(false);
   expect(entries[3]).toMatchObject({ linkTarget: 'conf/app.ini' });
   expect((await list('conf')).entries).toMatchObject([
     { name: 'app.ini', uid: 70, gid: 71, sizeBytes: 3, linkTarget: '' },
   ]);
-  expect(await list('/', 2)).toMatchObject({ isCut: true, entries: { length: 2 } });
+  expect(await list('/', 2)).toMatchObject({ isTruncated: true, entries: { length: 2 } });
 });
 
 test.each(['/../secret', 'conf/../../secret', 'up', 'absolute', 'folder/secret', 'round', 'conf/app.ini/x'])(

@@ -43,11 +43,11 @@ export function listDirectory(path: string, entriesMax: number): DirectoryListin
   assertDirectory(mustStat(directoryPath, path), directoryPath);
   const names: string[] = [];
   const directory = opendirSync(directoryPath);
-  let isCut = false;
+  let isTruncated = false;
   try {
     for (let entry = directory.readSync(); entry !== null; entry = directory.readSync()) {
       if (names.length === entriesMax) {
-        isCut = true;
+        isTruncated = true;
         break;
       }
       names.push(entry.name);
@@ -60,7 +60,7 @@ export function listDirectory(path: string, entriesMax: number): DirectoryListin
     const stats = lstatSync(target, { throwIfNoEntry: false });
     return stats === undefined ? [] : [{ name, ...describeFile(target, stats) }];
   });
-  return { entries, isCut };
+  return { entries, isTruncated };
 }
 
 export function describeFile(path: string, stats: Stats): FileMetadata {

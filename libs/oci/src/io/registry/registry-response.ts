@@ -1,5 +1,5 @@
 import type { PoolResponse } from '@skep/io/http-pool';
-import { SwarmError, formatDurationMs } from '@skep/kernel';
+import { SwarmError, formatDurationMs, isRecord, stringAt, tryParseJson } from '@skep/kernel';
 import { parseRetryAfter } from './retry-after.ts';
 
 const ERROR_BODY_BYTES_MAX = 16 * 1024;
@@ -77,13 +77,9 @@ export function rateLimitError(message: string, retryAfterMs: number | undefined
 
 /** Returns the first error in an error body of the distribution spec. */
 function errorReason(text: string): string | undefined {
-  try {
-    const document = JSON.parse(text) as { errors?: { code?: unknown; message?: unknown }[] };
-    const first = document.errors?.[0];
-    const parts = [first?.code, first?.message].filter((part): part is string => typeof part === 'string');
-    return parts.length === 0 ? undefined : parts.join(': ').slice(0, 500);
-  } catch (error: unknown) {
-    // Proxies and some registries do not use the spec's format.
-    return error instanceof SyntaxError ? undefined : String(error);
-  }
+  // Proxies and some registries do not use the spec's format.
+  const body = tryParseJson(text);
+  const first: unknown = isRecord(body) && Array.isArray(body['errors']) ? body['errors'][0] : undefined;
+  const parts = ['code', 'message'].flatMap((key) => stringAt(first, key) ?? []);
+  return parts.length === 0 ? undefined : parts.join(': ').slice(0, 500);
 }

@@ -1,6 +1,9 @@
-import { SwarmError } from '@skep/kernel';
-import { HOST_RESPONSES, type HostResponse, type HostRequest, type HostStreamOpen } from '@skep/wire';
+import { text } from 'node:stream/consumers';
 
+import { SwarmError } from '@skep/kernel';
+import type { HostResponse, HostRequest, HostStreamOpen } from '@skep/wire';
+
+import { parseHostResponse } from '../../../cluster/broker/host-client.ts';
 import type { NodeVolumes } from '../../../cluster/broker/node-volumes.ts';
 import { readPipe, writePipe, type BytePipe } from '../../../transport/byte-pipe.ts';
 
@@ -25,8 +28,7 @@ export class NodeClient {
       );
     }, REQUEST_TIMEOUT_MS);
     try {
-      const response: unknown = JSON.parse(Buffer.concat((await output.toArray()) as Buffer[]).toString());
-      return HOST_RESPONSES[request.ask].parse(response) as HostResponse<Q['ask']>;
+      return parseHostResponse(request, await text(output));
     } finally {
       clearTimeout(timer);
     }
