@@ -190,6 +190,22 @@ tests:
               summary: The certificate of node host-1 expires in 1d 0h 40m 0s
               description: The node was offline for weeks, or cannot reach the managers. It renews the certificate automatically when it reconnects.
 
+  - name: a finding that no other rule covers
+    interval: 1m
+    input_series:
+      - series: 'skep_finding{check="stacks", code="stack.syncFailed", severity="error", kind="stack", name="shop"}'
+        values: '1x10'
+      - series: 'skep_finding{check="services", code="service.down", severity="error", kind="service", name="web"}'
+        values: '1x10'
+    alert_rule_test:
+      - alertname: SkepFinding
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, code: stack.syncFailed, kind: stack, name: shop }
+            exp_annotations:
+              summary: shop has the finding stack.syncFailed
+              description: Run "swarm why shop" to see the cause and the remedy.
+
   - name: no manager is reachable
     interval: 1m
     input_series:

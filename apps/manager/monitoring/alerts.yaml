@@ -218,6 +218,18 @@ groups:
           summary: Manager {{ $labels.instance }} cannot reach its history database
           description: The cluster keeps working. The managers buffer a limited number of history records and write them when the database is back.
 
+      # The other rules cover the excluded checks.
+      - alert: SkepFinding
+        expr: >-
+          max by (code, kind, name) (skep_finding{severity=~"warning|error",
+          check!~"managers|nodes|data path|usage|certificates|CA|backups|history database",
+          code!~"service[.](down|degraded|looping|unplaced|pullFailed|startFailed|paused|rollbackPaused)"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.name }} has the finding {{ $labels.code }}'
+          description: Run "swarm why {{ $labels.name }}" to see the cause and the remedy.
+
       - alert: SkepInternalErrors
         expr: increase(skep_http_refusals_total{code="internal"}[15m]) > 0
         labels: { severity: warning }

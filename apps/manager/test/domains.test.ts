@@ -121,6 +121,23 @@ test('server errors are a problem of the domain, unless they are older than its 
   };
   expect(await problemsAt(99)).toEqual([]);
   expect(await problemsAt(100)).toMatchObject([{ code: 'domain.failing', params: { port: '80' } }]);
+  const findings = async (listening: number[] | undefined, wasServed?: boolean) => {
+    const status = {
+      state: 'running',
+      atMs: 100,
+      message: '',
+      ...(listening && { ports: { listening } }),
+    } as const;
+    cluster.commit((tx) => tx.patch('task', 't', { status }));
+    cluster.first.usageView = { ...cluster.first.usageView, route: () => ({ wasServed }) as RouteTraffic };
+    const { items } = await server.local().call('listFindings', { query: { kind: 'domain' } });
+    return items.map(({ severity, code }) => `${severity} ${code}`);
+  };
+  expect(await findings([3000]), 'a closed port, without traffic').toEqual(['error domain.refused']);
+  expect(await findings([80])).toEqual([]);
+  expect(await findings([80], false), 'no request since the failures').toEqual(['unknown domain.unverified']);
+  expect(await findings(undefined)).toEqual(['unknown domain.unverified']);
+  expect(await findings(undefined, true)).toEqual([]);
   cluster.commit((tx) => {
     const { id, spec } = tx.byName('service', 'web')!;
     tx.patch('service', id, {

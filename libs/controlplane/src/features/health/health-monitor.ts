@@ -17,7 +17,10 @@ import { SummaryCache } from './summary-cache.ts';
 const INTERVAL_MS = 10_000;
 /** Up to this number of tasks, an evaluation costs about as much as a request, so each reader gets a new one. */
 const UNCACHED_TASKS_MAX = 1000;
-const REPORT_AGE_MS_MAX = 1000;
+/** In a larger cluster, a report is reused for this long after a change, and for one interval without a change. */
+const CHANGE_DELAY_MS = 1000;
+/** The check of usage reads the sample of every task that has a limit. Its findings need minutes of high usage. */
+const USAGE_INTERVAL_MS = 60_000;
 
 export interface HealthPorts extends Pick<ChangesState, 'view'> {
   readonly clock: Clock;
@@ -34,6 +37,7 @@ export class HealthMonitor implements Controller {
   readonly #ports: HealthPorts;
   readonly #summaries = new SummaryCache();
   #report: Cached<HealthReport> | undefined;
+  #inputs = '';
   #usage: Cached<CheckResult> | undefined;
 
   constructor(ports: HealthPorts) {
@@ -46,19 +50,32 @@ export class HealthMonitor implements Controller {
   }
 
   report(): HealthReport {
-    this.#report = this.#refresh(this.#report, REPORT_AGE_MS_MAX, () => this.#evaluate());
+    const observed = this.#ports.observe();
+    const inputs = JSON.stringify({
+      ...observed,
+      usage: undefined,
+      rev: this.#ports.view((tx) => tx.logIndex),
+    });
+    this.#report = this.#refresh(
+      this.#report,
+      inputs === this.#inputs ? INTERVAL_MS : CHANGE_DELAY_MS,
+      () => {
+        this.#inputs = inputs;
+        return this.#evaluate(observed);
+      },
+    );
     return this.#report.value;
   }
 
-  #evaluate(): HealthReport {
-    const { view, clock, observe } = this.#ports;
+  #evaluate(observed: Observations): HealthReport {
+    const { view, clock } = this.#ports;
     const nowMs = clock.nowMs();
     // After a gap, a finding may have ended and returned.
     const previous = this.#isRecent(this.#report, 12 * INTERVAL_MS) ? this.#report?.value : undefined;
     return view((tx) => {
       const nodes = tx.list('node');
       const state = {
-        ...observe(),
+        ...observed,
         tx,
         nowMs,
         nodes,
@@ -70,9 +87,8 @@ export class HealthMonitor implements Controller {
     });
   }
 
-  /** It reads the sample of every task that has a limit. */
   readonly #checkUsage: Check = (state) => {
-    this.#usage = this.#refresh(this.#usage, INTERVAL_MS, () => CHECKS.usage(state));
+    this.#usage = this.#refresh(this.#usage, USAGE_INTERVAL_MS, () => CHECKS.usage(state));
     return this.#usage.value;
   };
 

@@ -1,5 +1,5 @@
-import { parseKey, serviceSubject } from '@skep/health';
-import type { NotificationKind, Service, SubjectKind } from '@skep/model';
+import { parseKey, serviceSubject, type UsageMetric } from '@skep/health';
+import { DEFAULT_ALERT_THRESHOLDS, type NotificationKind, type Service, type SubjectKind } from '@skep/model';
 import { VolumeIndex } from '@skep/orchestrator';
 import { activeDockerListener } from '@skep/orchestrator/control/docker-listener';
 import { nodeName } from '@skep/reasons';
@@ -45,21 +45,36 @@ const boundService: Lookup = (tx, id) => {
   return ofService(copy && new VolumeIndex(tx).boundServices(copy)[0]);
 };
 
+type Topic = readonly [NotificationKind, Lookup, Subject['metric']?];
+
+/** Usage is not back to normal when its alert is turned off, or the limit of its service is removed. */
+function usageTopic(metric: UsageMetric, limit?: 'nanoCpus' | 'memoryBytes'): Topic {
+  const lookup: Lookup = (tx, id, nowMs) => {
+    const thresholds = tx.cluster()?.alertThresholds ?? DEFAULT_ALERT_THRESHOLDS;
+    const hasLimit =
+      limit === undefined || (tx.get('service', id)?.spec.task.resources?.limits?.[limit] ?? 0) > 0;
+    return hasLimit && thresholds[`${metric}Percent`] > 0
+      ? (limit ? service : node)(tx, id, nowMs)
+      : undefined;
+  };
+  return [limit ? 'service' : 'node', lookup, metric];
+}
+
 const CA_NAMES: Readonly<Record<string, string>> = { root: 'CA', rotation: 'CA rotation' };
 
 /** The released keys, `TOPIC:ID`. They are stored with the alerts that were sent. */
-const TOPICS: Readonly<Record<string, readonly [NotificationKind, Lookup, Subject['metric']?]>> = {
+const TOPICS: Readonly<Record<string, Topic>> = {
   service: ['service', activeService],
   rollout: ['rollout', activeService],
   autoscale: ['service', activeService, 'autoscale'],
-  serviceCpu: ['service', service, 'serviceCpu'],
-  serviceMemory: ['service', service, 'serviceMemory'],
+  serviceCpu: usageTopic('serviceCpu', 'nanoCpus'),
+  serviceMemory: usageTopic('serviceMemory', 'memoryBytes'),
   copy: ['service', boundService],
   node: ['node', node],
   manager: ['manager', node],
   disk: ['disk', node],
-  cpu: ['node', node, 'cpu'],
-  memory: ['node', node, 'memory'],
+  cpu: usageTopic('cpu'),
+  memory: usageTopic('memory'),
   failover: ['node', () => named('failover'), 'failover'],
   certificate: ['certificate', (tx, id, nowMs) => named(CA_NAMES[id]) ?? node(tx, id, nowMs)],
   tls: ['certificate', (tx, id) => named(tx.get('certificate', id)?.name)],

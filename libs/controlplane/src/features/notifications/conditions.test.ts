@@ -3,7 +3,7 @@ import { rootCertificates } from 'node:tls';
 
 import { expect, test } from 'vitest';
 
-import { CERTIFICATE_CONFIG_ID, type Node, type Service } from '@skep/model';
+import { CERTIFICATE_CONFIG_ID, DEFAULT_ALERT_THRESHOLDS, type Node, type Service } from '@skep/model';
 import { certificateIdOf } from '@skep/orchestrator';
 
 import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
@@ -294,4 +294,14 @@ test('held nodes raise one alert, and do not count as recovered', () => {
   expect(alerts({ nodes })).toEqual(['error failover cluster.failoverHeld']);
   expect(evaluate({ nodes }).indeterminate).toContain('node:a');
   expect(evaluate({}).subjectOf('failover')).toMatchObject({ kind: 'node', metric: 'failover' });
+});
+
+test('usage is not reported as normal after its alert is turned off or its limit is removed', () => {
+  const cluster = [{ alertThresholds: { ...DEFAULT_ALERT_THRESHOLDS, cpuPercent: 0 } }];
+  const { subjectOf } = evaluate({ cluster, nodes: [node('w1')], services: [service('web', 1)] });
+  expect(['memory:w1', 'cpu:w1', 'serviceMemory:web'].map((key) => subjectOf(key)?.name)).toEqual([
+    'w1',
+    undefined,
+    undefined,
+  ]);
 });
