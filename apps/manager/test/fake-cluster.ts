@@ -45,7 +45,9 @@ import {
   type WatchOptions,
   type WriteTx,
 } from '@skep/store';
+
 import { filterRetainedTasks, type RetainedLogsFilter } from '@skep/wire';
+import { MANAGER_REPORT_PATH } from '../src/health/manager-reports.ts';
 
 const newId = (): string => newObjectId((count) => randomBytes(count));
 
@@ -272,7 +274,9 @@ export class FakeManager implements ControlPlane {
   }
 
   async forward(request: ForwardedRequest): Promise<ForwardedResponse> {
-    this.forwarded.push(request);
+    if (request.path !== MANAGER_REPORT_PATH) {
+      this.forwarded.push(request);
+    }
     const { leader } = this.cluster;
     if (leader?.handler === undefined) {
       throw new SwarmError('unavailable', 'no leader is known');

@@ -14,6 +14,10 @@ const list = (query = {}) => follower.local().call('listFindings', { query });
 const codes = async (query = {}) => (await list(query)).items.map(({ code }) => code);
 
 beforeAll(async () => {
+  for (const { nodeId, raftId } of cluster.managers) {
+    const manager = { raftId, addr: '', reachability: 'reachable', isLeader: raftId === 1 } as const;
+    cluster.commit((tx) => tx.patch('node', nodeId, { manager }));
+  }
   leader = await TestApiServer.start(cluster.first);
   follower = await TestApiServer.start(second);
   const spec = { name: 'web', labels: { [STACK_LABEL]: 'shop' }, task: { container: { image: 'web' } } };
@@ -69,7 +73,7 @@ test('only another manager can send a report', async () => {
 
 test('a follower of an older leader responds with what it knows', async () => {
   vi.spyOn(second, 'forward').mockResolvedValue({ status: 404, headers: {}, body: new Uint8Array() });
-  expect(await codes()).toEqual(expect.arrayContaining(['service.watchFailing', 'cluster.notLeader']));
+  expect(await codes()).toEqual(expect.arrayContaining(['backup.unscheduled', 'cluster.notLeader']));
 });
 
 test('without a leader, the findings are frozen and no check is ok', async () => {

@@ -2,6 +2,7 @@ import { Controller, HttpCode, Inject, Post, Req } from '@nestjs/common';
 import type { Request } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
+import { decodeCbor } from '@skep/kernel';
 import { ManagerReport, type Subject } from '@skep/model';
 import type { Reader } from '@skep/reasons';
 
@@ -45,9 +46,10 @@ export class FindingsController {
   @Post(MANAGER_REPORT_PATH.slice(1))
   @HttpCode(204)
   receiveReport(@Req() request: Request): void {
-    if (!contextOf(request).isForwarded) {
+    const body: unknown = request.body;
+    if (!contextOf(request).isForwarded || !(body instanceof Uint8Array)) {
       throw unknownRoute();
     }
-    this.managers.receive(ManagerReport.parse(request.body));
+    this.managers.receive(ManagerReport.parse(decodeCbor(body)));
   }
 }
