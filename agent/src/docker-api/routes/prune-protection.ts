@@ -1,4 +1,4 @@
-import { allPages, type ServiceView } from '@skep/contract';
+import { type ServiceView } from '@skep/contract';
 import { imagesOf, liveSpecs, retainedSpecs } from '@skep/model';
 import { familiarReference, parseReferenceParts } from '@skep/oci';
 
@@ -54,7 +54,10 @@ async function listServices({ node, swarm }: DockerApiContext): Promise<readonly
   if (!(await node.info()).isManager) {
     return undefined;
   }
-  return allPages((query) => swarm.call('listServices', { query })).catch(() => undefined);
+  return swarm.call('listServices').then(
+    ({ items }) => items,
+    () => undefined,
+  );
 }
 
 function userOf(image: ImageDetails, services: readonly ServiceView[] | undefined): string | undefined {

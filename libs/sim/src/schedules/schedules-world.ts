@@ -124,6 +124,7 @@ class SchedulesExtension implements WorldExtension {
   onApplied(_tx: ReadTx, { events }: AppliedEntry): void {
     for (const event of events) {
       if (event.kind === 'service' && event.new !== undefined) {
+        checkSuccess(event.new);
         this.#onService(event.new, event.old?.schedule?.runCount ?? 0);
       }
       const task = event.kind === 'task' && event.op === 'create' ? event.new : undefined;
@@ -141,9 +142,6 @@ class SchedulesExtension implements WorldExtension {
   }
 
   #onService({ id, schedule }: Service, runCountBefore: number): void {
-    if (schedule?.runs.some(({ state, taskCount }) => state === 'succeeded' && taskCount === 0) === true) {
-      throw new Violation('anytime_successHasTask', `a run of ${id} succeeded without a task`);
-    }
     const added = schedule?.runs.filter(({ number }) => number > runCountBefore) ?? [];
     for (const { number, state, tickMs, lastTickMs } of added.toReversed()) {
       if (state === 'running') {
@@ -178,6 +176,12 @@ class SchedulesExtension implements WorldExtension {
     return stalled === undefined
       ? undefined
       : { property: 'eventually_schedulesContinue', text: `${stalled} starts no run` };
+  }
+}
+
+function checkSuccess({ id, schedule }: Service): void {
+  if (schedule?.runs.some(({ state, taskCount }) => state === 'succeeded' && taskCount === 0) === true) {
+    throw new Violation('anytime_successHasTask', `a run of ${id} succeeded without a task`);
   }
 }
 
