@@ -14,8 +14,8 @@ function wait(container: object, stateAfter: string): Promise<void> {
     spec: services[0]!.spec.task,
     status: { state: 'running' },
   };
-  const call = (name: string, { query }: { query: { state?: string } }) => {
-    const node = { ...skepNode(1), status: { state: query.state ?? stateAfter } };
+  const call = (name: string, { query }: { query?: { state?: string } }) => {
+    const node = { ...skepNode(1), status: { state: query?.state ?? stateAfter } };
     return Promise.resolve({ items: [name === 'listTasks' ? task : node] });
   };
   const migration = { connection: { client: { call } }, options: { isQuiet: true } } as unknown as Migration;
