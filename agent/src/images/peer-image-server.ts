@@ -176,7 +176,7 @@ export class PeerImageServer {
       response.end();
       return;
     }
-    await this.#send(blob.path, { first, last }, to);
+    await this.#send(blob.path, range, to);
     response.end();
   }
 

@@ -90,7 +90,13 @@ function singleManager(): MiniCluster {
   cluster.run((tx) =>
     tx.patch('node', NODE_ID, {
       description: { ...resolveNode(tx, NODE_ID).description!, engine },
-      manager: { raftId: 1, addr: '10.0.0.1:2377', reachability: 'reachable', level: MANAGER_LEVEL },
+      manager: {
+        raftId: 1,
+        addr: '10.0.0.1:2377',
+        reachability: 'reachable',
+        isLeader: true,
+        level: MANAGER_LEVEL,
+      },
     }),
   );
   return cluster;
@@ -200,5 +206,5 @@ function serviceView(tx: ReadTx, service: Service): ServiceView {
 const versionOf = (query: { readonly version?: unknown } = {}): { version?: number } =>
   query.version === undefined ? {} : { version: Number(query.version) };
 
-const matches = (filter: unknown, value: unknown): boolean =>
-  filter === undefined || [filter].flat().includes(value);
+const matches = (filter: string | readonly string[] | undefined, value: string | undefined): boolean =>
+  filter === undefined || [filter].flat().some((each) => each === value);

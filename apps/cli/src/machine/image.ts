@@ -73,8 +73,8 @@ export async function readImage(path: string): Promise<MachineImage> {
     throw invalidImage(error instanceof Error ? error.message : 'cannot read the file');
   });
   const [version, architecture] = ['version', 'architecture'].map((key) => stringAt(tryParseJson(json), key));
-  if (version === undefined || architecture === undefined) {
-    throw invalidImage('machine.json lacks the version or the architecture');
+  if (version === undefined || (architecture !== 'amd64' && architecture !== 'arm64')) {
+    throw invalidImage('machine.json needs a version, and the architecture amd64 or arm64');
   }
   return { path, version, architecture };
 }

@@ -1,5 +1,5 @@
 import { createService, scaleService } from '@skep/orchestrator/control/service';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 
 import { VolumeReports } from '../../cluster/dispatcher/nodes/volume-reports.ts';
 import { MiniCluster } from '../../cluster/loops/testing/mini-cluster.ts';
@@ -17,7 +17,12 @@ function setUp() {
     createService(tx, { name: 'db', mode: { type: 'replicated', replicas: 1 }, task }, cluster),
   );
   cluster.pass(1000);
-  const ports = { ...cluster.ports, reports: new VolumeReports() };
+  const ports = {
+    ...cluster.ports,
+    reports: new VolumeReports(),
+    connectedNodeIds: () => [],
+    request: vi.fn(),
+  };
   let isDue = false;
   const controller = new InventoryController(ports, { wake: () => void (isDue = true) } as unknown as Term);
   return {

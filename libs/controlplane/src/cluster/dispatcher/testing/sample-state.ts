@@ -216,7 +216,7 @@ function secretsOf({ value }: Step): NonNullable<Task['spec']['container']['secr
 }
 
 function clusterOf({ value, isGone }: Step): NewObject<Cluster> {
-  const proxy = defined({
+  const proxy = defined<NonNullable<Cluster['proxy']>>({
     httpPort: 80,
     httpsPort: 443 + (value % 2),
     trustedProxies: [],
