@@ -18,7 +18,10 @@ const BODIES: Rules<readonly [z.ZodType, object]> = [
   [/containers.*update/, [api.DockerContainerUpdate, {}]],
   [/\/exec$/, [api.DockerExecCreate, { Cmd: ['true'] }]],
   [/exec.*start/, [api.DockerExecStart, {}]],
-  [/commit/, [api.DockerContainerCreate.omit({ HostConfig: true, NetworkingConfig: true }), {}]],
+  [
+    /commit/,
+    [api.DockerContainerCreate.omit({ HostConfig: true, NetworkingConfig: true, Runtime: true }), {}],
+  ],
   [/networks\/create/, [api.DockerNetworkCreate, { Name: 'new' }]],
   [/\/connect/, [api.DockerNetworkConnect, { Container: 'running' }]],
   [/disconnect/, [api.DockerNetworkDisconnect, { Container: 'running' }]],
