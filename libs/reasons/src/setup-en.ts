@@ -2,7 +2,7 @@
 export const setupEn = {
   problems: {
     'cluster.caRotating': 'A CA rotation is in progress.',
-    'unchecked.probe': 'The leader has no recent result from the managers.',
+    'unchecked.probe': 'There is no recent result from the managers.',
     'unchecked.remote': 'Not checked, because the CLI is connected to {url}.',
     'unchecked.worker': 'Not checked on a worker.',
     'unchecked.request': 'The check could not run: {error}',
@@ -62,7 +62,7 @@ export const setupEn = {
   },
   next: {
     'cluster.caRotating': 'Follow it with “swarm ca --status”.',
-    'unchecked.probe': 'Check again in a few seconds.',
+    'unchecked.probe': 'Check again when the managers have had a leader for a few seconds.',
     'unchecked.remote': 'To check a host, run “swarm doctor” on it.',
     'unchecked.worker': 'Run “swarm doctor” on a manager.',
     'unchecked.request': 'Fix the cause, or run “swarm doctor” on another manager.',

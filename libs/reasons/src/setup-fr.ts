@@ -2,7 +2,7 @@
 export const setupFr = {
   problems: {
     'cluster.caRotating': 'Une rotation de la CA est en cours.',
-    'unchecked.probe': 'Le leader n’a pas de résultat récent des managers.',
+    'unchecked.probe': 'Il n’y a pas de résultat récent des managers.',
     'unchecked.remote': 'Non vérifié, car la CLI est connectée à {url}.',
     'unchecked.worker': 'Non vérifié sur un worker.',
     'unchecked.request': 'La vérification a échoué : {error}',
@@ -64,7 +64,7 @@ export const setupFr = {
   },
   next: {
     'cluster.caRotating': 'Suivez-la avec « swarm ca --status ».',
-    'unchecked.probe': 'Réessayez dans quelques secondes.',
+    'unchecked.probe': 'Réessayez quelques secondes après l’élection d’un leader.',
     'unchecked.remote': 'Pour vérifier un hôte, lancez-y « swarm doctor ».',
     'unchecked.worker': 'Lancez « swarm doctor » sur un manager.',
     'unchecked.request': 'Corrigez la cause, ou lancez « swarm doctor » sur un autre manager.',

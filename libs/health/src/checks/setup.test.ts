@@ -107,7 +107,11 @@ describe('settings', () => {
   });
 
   test.each([6, MANAGER_LEVEL])('a log limit needs managers that can store it (level %i)', (level) => {
-    const manager = node('h1', {}, { manager: { addr: '', reachability: 'reachable', level } });
+    const manager = node(
+      'h1',
+      {},
+      { manager: { raftId: 1, isLeader: true, addr: '', reachability: 'reachable', level } },
+    );
     expect(run(checkSettings, {}, manager).join().includes('--log-opt')).toBe(level > 6);
   });
 
@@ -153,7 +157,7 @@ test.each([
     { strictNodeAddresses: isStrict },
     node('h1', labels, { status: { state: 'ready', addr } }),
     ingress(),
-    service({}, { endpoint: { ports, virtualIps: [] } }),
+    service({}, { endpoint: { mode: 'vip', ports, virtualIps: [] } }),
   );
   expect(
     lines
@@ -191,7 +195,7 @@ describe('volumes', () => {
   };
   const backup: Add = (tx) => {
     const volumes = ['h1', 'h2', 'lost'].map((name) => ({ node: name, name: 'data' }));
-    tx.create('backup', { id: 'b', name: 'b', destination: '/b', nodeId: 'h1', endedAtMs: 1, volumes });
+    tx.create('backup', { id: 'b', name: 'b', place: '/b', nodeId: 'h1', endedAtMs: 1, volumes });
   };
   const stale = copy('h2', undefined, { stale: { reason: 'moved', sinceMs: 1 } });
   const absent = { observed: { ...observed, missing: 'absent' } } as const;
@@ -243,7 +247,7 @@ test.each([
   [true, [{ node: 'm1' }, { node: 'm2', error: 'expired' }], [/^unknown .* of m2: expired/]],
 ])('a Docker listener (enabled: %s) with the handshakes %j', (isEnabled, dockerEndpoints, expected) => {
   const lines = run(({ tx }) => ({ checked: 1, findings: dockerListenerFindings({ tx, dockerEndpoints }) }), {
-    dockerListener: { isEnabled, port: 2376, hosts: [] },
+    dockerListener: { isEnabled, port: 2376, hosts: [], caSha256: '' },
   });
   expect(lines).toEqual(matching(expected));
 });

@@ -136,11 +136,16 @@ function unprotectedData(index: VolumeIndex, bound: readonly Copy[]): Finding[] 
   // A global service has a copy on each node, so it never fails over.
   const movable = (isFailoverEnabled(index.tx) ? bound : [])
     .flatMap(({ services }) => services)
-    .flatMap(({ spec }) => (spec.mode.type.startsWith('global') ? [] : spec.name));
-  const unsaved = bound.filter((copy) => !hasBackup(index, copy)).map(({ name }) => name);
-  const hint = (code: string, names: readonly string[]): Finding[] =>
-    names.length === 0 ? [] : [clusterHint(code, { names: formatNames([...new Set(names)].sort()) })];
-  return [...hint('volume.failoverEnabled', movable), ...hint('volume.noBackup', unsaved)];
+    .filter(({ spec }) => !spec.mode.type.startsWith('global'));
+  const unsaved = bound.filter((copy) => !hasBackup(index, copy));
+  const hint = (code: string, subjects: readonly Subject[]): Finding[] => {
+    const names = formatNames([...new Set(subjects.map(({ name }) => name))].sort());
+    return names === '' ? [] : [{ ...clusterHint(code, { names }), affects: subjects }];
+  };
+  return [
+    ...hint('volume.failoverEnabled', [...new Set(movable)].map(serviceSubject)),
+    ...hint('volume.noBackup', unsaved.map(subjectOf)),
+  ];
 }
 
 function uncheckedNodes(tx: ReadTx): Finding[] {

@@ -64,7 +64,7 @@ function service(running: number): object {
   return { ...meta, id: 's1', specVersion: 1, spec, tasks: { running, desired: 1 } };
 }
 
-function tasks(status: object): object {
+function tasks(status: object): { rev: number; items: object[] } {
   const task = {
     ...meta,
     id: 'k1',

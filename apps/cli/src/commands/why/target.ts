@@ -121,11 +121,16 @@ async function otherTarget(
   findings: readonly FindingView[],
 ): Promise<Target | undefined> {
   const target = { name, filter: name === 'cluster' ? {} : { subject: [name] } };
-  if (name === 'cluster' || name === 'backup') {
+  const known = findings
+    .flatMap(({ subject, affects }) => [subject, ...affects])
+    .filter((subject) => subject.name === name);
+  // The list of domains needs a leader, so skip it for a name that is known to be something else.
+  const isOther = known.length > 0 && known.every(({ kind }) => kind !== 'domain' && kind !== 'certificate');
+  if (name === 'cluster' || name === 'backup' || isOther) {
     return target;
   }
   const domain = await domainTarget(client, name);
-  if (domain !== undefined || findings.some(({ subject }) => subject.name === name)) {
+  if (domain !== undefined || known.length > 0) {
     return domain ?? target;
   }
   // A misspelled name has no findings either, so the object must exist.
