@@ -50,7 +50,7 @@ export function resolveServiceSpec(
   isRollback?: boolean,
 ): ServiceSpec {
   const stored = ownId === undefined ? undefined : tx.get('service', ownId);
-  assertSidecarSpec(tx, spec, stored?.spec);
+  assertSidecarSpec(tx, spec, stored);
   assertMounts(spec.task);
   assertContainer(spec.task);
   assertPreStart(tx, spec.task.container);

@@ -12,9 +12,9 @@ import { resolveService } from './resolve.ts';
 const SIDECARS_MAX = 32;
 
 /** Validates what does not depend on other services. Like the mode, the target determines the slots and cannot change. */
-export function assertSidecarSpec(tx: ReadTx, spec: ServiceSpec, stored: ServiceSpec | undefined): void {
+export function assertSidecarSpec(tx: ReadTx, spec: ServiceSpec, stored: Service | undefined): void {
   const name = sidecarTargetOf(spec.task);
-  const before = stored === undefined ? name : sidecarTargetOf(stored.task);
+  const before = stored === undefined ? name : sidecarTargetOf(stored.spec.task);
   if (name !== before) {
     throw invalidField(
       'task.networks',

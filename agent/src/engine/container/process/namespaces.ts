@@ -192,14 +192,15 @@ export function resolverFilesOf(
   record: ContainerRecord,
 ): { readonly hosts: string; readonly resolvConf: string } {
   const chain = new Set([record]);
-  let owner = record;
-  for (owner of chain) {
-    const mode = owner.config.network?.mode ?? '';
+  // Set iteration also visits the elements that are added during it.
+  for (const each of chain) {
+    const mode = each.config.network?.mode ?? '';
     const joined = mode.startsWith(CONTAINER_PREFIX)
       ? context.containers.lookUp(mode.slice(CONTAINER_PREFIX.length))
       : undefined;
-    chain.add(joined?.record ?? owner);
+    chain.add(joined?.record ?? each);
   }
+  const owner = [...chain].at(-1) ?? record;
   const { hosts, resolvConf } = context.paths.container(owner.id);
   return { hosts, resolvConf };
 }
