@@ -109,3 +109,16 @@ test('the alert resolves and the heartbeat resumes when a manager returns', asyn
   expect(new Set(quorumMessages().map((message) => JSON.stringify(message))).size).toBe(2);
   expect(heartbeatCount()).toBeGreaterThan(heartbeats);
 });
+
+test('each side of a partition alerts, and a forced new cluster resolves its alert', async () => {
+  const count = quorumMessages().length;
+  const has = (text: string) =>
+    quorumMessages()
+      .slice(count)
+      .some(({ title }) => title.includes(text));
+  await fixture.lab.switch.partition(['h1'], ['h2']);
+  await waitUntil('both alerts arrive', () => has('cannot reach h2, h3') && has('cannot reach h1, h3'), WAIT);
+  await fixture.lab.crash('h2');
+  await fixture.dockerOk('h1', 'swarm init --force-new-cluster --advertise-addr 10.88.0.1');
+  await waitUntil('the alert resolves', () => has('h1 has a quorum again'), WAIT);
+});
