@@ -158,7 +158,10 @@ export class OutageExtension implements WorldExtension {
       ...common,
       ...new FastTime(world.queue, HEARTBEAT_SPEED).ports(ports),
       confirmQuorum: () => (plant === 'skipQuorumCheck' ? Promise.resolve() : confirmByWrite(manager)),
-      send: () => Promise.resolve(world.check(() => this.#onHeartbeat(nodeId))),
+      send: () => {
+        world.check(() => this.#onHeartbeat(nodeId));
+        return Promise.resolve();
+      },
     });
     return { leader: [heartbeat, this.#leaderNotifier(manager)] };
   }
@@ -176,7 +179,8 @@ export class OutageExtension implements WorldExtension {
       auditCredentialUse: () => undefined,
       send: (_destination, _credentials, message) => {
         this.#leaderAlertCount += 1;
-        return Promise.resolve(this.#context.world.check(() => this.#checkSilence(manager, message)));
+        this.#context.world.check(() => this.#checkSilence(manager, message));
+        return Promise.resolve();
       },
     }).loop;
   }

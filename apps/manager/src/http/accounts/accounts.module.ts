@@ -1,6 +1,7 @@
 import { Module } from '@nestjs/common';
 
 import { AuthModule } from '../../auth/auth.module.ts';
+import { BootstrapController } from './bootstrap.controller.ts';
 import { SessionController } from './session.controller.ts';
 import { TokensController } from './tokens.controller.ts';
 import { UsersController } from './users.controller.ts';
@@ -8,7 +9,7 @@ import { UsersService } from './users.service.ts';
 
 @Module({
   imports: [AuthModule],
-  controllers: [SessionController, TokensController, UsersController],
+  controllers: [BootstrapController, SessionController, TokensController, UsersController],
   providers: [UsersService],
 })
 export class AccountsModule {}

@@ -1,7 +1,7 @@
 import { Controller, Inject, Req, Res } from '@nestjs/common';
 import type { Request, Response } from 'express';
 
-import type { BootstrapView, MeView, RequestOf, SetupTokenView } from '@skep/contract';
+import type { MeView, RequestOf, SetupTokenView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { isSwarmError } from '@skep/kernel';
 
@@ -12,9 +12,7 @@ import { formatSessionCookie } from '../../auth/cookies.ts';
 import { PasswordLinks } from '../../auth/password-links.ts';
 import { SessionService, type OpenedSession } from '../../auth/session.service.ts';
 import { SetupService } from '../../auth/setup.service.ts';
-import { BUILD, type ManagerConfig } from '../../core/config.ts';
-import { LeaderClient } from '../../core/leader-client.ts';
-import { CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { acceptedPermissions, withAcceptedRole } from '../../request/released-clients.ts';
 import { contextOf, type Caller } from '../../request/request-context.ts';
@@ -25,25 +23,12 @@ import { UsersService } from './users.service.ts';
 export class SessionController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(CONFIG) private readonly config: ManagerConfig,
     @Inject(SessionService) private readonly sessions: SessionService,
     @Inject(SetupService) private readonly setup: SetupService,
     @Inject(PasswordLinks) private readonly links: PasswordLinks,
     @Inject(FailureAudit) private readonly failures: FailureAudit,
     @Inject(UsersService) private readonly users: UsersService,
-    @Inject(LeaderClient) private readonly leader: LeaderClient,
   ) {}
-
-  @Handles('getBootstrap')
-  getBootstrap(): BootstrapView {
-    return {
-      state: this.setup.isSetUp() ? 'ready' : 'setup',
-      build: BUILD,
-      clusterName: this.controlPlane.view((tx) => tx.cluster()?.spec.name) ?? '',
-      nodeName: this.config.hostname,
-      ...(this.leader.hasLeader() ? {} : { isFrozen: true }),
-    };
-  }
 
   @Handles('setUp')
   async setUp(
