@@ -81,11 +81,13 @@ test('the survivor names the lost managers, stops the heartbeat, and alerts afte
   await waitForLoss();
   const heartbeats = heartbeatCount();
 
+  expect((await fixture.swarm('h1', 'doctor')).stdout).toMatch(
+    /cannot reach h2, h3.*\n +Silenced by .*: move/,
+  );
   const { stdout, stderr } = await fixture.swarm('h1', 'node ls');
   expect(stdout).toMatch(/h2 .*unknown.*unreachable/i);
   expect(stderr).toContain('last known state');
   expect((await fixture.swarm('h1', 'heartbeat rm')).stderr).toContain('h1 cannot reach h2, h3');
-  expect(JSON.stringify(await get('/findings'))).toContain('h1 has lost quorum: it cannot reach h2, h3');
   expect(await get('/bootstrap')).toMatchObject({ isFrozen: true });
 
   await waitUntil('the alert arrives', () => quorumMessages().length > 0, WAIT);

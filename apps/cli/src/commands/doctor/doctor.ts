@@ -84,9 +84,13 @@ async function summaryOf({ client }: Connection, { name, checked, summary }: Sec
 }
 
 function formatFinding(finding: FindingView, logLines: readonly string[]): string {
-  const { severity, check, code, next, command } = finding;
+  const { severity, check, code, next, command, silence } = finding;
   const marker = isFailure(finding) ? 'BAD ' : severity === 'info' ? 'hint' : UNKNOWN;
   const first = `${marker} ${TITLES[code] ?? check}: ${namedHeadline(finding)}`;
-  const lines = [first, next, command ?? [], logLines.map((line) => `| ${line}`)].flat();
+  const silenced =
+    silence === undefined
+      ? []
+      : `Silenced by ${silence.createdBy} until ${new Date(silence.expiresAtMs).toISOString()}: ${silence.reason}`;
+  const lines = [first, silenced, next, command ?? [], logLines.map((line) => `| ${line}`)].flat();
   return lines.join('\n').replaceAll('\n', '\n       ');
 }
