@@ -121,7 +121,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   retryWithoutDelay: ['releases', 6, 'anytime_noHotLoop'],
   neverComplete: ['releases', 1, 'eventually_goodReleaseGoesLive'],
   everySurvivorSends: ['outages', 1, 'anytime_oneQuorumAlert'],
-  forgetOutage: ['outages', 1, 'eventually_quorumAlertResolves'],
+  forgetOutage: ['outages', 5, 'eventually_quorumAlertResolves'],
   ignoreSilences: ['outages', 1, 'anytime_silenceHolds'],
   skipQuorumCheck: ['outages', 1, 'anytime_heartbeatNeedsQuorum'],
   releaseUsedSubnet: ['pools', 1, 'anytime_nothingGivenTwice'],
