@@ -100,7 +100,7 @@ test.each(['0.0', '0.1', '1.0'])('ADD unpacks the sparse format %s', async (vers
 
 test.each([
   ['app:missing', 70, 71],
-  ['app:', 70, 71],
+  ['app:', 70, 0],
   ['app:root', 70, 0],
   ['5:missing', 5, 5],
   ['missing:9', 0, 9],

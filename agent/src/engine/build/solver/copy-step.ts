@@ -74,9 +74,9 @@ export async function resolveOwner(
     return found.ok ? found.value : fallback;
   };
   // The name root needs no entry in the image.
-  const [user = '', group = ''] = text.split(':').map((name) => (name === 'root' ? '0' : name));
+  const [user = '', group] = text.split(':').map((name) => (name === 'root' ? '0' : name));
   const { uid, gid } = await find(/^\d+$/.test(user) ? `${user}:${user}` : user, { uid: 0, gid: 0 });
-  return { uid, gid: group === '' ? gid : (await find(`0:${group}`, { uid, gid })).gid };
+  return { uid, gid: group === undefined ? gid : (await find(`0:${group || '0'}`, { uid, gid })).gid };
 }
 
 /** Decides by content, not by name: a compressed file that holds no tar archive is copied as it is. */
