@@ -37,7 +37,7 @@ import {
   updateService,
 } from '@skep/orchestrator/control/service';
 import { countTasks } from '@skep/reasons';
-import type { ReadTx, WriteTx } from '@skep/store';
+import { Store, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { SwarmLogOptions } from '../swarm/manager-logs.ts';
 import type { SwarmApi } from '../swarm/swarm-api.ts';
@@ -65,13 +65,22 @@ export class ClusterApi implements SwarmApi {
     return (this.#cluster ??= singleManager());
   }
 
+  /** Continues from the snapshot of another instance, with other IDs and at a later time. */
+  restore(snapshot: Uint8Array): void {
+    const store = new Store();
+    store.restore(snapshot);
+    this.#cluster = new MiniCluster(2, { store, nowMs: 2_000_000 });
+  }
+
   readonly call = (async (operation: Operation, input: object = {}) => {
     const handle = HANDLERS[operation];
     if (this.failure !== undefined || handle === undefined) {
       throw this.failure ?? new SwarmError('unimplemented', `the test cluster has no ${operation}`);
     }
     const response = this.cluster.run((tx) => handle(tx, input as never, this));
-    this.cluster.pass(1000);
+    if (!/^(get|list)/.test(operation)) {
+      this.cluster.pass(1000);
+    }
     return { ...response, rev: this.cluster.store.logIndex };
   }) as SwarmApi['call'];
 

@@ -1,9 +1,10 @@
 import { Stream } from 'node:stream';
 
-import type { Task } from '@skep/model';
+import type { Task, ServiceSpec } from '@skep/model';
 
 import type { ContainerConfig } from '../../engine/api/container-config.ts';
 import { toContainerConfig } from '../../worker/task/task-container.ts';
+import { ClusterApi } from './cluster-api.ts';
 import { Harness } from './harness.ts';
 
 /** A request, by the locations of the support table. */
@@ -57,11 +58,12 @@ async function seed({ engine, networks }: Harness): Promise<Record<string, strin
   return { images: 'busybox', distribution: 'busybox', exec };
 }
 
-async function seedSwarm({ swarm }: Harness, request: ProbeRequest): Promise<Record<string, string>> {
-  const json = JSON.stringify(request);
-  // An update cannot change the mode, and a cluster has at most one ingress network.
-  const mode = Object.entries(MODES).find(([key]) => json.includes(`"${key}"`))?.[1] ?? MODES.Replicated;
-  if (json.includes('"Driver":"overlay"')) {
+/** Restoring a seeded cluster is faster than seeding it for each probe. */
+const snapshots = new Map<string, Uint8Array>();
+
+async function seededSnapshot(mode: ServiceSpec['mode'], hasIngress: boolean): Promise<Uint8Array> {
+  const swarm = new ClusterApi();
+  if (!hasIngress) {
     await swarm.call('removeNetwork', { params: { network: 'ingress' } });
   }
   swarm.cluster.addNode('h2');
@@ -80,6 +82,18 @@ async function seedSwarm({ swarm }: Harness, request: ProbeRequest): Promise<Rec
   };
   await swarm.call('createService', { body });
   await swarm.call('putService', { params: { service: 'seeded' }, body: { ...body, labels: LABELS } });
+  return swarm.cluster.store.snapshot();
+}
+
+async function seedSwarm({ swarm }: Harness, request: ProbeRequest): Promise<Record<string, string>> {
+  const json = JSON.stringify(request);
+  // An update cannot change the mode, and a cluster has at most one ingress network.
+  const mode = Object.entries(MODES).find(([key]) => json.includes(`"${key}"`))?.[1] ?? MODES.Replicated;
+  const hasIngress = !json.includes('"Driver":"overlay"');
+  const key = `${mode.type} ${String(hasIngress)}`;
+  const snapshot = snapshots.get(key) ?? (await seededSnapshot(mode, hasIngress));
+  snapshots.set(key, snapshot);
+  swarm.restore(snapshot);
   const task = swarm.cluster.view.list('task')[0]!.id;
   swarm.logLines = [
     { taskId: task, service: 'seeded', slot: 1, node: 'n', stream: 'stdout', tsNs: '1', text: 'hello' },
@@ -138,7 +152,7 @@ export async function probe(endpoint: string, request: ProbeRequest): Promise<Ou
   const kind = pattern.split('/')[1] ?? '';
   const harness = await Harness.start();
   try {
-    const { engine, node, swarm } = harness;
+    const { engine, node } = harness;
     const refs = {
       ...(await seed(harness)),
       ...(SWARM_KINDS.has(kind) && (await seedSwarm(harness, request))),

@@ -95,7 +95,9 @@ export class MemoryState implements Timers {
   /** Advances the clock, and fires the timers that become due. */
   pass(durationMs: number): void {
     const endMs = this.nowMs + durationMs;
-    while (this.fireNext(endMs));
+    while (this.fireNext(endMs)) {
+      // A timer may have scheduled another one.
+    }
     this.nowMs = endMs;
   }
 
