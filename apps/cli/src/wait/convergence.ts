@@ -95,7 +95,7 @@ export function evaluateConvergence(target: ServiceTarget, observed: ServiceSnap
   if (isRunSkipped(view) || isDone(snapshot)) {
     return { state: 'converged', text, hasCrashed: looping !== undefined };
   }
-  const failure = view.updateStatus?.state === 'updating' ? undefined : finalFailure(snapshot, looping);
+  const failure = finalFailure(snapshot, looping);
   return failure === undefined
     ? waiting(text, task)
     : fail('failed_precondition', failure.reason, failure.task);
@@ -106,6 +106,9 @@ function finalFailure(
   { view, tasks, reader }: ServiceSnapshot,
   looping: SlotLoop | undefined,
 ): { readonly task: Task; readonly reason: string } | undefined {
+  if (view.updateStatus?.state === 'updating') {
+    return undefined;
+  }
   const task = findExhaustedSlot(view, tasks);
   if (task !== undefined) {
     const { condition } = effectiveRestartPolicy(view.spec.task.restart);
