@@ -349,6 +349,19 @@ test('the editor completes keys and fixes a misspelled key', async ({ page }) =>
   await expect(page.locator('.cm-content')).not.toContainText('comand: x');
 });
 
+test('the editor completes and explains a setting', async ({ page }) => {
+  await openLive(page, '/stacks/new');
+  const editor = page.locator('.cm-content');
+  await editor.click();
+  await page.keyboard.press('Control+a');
+  await page.keyboard.insertText('services:\n  web:\n    image: nginx:alpine\n    x-skep:\n      ');
+  await page.keyboard.type('at-m');
+  await page.locator('.cm-tooltip-autocomplete').getByText('at-most-once').click();
+  await page.keyboard.insertText('true');
+  await editor.getByText('at-most-once', { exact: true }).hover();
+  await expect(page.locator('.cm-key-help')).toContainText('even if its node is down. Default: false.');
+});
+
 test('deploys a template after its required parameters are filled in', async ({ page, manager }) => {
   await openLive(page, '/stacks/new?way=template');
   await page.getByRole('link', { name: 'Gitea' }).click();
