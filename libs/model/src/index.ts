@@ -1,12 +1,10 @@
 export { Attachment } from './attachment.ts';
 export { AutoscaleDecision, AutoscaleMetricStatus, AutoscaleStatus } from './autoscale.ts';
 export {
-  AUTOSCALE_OPTIONS,
   autoscaleLabelOf,
   hasAutoscaleLabels,
   isAutoscaleLabel,
   parseAutoscale,
-  type AutoscaleMetric,
   type AutoscalePolicy,
   type AutoscaleTarget,
   type ParsedAutoscale,
@@ -456,7 +454,7 @@ export {
   RebalanceState,
   TaskMove,
 } from './rebalance.ts';
-export { REBALANCE_LABEL, rebalanceChoiceOf, type RebalanceChoice } from './rebalance-label.ts';
+export { rebalanceChoiceOf } from './rebalance-label.ts';
 export { STARTED_WITH_ANONYMOUS_VOLUMES, hasAnonymousVolumes } from './legacy-status.ts';
 export { IPV6_DISABLED_LABEL, IPV6_MTU_MIN, dualStackOf, isIpv6Pool, type DualStack } from './dual-stack.ts';
 export { CaRotation, CaRotationResult, ClusterCa, ExternalCaUrls } from './cluster-ca.ts';
