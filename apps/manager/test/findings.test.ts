@@ -65,6 +65,7 @@ test('the leader shows the problems of a follower, and a manager without a repor
   expect(await codes({ subject: cluster.managers[2]!.nodeId })).toContain('manager.unchecked');
   vi.restoreAllMocks();
   await expect.poll(ofFollower, { timeout: 20_000 }).not.toContain('manager.controller');
+  expect((await list()).checks).toContainEqual({ name: 'controllers', status: 'unknown', checked: 2 });
 });
 
 test('only another manager can send a report', async () => {

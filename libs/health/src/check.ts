@@ -70,6 +70,8 @@ export interface CheckResult {
   /** The number of objects that were checked. It is 0 if the cluster does not use the feature. */
   readonly checked: number;
   readonly findings: readonly Finding[];
+  /** Some objects were not checked, for a reason that another check reports. */
+  readonly isIncomplete?: boolean;
   /** The keys of findings that can be neither confirmed nor ruled out now. Their alerts do not resolve. */
   readonly unsettled?: readonly string[];
 }

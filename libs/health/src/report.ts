@@ -57,9 +57,13 @@ export function evaluate(
   return {
     findings,
     pending: all.filter(isPending),
-    checks: results.map(({ name, checked }) => {
+    checks: results.map(({ name, checked, isIncomplete = false }) => {
       const worst = findings.find(({ check }) => check === name)?.severity ?? 'info';
-      return { name, checked, status: worst !== 'info' ? worst : isFrozen ? 'unknown' : 'ok' };
+      return {
+        name,
+        checked,
+        status: worst !== 'info' ? worst : isFrozen || isIncomplete ? 'unknown' : 'ok',
+      };
     }),
     unsettled: new Set(results.flatMap(({ unsettled = [] }) => unsettled)),
     isFrozen,

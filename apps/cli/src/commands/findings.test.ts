@@ -345,7 +345,7 @@ describe('swarm doctor', () => {
   test('passes no check on frozen data', async () => {
     hasQuorum = false;
     expect(await swarm('doctor')).toBe(
-      `${HOST}???  services: not checked, because the managers have no leader\n`,
+      `${HOST}???  services: not fully checked; see the state of the managers\n`,
     );
   });
   test('checks only the host on a worker', async () => {

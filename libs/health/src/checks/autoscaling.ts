@@ -5,7 +5,7 @@ import type { Finding } from '../finding.ts';
 import { serviceSubject } from '../subjects.ts';
 import { MINUTE_MS } from '../time.ts';
 
-export function checkAutoscaling({ tx, autoscalers = [] }: ClusterState): CheckResult {
+export function checkAutoscaling({ tx, isLeader, autoscalers = [] }: ClusterState): CheckResult {
   const findings = autoscalers.flatMap((status): Finding | [] => {
     const service = tx.get('service', status.id);
     const isProblem = isAutoscaleProblem(status);
@@ -24,5 +24,5 @@ export function checkAutoscaling({ tx, autoscalers = [] }: ClusterState): CheckR
   const unsettled = autoscalers
     .filter(({ state }) => state === 'measuring' || state === 'updating')
     .map(({ id }) => `autoscale:${id}`);
-  return { checked: autoscalers.length, findings, unsettled };
+  return { checked: autoscalers.length, findings, unsettled, isIncomplete: !isLeader };
 }

@@ -12,7 +12,7 @@ type Problem = Partial<Reason> & { readonly code: string; readonly severity: Fin
 
 /** Applies a check to the report of each reachable manager. The report is undefined if there is none. */
 function checkReports(
-  { nodes, managers = [] }: ClusterState,
+  { tx, nodes, managers = [] }: ClusterState,
   check: (report: ManagerReport | undefined) => Problem | undefined,
 ): CheckResult {
   const reachable = nodes.filter(({ manager }) => manager && manager.reachability !== 'unreachable');
@@ -25,7 +25,12 @@ function checkReports(
     const subject = nodeSubject(node);
     return { subject, severity, reason: { ...reason, params: { ...params, node: subject.name } } };
   });
-  return { checked: managers.length, findings };
+  const silent = nodes.filter(({ id, manager }) => manager && !managers.some(({ nodeId }) => nodeId === id));
+  const unknown = [...silent, ...nodes.filter(({ manager }) => manager?.reachability === 'unreachable')];
+  const unsettled = Object.keys(tx.cluster()?.notified?.things ?? {}).filter((key) =>
+    unknown.some(({ id }) => key.startsWith(`node:${id}:`) && /:(manager|history)\./.test(key)),
+  );
+  return { checked: managers.length, findings, unsettled, isIncomplete: unknown.length > 0 };
 }
 
 export function raftFindings(state: ClusterState): readonly Finding[] {
@@ -57,7 +62,7 @@ export function checkHistory(state: ClusterState): CheckResult {
 export function checkControllers(state: ClusterState): CheckResult {
   if (!state.isLeader) {
     // Much work fails while the leader is missing or too old.
-    return { checked: 0, findings: [] };
+    return { checked: 0, findings: [], isIncomplete: true };
   }
   return checkReports(state, (report) => {
     const failing = (report?.controllers ?? []).filter(

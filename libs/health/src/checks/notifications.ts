@@ -17,7 +17,7 @@ export function checkNotifications({ tx, deliveryErrorOf }: ClusterState): Check
       alert: channels.length > 1 ? undefined : false,
     };
   });
-  return { checked: deliveryErrorOf === undefined ? 0 : channels.length, findings };
+  return { checked: channels.length, findings, isIncomplete: deliveryErrorOf === undefined };
 }
 
 export function checkHeartbeat({ tx, heartbeat: status = {} }: ClusterState): CheckResult {

@@ -72,7 +72,7 @@ async function formatSection(connection: Connection, section: Section): Promise<
     return lines;
   }
   if (status === 'unknown') {
-    return [`${UNKNOWN} ${name}: not checked, because the managers have no leader`, ...lines];
+    return [`${UNKNOWN} ${name}: not fully checked; see the state of the managers`, ...lines];
   }
   return status === 'ok' ? [`ok   ${name}: ${await summaryOf(connection, section)}`, ...lines] : lines;
 }
