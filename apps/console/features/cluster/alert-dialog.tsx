@@ -2,13 +2,11 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 import type { AlertThresholds } from '@skep/model';
 
-import { useSyncedCall } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextField } from '../../ui/controls/field.tsx';
-import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { PERCENT_FIELDS, parseAlertField, unitOf, type AlertField } from './alert-form.ts';
 
 const FIELDS = [...PERCENT_FIELDS, 'durationMs'] as const;
@@ -21,25 +19,17 @@ export function AlertDialog({
   readonly onClose: () => void;
 }) {
   const t = useTranslations('cluster.alerts');
-  const c = useTranslations('cluster');
-  const syncedCall = useSyncedCall();
   const [edits, setEdits] = useState<Partial<Record<AlertField, string>>>({});
   const changes = FIELDS.filter((name) => edits[name] !== undefined).map(
     (name) => [name, parseAlertField(name, edits[name] ?? '')] as const,
   );
   const invalid = changes.filter(([, value]) => value === undefined).map(([name]) => name);
-  const action = useMutation(async () => {
-    await syncedCall('patchCluster', { body: { alertThresholds: Object.fromEntries(changes) } });
-    onClose();
-  });
-  const unchanged = changes.length === 0 ? c('unchanged') : undefined;
   return (
-    <ActionDialog
-      isForm
+    <SettingsDialog
       title={t('title')}
-      confirm={c('save')}
-      blocked={invalid.length > 0 ? c('invalidFields', { count: invalid.length }) : unchanged}
-      action={action}
+      patch={{ alertThresholds: Object.fromEntries(changes) }}
+      isUnchanged={changes.length === 0}
+      invalidCount={invalid.length}
       onClose={onClose}
     >
       {FIELDS.map((name) => {
@@ -60,6 +50,6 @@ export function AlertDialog({
           />
         );
       })}
-    </ActionDialog>
+    </SettingsDialog>
   );
 }

@@ -1,16 +1,14 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsPanel } from './settings-panel.tsx';
 
 import type { ClusterView } from '@skep/contract';
 import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model/defaults';
 
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { Button } from '../../ui/controls/button.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { Fact, Facts } from '../../ui/layout/panel.tsx';
 import { PERCENT_FIELDS } from './alert-form.ts';
 
 const AlertDialog = lazyDialog(async () => (await import('./alert-dialog.tsx')).AlertDialog);
@@ -19,17 +17,12 @@ const AlertDialog = lazyDialog(async () => (await import('./alert-dialog.tsx')).
 export function AlertPanel({ cluster }: { readonly cluster: Pick<ClusterView, 'alertThresholds'> }) {
   const t = useTranslations('cluster.alerts');
   const duration = useDuration();
-  const blocked = useBlocked('cluster.write');
-  const [isChanging, setChanging] = useState(false);
   const { alertThresholds: thresholds = DEFAULT_ALERT_THRESHOLDS } = cluster;
   return (
-    <Panel
+    <SettingsPanel
       title={t('title')}
-      actions={
-        <Button blocked={blocked} onClick={() => setChanging(true)}>
-          {t('edit')}
-        </Button>
-      }
+      editLabel={t('edit')}
+      dialog={(onClose) => <AlertDialog thresholds={thresholds} onClose={onClose} />}
     >
       <Facts>
         {PERCENT_FIELDS.map((name) => (
@@ -39,7 +32,6 @@ export function AlertPanel({ cluster }: { readonly cluster: Pick<ClusterView, 'a
         ))}
         <Fact name={t('durationMs')}>{duration(thresholds.durationMs)}</Fact>
       </Facts>
-      {isChanging ? <AlertDialog thresholds={thresholds} onClose={() => setChanging(false)} /> : null}
-    </Panel>
+    </SettingsPanel>
   );
 }

@@ -2,13 +2,11 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 import type { ClusterView } from '@skep/contract';
 
-import { useSyncedCall } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextField } from '../../ui/controls/field.tsx';
-import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { LIMITS, clusterPatch, formOfCluster, invalidFields, type ClusterField } from './cluster-form.ts';
 
 const FIELDS: readonly ClusterField[] = ['name', 'history', 'certificateDays', 'heartbeatSeconds'];
@@ -18,31 +16,18 @@ interface ClusterDialogProps {
   readonly onClose: () => void;
 }
 
-/** Dialog that edits cluster settings. It sends only the changed fields, so concurrent changes are preserved. */
 export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
   const t = useTranslations('cluster');
-  const syncedCall = useSyncedCall();
   const [base] = useState(() => formOfCluster(spec));
   const [form, setForm] = useState(base);
   const invalid = invalidFields(base, form);
   const patch = clusterPatch(base, form);
-  const action = useMutation(async () => {
-    await syncedCall('patchCluster', { body: patch ?? {} });
-    onClose();
-  });
-  const blocked =
-    patch === undefined
-      ? t('unchanged')
-      : invalid.length > 0
-        ? t('invalidFields', { count: invalid.length })
-        : undefined;
   return (
-    <ActionDialog
-      isForm
+    <SettingsDialog
       title={t('settings')}
-      confirm={t('save')}
-      blocked={blocked}
-      action={action}
+      patch={patch ?? {}}
+      isUnchanged={patch === undefined}
+      invalidCount={invalid.length}
       onClose={onClose}
     >
       {FIELDS.map((field) => (
@@ -64,6 +49,6 @@ export function ClusterDialog({ spec, onClose }: ClusterDialogProps) {
           onChange={(text) => setForm({ ...form, [field]: text })}
         />
       ))}
-    </ActionDialog>
+    </SettingsDialog>
   );
 }

@@ -2,6 +2,7 @@
 
 import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
+import { SettingsPanel } from './settings-panel.tsx';
 
 import type { ClusterView } from '@skep/contract';
 import { DEFAULT_LOG_RETENTION } from '@skep/model/defaults';
@@ -91,16 +92,11 @@ function Setting({
 function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
   const t = useTranslations('cluster');
   const duration = useDuration();
-  const blocked = useBlocked('cluster.write');
-  const [isChanging, setChanging] = useState(false);
   return (
-    <Panel
+    <SettingsPanel
       title={t('settings')}
-      actions={
-        <Button blocked={blocked} onClick={() => setChanging(true)}>
-          {t('edit')}
-        </Button>
-      }
+      editLabel={t('edit')}
+      dialog={(onClose) => <ClusterDialog spec={spec} onClose={onClose} />}
     >
       <dl>
         <Setting name={t('fields.name')} value={spec.name}>
@@ -119,8 +115,7 @@ function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
           {t('texts.heartbeatSeconds')}
         </Setting>
       </dl>
-      {isChanging ? <ClusterDialog spec={spec} onClose={() => setChanging(false)} /> : null}
-    </Panel>
+    </SettingsPanel>
   );
 }
 
@@ -128,18 +123,13 @@ function LogSettings({ cluster }: { readonly cluster: LogFields }) {
   const t = useTranslations('cluster.logs');
   const duration = useDuration();
   const bytes = useBytesText();
-  const blocked = useBlocked('cluster.write');
-  const [isChanging, setChanging] = useState(false);
   const { logDriver, logRetention: { periodMs, maxBytes } = DEFAULT_LOG_RETENTION } = cluster;
   const isUnlimited = logDriver === undefined || logDriver.options?.['max-size'] === '-1';
   return (
-    <Panel
+    <SettingsPanel
       title={t('title')}
-      actions={
-        <Button blocked={blocked} onClick={() => setChanging(true)}>
-          {t('edit')}
-        </Button>
-      }
+      editLabel={t('edit')}
+      dialog={(onClose) => <LogDialog cluster={cluster} onClose={onClose} />}
     >
       <dl>
         <Setting
@@ -156,8 +146,7 @@ function LogSettings({ cluster }: { readonly cluster: LogFields }) {
           {t('hints.size')}
         </Setting>
       </dl>
-      {isChanging ? <LogDialog cluster={cluster} onClose={() => setChanging(false)} /> : null}
-    </Panel>
+    </SettingsPanel>
   );
 }
 

@@ -1,15 +1,13 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsPanel } from './settings-panel.tsx';
 
 import type { FailoverSettings } from '@skep/model';
 
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { Button } from '../../ui/controls/button.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { Fact, Facts } from '../../ui/layout/panel.tsx';
 import { DELAY_FIELDS } from './failover-form.ts';
 
 const FailoverSettingsDialog = lazyDialog(
@@ -20,16 +18,11 @@ const FailoverSettingsDialog = lazyDialog(
 export function FailoverPanel({ settings }: { readonly settings: FailoverSettings }) {
   const t = useTranslations('cluster.failover');
   const duration = useDuration();
-  const blocked = useBlocked('cluster.write');
-  const [isChanging, setChanging] = useState(false);
   return (
-    <Panel
+    <SettingsPanel
       title={t('title')}
-      actions={
-        <Button blocked={blocked} onClick={() => setChanging(true)}>
-          {t('edit')}
-        </Button>
-      }
+      editLabel={t('edit')}
+      dialog={(onClose) => <FailoverSettingsDialog settings={settings} onClose={onClose} />}
     >
       <Facts>
         {DELAY_FIELDS.map((name) => (
@@ -41,7 +34,6 @@ export function FailoverPanel({ settings }: { readonly settings: FailoverSetting
           {t(settings.networkVolumes ? 'writerReplaced' : 'writerWaits')}
         </Fact>
       </Facts>
-      {isChanging ? <FailoverSettingsDialog settings={settings} onClose={() => setChanging(false)} /> : null}
-    </Panel>
+    </SettingsPanel>
   );
 }

@@ -2,13 +2,11 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 import type { FailoverSettings } from '@skep/model';
 
-import { useSyncedCall } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
-import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { durationInput } from './duration-input.ts';
 import { DELAY_FIELDS, parseDelay, type DelayField } from './failover-form.ts';
 
@@ -20,26 +18,16 @@ export function FailoverSettingsDialog({
   readonly onClose: () => void;
 }) {
   const t = useTranslations('cluster.failover');
-  const c = useTranslations('cluster');
-  const syncedCall = useSyncedCall();
   const [edits, setEdits] = useState<Partial<Record<DelayField, string>>>({});
   const [networkVolumes, setNetworkVolumes] = useState<boolean>();
   const delays = Object.entries(edits).map(([name, text]) => [name, parseDelay(text)] as const);
   const invalid = delays.filter(([, value]) => value === undefined).map(([name]) => name);
-  const action = useMutation(async () => {
-    await syncedCall('patchCluster', {
-      body: { failover: { ...Object.fromEntries(delays), networkVolumes } },
-    });
-    onClose();
-  });
-  const unchanged = delays.length === 0 && networkVolumes === undefined ? c('unchanged') : undefined;
   return (
-    <ActionDialog
-      isForm
+    <SettingsDialog
       title={t('title')}
-      confirm={c('save')}
-      blocked={invalid.length > 0 ? c('invalidFields', { count: invalid.length }) : unchanged}
-      action={action}
+      patch={{ failover: { ...Object.fromEntries(delays), networkVolumes } }}
+      isUnchanged={delays.length === 0 && networkVolumes === undefined}
+      invalidCount={invalid.length}
       onClose={onClose}
     >
       {DELAY_FIELDS.map((name) => (
@@ -62,6 +50,6 @@ export function FailoverSettingsDialog({
         checked={networkVolumes ?? settings.networkVolumes}
         onChange={setNetworkVolumes}
       />
-    </ActionDialog>
+    </SettingsDialog>
   );
 }

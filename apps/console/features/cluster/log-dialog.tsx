@@ -2,12 +2,10 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsDialog } from './settings-dialog.tsx';
 
-import { useSyncedCall } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextAreaField, TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
-import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { formOfLogs, invalidLogFields, logPatch, type LogFields } from './log-form.ts';
 
 const DRIVERS = ['json-file', 'local', 'journald', 'syslog', 'fluentd', 'gelf', 'none'];
@@ -20,16 +18,10 @@ export function LogDialog({
   readonly onClose: () => void;
 }) {
   const t = useTranslations('cluster.logs');
-  const c = useTranslations('cluster');
-  const syncedCall = useSyncedCall();
   const [base] = useState(() => formOfLogs(cluster));
   const [form, setForm] = useState(base);
   const invalid = invalidLogFields(form);
   const patch = logPatch(base, form);
-  const action = useMutation(async () => {
-    await syncedCall('patchCluster', { body: patch });
-    onClose();
-  });
   const field = (name: 'options' | 'period' | 'size') => ({
     label: t(`labels.${name}`),
     hint: t(`hints.${name}`),
@@ -38,14 +30,12 @@ export function LogDialog({
     value: form[name],
     onChange: (text: string) => setForm({ ...form, [name]: text }),
   });
-  const unchanged = Object.keys(patch).length === 0 ? c('unchanged') : undefined;
   return (
-    <ActionDialog
-      isForm
+    <SettingsDialog
       title={t('dialog')}
-      confirm={c('save')}
-      blocked={invalid.length > 0 ? c('invalidFields', { count: invalid.length }) : unchanged}
-      action={action}
+      patch={patch}
+      isUnchanged={Object.keys(patch).length === 0}
+      invalidCount={invalid.length}
       onClose={onClose}
     >
       <SelectField
@@ -61,6 +51,6 @@ export function LogDialog({
       <TextAreaField {...field('options')} rows={3} example="max-size=20m" />
       <TextField {...field('period')} mono className="max-w-32" autoCapitalize="none" />
       <TextField {...field('size')} mono className="max-w-32" autoCapitalize="none" />
-    </ActionDialog>
+    </SettingsDialog>
   );
 }

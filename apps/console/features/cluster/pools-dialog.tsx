@@ -2,14 +2,12 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 import { parsePrefix } from '@skep/kernel/ip';
 import type { PoolSettings } from '@skep/model/address-pools';
 
-import { useSyncedCall } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextField } from '../../ui/controls/field.tsx';
-import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
 export function PoolsDialog({
   current,
@@ -19,27 +17,19 @@ export function PoolsDialog({
   readonly onClose: () => void;
 }) {
   const t = useTranslations('cluster.addressPools');
-  const c = useTranslations('cluster');
-  const syncedCall = useSyncedCall();
   const [list, setList] = useState<string>();
   const [length, setLength] = useState<string>();
   const addressPools = list?.split(/[\s,]+/).filter((text) => text !== '');
   const isListInvalid = addressPools !== undefined && !areSubnets(addressPools);
   const isLengthInvalid = length !== undefined && !/^(?:[89]|[12]\d)$/.test(length.trim());
   const count = Number(isListInvalid) + Number(isLengthInvalid);
-  const action = useMutation(async () => {
-    const subnetPrefixLength = length === undefined ? undefined : Number(length);
-    await syncedCall('patchCluster', { body: { addressPools, subnetPrefixLength } });
-    onClose();
-  });
-  const unchanged = (list ?? length) === undefined ? c('unchanged') : undefined;
+  const subnetPrefixLength = length === undefined ? undefined : Number(length);
   return (
-    <ActionDialog
-      isForm
+    <SettingsDialog
       title={t('title')}
-      confirm={c('save')}
-      blocked={count > 0 ? c('invalidFields', { count }) : unchanged}
-      action={action}
+      patch={{ addressPools, subnetPrefixLength }}
+      isUnchanged={(list ?? length) === undefined}
+      invalidCount={count}
       onClose={onClose}
     >
       <TextField
@@ -62,7 +52,7 @@ export function PoolsDialog({
         value={length ?? String(current.subnetPrefixLength)}
         onChange={setLength}
       />
-    </ActionDialog>
+    </SettingsDialog>
   );
 }
 

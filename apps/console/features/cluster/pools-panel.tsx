@@ -1,38 +1,29 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsPanel } from './settings-panel.tsx';
 
 import type { PoolSettings } from '@skep/model/address-pools';
 
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { Button } from '../../ui/controls/button.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { Fact, Facts } from '../../ui/layout/panel.tsx';
 
 const PoolsDialog = lazyDialog(async () => (await import('./pools-dialog.tsx')).PoolsDialog);
 
 /** Shows the ranges from which overlay networks get their subnets. */
 export function PoolsPanel({ cluster }: { readonly cluster: PoolSettings }) {
   const t = useTranslations('cluster.addressPools');
-  const blocked = useBlocked('cluster.write');
-  const [isChanging, setChanging] = useState(false);
   return (
-    <Panel
+    <SettingsPanel
       title={t('title')}
-      isSpaced
-      actions={
-        <Button blocked={blocked} onClick={() => setChanging(true)}>
-          {t('edit')}
-        </Button>
-      }
+      editLabel={t('edit')}
+      dialog={(onClose) => <PoolsDialog current={cluster} onClose={onClose} />}
     >
       <p className="text-muted">{t('text')}</p>
       <Facts>
         <Fact name={t('pools')}>{cluster.addressPools.join(', ')}</Fact>
         <Fact name={t('length')}>{cluster.subnetPrefixLength}</Fact>
       </Facts>
-      {isChanging ? <PoolsDialog current={cluster} onClose={() => setChanging(false)} /> : null}
-    </Panel>
+    </SettingsPanel>
   );
 }

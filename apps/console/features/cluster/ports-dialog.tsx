@@ -2,13 +2,11 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 import { PORT_TAKEOVER_DELAY_MAX_MS, parsePortRange } from '@skep/model/port-range';
 
-import { useSyncedCall } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextField } from '../../ui/controls/field.tsx';
-import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
 export function PortsDialog({
   ports,
@@ -20,8 +18,6 @@ export function PortsDialog({
   readonly onClose: () => void;
 }) {
   const t = useTranslations('cluster.reservedPorts');
-  const c = useTranslations('cluster');
-  const syncedCall = useSyncedCall();
   const [list, setList] = useState<string>();
   const [seconds, setSeconds] = useState<string>();
   const reservedPorts = list?.split(/[\s,]+/).filter((text) => text !== '');
@@ -30,18 +26,12 @@ export function PortsDialog({
   const isDelayInvalid =
     !/^\d+$/.test(seconds?.trim() ?? '0') || (portTakeoverDelayMs ?? 0) > PORT_TAKEOVER_DELAY_MAX_MS;
   const count = Number(invalidPort !== undefined) + Number(isDelayInvalid);
-  const action = useMutation(async () => {
-    await syncedCall('patchCluster', { body: { reservedPorts, portTakeoverDelayMs } });
-    onClose();
-  });
-  const unchanged = (list ?? seconds) === undefined ? c('unchanged') : undefined;
   return (
-    <ActionDialog
-      isForm
+    <SettingsDialog
       title={t('title')}
-      confirm={c('save')}
-      blocked={count > 0 ? c('invalidFields', { count }) : unchanged}
-      action={action}
+      patch={{ reservedPorts, portTakeoverDelayMs }}
+      isUnchanged={(list ?? seconds) === undefined}
+      invalidCount={count}
       onClose={onClose}
     >
       <TextField
@@ -64,6 +54,6 @@ export function PortsDialog({
         value={seconds ?? String(delayMs / 1000)}
         onChange={setSeconds}
       />
-    </ActionDialog>
+    </SettingsDialog>
   );
 }

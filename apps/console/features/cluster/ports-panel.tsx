@@ -1,15 +1,13 @@
 'use client';
 
-import { useState } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsPanel } from './settings-panel.tsx';
 
 import type { ClusterView } from '@skep/contract';
 
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { Button } from '../../ui/controls/button.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { Fact, Facts } from '../../ui/layout/panel.tsx';
 
 const PortsDialog = lazyDialog(async () => (await import('./ports-dialog.tsx')).PortsDialog);
 
@@ -21,27 +19,18 @@ export function PortsPanel({
 }) {
   const t = useTranslations('cluster.reservedPorts');
   const duration = useDuration();
-  const blocked = useBlocked('cluster.write');
-  const [isChanging, setChanging] = useState(false);
   const { reservedPorts = [], portTakeoverDelayMs: delayMs = 0 } = cluster;
   return (
-    <Panel
+    <SettingsPanel
       title={t('title')}
-      isSpaced
-      actions={
-        <Button blocked={blocked} onClick={() => setChanging(true)}>
-          {t('edit')}
-        </Button>
-      }
+      editLabel={t('edit')}
+      dialog={(onClose) => <PortsDialog ports={reservedPorts} delayMs={delayMs} onClose={onClose} />}
     >
       <p className="text-muted">{t('text')}</p>
       <Facts>
         <Fact name={t('ports')}>{reservedPorts.join(', ') || t('none')}</Fact>
         <Fact name={t('delay')}>{delayMs === 0 ? t('none') : duration(delayMs)}</Fact>
       </Facts>
-      {isChanging ? (
-        <PortsDialog ports={reservedPorts} delayMs={delayMs} onClose={() => setChanging(false)} />
-      ) : null}
-    </Panel>
+    </SettingsPanel>
   );
 }

@@ -2,14 +2,12 @@
 
 import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 import { formatBytes, parseBytes } from '@skep/kernel/units';
 import type { CpuAndMemory } from '@skep/model/system-reserved';
 
-import { useSyncedCall } from '../../api/call.ts';
-import { useMutation } from '../../api/use-request.ts';
 import { TextField } from '../../ui/controls/field.tsx';
-import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 
 const FIELDS = ['nanoCpus', 'memoryBytes'] as const;
 
@@ -30,8 +28,6 @@ export function ReservationDialog({
   readonly onClose: () => void;
 }): ReactNode {
   const t = useTranslations('cluster.reservation');
-  const c = useTranslations('cluster');
-  const syncedCall = useSyncedCall();
   const current = {
     nanoCpus: String(reserved.nanoCpus / 1e9),
     memoryBytes: formatBytes(reserved.memoryBytes),
@@ -41,18 +37,12 @@ export function ReservationDialog({
     (name) => [name, parseField(name, edits[name] ?? '')] as const,
   );
   const invalid = changes.filter(([, value]) => value === undefined).map(([name]) => name);
-  const action = useMutation(async () => {
-    await syncedCall('patchCluster', { body: { systemReserved: Object.fromEntries(changes) } });
-    onClose();
-  });
-  const unchanged = changes.length === 0 ? c('unchanged') : undefined;
   return (
-    <ActionDialog
-      isForm
+    <SettingsDialog
       title={t('title')}
-      confirm={c('save')}
-      blocked={invalid.length > 0 ? c('invalidFields', { count: invalid.length }) : unchanged}
-      action={action}
+      patch={{ systemReserved: Object.fromEntries(changes) }}
+      isUnchanged={changes.length === 0}
+      invalidCount={invalid.length}
       onClose={onClose}
     >
       <p>{t('text')}</p>
@@ -69,6 +59,6 @@ export function ReservationDialog({
           onChange={(text) => setEdits({ ...edits, [name]: text })}
         />
       ))}
-    </ActionDialog>
+    </SettingsDialog>
   );
 }

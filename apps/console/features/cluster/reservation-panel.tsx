@@ -1,16 +1,15 @@
 'use client';
 
-import { useState, type ReactNode } from 'react';
+import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
+import { SettingsPanel } from './settings-panel.tsx';
 
 import type { ClusterView } from '@skep/contract';
 import { NO_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { Button } from '../../ui/controls/button.tsx';
 import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
-import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
-import { useBlocked } from '../session/blocked.ts';
+import { Fact, Facts } from '../../ui/layout/panel.tsx';
 
 const ReservationDialog = lazyDialog(
   async () => (await import('./reservation-dialog.tsx')).ReservationDialog,
@@ -23,17 +22,12 @@ export function ReservationPanel({
   readonly cluster: Pick<ClusterView, 'systemReserved'>;
 }): ReactNode {
   const t = useTranslations('cluster.reservation');
-  const blocked = useBlocked('cluster.write');
-  const [isChanging, setChanging] = useState(false);
   const { systemReserved: reserved = NO_SYSTEM_RESERVED } = cluster;
   return (
-    <Panel
+    <SettingsPanel
       title={t('title')}
-      actions={
-        <Button blocked={blocked} onClick={() => setChanging(true)}>
-          {t('edit')}
-        </Button>
-      }
+      editLabel={t('edit')}
+      dialog={(onClose) => <ReservationDialog reserved={reserved} onClose={onClose} />}
     >
       <Facts>
         <Fact name={t('nanoCpus')}>
@@ -43,7 +37,6 @@ export function ReservationPanel({
           <Bytes value={reserved.memoryBytes} />
         </Fact>
       </Facts>
-      {isChanging ? <ReservationDialog reserved={reserved} onClose={() => setChanging(false)} /> : null}
-    </Panel>
+    </SettingsPanel>
   );
 }
