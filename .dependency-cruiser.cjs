@@ -117,6 +117,7 @@ const folderLayers = {
   'apps/console/components': ['dock', 'cluster', 'changes', 'events', 'logs', 'tasks'],
   'apps/console/features': [
     'session',
+    'health',
     'undo',
     'usage',
     'logs',

@@ -244,7 +244,7 @@ test('explains missing data, and starts empty on request', async () => {
   await see('1 volume has missing, outdated or diverged data');
   await inspect('volumes');
   await openCopy(uploads, 'h2');
-  await see('Check that its disk is mounted on h2.');
+  await expect(page.locator('div[data-finding^="sched.volume"]')).toContainText('h2');
   await inspect('missing-data');
   await click('Start empty');
   await confirm('Start empty', uploads);

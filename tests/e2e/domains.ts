@@ -27,7 +27,7 @@ export function testDomains(pageOf: () => Page): void {
     await page.getByRole('button', { name: /^Create and start 1 task/ }).click();
     await expect.poll(fetchDomain, { timeout: 40_000, intervals: [250] }).toContain('hello from the shop');
 
-    await page.getByRole('link', { name: 'Domains', exact: true }).click();
+    await page.getByRole('link', { name: /^Domains/ }).click();
     const row = rowOf(page, DOMAIN);
     await expect(row).toContainText(/Active.*1 task on port 8080.*Valid/);
     await row.getByRole('link', { name: 'shop', exact: true }).click();

@@ -91,7 +91,8 @@ async function expectShown(page: Page, finding: FindingView, isShown: boolean): 
     finding.check !== 'CA' &&
     finding.check !== 'Docker API'
   ) {
-    await page.goto(`${FOLLOWER}/${subject.kind}s`);
+    const list = subject.kind === 'certificate' ? 'domains?tab=certificates' : `${subject.kind}s`;
+    await page.goto(`${FOLLOWER}/${list}`);
     await expect(page.locator(`tr [data-finding="${code}"]`).first()).toBeVisible();
   }
   await page.goto('about:blank');

@@ -21,7 +21,9 @@ export function testWorkflows(pageOf: () => Page): void {
   /** Opens the overview page and starts counting. */
   const openOverview = async (): Promise<CountingUser> => {
     await page.goto(consoleUrl('h1'));
-    await expect(page.getByRole('heading', { level: 1 })).toContainText(/on \d nodes|down|degraded/);
+    await expect(page.getByRole('heading', { level: 1 })).toContainText(
+      /on \d nodes|error|warning|unconfirmed/,
+    );
     return new CountingUser(page);
   };
 

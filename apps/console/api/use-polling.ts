@@ -12,12 +12,14 @@ export interface PollingResult<T> {
 
 /**
  * Fetches when `key` changes, and again `intervalMs` after each response, while the page is visible. Use it for
- * data that changes without a stream update.
+ * data that changes without a stream update. A fetcher that returns `last` causes no render.
+ * With `hiddenIntervalMs`, a hidden page polls too.
  */
 export function usePolling<T>(
   key: string | undefined,
-  fetcher: (signal: AbortSignal) => Promise<T>,
+  fetcher: (signal: AbortSignal, last: T | undefined) => Promise<T>,
   intervalMs: number | ((data: T | undefined) => number),
+  hiddenIntervalMs?: number,
 ): PollingResult<T> {
   const [state, setState] = useState<{ readonly key?: string; readonly data?: T; readonly error?: unknown }>(
     {},
@@ -35,24 +37,31 @@ export function usePolling<T>(
     const { signal } = controller;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isDue = false;
+    let last: T | undefined;
     const scheduleNext = (data: T | undefined) => {
       timer = setTimeout(() => {
         isDue = true;
+        timer = hiddenIntervalMs === undefined ? undefined : setTimeout(poll, hiddenIntervalMs);
         pollIfVisible();
       }, delayAfter(data));
     };
     const poll = () => {
       isDue = false;
-      fetchData(signal).then(
+      clearTimeout(timer);
+      fetchData(signal, last).then(
         (data) => {
           if (!signal.aborted) {
-            setState({ key, data });
+            if (last === undefined || data !== last) {
+              setState({ key, data });
+            }
+            last = data;
             scheduleNext(data);
           }
         },
         (error: unknown) => {
           if (!signal.aborted) {
             setState((old) => (old.key === key ? { ...old, error } : { key, error }));
+            last = undefined;
             scheduleNext(undefined);
           }
         },
@@ -70,7 +79,7 @@ export function usePolling<T>(
       clearTimeout(timer);
       document.removeEventListener('visibilitychange', pollIfVisible);
     };
-  }, [key, reloadCount]);
+  }, [key, reloadCount, hiddenIntervalMs]);
   const reload = useCallback(() => {
     setReloadCount((old) => old + 1);
   }, []);

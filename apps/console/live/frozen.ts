@@ -10,12 +10,7 @@ export function toFrozenNode(node: NodeRow, { frozenSinceMs, managers }: Connect
     : frozenNode(node, frozenSinceMs, managers.find(({ id }) => id === node.id)?.reachable);
 }
 
-/** Keeps the last known counts and failures of a service, but does not show it as healthy. */
+/** Keeps the last known counts and failures of a service, but shows no slot as healthy. */
 export function toFrozenSummary(summary: ServiceSummary): ServiceSummary {
-  const { state, bar } = summary;
-  return {
-    ...summary,
-    state: state.family === 'ok' ? { family: 'off', glyph: 'unknown', label: 'service.unknown' } : state,
-    bar: bar.map((family) => (family === 'ok' ? 'off' : family)),
-  };
+  return { ...summary, bar: summary.bar.map((family) => (family === 'ok' ? 'off' : family)) };
 }

@@ -2,7 +2,7 @@
 
 import { createContext, useCallback, useContext, useMemo, useSyncExternalStore, type ReactNode } from 'react';
 
-import { summarise, type Cluster, type ServiceSummary, type SummarisedService } from '@skep/reasons';
+import type { ServiceSummary } from '@skep/reasons';
 
 import { useNow } from './clock.ts';
 import { toFrozenNode, toFrozenSummary } from './frozen.ts';
@@ -10,7 +10,8 @@ import type { Topic } from './protocol.ts';
 import type { NodeRow, RowTypes, TaskRow } from './rows.ts';
 import type { LiveStore } from './store.ts';
 import type { Connection, StreamClient } from './stream-client.ts';
-import { nodeLookup, summariesOf } from './summaries.ts';
+import { nodeLookup, summariesOf, type SummarisedService, summaryOf } from './summaries.ts';
+import { useHealth, useHealthOf } from './use-health.ts';
 
 export interface Live {
   readonly store: LiveStore;
@@ -133,15 +134,18 @@ export function useSummary(service: RowTypes['services'] | undefined): ServiceSu
   const nodes = useStoredRows('nodes');
   const isFrozen = useFrozenConnection() !== undefined;
   const nowMs = useNow(5_000);
+  const health = useHealthOf('service', service?.id ?? '');
   return useMemo(() => {
-    const summary = service && summarise(service, tasks, nodeLookup(nodes), nowMs);
+    const summary =
+      service && summaryOf(service, tasks, { nodeOf: nodeLookup(nodes), nowMs, health }).summary;
     return summary !== undefined && isFrozen ? toFrozenSummary(summary) : summary;
-  }, [service, tasks, nodes, nowMs, isFrozen]);
+  }, [service, tasks, nodes, health, nowMs, isFrozen]);
 }
 
 /** Returns all services with their summaries, updated on every change and at least every 5 s. */
 export function useSummaries(): readonly SummarisedService[] {
   const { store } = useLive();
+  const health = useHealth();
   const services = useRows('services');
   const tasks = useRows('tasks');
   const nodes = useStoredRows('nodes');
@@ -150,17 +154,9 @@ export function useSummaries(): readonly SummarisedService[] {
   return useMemo(() => {
     const tasksOf = (id: string) =>
       store.indexed('tasksByService', id) as readonly unknown[] as readonly TaskRow[];
-    const all = summariesOf({ services, tasks, tasksOf, nodes }, nowMs);
+    const all = summariesOf({ services, tasks, tasksOf, nodes, health }, nowMs);
     return isFrozen ? all.map((each) => ({ ...each, summary: toFrozenSummary(each.summary) })) : all;
-  }, [store, services, tasks, nodes, nowMs, isFrozen]);
-}
-
-export function useCluster(): Cluster {
-  const nodes = useRows('nodes');
-  const services = useSummaries();
-  const { quorum } = useConnection();
-  const failover = useRows('cluster')[0]?.failover;
-  return useMemo(() => ({ nodes, services, quorum, failover }), [nodes, services, quorum, failover]);
+  }, [store, services, tasks, nodes, health, nowMs, isFrozen]);
 }
 
 const REVISION_TIMEOUT_MS = 3_000;

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { indexHealth } from './health.ts';
 import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
 import { nodeLookup, summariesOf } from './summaries.ts';
 
@@ -31,7 +32,10 @@ interface TasksByService {
   readonly b: readonly TaskRow[];
 }
 
+const health = indexHealth({ status: 'current', findings: [], checks: [] });
+
 const inputsOf = (tasks: TasksByService, nodes: readonly NodeRow[] = []) => ({
+  health,
   services,
   tasks: [...tasks.a, ...tasks.b],
   tasksOf: (id: string) => (id === 'a' ? tasks.a : tasks.b),

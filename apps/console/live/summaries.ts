@@ -1,8 +1,18 @@
-import { summarise, type SummarisedService } from '@skep/reasons';
+import { summarise, type ServiceSummary } from '@skep/reasons';
 
+import { withHealth, type Health, type HealthState, type SubjectHealth } from './health.ts';
 import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
 
+export interface SummarisedService {
+  readonly service: ServiceRow;
+  /** The counts come from the tasks, and the verdict from the findings. */
+  readonly summary: ServiceSummary & { readonly state: HealthState };
+  /** Whether it is starting, updating or rolling back. */
+  readonly isProgressing: boolean;
+}
+
 interface SummaryInputs {
+  readonly health: Health;
   readonly services: readonly ServiceRow[];
   /** All tasks. The array's identity changes when any task does. */
   readonly tasks: readonly TaskRow[];
@@ -12,6 +22,7 @@ interface SummaryInputs {
 }
 
 interface CacheEntry {
+  readonly health: SubjectHealth;
   readonly tasks: readonly TaskRow[];
   /** The node of each task. */
   readonly nodes: readonly (NodeRow | undefined)[];
@@ -44,29 +55,40 @@ export function nodeLookup(nodes: readonly NodeRow[]): NodeLookup {
  * Returns whether the summary is independent of time. Grace periods and crash loops expire, and a healthy service has
  * neither.
  */
-function isSettled({ summary: { state, loop } }: SummarisedService): boolean {
+function isSettled({ state, loop }: ServiceSummary): boolean {
   return (state.family === 'ok' || state.family === 'off') && loop === undefined;
 }
 
-function summaryOf(
+export function summaryOf(
   service: ServiceRow,
   tasks: readonly TaskRow[],
-  { nodeOf, nowMs }: { readonly nodeOf: NodeLookup; readonly nowMs: number },
+  {
+    nodeOf,
+    nowMs,
+    health,
+  }: { readonly health: SubjectHealth; readonly nodeOf: NodeLookup; readonly nowMs: number },
 ): SummarisedService {
   const last = cache.get(service);
   const nodeOfTask = ({ nodeId }: TaskRow) => (nodeId === undefined ? undefined : nodeOf(nodeId));
   if (
     last?.tasks === tasks &&
+    last.health === health &&
     (last.atMs === undefined || last.atMs === nowMs) &&
     tasks.every((task, at) => nodeOfTask(task) === last.nodes[at])
   ) {
     return last.summary;
   }
-  const summary = { service, summary: summarise(service, tasks, nodeOf, nowMs) };
+  const observed = summarise(service, tasks, nodeOf, nowMs);
+  const summary = {
+    service,
+    summary: { ...observed, state: withHealth(observed.state, health) },
+    isProgressing: observed.state.family === 'go' || observed.state.label === 'service.rollingBack',
+  };
   cache.set(service, {
+    health,
     tasks,
     nodes: tasks.map(nodeOfTask),
-    atMs: isSettled(summary) ? undefined : nowMs,
+    atMs: isSettled(observed) ? undefined : nowMs,
     summary,
   });
   return summary;
@@ -85,16 +107,18 @@ let latest: ListCache | undefined;
  * recomputes one service and rerenders one row. The list also keeps its identity while no summary changes.
  */
 export function summariesOf(
-  { services, tasks, tasksOf, nodes }: SummaryInputs,
+  { services, tasks, tasksOf, nodes, health }: SummaryInputs,
   nowMs: number,
 ): readonly SummarisedService[] {
-  const of = [services, tasks, nodes, nowMs];
+  const of = [services, tasks, nodes, health, nowMs];
   if (latest !== undefined && latest.of.every((input, at) => input === of[at])) {
     return latest.summaries;
   }
   const nodeOf = nodeLookup(nodes);
   const before = latest?.summaries ?? [];
-  const current = services.map((service) => summaryOf(service, tasksOf(service.id), { nodeOf, nowMs }));
+  const current = services.map((service) =>
+    summaryOf(service, tasksOf(service.id), { nodeOf, nowMs, health: health.of('service', service.id) }),
+  );
   const isSame = current.length === before.length && current.every((summary, at) => summary === before[at]);
   latest = { of, summaries: isSame ? before : current };
   return latest.summaries;

@@ -10,6 +10,7 @@ import {
   FileLock2,
   Globe,
   HardDrive,
+  HeartPulse,
   KeyRound,
   Layers,
   LayoutGrid,
@@ -151,6 +152,13 @@ export const PAGES = {
     label: 'shell.entries.domains',
     sidebar: { group: 'run', icon: Globe },
     permission: 'service.read',
+  },
+  health: {
+    path: '/health',
+    query: FILTER,
+    label: 'health.title',
+    sidebar: { group: 'monitoring', icon: HeartPulse },
+    permission: 'cluster.read',
   },
   logs: {
     path: '/logs',

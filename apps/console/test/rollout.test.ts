@@ -6,8 +6,8 @@ import { pauseRollout } from '@skep/orchestrator/control/rollout';
 import { updateService } from '@skep/orchestrator/control/service';
 import { taskFacts } from '@skep/reasons';
 
-import { rolloutReport } from '../features/service/rollout/rollout-report.ts';
 import type { RolloutReport } from '../features/service/rollout/rollout-report.ts';
+import { rolloutReport } from '../features/service/rollout/rollout-report.ts';
 import { World } from './fake-manager/world.ts';
 
 const SECOND_NS = 1e9;
@@ -126,10 +126,9 @@ describe('a rollout', () => {
     const report = currentReport(world);
     expect(report).toMatchObject({ wait: { kind: 'paused' }, allowed: 1, failure: { count: 2 } });
     expect(report.failure?.first.status.container?.exitCode).toBe(1);
-    expect(report.cause).toBeUndefined();
   });
 
-  test('that rolls back automatically reports the task that caused it', () => {
+  test('that rolls back automatically is reported as such', () => {
     const world = rollOut('crash/web:2', { failureAction: 'rollback' });
     advanceUntil(world, () => stateOf(world) !== 'updating');
     // The failed task does not count as rolled back.
@@ -137,7 +136,6 @@ describe('a rollout', () => {
     world.pass(60_000);
     const report = currentReport(world);
     expect(report).toMatchObject({ isAutomatic: true, isRollback: true, isFinished: true, done: 6 });
-    expect(report.cause?.first.image).toBe('crash/web:2');
     expect(report.failure).toBeUndefined();
   });
 });

@@ -486,3 +486,4 @@ export {
   type Subject,
 } from './finding.ts';
 export { isSidecar, parseSidecarNetwork, sidecarNetwork, sidecarTargetOf } from './sidecar.ts';
+export { isTimeZone } from './settings/value-types.ts';

@@ -1,10 +1,9 @@
-export { dependencyReason, preStartReason } from './problems.ts';
-export { outageReason, recordedCause, rolloutNotes } from './rollout-reasons.ts';
+export { dependencyReason } from './problems.ts';
+export { outageReason, recordedCause } from './rollout-reasons.ts';
 export { failedSlots, isAutomaticRollback, isOnVersion, pausedBy, rolloutState } from './rollout-state.ts';
 export { isOfCurrentRun } from './service-state.ts';
 export { crashLoopOf } from '@skep/model/crash-loop';
 
-export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedService } from './attention.ts';
 export {
   certificateFailureReason,
   certificateProblem,
@@ -30,7 +29,6 @@ export {
   conditionReasons,
   loopReason,
   nodeProblem,
-  quorumReason,
   serviceProblem,
   taskCause,
   taskReason,

@@ -163,7 +163,7 @@ export function dependencyReason({
 }
 
 /** Describes the `pre_start` run that a service waits for, or its failure. */
-export function preStartReason(service: Pick<ServiceFacts, 'spec' | 'preStart'>): Reason | undefined {
+function preStartReason(service: Pick<ServiceFacts, 'spec' | 'preStart'>): Reason | undefined {
   const state = preStartState(service);
   const sinceMs = service.preStart?.endedAtMs ?? service.preStart?.startedAtMs;
   return (
@@ -304,14 +304,4 @@ export function nodeProblem(
   return family === 'ok'
     ? undefined
     : { code: NODE_CODES[label] ?? label, params: { self: name, node: name }, sinceMs };
-}
-
-/** Describes a loss of quorum. Omits the counts if the stored reachability is stale and still shows a majority. */
-export function quorumReason(nodes: readonly NodeFacts[]): Reason {
-  const { managers, reachable } = faultTolerance(nodes);
-  const isCounted = reachable <= managers / 2;
-  return {
-    code: 'cluster.quorum',
-    params: isCounted ? { managers: String(managers), reachable: String(reachable) } : {},
-  };
 }

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 
-import { problemsOf, verdictOf } from './attention.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
 import { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
 import { isOnVersion } from './rollout-state.ts';
@@ -273,26 +272,6 @@ test('predicts the fault tolerance after a promotion or demotion', () => {
   expect(faultToleranceWithout([...nodes, manager('m4', 'reachable')], lost)).toEqual(of(3, 3, 1));
 });
 
-test('lists each problem once, most severe first', () => {
-  const down = node({ id: 'n9', status: { state: 'down', addr: '' } });
-  const nodes = [manager('m1', 'reachable'), manager('m2', 'reachable'), manager('m3', 'unreachable'), down];
-  const of = service();
-  const services = [{ service: of, summary: summary(of, []) }];
-  const problems = problemsOf({ nodes, services, quorum: false });
-  expect(problems.map(({ kind }) => kind)).toEqual(['quorum', 'manager', 'node', 'service']);
-  const tolerant = [...nodes, manager('m4', 'reachable'), manager('m5', 'reachable')];
-  expect(problemsOf({ nodes: tolerant, services, quorum: true })[0]).toMatchObject({
-    kind: 'manager',
-    family: 'warn',
-  });
-  expect(verdictOf({ nodes, services, quorum: true })).toMatchObject({
-    family: 'bad',
-    servicesDown: 1,
-    nodesDown: 1,
-  });
-  expect(nodeState(down).label).toBe('node.down');
-});
-
 test('a node is drained only when all of its tasks have ended', () => {
   const drained = node({ spec: { role: 'worker', availability: 'drain' } });
   const stopping = task({ desiredState: 'shutdown' });
@@ -331,12 +310,7 @@ describe('a crash loop', () => {
     const tasks = [task({ id: 'a', loop: loop(1) }), task({ id: 'b', slot: 2 })];
     const found = summary(service({ updateStatus }), tasks);
     expect(found.state).toMatchObject({ family: 'warn', params: { healthy: 1, desired: 2 } });
-    const [problem] = problemsOf({
-      nodes: [node()],
-      services: [{ service: service(), summary: found }],
-      quorum: true,
-    });
-    expect(problem).toMatchObject({ kind: 'service', loop: { count: 9 } });
+    expect(found.loop).toMatchObject({ count: 9 });
   });
 
   test('ends when the newest task has run long enough', () => {

@@ -179,7 +179,7 @@ function findingsPage(query: URLSearchParams): unknown {
     { name: 'services', status, checked: 1 },
     { name: 'domains', status, checked: 0 },
   ];
-  return items && { ...page(items), checks, isFrozen: !hasQuorum };
+  return items && { ...page(items), checks, isFrozen: !hasQuorum, isPartial: false, digest: '' };
 }
 
 /** Responds as a manager with one object of each kind. */

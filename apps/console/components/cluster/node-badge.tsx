@@ -1,13 +1,23 @@
 'use client';
 
+import { useCallback } from 'react';
+
 import { nodeState } from '@skep/reasons';
 
+import { withHealth, type HealthState } from '../../live/health.ts';
 import { useTasksOf } from '../../live/live.tsx';
 import type { NodeRow } from '../../live/rows.ts';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useHealth } from '../../live/use-health.ts';
+import { HealthBadge } from './findings.tsx';
 
 export function NodeBadge({ node, ...badge }: { readonly node: NodeRow; readonly className?: string }) {
   // Only the state of a draining node depends on its tasks, so other nodes do not subscribe to them.
   const tasks = useTasksOf('node', node.spec.availability === 'drain' ? node.id : 'none');
-  return <StateBadge {...badge} state={nodeState(node, tasks)} />;
+  return <HealthBadge {...badge} kind="node" id={node.id} observed={nodeState(node, tasks)} />;
+}
+
+/** Returns the state that {@link NodeBadge} shows, for sorting and filtering. */
+export function useNodeState(): (node: NodeRow) => HealthState {
+  const health = useHealth();
+  return useCallback((node) => withHealth(nodeState(node), health.of('node', node.id)), [health]);
 }

@@ -12,5 +12,5 @@ const FILTER_VALUES: Readonly<Record<Family, readonly string[]>> = {
 
 /** Returns the values that the `state:` filter matches for a row. `label` is the translated state. */
 export function stateFilterValues(state: ViewState, label: string): readonly string[] {
-  return [label, ...FILTER_VALUES[state.family]];
+  return state.label === 'health.unknown' ? [label, 'unknown'] : [label, ...FILTER_VALUES[state.family]];
 }

@@ -4,7 +4,6 @@ import { useMemo } from 'react';
 import { useFormatter } from 'use-intl';
 
 import {
-  causeReason,
   exitMeaning,
   explainReason,
   loopReason,
@@ -13,7 +12,6 @@ import {
   type CrashLoop,
   type Reason,
   type Reader,
-  type ServiceSummary,
   type Why,
 } from '@skep/reasons';
 
@@ -69,26 +67,6 @@ export function useTaskHeadline(): (task: TaskRow) => string {
 export function useCrashLoopExplanation(): (loop: Omit<CrashLoop, 'places'>, service: string) => Why {
   const explain = useExplainFinding();
   return (loop, service) => explain(loopReason(loop, service));
-}
-
-/** Returns a function that explains why a service is unhealthy: its crash loop and the last failure. */
-export function useServiceExplanation(): (
-  service: Pick<ServiceSummary, 'culprit' | 'loop'>,
-) => Why | undefined {
-  const explain = useExplainFinding();
-  const nodeOf = useNodeOf();
-  return (service) => {
-    const cause = causeReason(service, nodeOf);
-    return cause === undefined ? undefined : explain(cause);
-  };
-}
-
-/** Like {@link useServiceExplanation}, but in one sentence, for lists. */
-export function useServiceHeadline(): (
-  service: Pick<ServiceSummary, 'culprit' | 'loop'>,
-) => string | undefined {
-  const explain = useServiceExplanation();
-  return (service) => explain(service)?.headline;
 }
 
 /** Returns a function that describes a well-known exit code. */

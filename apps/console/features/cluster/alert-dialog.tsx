@@ -2,12 +2,12 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
-import { SettingsDialog } from './settings-dialog.tsx';
 
 import type { AlertThresholds } from '@skep/model';
 
 import { TextField } from '../../ui/controls/field.tsx';
 import { PERCENT_FIELDS, parseAlertField, unitOf, type AlertField } from './alert-form.ts';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 const FIELDS = [...PERCENT_FIELDS, 'durationMs'] as const;
 

@@ -1,7 +1,6 @@
 'use client';
 
 import { useTranslations } from 'use-intl';
-import { SettingsPanel } from './settings-panel.tsx';
 
 import type { ClusterView } from '@skep/contract';
 import { DEFAULT_ALERT_THRESHOLDS } from '@skep/model/defaults';
@@ -10,6 +9,7 @@ import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts } from '../../ui/layout/panel.tsx';
 import { PERCENT_FIELDS } from './alert-form.ts';
+import { SettingsPanel } from './settings-panel.tsx';
 
 const AlertDialog = lazyDialog(async () => (await import('./alert-dialog.tsx')).AlertDialog);
 

@@ -2,12 +2,12 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
-import { SettingsDialog } from './settings-dialog.tsx';
 
 import type { ClusterView } from '@skep/contract';
 
 import { TextField } from '../../ui/controls/field.tsx';
 import { LIMITS, clusterPatch, formOfCluster, invalidFields, type ClusterField } from './cluster-form.ts';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 const FIELDS: readonly ClusterField[] = ['name', 'history', 'certificateDays', 'heartbeatSeconds'];
 

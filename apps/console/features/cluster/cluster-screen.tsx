@@ -2,7 +2,6 @@
 
 import { useState, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
-import { SettingsPanel } from './settings-panel.tsx';
 
 import type { ClusterView } from '@skep/contract';
 import { DEFAULT_LOG_RETENTION } from '@skep/model/defaults';
@@ -25,6 +24,7 @@ import { optionLines, type LogFields } from './log-form.ts';
 import { PoolsPanel } from './pools-panel.tsx';
 import { PortsPanel } from './ports-panel.tsx';
 import { ReservationPanel } from './reservation-panel.tsx';
+import { SettingsPanel } from './settings-panel.tsx';
 import { Ipv6Ports, SaferDefaults, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
 const ClusterDialog = lazyDialog(async () => (await import('./cluster-dialog.tsx')).ClusterDialog);

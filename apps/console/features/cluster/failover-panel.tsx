@@ -1,7 +1,6 @@
 'use client';
 
 import { useTranslations } from 'use-intl';
-import { SettingsPanel } from './settings-panel.tsx';
 
 import type { FailoverSettings } from '@skep/model';
 
@@ -9,6 +8,7 @@ import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts } from '../../ui/layout/panel.tsx';
 import { DELAY_FIELDS } from './failover-form.ts';
+import { SettingsPanel } from './settings-panel.tsx';
 
 const FailoverSettingsDialog = lazyDialog(
   async () => (await import('./failover-settings-dialog.tsx')).FailoverSettingsDialog,

@@ -2,13 +2,13 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
-import { SettingsDialog } from './settings-dialog.tsx';
 
 import type { FailoverSettings } from '@skep/model';
 
 import { Checkbox, TextField } from '../../ui/controls/field.tsx';
 import { durationInput } from './duration-input.ts';
 import { DELAY_FIELDS, parseDelay, type DelayField } from './failover-form.ts';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 export function FailoverSettingsDialog({
   settings,

@@ -2,11 +2,11 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
-import { SettingsDialog } from './settings-dialog.tsx';
 
 import { TextAreaField, TextField } from '../../ui/controls/field.tsx';
 import { SelectField } from '../../ui/controls/select-field.tsx';
 import { formOfLogs, invalidLogFields, logPatch, type LogFields } from './log-form.ts';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 const DRIVERS = ['json-file', 'local', 'journald', 'syslog', 'fluentd', 'gelf', 'none'];
 

@@ -2,12 +2,12 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
-import { SettingsDialog } from './settings-dialog.tsx';
 
 import { parsePrefix } from '@skep/kernel/ip';
 import type { PoolSettings } from '@skep/model/address-pools';
 
 import { TextField } from '../../ui/controls/field.tsx';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 export function PoolsDialog({
   current,

@@ -1,12 +1,12 @@
 'use client';
 
 import { useTranslations } from 'use-intl';
-import { SettingsPanel } from './settings-panel.tsx';
 
 import type { PoolSettings } from '@skep/model/address-pools';
 
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Fact, Facts } from '../../ui/layout/panel.tsx';
+import { SettingsPanel } from './settings-panel.tsx';
 
 const PoolsDialog = lazyDialog(async () => (await import('./pools-dialog.tsx')).PoolsDialog);
 

@@ -2,11 +2,11 @@
 
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
-import { SettingsDialog } from './settings-dialog.tsx';
 
 import { PORT_TAKEOVER_DELAY_MAX_MS, parsePortRange } from '@skep/model/port-range';
 
 import { TextField } from '../../ui/controls/field.tsx';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 export function PortsDialog({
   ports,

@@ -1,13 +1,13 @@
 'use client';
 
 import { useTranslations } from 'use-intl';
-import { SettingsPanel } from './settings-panel.tsx';
 
 import type { ClusterView } from '@skep/contract';
 
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { useDuration } from '../../ui/format/quantity.tsx';
 import { Fact, Facts } from '../../ui/layout/panel.tsx';
+import { SettingsPanel } from './settings-panel.tsx';
 
 const PortsDialog = lazyDialog(async () => (await import('./ports-dialog.tsx')).PortsDialog);
 

@@ -2,12 +2,12 @@
 
 import { useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
-import { SettingsDialog } from './settings-dialog.tsx';
 
 import { formatBytes, parseBytes } from '@skep/kernel/units';
 import type { CpuAndMemory } from '@skep/model/system-reserved';
 
 import { TextField } from '../../ui/controls/field.tsx';
+import { SettingsDialog } from './settings-dialog.tsx';
 
 const FIELDS = ['nanoCpus', 'memoryBytes'] as const;
 

@@ -2,7 +2,6 @@
 
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
-import { SettingsPanel } from './settings-panel.tsx';
 
 import type { ClusterView } from '@skep/contract';
 import { NO_SYSTEM_RESERVED } from '@skep/model/system-reserved';
@@ -10,6 +9,7 @@ import { NO_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
 import { Fact, Facts } from '../../ui/layout/panel.tsx';
+import { SettingsPanel } from './settings-panel.tsx';
 
 const ReservationDialog = lazyDialog(
   async () => (await import('./reservation-dialog.tsx')).ReservationDialog,

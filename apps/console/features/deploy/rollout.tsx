@@ -3,12 +3,13 @@
 import { useTranslations } from 'use-intl';
 
 import { useDomainsOf } from '../../api/use-domains.ts';
+import { FindingBanners } from '../../components/cluster/findings.tsx';
 import { PortsCell } from '../../components/cluster/service-cells.tsx';
-import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import { useRows, useSummary } from '../../live/live.tsx';
+import { useHealthOf } from '../../live/use-health.ts';
 import { routes } from '../../navigation/routes.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
-import { Banner, Panel } from '../../ui/layout/panel.tsx';
+import { Panel } from '../../ui/layout/panel.tsx';
 import { LiveRegion } from '../../ui/status/live-region.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
@@ -18,10 +19,10 @@ import { OpenLink } from '../domains/open-link.tsx';
 export function Rollout({ name, onAnother }: { readonly name: string; readonly onAnother: () => void }) {
   const t = useTranslations('deploy');
   const s = useTranslations('services');
-  const cause = useServiceHeadline();
   const services = useRows('services');
   const service = services.find((each) => each.spec.name === name);
   const summary = useSummary(service);
+  const { findings } = useHealthOf('service', service?.id ?? '');
   const domains = useDomainsOf(service === undefined ? [] : [service]);
   if (service === undefined || summary === undefined) {
     return (
@@ -46,11 +47,9 @@ export function Rollout({ name, onAnother }: { readonly name: string; readonly o
       ) : (
         <p role="status">{t('scheduled')}</p>
       )}
-      {summary.culprit === undefined ? null : (
-        <Banner tone="bad" role="status">
-          {cause(summary)}
-        </Banner>
-      )}
+      <div aria-live="polite" className="space-y-3 empty:hidden">
+        <FindingBanners findings={findings} />
+      </div>
       <PortsCell service={service} />
       <div className="flex flex-wrap gap-2">
         {summary.healthy > 0 ? <OpenLink domains={domains.data} services={[service]} tone="primary" /> : null}

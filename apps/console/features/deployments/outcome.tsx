@@ -3,10 +3,11 @@
 import { useMemo } from 'react';
 
 import { byNewestDeployment, selectCurrentDeployment } from '@skep/model/current-deployment';
-import type { SummarisedService, ViewState } from '@skep/reasons';
+import type { ViewState } from '@skep/reasons';
 
 import { useRows } from '../../live/live.tsx';
 import type { DeploymentRow, StackRow } from '../../live/rows.ts';
+import type { SummarisedService } from '../../live/summaries.ts';
 import { routes } from '../../navigation/routes.ts';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';

@@ -5,12 +5,12 @@ import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { CertificateView } from '@skep/contract';
-import { certificateProblem } from '@skep/reasons';
 
 import { call } from '../../api/call.ts';
 import type { PollingResult } from '../../api/use-polling.ts';
 import { useMutation } from '../../api/use-request.ts';
-import { useExplainFinding } from '../../components/cluster/use-explanations.ts';
+import { findingNote } from '../../components/cluster/findings.tsx';
+import { useHealth } from '../../live/use-health.ts';
 import { IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { DateTime } from '../../ui/format/quantity.tsx';
@@ -20,11 +20,10 @@ import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { Expiry, ExpiryText, Problems } from './domain-cells.tsx';
+import { Expiry, ExpiryText, CertificateBadge } from './domain-cells.tsx';
 import { certificateState } from './domain-state.ts';
 
 const NONE: readonly never[] = [];
@@ -38,13 +37,9 @@ export function CertificateList({ query }: { readonly query: PollingResult<reado
   const t = useTranslations('domains');
   const list = useTextFilter(query.data ?? NONE, fieldsOf);
   const columns = useColumns();
-  const explain = useExplainFinding();
-  const noteOf = (certificate: CertificateView) => {
-    // The remedy would be wrong for a certificate that nothing needs.
-    const finding = certificate.usedBy === undefined ? undefined : certificateProblem(certificate);
-    const why = finding === undefined ? undefined : explain(finding);
-    return why === undefined ? null : <Problems messages={[`${why.headline} ${why.next}`]} />;
-  };
+  const health = useHealth();
+  const noteOf = ({ id }: CertificateView) =>
+    findingNote(health.of('certificate', id).findings[0], { hasRemedy: true });
   const cannotRenew = useBlocked('service.operate');
   const cannotRemove = useBlocked('cluster.write');
   const [requested, setRequested] = useState<string>();
@@ -116,7 +111,7 @@ export function CertificateList({ query }: { readonly query: PollingResult<reado
                   <Name certificate={certificate} />
                 </p>
                 <p className="flex flex-wrap items-center gap-x-3 text-xs">
-                  <StateBadge state={certificateState(certificate)} />
+                  <CertificateBadge certificate={certificate} />
                   <ExpiryText atMs={certificate.notAfterMs} />
                   <span className="text-muted">{t(`sources.${certificate.source}`)}</span>
                 </p>
@@ -151,7 +146,7 @@ function useColumns(): readonly Column<CertificateView>[] {
         key: 'state',
         header: t('state'),
         width: '150px',
-        cell: (certificate) => <StateBadge state={certificateState(certificate)} />,
+        cell: (certificate) => <CertificateBadge certificate={certificate} />,
         sort: (certificate) => stateOrder(certificateState(certificate), certificate.name),
       },
       {

@@ -3,9 +3,11 @@
 import { ExternalLink } from 'lucide-react';
 import { useFormatter, useTranslations } from 'use-intl';
 
+import type { CertificateView } from '@skep/contract';
+
 import type { DomainItem } from '../../api/use-domains.ts';
+import { HealthBadge } from '../../components/cluster/findings.tsx';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { certificateState, usesCertificate } from './domain-state.ts';
 
 /** Shows a domain as a link that opens it in a new tab. A wildcard has no address, so it is plain text. */
@@ -53,7 +55,7 @@ export function DomainCertificate({ item }: { readonly item: DomainItem }) {
   return item.certificate === undefined ? (
     <span className="text-muted">{t('noCertificate')}</span>
   ) : (
-    <StateBadge state={certificateState(item.certificate)} />
+    <CertificateBadge certificate={item.certificate} />
   );
 }
 
@@ -77,12 +79,6 @@ export function ExpiryText({ atMs }: { readonly atMs: number | undefined }) {
   );
 }
 
-/** Lists the messages of problems. They wrap, because their end is the remedy. */
-export function Problems({ messages }: { readonly messages: readonly string[] }) {
-  return messages.map((message) => (
-    <p key={message} className="text-xs break-words text-muted figures">
-      <span aria-hidden="true">└ </span>
-      {message}
-    </p>
-  ));
+export function CertificateBadge({ certificate }: { readonly certificate: CertificateView }) {
+  return <HealthBadge kind="certificate" id={certificate.id} observed={certificateState(certificate)} />;
 }

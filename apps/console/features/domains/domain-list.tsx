@@ -5,6 +5,8 @@ import { useTranslations } from 'use-intl';
 
 import { useDomains, type DomainItem } from '../../api/use-domains.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
+import { findingNote } from '../../components/cluster/findings.tsx';
+import { useHealth } from '../../live/use-health.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Empty, QueryFrame } from '../../ui/layout/states.tsx';
@@ -16,7 +18,7 @@ import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useForbidden } from '../session/blocked.ts';
-import { DomainCertificate, DomainLink, Expiry, ExpiryText, Problems, Targets } from './domain-cells.tsx';
+import { DomainCertificate, DomainLink, Expiry, ExpiryText, Targets } from './domain-cells.tsx';
 import { domainState } from './domain-state.ts';
 
 const NONE: readonly never[] = [];
@@ -25,15 +27,13 @@ function fieldsOf({ domain, service }: DomainItem): FilterFields {
   return { name: domain, service: service?.name };
 }
 
-function noteOf({ problems }: DomainItem) {
-  return problems.length === 0 ? null : <Problems messages={problems.map(({ message }) => message)} />;
-}
-
 /** Lists the domains of all services and of the console. */
 export function DomainList() {
   const t = useTranslations('domains');
   const query = useDomains();
   const list = useTextFilter(query.data ?? NONE, fieldsOf);
+  const health = useHealth();
+  const noteOf = (item: DomainItem) => findingNote(domainState(item, health).finding, { hasRemedy: true });
   const columns = useColumns();
   const canDeploy = useForbidden('service.write') === undefined;
   return (
@@ -64,7 +64,7 @@ export function DomainList() {
             <div className="space-y-1">
               <div className="flex items-center justify-between gap-3">
                 <DomainLink item={item} />
-                <StateBadge state={domainState(item)} />
+                <StateBadge state={domainState(item, health)} />
               </div>
               <p className="flex flex-wrap items-center gap-x-3 text-xs">
                 <Owner item={item} />
@@ -97,14 +97,15 @@ function Owner({ item: { service } }: { readonly item: DomainItem }) {
 
 function useColumns(): readonly Column<DomainItem>[] {
   const t = useTranslations('domains');
+  const health = useHealth();
   return useMemo(
     () => [
       {
         key: 'state',
         header: t('state'),
         width: '180px',
-        cell: (item) => <StateBadge state={domainState(item)} />,
-        sort: (item) => stateOrder(domainState(item), item.domain),
+        cell: (item) => <StateBadge state={domainState(item, health)} />,
+        sort: (item) => stateOrder(domainState(item, health), item.domain),
       },
       {
         key: 'domain',
@@ -143,6 +144,6 @@ function useColumns(): readonly Column<DomainItem>[] {
         sort: ({ certificate }) => certificate?.notAfterMs ?? Number.MAX_SAFE_INTEGER,
       },
     ],
-    [t],
+    [t, health],
   );
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { DomainView } from '@skep/contract';
 
 import { messages } from '../../i18n/en.ts';
-import { certificateState, domainState, mainUrlOf, proxyState } from './domain-state.ts';
+import { certificateState, mainUrlOf, proxyState } from './domain-state.ts';
 
 const ROUTE: DomainView['route'] = {
   name: '',
@@ -17,8 +17,6 @@ const ROUTE: DomainView['route'] = {
   accessLog: false,
 };
 
-const PENDING = { code: 'certificate.pending', message: '' };
-
 function item(part: Partial<DomainView>): DomainView {
   const address = { domain: 'a.test', host: 'a.test', path: '', url: 'https://a.test' };
   return {
@@ -30,17 +28,6 @@ function item(part: Partial<DomainView>): DomainView {
     ...part,
   };
 }
-
-test.each<[string, Partial<DomainView>]>([
-  ['active', {}],
-  ['maintenance', { targets: 0, problems: [{ code: 'domain.maintenance', message: '' }] }],
-  ['noTargets', { targets: 0 }],
-  ['active', { targets: 0, redirectTo: 'https://b.test' }],
-  ['pending', { problems: [PENDING] }],
-  ['attention', { problems: [PENDING, { code: 'proxy.unreachable', message: '' }] }],
-])('a domain is %s with %j', (label, part) => {
-  expect(domainState(item(part)).label).toBe(`domain.${label}`);
-});
 
 test('every translated state has a style, and an unknown state is shown as it is', () => {
   for (const state of Object.keys(messages.states.certificate)) {

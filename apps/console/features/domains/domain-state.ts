@@ -1,6 +1,8 @@
 import type { CertificateView, DomainView, ProxyNodeView } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
+import { withHealth, type Health, type HealthState } from '../../live/health.ts';
+
 type Styles = Readonly<Partial<Record<string, Omit<ViewState, 'label'>>>>;
 
 const OK = { family: 'ok', glyph: 'running' } as const;
@@ -46,18 +48,20 @@ export function usesCertificate({ route }: Pick<DomainView, 'route'>): boolean {
   return route.protocol !== 'passthrough' && route.certificate !== 'none';
 }
 
-/** Derives the state of a domain. Its problems include those of its certificate and of the proxy. */
-export function domainState({ targets, redirectTo, problems }: DomainView): ViewState {
-  if (problems.some(({ code }) => code === 'domain.maintenance')) {
-    return { ...WARNING, label: 'domain.maintenance' };
-  }
-  if (targets === 0 && redirectTo === undefined) {
-    return { ...FAILED, label: 'domain.noTargets' };
-  }
-  if (problems.some(({ code }) => code !== 'certificate.pending')) {
-    return { ...WARNING, label: 'domain.attention' };
-  }
-  return problems.length > 0 ? { ...PENDING, label: 'domain.pending' } : { ...OK, label: 'domain.active' };
+const DOMAIN_STATES: Readonly<Partial<Record<string, ViewState>>> = {
+  'domain.maintenance': { ...WARNING, label: 'domain.maintenance' },
+  'domain.noTasks': { ...WARNING, label: 'domain.noTargets' },
+  'domain.incoming': { ...PENDING, label: 'domain.pending' },
+  'certificate.pending': { ...PENDING, label: 'domain.pending' },
+};
+
+/** The findings of a domain include those of its certificate and of the proxy. */
+export function domainState({ domain }: Pick<DomainView, 'domain'>, health: Health): HealthState {
+  const subject = health.of('domain', domain);
+  return withHealth(
+    DOMAIN_STATES[subject.findings[0]?.code ?? ''] ?? { ...OK, label: 'domain.active' },
+    subject,
+  );
 }
 
 /** Returns the address that opens an application: that of its default route if possible, and one without a path. */

@@ -16,7 +16,6 @@ import { Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { Problems } from './domain-cells.tsx';
 import { proxyState } from './domain-state.ts';
 
 const ProxyDialog = lazyDialog(async () => (await import('./proxy-dialog.tsx')).ProxyDialog);
@@ -57,7 +56,7 @@ function NodeLine({ node }: { readonly node: ProxyNodeView }) {
           <span className="text-xs text-muted max-sm:basis-full max-sm:pb-1">{t(state)}</span>
         ) : null}
       </div>
-      <Problems messages={message === undefined ? [] : [message]} />
+      {message === undefined ? null : <p className="text-xs break-words text-muted">{message}</p>}
     </li>
   );
 }

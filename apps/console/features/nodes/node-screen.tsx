@@ -2,27 +2,26 @@
 
 import { useSearchParams } from 'next/navigation';
 import { useMemo } from 'react';
-import { useFormatter, useTranslations } from 'use-intl';
+import { useTranslations } from 'use-intl';
 
 import { systemReservedOn } from '@skep/model/system-reserved';
-import { conditionReasons, isEnded, livenessReason } from '@skep/reasons';
+import { isEnded } from '@skep/reasons';
 
 import { AbsentPage, RemovedBanner } from '../../components/cluster/absent.tsx';
+import { FindingBanners } from '../../components/cluster/findings.tsx';
 import { NodeBadge } from '../../components/cluster/node-badge.tsx';
-import { useExplainFinding } from '../../components/cluster/use-explanations.ts';
-import { useNow } from '../../live/clock.ts';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
 import { findNode, nodeName, nodeRef, type NodeRow } from '../../live/rows.ts';
+import { useHealthOf } from '../../live/use-health.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { CopyId } from '../../ui/controls/copy.tsx';
-import { Bytes, Cpus, RelTime, useDuration } from '../../ui/format/quantity.tsx';
+import { Bytes, Cpus, RelTime, DateTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
-import { Banner, Fact, FactsPanel } from '../../ui/layout/panel.tsx';
+import { Fact, FactsPanel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
-import { certificateStatus } from './certificate-status.ts';
 import { NodeActions, NodeMenu, NodeActionButton, RoleName } from './node-actions.tsx';
 import { NodeDiskUsage } from './node-disk-usage.tsx';
 import { NodeLabels } from './node-labels.tsx';
@@ -162,11 +161,11 @@ function SystemReservation({ node }: { readonly node: NodeRow }) {
 function Overview({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
   const shell = useTranslations('shell');
+  const { findings } = useHealthOf('node', node.id);
   const isOffline = node.status.state === 'down' || node.status.state === 'disconnected';
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
-      <NotResponding node={node} />
-      <NodeConditions node={node} />
+      <FindingBanners findings={findings} />
       <LazyBoundary>
         <NodeVolumes nodeId={node.id} />
       </LazyBoundary>
@@ -176,6 +175,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
           <Fact name={t('id')}>
             <CopyId id={node.id} />
           </Fact>
+          {isOffline && node.status.message ? <Fact name={t('state')}>{node.status.message}</Fact> : null}
           <Fact name={t('address')}>
             <code>{node.status.addr}</code>
           </Fact>
@@ -232,7 +232,8 @@ function Overview({ node }: { readonly node: NodeRow }) {
               {node.certificate === undefined ? null : (
                 <>
                   <Fact name={t('certificateExpires')}>
-                    <CertificateExpiry certificate={node.certificate} />
+                    <DateTime atMs={node.certificate.expiresAtMs} />
+                    <span className="block text-xs text-muted">{t('certificateRenewal')}</span>
                   </Fact>
                   <Fact name={t('fingerprint')}>
                     <code className="break-all">{node.certificate.fingerprint}</code>
@@ -245,68 +246,6 @@ function Overview({ node }: { readonly node: NodeRow }) {
       </div>
     </div>
   );
-}
-
-interface CertificateExpiryProps {
-  readonly certificate: NonNullable<NodeRow['certificate']>;
-}
-
-/** Shows when a node's certificate expires and whether its renewal is overdue. */
-function CertificateExpiry({ certificate }: CertificateExpiryProps) {
-  const t = useTranslations('nodes.certificate');
-  const format = useFormatter();
-  const duration = useDuration();
-  const nowMs = useNow(60_000);
-  const status = certificateStatus(certificate, nowMs);
-  return (
-    <>
-      {format.dateTime(certificate.expiresAtMs, { dateStyle: 'long' })}
-      <span className={status === 'good' ? 'block text-xs text-muted' : 'block text-xs text-bad'}>
-        {t(status, { time: duration(certificate.expiresAtMs - nowMs) })}
-      </span>
-    </>
-  );
-}
-
-/** Shows since when a node has not responded, with the cause and the remedy. */
-function NotResponding({ node }: { readonly node: NodeRow }) {
-  const t = useTranslations('nodes');
-  const describe = useExplainFinding();
-  const finding = livenessReason(node, useRows('cluster')[0]?.failover);
-  if (finding === undefined) {
-    return null;
-  }
-  const { state, sinceMs, message } = node.status;
-  const { code, headline, next, command } = describe(finding);
-  return (
-    <Banner tone={state === 'disconnected' ? 'warn' : 'bad'}>
-      <p className="font-semibold">
-        {t('notResponding')} {sinceMs === undefined ? null : <RelTime atMs={sinceMs} />}
-        {message === undefined || message === '' ? null : <span className="font-normal"> ({message})</span>}
-      </p>
-      {code === 'node.down' ? null : <p>{headline}</p>}
-      <p className="text-muted">
-        {next} {command === undefined ? null : <code className="font-mono">{command}</code>}
-      </p>
-    </Banner>
-  );
-}
-
-/** Shows one banner per node condition, with the remedy. */
-function NodeConditions({ node }: { readonly node: NodeRow }) {
-  const describe = useExplainFinding();
-  return conditionReasons(node)
-    .map(describe)
-    .map(({ code, headline, sinceMs, next, command }) => (
-      <Banner key={code} tone="warn">
-        <p className="font-semibold">
-          {headline} {sinceMs === undefined ? null : <RelTime atMs={sinceMs} />}
-        </p>
-        <p className="text-muted">
-          {next} {command === undefined ? null : <code className="font-mono">{command}</code>}
-        </p>
-      </Banner>
-    ));
 }
 
 function volumeDriversOf(plugins: readonly { readonly type: string; readonly name: string }[] = []): string {

@@ -5,15 +5,15 @@ import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { NodeUsage, UsageTrend } from '@skep/contract';
-import { compareSeverity, holdReason, nodeProblem, nodeState, occupiesNode } from '@skep/reasons';
+import { compareSeverity, occupiesNode } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage, type Usage } from '../../api/use-usage.ts';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
-import { NodeBadge } from '../../components/cluster/node-badge.tsx';
+import { findingNote } from '../../components/cluster/findings.tsx';
+import { NodeBadge, useNodeState } from '../../components/cluster/node-badge.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { ShareCell } from '../../components/cluster/usage-gauges.tsx';
-import { useExplainFinding } from '../../components/cluster/use-explanations.ts';
 import { useIsLoaded, useRows, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
@@ -52,6 +52,7 @@ function useColumns(
   trends: ReadonlyMap<string, UsageTrend>,
 ): readonly Column<NodeRow>[] {
   const t = useTranslations('nodes');
+  const stateOf = useNodeState();
   return useMemo(
     () => [
       {
@@ -59,7 +60,7 @@ function useColumns(
         header: t('state'),
         width: '150px',
         cell: (node) => <NodeBadge node={node} />,
-        sort: (node) => stateOrder(nodeState(node), nodeName(node)),
+        sort: (node) => stateOrder(stateOf(node), nodeName(node)),
       },
       {
         key: 'name',
@@ -154,7 +155,7 @@ function useColumns(
         sort: (node) => node.status.sinceMs ?? 0,
       },
     ],
-    [t, usage, trends],
+    [t, usage, trends, stateOf],
   );
 }
 
@@ -190,37 +191,32 @@ function Nodes() {
   const isLoaded = useIsLoaded();
   const nodes = useRows('nodes');
   const label = useStateLabel();
-  const describe = useExplainFinding();
+  const stateOf = useNodeState();
   const canJoin = useCan('joinToken.read');
   const columns = useColumns(useNodeUsage(), useTrends('nodes', useCan('cluster.read')));
   const fieldsOf = useCallback(
     (node: NodeRow): FilterFields => ({
       name: nodeName(node),
       state: [
-        ...stateFilterValues(nodeState(node), label(nodeState(node))),
+        ...stateFilterValues(stateOf(node), label(stateOf(node))),
         ...(node.spec.availability === 'drain' ? ['draining', 'drained'] : []),
       ],
       role: node.spec.role,
       addr: node.status.addr,
       label: Object.entries(node.spec.labels ?? {}).map(([key, value]) => `${key}=${value}`),
     }),
-    [label],
+    [label, stateOf],
   );
   const list = useFiltered(nodes, fieldsOf, FACETS);
   const shown = useMemo(
     () =>
       list.shown.toSorted(
         (a, b) =>
-          compareSeverity(nodeState(a).family, nodeState(b).family) || (nodeName(a) < nodeName(b) ? -1 : 1),
+          compareSeverity(stateOf(a).family, stateOf(b).family) || (nodeName(a) < nodeName(b) ? -1 : 1),
       ),
-    [list.shown],
+    [list.shown, stateOf],
   );
-  const failover = useRows('cluster')[0]?.failover;
-  const hold = holdReason(nodes);
-  const problemOf = (node: NodeRow) => {
-    const finding = nodeProblem(node, nodes, failover);
-    return finding === undefined ? undefined : describe(finding).headline;
-  };
+  const noteOf = (node: NodeRow) => findingNote(stateOf(node).finding);
   return (
     <Page
       title={t('title')}
@@ -236,7 +232,7 @@ function Nodes() {
         ) : null
       }
     >
-      {hold === undefined ? null : <HoldBanner why={describe(hold)} />}
+      <HoldBanner />
       <ListScreen isLoaded={isLoaded} list={list} label={t('filter')} example={t('filterHint')}>
         <DataTable
           label={t('title')}
@@ -244,15 +240,7 @@ function Nodes() {
           rows={shown}
           rowKey={(node) => node.id}
           rowHref={(node) => routes.node({ name: nodeName(node), id: node.id })}
-          note={(node) => {
-            const problem = problemOf(node);
-            return problem === undefined ? null : (
-              <span className="flex gap-1.5 text-muted">
-                <span aria-hidden="true">└</span>
-                <span className="truncate text-text">{problem}</span>
-              </span>
-            );
-          }}
+          note={noteOf}
           actions={(node) => <NodeMenu node={node} />}
           card={(node) => (
             <div className="flex items-start gap-2">
@@ -261,7 +249,7 @@ function Nodes() {
                   <NodeLink name={nodeName(node)} id={node.id} className="truncate py-1 text-base" />
                   <NodeBadge node={node} />
                 </div>
-                {problemOf(node) === undefined ? null : <p className="text-xs">{problemOf(node)}</p>}
+                {noteOf(node)}
                 <div className="flex items-center justify-between gap-3 text-muted">
                   <NodeTasks node={node} hasUnit />
                   <RoleName node={node} />

@@ -3,29 +3,29 @@
 import { useMemo } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import type { Cluster } from '@skep/reasons';
-
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { CapacityGauge } from '../../components/cluster/usage-gauges.tsx';
 import { clusterAllocation } from '../../live/allocation.ts';
 import { useRows } from '../../live/live.tsx';
+import type { NodeRow } from '../../live/rows.ts';
+import type { SummarisedService } from '../../live/summaries.ts';
 import { totalUsage } from '../../live/usage.ts';
 import { Gauge, Gauges } from '../../ui/charts/gauge.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { useCan } from '../session/session.tsx';
 
 interface ClusterGaugesProps {
-  readonly cluster: Cluster;
+  readonly nodes: readonly NodeRow[];
+  readonly services: readonly SummarisedService[];
   readonly managers: number;
   readonly tolerance: number;
 }
 
-export function ClusterGauges({ cluster, managers, tolerance }: ClusterGaugesProps) {
+export function ClusterGauges({ nodes, services, managers, tolerance }: ClusterGaugesProps) {
   const t = useTranslations('overview');
   const format = useFormatter();
   const tasks = useRows('tasks');
-  const { services, nodes } = cluster;
   const fill = useMemo(() => {
     const specs = new Map(services.map(({ service }) => [service.id, service.spec.task]));
     return clusterAllocation(nodes, tasks, (task) => specs.get(task.serviceId));

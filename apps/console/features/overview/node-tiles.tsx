@@ -4,14 +4,16 @@ import clsx from 'clsx';
 import { memo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { nodeState, occupiesNode } from '@skep/reasons';
+import { occupiesNode } from '@skep/reasons';
 
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
 import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
 import { NodeBadge } from '../../components/cluster/node-badge.tsx';
+import { isProblem } from '../../live/health.ts';
 import { useIsLargeCluster, useTasksOf } from '../../live/live.tsx';
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
+import { useHealth } from '../../live/use-health.ts';
 import { gridHeight, useNearViewport } from '../../ui/browser/near-viewport.ts';
 import { FAMILY_FILL } from '../../ui/status/state-glyph.tsx';
 
@@ -58,10 +60,10 @@ const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
   );
 });
 
-/** Shows the nodes by name. Those that are down come first, because the list may scroll. */
+/** Shows the nodes by name. Those with a problem come first, because the list may scroll. */
 export function NodeTiles({ nodes }: { readonly nodes: readonly NodeRow[] }) {
-  const rank = (node: NodeRow) =>
-    nodeState(node).family === 'bad' || node.status.state === 'disconnected' ? 0 : 1;
+  const health = useHealth();
+  const rank = ({ id }: NodeRow) => (health.of('node', id).findings.some(isProblem) ? 0 : 1);
   return (
     <ul
       className={clsx(

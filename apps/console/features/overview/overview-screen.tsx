@@ -5,28 +5,31 @@ import { useRouter, useSearchParams } from 'next/navigation';
 import { useEffect } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { faultTolerance, verdictOf, type Cluster, type Family, type Glyph } from '@skep/reasons';
+import { faultTolerance } from '@skep/reasons';
 
 import { useUpgrade } from '../../api/use-upgrade.ts';
+import { MoreFindings } from '../../components/cluster/findings.tsx';
 import { EventLines } from '../../components/events/event-line.tsx';
 import { useEvents } from '../../components/events/use-events.ts';
-import { useCluster, useIsLoaded, useRows } from '../../live/live.tsx';
+import { needsExplanation } from '../../live/health.ts';
+import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
+import type { SummarisedService } from '../../live/summaries.ts';
+import { useHealth } from '../../live/use-health.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed, lazyPanel, usePreload } from '../../ui/browser/lazy.tsx';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { DeployMenu } from '../deploy/deploy-menu.tsx';
+import { FindingList } from '../health/finding-list.tsx';
+import { HealthHeadline, HealthNotice } from '../health/health-summary.tsx';
 import { useCan } from '../session/session.tsx';
 import { isUpgradeActive } from '../upgrade/upgrade-state.ts';
-import { attentionItems } from './attention.ts';
 import { ClusterGauges } from './cluster-gauges.tsx';
 import { FirstDeployment } from './first-deployment.tsx';
 import { NodeTiles } from './node-tiles.tsx';
-import { ProblemList } from './problem-list.tsx';
-import { Rollouts, rollingOut } from './rollouts.tsx';
+import { Rollouts } from './rollouts.tsx';
 import { ScrollPanel } from './scroll-panel.tsx';
 import { ServiceList } from './service-list.tsx';
 
@@ -34,6 +37,7 @@ import { ServiceList } from './service-list.tsx';
 const EVENTS_LIMIT = 300;
 const REFRESH_MS = 5_000;
 const LINES = 14;
+const PROBLEMS_MAX = 50;
 /** More problems leave no space for the list of services. */
 const PROBLEMS_BESIDE_SERVICES = 3;
 /** Size containment keeps long lists from stretching the page, so they scroll inside their panels. */
@@ -65,36 +69,14 @@ const RecoveryNotice = lazyNamed(async () => (await import('../volumes/recovery-
 const UsageCharts = lazyPanel(async () => (await import('../usage/usage-charts.tsx')).UsageCharts);
 const PANELS = [UsageCharts];
 
-const VERDICT_GLYPHS: Partial<Record<Family, Glyph>> = { ok: 'complete', warn: 'attention', bad: 'failed' };
-
-/** Shows the cluster's health in one line, with the colour and glyph of its state. */
-function Verdict({ cluster }: { readonly cluster: Cluster }) {
-  const t = useTranslations('overview');
-  const { family, services, nodes, servicesDown, servicesDegraded, nodesDown, nodesDisconnected } =
-    verdictOf(cluster);
-  const faults = [
-    cluster.quorum ? '' : t('noQuorum'),
-    servicesDown > 0 ? t('servicesDown', { count: servicesDown }) : '',
-    servicesDegraded > 0 ? t('servicesDegraded', { count: servicesDegraded }) : '',
-    nodesDown > 0 ? t('nodesDown', { count: nodesDown }) : '',
-    nodesDisconnected > 0 ? t('nodesDisconnected', { count: nodesDisconnected }) : '',
-  ].filter((part) => part !== '');
-  return (
-    <span className={`flex gap-2.5 ${FAMILY_TEXT[family]}`}>
-      <StateGlyph glyph={VERDICT_GLYPHS[family] ?? 'running'} family={family} size={16} className="mt-2" />
-      {faults.length === 0 ? t('allHealthy', { services, nodes }) : faults.join(', ')}
-    </span>
-  );
-}
-
 /** Shows the problems, the updates in progress and the recent events. Services fill the space that problems leave. */
-function Activity({ cluster }: { readonly cluster: Cluster }) {
+function Activity({ services }: { readonly services: readonly SummarisedService[] }) {
   const t = useTranslations('overview');
-  const problems = attentionItems(cluster, useRows('stacks'));
-  const rollouts = rollingOut(cluster.services);
+  const problems = useHealth().findings.filter((each) => each.severity !== 'info' && needsExplanation(each));
+  const rollouts = services.filter(({ isProgressing }) => isProgressing);
   const latest = useUpgrade().data?.upgrade;
   const upgrade = isUpgradeActive(latest) ? latest : undefined;
-  const hasServices = cluster.services.length > 0;
+  const hasServices = services.length > 0;
   if (!hasServices && problems.length === 0 && upgrade === undefined) {
     return null;
   }
@@ -103,8 +85,14 @@ function Activity({ cluster }: { readonly cluster: Cluster }) {
     <div className="grid flex-1 grid-cols-1 gap-4 lg:min-h-56 lg:grid-cols-3">
       <div className={`${COLUMN} lg:col-span-2`}>
         {problems.length === 0 ? null : (
-          <ScrollPanel title={t('attention')} count={problems.length} className={listsServices ? '' : 'grow'}>
-            <ProblemList problems={problems} />
+          <ScrollPanel
+            title={t('attention')}
+            count={problems.length}
+            actions={<MoreLink href={routes.health()}>{t('allChecks')}</MoreLink>}
+            className={listsServices ? '' : 'grow'}
+          >
+            <FindingList findings={problems.slice(0, PROBLEMS_MAX)} />
+            <MoreFindings count={problems.length - PROBLEMS_MAX} />
           </ScrollPanel>
         )}
         {listsServices ? (
@@ -113,7 +101,7 @@ function Activity({ cluster }: { readonly cluster: Cluster }) {
             actions={<MoreLink href={routes.services()}>{t('allServices')}</MoreLink>}
             className="lg:min-h-28 lg:flex-1"
           >
-            <ServiceList services={cluster.services} />
+            <ServiceList services={services} />
           </ScrollPanel>
         ) : null}
       </div>
@@ -159,17 +147,22 @@ export function OverviewScreen() {
   const t = useTranslations('overview');
   const shell = useTranslations('shell');
   const isLoaded = useIsLoaded();
-  const cluster = useCluster();
+  const nodes = useRows('nodes');
+  const services = useSummaries();
   const canJoin = useCan('joinToken.read');
   const canSeeUsage = useCan('cluster.read');
   const canSeeVolumes = useCan('node.read');
-  const { tolerance, managers } = faultTolerance(cluster.nodes);
+  const { tolerance, managers } = faultTolerance(nodes);
   useRangeRedirect();
   usePreload(PANELS);
   return (
     <Page
       title={t('title')}
-      heading={isLoaded ? <Verdict cluster={cluster} /> : undefined}
+      heading={
+        isLoaded ? (
+          <HealthHeadline healthyText={t('allHealthy', { services: services.length, nodes: nodes.length })} />
+        ) : undefined
+      }
       actions={
         <>
           {canJoin ? (
@@ -184,14 +177,15 @@ export function OverviewScreen() {
       {isLoaded ? (
         // The negative margin halves the page's bottom padding.
         <div className="-mb-4 flex flex-1 flex-col gap-4 px-4 sm:px-6">
+          <HealthNotice />
           {canSeeVolumes ? (
             <LazyBoundary>
               <RecoveryNotice />
             </LazyBoundary>
           ) : null}
-          {cluster.services.length === 0 ? <FirstDeployment /> : null}
-          <ClusterGauges cluster={cluster} tolerance={tolerance} managers={managers} />
-          <Activity cluster={cluster} />
+          {services.length === 0 ? <FirstDeployment /> : null}
+          <ClusterGauges nodes={nodes} services={services} tolerance={tolerance} managers={managers} />
+          <Activity services={services} />
           <div className="grid grid-cols-1 gap-4 lg:min-h-68 lg:grid-cols-3">
             {canSeeUsage ? (
               <div className="lg:col-span-2">
@@ -205,7 +199,7 @@ export function OverviewScreen() {
               actions={<MoreLink href={routes.map()}>{shell('entries.map')}</MoreLink>}
               className="only:col-span-full lg:contain-size"
             >
-              <NodeTiles nodes={cluster.nodes} />
+              <NodeTiles nodes={nodes} />
             </ScrollPanel>
           </div>
         </div>

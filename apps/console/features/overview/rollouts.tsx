@@ -3,9 +3,9 @@
 import { useTranslations } from 'use-intl';
 
 import type { UpgradeView } from '@skep/contract';
-import type { SummarisedService } from '@skep/reasons';
 
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
+import type { SummarisedService } from '../../live/summaries.ts';
 import { routes } from '../../navigation/routes.ts';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
@@ -32,13 +32,6 @@ function UpgradeLine({ upgrade }: { readonly upgrade: UpgradeView }) {
         <RelTime atMs={startedAtMs} />
       </p>
     </li>
-  );
-}
-
-/** Returns the services that are starting, updating or rolling back. */
-export function rollingOut(services: readonly SummarisedService[]): readonly SummarisedService[] {
-  return services.filter(
-    ({ summary }) => summary.state.family === 'go' || summary.state.label === 'service.rollingBack',
   );
 }
 

@@ -3,16 +3,18 @@
 import { memo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { SummarisedService } from '@skep/reasons';
-
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
+import type { SummarisedService } from '../../live/summaries.ts';
 import { MutedTime } from '../../ui/format/quantity.tsx';
 import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 
 const SHOWN_MAX = 9;
 
-const ServiceLine = memo(function ServiceLine({ service, summary }: SummarisedService) {
+const ServiceLine = memo(function ServiceLine({
+  service,
+  summary,
+}: Omit<SummarisedService, 'isProgressing'>) {
   const t = useTranslations('services');
   return (
     <li className="flex min-h-8 items-center gap-4 px-4">

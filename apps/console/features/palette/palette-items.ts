@@ -5,8 +5,9 @@ import { useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { rollbackTarget } from '@skep/model/service-revisions';
-import { nodeState, type ViewState } from '@skep/reasons';
+import type { ViewState } from '@skep/reasons';
 
+import { useNodeState } from '../../components/cluster/node-badge.tsx';
 import { useRows, useSummaries } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { routes } from '../../navigation/routes.ts';
@@ -89,6 +90,7 @@ function useCreateActions(): readonly PaletteItem[] {
 
 function useResources(): readonly PaletteItem[] {
   const open = useOpen();
+  const stateOf = useNodeState();
   const services = useSummaries();
   const stacks = useRows('stacks');
   const nodes = useRows('nodes');
@@ -105,12 +107,12 @@ function useResources(): readonly PaletteItem[] {
       ),
       ...nodes.map((node) =>
         open(
-          { key: `node ${node.id}`, label: nodeName(node), category: 'node', state: nodeState(node) },
+          { key: `node ${node.id}`, label: nodeName(node), category: 'node', state: stateOf(node) },
           routes.node({ name: nodeName(node), id: node.id }),
         ),
       ),
     ],
-    [open, services, stacks, nodes],
+    [open, services, stacks, nodes, stateOf],
   );
 }
 

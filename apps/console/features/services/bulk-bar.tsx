@@ -3,8 +3,7 @@
 import { RotateCw, Scaling, Trash2, X } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import type { SummarisedService } from '@skep/reasons';
-
+import type { SummarisedService } from '../../live/summaries.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 

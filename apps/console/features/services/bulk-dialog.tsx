@@ -3,14 +3,13 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { SummarisedService } from '@skep/reasons';
-
 import { call } from '../../api/call.ts';
 import { usePlanQuery } from '../../api/use-plan-query.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { PlanPanel } from '../../components/changes/plan-panel.tsx';
 import { PlanRegion } from '../../components/changes/plan-region.tsx';
 import { useWaitForRevision } from '../../live/live.tsx';
+import type { SummarisedService } from '../../live/summaries.ts';
 import { StepperField } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { toProblem, useProblemText } from '../../ui/status/problem.tsx';

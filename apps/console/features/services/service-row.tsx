@@ -4,11 +4,10 @@ import { Ellipsis, SquareTerminal, Terminal } from 'lucide-react';
 import { memo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { SummarisedService } from '@skep/reasons';
-
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
-import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
+import { findingNote } from '../../components/cluster/findings.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
+import type { SummarisedService } from '../../live/summaries.ts';
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useNavigate } from '../../ui/browser/navigate.tsx';
@@ -92,7 +91,6 @@ export function StepsNote({ service }: { readonly service: ServiceRow }) {
 /** Card that replaces a service's row on a phone. */
 export const ServiceCard = memo(function ServiceCard({ row }: { readonly row: SummarisedService }) {
   const { service, summary } = row;
-  const cause = useServiceHeadline();
   const hasNotice = useScaleNotices().has(service.id);
   return (
     <div className="flex items-start gap-2">
@@ -101,7 +99,7 @@ export const ServiceCard = memo(function ServiceCard({ row }: { readonly row: Su
           <ServiceLink name={service.spec.name} className="min-w-0 truncate py-1 text-base" />
           <StateBadge state={summary.state} />
         </div>
-        {summary.culprit === undefined ? null : <p className="text-xs">{cause(summary)}</p>}
+        {findingNote(summary.state.finding)}
         <div className="flex flex-wrap items-center justify-between gap-x-3 text-muted">
           <TasksStepper row={row} />
           <span className="text-xs">

@@ -5,20 +5,21 @@ import { useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ServiceUsage, UsageTrend } from '@skep/contract';
-import { compareSeverity, type SummarisedService } from '@skep/reasons';
+import { compareSeverity } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useServiceUsage, type Usage } from '../../api/use-usage.ts';
 import { ServiceLink } from '../../components/cluster/entity-links.tsx';
+import { findingNote } from '../../components/cluster/findings.tsx';
 import { ImageName, PortsCell } from '../../components/cluster/service-cells.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
 import { UsedCpus, UsedMemory } from '../../components/cluster/usage-gauges.tsx';
-import { useServiceHeadline } from '../../components/cluster/use-explanations.ts';
 import { useIsLoaded, useSummaries } from '../../live/live.tsx';
+import type { SummarisedService } from '../../live/summaries.ts';
 import { routes } from '../../navigation/routes.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Sparkline } from '../../ui/charts/sparkline.tsx';
-import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
+import { MutedTime } from '../../ui/format/quantity.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
 import { Empty } from '../../ui/layout/states.tsx';
@@ -178,7 +179,6 @@ function Services() {
   const t = useTranslations('services');
   const router = useRouter();
   const isLoaded = useIsLoaded();
-  const cause = useServiceHeadline();
   const columns = useColumns(useServiceUsage(), useTrends('services', useCan('cluster.read')));
   const openDialog = useServiceDialog();
   const openShell = useServiceShell();
@@ -226,12 +226,8 @@ function Services() {
   const note = (row: SummarisedService) =>
     notices.has(row.service.id) ? (
       <StepsNote service={row.service} />
-    ) : row.summary.culprit === undefined ? null : (
-      <span className="flex gap-1.5 text-muted">
-        <span aria-hidden="true">└</span>
-        <span className="truncate text-text">{cause(row.summary)}</span>
-        <RelTime atMs={row.summary.culprit.status.atMs} />
-      </span>
+    ) : (
+      findingNote(row.summary.state.finding)
     );
   return (
     <Page title={t('title')} actions={<DeployMenu />}>

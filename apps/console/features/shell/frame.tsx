@@ -12,6 +12,7 @@ import { LazyBoundary, lazyDialog, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
 import { TypeAheadBuffer } from '../dock/type-ahead-buffer.tsx';
+import { HealthFeed } from '../health/health-feed.ts';
 import { rememberManagers } from '../session/managers.ts';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
@@ -128,6 +129,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
       >
         {t('skip')}
       </a>
+      <HealthFeed />
       <Navigation />
       <div className="flex min-h-0 min-w-0 flex-1 flex-col">
         <Header />

@@ -7,40 +7,17 @@ import { usePathname } from 'next/navigation';
 import { memo, useEffect, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { verdictOf, type Family } from '@skep/reasons';
-
-import { useCluster, useIsLoaded } from '../../live/live.tsx';
+import { useIsLoaded } from '../../live/live.tsx';
 import { SIDEBAR_GROUPS } from '../../navigation/pages.ts';
 import { routes } from '../../navigation/routes.ts';
-import { sidebarEntries, type EntryKey, type SidebarEntry } from '../../navigation/sidebar.ts';
+import { sidebarEntries, type SidebarEntry } from '../../navigation/sidebar.ts';
 import { useIsWide } from '../../ui/browser/media.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Tooltip } from '../../ui/popups/tooltip.tsx';
 import { Logo } from '../../ui/status/slot-bar.tsx';
 import { useMe } from '../session/session.tsx';
-
-export interface Badge {
-  readonly count: number;
-  readonly family: Family;
-}
-
-export type Badges = Partial<Record<EntryKey, Badge>>;
-
-/** Returns the counts of unhealthy services and nodes. The object keeps its identity until a count changes. */
-export function useBadges(): Badges {
-  const { servicesDown, servicesDegraded, nodesDown, nodesDisconnected } = verdictOf(useCluster());
-  return useMemo(() => {
-    const services = servicesDown + servicesDegraded;
-    const nodes = nodesDown + nodesDisconnected;
-    return {
-      ...(services > 0
-        ? { services: { count: services, family: servicesDown > 0 ? 'bad' : 'warn' } as const }
-        : {}),
-      ...(nodes > 0 ? { nodes: { count: nodes, family: nodesDown > 0 ? 'bad' : 'warn' } as const } : {}),
-    };
-  }, [servicesDown, servicesDegraded, nodesDown, nodesDisconnected]);
-}
+import { ProblemCount } from './problem-count.tsx';
 
 export function useEntries(): readonly SidebarEntry[] {
   const permissions = useMe()?.permissions;
@@ -62,12 +39,7 @@ function useCanPrefetch(): boolean {
   return canPrefetch;
 }
 
-export function Navigation() {
-  return <SideBar badges={useBadges()} />;
-}
-
-/** Memoized, because tasks change many times per second and only the counts matter here. */
-const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
+export const Navigation = memo(function Navigation() {
   const t = useTranslations('shell');
   const pathname = usePathname();
   const entries = useEntries();
@@ -113,7 +85,6 @@ const SideBar = memo(function SideBar({ badges }: { readonly badges: Badges }) {
                     isCurrent={entry.paths.includes(pathname)}
                     isRail={isRail}
                     canPrefetch={canPrefetch}
-                    badge={badges[entry.key]}
                   />
                 ))}
             </ul>
@@ -143,10 +114,9 @@ interface NavigationEntryProps {
   readonly isCurrent: boolean;
   readonly isRail: boolean;
   readonly canPrefetch: boolean;
-  readonly badge: Badge | undefined;
 }
 
-function NavigationEntry({ entry, isCurrent, isRail, canPrefetch, badge }: NavigationEntryProps) {
+function NavigationEntry({ entry, isCurrent, isRail, canPrefetch }: NavigationEntryProps) {
   const t = useTranslations();
   const Icon = entry.icon;
   const label = t(entry.label);
@@ -165,18 +135,7 @@ function NavigationEntry({ entry, isCurrent, isRail, canPrefetch, badge }: Navig
     >
       <Icon size={16} strokeWidth={1.75} aria-hidden="true" className="shrink-0" />
       <span className={clsx('min-w-0 flex-1 truncate', isRail && 'sr-only')}>{label}</span>
-      {badge === undefined ? null : (
-        <span
-          className={clsx(
-            'rounded-full px-1.5 text-2xs font-semibold figures',
-            badge.family === 'bad' ? 'bg-bad text-bg' : 'bg-warn text-bg',
-            isRail && 'absolute top-0 right-0',
-          )}
-        >
-          {badge.count}
-          <span className="sr-only"> {t('shell.badge')}</span>
-        </span>
-      )}
+      <ProblemCount entry={entry.key} className={clsx(isRail && 'absolute top-0 right-0')} />
     </Link>
   );
   return (

@@ -11,7 +11,8 @@ import type { EntryKey } from '../../navigation/sidebar.ts';
 import { useIsPhone } from '../../ui/browser/media.ts';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { ActivityBell } from './activity-bell.tsx';
-import { useBadges, useEntries, type Badge, type Badges } from './navigation.tsx';
+import { useEntries } from './navigation.tsx';
+import { ProblemCount } from './problem-count.tsx';
 
 /** The pages that an on-call engineer needs first. */
 const PHONE_KEYS: readonly EntryKey[] = ['overview', 'services', 'logs'];
@@ -20,11 +21,7 @@ const ITEM =
   'relative flex h-14 min-w-16 flex-auto flex-col items-center justify-center gap-0.5 text-2xs font-medium whitespace-nowrap focus-visible:outline-offset-[-2px]';
 
 /** Bottom navigation on a phone: three pages, the activity drawer and a menu with the rest. */
-export function BottomBar() {
-  return <PhoneBar badges={useBadges()} />;
-}
-
-const PhoneBar = memo(function PhoneBar({ badges }: { readonly badges: Badges }) {
+export const BottomBar = memo(function BottomBar() {
   const t = useTranslations();
   const router = useRouter();
   const pathname = usePathname();
@@ -48,7 +45,7 @@ const PhoneBar = memo(function PhoneBar({ badges }: { readonly badges: Badges })
             >
               <Icon size={20} strokeWidth={1.75} aria-hidden="true" />
               {t(entry.label)}
-              <Count badge={badges[entry.key]} className="absolute top-1.5 left-1/2 ml-2" />
+              <ProblemCount entry={entry.key} className="absolute top-1.5 left-1/2 ml-2" />
             </Link>
           );
         })}
@@ -62,17 +59,14 @@ const PhoneBar = memo(function PhoneBar({ badges }: { readonly badges: Badges })
           >
             <Ellipsis size={20} strokeWidth={1.75} aria-hidden="true" />
             {t('shell.more')}
-            <Count
-              badge={sumOf(rest.map(({ key }) => badges[key]))}
-              className="absolute top-1.5 left-1/2 ml-2"
-            />
+            <ProblemCount entry="health" className="absolute top-1.5 left-1/2 ml-2" />
           </button>
         }
         entries={rest.map((entry) => ({
           key: entry.key,
           label: (
             <>
-              {t(entry.label)} <Count badge={badges[entry.key]} />
+              {t(entry.label)} <ProblemCount entry={entry.key} />
             </>
           ),
           icon: <entry.icon size={16} strokeWidth={1.75} />,
@@ -85,30 +79,3 @@ const PhoneBar = memo(function PhoneBar({ badges }: { readonly badges: Badges })
     </nav>
   );
 });
-
-/** Sums the badges for the "More" menu, with the highest severity among them. */
-function sumOf(badges: readonly (Badge | undefined)[]): Badge | undefined {
-  const present = badges.filter((badge) => badge !== undefined);
-  return present.length === 0
-    ? undefined
-    : {
-        count: present.reduce((sum, { count }) => sum + count, 0),
-        family: present.some(({ family }) => family === 'bad') ? 'bad' : 'warn',
-      };
-}
-
-function Count({ badge, className }: { readonly badge: Badge | undefined; readonly className?: string }) {
-  const t = useTranslations('shell');
-  return badge === undefined ? null : (
-    <span
-      className={clsx(
-        'rounded-full px-1.5 text-2xs leading-4 font-semibold text-bg figures',
-        badge.family === 'bad' ? 'bg-bad' : 'bg-warn',
-        className,
-      )}
-    >
-      {badge.count}
-      <span className="sr-only"> {t('badge')}</span>
-    </span>
-  );
-}

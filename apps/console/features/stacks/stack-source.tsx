@@ -3,11 +3,10 @@
 import { Download, FilePen } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import type { SummarisedService } from '@skep/reasons';
-
 import { call } from '../../api/call.ts';
 import { useQuery, type QueryResult } from '../../api/use-request.ts';
 import { YamlEditor } from '../../components/changes/yaml-editor.tsx';
+import type { SummarisedService } from '../../live/summaries.ts';
 import { routes } from '../../navigation/routes.ts';
 import { download } from '../../ui/browser/download.ts';
 import { IconButton, LinkButton } from '../../ui/controls/button.tsx';

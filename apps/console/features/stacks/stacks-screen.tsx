@@ -4,11 +4,15 @@ import { useRouter } from 'next/navigation';
 import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { principalName, stackState, type SummarisedService, type ViewState } from '@skep/reasons';
+import { principalName, stackState } from '@skep/reasons';
 
+import { findingNote } from '../../components/cluster/findings.tsx';
 import { stateFilterValues } from '../../components/cluster/state-filter.ts';
+import { SEVERITY_STATES, withHealth, type HealthState, type SubjectHealth } from '../../live/health.ts';
 import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
 import type { DeploymentRow, StackRow } from '../../live/rows.ts';
+import type { SummarisedService } from '../../live/summaries.ts';
+import { useHealth } from '../../live/use-health.ts';
 import { routes } from '../../navigation/routes.ts';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { useShortcuts } from '../../ui/keyboard/keyboard.ts';
@@ -28,7 +32,8 @@ export interface StackSummary {
   /** Undefined for a stack that exists only as service labels, because it was deployed object by object. */
   readonly stack: StackRow | undefined;
   readonly services: readonly SummarisedService[];
-  readonly state: ViewState;
+  readonly state: HealthState;
+  readonly health: SubjectHealth;
   /** The current deployment of the stack or of one of its services. */
   readonly deployment: DeploymentRow | undefined;
 }
@@ -37,28 +42,23 @@ export interface StackSummary {
 const cache = new WeakMap<SummarisedService | StackRow, StackSummary>();
 
 /** Returns the cached summary while the stack and its services are unchanged, so that its row does not re-render. */
-function summaryOf(
-  name: string,
-  stack: StackRow | undefined,
-  services: readonly SummarisedService[],
-  deployment: DeploymentRow | undefined,
-): StackSummary {
+function summaryOf(parts: Omit<StackSummary, 'state'>): StackSummary {
+  const { stack, services, deployment, health } = parts;
   const key = services[0] ?? stack;
   const last = key === undefined ? undefined : cache.get(key);
   const isSame =
     last?.stack === stack &&
     last?.deployment === deployment &&
-    last?.services.length === services.length &&
+    last?.health === health &&
+    last.services.length === services.length &&
     last.services.every((service, at) => service === services[at]);
   if (last !== undefined && isSame) {
     return last;
   }
+  const observed = stackState(services.map(({ summary }) => summary.state));
   const row = {
-    name,
-    stack,
-    services,
-    deployment,
-    state: stackState(services.map(({ summary }) => summary.state)),
+    ...parts,
+    state: withHealth(observed.family === 'wait' ? SEVERITY_STATES.unknown : observed, health),
   };
   if (key !== undefined) {
     cache.set(key, row);
@@ -70,6 +70,7 @@ function summaryOf(
 export function useStacks(): readonly StackSummary[] {
   const stacks = useRows('stacks');
   const services = useSummaries();
+  const health = useHealth();
   const deploymentOf = useCurrentDeployment();
   return useMemo(() => {
     const byName = new Map(stacks.map((stack) => [stack.name, stack]));
@@ -78,28 +79,19 @@ export function useStacks(): readonly StackSummary[] {
     return [...names].sort().map((name) => {
       const stack = byName.get(name);
       const members = byStack.get(name) ?? [];
-      return summaryOf(name, stack, members, deploymentOf(stack, members));
+      return summaryOf({
+        name,
+        stack,
+        services: members,
+        deployment: deploymentOf(stack, members),
+        health: health.of('stack', name),
+      });
     });
-  }, [stacks, services, deploymentOf]);
+  }, [stacks, services, deploymentOf, health]);
 }
 
 function barOf(row: StackSummary) {
   return row.services.flatMap(({ summary }) => summary.bar);
-}
-
-/** The services stay healthy when a sync fails, so the state column does not show the failure. */
-function SyncFailure({ message, className }: { readonly message: string; readonly className: string }) {
-  const t = useTranslations('stacks');
-  return (
-    <p title={message} className={className}>
-      <span className="font-medium text-bad">{t('syncFailed')}</span> <span lang="en">{message}</span>
-    </p>
-  );
-}
-
-function syncNote({ stack }: StackSummary, className: string) {
-  const error = stack?.git?.error;
-  return error === undefined ? null : <SyncFailure message={error.message} className={className} />;
 }
 
 const FACETS = ['state'];
@@ -139,7 +131,7 @@ export function StacksScreen() {
           rows={list.shown}
           rowKey={(row) => row.name}
           rowHref={(row) => routes.stack({ name: row.name })}
-          note={(row) => syncNote(row, 'truncate')}
+          note={(row) => findingNote(row.state.finding)}
           keys={{ e: (row) => router.push(routes.newStack({ from: row.name })) }}
           card={(row) => (
             <div className="space-y-1">
@@ -155,7 +147,7 @@ export function StacksScreen() {
                   {t('lastDeployment')} <OutcomeLink deployment={row.deployment} />
                 </p>
               )}
-              {syncNote(row, 'line-clamp-3 text-xs break-words')}
+              {findingNote(row.state.finding)}
             </div>
           )}
         />

@@ -8,19 +8,10 @@ import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { useReasonTexts } from '../../i18n/provider.tsx';
 import type { TaskRow } from '../../live/rows.ts';
-import { CopyButton } from '../../ui/controls/copy.tsx';
+import { CommandLine } from '../../ui/controls/copy.tsx';
 
 const LINES_MAX = 12;
 const NAMES_MAX = 4;
-
-export function CommandLine({ command }: { readonly command: string }) {
-  return (
-    <p className="flex items-start gap-1">
-      <code className="mono min-w-0 break-words">{command}</code>
-      <CopyButton text={command} className="-my-1.5" />
-    </p>
-  );
-}
 
 interface PlacementProps {
   readonly task: TaskRow;

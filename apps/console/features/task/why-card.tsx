@@ -2,8 +2,9 @@
 
 import { useTranslations } from 'use-intl';
 
-import { crashLoopOf, isEnded, type Why } from '@skep/reasons';
+import { crashLoopOf, isEnded } from '@skep/reasons';
 
+import { NextStep } from '../../components/cluster/findings.tsx';
 import { useCrashLoopExplanation, useTaskExplanation } from '../../components/cluster/use-explanations.ts';
 import { useNow } from '../../live/clock.ts';
 import type { TaskRow } from '../../live/rows.ts';
@@ -13,18 +14,8 @@ import { CopyButton } from '../../ui/controls/copy.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { useExitNotes } from './exit-notes.ts';
 import { LastLines } from './last-lines.tsx';
-import { CommandLine, Placement } from './placement.tsx';
+import { Placement } from './placement.tsx';
 import { Remedies, isVolumeReason } from './remedies.tsx';
-
-/** Shows the recommended action and its command. */
-function NextStep({ why }: { readonly why: Why }) {
-  return (
-    <div className="mt-1">
-      <p>{why.next}</p>
-      {why.command === undefined ? null : <CommandLine command={why.command} />}
-    </div>
-  );
-}
 
 /** Shows a task's exit code with its meaning, and its last log lines. */
 function Evidence({ task }: { readonly task: TaskRow }) {
@@ -52,13 +43,18 @@ function Evidence({ task }: { readonly task: TaskRow }) {
   );
 }
 
-/** Shows the next step and the evidence below the headline of a failed task or its service. */
-export function WhyDetails({ task, why }: { readonly task: TaskRow; readonly why: Why }) {
+/** Shows why a task cannot be placed, or how it ended. `command` is the one that the banner already shows. */
+export function TaskEvidence({
+  task,
+  command,
+}: {
+  readonly task: TaskRow;
+  readonly command: string | undefined;
+}) {
   return (
     <>
-      <NextStep why={why} />
       {isVolumeReason(task.status.reason?.code) ? null : (
-        <Placement key={task.id} task={task} command={why.command} />
+        <Placement key={task.id} task={task} command={command} />
       )}
       <Evidence task={task} />
     </>
@@ -74,7 +70,8 @@ export function WhyCard({ task, isBad }: { readonly task: TaskRow; readonly isBa
   return (
     <Banner tone={isBad ? 'bad' : 'warn'} actions={<Remedies task={task} />}>
       <h2 className="text-md font-semibold break-words">{why.headline}</h2>
-      <WhyDetails task={task} why={why} />
+      <NextStep why={why} />
+      <TaskEvidence task={task} command={why.command} />
       <details className="mt-2">
         <summary className="inline-block rounded-sm text-xs text-muted underline-offset-2 hover:underline">
           {t('raw')}

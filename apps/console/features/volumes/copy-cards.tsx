@@ -2,11 +2,11 @@
 
 import { useTranslations } from 'use-intl';
 
+import { HealthBadge } from '../../components/cluster/findings.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { copyKey, copyState, type VolumeCopy } from './copies.ts';
 import { CopyButtons, type CopyAction } from './copy-actions.tsx';
 import { CopyNode, CopyUsers, CopyWarning, DataFacts } from './copy-cells.tsx';
@@ -31,7 +31,9 @@ export function CopyCards({ copies, actionsOf }: CopyCardsProps) {
             title={
               <EntityLink href={routes.volume({ name, node: nodeId })}>{t('copyOn', { node })}</EntityLink>
             }
-            actions={<StateBadge state={copyState(copy)} className="pr-2" />}
+            actions={
+              <HealthBadge kind="volume" id={copyKey(copy)} observed={copyState(copy)} className="pr-2" />
+            }
             isSpaced
           >
             <Facts>

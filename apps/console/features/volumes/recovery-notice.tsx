@@ -69,13 +69,7 @@ export function ProblemBanner({ placements }: Pick<RecoveryBannerProps, 'placeme
   );
 }
 
-/** The banners for a page that does not load the placements itself. */
+/** The banner for a page that does not load the placements itself. */
 export function RecoveryNotice() {
-  const { data } = usePlacements();
-  return (
-    <>
-      <RecoveryBanner placements={data} />
-      <ProblemBanner placements={data} />
-    </>
-  );
+  return <RecoveryBanner placements={usePlacements().data} />;
 }

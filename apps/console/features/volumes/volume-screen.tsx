@@ -8,15 +8,17 @@ import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
 import { RemovedBanner } from '../../components/cluster/absent.tsx';
+import { HealthBadge, FindingBanners } from '../../components/cluster/findings.tsx';
+import { isProblem } from '../../live/health.ts';
+import { useHealthOf } from '../../live/use-health.ts';
 import { routes } from '../../navigation/routes.ts';
 import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Page } from '../../ui/layout/page.tsx';
-import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
+import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Empty, Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { MissingNodes, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { copyKey, copyState, isNodeLost, mergeCopies, type VolumeCopy } from './copies.ts';
 import { CopyButtons, useCopyActions } from './copy-actions.tsx';
@@ -108,7 +110,7 @@ export function VolumeScreen() {
       aside={
         copy === undefined ? null : (
           <span className="flex items-center gap-4">
-            <StateBadge state={copyState(copy)} />
+            <HealthBadge kind="volume" id={copyKey(copy)} observed={copyState(copy)} />
             <CopyNode copy={copy} />
           </span>
         )
@@ -166,19 +168,20 @@ interface CopyDetailsProps {
 function CopyDetails({ copy, isGone, onBackedUp, children }: CopyDetailsProps) {
   const t = useTranslations('volumes');
   const s = useTranslations('storage');
-  const { name, node, nodeId, host, placement } = copy;
+  const { name, nodeId, host, placement } = copy;
+  const { findings } = useHealthOf('volume', copyKey(copy));
   return (
     <>
       {isGone ? <RemovedBanner name={name} /> : null}
-      {placement?.state === 'unavailable' && isNodeLost(placement) ? (
-        <Banner
-          tone="bad"
-          actions={<LinkButton href={routes.recovery({ node: nodeId })}>{s('recover')}</LinkButton>}
-        >
-          {s('lostText', { node })}
-        </Banner>
-      ) : null}
-      <CopyWarning copy={copy} />
+      <FindingBanners
+        findings={findings}
+        actions={() =>
+          isNodeLost(placement) ? (
+            <LinkButton href={routes.recovery({ node: nodeId })}>{s('recover')}</LinkButton>
+          ) : undefined
+        }
+      />
+      {findings.some(isProblem) ? null : <CopyWarning copy={copy} />}
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <Panel title={t('overview')}>
           <CopyFacts copy={copy} />

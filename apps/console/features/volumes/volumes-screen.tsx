@@ -10,6 +10,7 @@ import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
+import { HealthBadge } from '../../components/cluster/findings.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { EntityLink, Page } from '../../ui/layout/page.tsx';
@@ -18,7 +19,7 @@ import type { FilterFields } from '../../ui/lists/filter.ts';
 import { useFiltered } from '../../ui/lists/use-filtered.ts';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
+import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { DataTable, RowCard, type Column } from '../../ui/table/data-table.tsx';
 import { HostList, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
@@ -150,7 +151,7 @@ export function VolumesScreen() {
                 {copy.name}
               </EntityLink>
               <p className="flex gap-3 text-xs text-muted">
-                <StateBadge state={copyState(copy)} />
+                <HealthBadge kind="volume" id={copyKey(copy)} observed={copyState(copy)} />
                 <span className="flex-1">{copy.node}</span>
                 {copy.host?.sizeBytes === undefined ? null : <VolumeSize volume={copy.host} />}
               </p>
@@ -181,7 +182,7 @@ function useColumns(): readonly Column<VolumeCopy>[] {
         key: 'state',
         header: s('state'),
         width: '150px',
-        cell: (copy) => <StateBadge state={copyState(copy)} />,
+        cell: (copy) => <HealthBadge kind="volume" id={copyKey(copy)} observed={copyState(copy)} />,
         sort: copyStateName,
       },
       {

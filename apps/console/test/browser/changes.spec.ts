@@ -268,9 +268,11 @@ test('explains an automatic rollback and compares revisions', async ({ page, man
   await openLive(page, '/service?name=clock');
   const rollout = page.getByRole('region', { name: 'Update', exact: true });
   await expect(rollout).toContainText('was rolled back automatically');
-  await expect(rollout).toContainText('The container exited with code 1.');
+  await expect(page.locator('div[data-finding="service.rolledBack"]')).toContainText(
+    'The container exited with code 1.',
+  );
   await expect(rollout).toContainText('Rolled back automatically');
-  await rollout.getByRole('link', { name: 'Revisions' }).click();
+  await page.getByRole('link', { name: 'Revisions', exact: true }).last().click();
   await page.getByRole('button', { name: 'Compare revision 3' }).click();
   const dialog = page.getByRole('dialog', { name: 'Compare revisions of clock' });
   await expect(dialog.getByTitle('task.container.image')).toHaveText('Image');

@@ -82,9 +82,9 @@ test('rolls a service back past two failed releases', async ({ page, manager, fa
   await deploy(manager, 'failed', { web: 'crash:2' });
   await deploy(manager, 'failed', { web: 'missing:3' });
   await openLive(page, '/service?name=site_web');
-  const rollout = page.getByRole('region', { name: 'Update', exact: true });
-  await expect(rollout).toContainText('Retrying until');
-  await expect(rollout).toContainText('The last good revision keeps serving (2 of 2 tasks).');
+  const finding = page.locator('div[data-finding="service.paused"]');
+  await expect(finding).toContainText('Retrying until');
+  await expect(finding).toContainText('The last good revision keeps serving (2 of 2 tasks).');
   await page.getByRole('link', { name: 'Deployments' }).click();
   await expect(entriesOf(page)).toHaveCount(3);
   await expect(

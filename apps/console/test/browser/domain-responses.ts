@@ -2,6 +2,8 @@ import type { Page } from '@playwright/test';
 
 import type { CertificateView, DomainView, ProxyView, RouteUsage, UsageHistoryView } from '@skep/contract';
 
+import { aFinding } from '../a-finding.ts';
+
 const DAY_MS = 86_400_000;
 export const WRONG_DNS =
   'blog.example.com resolves to 198.51.100.7, which is not a proxy node; point its A record at one of 192.0.2.10, 192.0.2.11';
@@ -113,7 +115,19 @@ export async function stubDomains(page: Page, service: { id: string; name: strin
       { id: 'c', name: 'worker-1', state: 'excluded' },
     ],
   };
+  const findings = [
+    aFinding('certificate', 'blog.example.com', {
+      code: 'certificate.missing',
+      headline: WRONG_DNS,
+      affects: [
+        { kind: 'domain', id: 'blog.example.com', name: 'blog.example.com' },
+        { kind: 'service', ...service },
+      ],
+    }),
+    aFinding('certificate', 'wildcard', { severity: 'warning', headline: 'It expires in 9 days.' }),
+  ];
   const responses = {
+    findings: { items: findings, checks: [], isFrozen: false, digest: 'stub', rev: 1 },
     domains: { items: domains, rev: 1 },
     certificates: { items: certificates, rev: 1 },
     'usage/routes': { items: usage, rev: 1 },

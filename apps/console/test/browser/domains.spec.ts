@@ -202,12 +202,12 @@ test('shows problems and traffic, and no actions for a viewer', async ({ page, m
   );
   expect(await axeViolations(page)).toEqual([]);
 
-  await page.getByRole('link', { name: 'Domains', exact: true }).click();
+  await page.getByRole('link', { name: 'Domains 1 need attention' }).click();
   await expect(page.getByRole('row', { name: /skep\.example\.net/ })).toContainText('3 managers');
   await expect(page.getByText(WRONG_DNS)).toHaveCount(1);
   expect(await axeViolations(page)).toEqual([]);
   await page.getByRole('link', { name: 'Certificates' }).click();
-  await expect(page.getByText('blog.example.com has no A or AAAA record in DNS')).toBeVisible();
+  await expect(page.getByText('It expires in 9 days.')).toBeVisible();
   for (const name of [
     'Upload certificate',
     'Renew certificate shop.example.com',

@@ -24,14 +24,14 @@ test('fails over disconnected and held nodes, and marks one as powered off', asy
     await page.getByRole('menuitem', { name: action }).click();
   };
   await openLive(page, '/');
-  await expect(page.locator('main h1')).toContainText('1 node disconnected');
+  await expect(page.locator('li[data-finding="node.disconnected"]')).toContainText('worker-1');
   await expect(page.getByText('Failover is on hold for 3 of 7 nodes')).toBeVisible();
 
   await openLive(page, '/node?name=worker-1');
   await expect(page.getByText('It will be marked as down at')).toBeVisible();
   await choose('worker-1', 'Fail over');
   await dialog.getByRole('button', { name: 'Fail over' }).click();
-  await expect(page.getByText('(manual failover)')).toBeVisible();
+  await expect(page.getByText('manual failover')).toBeVisible();
 
   await openLive(page, '/nodes');
   await expect(page.getByText('Failover is on hold for 3 of 7 nodes')).toBeVisible();

@@ -202,7 +202,7 @@ test('shows diverged copies side by side until one is chosen', async ({ page, ma
   manager.volumes.addDatabase('db', 'worker-2');
   manager.volumes.diverge('db_data', ['worker-2', 'worker-3']);
   await openLive(page, '/');
-  await page.getByRole('status').getByRole('link', { name: 'db_data' }).click();
+  await page.locator('li[data-finding]').getByRole('link', { name: 'db_data' }).first().click();
   await expect(page.getByText('Diverged', { exact: true })).toHaveCount(2);
   await expect(page.getByRole('button', { name: 'Restore from backup' })).toHaveCount(1);
   await page.getByRole('button', { name: 'Use this copy' }).last().click();

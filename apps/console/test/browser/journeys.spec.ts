@@ -311,11 +311,11 @@ test.describe('with failing services', () => {
   }) => {
     await openLive(page, '/');
     const line = page.getByRole('listitem').filter({ hasText: 'tick' }).first();
-    await expect(line).toContainText('Crash loop 0/1');
+    await expect(line).toContainText('Crash loop, 0 of 1');
     await expect(line).toContainText(/Exited \d+ times since .*, most recently with code 0/);
     const seen = new Set<string>();
     for (let sample = 0; sample < 20; sample += 1) {
-      seen.add((await line.textContent())?.includes('Crash loop 0/1') === true ? 'loop' : 'other');
+      seen.add((await line.textContent())?.includes('Crash loop, 0 of 1') === true ? 'loop' : 'other');
       await page.waitForTimeout(400);
     }
     expect([...seen]).toEqual(['loop']);

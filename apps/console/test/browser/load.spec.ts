@@ -34,7 +34,12 @@ async function openTracked(page: Page, path: string): Promise<WebSocket> {
   await trackRenders(page);
   const opened = page.waitForEvent('websocket');
   const requests = new Set<Request>();
-  page.on('request', (request) => requests.add(request));
+  page.on('request', (request) => {
+    // The findings are polled continuously.
+    if (!request.url().includes('unless=')) {
+      requests.add(request);
+    }
+  });
   page.on('requestfinished', (request) => requests.delete(request));
   page.on('requestfailed', (request) => requests.delete(request));
   await openLive(page, path);

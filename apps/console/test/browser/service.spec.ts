@@ -55,7 +55,7 @@ test('a failed update shows what still runs, explains the failure once and offer
   );
   await expect(page.getByText('No task runs this image')).toBeVisible();
   await expect(page.getByText('4 tasks run shop/api:1')).toBeVisible();
-  const cause = await rollout.locator('p.font-semibold').innerText();
+  const cause = await page.locator('[data-finding] p.font-semibold').innerText();
   await expect(page.getByRole('main').getByText(cause)).toHaveCount(1);
   expect(await axeViolations(page)).toEqual([]);
 });

@@ -16,7 +16,8 @@ export function seedBackups(world: World): void {
       tx,
       {
         place: { type: 'folder', path: DESTINATION },
-        timing: { type: 'daily', at: '03:30', timeZone: 'Europe/Paris' },
+        // With a fixed time of day, the backup would be overdue in some hours.
+        timing: { type: 'daily', at: new Date(world.nowMs).toISOString().slice(11, 16), timeZone: 'UTC' },
         keep: { daily: 7, weekly: 4, monthly: 6 },
         passphrase: 'correct horse battery',
       },

@@ -3,6 +3,8 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 
 import type { Client } from '@skep/contract';
+import { encodeCbor } from '@skep/kernel';
+import type { ManagerReport } from '@skep/model';
 import { createSession } from '@skep/orchestrator/control/access';
 import { setSetupLink } from '@skep/orchestrator/control/cluster';
 
@@ -138,6 +140,7 @@ export class FakeManager {
       const viewer = manager.#edge.client(await manager.#edge.bearer('viewer'));
       await scenario.run({ world, admin: manager.admin, viewer });
     }
+    await manager.#reportFollowers();
     manager.upgrades = new Upgrades(world, world.cluster.first.packages);
     manager.#startClock(options.stepMs ?? 400);
     return manager;
@@ -161,6 +164,25 @@ export class FakeManager {
     clearInterval(this.#timer);
     this.#connections.stop();
     await this.#edge.stop();
+  }
+
+  /** The followers have no API server that would report their state to the leader. */
+  async #reportFollowers(): Promise<void> {
+    for (const follower of this.world.cluster.managers.slice(1)) {
+      const report: ManagerReport = {
+        nodeId: follower.nodeId,
+        disk: 'ok',
+        isLeftBehind: false,
+        database: { state: 'ok' },
+        controllers: [],
+      };
+      await follower.forward({
+        method: 'POST',
+        path: '/internal/v1/manager-report',
+        headers: { 'content-type': 'application/cbor' },
+        body: Buffer.from(encodeCbor(report)),
+      });
+    }
   }
 
   #startClock(stepMs: number): void {

@@ -44,7 +44,7 @@ export function fakeUsage(world: World, moment: () => UsageMoment | undefined = 
           memoryBytes: 16 * GIB,
           memoryFreeBytes: (13 - 7 * factor * wave(nodeId)) * GIB,
           diskBytes: 200 * GIB,
-          diskFreeBytes: (190 - 175 * factor) * GIB,
+          diskFreeBytes: (190 - 130 * factor) * GIB,
         },
         perSecond: {
           cpuSecondsTotal: (0.6 + 4 * factor) * wave(nodeId),

@@ -94,7 +94,7 @@ export class World extends MiniCluster {
         tx.patch('node', manager.nodeId, {
           ...fields,
           certificate: certificateOf(manager.name, this.nowMs),
-          status: { state: 'ready', addr, sinceMs: this.nowMs },
+          status: { state: 'ready', addr, sinceMs: this.nowMs, isDataPathProbed: true },
           manager: {
             raftId: manager.raftId,
             addr: `${addr}:2377`,
@@ -113,7 +113,7 @@ export class World extends MiniCluster {
           ...fields,
           spec: { ...fields.spec, role: 'worker' },
           certificate: certificateOf(name, this.nowMs),
-          status: { state: 'ready', addr, sinceMs: this.nowMs },
+          status: { state: 'ready', addr, sinceMs: this.nowMs, isDataPathProbed: true },
         });
       }
     });

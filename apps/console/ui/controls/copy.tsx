@@ -106,3 +106,12 @@ export function CopyField({ label, text, shown, hasVisibleLabel = false }: CopyF
     field
   );
 }
+
+export function CommandLine({ command }: { readonly command: string }) {
+  return (
+    <p className="flex items-start gap-1">
+      <code className="mono min-w-0 break-words">{command}</code>
+      <CopyButton text={command} className="-my-1.5" />
+    </p>
+  );
+}

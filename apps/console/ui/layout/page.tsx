@@ -6,6 +6,7 @@ import Link from 'next/link';
 import { useEffect, useRef, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { setTabTitle } from '../browser/tab-status.ts';
 import { ScrollStrip } from './scroll-strip.tsx';
 
 export interface Crumb {
@@ -32,7 +33,7 @@ export function Page(props: PageProps) {
   const t = useTranslations('shell');
   const h1 = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
-    document.title = `${title} · Skep`;
+    setTabTitle(title);
   }, [title]);
   useEffect(() => {
     if (document.activeElement === null || document.activeElement === document.body) {

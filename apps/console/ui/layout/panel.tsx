@@ -40,7 +40,9 @@ export function Panel({
 }
 
 interface BannerProps {
-  readonly tone: 'bad' | 'warn' | 'go' | 'off' | 'ok';
+  readonly tone: 'bad' | 'warn' | 'go' | 'wait' | 'off' | 'ok';
+  /** The code of the finding that it shows. */
+  readonly finding?: string | undefined;
   readonly children: ReactNode;
   readonly actions?: ReactNode;
   readonly role?: 'status' | 'alert';
@@ -50,6 +52,7 @@ const BANNER_TONES = {
   bad: 'tone-bad',
   warn: 'tone-warn',
   go: 'tone-go',
+  wait: 'tone-off',
   off: 'tone-off',
   ok: 'tone-ok',
 } as const;
@@ -57,14 +60,16 @@ const BANNER_GLYPHS = {
   bad: 'failed',
   warn: 'attention',
   go: 'starting',
+  wait: 'unknown',
   off: 'stopped',
   ok: 'complete',
 } as const;
 
-export function Banner({ tone, children, actions, role }: BannerProps) {
+export function Banner({ tone, children, actions, role, finding }: BannerProps) {
   return (
     <div
       role={role}
+      data-finding={finding}
       className={clsx(
         'tinted flex items-start gap-3 rounded-md border px-4 py-2.5 max-sm:flex-wrap',
         BANNER_TONES[tone],

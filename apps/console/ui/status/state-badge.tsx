@@ -26,11 +26,20 @@ export function useStateLabel(): (state: ViewState) => string {
   return useMemo(() => memoizeLabels(({ label, params }) => t(label as 'task.running', params ?? {})), [t]);
 }
 
+interface StateBadgeProps {
+  readonly state: ViewState & {
+    readonly finding?: { readonly code: string; readonly headline: string } | undefined;
+  };
+  readonly className?: string | undefined;
+}
+
 /** Shows a state's icon and label in the colour of its family. */
-export function StateBadge({ state, className }: { readonly state: ViewState; readonly className?: string }) {
+export function StateBadge({ state, className }: StateBadgeProps) {
   const label = useStateLabel();
   return (
     <span
+      data-finding={state.finding?.code}
+      title={state.finding?.headline}
       className={clsx(
         'inline-flex items-center gap-1.5 font-medium whitespace-nowrap',
         FAMILY_TEXT[state.family],

@@ -57,7 +57,10 @@ export class AuthGuard implements CanActivate {
     if (principal?.kind === 'user' && !contextOf(request).isForwarded) {
       assertSameOrigin(request, { isChange: endpoint.method !== 'GET' });
     }
-    this.extender.touch(contextOf(request));
+    // The console polls the findings even in a hidden tab, which must not keep an unused session alive.
+    if (operation !== 'listFindings') {
+      this.extender.touch(contextOf(request));
+    }
     this.#assertAccess(operation, request, principal);
     return true;
   }

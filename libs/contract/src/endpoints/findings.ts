@@ -21,6 +21,10 @@ export const findingEndpoints = {
       /** IDs or exact names. */
       subject: QueryList.optional(),
       stack: QueryList.optional(),
+      /** The time zone of the times in messages. An unknown one means UTC, as does the default. */
+      timeZone: z.string().max(64).optional(),
+      /** The `digest` of an earlier response. If it still applies, `items` and `checks` are empty. */
+      unless: z.string().max(64).optional(),
       limit: listShape.limit,
       cursor: listShape.cursor,
     }),
@@ -29,6 +33,9 @@ export const findingEndpoints = {
       checks: z.array(CheckView),
       /** The manager has no leader, so it shows the last state that it knows. */
       isFrozen: z.boolean(),
+      /** An object without a finding may still have a problem: a check failed, or a list is truncated. */
+      isPartial: z.boolean(),
+      digest: z.string(),
     }),
   }),
 };

@@ -5,7 +5,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import type { AutoscaleStatus } from '@skep/model';
 import { AUTOSCALE_METRICS, hasAutoscaleLabels } from '@skep/model/autoscale-labels';
-import { autoscaleReason, isAutoscaleProblem } from '@skep/reasons';
+import { autoscaleReason } from '@skep/reasons';
 
 import { call, useSyncedCall } from '../../../api/call.ts';
 import { usePolling } from '../../../api/use-polling.ts';
@@ -15,7 +15,7 @@ import { lazyDialog } from '../../../ui/browser/lazy.tsx';
 import { Button } from '../../../ui/controls/button.tsx';
 import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
 import { RelTime, useBytesText, useDuration } from '../../../ui/format/quantity.tsx';
-import { Banner, Fact, Facts, Panel } from '../../../ui/layout/panel.tsx';
+import { Fact, Facts, Panel } from '../../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { autoscalePatch } from './autoscale-form.ts';
@@ -102,7 +102,7 @@ function Status({ status }: { readonly status: AutoscaleStatus }) {
   const t = useTranslations('autoscale');
   const duration = useDuration();
   const valueText = useValueText();
-  const { headline, next } = useExplainFinding()(autoscaleReason(status));
+  const { headline } = useExplainFinding()(autoscaleReason(status));
   const usageText = (metric: string, observed: number | undefined, target = 0): string =>
     t('usage', {
       observed: observed === undefined ? t('unknown') : valueText(metric, observed),
@@ -110,14 +110,7 @@ function Status({ status }: { readonly status: AutoscaleStatus }) {
     });
   return (
     <>
-      {isAutoscaleProblem(status) ? (
-        <Banner tone="warn" role="status">
-          <p className="font-semibold break-words">{headline}</p>
-          <p>{next}</p>
-        </Banner>
-      ) : (
-        <p>{headline}</p>
-      )}
+      <p>{headline}</p>
       {min === undefined ? null : (
         <Facts>
           <Fact name={t('replicas')}>{t('range', { replicas, min, max })}</Fact>

@@ -9,6 +9,7 @@ import { RolloutStrip } from '../rollout/rollout-strip.tsx';
 import { useSchedule } from '../schedule/use-schedule.ts';
 import { useRevisions } from '../use-revisions.ts';
 import { DetailsPanel } from './details-panel.tsx';
+import { ServiceFindings } from './service-findings.tsx';
 import { SlotsPanel } from './slots-panel.tsx';
 import { SummaryStrip } from './summary-strip.tsx';
 
@@ -51,6 +52,7 @@ export function ServiceOverview({ service, summary, domains, isRemoved }: Servic
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
       <SummaryStrip {...shared} domains={domains} revisions={revisions} schedule={schedule} />
+      <ServiceFindings service={service} />
       <RolloutStrip {...shared} revisions={revisions.data?.items ?? []} />
       {isRemoved ? (
         <div className="grid items-start gap-4 lg:grid-cols-2">

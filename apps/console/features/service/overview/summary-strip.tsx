@@ -11,6 +11,7 @@ import { portLink } from '../../../components/cluster/port-links.ts';
 import { ImageName } from '../../../components/cluster/service-cells.tsx';
 import { useNodeOf } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
+import { useHealth } from '../../../live/use-health.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { CopyButton } from '../../../ui/controls/copy.tsx';
 import { DateTime, RelTime } from '../../../ui/format/quantity.tsx';
@@ -139,13 +140,14 @@ function Endpoints({ service, summary, domains }: Omit<SummaryStripProps, 'revis
   const t = useTranslations('service.summary');
   const d = useTranslations('domains');
   const nodeOf = useNodeOf();
+  const health = useHealth();
   const running = summary.slots.find(({ serving }) => serving !== undefined)?.serving;
   const hosts = { ingress: window.location.hostname, task: nodeOf(running?.nodeId ?? '')?.status.addr };
   const endpoints = [
     ...(domains.data ?? [])
       .filter(({ redirectTo }) => redirectTo === undefined)
       .map((item): Endpoint => {
-        const state = domainState(item);
+        const state = domainState(item, health);
         const note = state.family === 'ok' ? null : <StateBadge state={state} />;
         return { text: item.domain, url: item.url, note };
       }),

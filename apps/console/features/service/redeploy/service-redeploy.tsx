@@ -1,8 +1,9 @@
 'use client';
 
-import { principalName } from '@skep/reasons';
 import { useRef, useState, type ReactNode, type Ref } from 'react';
 import { useTranslations } from 'use-intl';
+
+import { principalName } from '@skep/reasons';
 
 import { call, useSyncedCall } from '../../../api/call.ts';
 import { useMutation, useQuery } from '../../../api/use-request.ts';
@@ -67,7 +68,6 @@ function ImageWatch({ service }: ServiceProps) {
   const [isEditing, setEditing] = useState(false);
   const interval = watchIntervalOf(service.spec.labels);
   const intervalMs = interval === undefined ? undefined : watchIntervalMs(interval);
-  const failure = interval === undefined ? undefined : service.redeploy?.watchError;
   const section = useRef<HTMLDivElement>(null);
   const stop = useMutation(async () => {
     await syncedCall('patchService', { params: { service: service.id }, body: watchPatch(undefined) });
@@ -91,17 +91,6 @@ function ImageWatch({ service }: ServiceProps) {
         </>
       }
     >
-      {failure === undefined ? null : (
-        <Banner tone="warn" role="status">
-          <p className="font-semibold">{t('watchFails')}</p>
-          <p lang="en" className="break-words">
-            {failure.message}
-          </p>
-          <p className="text-xs text-muted">
-            {t('detected')} <RelTime atMs={failure.sinceMs} />
-          </p>
-        </Banner>
-      )}
       <InlineProblem error={stop.error} />
       {isEditing ? <WatchDialog service={service} onClose={() => setEditing(false)} /> : null}
     </Trigger>

@@ -68,8 +68,6 @@ export interface RolloutReport {
   readonly allowed: number;
   /** The effective failure action. */
   readonly onFailure: RolloutPolicy['failureAction'];
-  /** The failure that triggered an automatic rollback. */
-  readonly cause: RolloutFailure | undefined;
 }
 
 export interface RolloutInput {
@@ -145,7 +143,6 @@ export function rolloutReport(input: RolloutInput): RolloutReport | undefined {
       policy.failureAction === 'rollback' && (usesRollbackPolicy || rollbackTarget(service) === undefined)
         ? 'pause'
         : policy.failureAction,
-    cause: isAutomatic ? causeOf(input) : undefined,
   };
 }
 
@@ -283,20 +280,6 @@ function failureOf(slots: readonly SlotState[]): RolloutFailure | undefined {
   const failed = slots.flatMap((slot) => slot.failed ?? []);
   const first = firstOf(failed);
   return first === undefined ? undefined : { first, count: failed.length };
-}
-
-function causeOf({ service, tasks }: RolloutInput): RolloutFailure | undefined {
-  const failed = tasks.filter((task) => task.specVersion === service.previousSpecVersion && hasExited(task));
-  const first = firstOf(failed);
-  const slots = new Set(failed.map(({ slot, nodeId }) => (slot > 0 ? slot : nodeId)));
-  return first === undefined ? undefined : { first, count: slots.size };
-}
-
-/** Whether the update's failure is also the reason why the service is unhealthy, so that one banner explains both. */
-export function coversCulprit({ failure, cause }: RolloutReport, culprit: TaskRow | undefined): boolean {
-  return (
-    culprit !== undefined && [failure, cause].some((each) => each?.first.specVersion === culprit.specVersion)
-  );
 }
 
 /** Whether new tasks have failed. The tasks themselves may have left the task history since the update paused. */

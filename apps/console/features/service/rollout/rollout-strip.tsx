@@ -5,25 +5,19 @@ import { useTranslations } from 'use-intl';
 import type { ServiceRevisionView } from '@skep/contract';
 import type { ServiceSummary, ViewState } from '@skep/reasons';
 
-import { useServiceExplanation } from '../../../components/cluster/use-explanations.ts';
 import { useNow } from '../../../live/clock.ts';
 import { useNodeOf, useTasksOf } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { useTaskState } from '../../../live/task-state.ts';
+import { taskHref } from '../../../navigation/routes.ts';
 import { useDuration } from '../../../ui/format/quantity.tsx';
+import { EntityLink } from '../../../ui/layout/page.tsx';
 import { LiveRegion } from '../../../ui/status/live-region.tsx';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';
 import { StateBadge } from '../../../ui/status/state-badge.tsx';
-import { FailureBanner } from '../failure-banner.tsx';
 import { RolloutControls } from './rollout-controls.tsx';
-import {
-  RolloutFailureBanner,
-  RolloutNotes,
-  PreStartBanner,
-  AutoRollbackBanner,
-} from './rollout-failure.tsx';
 import { RolloutLanes } from './rollout-lanes.tsx';
-import { coversCulprit, rolloutReport, type RolloutReport } from './rollout-report.ts';
+import { rolloutReport, type RolloutReport } from './rollout-report.ts';
 import { RolloutStatus } from './rollout-status.tsx';
 
 /** How long a finished update stays visible. */
@@ -51,39 +45,18 @@ interface RolloutStripProps {
 
 /**
  * Shows an update that is running, paused or just finished: its progress, failures, tasks and controls.
- * An automatic rollback stays visible until the next change, so that users do not miss it.
- * A failure that the update does not explain gets its own banner.
  */
 export function RolloutStrip(props: RolloutStripProps) {
   const { service, summary } = props;
   const nowMs = useNow(1_000);
   const nodeOf = useNodeOf();
   const tasks = useTasksOf('service', service.id);
-  const why = useServiceExplanation()(summary);
-  const { culprit } = summary;
-  const { completedAtMs, state } = service.updateStatus ?? {};
-  const isPast = completedAtMs !== undefined && nowMs - completedAtMs > LINGER_MS;
-  const isHidden = isPast && (state === 'completed' || service.previousSpec !== undefined);
-  const report = isHidden
-    ? undefined
-    : rolloutReport({ service, tasks, desired: summary.desired, nodeOf, nowMs });
-  const isCovered =
-    report !== undefined &&
-    (!isPast || culprit?.specVersion !== service.specVersion) &&
-    coversCulprit(report, culprit);
-  return (
-    <>
-      <PreStartBanner service={service} />
-      {culprit === undefined || why === undefined || isCovered ? null : (
-        <FailureBanner task={culprit} why={why} tone={summary.state.family === 'bad' ? 'bad' : 'warn'} />
-      )}
-      {report === undefined ? null : isPast ? (
-        <AutoRollbackBanner service={service} report={report} />
-      ) : (
-        <Rollout {...props} report={report} nowMs={nowMs} />
-      )}
-    </>
-  );
+  const { completedAtMs = nowMs } = service.updateStatus ?? {};
+  const report =
+    nowMs - completedAtMs > LINGER_MS
+      ? undefined
+      : rolloutReport({ service, tasks, desired: summary.desired, nodeOf, nowMs });
+  return report === undefined ? null : <Rollout {...props} report={report} nowMs={nowMs} />;
 }
 
 interface RolloutProps extends RolloutStripProps {
@@ -129,9 +102,15 @@ function Rollout({ service, summary, revisions, report, nowMs }: RolloutProps) {
             size="large"
           />
           <RolloutStatus report={report} service={service} />
-          <AutoRollbackBanner service={service} report={report} />
-          <RolloutFailureBanner service={service} report={report} summary={summary} />
-          <RolloutNotes service={service} summary={summary} />
+          {failure === undefined ? null : (
+            <p>
+              {t('rolloutFailed', { count: failure.count })}{' '}
+              {t(`failurePolicy.${report.onFailure}`, { allowed: report.allowed })}{' '}
+              <EntityLink href={taskHref(failure.first)} className="underline">
+                {t('firstFailure')}
+              </EntityLink>
+            </p>
+          )}
           <RolloutLanes report={report} specVersion={service.specVersion} revisions={revisions} />
         </div>
       )}

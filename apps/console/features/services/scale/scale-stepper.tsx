@@ -5,9 +5,10 @@ import { Minus, Plus } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { ServiceSummary, SummarisedService } from '@skep/reasons';
+import type { ServiceSummary } from '@skep/reasons';
 
 import { useRow } from '../../../live/live.tsx';
+import type { SummarisedService } from '../../../live/summaries.ts';
 import { IconButton } from '../../../ui/controls/button.tsx';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';
 import { useBlocked } from '../../session/blocked.ts';

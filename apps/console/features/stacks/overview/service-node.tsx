@@ -6,10 +6,11 @@ import type { ReactElement } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { startAfterOf } from '@skep/model/start-order';
-import type { Family, SummarisedService } from '@skep/reasons';
+import type { Family } from '@skep/reasons';
 
 import type { DomainItem } from '../../../api/use-domains.ts';
 import { PortsCell } from '../../../components/cluster/service-cells.tsx';
+import type { SummarisedService } from '../../../live/summaries.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { EntityLink } from '../../../ui/layout/page.tsx';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';

@@ -2,12 +2,11 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { SummarisedService } from '@skep/reasons';
-
 import { useServiceUsage } from '../../../api/use-usage.ts';
+import { findingNote } from '../../../components/cluster/findings.tsx';
 import { ImageName, TasksCell } from '../../../components/cluster/service-cells.tsx';
 import { UsedCpus, UsedMemory } from '../../../components/cluster/usage-gauges.tsx';
-import { useServiceHeadline } from '../../../components/cluster/use-explanations.ts';
+import type { SummarisedService } from '../../../live/summaries.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { EntityLink } from '../../../ui/layout/page.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
@@ -80,7 +79,6 @@ function useColumns(name: Column<SummarisedService>['cell']): readonly Column<Su
 /** Panel that lists the services of a stack, with the row actions of the Services page. */
 export function ServicesTable({ summary: stack, drifted }: ServicesTableProps) {
   const t = useTranslations('services');
-  const cause = useServiceHeadline();
   const name = (row: SummarisedService) => (
     <span className="flex min-w-0 items-center gap-2">
       <EntityLink href={hrefOf(row)} className="min-w-6 truncate leading-6">
@@ -100,16 +98,7 @@ export function ServicesTable({ summary: stack, drifted }: ServicesTableProps) {
           initialSort="name"
           rowKey={({ service }) => service.id}
           rowHref={hrefOf}
-          note={({ summary }) =>
-            summary.culprit === undefined ? null : (
-              <span className="flex gap-1.5">
-                <span aria-hidden="true" className="text-muted">
-                  └
-                </span>
-                <span className="truncate text-text">{cause(summary)}</span>
-              </span>
-            )
-          }
+          note={({ summary }) => findingNote(summary.state.finding)}
           actions={(row) => <RowActions row={row} />}
           card={(row) => (
             <RowCard actions={<RowActions row={row} />}>
@@ -120,7 +109,7 @@ export function ServicesTable({ summary: stack, drifted }: ServicesTableProps) {
               <p className="truncate text-muted">
                 <ImageName image={row.service.spec.task.container.image} />
               </p>
-              {row.summary.culprit === undefined ? null : <p className="text-xs">{cause(row.summary)}</p>}
+              {findingNote(row.summary.state.finding)}
             </RowCard>
           )}
           isDim={({ summary }) => summary.state.family === 'off'}

@@ -6,6 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { StackGitView } from '@skep/contract';
 
 import type { Domains } from '../../../api/use-domains.ts';
+import { FindingBanners } from '../../../components/cluster/findings.tsx';
 import { EventLines } from '../../../components/events/event-line.tsx';
 import { useEvents } from '../../../components/events/use-events.ts';
 import { routes } from '../../../navigation/routes.ts';
@@ -14,7 +15,7 @@ import { Panel } from '../../../ui/layout/panel.tsx';
 import { Pending } from '../../../ui/layout/states.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
 import { NO_BUILD, StackBuilds } from '../../builds/stack-builds.tsx';
-import { SyncBanner, SyncErrorBanner } from '../git/sync-banner.tsx';
+import { SyncBanner } from '../git/sync-banner.tsx';
 import { useGitStatus } from '../git/use-git-status.ts';
 import { StackDrift } from '../stack-drift.tsx';
 import type { StackSummary } from '../stacks-screen.tsx';
@@ -37,11 +38,20 @@ export function StackOverview({ summary, domains, drift }: StackOverviewProps) {
   const git = useGitStatus(name, stack?.git === undefined ? undefined : stack);
   const view = stack?.git === undefined ? undefined : (git.data?.git ?? undefined);
   const [build, setBuild] = useState<string>(NO_BUILD);
+  // The table shows the findings of the services.
+  const findings = summary.health.findings.filter(({ subject }) => subject.kind !== 'service');
+  const gitLink = <LinkButton href={routes.stack({ name, tab: 'git' })}>{t('overview.showGit')}</LinkButton>;
   const objects = drift.status === 'drifted' ? drift.objects : [];
   const drifted = new Set(objects.filter(({ kind }) => kind === 'service').map((object) => object.name));
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">
-      <GitBanner name={name} view={view} />
+      <FindingBanners
+        findings={findings}
+        actions={({ code }) => (code === 'stack.syncFailed' ? gitLink : undefined)}
+      />
+      {view?.runningSync === undefined ? null : (
+        <SyncBanner commit={view.runningSync.commit} actions={gitLink} />
+      )}
       {stack === undefined ? null : <StackDrift name={name} revision={stack.revision} drift={drift} />}
       {services.length === 0 ? (
         <Panel>
@@ -69,15 +79,6 @@ export function StackOverview({ summary, domains, drift }: StackOverviewProps) {
 
 const buildsVersion = ({ runningSync, deployedAtMs, error }: StackGitView) =>
   JSON.stringify([runningSync?.builds, deployedAtMs, error]);
-
-function GitBanner({ name, view }: { readonly name: string; readonly view: StackGitView | undefined }) {
-  const t = useTranslations('stacks.overview');
-  const actions = <LinkButton href={routes.stack({ name, tab: 'git' })}>{t('showGit')}</LinkButton>;
-  if (view?.runningSync !== undefined) {
-    return <SyncBanner commit={view.runningSync.commit} actions={actions} />;
-  }
-  return view?.error === undefined ? null : <SyncErrorBanner error={view.error} actions={actions} />;
-}
 
 const EVENT_KINDS = ['stack', 'service', 'task'];
 /** Enough to fill the lines after repeated events are grouped. */

@@ -6,8 +6,9 @@ import { decodeCbor } from '@skep/kernel';
 import { ManagerReport, type Subject } from '@skep/model';
 import type { Reader } from '@skep/reasons';
 
+import { sha256Of } from '../../access/credential.ts';
 import { Localized } from '../../core/localized.decorator.ts';
-import { toFindingView } from '../../health/finding-views.ts';
+import { toFindingView, hidesProblems, inTimeZone } from '../../health/finding-views.ts';
 import { FindingsService } from '../../health/findings.service.ts';
 import { MANAGER_REPORT_PATH, ManagerReports } from '../../health/manager-reports.ts';
 import { Handles, Input } from '../../request/endpoint.decorator.ts';
@@ -39,8 +40,12 @@ export class FindingsController {
       id: '',
       name: String(index).padStart(8, '0'),
     }));
-    const items = page.items.map(([, finding]) => toFindingView(finding, reader));
-    return { ...page, items, checks: [...checks], isFrozen, rev };
+    const zoned = query.timeZone === undefined ? reader : inTimeZone(reader, query.timeZone);
+    const items = page.items.map(([, finding]) => toFindingView(finding, zoned));
+    const isPartial = items.length < selected.length || findings.some(hidesProblems);
+    const content = { ...page, items, checks: [...checks], isFrozen, isPartial };
+    const digest = sha256Of(JSON.stringify(content));
+    return { ...content, ...(digest === query.unless ? { items: [], checks: [] } : {}), digest, rev };
   }
 
   @Post(MANAGER_REPORT_PATH.slice(1))

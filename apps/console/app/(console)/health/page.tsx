@@ -1,0 +1,5 @@
+import { HealthScreen } from '../../../features/health/health-screen.tsx';
+
+export default function HealthPage() {
+  return <HealthScreen />;
+}
