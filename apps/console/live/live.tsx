@@ -91,7 +91,7 @@ export function useRows<T extends Topic>(topic: T): readonly RowTypes[T][] {
   );
 }
 
-function useStoredRows<T extends Topic>(topic: T): readonly RowTypes[T][] {
+export function useStoredRows<T extends Topic>(topic: T): readonly RowTypes[T][] {
   return useStoreSelector(topic, (store) =>
     store.list(topic),
   ) as readonly unknown[] as readonly RowTypes[T][];

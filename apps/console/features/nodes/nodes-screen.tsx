@@ -5,7 +5,7 @@ import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { NodeUsage, UsageTrend } from '@skep/contract';
-import { compareSeverity, occupiesNode } from '@skep/reasons';
+import { compareSeverity, occupiesNode, isHeldNode } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage, type Usage } from '../../api/use-usage.ts';
@@ -216,7 +216,8 @@ function Nodes() {
       ),
     [list.shown, stateOf],
   );
-  const noteOf = (node: NodeRow) => findingNote(stateOf(node).finding);
+  // The banner explains the hold.
+  const noteOf = (node: NodeRow) => (isHeldNode(node) ? null : findingNote(stateOf(node).finding));
   return (
     <Page
       title={t('title')}

@@ -7,7 +7,7 @@ import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { CapacityGauge } from '../../components/cluster/usage-gauges.tsx';
 import { clusterAllocation } from '../../live/allocation.ts';
-import { useRows } from '../../live/live.tsx';
+import { useRows, useStoredRows } from '../../live/live.tsx';
 import type { NodeRow } from '../../live/rows.ts';
 import type { SummarisedService } from '../../live/summaries.ts';
 import { totalUsage } from '../../live/usage.ts';
@@ -26,10 +26,12 @@ export function ClusterGauges({ nodes, services, managers, tolerance }: ClusterG
   const t = useTranslations('overview');
   const format = useFormatter();
   const tasks = useRows('tasks');
+  // Without a quorum no node is ready, so the capacity is the last known one.
+  const storedNodes = useStoredRows('nodes');
   const fill = useMemo(() => {
     const specs = new Map(services.map(({ service }) => [service.id, service.spec.task]));
-    return clusterAllocation(nodes, tasks, (task) => specs.get(task.serviceId));
-  }, [services, nodes, tasks]);
+    return clusterAllocation(storedNodes, tasks, (task) => specs.get(task.serviceId));
+  }, [services, storedNodes, tasks]);
   // The tasks of a job end, so they are neither healthy nor missing.
   const longRunning = services.filter(({ summary }) => !summary.isJob);
   const healthy = longRunning.reduce((sum, { summary }) => sum + summary.healthy, 0);

@@ -5,6 +5,7 @@ import { useEffect } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { routes } from '../../navigation/routes.ts';
+import { setTabTitle } from '../../ui/browser/tab-status.ts';
 import { useSession } from '../session/session.tsx';
 import { SignInForm } from '../session/sign-in-form.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
@@ -21,7 +22,7 @@ export function LoginScreen() {
   const next = safeNext(useSearchParams().get('next'));
   const { state, bootstrap } = useSession();
   useEffect(() => {
-    document.title = `${t('signIn')} · Skep`;
+    setTabTitle(t('signIn'));
   }, [t]);
   useEffect(() => {
     if (state.kind === 'signed-in') {

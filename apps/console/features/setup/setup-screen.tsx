@@ -8,6 +8,7 @@ import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { routes } from '../../navigation/routes.ts';
 import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
+import { setTabTitle } from '../../ui/browser/tab-status.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { TextField } from '../../ui/controls/field.tsx';
@@ -28,7 +29,7 @@ export function SetupScreen() {
   const { state } = useSession();
   const token = useLinkParameters().get('token') ?? '';
   useEffect(() => {
-    document.title = `${t('setupTitle')} · Skep`;
+    setTabTitle(t('setupTitle'));
   }, [t]);
   if (state.kind === 'unreachable') {
     return <Unreachable />;

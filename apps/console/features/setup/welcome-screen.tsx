@@ -8,6 +8,7 @@ import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { routes } from '../../navigation/routes.ts';
 import { preferences, resolveLocale } from '../../ui/browser/preferences.ts';
+import { setTabTitle } from '../../ui/browser/tab-status.ts';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -26,7 +27,7 @@ export function WelcomeScreen() {
   const fragment = useLinkParameters();
   const newPassword = useNewPassword();
   useEffect(() => {
-    document.title = `${t('welcomeTitle')} · Skep`;
+    setTabTitle(t('welcomeTitle'));
   }, [t]);
   const token = fragment.get('token') ?? '';
   const name = fragment.get('name') ?? '';

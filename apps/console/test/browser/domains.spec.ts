@@ -45,7 +45,7 @@ test('the service form edits routes, and shows each error at its field', async (
   await page.getByRole('checkbox', { name: 'Sticky sessions' }).uncheck();
   const timeout = page.getByRole('textbox', { name: 'Response timeout' });
   await timeout.fill('25h');
-  await expect(timeout).toHaveAccessibleDescription(/use 1ms to 24h/);
+  await expect(timeout).toHaveAccessibleDescription(/from 1ms to 24h/);
   expect(await axeViolations(page)).toEqual([]);
   await timeout.fill('5m');
   const headers = page.getByRole('textbox', { name: 'Set response headers' });

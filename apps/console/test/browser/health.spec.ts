@@ -63,7 +63,9 @@ test('lists and detail pages show a finding about objects whose tasks are health
   await stubFindings(page, [aFinding('domain', 'shop.test', { affects })]);
   for (const path of ['/services', '/stacks', '/nodes', '/volumes']) {
     await openLive(page, path);
-    await expect(page.locator('tr[data-row] [data-finding="domain.down"]')).toHaveText('Error');
+    await expect(page.locator('tr[data-row] [data-finding="domain.down"]')).toHaveText(
+      path === '/stacks' ? '1 service failing' : 'Error',
+    );
   }
   for (const path of [
     '/service?name=shop_web',

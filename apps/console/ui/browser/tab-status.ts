@@ -15,23 +15,30 @@ const ICONS: Partial<Record<Family, string>> = {
 };
 
 let prefix = '';
-let iconUrl: string | undefined;
+let pageTitle = 'Skep';
+let iconUrl = '/icon.svg';
+let observer: MutationObserver | undefined;
 
-function showIcon(): void {
-  document.querySelector('link[rel="icon"]')?.setAttribute('href', iconUrl ?? '/icon.svg');
+function render(): void {
+  document.title = prefix + pageTitle;
+  for (const link of document.querySelectorAll(`link[rel="icon"]:not([href="${iconUrl}"])`)) {
+    link.setAttribute('href', iconUrl);
+  }
+  // Next restores the static title and icon when it hydrates or navigates, which can be after a page has mounted.
+  observer ??= new MutationObserver(render);
+  observer.observe(document.head, { childList: true, subtree: true, characterData: true });
+  observer.takeRecords();
 }
 
 export function setTabTitle(title: string): void {
-  document.title = `${prefix}${title} · Skep`;
-  // A navigation replaces the link element.
-  showIcon();
+  pageTitle = `${title} · Skep`;
+  render();
 }
 
 /** Shows the cluster's state in the favicon, and the number of its problems before the title. */
 export function setTabStatus(family: Family, count: number): void {
   const unknown = family === 'wait' ? '(?) ' : '';
   prefix = count > 0 ? `(${String(count)}) ` : unknown;
-  document.title = document.title.replace(/^(?:\([\d?]+\) )?/, prefix);
-  iconUrl = ICONS[family];
-  showIcon();
+  iconUrl = ICONS[family] ?? '/icon.svg';
+  render();
 }
