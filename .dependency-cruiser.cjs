@@ -117,6 +117,7 @@ const folderLayers = {
   'apps/console/components': ['dock', 'cluster', 'changes', 'events', 'logs', 'tasks'],
   'apps/console/features': [
     'session',
+    'notifications',
     'health',
     'undo',
     'usage',
@@ -131,7 +132,6 @@ const folderLayers = {
     'payloads',
     'deploy',
     'registries',
-    'notifications',
     'backups',
     'managers',
     'builds',

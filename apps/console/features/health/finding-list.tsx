@@ -12,6 +12,7 @@ import { LinkButton } from '../../ui/controls/button.tsx';
 import { RelTime, DateTime } from '../../ui/format/quantity.tsx';
 import { EntityLink } from '../../ui/layout/page.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { SilenceButton } from '../notifications/silence-button.tsx';
 
 const CLUSTER_PAGES: Readonly<Record<string, () => string>> = {
   managers: routes.managers,
@@ -109,6 +110,7 @@ function FindingItem({
         <span className="text-xs text-muted">
           <RelTime atMs={sinceMs} />
         </span>
+        {isDetailed ? <SilenceButton finding={finding} /> : null}
         {explainHref === undefined ? null : <LinkButton href={explainHref}>{t('explain')}</LinkButton>}
       </div>
     </li>

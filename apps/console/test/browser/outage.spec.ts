@@ -47,4 +47,11 @@ test('creates and removes a silence, and sets a heartbeat URL', async ({ page, m
   await page.getByRole('button', { name: 'Remove silence: Database migration' }).click();
   await page.getByRole('alertdialog').or(dialog).getByRole('button', { name: 'Remove' }).click();
   await expect(page.getByText('No active silences.')).toBeVisible();
+
+  await openLive(page, '/health');
+  const finding = page.locator('[data-finding="cluster.heartbeat"]');
+  await finding.getByRole('button', { name: 'Silence' }).click();
+  await dialog.getByLabel('Reason').fill('New monitor');
+  await dialog.getByRole('button', { name: 'Silence', exact: true }).click();
+  await expect(finding).toContainText(/silenced until .* New monitor/);
 });
