@@ -149,7 +149,6 @@ export const en = {
     'manager.lostLast': 'Manager {node} is unreachable. The cluster cannot tolerate another manager failure.',
     'cluster.quorum':
       'Manager {node} has lost quorum: it cannot reach {unreachable}. It rejects changes, and its data is frozen since {since}.',
-    'cluster.quorumUncounted': 'Quorum lost. Tasks keep running, but no changes are possible.',
     'cluster.noLeader':
       'Manager {node} has no leader. It rejects changes, and its data is frozen since {since}.',
     'cluster.heartbeatPending': 'No heartbeat to {host} is confirmed yet.',

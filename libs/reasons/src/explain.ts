@@ -63,7 +63,7 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'node.disconnected': ['node.disconnectedUntil', 'node.disconnected'],
   'manager.lost': ['manager.lost', 'manager.lostLast'],
   'cluster.heartbeat': ['cluster.heartbeat', 'cluster.heartbeatPending'],
-  'cluster.quorum': ['cluster.quorum', 'cluster.noLeader', 'cluster.quorumUncounted'],
+  'cluster.quorum': ['cluster.quorum', 'cluster.noLeader'],
 };
 
 /** Codes whose next step overrides that of their cause. For example, a rollback helps whatever the cause is. */

@@ -150,8 +150,6 @@ export const fr: Texts = {
       'Le manager {node} est injoignable. Le cluster ne tolère plus aucune panne de manager.',
     'cluster.quorum':
       'Le manager {node} a perdu le quorum : il ne peut pas joindre {unreachable}. Il rejette les modifications, et ses données sont figées depuis {since}.',
-    'cluster.quorumUncounted':
-      'Quorum perdu. Les tâches continuent, mais aucune modification n’est possible.',
     'cluster.noLeader':
       'Le manager {node} n’a pas de leader. Il rejette les modifications, et ses données sont figées depuis {since}.',
     'cluster.heartbeatPending': 'Aucun heartbeat vers {host} n’est encore confirmé.',
