@@ -381,7 +381,7 @@ module.exports = {
           '^libs/oci/src/(confined|tar|core/reference)\\.ts$',
           '^libs/wire/src/(tree-codec|rpc/endpoints)\\.ts$',
           '^libs/(kernel|oci)/src/testing/index\\.ts$',
-          '^libs/kernel/src/(backoff|closest|deep-equal|errors|host-port|ip|json|loopback|shell-quote|units)\\.ts$',
+          '^libs/kernel/src/(backoff|closest|deep-equal|errors|host-port|ip|json|loopback|pasted-yaml|shell-quote|units)\\.ts$',
           '^libs/io/src/',
           '^libs/compose/src/testing/used-keys\\.ts$',
           '^libs/compose/src/text/env-file\\.ts$',

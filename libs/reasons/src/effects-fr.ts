@@ -50,7 +50,7 @@ export const effectsFr = {
   'afterBackup.on': 'Une commande s’exécutera après chaque sauvegarde.',
   'afterBackup.changed': 'La commande suivant chaque sauvegarde sera modifiée.',
   'afterBackup.off': 'La commande suivant chaque sauvegarde ne s’exécutera plus.',
-  'setting.on': 'Le paramètre {name} vaudra « {value} ».',
-  'setting.changed': 'Le paramètre {name} passera à « {value} ».',
+  'setting.on': 'Le paramètre {name} vaudra « {value} ».',
+  'setting.changed': 'Le paramètre {name} passera à « {value} ».',
   'setting.off': 'Le paramètre {name} reprendra sa valeur par défaut.',
 } as const;

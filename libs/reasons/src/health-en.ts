@@ -1,6 +1,7 @@
 /** The English texts of findings about managers, backups, operations and the checks themselves. */
 export const healthEn = {
   problems: {
+    'service.unpublished': 'A port is not published, because no port or ingress address is free.',
     'check.failed': 'The check “{check}” could not run: {error}',
     'cluster.notLeader':
       'Usage, traffic, autoscaling and notifications are not checked: the leader runs an older version or did not respond.',
@@ -29,6 +30,7 @@ export const healthEn = {
     'rebalance.failed': 'A task could not move to {node}: {error}',
   },
   next: {
+    'service.unpublished': 'Publish a fixed port, or remove unused services.',
     'check.failed': 'Report this as a bug. No alert resolves while it lasts.',
     'cluster.notLeader': 'Upgrade all managers, or try again.',
     'cluster.unprobed': 'Wait for the next probe, or upgrade these nodes.',

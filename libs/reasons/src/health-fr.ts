@@ -1,6 +1,7 @@
 /** The French texts of findings about managers, backups, operations and the checks themselves. */
 export const healthFr = {
   problems: {
+    'service.unpublished': 'Un port n’est pas publié, car aucun port ou aucune adresse ingress n’est libre.',
     'check.failed': 'La vérification « {check} » n’a pas pu s’exécuter : {error}',
     'cluster.notLeader':
       'L’utilisation, le trafic, l’autoscaling et les notifications ne sont pas vérifiés : le leader a une version plus ancienne ou n’a pas répondu.',
@@ -30,6 +31,7 @@ export const healthFr = {
     'rebalance.failed': 'Une tâche n’a pas pu être déplacée vers {node} : {error}',
   },
   next: {
+    'service.unpublished': 'Publiez un port fixe, ou supprimez des services inutilisés.',
     'check.failed': 'Signalez ce bug. Aucune alerte n’est résolue tant qu’il persiste.',
     'cluster.notLeader': 'Mettez à niveau tous les managers, ou réessayez.',
     'cluster.unprobed': 'Attendez la prochaine sonde, ou mettez ces nœuds à niveau.',

@@ -102,6 +102,13 @@ export const CLUSTER_FAULTS: readonly Fault[] = [
     },
   },
   {
+    title: 'the managers lack the DNS hook',
+    check: 'DNS provider',
+    code: 'dnsProgram.missing',
+    subject: 'cluster',
+    inject: withCli('certificate settings --dns-hook absent', 'certificate settings --reset dns-provider'),
+  },
+  {
     title: 'masking is turned off',
     check: 'settings',
     code: 'setting.masking',

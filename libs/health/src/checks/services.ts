@@ -26,6 +26,7 @@ const HOLD_MS: Readonly<Record<string, number>> = {
   'service.runTimedOut': 0,
   'service.unplaced': 2 * MINUTE_MS,
 };
+const ALLOCATION_GRACE_MS = 2000;
 const DEGRADED_HOLD_MS = 5 * MINUTE_MS;
 
 /** These are sent as one-time events. */
@@ -35,20 +36,22 @@ const EVENTS: ReadonlySet<string> = new Set([
   'service.runMissed',
 ]);
 
-export function checkServices({ services, nodeOf }: ClusterState): CheckResult {
+export function checkServices({ services, nodeOf, nowMs }: ClusterState): CheckResult {
   const unhealthy = services.filter(
     ({ summary: { state } }) => state.family !== 'ok' && state.family !== 'off',
   );
   return {
     checked: services.filter(({ service }) => service.stopped === undefined).length,
-    findings: unhealthy.flatMap((each) => {
-      const outage = outageFinding(each, nodeOf);
-      const finding = stateFinding(each, nodeOf);
-      if (outage === undefined) {
-        return finding;
-      }
-      return [finding.key === outage.key ? { ...finding, key: undefined, alert: false } : finding, outage];
-    }),
+    findings: unhealthy
+      .flatMap((each) => {
+        const outage = outageFinding(each, nodeOf);
+        const finding = stateFinding(each, nodeOf);
+        if (outage === undefined) {
+          return finding;
+        }
+        return [finding.key === outage.key ? { ...finding, key: undefined, alert: false } : finding, outage];
+      })
+      .concat(services.flatMap((each) => endpointFindings(each, nowMs))),
     unsettled: unhealthy.filter(isUnsettled).map(({ service }) => `service:${service.id}`),
   };
 }
@@ -70,6 +73,17 @@ function stateFinding(state: ServiceState, nodeOf: NodeLookup): Finding {
   return glyph === 'paused'
     ? { ...common, key: `rollout:${service.id}`, severity: 'error', alert: { holdMs: 0 } }
     : { ...common, key: `service:${service.id}`, severity, alert: alertOf(reason, state) };
+}
+
+/** A change of ports replaces no task, so no task shows that their allocation has failed. */
+function endpointFindings({ service, summary }: ServiceState, nowMs: number): Finding[] {
+  const { spec, endpoint, updatedAtMs } = service;
+  const isSettled = summary.state.family === 'ok' && nowMs - updatedAtMs > ALLOCATION_GRACE_MS;
+  if (!isSettled || (endpoint?.ports.length ?? 0) >= (spec.endpoint?.ports?.length ?? 0)) {
+    return [];
+  }
+  const reason = { code: 'service.unpublished', params: { self: spec.name }, sinceMs: updatedAtMs };
+  return [{ subject: serviceSubject(service), severity: 'error', reason }];
 }
 
 function progressReason({ service, summary: { healthy, desired, isJob } }: ServiceState): Reason {

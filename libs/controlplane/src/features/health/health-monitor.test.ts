@@ -70,3 +70,15 @@ test('a check that throws is a finding, hides no other, and resolves no alert', 
   expect(findings('services')).toHaveLength(1);
   expect(monitor.report().unsettled).toContain('disk:n1');
 });
+
+test('a port that is not allocated is a finding, although all tasks are healthy', () => {
+  const { cluster, findings } = start(1);
+  const ports = [{ protocol: 'tcp', targetPort: 80, publishMode: 'ingress' } as const];
+  const { id, spec } = cluster.store.view().byName('service', 'web')!;
+  cluster.run((tx) => tx.patch('service', id, { spec: { ...spec, endpoint: { ports } } }));
+  cluster.nowMs += 3000;
+  expect(findings('services')).toMatchObject([{ reason: { code: 'service.unpublished' } }]);
+  cluster.loops.start();
+  cluster.pass(60_000);
+  expect(findings('services')).toEqual([]);
+});
