@@ -40,7 +40,8 @@ test('a finding appears on the page, in the navigation and in the tab, and ends 
   await finding.getByRole('link', { name: 'gpu' }).click();
   await expect(page.locator('div[data-finding="service.unplaced"]')).toBeVisible();
   await expect(page).toHaveTitle('(1) gpu · Skep');
-  const icon = page.locator('link[rel="icon"]');
+  // Next adds a second link if it hydrates after the first has changed. Browsers use the last.
+  const icon = page.locator('link[rel="icon"]').last();
   await expect(icon).toHaveAttribute('href', /^data:/);
 
   await manager.admin.call('removeService', { params: { service: 'gpu' } });

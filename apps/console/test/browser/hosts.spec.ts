@@ -328,7 +328,7 @@ test('warns before a label removal that evicts tasks, and applies other label ch
   });
   const label = (key: string) => () => manager.world.node('worker-1').spec.labels?.[key];
   await openLive(page, '/node?name=worker-1');
-  await expect(page.getByText(/^Valid for \d+ d/)).toBeVisible();
+  await expect(page.getByText('The node renews it automatically.')).toBeVisible();
   await page.getByRole('button', { name: 'Remove label zone' }).click();
   const dialog = page.getByRole('dialog');
   await expect(dialog.getByRole('listitem').filter({ hasText: 'western' })).toContainText(
