@@ -383,6 +383,8 @@ module.exports = {
           '^libs/(kernel|oci)/src/testing/index\\.ts$',
           '^libs/kernel/src/(backoff|closest|deep-equal|errors|host-port|ip|json|loopback|pasted-yaml|shell-quote|units)\\.ts$',
           '^libs/io/src/',
+          '^libs/health/src/host/index\\.ts$',
+          '^libs/contract/src/all-pages\\.ts$',
           '^libs/compose/src/testing/used-keys\\.ts$',
           '^libs/compose/src/text/env-file\\.ts$',
           '^libs/compose/src/shape/key-(tree|help-en|help-fr)\\.ts$',

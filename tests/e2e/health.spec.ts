@@ -146,7 +146,12 @@ for (const fault of FAULTS) {
   test(`${fault.check}: ${fault.title}`, async ({ page }) => {
     test.slow();
     const repair = await fault.inject(cluster);
-    const { finding, message } = await expectReported(page, fault).finally(repair);
+    const { finding, message } = await expectReported(page, fault).catch(async (error: unknown) => {
+      // The next test needs a healthy cluster.
+      await repair();
+      throw error;
+    });
+    await repair();
     await waitForFinding(fault, false);
     await expectShown(page, finding, false);
     if (message !== undefined && fault.event === undefined) {

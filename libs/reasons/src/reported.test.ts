@@ -123,6 +123,15 @@ const sources = globSync(['libs/{orchestrator,controlplane}/src/**/*.ts', 'agent
 }).filter((path) => !/\.i?test\.ts$|\/(?:testing|bench)\//.test(path));
 const reports = sources.flatMap(reportsIn).concat(volumeWaits(), allocationWaits());
 
+const checkSources = globSync('{libs/health/src,apps/cli/src/commands/doctor}/**/*.ts', { cwd: ROOT })
+  .filter((path) => !path.endsWith('.test.ts'))
+  .map((path) => readFileSync(join(ROOT, path), 'utf8'))
+  .join();
+
+/** Whether a check has the code, as a literal or as a template with its prefix. */
+const isChecked = (code: string): boolean =>
+  checkSources.includes(`'${code}'`) || checkSources.includes(`\`${code.replace(/\..*/, '.$')}{`);
+
 /** The parameters that every task has. See `taskReason`. */
 const COMMON_PARAMS = { self: 'web', ref: 'web:1', node: 'worker-1' };
 
@@ -158,6 +167,8 @@ describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
       (key) =>
         Object.entries(VARIANTS).find(([, keys]) => (keys as readonly string[]).includes(key))?.[0] ?? key,
     );
-    expect(codes.filter((code) => !reported.has(code) && !derivedCodes.test(code))).toEqual([]);
+    expect(
+      codes.filter((code) => !reported.has(code) && !derivedCodes.test(code) && !isChecked(code)),
+    ).toEqual([]);
   });
 });

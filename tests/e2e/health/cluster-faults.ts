@@ -105,7 +105,7 @@ export const CLUSTER_FAULTS: readonly Fault[] = [
     title: 'the managers lack the DNS hook',
     check: 'DNS provider',
     code: 'dnsProgram.missing',
-    subject: 'cluster',
+    subject: 'h3',
     inject: withCli('certificate settings --dns-hook absent', 'certificate settings --reset dns-provider'),
   },
   {

@@ -54,7 +54,7 @@ function registerCreate(group: Command): void {
     .option('--subject <name>', 'match the node, service, domain or other object with this name or ID')
     .option('--kind <kind>', `match objects of this kind (${SubjectKind.options.join(', ')})`)
     .option('--stack <name>', 'match this stack and its objects')
-    .option('--code <code>', 'match findings with this code, such as service.down')
+    .option('--code <name>', 'match findings with this code, such as service.down')
     .option('--all', 'match everything, including a loss of quorum')
     .option('--duration <duration>', 'time until the silence expires, from 1m to 720h (default: 1h)')
     .option('--reason <text>', 'reason for the silence (required)')

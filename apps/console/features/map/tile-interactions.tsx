@@ -53,7 +53,7 @@ export function TileInteractions({ onFilter, children }: TileInteractionsProps) 
     s: () => {
       const task = hovered === undefined ? undefined : store.get('tasks', hovered.task);
       if (task !== undefined) {
-        onFilter(`service:${String(task['serviceName'])}`);
+        onFilter(`service:${task.serviceName}`);
       }
     },
   });

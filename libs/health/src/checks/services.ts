@@ -42,18 +42,22 @@ export function checkServices({ services, nodeOf, nowMs }: ClusterState): CheckR
   );
   return {
     checked: services.filter(({ service }) => service.stopped === undefined).length,
-    findings: unhealthy
-      .flatMap((each) => {
-        const outage = outageFinding(each, nodeOf);
-        const finding = stateFinding(each, nodeOf);
-        if (outage === undefined) {
-          return finding;
-        }
-        return [finding.key === outage.key ? { ...finding, key: undefined, alert: false } : finding, outage];
-      })
-      .concat(services.flatMap((each) => endpointFindings(each, nowMs))),
+    findings: [
+      ...unhealthy.flatMap((each) => taskFindings(each, nodeOf)),
+      ...services.flatMap((each) => endpointFindings(each, nowMs)),
+    ],
     unsettled: unhealthy.filter(isUnsettled).map(({ service }) => `service:${service.id}`),
   };
+}
+
+function taskFindings(state: ServiceState, nodeOf: NodeLookup): Finding[] {
+  const outage = outageFinding(state, nodeOf);
+  const finding = stateFinding(state, nodeOf);
+  if (outage === undefined) {
+    return [finding];
+  }
+  // Only one of them can have the alert of the service.
+  return [finding.key === outage.key ? { ...finding, key: undefined, alert: false } : finding, outage];
 }
 
 function stateFinding(state: ServiceState, nodeOf: NodeLookup): Finding {
