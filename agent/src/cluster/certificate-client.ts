@@ -1,10 +1,12 @@
 import { X509Certificate } from 'node:crypto';
+import { networkInterfaces } from 'node:os';
 import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
 import { parseRoots } from '@skep/io/root-cas';
 import { processTimers } from '@skep/io/timers';
-import { SwarmError } from '@skep/kernel';
-import { SESSION_LEVEL } from '@skep/model';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+import { SESSION_LEVEL, DEFAULT_ADDRESS_POOLS } from '@skep/model';
+import { isInPools } from '@skep/model/address-pools';
 import {
   RpcClient,
   caDigest,
@@ -18,7 +20,9 @@ import {
 
 import type { NodeTls } from './identity-store.ts';
 import { managerTlsOptions, openManagerSocket } from './manager-socket.ts';
-import { withOverlayHint } from './overlay-hint.ts';
+
+/** Clusters created before 0.4.0 start at 10.0.0.0. */
+const USUAL_OVERLAY_RANGES = ['10.0.0.0/16', ...DEFAULT_ADDRESS_POOLS];
 
 export type IssuedIdentity = RpcResponse<'join'>;
 export type JoinChecks = Pick<RpcRequest<'joinInfo'>, 'check' | 'dataPathAddr'>;
@@ -170,4 +174,19 @@ function checkRenewed({ certificatePem, role }: IssuedIdentity, before: NodeTls)
       'the certificate that the manager sent does not belong to this node',
     );
   }
+}
+
+/** Adds a possible cause to a failed join. A manager cannot respond to an address in one of its overlay subnets. */
+function withOverlayHint(error: unknown): unknown {
+  const address = Object.values(networkInterfaces())
+    .flat()
+    .find((one) => one?.family === 'IPv4' && isInPools(`${one.address}/32`, USUAL_OVERLAY_RANGES))?.address;
+  return address !== undefined &&
+    (isSwarmError(error, 'unavailable') || isSwarmError(error, 'deadline_exceeded'))
+    ? new SwarmError(
+        error.code,
+        `${error.message}; if the port is open, check with "swarm network ls" on a manager that no overlay subnet contains ${address}`,
+        { cause: error, details: error.details },
+      )
+    : error;
 }

@@ -3,9 +3,28 @@ import { z } from 'zod';
 import { RegistryCredentials } from '@skep/model';
 
 import { BUILD_REQUESTS, BUILD_RESPONSES } from './builds.ts';
-import { DISK_REQUESTS, DISK_RESPONSES } from './disk-usage.ts';
-import { RetainedLogsFilter, RetainedLogsPage } from './retained-logs.ts';
+import { RetainedLogsFilter, RetainedLogsPage, RetainedTask } from './retained-logs.ts';
 import { VOLUME_REQUESTS, VOLUME_RESPONSES } from './volumes.ts';
+
+/** Only for agents with the gate `diskUsage`. */
+const DISK_REQUESTS = [
+  z.strictObject({ ask: z.literal('diskUsage') }),
+  /** Removes the entries that no build uses and that share no layer with an image. */
+  z.strictObject({ ask: z.literal('pruneBuildCache') }),
+  z.strictObject({ ask: z.literal('removeRetainedLogs'), taskId: z.string().min(1).max(256) }),
+] as const;
+
+const DISK_RESPONSES = {
+  /** The sizes that the lists of containers, images and volumes lack. */
+  diskUsage: z.object({
+    containers: z.array(z.object({ id: z.string(), writableBytes: z.number(), logBytes: z.number() })),
+    /** The sizes exclude layers that belong to an image. */
+    buildCache: z.object({ count: z.int(), sizeBytes: z.number(), reclaimableBytes: z.number() }),
+    retainedLogs: z.array(RetainedTask.pick({ taskId: true, service: true, sizeBytes: true })),
+  }),
+  pruneBuildCache: z.null(),
+  removeRetainedLogs: z.null(),
+} as const;
 
 const Path = z.string().max(4096);
 const Name = z.string().min(1).max(256);

@@ -6,20 +6,22 @@ import {
   matchesLabels,
   parseBody,
   parseFilters,
+  orOmit,
   type Filters,
 } from '@skep/docker-api';
 import { SwarmError, defined } from '@skep/kernel';
 import { shortDigest } from '@skep/oci';
 
-import type { ImageSummary } from '../../engine/api/image-api.ts';
+import type { ImageSummary, CommitConfig } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
-import { commitConfigOf } from '../convert/commit-config.ts';
+import { healthcheckOf } from '../convert/container-config.ts';
 import {
   imageHistoryToDocker,
   imageRemovalToDocker,
   imageSummaryToDocker,
   imageToDocker,
 } from '../convert/image-json.ts';
+import { checkExposed } from '../convert/port.ts';
 import { matchesReference } from '../convert/reference-pattern.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
@@ -210,4 +212,22 @@ async function commit({ engine }: DockerApiContext, exchange: Exchange): Promise
     }),
   );
   exchange.sendJson(201, { Id: id });
+}
+
+/** Converts the body of `POST /commit`. Its other fields describe a container and are not part of an image. */
+function commitConfigOf(body: DockerContainerCreate): CommitConfig {
+  return defined<CommitConfig>({
+    cmd: orOmit(body.Cmd),
+    entrypoint: body.Entrypoint,
+    env: body.Env,
+    labels: body.Labels,
+    user: orOmit(body.User),
+    workingDir: orOmit(body.WorkingDir),
+    stopSignal: orOmit(body.StopSignal),
+    exposedPorts: body.ExposedPorts && checkExposed(Object.keys(body.ExposedPorts)),
+    volumes: body.Volumes && Object.keys(body.Volumes),
+    healthcheck: body.Healthcheck && healthcheckOf(body.Healthcheck),
+    shell: orOmit(body.Shell),
+    onBuild: orOmit(body.OnBuild),
+  });
 }

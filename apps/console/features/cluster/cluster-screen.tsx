@@ -17,13 +17,9 @@ import { Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { AlertPanel } from './alert-panel.tsx';
+import { AlertPanel, FailoverPanel, PoolsPanel, PortsPanel, ReservationPanel } from './editable-panels.tsx';
 import { EncryptionPanel } from './encryption-panel.tsx';
-import { FailoverPanel } from './failover-panel.tsx';
 import { optionLines, type LogFields } from './log-form.ts';
-import { PoolsPanel } from './pools-panel.tsx';
-import { PortsPanel } from './ports-panel.tsx';
-import { ReservationPanel } from './reservation-panel.tsx';
 import { SettingsPanel } from './settings-panel.tsx';
 import { Ipv6Ports, SaferDefaults, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 

@@ -22,9 +22,10 @@ import { HostUsers } from '../hosts/host-users.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { ImageNodes } from './image-nodes.tsx';
-import { hasImageNote, ImageNote } from './image-note.tsx';
 import { imageTitle, shortImageId } from './image-title.ts';
 import type { ImageSource } from './pull-dialog.tsx';
+
+const isLocalOnly = ({ tags, isInRegistry }: ImageView) => isInRegistry === false && tags.length > 0;
 
 const PullDialog = lazyDialog(async () => (await import('./pull-dialog.tsx')).PullDialog);
 const RemoveImage = lazyDialog(async () => (await import('./remove-image.tsx')).RemoveImage);
@@ -221,5 +222,32 @@ function useColumns(): readonly Column<ImageView>[] {
       },
     ],
     [t],
+  );
+}
+
+/** Whether a tagged image is in no registry, or one of its tags refers to different images. */
+function hasImageNote(image: ImageView): boolean {
+  return isLocalOnly(image) || (image.ambiguousTags ?? []).length > 0;
+}
+
+interface ImageNoteProps {
+  readonly image: ImageView;
+  /** Wraps the text instead of truncating it. */
+  readonly isExpanded?: boolean;
+}
+
+function ImageNote({ image, isExpanded = false }: ImageNoteProps) {
+  const t = useTranslations('images');
+  const { nodes, ambiguousTags = [] } = image;
+  const node = nodes.length === 1 ? nodes[0]?.node : undefined;
+  const text = [
+    ...(isLocalOnly(image) ? [node === undefined ? t('inNoRegistry') : t('onlyOnNode', { node })] : []),
+    ...(ambiguousTags.length > 0 ? [t('ambiguous', { tags: ambiguousTags.join(', ') })] : []),
+  ].join(' ');
+  return (
+    <span className="flex gap-1.5 text-muted">
+      <span aria-hidden="true">└</span>
+      <span className={isExpanded ? 'min-w-0 break-words' : 'truncate'}>{text}</span>
+    </span>
   );
 }

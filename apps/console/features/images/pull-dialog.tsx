@@ -8,13 +8,14 @@ import type { ResponseOf } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { useRows } from '../../live/live.tsx';
-import { nodeName } from '../../live/rows.ts';
+import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
-import { TextField } from '../../ui/controls/field.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { TextField, Checkbox } from '../../ui/controls/field.tsx';
 import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes } from '../../ui/format/quantity.tsx';
 import { StateGlyph } from '../../ui/status/state-glyph.tsx';
-import { NodePicker } from './node-picker.tsx';
+import { toggleSelection } from '../../ui/table/selection.ts';
 
 type Pull = ResponseOf<'pullImage'>['nodes'][number];
 
@@ -148,5 +149,39 @@ function PullLine({ pull }: { readonly pull: Pull }) {
         <ShareBar share={currentBytes / totalBytes} isProgress label={status} className="mt-1 ml-5 h-1.5" />
       )}
     </li>
+  );
+}
+
+interface NodePickerProps {
+  readonly nodes: readonly NodeRow[];
+  readonly selected: ReadonlySet<string>;
+  readonly onChange: (selected: ReadonlySet<string>) => void;
+}
+
+function NodePicker({ nodes, selected, onChange }: NodePickerProps) {
+  const t = useTranslations('hosts');
+  const areAllSelected = nodes.every(({ id }) => selected.has(id));
+  return (
+    <fieldset>
+      <legend className="mb-1 flex w-full items-center justify-between font-medium">
+        {t('nodes')}
+        <Button
+          tone="ghost"
+          onClick={() => onChange(areAllSelected ? new Set() : new Set(nodes.map(({ id }) => id)))}
+        >
+          {areAllSelected ? t('selectNone') : t('selectAll')}
+        </Button>
+      </legend>
+      <div className="grid max-h-48 gap-1 overflow-y-auto sm:grid-cols-2">
+        {nodes.map((node) => (
+          <Checkbox
+            key={node.id}
+            label={nodeName(node)}
+            checked={selected.has(node.id)}
+            onChange={() => onChange(toggleSelection(selected, node.id))}
+          />
+        ))}
+      </div>
+    </fieldset>
   );
 }

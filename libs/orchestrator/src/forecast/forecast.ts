@@ -1,21 +1,36 @@
-import { runsInProgress, constraintsOf, isRunSkipped, type Service, type Task } from '@skep/model';
+import {
+  runsInProgress,
+  constraintsOf,
+  isRunSkipped,
+  isUpdating,
+  type Service,
+  type Task,
+} from '@skep/model';
 import { completionsOf } from '@skep/model/job-completions';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
+import { withSidecars } from '../placement/sidecar-demand.ts';
 import { eligibleNodes } from '../reconciler/reconcile-global.ts';
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
+import { demandOf, type Demand } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, type GroupResult } from '../scheduler/schedule.ts';
 import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
+import { targetServiceOf } from '../tasks/sidecars.ts';
 import { isAlive, isActive, slotsByNumber } from '../tasks/slot.ts';
 import { isTaskCurrent, specChange } from '../tasks/spec-change.ts';
-import { serviceClaims } from '../volumes/claims.ts';
+import { serviceClaims, concurrentTasks } from '../volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { forecastGlobal, type Forecast } from './forecast-global.ts';
-import { followerCountOf, forecastDemandOf } from './forecast-sidecars.ts';
 import { onePerSlot } from './one-per-slot.ts';
+
+/** Returns the number of sidecars that restart only because a task of `target` is replaced. */
+const followerCountOf = (tx: ReadTx, target: Service): number =>
+  tx
+    .sidecarsOf(target.spec.name)
+    .filter((each) => !isUpdating(each) && tx.tasksByService(each.id).some(isActive)).length;
 
 /** Whether the scheduler has tried and failed to place the task. */
 function isUnschedulable(task: Task): boolean {
@@ -213,4 +228,25 @@ function slotCountOf(tx: ReadTx, service: Service | undefined): number {
     case 'global-job':
       return eligibleNodes(service, tx.list('node')).length;
   }
+}
+
+/** Returns the demand of a replicated service, restricted by the placement rules of its sidecars or the nodes of its target. */
+function forecastDemandOf(index: VolumeIndex, service: Service): Demand {
+  const { tx } = index;
+  const demand = demandOf(tx, service, { spec: service.spec.task });
+  const target = targetServiceOf(tx, service.spec);
+  if (target !== undefined) {
+    const nodeIds = tx
+      .tasksByService(target.id)
+      .filter(isActive)
+      .flatMap(({ nodeId }) => nodeId ?? []);
+    const isPlaced = !isUpdating(target) && nodeIds.length >= concurrentTasks(target);
+    return isPlaced ? { ...demand, among: (id) => nodeIds.includes(id) } : demand;
+  }
+  // The forecast of each sidecar accounts for its reservations and volumes.
+  const sidecars = tx.sidecarsOf(service.spec.name).map(({ id, specVersion, spec: { task } }) => {
+    const spec = { ...task, resources: {}, container: { ...task.container, mounts: [] } };
+    return { serviceId: id, specVersion, slot: 1, spec };
+  });
+  return withSidecars(index, demand, sidecars);
 }

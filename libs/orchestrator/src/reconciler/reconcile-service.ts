@@ -2,13 +2,16 @@ import { assertNever } from '@skep/kernel';
 import { isRunSkipped, type Node } from '@skep/model';
 
 import { isGone } from '../tasks/slot.ts';
-import { holdBack } from './hold.ts';
 import { reconcileGlobal } from './reconcile-global.ts';
 import { reconcileGlobalJob, reconcileReplicatedJob, reconcileScheduledJob } from './reconcile-job.ts';
 import { reconcileReplicated } from './reconcile-replicated.ts';
 import { reconcileSidecar } from './reconcile-sidecar.ts';
 import { reconcileStopped } from './reconcile-stopped.ts';
-import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+import { isLastGoodTask } from './task-fitness.ts';
+import { STOP_MAX, emptyPlan, wakeAt, type ReconcileInput, type TaskPlan, type Hold } from './task-plan.ts';
+
+/** How often a service polls what it waits for. */
+const POLL_MS = 500;
 
 /** Computes the plan for a service of any mode. For a service that is pending deletion, the plan removes all tasks. */
 export function reconcileService(base: ReconcileInput & { readonly nodes: () => readonly Node[] }): TaskPlan {
@@ -53,4 +56,21 @@ function reconcileMode(input: ReconcileInput & { readonly nodes: () => readonly 
     default:
       return assertNever(mode, 'service mode');
   }
+}
+
+/** Changes a plan so that it creates and prepares tasks, but starts only those of the last good revision. */
+function holdBack(plan: TaskPlan, { reason }: Hold, { service, tasks, nowMs }: ReconcileInput): void {
+  const created = plan.create.map((task) =>
+    task.isLastGood === true ? task : { ...task, desiredState: 'ready' as const, reason },
+  );
+  const held = tasks.filter((task) => task.desiredState === 'ready' && !isLastGoodTask(service, task));
+  const heldIds = new Set(held.map(({ id }) => id));
+  plan.create.splice(0, plan.create.length, ...created);
+  plan.start.splice(0, plan.start.length, ...plan.start.filter((id) => !heldIds.has(id)));
+  for (const { id, status } of held) {
+    if (status.state === 'ready' && status.reason === undefined) {
+      plan.explain.push({ taskId: id, reason });
+    }
+  }
+  wakeAt(plan, nowMs + POLL_MS);
 }

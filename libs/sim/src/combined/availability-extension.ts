@@ -4,29 +4,52 @@ import {
   isLostTask,
   isStatusStale,
   levelOf,
+  AT_MOST_ONCE_LABEL,
   type NodeDescription,
   type Task,
+  type FailoverOverrides,
+  type Mount,
+  type ServiceSpec,
 } from '@skep/model';
 import { failOverNodes } from '@skep/orchestrator/control/node-failover';
-import { restartService } from '@skep/orchestrator/control/service';
+import { restartService, createService } from '@skep/orchestrator/control/service';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
-import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
-import { takeoverDuty } from '../swarm/sim-takeover.ts';
 
 import { AnytimeAtMostOneRuns } from '../checkers/anytime-at-most-one-runs.ts';
 import { checkFailover } from '../checkers/anytime-failover-is-needed.ts';
 import { AnytimeHealthyTaskStays } from '../checkers/anytime-healthy-task-stays.ts';
 import { findStaleStatus } from '../checkers/finally-nothing-leaked.ts';
+import type { Plant } from '../core/plants.ts';
 import { schedulePoisson } from '../core/poisson.ts';
 import { EXCLUSIVE_JOB } from '../schedules/schedules-world.ts';
 import { enginesOf, type Problem } from '../swarm/convergence.ts';
+import type { Duties, ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimContainer } from '../swarm/sim-engine.ts';
+import { takeoverDuty } from '../swarm/sim-takeover.ts';
+import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { ExtensionContext } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
-import { PLANTED_SETTINGS, plantedLoopTx } from './availability-plants.ts';
 import type { CombinedScenario } from './combined-scenario.ts';
 import { Interruptions } from './interruptions.ts';
-import { AT_MOST_ONCE_SERVICES, createSteadyServices } from './steady-services.ts';
+
+const AT_MOST_ONCE_SERVICES = ['singleton', 'writer'];
+
+const ONE = { type: 'replicated', replicas: 1 } as const;
+const TASK = { container: { image: 'good:1' }, restart: { delayNs: 3e8 } };
+const NFS: Mount = {
+  type: 'volume',
+  source: 'nfs',
+  target: '/data',
+  volume: { driver: { name: 'local', options: { type: 'nfs', o: 'addr=nas.example', device: ':/data' } } },
+};
+
+/** Planted bugs: the leader acts on other settings than the checkers expect. */
+const PLANTED_SETTINGS: Readonly<Partial<Record<Plant, FailoverOverrides>>> = {
+  preferReplacement: { adoptionWindowMs: 0 },
+  ignorePeers: { disconnectTimeoutMs: 0 },
+  skipHold: { holdTimeoutMs: 0 },
+  replaceSingleWriter: { networkVolumes: true },
+};
 
 const POWER_CHECKS_PER_MINUTE = 6;
 const RESTARTS_PER_MINUTE = 1;
@@ -182,5 +205,38 @@ export class AvailabilityExtension implements WorldExtension {
 
   figures(): Record<string, number> {
     return { ...this.#figures, ...this.#interruptions.figures, ...this.#stops.figures };
+  }
+}
+
+/** Planted bug: the tasks of a node that is down are stopped for good. */
+function plantedLoopTx(plant: Plant | undefined, tx: WriteTx): WriteTx {
+  const patch: WriteTx['patch'] = (kind, id, fields, options) =>
+    tx.patch(kind, id, 'lostAtMs' in fields ? { ...fields, lostAtMs: undefined } : fields, options);
+  return plant === 'stopLostTasks' ? withOverrides(tx, { patch }) : tx;
+}
+
+/** Creates one service for each kind of failover. No user changes them, so few stops of their tasks are justified. */
+function createSteadyServices(tx: WriteTx, pinnedNodeId: string): void {
+  const specs: readonly ServiceSpec[] = [
+    {
+      name: 'spread',
+      mode: { type: 'replicated', replicas: 4 },
+      task: { ...TASK, container: { image: 'slow:1' } },
+    },
+    {
+      name: 'pinned',
+      mode: ONE,
+      task: { ...TASK, placement: { constraints: [`node.id==${pinnedNodeId}`] } },
+    },
+    { name: 'monitor', mode: { type: 'global' }, task: TASK },
+    { name: 'singleton', mode: ONE, task: TASK },
+    { name: 'writer', mode: ONE, task: { ...TASK, container: { image: 'good:1', mounts: [NFS] } } },
+  ];
+  for (const each of specs) {
+    const { id, spec } = createService(tx, each, { newId: () => each.name });
+    if (id === 'singleton') {
+      // Skips the validation, which rejects the label while a manager is older.
+      tx.patch('service', id, { spec: { ...spec, labels: { [AT_MOST_ONCE_LABEL]: 'true' } } });
+    }
   }
 }

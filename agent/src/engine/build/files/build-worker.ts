@@ -1,18 +1,24 @@
 // Worker thread for the file operations of builds. Calls are synchronous, because only this thread is confined.
-import { closeSync, openSync, rmSync, rmdirSync, unlinkSync } from 'node:fs';
+import { closeSync, openSync, rmSync, rmdirSync, unlinkSync, readFileSync } from 'node:fs';
 
 import { IgnorePatterns } from '@skep/buildkit/patterns';
 import { rawPath, readNames } from '@skep/io/raw-path';
 import { chrootThread } from '@skep/io/syscalls';
-import { SwarmError, assert, errorMessage, isSwarmError } from '@skep/kernel';
+import {
+  SwarmError,
+  assert,
+  errorMessage,
+  isSwarmError,
+  LFS_POINTER_BYTES_MAX,
+  isLfsPointer,
+} from '@skep/kernel';
 import { ConfinedWorker, statOf } from '@skep/oci/confined';
 
 import { copyFiles } from './copy-files.ts';
 import { digestFiles } from './digest-files.ts';
-import type { FileJob } from './file-job.ts';
-import { findLfsPointer } from './find-lfs-pointer.ts';
+import type { FileJob, SelectedFiles } from './file-job.ts';
 import { packLayer } from './pack-layer.ts';
-import { matchPaths } from './select-files.ts';
+import { matchPaths, selectFiles } from './select-files.ts';
 
 const STEPS_PER_ABORT_CHECK = 256;
 
@@ -86,4 +92,17 @@ function removeExcluded(directory: string, patterns: IgnorePatterns): boolean {
     }
   }
   return isEmpty;
+}
+
+/** Returns the path of the first selected file that is a Git LFS pointer. Yields after each file. */
+function* findLfsPointer(files: SelectedFiles): Generator<undefined, string | null> {
+  for (const match of selectFiles(files)) {
+    for (const { path, stats } of match.stats.isDirectory() ? match.children : [match]) {
+      if (stats.isFile() && stats.size < LFS_POINTER_BYTES_MAX && isLfsPointer(readFileSync(rawPath(path)))) {
+        return path;
+      }
+      yield;
+    }
+  }
+  return null;
 }

@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { writeFileSync, lstatSync, rmdirSync, unlinkSync, utimesSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { rawPath, readNames } from '@skep/io/raw-path';
 import { SwarmError, newHexId, present, unwrap } from '@skep/kernel';
+import { resolveInRoot, statOf } from '@skep/oci/confined';
 
 import { renderHosts } from '../../container/mounts/managed-files.ts';
 import { readUserDatabase, withCompiledSeccomp } from '../../container/process/container-spec.ts';
@@ -14,12 +16,11 @@ import { removeCgroups } from '../../runtime/cgroup-host.ts';
 import { withOomScore } from '../../runtime/oom-score.ts';
 import { mergeEnvironment } from '../../state/effective-config.ts';
 import { resolveUser } from '../../state/user-lookup.ts';
-import { makeDirectories } from '../files/root-path.ts';
+import { makeDirectories, missingPaths, parentOf } from '../files/root-path.ts';
 import { withLocks, type Build } from '../session/build.ts';
 import type { StepProgress } from '../session/progress.ts';
 import { newRunDirectory } from '../session/run-directory.ts';
 import type { OpenedInput } from '../sources/step-inputs.ts';
-import { prepareMountStubs, removeMountStubs } from './mount-stubs.ts';
 import { RunMounts } from './run-mounts.ts';
 import { runRuntimeProcess } from './run-process.ts';
 import { buildCgroups, runSpec } from './run-spec.ts';
@@ -123,4 +124,30 @@ export async function removeBuildCgroup({ cgroups, log }: EngineContext, cgroup:
     await delay(CGROUP_RETRY_MS);
   }
   log.warn({ cgroup }, 'cannot remove the cgroup of a build');
+}
+
+/** Returns the paths that exist only for the sake of mounts, the innermost first. */
+function prepareMountStubs(root: string, targets: readonly string[]): readonly string[] {
+  const resolved = targets.map((target) => resolveInRoot(root, target));
+  const stubs = [...new Set(resolved.flatMap(missingPaths))].sort((a, b) => b.length - a.length);
+  // These can remain in the image, and crun would create them with the sticky bit.
+  const parents = stubs.filter((path) => !resolved.includes(path)).map((path) => path.slice(root.length));
+  for (const path of ['/dev', '/proc', '/sys', ...parents]) {
+    makeDirectories(root, path, undefined);
+  }
+  return stubs;
+}
+
+/** Removes the stubs that are still empty, so that they do not end up in the layer. The step must have exited. */
+function removeMountStubs(root: string, stubs: readonly string[]): void {
+  // The step may have replaced a parent directory by a symbolic link.
+  for (const stub of stubs.filter((path) => resolveInRoot(root, path.slice(root.length)) === path)) {
+    const stats = statOf(stub);
+    if (stats !== undefined && (stats.isDirectory() ? readNames(stub).length : stats.size) === 0) {
+      const parent = rawPath(parentOf(stub));
+      const { atime, mtime } = lstatSync(parent);
+      (stats.isDirectory() ? rmdirSync : unlinkSync)(rawPath(stub));
+      utimesSync(parent, atime, mtime);
+    }
+  }
 }

@@ -1,11 +1,17 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { describeLogDriverProblem, ignoredLogOptions, logDriverProblem, withoutOptions } from '@skep/model';
+import {
+  describeLogDriverProblem,
+  ignoredLogOptions,
+  logDriverProblem,
+  withoutOptions,
+  effectiveLogDriver,
+  type LogSettings,
+} from '@skep/model';
 
 import type { ContainerConfig, LoggingConfig } from '../../api/container-config.ts';
 import { logAttributes, logTag, type LoggedContainer } from '../../api/log-attributes.ts';
 import type { EngineContext } from '../../context/engine-context.ts';
 import { isTaskContainer } from '../../volume/local/host-volumes.ts';
-import { withClusterLogging } from './cluster-logging.ts';
 
 /** Each message carries the attributes, and must fit into one datagram. */
 const ATTRIBUTES_BYTES_MAX = 32 * 1024;
@@ -104,4 +110,14 @@ export function withUsableLogAttributes(container: LoggedContainer & { readonly 
       warnings: [errorMessage(error)],
     };
   }
+}
+
+/** Applies the cluster's default log driver and size limit. The container keeps the result, as `inspect` shows. */
+function withClusterLogging(config: ContainerConfig, cluster: LogSettings['driver']): ContainerConfig {
+  if (cluster === undefined) {
+    return config;
+  }
+  const requested = { name: config.logging?.driver, options: config.logging?.options };
+  const { name: driver, options = {} } = effectiveLogDriver(requested, cluster);
+  return { ...config, logging: { driver, options } };
 }

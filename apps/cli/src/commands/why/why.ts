@@ -1,5 +1,6 @@
-import type { FindingView, WhyView } from '@skep/contract';
-import { defined } from '@skep/kernel';
+import type { FindingView, WhyView, Client } from '@skep/contract';
+import { defined, isSwarmError } from '@skep/kernel';
+import { hasAutoscaleLabels, type AutoscaleStatus, type Service } from '@skep/model';
 import { autoscaleReason, explainReason, type Reader } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
@@ -8,7 +9,6 @@ import { terminalReader } from '../../terminal/locale.ts';
 import { print, printObject } from '../../terminal/output.ts';
 import { lastLogLinesOf } from '../../wait/last-lines.ts';
 import type { Command } from '../command.ts';
-import { autoscaleStatusOf } from './autoscale-status.ts';
 import { renderReport, type Report } from './report.ts';
 import { findTarget, serviceTarget, type Target } from './target.ts';
 
@@ -155,4 +155,21 @@ async function stackReport(
   const summary = count === 0 ? [] : explainReason({ code: 'stack.services', params }, context.reader);
   const [why, ...others] = [own.why ?? [], own.others ?? [], summary].flat();
   return defined({ ...own, why, others: nonEmpty(others), services, findings });
+}
+
+/** Returns undefined without autoscaling, and if the manager is too old or has no leader. The diagnosis reports the latter. */
+async function autoscaleStatusOf(
+  client: Client,
+  { id, spec }: Service,
+): Promise<AutoscaleStatus | undefined> {
+  try {
+    return hasAutoscaleLabels(spec)
+      ? await client.call('getAutoscaler', { params: { service: id } })
+      : undefined;
+  } catch (error) {
+    if (!isSwarmError(error)) {
+      throw error;
+    }
+    return undefined;
+  }
 }

@@ -1,19 +1,22 @@
 import { statfs } from 'node:fs/promises';
 
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
+import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client';
+
 import type { HealthView } from '@skep/contract';
 import { certificateExpiryMs, type ControlPlane, type ControlPlaneStatus } from '@skep/controlplane';
 import { ERROR_CODES, isFromFuture, type Clock } from '@skep/kernel';
+import { usedCertificates } from '@skep/orchestrator';
 import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
-import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client';
+import type { ReadTx } from '@skep/store';
 
 import type { ManagerConfig } from '../../core/config.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { HealthService } from '../../health/health.service.ts';
 import { SocketAdapter } from '../../ws/socket-adapter.ts';
-import { certificateSamples } from './certificate-samples.ts';
 import { clusterSamples } from './cluster-samples.ts';
 import { GaugeSet, type Sample } from './gauges.ts';
+import { firstByName } from './series-limit.ts';
 import { FAILURE_REASONS, FailureWatch } from './task-failures.ts';
 import { UsageMetricsService } from './usage-metrics.service.ts';
 
@@ -172,4 +175,17 @@ function caSamples(certificatePem: string): Sample[] {
   return expiryMs === undefined
     ? []
     : [{ name: 'skep_ca_certificate_expiry_timestamp_seconds', value: expiryMs / 1000 }];
+}
+
+/** Returns the metrics of the TLS certificates that domains use. */
+function certificateSamples(tx: ReadTx, nowMs: number): Sample[] {
+  return firstByName(usedCertificates(tx, nowMs), ({ name }) => name).flatMap((certificate): Sample[] => {
+    const { name, source, state, failure, notAfterMs } = certificate;
+    const labels = { certificate: name, source };
+    const reason = failure?.code.replace('certificate.', '') ?? '';
+    const status: Sample = { name: 'skep_certificate_state', labels: { ...labels, state, reason }, value: 1 };
+    return notAfterMs === undefined
+      ? [status]
+      : [status, { name: 'skep_certificate_expiry_timestamp_seconds', labels, value: notAfterMs / 1000 }];
+  });
 }

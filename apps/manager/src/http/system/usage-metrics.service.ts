@@ -2,14 +2,18 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Logger } from 'pino';
 
 import { parseMessage } from '@skep/contract';
-import { type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
+import type { HealthReport } from '@skep/health';
 import { withTimeout } from '@skep/io/timers';
 import { errorMessage } from '@skep/kernel';
+import { FindingSeverity } from '@skep/model';
 
 import { CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 import { FindingsService } from '../../health/findings.service.ts';
-import { findingMetrics } from './finding-metrics.ts';
 import { usageMetrics, UsageMetrics } from './usage-metrics.ts';
+
+/** Only the most severe findings get a series. The totals include all of them. */
+const FINDING_SERIES_MAX = 200;
 
 /** The route on which followers fetch the usage metrics, which only the leader has. */
 export const USAGE_METRICS_PATH = '/internal/v1/usage-metrics';
@@ -48,4 +52,23 @@ export class UsageMetricsService {
       return [];
     }
   }
+}
+
+/** Without a leader, only the findings about the managers are current, so the totals are absent. */
+function findingMetrics({ findings, isFrozen }: HealthReport): UsageMetrics[] {
+  const current = findings.filter(
+    ({ check, severity }) => severity !== 'info' && (!isFrozen || check === 'managers'),
+  );
+  return [
+    ...(isFrozen ? [] : FindingSeverity.options).map((severity) => ({
+      labels: { severity },
+      values: { skep_findings: findings.filter((each) => each.severity === severity).length },
+    })),
+    ...current
+      .slice(0, FINDING_SERIES_MAX)
+      .map(({ check, severity, reason, subject: { kind, name, stack = '' } }) => ({
+        labels: { check, code: reason.code, severity, kind, name, stack },
+        values: { skep_finding: 1 },
+      })),
+  ];
 }

@@ -2,20 +2,23 @@ import { KeyedMutex } from '@skep/io/concurrency';
 import { withTimeout } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { formatBackupDestination, type BackupDestinationSpec } from '@skep/model';
-import { backupNamePrefix, destinationsOf, isOwnBackup } from '@skep/orchestrator';
+import { backupNamePrefix, destinationsOf, isOwnBackup, retainedImages } from '@skep/orchestrator';
 import { backupResultOf, requireBackupPlan } from '@skep/orchestrator/control/backup';
+import type { ReadTx } from '@skep/store';
 
 import { systemCredentialAudit } from '../../cluster/credentials/credential-audit.ts';
-import type { ImageIndex } from '../../cluster/images/image-index.ts';
+import { isReady, type ImageIndex } from '../../cluster/images/image-index.ts';
+import { parseImageName } from '../../cluster/images/image-name.ts';
+import { isManifestInRegistry } from '../../cluster/images/needed-images.ts';
 import type { LeaderDuty } from '../../consensus/leadership/leadership.ts';
 import type { ArchiveContents } from './archive/stored-backups.ts';
 import type { ArchivedVolume, VolumeArchive } from './archive/volume-archive.ts';
 import { auditedStorage } from './audited-storage.ts';
+import type { ImageToSave } from './backup-destination.ts';
 import { BackupLoop } from './backup-loop.ts';
 import { isRecovering, recordsIn, type BackupLoopPorts } from './backup-ports.ts';
 import { mergeListings } from './copy-listing.ts';
 import type { SavedState } from './format/inspect-backup.ts';
-import { localImages } from './local-images.ts';
 import {
   StorageDestination,
   toDamage,
@@ -253,4 +256,26 @@ export class ClusterBackups implements LeaderDuty {
       this.#loop.stop();
     }
   }
+}
+
+/**
+ * The images that services run or roll back to, and that no registry is known to hold. An image whose nodes are all down
+ * remains in the result, without nodes, if an earlier backup has it. The new backup then reports it as missing, and retention
+ * keeps the earlier copy.
+ */
+function localImages(tx: ReadTx, index: ImageIndex): ImageToSave[] {
+  const names = new Set(retainedImages(tx).map(({ image }) => image));
+  const saved = new Set(tx.list('backup').flatMap(({ images = [] }) => images.map(({ name }) => name)));
+  return [...names].sort().flatMap((name) => {
+    const reference = parseImageName(name);
+    const copies = index.copiesOf(reference);
+    const isLocal =
+      copies.length === 0
+        ? saved.has(name)
+        : copies.every(({ image }) =>
+            image.manifest === reference.digest ? !isManifestInRegistry(image) : image.digests.length === 0,
+          );
+    const nodeIds = new Set(copies.map(({ nodeId }) => nodeId).filter((nodeId) => isReady(tx, nodeId)));
+    return isLocal ? [{ name, nodeIds: [...nodeIds].sort() }] : [];
+  });
 }
