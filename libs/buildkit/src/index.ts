@@ -1,12 +1,10 @@
 export { openTunnel } from './grpc/byte-tunnel.ts';
 export { GrpcClient, type CallOptions, type GrpcRequest } from './grpc/client.ts';
 export { FrameReader, frameMessage } from './grpc/frames.ts';
-export type { MessageStream } from './grpc/message-stream.ts';
 export type { GrpcMetadata } from './grpc/metadata.ts';
 export { serveGrpc, type GrpcCall, type GrpcMethod, type GrpcServer } from './grpc/server.ts';
 export { GRPC, GrpcError, isGrpcError } from './grpc/status.ts';
 export { unaryMethod, serverStreamingMethod } from './grpc/methods.ts';
-export type { Codec } from './messages/codec.ts';
 export {
   CONTROL,
   toTime,
@@ -18,10 +16,9 @@ export {
   type Time,
   type UsageRecord,
   type Vertex,
-  type VertexLog,
   type VertexStatus,
 } from './messages/control.ts';
-export { FRONTEND, type BuildResultRef, type FrontendSolve, type RpcStatus } from './messages/frontend.ts';
+export { FRONTEND, type FrontendSolve, type RpcStatus } from './messages/frontend.ts';
 export {
   HISTORY,
   HISTORY_EVENT,

@@ -12,13 +12,7 @@ export {
 export { formatListing } from './files/listing.ts';
 export { findProject, type Project } from './files/project.ts';
 export { STACK_FOLDER, STACK_IMAGES } from './text/builtin-variables.ts';
-export {
-  parseStack,
-  STACK_TEXT_MAX,
-  type StackInput,
-  type StackResult,
-  type StackSpecs,
-} from './parse-stack.ts';
+export { parseStack, type StackInput, type StackResult, type StackSpecs } from './parse-stack.ts';
 export { asRebuild, buildOptionsOf } from './builds/build-options.ts';
 export {
   deployedImagesOf,
@@ -28,7 +22,6 @@ export {
 } from './builds/built-images.ts';
 export type { BuildRecipe, StackBuild } from './builds/builds.ts';
 export { FILE_LABEL } from './specs/bundled-files.ts';
-export type { StackNetwork } from './specs/networks.ts';
 export type { PayloadSpec } from './specs/payload-spec.ts';
 export { parseShortPort } from './specs/short-syntax.ts';
 export { STACK_IMAGE_LABEL } from './specs/names.ts';

@@ -1,8 +1,3 @@
-declare const brand: unique symbol;
-
-/** A nominal type, such as `Brand<string, 'TaskId'>`. */
-export type Brand<T, Name extends string> = T & { readonly [brand]: Name };
-
 /** A source of random bytes: the system's in production, a seeded one in simulations. */
 export type RandomBytes = (count: number) => Uint8Array;
 

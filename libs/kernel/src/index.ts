@@ -1,6 +1,6 @@
 export { assert, assertNever, present, InvariantError, INVARIANT_EXIT_CODE } from './assert.ts';
 export { backoffMs, type BackoffPolicy } from './backoff.ts';
-export { ManualClock, isFromFuture, isWithinLast, type Clock, type TimestampMs } from './clock.ts';
+export { ManualClock, isFromFuture, isWithinLast, type Clock } from './clock.ts';
 export { closest, didYouMean } from './closest.ts';
 export { decodeCbor, encodeCbor } from './codec.ts';
 export { escapeControls, escapeLine } from './control-characters.ts';
@@ -8,7 +8,7 @@ export { lacksHardwareVirtualization } from './cpu-info.ts';
 export { decodeText, withLineFeeds } from './decode-text.ts';
 export { defined } from './defined.ts';
 export { isDeepEqual } from './deep-equal.ts';
-export { sha256Hex, toHex } from './digest.ts';
+export { sha256Hex } from './digest.ts';
 export {
   ERROR_CODES,
   ERROR_MAPPINGS,
@@ -21,11 +21,9 @@ export {
   toErrorRecord,
   unwrap,
   type ErrorCode,
-  type ErrorMapping,
   type ErrorRecord,
   type FieldError,
   type Result,
-  type SwarmErrorOptions,
 } from './errors.ts';
 export { decodeFileName, encodeFileName } from './file-name.ts';
 export { Listeners } from './listeners.ts';
@@ -39,7 +37,7 @@ export {
   withPort,
   type HostPort,
 } from './host-port.ts';
-export { OBJECT_ID_LENGTH, newHexId, newObjectId, type Brand, type RandomBytes } from './ids.ts';
+export { OBJECT_ID_LENGTH, newHexId, newObjectId, type RandomBytes } from './ids.ts';
 export {
   containsIp,
   containsPrefix,

@@ -5,20 +5,12 @@ export {
   encodeMembershipChange,
   readEntry,
   readHardState,
-  readMembership,
   readSnapshotMeta,
   writeEntry,
   writeHardState,
-  writeMembership,
   writeSnapshotMeta,
 } from './codec.ts';
-export {
-  RAFT_CONFIG_DEFAULTS,
-  validateConfig,
-  type RaftConfig,
-  type RandomSource,
-  type ReadMode,
-} from './config.ts';
+export { RAFT_CONFIG_DEFAULTS, validateConfig, type RaftConfig } from './config.ts';
 export {
   NO_NODE,
   entrySizeBytes,
@@ -41,7 +33,7 @@ export {
   type MembershipChange,
 } from './membership.ts';
 export { decodeMessage, encodedBytesMax, writeMessage } from './message-codec.ts';
-export { isFromLeader, type Message, type MessageOf, type MessageType } from './message.ts';
+export type { Message, MessageOf } from './message.ts';
 export type { ProgressState } from './progress.ts';
 export { hasQuorum, majorityOf } from './quorum.ts';
 export {

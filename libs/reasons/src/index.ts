@@ -9,20 +9,10 @@ export {
   certificateProblem,
   clientCertificateProblem,
   dockerCaProblem,
-  type CertificateFacts,
-  type ClientCertificateFacts,
 } from './certificates.ts';
 export { detailPartsOf, storedDetail, describeDetail, type DetailCode } from './detail.ts';
-export { describeEvent, type EventFacts } from './event.ts';
-export {
-  nodeName,
-  stackOf,
-  taskFacts,
-  type NodeFacts,
-  type NodeLookup,
-  type ServiceFacts,
-  type TaskFacts,
-} from './facts.ts';
+export { describeEvent } from './event.ts';
+export { nodeName, stackOf, taskFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 export {
   causeReason,
   conditionReason,
@@ -56,7 +46,7 @@ export {
   type Glyph,
   type ViewState,
 } from './view-state.ts';
-export { groupByLacks, lacksOf, smallestChange, type RejectedNodes, type NodeFit } from './fit.ts';
+export { groupByLacks, lacksOf, smallestChange, type NodeFit } from './fit.ts';
 export { dataPathReasons, isDataPathFinding, overlayNodeIds, unprobedNodes } from './data-path.ts';
 export { proxyReason } from './proxy-reasons.ts';
 export {

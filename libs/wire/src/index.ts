@@ -112,7 +112,7 @@ export {
 export { CHUNK_BYTES, type SnapshotSummary, type TreeEntry, type TreeRecord } from './tree-records.ts';
 export { TreeRecordReader, decodeTreeEntry, encodeTreeEntry, encodeTreeRecord } from './tree-codec.ts';
 export { type ConditionReport } from './conditions.ts';
-export { type DataPathReport, type DataPathResult } from './data-path.ts';
+export type { DataPathResult } from './data-path.ts';
 export {
   BuildMessage,
   isBuildRequest,

@@ -1,11 +1,4 @@
-export {
-  buildArchive,
-  buildImage,
-  buildTar,
-  type BuiltImage,
-  type ImageFile,
-  type ImageRecipe,
-} from './image-builder.ts';
+export { buildArchive, buildImage, buildTar, type BuiltImage, type ImageFile } from './image-builder.ts';
 export {
   freePort,
   startRegistry,
