@@ -225,7 +225,7 @@ export class AlertsExtension implements WorldExtension {
       : { property: 'eventually_alertsAreDelivered', text: `no leader has delivered "${title}"` };
   }
 
-  figures(): Record<string, number> {
+  get figures(): Record<string, number> {
     const receiver = this.#receiver;
     return {
       alerts: receiver.messageCount,

@@ -259,7 +259,7 @@ export class OutageExtension implements WorldExtension {
       : undefined;
   }
 
-  figures(): Record<string, number> {
+  get figures(): Record<string, number> {
     return {
       leaderAlerts: this.#leaderAlertCount,
       quorumAlerts: this.#alertCount,

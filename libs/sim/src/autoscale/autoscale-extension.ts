@@ -58,7 +58,7 @@ export class AutoscaleExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
   readonly #load: Load = { serviceId: SERVICE_ID, cpus: MAX, silentNodeIds: new Set() };
-  readonly #figures = { scaleUps: 0, scaleDowns: 0, autoscaledRedeploys: 0 };
+  readonly figures = { scaleUps: 0, scaleDowns: 0, autoscaledRedeploys: 0 };
   /** The service after the latest committed entry. */
   #service: Service | undefined;
   #decidedMs = 0;
@@ -146,11 +146,11 @@ export class AutoscaleExtension implements WorldExtension {
       this.#context.world.trace.record(this.#context.world.queue.nowMs, text);
       checkDecision(before, after, text);
       this.#decidedMs = this.#context.world.queue.nowMs;
-      this.#figures[countOf(after) > countOf(before) ? 'scaleUps' : 'scaleDowns'] += 1;
+      this.figures[countOf(after) > countOf(before) ? 'scaleUps' : 'scaleDowns'] += 1;
     } else if (countOf(before) !== countOf(after)) {
       throw new Violation('anytime_redeployKeepsCount', `${text} without a decision`);
     } else if (before.specVersion !== after.specVersion && countOf(after) > MIN) {
-      this.#figures.autoscaledRedeploys += 1;
+      this.figures.autoscaledRedeploys += 1;
     }
   }
 
@@ -167,10 +167,6 @@ export class AutoscaleExtension implements WorldExtension {
           property: 'eventually_countMatchesLoad',
           text: `the autoscaled service has ${String(count)} replicas`,
         };
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 }
 

@@ -55,7 +55,7 @@ export const CA_EXTENSIONS: Extensions = { 'ca users': (context) => new CaExtens
  */
 class CaExtension implements WorldExtension {
   readonly #world: SwarmWorld;
-  readonly #figures = { rotations: 0, cancelledRotations: 0, trustFailures: 0 };
+  readonly figures = { rotations: 0, cancelledRotations: 0, trustFailures: 0 };
   readonly #random: Prng;
   readonly #plant: Plant | undefined;
   readonly #identities = new Map<string, Identity>();
@@ -72,10 +72,6 @@ class CaExtension implements WorldExtension {
     this.#world = world;
     this.#random = random;
     this.#plant = plant;
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 
   engineOf(): Partial<NodeDescription['engine']> {
@@ -136,7 +132,7 @@ class CaExtension implements WorldExtension {
       manager.process.post(1 + random.nextInt(hasFault(0.1) ? 3000 : 100), resolve);
     });
     if (!isApplied || hasFault(0.1)) {
-      this.#figures.trustFailures += 1;
+      this.figures.trustFailures += 1;
       throw new SwarmError('unavailable', 'the request failed');
     }
   }
@@ -161,7 +157,7 @@ class CaExtension implements WorldExtension {
     if (ended === undefined || cluster === undefined || cluster.caRotation !== undefined) {
       return;
     }
-    this.#figures[ended.isCancelled === true ? 'cancelledRotations' : 'rotations'] += 1;
+    this.figures[ended.isCancelled === true ? 'cancelledRotations' : 'rotations'] += 1;
     for (const [nodeId, { roots }] of this.#identities) {
       if (roots.join('') !== cluster.ca.certificatePem) {
         throw new Violation(

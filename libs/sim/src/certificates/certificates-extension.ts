@@ -48,7 +48,7 @@ export class CertificatesExtension implements WorldExtension {
   readonly #certificates = new Map<string, Certificate>();
   /** The term in which each order was created. */
   readonly #orderTerms = new Map<string, LeaderTerm>();
-  readonly #figures = { certificatesIssued: 0, ordersRejected: 0, ordersResumed: 0 };
+  readonly figures = { certificatesIssued: 0, ordersRejected: 0, ordersResumed: 0 };
   #newestTerm: LeaderTerm | undefined;
   /** The wall-clock time at the start of the run. */
   #epochMs = 0;
@@ -187,7 +187,7 @@ export class CertificatesExtension implements WorldExtension {
           const { host } = ca.advance(url, 'pending', 'processing');
           world.queue.after(random.nextInt(world.isSafetyPhase ? 3000 : 100), () => {
             const isValid = (!isWildcardHost(host) || ca.records.has(url)) && !this.#isFault(0.15);
-            this.#figures.ordersRejected += Number(!isValid);
+            this.figures.ordersRejected += Number(!isValid);
             ca.advance(url, 'processing', isValid ? 'ready' : 'invalid');
           });
         }),
@@ -197,7 +197,7 @@ export class CertificatesExtension implements WorldExtension {
         }),
       download: (url) =>
         request(() => {
-          this.#figures.ordersResumed += Number(this.#orderTerms.get(url) !== term);
+          this.figures.ordersResumed += Number(this.#orderTerms.get(url) !== term);
           return url;
         }),
     };
@@ -254,7 +254,7 @@ export class CertificatesExtension implements WorldExtension {
   #onIssued(host: string, notAfterMs: number): void {
     const { world } = this.#context;
     const term = this.#newestTerm;
-    this.#figures.certificatesIssued += 1;
+    this.figures.certificatesIssued += 1;
     world.trace.record(world.queue.nowMs, `certificate for ${host} issued`);
     // An order can be older than the end of the faults, and its certificate close to its expiry.
     if (world.isSafetyPhase || notAfterMs - this.#nowMs < LIFETIME_MS * 0.9) {
@@ -282,9 +282,5 @@ export class CertificatesExtension implements WorldExtension {
     return host === undefined && this.#hasRenewed
       ? undefined
       : { property: 'eventually_certificatesAreValid', text };
-  }
-
-  figures(): Readonly<Record<string, number>> {
-    return this.#figures;
   }
 }

@@ -203,7 +203,7 @@ export class AvailabilityExtension implements WorldExtension {
     return text === undefined ? undefined : { property: 'eventually_viewMatchesEngines', text };
   }
 
-  figures(): Record<string, number> {
+  get figures(): Record<string, number> {
     return { ...this.#figures, ...this.#interruptions.figures, ...this.#stops.figures };
   }
 }

@@ -14,7 +14,7 @@ import type { WorldExtension } from '../swarm/world-extension.ts';
  */
 export class DeploymentsExtension implements WorldExtension {
   readonly #deployments = new Map<string, Deployment>();
-  readonly #figures = { deploymentsLive: 0, deploymentsFailed: 0 };
+  readonly figures = { deploymentsLive: 0, deploymentsFailed: 0 };
 
   duties({ ports, watch }: ManagerParts): Duties {
     return {
@@ -36,8 +36,8 @@ export class DeploymentsExtension implements WorldExtension {
     const { id, name, state, liveAtMs, counts } = after;
     const became = (result: DeploymentState): boolean => state === result && before?.state !== result;
     this.#deployments.set(id, after);
-    this.#figures.deploymentsLive += Number(became('live'));
-    this.#figures.deploymentsFailed += Number(became('failed'));
+    this.figures.deploymentsLive += Number(became('live'));
+    this.figures.deploymentsFailed += Number(became('failed'));
     const hasChangedResult =
       before?.liveAtMs !== undefined &&
       (liveAtMs !== before.liveAtMs || !['live', 'superseded'].includes(state));
@@ -60,9 +60,5 @@ export class DeploymentsExtension implements WorldExtension {
       }
     }
     return undefined;
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 }

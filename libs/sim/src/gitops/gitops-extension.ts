@@ -61,7 +61,7 @@ export class GitOpsExtension implements WorldExtension {
   readonly #stacks: readonly SyncedStack[];
   /** The latest process of each manager. */
   readonly #managers = new Map<string, Manager>();
-  readonly #figures = {
+  readonly figures = {
     gitDeploys: 0,
     gitWebhooks: 0,
     gitFailures: 0,
@@ -161,11 +161,11 @@ export class GitOpsExtension implements WorldExtension {
     const commit = Number(request.commit);
     const isBroken = repository.broken.has(commit) && request.options.tags?.[0]?.endsWith('worker') === true;
     const run = async (): Promise<string | undefined> => {
-      this.#figures.gitBuilds += 1;
+      this.figures.gitBuilds += 1;
       await this.#delay(manager);
       const isLost = world.isSafetyPhase && random.chance(0.05);
       const code = isBroken ? 'failed_precondition' : isLost ? 'unavailable' : undefined;
-      this.#figures.gitBuildFailures += Number(code !== undefined);
+      this.figures.gitBuildFailures += Number(code !== undefined);
       return code;
     };
     return fakeBuildEvents(request, { run, commit: commit - Number(plant === 'buildPreviousCommit') });
@@ -246,7 +246,7 @@ export class GitOpsExtension implements WorldExtension {
       receiver.loop.current?.requestPoll(this.#hooked.name).then(
         () => {
           isAcknowledged = true;
-          this.#figures.gitWebhooks += 1;
+          this.figures.gitWebhooks += 1;
           world.check(() => assertCurrentTerm(term, newestTerm));
         },
         () => undefined,
@@ -291,7 +291,7 @@ export class GitOpsExtension implements WorldExtension {
     });
     signal.throwIfAborted();
     if (isFailing) {
-      this.#figures.gitFailures += 1;
+      this.figures.gitFailures += 1;
       throw new SwarmError('failed_precondition', 'the git server closed the connection');
     }
   }
@@ -303,7 +303,7 @@ export class GitOpsExtension implements WorldExtension {
     const others = [...this.#managers.keys()].filter((other) => other !== nodeId);
     if (this.#hasFailovers && isSlow && others.length > 0 && random.chance(0.3)) {
       const other = random.pick(others);
-      this.#figures.gitFailovers += 1;
+      this.figures.gitFailovers += 1;
       world.queue.after(0, () => this.#transferLeadership(nodeId, other));
       world.queue.after(1_500, () => this.#transferLeadership(other, nodeId));
     }
@@ -342,7 +342,7 @@ export class GitOpsExtension implements WorldExtension {
       throw new Violation('anytime_commitsDeployInOrder', text);
     }
     stack.deployed = deployed;
-    this.#figures.gitDeploys += 1;
+    this.figures.gitDeploys += 1;
   }
 
   problem(): Problem | undefined {
@@ -353,10 +353,6 @@ export class GitOpsExtension implements WorldExtension {
           property: 'eventually_headIsDeployed',
           text: `stack ${behind.name} runs commit ${String(behind.deployed.commit)}, not ${String(behind.repository.head)}`,
         };
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 }
 

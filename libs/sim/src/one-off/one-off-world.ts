@@ -37,7 +37,7 @@ export const ONE_OFF_EXTENSIONS: Extensions = {
 /** Clients start one-off tasks of the cluster's services, and then wait, cancel or disappear. */
 class OneOffExtension implements WorldExtension {
   readonly #world: SwarmWorld;
-  readonly #figures = { oneOffTasks: 0, oneOffStarts: 0, oneOffFailovers: 0 };
+  readonly figures = { oneOffTasks: 0, oneOffStarts: 0, oneOffFailovers: 0 };
   readonly #random: Prng;
   readonly #plant: Plant | undefined;
   readonly #managers = new Map<string, { parts: ManagerParts; loop: ControllerLoop<OneOffController> }>();
@@ -49,10 +49,6 @@ class OneOffExtension implements WorldExtension {
     this.#world = world;
     this.#random = random;
     this.#plant = plant;
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 
   engineOf(): Partial<NodeDescription['engine']> {
@@ -140,7 +136,7 @@ class OneOffExtension implements WorldExtension {
   onContainer(_host: number, { state, taskId, labels }: SimContainer): void {
     if (state === 'running' && labels['skep.one-off'] !== undefined && !this.#started.has(taskId)) {
       this.#started.add(taskId);
-      this.#figures.oneOffStarts += 1;
+      this.figures.oneOffStarts += 1;
     }
   }
 
@@ -152,11 +148,11 @@ class OneOffExtension implements WorldExtension {
       }
       if (event.new === undefined) {
         this.#stored.delete(task.id);
-        this.#figures.oneOffFailovers += Number(task.oneOff.stopReason === 'unknown');
+        this.figures.oneOffFailovers += Number(task.oneOff.stopReason === 'unknown');
       } else if (task.oneOff.preStartStep === undefined && !this.#stored.has(task.id)) {
         // The `pre_start` steps of the latest release stay, because they hold its result.
         this.#stored.add(task.id);
-        this.#figures.oneOffTasks += 1;
+        this.figures.oneOffTasks += 1;
       }
       if (task.desiredState === 'remove' || tx.tasksByService(task.oneOff.serviceId).includes(task)) {
         throw new Violation('anytime_oneOffIsNoReplica', `the control loops manage one-off task ${task.id}`);

@@ -21,16 +21,12 @@ function setPool(tx: WriteTx, pool: string): void {
 /** Users scale a service with a published port and change the address pools, so the ingress network grows and drains. */
 class PoolsExtension implements WorldExtension {
   readonly #context: ExtensionContext;
-  readonly #figures = { addedSubnets: 0, removedSubnets: 0 };
+  readonly figures = { addedSubnets: 0, removedSubnets: 0 };
   #subnets: readonly string[] = [];
   #leaked: string | undefined;
 
   constructor(context: ExtensionContext) {
     this.#context = context;
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 
   setUp(tx: WriteTx): void {
@@ -71,8 +67,8 @@ class PoolsExtension implements WorldExtension {
 
   onApplied(tx: ReadTx): void {
     const subnets = tx.ingressNetwork()?.ipam?.map(({ subnet }) => subnet) ?? [];
-    this.#figures.addedSubnets += subnets.filter((subnet) => !this.#subnets.includes(subnet)).length;
-    this.#figures.removedSubnets += this.#subnets.filter((subnet) => !subnets.includes(subnet)).length;
+    this.figures.addedSubnets += subnets.filter((subnet) => !this.#subnets.includes(subnet)).length;
+    this.figures.removedSubnets += this.#subnets.filter((subnet) => !subnets.includes(subnet)).length;
     this.#subnets = subnets;
     const held = tx
       .list('task')

@@ -27,7 +27,7 @@ export const PRE_START_EXTENSIONS: Extensions = {
 /** Users release a service with steps. The tag of each image is `<release>.<position in the start order>`. */
 class PreStartExtension implements WorldExtension {
   readonly #context: ExtensionContext;
-  readonly #figures = { succeededSteps: 0, failedSteps: 0 };
+  readonly figures = { succeededSteps: 0, failedSteps: 0 };
   /** The number of steps that have succeeded, by release. */
   readonly #progress = new Map<number, number>();
   /** The releases of which a task has started. */
@@ -37,10 +37,6 @@ class PreStartExtension implements WorldExtension {
 
   constructor(context: ExtensionContext) {
     this.#context = context;
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 
   engineOf(): Partial<NodeDescription['engine']> {
@@ -106,7 +102,7 @@ class PreStartExtension implements WorldExtension {
     if (container.state === 'running') {
       this.#onStart(container, release, position);
     } else if (container.state === 'exited' && position < STEP_COUNT) {
-      this.#figures[container.exitCode === 0 ? 'succeededSteps' : 'failedSteps'] += 1;
+      this.figures[container.exitCode === 0 ? 'succeededSteps' : 'failedSteps'] += 1;
       this.#progress.set(release, position + Number(container.exitCode === 0));
     }
   }

@@ -51,7 +51,7 @@ export const REBALANCE_EXTENSIONS: Extensions = {
 /** Runs the automatic mode, while users drain nodes briefly, and start and cancel rebalances. */
 class RebalanceExtension implements WorldExtension {
   readonly #world: SwarmWorld;
-  readonly #figures = { movesStarted: 0, automaticMoves: 0, movesCompleted: 0 };
+  readonly figures = { movesStarted: 0, automaticMoves: 0, movesCompleted: 0 };
   readonly #random: Prng;
   readonly #plant: Plant | undefined;
   /** The run after the latest committed entry. */
@@ -61,10 +61,6 @@ class RebalanceExtension implements WorldExtension {
     this.#world = world;
     this.#random = random;
     this.#plant = plant;
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 
   engineOf(): Partial<NodeDescription['engine']> {
@@ -135,15 +131,15 @@ class RebalanceExtension implements WorldExtension {
     if (replaces === undefined) {
       return;
     }
-    this.#figures.movesStarted += 1;
-    this.#figures.automaticMoves += Number(run?.isAutomatic === true);
+    this.figures.movesStarted += 1;
+    this.figures.automaticMoves += Number(run?.isAutomatic === true);
     if ((tx.get('task', replaces)?.spec.container.mounts ?? []).length > 0) {
       throw new Violation('anytime_dataBoundTaskStays', `task ${id} replaces ${replaces}, which has data`);
     }
     const inFlight =
       run?.moves.filter(({ state }) => state === 'starting' || state === 'stopping').length ?? 0;
-    if (inFlight > SETTINGS.maxConcurrent || this.#figures.automaticMoves > SETTINGS.maxPerHour) {
-      const text = `${String(inFlight)} moves in flight, ${String(this.#figures.automaticMoves)} automatic moves`;
+    if (inFlight > SETTINGS.maxConcurrent || this.figures.automaticMoves > SETTINGS.maxPerHour) {
+      const text = `${String(inFlight)} moves in flight, ${String(this.figures.automaticMoves)} automatic moves`;
       throw new Violation('anytime_moveBudgetHolds', text);
     }
   }
@@ -155,7 +151,7 @@ class RebalanceExtension implements WorldExtension {
     if (!isMoving || serviceId !== 'www' || status.state !== 'running' || status.reason !== undefined) {
       return;
     }
-    this.#figures.movesCompleted += 1;
+    this.figures.movesCompleted += 1;
     const tasks = tx.tasksBySlot(serviceId, slot);
     if (!tasks.some((task) => task.desiredState === 'running' && task.status.state === 'running')) {
       throw new Violation('anytime_movingSlotHasRunningTask', `task ${id} stops before its replacement runs`);

@@ -39,7 +39,7 @@ const imageOf = ({ task }: ServiceSpec): string => task.container.image;
 export class ImageWatchExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly #time: FastTime;
-  readonly #figures = { watchUpdates: 0, watchRollbacks: 0, watchFailures: 0 };
+  readonly figures = { watchUpdates: 0, watchRollbacks: 0, watchFailures: 0 };
   readonly #deployed = new Set([imageOf(SPEC)]);
   #pushes = 0;
   #head = 'sha256:0';
@@ -109,7 +109,7 @@ export class ImageWatchExtension implements WorldExtension {
       process.post(isSlow ? 1_000 + random.nextInt(4_000) : 1 + random.nextInt(50), resolve);
     });
     if (world.isSafetyPhase && random.chance(0.1)) {
-      this.#figures.watchFailures += 1;
+      this.figures.watchFailures += 1;
       throw new SwarmError(random.chance(0.1) ? 'resource_exhausted' : 'unavailable', 'the registry failed');
     }
     return digest;
@@ -123,7 +123,7 @@ export class ImageWatchExtension implements WorldExtension {
       return;
     }
     if (after.updateStatus?.state === 'rollback_started') {
-      this.#figures.watchRollbacks += 1;
+      this.figures.watchRollbacks += 1;
     } else if (pinnedDigestOf(imageOf(after.spec)) !== undefined) {
       // The repairs of the liveness phase set no digest, so this is an update by the watch.
       this.#onUpdate(before, imageOf(after.spec));
@@ -141,17 +141,13 @@ export class ImageWatchExtension implements WorldExtension {
       throw new Violation('anytime_watchWaitsForUpdate', `${text} in the state ${updateStatus.state}`);
     }
     this.#deployed.add(image);
-    this.#figures.watchUpdates += 1;
+    this.figures.watchUpdates += 1;
   }
 
   problem(): Problem | undefined {
     return [...this.#deployed].some((image) => pinnedDigestOf(image) === this.#head)
       ? undefined
       : { property: 'eventually_digestIsDeployed', text: `the image watch has not deployed ${this.#head}` };
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 }
 

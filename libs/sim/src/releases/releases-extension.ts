@@ -246,7 +246,7 @@ export class ReleasesExtension implements WorldExtension {
     }
   }
 
-  figures(): Record<string, number> {
+  get figures(): Record<string, number> {
     const totals: Record<string, number> = {};
     for (const [name, count] of this.#checkers.flatMap(({ figures }) => Object.entries(figures))) {
       totals[name] = (totals[name] ?? 0) + count;

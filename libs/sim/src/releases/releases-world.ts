@@ -29,7 +29,7 @@ function stopChecker(): WorldExtension {
     onContainer: (_host, container) => stops.onContainer(container),
     onStopping: (container) => stops.onStopping(container),
     onApplied: (tx, applied) => stops.onApplied(tx, applied),
-    figures: () => stops.figures,
+    figures: stops.figures,
   };
 }
 

@@ -56,7 +56,7 @@ export const SCHEDULE_EXTENSIONS: Extensions = {
 /** Users run, cancel, suspend, resume and update scheduled jobs. */
 class SchedulesExtension implements WorldExtension {
   readonly #world: SwarmWorld;
-  readonly #figures = { scheduledRuns: 0, missedRuns: 0, skippedRuns: 0 };
+  readonly figures = { scheduledRuns: 0, missedRuns: 0, skippedRuns: 0 };
   readonly #random: Prng;
   readonly #plant: Plant | undefined;
   /** The latest tick that each job has handled. */
@@ -70,10 +70,6 @@ class SchedulesExtension implements WorldExtension {
     this.#world = world;
     this.#random = random;
     this.#plant = plant;
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 
   nextCommand(): Command {
@@ -157,7 +153,7 @@ class SchedulesExtension implements WorldExtension {
         );
       }
       this.#lastTicks.set(id, lastTickMs ?? tickMs);
-      this.#figures[
+      this.figures[
         state === 'running' ? 'scheduledRuns' : state === 'missed' ? 'missedRuns' : 'skippedRuns'
       ] += 1;
       if (state === 'running' && !this.#world.isSafetyPhase) {

@@ -34,7 +34,7 @@ export const SIDECAR_EXTENSIONS: Extensions = {
 /** Users release, restart, scale and remove a target and its two sidecars. */
 class SidecarExtension implements WorldExtension {
   readonly #context: ExtensionContext;
-  readonly #figures = { sidecarStarts: 0 };
+  readonly figures = { sidecarStarts: 0 };
   readonly #tasks = new Map<string, Task>();
   /** The host of each task that has started. */
   readonly #hosts = new Map<string, number>();
@@ -42,10 +42,6 @@ class SidecarExtension implements WorldExtension {
 
   constructor(context: ExtensionContext) {
     this.#context = context;
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 
   engineOf(): Partial<NodeDescription['engine']> {
@@ -114,7 +110,7 @@ class SidecarExtension implements WorldExtension {
         `task ${taskId} started on a host where ${targetTaskId} had not`,
       );
     }
-    this.#figures.sidecarStarts += Number(targetTaskId !== undefined);
+    this.figures.sidecarStarts += Number(targetTaskId !== undefined);
   }
 }
 

@@ -54,7 +54,7 @@ function composeFile(release: number, broken: string | undefined): string {
 /** Users deploy good and bad releases of a stack that rolls back automatically. */
 export class RollbackExtension implements WorldExtension {
   readonly #context: ExtensionContext;
-  readonly #figures = { stackRollbacks: 0 };
+  readonly figures = { stackRollbacks: 0 };
   /** The latest process of each manager. */
   readonly #managers = new Map<
     string,
@@ -69,10 +69,6 @@ export class RollbackExtension implements WorldExtension {
 
   constructor(context: ExtensionContext) {
     this.#context = context;
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 
   setUp(tx: WriteTx): void {
@@ -174,7 +170,7 @@ export class RollbackExtension implements WorldExtension {
   }
 
   #onRollback(tx: ReadTx, before: Stack, after: Stack): void {
-    this.#figures.stackRollbacks += 1;
+    this.figures.stackRollbacks += 1;
     this.#restoredVersions.add(tx.byName('service', MIGRATION)?.specVersion);
     const isOfFailure =
       after.message?.startsWith(`automatic rollback of revision ${String(before.revision)}:`) === true;

@@ -61,7 +61,7 @@ function viewOf(tx: ReadTx): PassView {
 
 /** Users stop, change and start a stack. */
 class StacksExtension implements WorldExtension {
-  readonly #figures = { interruptedTasks: 0 };
+  readonly figures = { interruptedTasks: 0 };
   readonly #random: Prng;
   readonly #plant: Plant | undefined;
   /** By the time of the pass, which its entry stores. */
@@ -74,10 +74,6 @@ class StacksExtension implements WorldExtension {
     this.#world = world;
     this.#random = random;
     this.#plant = plant;
-  }
-
-  figures(): Record<string, number> {
-    return this.#figures;
   }
 
   nextCommand(): Command {
@@ -144,7 +140,7 @@ class StacksExtension implements WorldExtension {
     if (task.isInterrupted !== true || before?.isInterrupted === true) {
       return;
     }
-    this.#figures.interruptedTasks += 1;
+    this.figures.interruptedTasks += 1;
     // A task that is stuck in its shutdown delays its dependencies for more than a minute.
     const isServing = ({ status, nodeId = '', updatedAtMs }: Task): boolean =>
       !isTerminalState(status.state) &&

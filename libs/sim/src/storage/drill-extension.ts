@@ -60,7 +60,7 @@ export class DrillExtension implements WorldExtension {
     }
   }
 
-  figures(): Record<string, number> {
+  get figures(): Record<string, number> {
     return { drilledBackups: this.#drilled.size };
   }
 

@@ -88,7 +88,7 @@ export class StackRestoreExtension implements WorldExtension {
     }
   }
 
-  figures(): Record<string, number> {
+  get figures(): Record<string, number> {
     const all = [...this.#restores.values()];
     const stackRestores = all.filter(({ phase }) => phase === 'completed').length;
     return {

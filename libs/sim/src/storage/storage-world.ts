@@ -133,7 +133,7 @@ class StorageExtension implements WorldExtension {
     schedulePoisson(schedule, BACKUPS_PER_MINUTE, () => this.#backups.runNow());
   }
 
-  figures(): Record<string, number> {
+  get figures(): Record<string, number> {
     const completed = [...this.#transfers.values()].filter(({ phase }) => phase === 'completed');
     const moves = completed.filter(({ backup }) => backup === undefined).length;
     return {

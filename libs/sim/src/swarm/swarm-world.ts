@@ -325,7 +325,7 @@ export class SwarmWorld implements WorldContext {
     await this.#runUntil(endMs);
     const convergedAfterMs = await this.#converge();
     return {
-      ...this.#extension.figures(),
+      ...this.#extension.figures,
       seed: this.seed,
       scenario: this.scenario,
       simulatedMs: this.queue.nowMs,

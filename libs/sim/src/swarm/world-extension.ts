@@ -28,7 +28,7 @@ export interface WorldExtension extends ManagerExtension {
   /** Returns what has not converged yet in the liveness phase. */
   problem?(): Problem | undefined;
   /** Returns counters that prove that a run exercised the feature. Their names must be unique among the extensions. */
-  figures?(): Readonly<Record<string, number>>;
+  readonly figures?: Readonly<Record<string, number>>;
 }
 
 export type CombinedExtension = Required<Omit<WorldExtension, 'nextCommand'>>;
@@ -58,6 +58,8 @@ export function combine(extensions: readonly WorldExtension[]): CombinedExtensio
     onStopping: (container) => extensions.forEach((each) => each.onStopping?.(container)),
     onApplied: (...args) => extensions.forEach((each) => each.onApplied?.(...args)),
     problem: () => extensions.map((each) => each.problem?.()).find((problem) => problem !== undefined),
-    figures: () => Object.fromEntries(extensions.flatMap((each) => Object.entries(each.figures?.() ?? {}))),
+    get figures() {
+      return Object.fromEntries(extensions.flatMap((each) => Object.entries(each.figures ?? {})));
+    },
   };
 }

@@ -132,7 +132,7 @@ export class UpgradeExtension implements WorldExtension {
     return { property: 'eventually_upgradeCompletes', text };
   }
 
-  figures(): Readonly<Record<string, number>> {
+  get figures(): Readonly<Record<string, number>> {
     const upgraded = [...this.#hosts.values()].filter(({ version }) => version === PACKAGE.version);
     return { ...this.#figures, upgradedHosts: upgraded.length };
   }

@@ -238,7 +238,7 @@ export class UsageExtension implements WorldExtension {
       : { property: 'eventually_usageIsArchived', text: 'a completed hour is missing from the database' };
   }
 
-  figures(): Record<string, number> {
+  get figures(): Record<string, number> {
     return { ...this.#counts, usageHours: this.#archivedHours.size };
   }
 }
