@@ -56,11 +56,7 @@ import type { TransferController } from '../features/volumes/transfer-controller
 import type { Channel } from '../transport/channel.ts';
 import { dialChannel, peerClient } from '../transport/dial-channel.ts';
 import type { ControlPlaneOptions } from './api/control-plane-options.ts';
-import { caRotationDuty } from './ca-rotation-duty.ts';
-import { deploymentDuty } from './deployment-duty.ts';
-import { drillDuties } from './drill-duties.ts';
-import { streamDuties } from './stream-duties.ts';
-import { volumeDuties } from './volume-duties.ts';
+import { caRotationDuty, deploymentDuty, drillDuties, streamDuties, volumeDuties } from './leader-duties.ts';
 
 export interface ManagerConfig {
   readonly options: ControlPlaneOptions & { readonly clock: Clock };
