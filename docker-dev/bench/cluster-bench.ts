@@ -59,10 +59,6 @@ const DOCKER: System = {
   inLab: (size, work) => withDockerLab(size, `${flags.name}-docker`, work),
 };
 
-function log(line: string): void {
-  process.stderr.write(`${line}\n`);
-}
-
 async function inWarmLab<T>(
   system: System,
   size: { readonly hosts: number; readonly managers: number },
@@ -89,7 +85,7 @@ async function repeat<T extends object | number>(
     const result = await work(round);
     const rounded = (_: string, value: unknown): unknown =>
       typeof value === 'number' ? Math.round(value) : value;
-    log(`  ${JSON.stringify(result, rounded)}`);
+    console.error(`  ${JSON.stringify(result, rounded)}`);
     results.push(result);
   }
   return results;
@@ -100,7 +96,7 @@ async function measureDeploys(system: System): Promise<Runs> {
     return {};
   }
   return inWarmLab(system, { hosts: 1, managers: 1 }, async (cluster) => {
-    log(`${system.name}, one host: replicas, forced update, removal; then one replica`);
+    console.error(`${system.name}, one host: replicas, forced update, removal; then one replica`);
     const many = parts.has('many')
       ? await repeat(system.rounds, (round) => measureManyTasks(cluster, 100 * scale, round))
       : [];
@@ -121,7 +117,7 @@ async function measureOverlays(system: System): Promise<Runs> {
     return {};
   }
   return inWarmLab(system, { hosts: 3, managers: 3 }, async (cluster) => {
-    log(`${system.name}, three managers: replicas on an overlay network`);
+    console.error(`${system.name}, three managers: replicas on an overlay network`);
     return { overlay: await repeat(system.rounds, (round) => measureOverlay(cluster, 60 * scale, round)) };
   });
 }
@@ -132,7 +128,7 @@ async function measureFailovers(system: System): Promise<Runs> {
   }
   const managers = ['h1', 'h2', 'h3'];
   return inWarmLab(system, { hosts: 4, managers: managers.length }, async (cluster) => {
-    log(`${system.name}, three managers and a worker: power loss of the leader`);
+    console.error(`${system.name}, three managers and a worker: power loss of the leader`);
     const runs = await repeat(system.rounds, (round) => measureLeaderLoss(cluster, managers, round));
     return {
       write: runs.map(({ firstWriteMs }) => firstWriteMs),
@@ -148,7 +144,7 @@ async function measureCrashes(system: System, hosts: '5' | '30'): Promise<Runs> 
     return {};
   }
   return inWarmLab(system, { hosts: Number(hosts), managers: 3 }, async (cluster) => {
-    log(`${system.name}, ${hosts} hosts: power loss of a worker`);
+    console.error(`${system.name}, ${hosts} hosts: power loss of a worker`);
     const runs = await repeat(system.rounds, (round) => measureWorkerLoss(cluster, round));
     return {
       [`withdrawn${hosts}`]: runs.map(({ withdrawnMs }) => withdrawnMs),
@@ -185,7 +181,7 @@ function resultsOf(skep: Runs, docker: Runs): Result[] {
 
 const isCompared = !flags['no-peer'] && hasDocker();
 if (!isCompared) {
-  log('without Docker to compare with');
+  console.error('without Docker to compare with');
 }
 const results = resultsOf(await measure(SKEP), isCompared ? await measure(DOCKER) : {});
 console.log(flags.json ? JSON.stringify({ table: results }) : figureTable(results));

@@ -42,9 +42,6 @@ const flags = benchOptions() as {
   readonly layers: number;
 };
 const { runs, hosts, mb: sizeMb, layers } = flags;
-const log = (line: string): void => {
-  process.stderr.write(`${line}\n`);
-};
 
 /** Builds an image with incompressible layers. */
 function randomArchive(): Buffer {
@@ -76,7 +73,9 @@ class ImagesBench {
   }
 
   async run(): Promise<Run[]> {
-    log(`an image of ${String(sizeMb)} MB in ${String(layers)} layers, on ${this.#first.paths.name} only`);
+    console.error(
+      `an image of ${String(sizeMb)} MB in ${String(layers)} layers, on ${this.#first.paths.name} only`,
+    );
     await loadImage(this.#first.paths.dockerSocket, randomArchive());
     await this.#cluster.call('POST', `/images/${NAME}/tag?repo=${IN_REGISTRY}&tag=latest`);
     await this.#expectSuccess(this.#first, `/images/${IN_REGISTRY}/push?tag=latest`);
@@ -86,12 +85,12 @@ class ImagesBench {
       this.#expectSuccess(host, `/images/create?fromImage=${IN_REGISTRY}&tag=latest`);
     // Warm-up run: the first pull pays for cold memory and cold code.
     const first = await this.#measure(fromRegistry);
-    log(`  to warm up: registry ${seconds(first.tookMs)} s`);
+    console.error(`  to warm up: registry ${seconds(first.tookMs)} s`);
     const results: Run[] = [];
     for (let round = 1; round <= runs; round += 1) {
       const nodes = await this.#measure((host) => this.#fromNodes(host));
       const registry = await this.#measure(fromRegistry);
-      log(`  nodes ${seconds(nodes.tookMs)} s, registry ${seconds(registry.tookMs)} s`);
+      console.error(`  nodes ${seconds(nodes.tookMs)} s, registry ${seconds(registry.tookMs)} s`);
       results.push({ nodes, registry });
     }
     return results;

@@ -32,10 +32,6 @@ const DISTANT = { name: 'far', address: '10.88.0.201', roundTripMs: 50 };
 /** A proxy that has few spare backends reloads after a pause of 10 s. */
 const SETTLE_MS = 16_000;
 
-const log = (line: string): void => {
-  process.stderr.write(`${line}\n`);
-};
-
 /** Each domain has its own service, route and certificate, which is the most expensive arrangement. */
 async function createDomains(cluster: BenchCluster): Promise<void> {
   for (let index = 1; index < flags.domains; index += 1) {
@@ -93,7 +89,7 @@ async function medians(
 async function throughputFigures(lab: Lab, peers: readonly Peer[]): Promise<BenchFigure[]> {
   const figures: BenchFigure[] = [];
   for (const scheme of ['http', 'https'] as const) {
-    log(`${scheme} throughput`);
+    console.error(`${scheme} throughput`);
     const [value = 0, ...others] = await medians(peers, (ports) =>
       requestsPerSecond(lab, scheme, ports[scheme]),
     );
@@ -151,7 +147,7 @@ function memoryFigures(lab: Lab, pids: ReadonlyMap<Peer, number>): BenchFigure[]
 async function measure(lab: Lab): Promise<BenchFigure[]> {
   const cluster = new BenchCluster(lab, SAMPLE_IMAGE);
   const target = await createApp(cluster);
-  log(`creating ${String(flags.domains)} domains`);
+  console.error(`creating ${String(flags.domains)} domains`);
   await createDomains(cluster);
   const pids = new Map<Peer, number>();
   for (const peer of PEERS) {
@@ -159,9 +155,9 @@ async function measure(lab: Lab): Promise<BenchFigure[]> {
     await waitServed(lab, 'h1', `${DOMAIN}:${String(peer.ports.https)}`);
   }
   const figures = [...(await throughputFigures(lab, PEERS)), ...memoryFigures(lab, pids)];
-  log('uploads');
+  console.error('uploads');
   figures.push(...(await uploadFigures(lab, PEERS)));
-  log('route changes');
+  console.error('route changes');
   return [...figures, ...(await changeFigures(cluster, flags.rounds))];
 }
 

@@ -37,9 +37,6 @@ const flags = benchOptions() as {
 };
 const { scale } = flags;
 const tasks = TASKS * scale;
-const log = (line: string): void => {
-  process.stderr.write(`${line}\n`);
-};
 
 async function measureHosts(lab: Lab): Promise<Row[]> {
   const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
@@ -48,7 +45,7 @@ async function measureHosts(lab: Lab): Promise<Row[]> {
   for (const { paths } of lab.hosts) {
     await cluster.waitRunning(await onHost(`idle-${paths.name}`, paths.name, tasks), tasks);
   }
-  log(`${String(tasks)} tasks run on each host`);
+  console.error(`${String(tasks)} tasks run on each host`);
   await delay(SETTLE_MS);
   const goals = scale === 1 ? { worker: { goalMb: 75 }, manager: { goalMb: 190 } } : undefined;
   const rows: Row[] = [
@@ -62,7 +59,7 @@ async function measureHosts(lab: Lab): Promise<Row[]> {
     await cluster.via(WORKER).waitContainers(tasks);
   }
   const churned = String(ROUNDS * ROUND_TASKS * scale);
-  log(`${churned} more tasks were started and removed on ${WORKER}`);
+  console.error(`${churned} more tasks were started and removed on ${WORKER}`);
   await delay(SETTLE_MS);
   return [
     ...rows,
@@ -81,7 +78,7 @@ async function measureServices(lab: Lab): Promise<number> {
     const names = Array.from({ length: SERVICE_BATCH_SIZE }, (_, index) => `app-${String(created + index)}`);
     await Promise.all(names.map((name) => cluster.createService({ name, replicas: 0 })));
   }
-  log(`${String(SERVICES * scale)} services were created`);
+  console.error(`${String(SERVICES * scale)} services were created`);
   await delay(SETTLE_MS);
   return ((managerMb() - beforeMb) * 1024) / (SERVICES * scale);
 }

@@ -67,9 +67,6 @@ const flags = benchOptions() as {
 const { rounds, scale } = flags;
 const seconds = String(flags.seconds);
 const isSelected = (part: string): boolean => flags.only.includes(part);
-const log = (line: string): void => {
-  process.stderr.write(`${line}\n`);
-};
 
 async function throughputOf({ near, far }: NetworkPath, protocol: 'tcp' | 'udp'): Promise<Flow> {
   const { done, served } = await withServer(far, ['sink', protocol, String(SINK_PORT)], () =>
@@ -91,7 +88,7 @@ async function measureThroughput(paths: NetworkPaths): Promise<Results['throughp
       for (const path of COMPARED) {
         const flow = await throughputOf(paths[path], protocol);
         results[protocol][path].push(flow);
-        log(`  ${protocol}, ${path}: ${describe(flow)}`);
+        console.error(`  ${protocol}, ${path}: ${describe(flow)}`);
       }
     }
   }
