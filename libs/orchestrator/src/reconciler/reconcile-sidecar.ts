@@ -39,7 +39,12 @@ export function reconcileSidecar(input: ReconcileInput, targets: readonly Task[]
       startReadyTasks({ ...facts, stopping: [...facts.stopping, ...earlier] }, input, plan);
     }
   }
-  planUpdate(slots, rolloutOf(input, plan));
+  // A slot that is filled in this pass is unavailable, but the update would not count it against its parallelism.
+  if (slots.length < targets.filter(isActive).length) {
+    plan.hasMore = true;
+  } else {
+    planUpdate(slots, rolloutOf(input, plan));
+  }
   // Only `startReadyTasks` knows when the task of a slot may start.
   return { ...plan, create: plan.create.map((task) => ({ ...task, desiredState: 'ready' })) };
 }
