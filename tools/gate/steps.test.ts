@@ -65,7 +65,14 @@ describe('a target', () => {
 
   test('selects a step or a job, and adds only its dependencies', () => {
     expect(steps(select('engine'))).toEqual(['engine']);
-    expect(ids(select('lint', 'e2e'))).toEqual(['generate', 'programs', 'lint', 'e2e-console', 'e2e-data']);
+    expect(ids(select('lint', 'e2e'))).toEqual([
+      'generate',
+      'programs',
+      'lint',
+      'e2e-console',
+      'e2e-data',
+      'e2e-health',
+    ]);
   });
 
   test('names a path, and reduces a job to the files below it', () => {

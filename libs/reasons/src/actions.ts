@@ -84,6 +84,7 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   dockerCertificate: text('a Docker client certificate', 'un certificat client Docker'),
   dockerCertificates: text('Docker client certificates', 'les certificats clients Docker'),
   dockerListener: text('the Docker API listener', 'le point d’écoute de l’API Docker'),
+  findings: text('findings', 'les constats'),
   domains: text('domains', 'les domaines'),
   events: text('events', 'les événements'),
   health: text('manager health', 'l’état d’un manager'),

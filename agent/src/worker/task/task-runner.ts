@@ -478,17 +478,15 @@ export class TaskRunner {
     try {
       await this.#ports.retainedLogs?.retain(id, this.#task);
       await this.#ports.containers.remove(id, { force: true, removeVolumes: true });
-      this.#container = { kind: 'none' };
-      return true;
     } catch (error) {
-      if (isSwarmError(error, 'not_found')) {
-        this.#container = { kind: 'none' };
-        return true;
+      if (!isSwarmError(error, 'not_found')) {
+        this.#log.warn({ err: errorMessage(error) }, 'failed to remove a container');
+        this.#retryAfter(REMOVE_RETRY_MS);
+        return false;
       }
-      this.#log.warn({ err: errorMessage(error) }, 'failed to remove a container');
-      this.#retryAfter(REMOVE_RETRY_MS);
-      return false;
     }
+    this.#container = { kind: 'none' };
+    return true;
   }
 
   #retryAfter(delayMs: number): void {
