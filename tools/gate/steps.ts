@@ -103,7 +103,7 @@ const SEEDS = {
   controllers: { from: 9, test: 0, full: 8, soak: 1000 },
   schedules: { from: 5, test: 0, full: 4, soak: 500 },
   stacks: { from: 5, test: 0, full: 4, soak: 500 },
-  sidecars: { from: 1, test: 0, full: 2, soak: 500 },
+  sidecars: { from: 21, test: 0, full: 2, soak: 500 },
   prestart: { from: 5, test: 0, full: 2, soak: 500 },
   pools: { from: 3, test: 0, full: 2, soak: 500 },
   outages: { from: 3, test: 0, full: 4, soak: 500 },

@@ -111,6 +111,13 @@ export class UpdateParallelismChecker {
       return;
     }
     const { service, out } = rollout;
+    // If the target of a sidecar was replaced before this step, its slot is out of service for that reason.
+    tx.tasksByService(after.serviceId)
+      .filter((task) => task.targetTaskId !== undefined && isActive(task))
+      .filter(
+        (task) => task.specVersion < replacement.specVersion && task.createdAtMs < replacement.createdAtMs,
+      )
+      .forEach(({ slot }) => out.delete(slot));
     out.add(after.slot);
     const parallelism = Math.max(limitOf(service), this.#limits.get(replacement.id) ?? 0);
     if (out.size > parallelism) {
