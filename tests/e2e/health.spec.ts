@@ -24,6 +24,8 @@ let receiver: WebhookReceiver;
 const saveChannel = () =>
   cluster.call('PUT', '/cluster/notification-channels/ops', {
     destination: { type: 'webhook', format: 'json', url: receiver.url },
+    minSeverity: 'warning',
+    language: 'en',
   });
 
 test.beforeAll(async () => {
