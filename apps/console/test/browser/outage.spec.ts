@@ -49,7 +49,7 @@ test('creates and removes a silence, and sets a heartbeat URL', async ({ page, m
   await expect(page.getByText('No active silences.')).toBeVisible();
 
   await openLive(page, '/health');
-  const finding = page.locator('[data-finding="cluster.heartbeat"]');
+  const finding = page.locator('li[data-finding="cluster.heartbeat"]');
   await finding.getByRole('button', { name: 'Silence' }).click();
   await dialog.getByLabel('Reason').fill('New monitor');
   await dialog.getByRole('button', { name: 'Silence', exact: true }).click();
