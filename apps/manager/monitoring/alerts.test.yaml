@@ -135,6 +135,7 @@ tests:
           series: 'skep_task_oom_kills_total{instance="a", service="web", task="web.1", task_id="t1", node="host-1"}',
           values: '0+1x90',
         }
+      - { series: 'skep_finding{check="images", severity="warning", name="web"}', values: '1x90' }
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 80m
@@ -166,6 +167,7 @@ tests:
           - { labels: '{alertname="SkepBackupsFail"}', value: 1 }
           - { labels: '{alertname="SkepBackupProblem"}', value: 1 }
           - { labels: '{alertname="SkepHistoryDown"}', value: 1 }
+          - { labels: '{alertname="SkepFinding"}', value: 1 }
           - { labels: '{alertname="SkepInternalErrors"}', value: 1 }
     alert_rule_test:
       - alertname: SkepServiceShort
