@@ -75,7 +75,7 @@ swarm service ls --format 'table {{.Name}}\\t{{.Image}}'    # table with selecte
 In a template for a list, each column is a field: \`DESIRED STATE\` is \`.DesiredState\`. The fields of the JSON output are also available.
 Field names are case-insensitive. Results go to stdout; progress and errors go to stderr.`;
 
-const WAITING = `Commands that change services wait until the services converge. If a service fails, the command prints the reason and exits with a
+const WAITING = `Commands that change services wait until the services converge. If a service fails, the command prints the reason and the remedy, and exits with a
 non-zero code. \`--detach\` returns as soon as the managers accept the change.
 
 Without \`--timeout\`, the wait fails after 1 minute without progress if the cause is known, such as a task that no node can run, and after

@@ -144,7 +144,7 @@ class ServiceWaiter {
     if (convergence?.state !== 'waiting') {
       return [];
     }
-    await this.#showLastLines(convergence);
+    await this.#showDetails(convergence);
     const cause = convergence.task === undefined ? convergence.blocked : this.#causeOf(convergence.task);
     return [
       `service ${this.name}: not finished: ${convergence.text}${cause === undefined ? '' : `  (${cause})`}`,
@@ -166,7 +166,7 @@ class ServiceWaiter {
     this.#status = convergence;
     this.#observed = { target: this.#target, view: snapshot.view, tasks: snapshot.tasks };
     if (convergence.state === 'failed') {
-      await this.#showLastLines(convergence);
+      await this.#showDetails(convergence);
       return { code: convergence.code, message: `service ${name}: ${convergence.reason}` };
     }
     if (convergence.state === 'converged') {
@@ -214,7 +214,7 @@ class ServiceWaiter {
     if (expiry === undefined) {
       return 'waiting';
     }
-    await this.#showLastLines(convergence);
+    await this.#showDetails(convergence);
     return { code: 'deadline_exceeded', message: `service ${name}: ${expiry}: ${convergence.text}${reason}` };
   }
 
@@ -278,13 +278,19 @@ class ServiceWaiter {
     return why?.headline ?? describeTask(task);
   }
 
-  /** Prints the last log lines of the failing task, which often contain the only explanation. */
-  async #showLastLines(convergence: Convergence): Promise<void> {
+  /** Prints the last log lines of the failing task, which often contain the only explanation, and the remedy. */
+  async #showDetails(convergence: Convergence): Promise<void> {
+    const { labels } = terminalReader(Date.now()).texts;
     const lines = await this.#lastLines(convergence);
     if (lines.length > 0) {
       this.#line.clear();
-      note(`${this.#target.spec.name}: ${terminalReader(Date.now()).texts.labels.lines}`);
+      note(`${this.name}: ${labels.lines}`);
       lines.forEach((text) => note(`  ${text}`));
+    }
+    const { next = '', command } = this.#observed?.view.why ?? {};
+    if (next !== '') {
+      this.#line.clear();
+      note(`${this.name}: ${next}${command === undefined ? '' : `\n  ${command}`}`);
     }
   }
 }
