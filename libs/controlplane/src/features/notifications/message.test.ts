@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 
+import { NotificationKind } from '@skep/model';
+
 import { readerFor } from '../../cluster/audit/utc-reader.ts';
 import type { Notice } from './decide.ts';
 import { renderMessage, filterNotice } from './message.ts';
@@ -34,7 +36,7 @@ test('lists ten of a hundred objects and counts the rest', () => {
 
 test.each(['en', 'fr'] as const)('every kind has a title in %s', (language) => {
   for (const state of ['problem', 'over', 'news'] as const) {
-    for (const kind of ['service', 'rollout', 'node', 'manager', 'certificate', 'disk'] as const) {
+    for (const kind of NotificationKind.options) {
       const items = state === 'over' ? [{ name: 'a' }, { name: 'b' }] : [down('a'), down('b')];
       const titleOf = (count: number): string => {
         const some: Notice = { state, kind, severity: 'info', items: items.slice(0, count) };
@@ -95,4 +97,17 @@ test('the title of several missed runs names them', () => {
   }));
   const { title } = renderMessage({ ...notice, state: 'news', items }, envelope, readerFor('en'));
   expect(title).toBe('2 scheduled jobs missed a run');
+});
+
+test.each([
+  ['deployment.failure', { why: 'exec: "mysql -phunter2": not found' }],
+  ['manager.controller', { node: 'm1', error: 'exec: "mysql -phunter2": not found' }],
+  ['engine.unknown', { raw: 'post_start hook "mysql -phunter2" failed' }],
+])('masks a command line in the error of %s', (code, params) => {
+  const item = { name: 'web', reason: { code, params: { self: 'web', ...params } } };
+  for (const items of [[item], [item, item]]) {
+    const text = plainText(renderMessage({ ...notice, items }, envelope, readerFor('en')));
+    expect(text).toMatch(/exec|post_start/);
+    expect(text).not.toContain('hunter2');
+  }
 });

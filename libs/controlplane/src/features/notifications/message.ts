@@ -149,12 +149,9 @@ function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeT
   return formatText(notices, key, { count: String(items.length) });
 }
 
-/** The recorded cause of a failed update is a raw error. It can quote a command line, and alerts leave the cluster. */
+/** A raw error can quote a command line or mount options, and alerts leave the cluster. */
 function explain(reason: Reason, reader: Reader): Why {
-  return explainReason(
-    reason.cause?.code === 'update.cause' || /^(stack|rebalance)\./.test(reason.code) ? mask(reason) : reason,
-    reader,
-  );
+  return explainReason(mask(reason), reader);
 }
 
 function detailLines(items: readonly NoticeItem[], reader: Reader): readonly string[] {
