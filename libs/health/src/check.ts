@@ -46,8 +46,8 @@ export interface Observations {
   readonly dockerEndpoints?:
     | readonly { readonly node: string; readonly error?: string | undefined }[]
     | undefined;
-  /** Returns why the last delivery to a notification channel failed. */
-  readonly deliveryErrorOf?: (channel: string) => string | undefined;
+  /** Returns the results of this leader's deliveries to a notification channel. */
+  readonly deliveryOf?: (channel: string) => { readonly sentAtMs?: number; readonly error?: string };
 }
 
 export interface ServiceState {

@@ -41,3 +41,8 @@ export function openAlert(tx: ReadTx, key: string): SentAlert | undefined {
   const sent = tx.cluster()?.notified?.things[key];
   return sent?.overMs === undefined ? sent : undefined;
 }
+
+/** Returns the keys of all alerts that were sent and are not resolved. */
+export function openAlertKeys(tx: ReadTx): string[] {
+  return Object.keys(tx.cluster()?.notified?.things ?? {}).filter((key) => openAlert(tx, key) !== undefined);
+}

@@ -2,7 +2,7 @@ import { errorMessage } from '@skep/kernel';
 import { FindingSeverity, SubjectKind, type Silence } from '@skep/model';
 
 import type { Check, CheckResult, ClusterState } from './check.ts';
-import { keyOf, openAlert, type Finding } from './finding.ts';
+import { keyOf, openAlert, openAlertKeys, type Finding } from './finding.ts';
 import { silenceOf } from './silences.ts';
 import { CLUSTER } from './subjects.ts';
 
@@ -80,7 +80,7 @@ function run(name: string, check: Check, state: ClusterState): CheckResult {
     return {
       checked: 0,
       findings: [{ subject: { ...CLUSTER, id: name }, severity: 'warning', reason }],
-      unsettled: Object.keys(state.tx.cluster()?.notified?.things ?? {}),
+      unsettled: openAlertKeys(state.tx),
     };
   }
 }

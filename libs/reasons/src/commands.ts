@@ -158,6 +158,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'backup.none': ['swarm backup run'],
   'backup.unscheduled': ['swarm backup schedule'],
   'channel.failing': ['swarm notification test {self}'],
+  'channel.unverified': ['swarm notification test {self}'],
   'upgrade.failed': ['swarm upgrade status'],
   'rebalance.failed': ['swarm service ps {self}'],
   'cluster.heartbeat': ['swarm heartbeat test'],

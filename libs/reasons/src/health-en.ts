@@ -26,6 +26,8 @@ export const healthEn = {
     'backup.none': 'No backup has completed yet.',
     'backup.unscheduled': 'Backups are not scheduled.',
     'channel.failing': 'Notifications to {self} are not delivered: {error}',
+    'channel.unverified':
+      'Notifications to {self} failed earlier, and the current leader has not sent one yet.',
     'upgrade.failed': 'The upgrade stopped at {node}: {error}',
     'rebalance.failed': 'A task could not move to {node}: {error}',
   },
@@ -53,6 +55,7 @@ export const healthEn = {
     'backup.none': 'Run a backup now.',
     'backup.unscheduled': 'Schedule them to a destination outside the cluster.',
     'channel.failing': 'Fix the channel, then send a test message.',
+    'channel.unverified': 'Send a test message.',
     'upgrade.failed': 'Fix the cause, then resume or cancel the upgrade.',
     'rebalance.failed': 'Fix the cause or add a placement constraint, then rebalance again.',
   },

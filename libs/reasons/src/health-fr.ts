@@ -26,6 +26,8 @@ export const healthFr = {
     'stack.stopped': 'La stack {self} est arrêtée.',
     'backup.none': 'Aucune sauvegarde n’est encore terminée.',
     'backup.unscheduled': 'Les sauvegardes ne sont pas planifiées.',
+    'channel.unverified':
+      'Les notifications vers {self} ont échoué, et le leader actuel n’en a pas encore envoyé.',
     'channel.failing': 'Les notifications vers {self} ne sont pas remises : {error}',
     'upgrade.failed': 'La mise à niveau s’est arrêtée à {node} : {error}',
     'rebalance.failed': 'Une tâche n’a pas pu être déplacée vers {node} : {error}',
@@ -54,6 +56,7 @@ export const healthFr = {
     'backup.none': 'Lancez une sauvegarde maintenant.',
     'backup.unscheduled': 'Planifiez-les vers une destination extérieure au cluster.',
     'channel.failing': 'Corrigez le canal, puis envoyez un message de test.',
+    'channel.unverified': 'Envoyez un message de test.',
     'upgrade.failed': 'Corrigez la cause, puis reprenez ou annulez la mise à niveau.',
     'rebalance.failed': 'Corrigez la cause ou ajoutez une contrainte de placement, puis rééquilibrez.',
   },

@@ -2,7 +2,7 @@ import type { BackupProblem, Subject } from '@skep/model';
 import { backupProblems, isGoodBackup } from '@skep/orchestrator';
 
 import type { CheckResult, ClusterState } from '../check.ts';
-import type { Finding } from '../finding.ts';
+import { openAlertKeys, type Finding } from '../finding.ts';
 import { DAY_MS, HOUR_MS } from '../time.ts';
 
 /** A cluster that is older than this should have a backup. */
@@ -37,7 +37,11 @@ export function checkBackups({ tx, nowMs }: ClusterState): CheckResult {
       reason: { code: isScheduled ? 'backup.none' : 'backup.unscheduled', params: {} },
     });
   }
-  return { checked, findings };
+  // A recovery repairs no backup, and a failed first backup is still a missing one.
+  const unsettled = openAlertKeys(tx).filter((key) =>
+    recovery === undefined ? key === 'backup:missing' && checked === 0 : key.startsWith('backup:'),
+  );
+  return { checked, findings, unsettled };
 }
 
 /** Each kind of problem of each schedule is one finding, so that a lasting alert does not hide the next. */

@@ -2,7 +2,7 @@ import type { FindingSeverity, ManagerReport } from '@skep/model';
 import type { Reason } from '@skep/reasons';
 
 import type { CheckResult, ClusterState } from '../check.ts';
-import type { Finding } from '../finding.ts';
+import { openAlertKeys, type Finding } from '../finding.ts';
 import { nodeSubject } from '../subjects.ts';
 
 /** A pass can fail during an election. */
@@ -27,7 +27,7 @@ function checkReports(
   });
   const silent = nodes.filter(({ id, manager }) => manager && !managers.some(({ nodeId }) => nodeId === id));
   const unknown = [...silent, ...nodes.filter(({ manager }) => manager?.reachability === 'unreachable')];
-  const unsettled = Object.keys(tx.cluster()?.notified?.things ?? {}).filter((key) =>
+  const unsettled = openAlertKeys(tx).filter((key) =>
     unknown.some(({ id }) => key.startsWith(`node:${id}:`) && /:(manager|history)\./.test(key)),
   );
   return { checked: managers.length, findings, unsettled, isIncomplete: unknown.length > 0 };

@@ -13,7 +13,7 @@ import {
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import { domainStates, domainSubjects } from '../domains/domain-states.ts';
-import type { Finding } from '../finding.ts';
+import { openAlertKeys, type Finding } from '../finding.ts';
 import { CLUSTER, nodeSubject, serviceSubject } from '../subjects.ts';
 import { MINUTE_MS } from '../time.ts';
 
@@ -38,13 +38,21 @@ export function checkNodes(state: ClusterState): CheckResult {
           .map((reason) => conditionFinding(node, reason, affectedBy(node, reason))),
       ]),
     ],
-    unsettled: nodes
-      .filter(({ status }) => status.state !== 'ready')
-      .flatMap(({ id, status: { conditions = [] } }) => [
-        `node:${id}`,
-        ...conditions.map(({ kind }) => conditionKey(id, `node.${kind}`)),
-      ]),
+    unsettled: unsettledKeys(state),
   };
+}
+
+/** A node that is not ready reports nothing, so no alert about it resolves, whichever check has raised it. */
+function unsettledKeys({ tx, nodes }: ClusterState): string[] {
+  const lost = nodes.filter(({ status }) => status.state !== 'ready');
+  const ids = new Set(lost.map(({ id }) => id));
+  return [
+    ...openAlertKeys(tx).filter((key) => ids.has(key.split(':')[1] ?? '')),
+    ...lost.flatMap(({ id, status: { conditions = [] } }) => [
+      `node:${id}`,
+      ...conditions.map(({ kind }) => conditionKey(id, `node.${kind}`)),
+    ]),
+  ];
 }
 
 function holdFindings(nodes: readonly Node[]): Finding[] {

@@ -1,23 +1,26 @@
 import type { CheckResult, ClusterState } from '../check.ts';
-import type { Finding } from '../finding.ts';
+import { openAlert, type Finding } from '../finding.ts';
 import { CLUSTER } from '../subjects.ts';
 
 /** The other channels receive the alert about a channel that fails. */
-export function checkNotifications({ tx, deliveryErrorOf }: ClusterState): CheckResult {
+export function checkNotifications({ tx, deliveryOf }: ClusterState): CheckResult {
   const channels = tx.cluster()?.notificationChannels ?? [];
   const findings = channels.flatMap(({ name }): Finding | [] => {
-    const error = deliveryErrorOf?.(name);
-    if (error === undefined) {
-      return [];
-    }
-    return {
+    const { sentAtMs, error } = deliveryOf?.(name) ?? {};
+    const common = {
+      key: `channel:${name}:channel.failing`,
       subject: { kind: 'channel', id: name, name },
-      severity: 'warning',
-      reason: { code: 'channel.failing', params: { self: name, error } },
-      alert: channels.length > 1 ? undefined : false,
-    };
+    } as const;
+    if (error !== undefined) {
+      const reason = { code: 'channel.failing', params: { self: name, error } };
+      return { ...common, severity: 'warning', reason, alert: channels.length > 1 ? undefined : false };
+    }
+    // A new leader knows of an earlier failure only through its alert.
+    return sentAtMs === undefined && openAlert(tx, common.key) !== undefined
+      ? { ...common, severity: 'unknown', reason: { code: 'channel.unverified', params: { self: name } } }
+      : [];
   });
-  return { checked: channels.length, findings, isIncomplete: deliveryErrorOf === undefined };
+  return { checked: channels.length, findings, isIncomplete: deliveryOf === undefined };
 }
 
 export function checkHeartbeat({ tx, heartbeat: status = {} }: ClusterState): CheckResult {

@@ -40,13 +40,17 @@ export function checkServices({ services, nodeOf, nowMs }: ClusterState): CheckR
   const unhealthy = services.filter(
     ({ summary: { state } }) => state.family !== 'ok' && state.family !== 'off',
   );
+  const unpublished = services.filter(lacksPort);
   return {
     checked: services.filter(({ service }) => service.stopped === undefined).length,
     findings: [
       ...unhealthy.flatMap((each) => taskFindings(each, nodeOf)),
-      ...services.flatMap((each) => endpointFindings(each, nowMs)),
+      ...unpublished.flatMap((each) => endpointFindings(each, nowMs)),
     ],
-    unsettled: unhealthy.filter(isUnsettled).map(({ service }) => `service:${service.id}`),
+    unsettled: [
+      ...unhealthy.filter(isUnsettled).map(({ service }) => `service:${service.id}`),
+      ...unpublished.map(({ service }) => `service:${service.id}:service.unpublished`),
+    ],
   };
 }
 
@@ -79,11 +83,14 @@ function stateFinding(state: ServiceState, nodeOf: NodeLookup): Finding {
     : { ...common, key: `service:${service.id}`, severity, alert: alertOf(reason, state) };
 }
 
+function lacksPort({ service: { spec, endpoint } }: ServiceState): boolean {
+  return (endpoint?.ports.length ?? 0) < (spec.endpoint?.ports?.length ?? 0);
+}
+
 /** A change of ports replaces no task, so no task shows that their allocation has failed. */
 function endpointFindings({ service, summary }: ServiceState, nowMs: number): Finding[] {
-  const { spec, endpoint, updatedAtMs } = service;
-  const isSettled = summary.state.family === 'ok' && nowMs - updatedAtMs > ALLOCATION_GRACE_MS;
-  if (!isSettled || (endpoint?.ports.length ?? 0) >= (spec.endpoint?.ports?.length ?? 0)) {
+  const { spec, updatedAtMs } = service;
+  if (summary.state.family !== 'ok' || nowMs - updatedAtMs <= ALLOCATION_GRACE_MS) {
     return [];
   }
   const reason = { code: 'service.unpublished', params: { self: spec.name }, sinceMs: updatedAtMs };

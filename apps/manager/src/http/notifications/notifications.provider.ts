@@ -23,7 +23,7 @@ export const notificationsProvider: FactoryProvider<NotificationLoop> = {
     });
     findings.addSource(() => {
       const { current } = notifications.loop;
-      return current === undefined ? {} : { deliveryErrorOf: (name) => current.deliveryStatus(name).error };
+      return current === undefined ? {} : { deliveryOf: (name) => current.deliveryStatus(name) };
     });
     duties.addAll(notifications);
     return notifications.loop;

@@ -1,6 +1,13 @@
 import { parseKey, serviceSubject, type UsageMetric } from '@skep/health';
-import { DEFAULT_ALERT_THRESHOLDS, type NotificationKind, type Service, type SubjectKind } from '@skep/model';
-import { VolumeIndex } from '@skep/orchestrator';
+import {
+  DEFAULT_ALERT_THRESHOLDS,
+  domainClaimsOf,
+  formatDomain,
+  type NotificationKind,
+  type Service,
+  type SubjectKind,
+} from '@skep/model';
+import { VolumeIndex, routeOwnersOf } from '@skep/orchestrator';
 import { activeDockerListener } from '@skep/orchestrator/control/docker-listener';
 import { nodeName } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
@@ -92,8 +99,10 @@ const OBJECTS: Readonly<Partial<Record<SubjectKind, Lookup>>> = {
   volume: (tx, id) => named(tx.get('volume', id)?.name),
   stack: (tx, name) => tx.byName('stack', name) && { name, stack: name },
   domain: (tx, name) => {
-    const owner = ofService(tx.servicesByDomain(name.replace(/\/.*/, ''))[0]);
-    return owner && { name, stack: owner.stack };
+    // The paths of one host can belong to different stacks.
+    const owners = routeOwnersOf(tx, tx.servicesByDomain(name.replace(/\/.*/, '')));
+    const claim = domainClaimsOf(owners).find((each) => formatDomain(each) === name);
+    return claim && { name, stack: ofService(claim.owner.service)?.stack };
   },
 };
 

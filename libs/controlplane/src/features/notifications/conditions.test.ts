@@ -305,3 +305,68 @@ test('usage is not reported as normal after its alert is turned off or its limit
     undefined,
   ]);
 });
+
+/** Returns a cluster in which the alerts with these keys have fired. */
+function withOpen(keys: readonly string[], more: object = {}): object[] {
+  const things = Object.fromEntries(keys.map((key) => [key, { atMs: 1, severity: 'warning' }]));
+  return [{ notified: { things, sentMs: [] }, ...more }];
+}
+
+const unpublished = service('web', 1);
+const ports = [{ protocol: 'tcp', targetPort: 80, publishMode: 'ingress' } as const];
+const downNode = { nodes: [node('w1', { status: { state: 'down', addr: '' } })] };
+
+test.each<[string, string, Given, object?]>([
+  ['certificate:w1', 'its node is down', downNode],
+  ['node:w1:encryption.unavailable', 'its node is down', downNode],
+  ['manager:w1', 'its node is demoted, and still down', downNode],
+  ['backup:overdue', 'a recovery suspends the schedule', backups(), { recovery: { sinceMs: 1 } }],
+  ['backup:missing', 'the first backup fails', backups({ error: 'no space' })],
+  [
+    'service:web:service.unpublished',
+    'the service goes down too',
+    { services: [{ ...unpublished, spec: { ...unpublished.spec, endpoint: { ports } } }] },
+  ],
+  [
+    'domain:app.test:domain.noTasks',
+    'the service is scaled up from zero, and fails',
+    { services: [withDomain('web', 'shop', 'app.test', 1)] },
+  ],
+])('%s does not resolve when %s', (key, _title, given, more) => {
+  const { conditions, indeterminate } = evaluate({ ...given, cluster: withOpen([key], more) });
+  expect(conditions.map((each) => each.key)).not.toContain(key);
+  expect(indeterminate).toContain(key);
+});
+
+test('the alerts of a node that is ready, and of a backup that has completed, can resolve', () => {
+  const keys = ['certificate:w1', 'manager:w1', 'backup:overdue', 'backup:missing'];
+  const { indeterminate } = evaluate({
+    ...backups({ rev: 1 }),
+    nodes: [node('w1'), node('w11', { status: { state: 'down', addr: '' } })],
+    cluster: withOpen(keys),
+  });
+  expect(keys.filter((key) => indeterminate.has(key))).toEqual([]);
+});
+
+test('after a change of leader, only a delivery resolves the alert about a channel', () => {
+  const key = 'channel:team:channel.failing';
+  const notificationChannels = [{ name: 'team' }, { name: 'mail' }];
+  const tx = stateOf({ cluster: withOpen([key], { notificationChannels }) }, NOW);
+  expect(conditionsOf(tx, NOW, { deliveryOf: () => ({}) }).indeterminate).toContain(key);
+  expect(conditionsOf(tx, NOW, { deliveryOf: () => ({ sentAtMs: NOW }) }).indeterminate).not.toContain(key);
+});
+
+function withDomain(id: string, stack: string, domain: string, replicas = 0): Service {
+  const found = service(id, replicas);
+  const labels = { 'com.docker.stack.namespace': stack, 'skep.domain': domain };
+  return { ...found, spec: { ...found.spec, labels } };
+}
+
+test('an alert about a domain has the stack of its route, also if stacks share the host', () => {
+  const services = [withDomain('a', 'blog', 'app.test'), withDomain('b', 'shop', 'app.test/shop')];
+  const loser = withDomain('c', 'copy', 'app.test');
+  const { conditions, subjectOf } = evaluate({ services: [...services, loser] });
+  expect(conditions.find(({ key }) => key === 'domain:app.test:domain.conflict')?.stack).toBe('copy');
+  const stackOf = (domain: string) => subjectOf(`domain:${domain}:domain.failing`)?.stack;
+  expect(['app.test', 'app.test/shop', 'app.test/removed'].map(stackOf)).toEqual(['blog', 'shop', undefined]);
+});

@@ -30,7 +30,10 @@ export function evaluateConditions(
     ].map((condition) => (isSilenced(tx, condition, nowMs) ? { ...condition, isSilenced: true } : condition)),
     indeterminate: new Set([
       ...unsettled,
-      ...findings.filter(({ severity }) => severity === 'unknown').map(({ key }) => key),
+      // A finding that is unknown, or that no longer raises an alert, has not ended.
+      ...findings
+        .filter(({ key, severity }) => severity !== 'info' && !current.has(key))
+        .map(({ key }) => key),
     ]),
     subjectOf: (key) => current.get(key) ?? alertSubject(tx, key, nowMs),
   };
@@ -42,7 +45,8 @@ function conditionOf(tx: ReadTx, finding: ReportedFinding, nowMs: number): Condi
     return undefined;
   }
   const named = alertSubject(tx, key, nowMs) ?? { ...subject, kind: NOTIFICATION_KINDS[subject.kind] };
-  return { ...named, ...alert, key, severity, reason, finding };
+  // The key of a conflict between domains does not identify the stack that has lost it.
+  return { ...named, ...alert, stack: subject.stack, key, severity, reason, finding };
 }
 
 /** An event counts at the time when it occurred. It can name several services, all of which must be silenced. */
