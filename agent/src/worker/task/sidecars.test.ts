@@ -28,6 +28,7 @@ test.each([
   ['started', undefined, 1],
   ['started', 'starting', 0],
   ['healthy', 'starting', 1],
+  ['healthy', 'unhealthy', 1],
   ['healthy', 'healthy', 0],
   ['healthy', 'none', 0],
 ])('a sidecar that needs a %s target with the health %s waits %i times', (condition, health, waits) => {

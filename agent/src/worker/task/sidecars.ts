@@ -86,8 +86,8 @@ export class Sidecars {
     const needsHealth = startAfterOf(task.labels).some(
       (each) => each.service === service && each.condition === 'healthy',
     );
-    const isUp =
-      target?.health !== undefined && !target.isStopping && !(needsHealth && target.health === 'starting');
+    const isHealthy = target?.health === 'healthy' || target?.health === 'none';
+    const isUp = target?.health !== undefined && !target.isStopping && (isHealthy || !needsHealth);
     return isUp
       ? undefined
       : { message: `waiting for ${service}`, reason: { code: 'sched.after', params: { service } } };
