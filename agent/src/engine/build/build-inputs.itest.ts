@@ -123,12 +123,15 @@ test('COPY --from keeps ACLs and times before 1970', async () => {
     'FROM scratch AS one\nCOPY . /\nFROM scratch\nCOPY --from=one / /\nCOPY --from=one --chmod=600 f private',
     {},
     [
+      // Before its directory, so that it inherits no ACL in the context.
+      { path: 'd/plain', type: 'file' },
       { path: 'd', type: 'directory', modifiedAtMs, xattrs: new Map([[inherited, acl]]) },
       { path: 'f', type: 'file', modifiedAtMs, xattrs: new Map([[access, acl]]) },
     ],
   );
   expect([getXattr(`${root}/f`, access), getXattr(`${root}/d`, inherited)]).toEqual([acl, acl]);
   expect(['d', 'f'].map((name) => statSync(join(root, name)).mtimeMs)).toEqual([modifiedAtMs, modifiedAtMs]);
+  expect(getXattr(`${root}/d/plain`, access)).toBeUndefined();
   expect(statSync(`${root}/private`).mode).toBe(0o100600);
 });
 

@@ -37,21 +37,19 @@ export function* copyFiles(files: SelectedFiles, to: CopyTarget): Generator<unde
     }
     copier.checkReplacement(match.stats, existing, target);
     makeDirectories(root, destination, owner);
-    const directories = new Map([[target, match.stats]]);
+    const directories: FileEntry[] = [];
     for (const entry of match.children) {
       copier.copy(entry, `${target}/${entry.name}`);
       if (entry.stats.isDirectory()) {
-        directories.set(`${target}/${entry.name}`, entry.stats);
+        directories.push(entry);
       }
       yield;
     }
-    directories.forEach(copyTime);
+    // After the children, which would change the time and inherit a default ACL.
+    directories.forEach((entry) => copier.copyMetadata(entry, `${target}/${entry.name}`));
+    setFileTime(target, match.stats.mtimeMs);
   }
   return null;
-}
-
-function copyTime({ mtimeMs }: Stats, target: string): void {
-  setFileTime(target, mtimeMs);
 }
 
 class Copier {
@@ -78,6 +76,7 @@ class Copier {
     }
   }
 
+  /** A directory also needs {@link copyMetadata}. */
   copy(entry: FileEntry, target: string): void {
     const { stats } = entry;
     const existing = statOf(target);
@@ -88,14 +87,20 @@ class Copier {
     if (existing?.isDirectory() !== true) {
       this.#create(entry, target);
     }
+    if (!stats.isDirectory()) {
+      this.copyMetadata(entry, target);
+    }
+  }
+
+  copyMetadata({ path, stats }: FileEntry, target: string): void {
     // In this order, because a change of the owner clears setuid bits and capabilities, and an ACL sets the mode.
     const { uid, gid } = this.#to.owner ?? stats;
     lchownSync(rawPath(target), uid, gid);
-    readXattrs(entry.path).forEach((value, name) => setXattr(target, name, value));
+    readXattrs(path).forEach((value, name) => setXattr(target, name, value));
     if (!stats.isSymbolicLink()) {
       chmodSync(rawPath(target), this.#changeMode(stats.mode, stats.isDirectory()));
     }
-    copyTime(stats, target);
+    setFileTime(target, stats.mtimeMs);
   }
 
   #create({ path, stats }: FileEntry, target: string): void {
