@@ -456,6 +456,30 @@ test('shares namespaces with another container or the host', async () => {
   await fixture.remove(second, first, host);
 });
 
+test('a container that joins a network namespace has the hostname and resolver files of its owner', async () => {
+  const { containers } = fixture.engine;
+  const owner = await fixture.start({ ...sleeper, hostname: 'vpn' });
+  const joiner = await fixture.start({ ...sleeper, network: { mode: `container:${owner}` } });
+  const named = await fixture.start({
+    ...sleeper,
+    hostname: 'own',
+    network: { mode: `container:${joiner}` },
+  });
+  await fixture.inside(owner, 'echo nameserver 10.8.0.1 >/etc/resolv.conf');
+  const script = 'hostname; cat /etc/hostname /etc/resolv.conf';
+  expect(await fixture.inside(joiner, script)).toBe('vpn\nvpn\nnameserver 10.8.0.1\n');
+  expect(await fixture.inside(named, script)).toBe('own\nown\nnameserver 10.8.0.1\n');
+  await containers.stop(joiner, { timeoutSeconds: 0 });
+  const { hosts, resolvConf } = (await containers.inspect(owner)).paths;
+  expect(await containers.inspect(joiner)).toMatchObject({
+    effective: { hostname: 'vpn' },
+    paths: { hosts, resolvConf },
+  });
+  const { tar } = await containers.getArchive(joiner, '/etc/resolv.conf');
+  expect((await buffer(tar)).toString()).toContain('nameserver 10.8.0.1');
+  await fixture.remove(named, joiner, owner);
+});
+
 test('privileged containers have devices, can mount, and have no seccomp filter', async () => {
   const id = await fixture.start({ ...sleeper, security: { privileged: true } });
   expect(

@@ -55,6 +55,7 @@ import { writeNetworkFiles } from './mounts/managed-files.ts';
 import { moveLogFiles, readMovedLogs } from './moved-logs.ts';
 import { linkedHosts } from './network/links.ts';
 import { canonicalReference, mergeAttachments } from './network/references.ts';
+import { pathsInUse } from './network/shared-namespace.ts';
 import { checkStart } from './process/check-start.ts';
 import { conflict, exitStatusOf } from './process/control.ts';
 import { getArchive, putArchive, statArchivePath } from './rootfs/archive.ts';
@@ -208,7 +209,7 @@ export class ContainerManager implements ContainerApi {
 
   async inspect(ref: string, options: { readonly withSizes?: boolean } = {}): Promise<ContainerDetails> {
     const entry = this.#resolve(ref);
-    const details = toDetails(entry, this.#context.paths, {
+    const details = toDetails(entry, pathsInUse(this.#context, entry.record), {
       execIds: this.#execIdsOf(entry.record.id),
       appArmorProfile: this.#context.appArmor.nameOf(profileRequest(entry.record.config.security)),
     });

@@ -8,7 +8,7 @@ import type {
   DeclaredConfig,
 } from '../api/container-api.ts';
 import type { ContainerEntry, ContainerRecord, ResolvedMount } from '../state/container-record.ts';
-import type { EnginePaths } from '../state/engine-paths.ts';
+import type { ContainerPaths } from '../state/engine-paths.ts';
 import { logPathOf } from './logs/log-settings.ts';
 import { rootOfProcess } from './rootfs/root-references.ts';
 
@@ -72,11 +72,10 @@ function toMountPoint(mount: ResolvedMount): MountPoint {
 /** Returns the result of `inspect`. */
 export function toDetails(
   entry: ContainerEntry,
-  paths: EnginePaths,
+  containerPaths: ContainerPaths,
   extra: { readonly execIds: readonly string[]; readonly appArmorProfile: string | undefined },
 ): ContainerDetails {
   const { record } = entry;
-  const containerPaths = paths.container(record.id);
   return {
     ...toSummary(entry),
     config: record.config,

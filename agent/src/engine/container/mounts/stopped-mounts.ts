@@ -17,6 +17,7 @@ import {
 } from '../../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../../state/container-record.ts';
 import { MOUNT_FLAG } from '../../volume/local/mount-options.ts';
+import { pathsInUse } from '../network/shared-namespace.ts';
 import { isMounted } from '../rootfs/rootfs.ts';
 import { mountImage } from './image-mounts.ts';
 import { networkFileMounts } from './managed-files.ts';
@@ -179,8 +180,8 @@ function makePrivate(target: string): void {
 }
 
 /** Returns the mounts that have content while the container is stopped, outermost first. */
-function mountsOf({ paths }: EngineContext, { id, mounts }: ContainerRecord): readonly ResolvedMount[] {
-  const networkFiles = networkFileMounts(paths.container(id))
+function mountsOf(context: EngineContext, record: ContainerRecord): readonly ResolvedMount[] {
+  const networkFiles = networkFileMounts(pathsInUse(context, record))
     .filter(({ source }) => (statSync(source, { throwIfNoEntry: false })?.size ?? 0) > 0)
     .map(({ source, destination }): ResolvedMount => ({
       type: 'bind',
@@ -189,7 +190,7 @@ function mountsOf({ paths }: EngineContext, { id, mounts }: ContainerRecord): re
       isReadOnly: false,
       propagation: '',
     }));
-  return [...networkFiles, ...mounts]
+  return [...networkFiles, ...record.mounts]
     .filter(({ type, source }) => type !== 'tmpfs' && (type !== 'bind' || existsSync(source)))
     .sort((a, b) => a.destination.length - b.destination.length);
 }

@@ -20,7 +20,8 @@ import { prepareProfile } from '../config/apparmor-options.ts';
 import { findInitProgram } from '../config/init-program.ts';
 import { networkFileMounts, readSecretVariables } from '../mounts/managed-files.ts';
 import { linkedEnvironment } from '../network/links.ts';
-import { chooseNamespaces, prepareShm, resolverFilesOf, type PreparedNamespaces } from './namespaces.ts';
+import { pathsInUse } from '../network/shared-namespace.ts';
+import { chooseNamespaces, prepareShm, type PreparedNamespaces } from './namespaces.ts';
 
 const PASSWD_BYTES_MAX = 1024 * 1024;
 /** crun(1): a base64 BPF program that is used in place of the profile. */
@@ -39,7 +40,7 @@ export function makeSpec(
   },
 ): OciSpec {
   const { config, effective } = record;
-  const paths = context.paths.container(record.id);
+  const paths = pathsInUse(context, record);
   const user = unwrap(
     resolveUser(effective.user, config.security?.groupAdd ?? [], readUserDatabase(prepared.rootfs)),
   );
@@ -62,10 +63,7 @@ export function makeSpec(
         namespaces: chooseNamespaces(context, record, prepared),
         idMap: record.idMap,
         binds: [
-          ...withoutOverridden(
-            networkFileMounts({ ...paths, ...resolverFilesOf(context, record) }, config.readOnlyRootfs),
-            prepared.binds,
-          ),
+          ...withoutOverridden(networkFileMounts(paths, config.readOnlyRootfs), prepared.binds),
           ...initMounts,
           ...gpus.mounts,
           ...prepared.binds,

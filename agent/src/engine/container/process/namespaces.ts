@@ -8,12 +8,12 @@ import { MS_BIND, MS_NODEV, MS_NOEXEC, MS_NOSUID, mount } from '../../runtime/sy
 import { holdNamespaces } from '../../runtime/user-namespace.ts';
 import type { NamespaceChoice, OciSpecInput } from '../../spec/oci-spec.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
+import { CONTAINER_PREFIX } from '../network/shared-namespace.ts';
 import { isMounted } from '../rootfs/rootfs.ts';
 import { conflict } from './control.ts';
 
 const PRIVATE: NamespaceChoice = { kind: 'private' };
 const HOST: NamespaceChoice = { kind: 'host' };
-const CONTAINER_PREFIX = 'container:';
 const SHM_BYTES_DEFAULT = 64 * 1024 * 1024;
 
 /** Returns the request for the network provider, or undefined if the container's network mode needs none. */
@@ -184,25 +184,6 @@ export function joinedContainer(context: EngineContext, mode: string): Container
     throw conflict(`cannot join the namespaces of a non running container: ${record.id}`);
   }
   return record;
-}
-
-/** Returns the `hosts` and `resolv.conf` of the container that owns the network namespace. A VPN client edits them. */
-export function resolverFilesOf(
-  context: EngineContext,
-  record: ContainerRecord,
-): { readonly hosts: string; readonly resolvConf: string } {
-  const chain = new Set([record]);
-  // Set iteration also visits the elements that are added during it.
-  for (const each of chain) {
-    const mode = each.config.network?.mode ?? '';
-    const joined = mode.startsWith(CONTAINER_PREFIX)
-      ? context.containers.lookUp(mode.slice(CONTAINER_PREFIX.length))
-      : undefined;
-    chain.add(joined?.record ?? each);
-  }
-  const owner = [...chain].at(-1) ?? record;
-  const { hosts, resolvConf } = context.paths.container(owner.id);
-  return { hosts, resolvConf };
 }
 
 /** Returns the host directory for a shared /dev/shm, or undefined for a private tmpfs. */

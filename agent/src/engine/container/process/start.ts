@@ -22,6 +22,7 @@ import { unmountImages } from '../mounts/image-mounts.ts';
 import { createNetworkFiles, writeNetworkFiles } from '../mounts/managed-files.ts';
 import { prepareMounts } from '../mounts/prepare-mounts.ts';
 import { linkedHosts } from '../network/links.ts';
+import { withSharedHostname } from '../network/shared-namespace.ts';
 import { requireMountPoints } from '../rootfs/init-layer.ts';
 import { detachRootfs } from '../rootfs/root-references.ts';
 import { mountRootfs } from '../rootfs/rootfs.ts';
@@ -40,6 +41,7 @@ export interface CreatedProcess {
  * Prepares a container's root filesystem, network and mounts, and has conmon create its process. Rolls back on failure.
  */
 export async function createProcess(context: EngineContext, entry: ContainerEntry): Promise<CreatedProcess> {
+  entry.record = withSharedHostname(context, entry.record);
   const { record } = entry;
   const paths = context.paths.container(record.id);
   let conmon: WaitingConmon | undefined;
