@@ -31,55 +31,60 @@ export function outlineOf(text: string, analysis: Analysis, plan: BuildPlan): Bu
           ),
         ),
     );
-  const args = firstOfEachName(usedArguments(source, analysis, plan));
+  const args = usedArguments(analysis, plan).map((each) => ({
+    name: each.name,
+    description: describe(source, each.at, each.name),
+    value: each.variables.get(each.name) ?? '',
+    lines: each.at.lines,
+  }));
   return {
     name,
     description: describe(source, from, name),
-    args,
+    args: firstOfEachName(args),
     secrets: mounts('secret'),
     ssh: mounts('ssh'),
   };
 }
 
-function usedArguments(source: readonly string[], analysis: Analysis, plan: BuildPlan): BuildOutline['args'] {
-  const { globals, globalArgs, states, options } = analysis;
-  const found: BuildOutline['args'][number][] = [];
-  const add = (at: Instruction, name: string, values: Variables): void => {
-    found.push({
-      name,
-      description: describe(source, at, name),
-      value: values.get(name) ?? '',
-      lines: at.lines,
-    });
-  };
+/** A name in an ARG instruction, with the variables that contain its value. */
+interface Argument {
+  readonly at: Instruction;
+  readonly name: string;
+  readonly variables: Variables;
+}
+
+function usedArguments(analysis: Analysis, plan: BuildPlan): readonly Argument[] {
+  const { globals, globalArgs, stages, states, options } = analysis;
   const globalNames = new Set([...globals.keys(), ...globalArgs.flatMap(declaredNames)]);
-  const usedGlobals = new Set(
-    analysis.stages
-      .filter(({ index }) => plan.stages.has(index))
-      .flatMap(({ from }) => traceWord(fromWords(from).join(' '), globals, from.escape).names),
-  );
+  const usedGlobals = stages
+    .filter(({ index }) => plan.stages.has(index))
+    .flatMap(({ from }) => traceWord(fromWords(from).join(' '), globals, from.escape).names);
+  const inStages: Argument[] = [];
   for (const [at, state] of [...states].filter(([{ keyword }]) => keyword === 'ARG')) {
     const { variables } = declareArguments(at, { ...options, ...state, globals });
     for (const [name, fallback] of at.args.map(splitAssignment)) {
       if (fallback === undefined && globalNames.has(name)) {
-        usedGlobals.add(name);
+        usedGlobals.push(name);
       } else {
-        add(at, name, variables);
+        inStages.push({ at, name, variables });
       }
     }
   }
+  return [...inStages, ...globalArguments(analysis, usedGlobals)];
+}
+
+/** Returns the global arguments with these names, and those that their default values use. */
+function globalArguments({ globals, globalArgs }: Analysis, names: readonly string[]): readonly Argument[] {
+  const used = new Set(names);
   // In reverse order, because a default value can use earlier arguments.
-  for (const at of globalArgs.toReversed()) {
+  return globalArgs.toReversed().flatMap((at) => {
     for (const [name, fallback = ''] of at.args.map(splitAssignment).reverse()) {
-      if (usedGlobals.has(name)) {
-        traceWord(fallback, globals, at.escape).names.forEach((each) => usedGlobals.add(each));
+      if (used.has(name)) {
+        traceWord(fallback, globals, at.escape).names.forEach((each) => used.add(each));
       }
     }
-    declaredNames(at)
-      .filter((name) => usedGlobals.has(name))
-      .forEach((name) => add(at, name, globals));
-  }
-  return found;
+    return declaredNames(at).flatMap((name) => (used.has(name) ? [{ at, name, variables: globals }] : []));
+  });
 }
 
 /** A description is a comment of the form `# NAME text`. */
