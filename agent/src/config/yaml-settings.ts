@@ -29,15 +29,11 @@ export function readSettings(path: string, source: string): RawSettings {
   const document = parseDocument(text, { schema: 'failsafe', lineCounter: lines, prettyErrors: false });
   const lineAt = (offset: number): number => Math.max(1, lines.linePos(offset).line);
   const { contents, errors } = document;
-  if (errors.length > 0) {
-    // Further errors are usually consequences of the first.
-    const problems = errors
-      .slice(0, 1)
-      .map(
-        ({ message, pos }) =>
-          `${path}:${String(lineAt(pos[0]))}: invalid YAML: ${adviceFor(text, pos[0], message)}`,
-      );
-    return { settings: [], problems };
+  // Further errors are usually consequences of the first.
+  const [error] = errors;
+  if (error !== undefined) {
+    const advice = adviceFor(text, error.pos[0], error.message);
+    return { settings: [], problems: [`${path}:${String(lineAt(error.pos[0]))}: invalid YAML: ${advice}`] };
   }
   if (contents === null || (isScalar(contents) && contents.source === '')) {
     return { settings: [], problems: [] };

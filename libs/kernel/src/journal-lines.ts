@@ -1,3 +1,5 @@
+import { isRecord, stringAt, tryParseJson } from './json.ts';
+
 /** Maps log level names and numbers to syslog(3) priorities. */
 const PRIORITIES: Readonly<Record<string, number>> = {
   trace: 7,
@@ -29,10 +31,8 @@ export function isJournal(
  * into the line, because the journal would give further lines another priority.
  */
 export function journalLine(json: string): string {
-  let entry: Record<string, unknown>;
-  try {
-    entry = JSON.parse(json) as Record<string, unknown>;
-  } catch {
+  const entry = tryParseJson(json);
+  if (!isRecord(entry)) {
     return json;
   }
   const priority = PRIORITIES[String(entry['level'])] ?? 6;
@@ -49,9 +49,8 @@ export function journalLine(json: string): string {
 }
 
 function formatValue(name: string, value: unknown): string {
-  if (name === 'err' && typeof value === 'object' && value !== null) {
-    const { message, stack } = value as { readonly message?: string; readonly stack?: string };
-    return stack ?? message ?? JSON.stringify(value);
+  if (name === 'err' && isRecord(value)) {
+    return stringAt(value, 'stack') ?? stringAt(value, 'message') ?? JSON.stringify(value);
   }
   return typeof value === 'string' && /^[^\s"]+$/.test(value) ? value : JSON.stringify(value);
 }

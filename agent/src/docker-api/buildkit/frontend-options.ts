@@ -1,5 +1,5 @@
 import type { SolveRequest } from '@skep/buildkit';
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, stringAt, tryParseJson } from '@skep/kernel';
 import { parseBooleanOption } from '@skep/model';
 
 import type { BuildRequest, BuildResources } from '../../engine/api/build-api.ts';
@@ -151,18 +151,11 @@ function listOf(text: string | undefined): string[] {
 
 /** Returns the image references in `[{"Type":"registry","Attrs":{"ref":"app"}}]`. Other cache types are ignored. */
 function cacheSources(json: string | undefined): string[] {
-  if (json === undefined) {
-    return [];
+  const entries = tryParseJson(json ?? '[]');
+  if (entries === undefined) {
+    throw new SwarmError('invalid_argument', 'cache-imports is not valid JSON');
   }
-  try {
-    const entries: unknown = JSON.parse(json);
-    return (Array.isArray(entries) ? entries : []).flatMap((entry: unknown) => {
-      const attributes = (entry as { readonly Attrs?: { readonly ref?: unknown } } | null)?.Attrs;
-      return typeof attributes?.ref === 'string' ? [attributes.ref] : [];
-    });
-  } catch (cause) {
-    throw new SwarmError('invalid_argument', 'cache-imports is not valid JSON', { cause });
-  }
+  return Array.isArray(entries) ? entries.flatMap((entry) => stringAt(entry, 'Attrs', 'ref') ?? []) : [];
 }
 
 function resourcesOf(options: Readonly<Record<string, string>>): BuildResources {

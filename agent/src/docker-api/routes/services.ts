@@ -104,8 +104,6 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
   );
 }
 
-/** Docker's predefined networks. Clients refer to them by the ID of the local network. */
-
 /** Resolves networks to cluster IDs. @throws SwarmError `not_found`, or `permission_denied` for a local network. */
 async function withNetworkIds(
   { networks }: DockerApiContext,
@@ -137,6 +135,7 @@ async function withNetworkIds(
     if (local === undefined) {
       throw new SwarmError('not_found', `network ${target} not found`);
     }
+    // Clients refer to a predefined network by the ID of the local one.
     if (isPredefinedNetwork(local.name)) {
       return local.name;
     }

@@ -2,9 +2,8 @@ import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { parseDocument } from 'yaml';
-
 import { adviceFor, normalizeSpaces } from '@skep/kernel/pasted-yaml';
+import { parseDocument } from 'yaml';
 
 import { CdiFile } from './cdi.ts';
 

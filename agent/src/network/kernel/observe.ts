@@ -19,15 +19,15 @@ export async function observeListings(): Promise<IpListings> {
   const [ip, bridge, rules6] = await Promise.all([
     runChecked({ command: 'ip', args: ['-d', '-j', '-batch', '-'], input: LISTINGS }, failure),
     runChecked({ command: 'bridge', args: ['-j', 'fdb', 'show'] }, failure),
-    runChild({ command: 'ip', args: ['-6', '-d', '-j', 'rule', 'show'] }),
+    // The command fails on a kernel without IPv6.
+    tryRun({ command: 'ip', args: ['-6', '-d', '-j', 'rule', 'show'] }),
   ]);
   const [addresses, routes, rules, neighbours] = ip.split('\n');
   return {
     addresses: addresses ?? '',
     routes: routes ?? '',
     rules: rules ?? '',
-    // The command fails on a kernel without IPv6.
-    rules6: rules6.exitCode === 0 ? rules6.stdout : '',
+    rules6: rules6 ?? '',
     neighbours: neighbours ?? '',
     fdb: bridge,
   };
