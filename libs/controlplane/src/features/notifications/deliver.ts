@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import type { NotificationChannel } from '@skep/model';
+import type { NotificationChannel, QueuedMessage } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import type { ReadTx } from '@skep/store';
 
@@ -50,4 +50,10 @@ export async function deliver(
     audit(error);
     throw error;
   }
+}
+
+/** Makes one attempt to deliver a queued message, with the current settings of its channel. */
+export async function deliverQueued(ports: DeliveryPorts, { channel, body }: QueuedMessage): Promise<void> {
+  const current = ports.view((tx) => requireChannel(tx, channel));
+  await deliver(ports, current, JSON.parse(body) as Message);
 }

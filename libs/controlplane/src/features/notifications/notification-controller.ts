@@ -15,8 +15,8 @@ import type { DutySet } from '../../consensus/leadership/leadership.ts';
 import type { EventDraft, ChangesState, WatchesState } from '../../consensus/state/state-access.ts';
 import { evaluateConditions } from './conditions.ts';
 import { decide, type Notice, type Observations } from './decide.ts';
-import { deliver, requireChannel, type DeliveryPorts } from './deliver.ts';
-import { renderMessage, testMessage, filterNotice, type Envelope, type Message } from './message.ts';
+import { deliver, deliverQueued, requireChannel, type DeliveryPorts } from './deliver.ts';
+import { renderMessage, testMessage, filterNotice, type Envelope } from './message.ts';
 import { Outbox, type DeliveryStatus } from './outbox.ts';
 import { limitQueue } from './queue-limits.ts';
 import { VolumeEvents } from './volume-events.ts';
@@ -61,12 +61,7 @@ export class NotificationController implements Controller {
     this.#term = term;
     this.#volumeEvents = volumeEvents;
     this.#outbox = new Outbox({
-      send: async ({ channel, body }) =>
-        deliver(
-          ports,
-          ports.view((tx) => requireChannel(tx, channel)),
-          JSON.parse(body) as Message,
-        ),
+      send: (message) => deliverQueued(ports, message),
       stored: () => (term.signal.aborted ? [] : ports.view((tx) => tx.cluster()?.notified?.queue ?? [])),
       clock: ports.clock,
       onFinished: () => term.wake(DEQUEUE_DELAY_MS),

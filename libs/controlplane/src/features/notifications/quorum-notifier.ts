@@ -17,8 +17,8 @@ import {
 } from '../../consensus/leadership/controller.ts';
 import type { LeaderDuty } from '../../consensus/leadership/leadership.ts';
 import type { Notice } from './decide.ts';
-import { deliver, requireChannel, type DeliveryPorts } from './deliver.ts';
-import { filterNotice, renderMessage, type Message } from './message.ts';
+import { deliverQueued, type DeliveryPorts } from './deliver.ts';
+import { filterNotice, renderMessage } from './message.ts';
 import type { OutageState, OutageStorage } from './outage-file.ts';
 import { Outbox } from './outbox.ts';
 import { limitQueue } from './queue-limits.ts';
@@ -61,12 +61,7 @@ class QuorumNotifier implements Controller {
   constructor(ports: QuorumNotifierPorts, term: Term) {
     this.#ports = ports;
     this.#outbox = new Outbox({
-      send: async ({ channel, body }) =>
-        deliver(
-          ports,
-          ports.view((tx) => requireChannel(tx, channel)),
-          JSON.parse(body) as Message,
-        ),
+      send: (message) => deliverQueued(ports, message),
       stored: () => (term.signal.aborted ? [] : ports.storage.state.queue),
       clock: ports.clock,
       onFinished: () => term.wake(),
