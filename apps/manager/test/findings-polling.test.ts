@@ -39,6 +39,18 @@ test('a follower returns no findings while they are unchanged, and a change at o
   expect(await list({ limit: 1 })).toMatchObject({ isPartial: true });
 });
 
+test('the digest cannot be computed from the findings, so it confirms no guess at a masked value', async () => {
+  const { first } = new FakeCluster(1);
+  const listOnce = async () => {
+    const server = await TestApiServer.start(first);
+    const response = server.local().call('listFindings', { query: { subject: ['none'] } });
+    return response.finally(() => server.stop());
+  };
+  const [before, after] = [await listOnce(), await listOnce()];
+  expect([after.items, after.checks]).toEqual([before.items, before.checks]);
+  expect(after.digest).not.toBe(before.digest);
+});
+
 test.each([
   ['Asia/Tokyo', '1970-01-01 09:00'],
   ['Etc/Unknown', '1970-01-01 00:00 UTC'],

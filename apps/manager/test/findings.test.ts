@@ -75,6 +75,10 @@ test('only another manager can send a report', async () => {
 test('a follower of an older leader responds with what it knows', async () => {
   vi.spyOn(second, 'forward').mockResolvedValue({ status: 404, headers: {}, body: new Uint8Array() });
   expect(await codes()).toEqual(expect.arrayContaining(['backup.unscheduled', 'cluster.notLeader']));
+  // It knows neither traffic nor usage, so an object without a finding is not known to be healthy.
+  const { isPartial, checks } = await list();
+  expect(isPartial).toBe(true);
+  expect(checks.find(({ name }) => name === 'domains')?.status).toBe('unknown');
 });
 
 test('without a leader, the findings are frozen and no check is ok', async () => {

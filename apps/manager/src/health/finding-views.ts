@@ -28,7 +28,8 @@ function withCauses(reason: Reason | undefined): Reason[] {
 
 /** Whether objects that its view does not name can have a problem. */
 export function hidesProblems({ reason, severity, affects = [] }: ReportedFinding): boolean {
-  return reason.code === 'check.failed' || (severity !== 'info' && affects.length > AFFECTED_MAX);
+  const isUnchecked = reason.code === 'check.failed' || reason.code === 'cluster.notLeader';
+  return isUnchecked || (severity !== 'info' && affects.length > AFFECTED_MAX);
 }
 
 export function inTimeZone(reader: Reader, timeZone: string): Reader {

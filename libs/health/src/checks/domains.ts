@@ -21,8 +21,10 @@ const RATINGS: Readonly<Record<string, Rating>> = {
 
 export function checkDomains(state: ClusterState): CheckResult {
   const domains = domainStates(state);
+  // Only the leader knows the results of requests.
+  const isIncomplete = !state.isLeader;
   if (domains.length === 0) {
-    return { checked: 0, findings: [] };
+    return { checked: 0, findings: [], isIncomplete };
   }
   const families = new Map(state.services.map(({ service, summary }) => [service.id, summary.state.family]));
   const all = domains.flatMap((domain) => reasonsOf(domain).map((reason) => ({ ...domain, reason })));
@@ -44,7 +46,7 @@ export function checkDomains(state: ClusterState): CheckResult {
         (code) => `domain:${formatDomain(claim)}:domain.${code}`,
       ),
     );
-  return { checked: domains.length, findings, unsettled };
+  return { checked: domains.length, findings, unsettled, isIncomplete };
 }
 
 /** A route is known to work if its latest requests were served, or if it has had none and its port is open. */

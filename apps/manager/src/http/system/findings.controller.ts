@@ -1,13 +1,15 @@
+import { createHmac } from 'node:crypto';
+
 import { Controller, HttpCode, Inject, Post, Req } from '@nestjs/common';
 import type { Request } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import { decodeCbor } from '@skep/kernel';
+import { decodeCbor, type RandomBytes } from '@skep/kernel';
 import { ManagerReport, type Subject } from '@skep/model';
 import type { Reader } from '@skep/reasons';
 
-import { sha256Of } from '../../access/credential.ts';
 import { Localized } from '../../core/localized.decorator.ts';
+import { RANDOM_BYTES } from '../../core/tokens.ts';
 import { toFindingView, hidesProblems, inTimeZone } from '../../health/finding-views.ts';
 import { FindingsService } from '../../health/findings.service.ts';
 import { MANAGER_REPORT_PATH, ManagerReports } from '../../health/manager-reports.ts';
@@ -18,10 +20,16 @@ import { unknownRoute } from '../../request/unknown-route.ts';
 
 @Controller()
 export class FindingsController {
+  /** The digest covers the findings before they are masked. Without a key, it would confirm a guess at a masked value. */
+  readonly #digestKey: Uint8Array;
+
   constructor(
     @Inject(FindingsService) private readonly findings: FindingsService,
     @Inject(ManagerReports) private readonly managers: ManagerReports,
-  ) {}
+    @Inject(RANDOM_BYTES) randomBytes: RandomBytes,
+  ) {
+    this.#digestKey = randomBytes(32);
+  }
 
   @Handles('listFindings')
   list(
@@ -44,7 +52,7 @@ export class FindingsController {
     const items = page.items.map(([, finding]) => toFindingView(finding, zoned));
     const isPartial = items.length < selected.length || findings.some(hidesProblems);
     const content = { ...page, items, checks: [...checks], isFrozen, isPartial };
-    const digest = sha256Of(JSON.stringify(content));
+    const digest = createHmac('sha256', this.#digestKey).update(JSON.stringify(content)).digest('hex');
     return { ...content, ...(digest === query.unless ? { items: [], checks: [] } : {}), digest, rev };
   }
 
