@@ -60,6 +60,15 @@ const waiting: Task = {
     reason: { code: 'sched.constraint', params: { constraint: 'node.labels.disk==ssd' } },
   },
 };
+/** A healthy task on an overlay network. */
+const running: Task = {
+  ...failed,
+  id: 'task-api-1',
+  serviceName: 'api',
+  serviceId: 'service-api',
+  status: { state: 'running', atMs: 1, message: '' },
+  networks: [{ networkId: 'n', addresses: ['10.0.1.2/24'] }],
+};
 const explained = {
   name: 'db.1',
   taskId: waiting.id,
@@ -146,6 +155,7 @@ const raft = {
 let findings: FindingView[] | undefined;
 let web: { why?: typeof down; state?: string } = {};
 let host = {};
+let backups: object[] = [];
 let hasQuorum = true;
 let printed = '';
 /** Older managers lack the explain endpoint and return 404. */
@@ -154,6 +164,7 @@ let requestedLanguage: string | undefined;
 
 beforeEach(() => {
   printed = '';
+  backups = [];
   [findings, web, host, hasQuorum, canExplain] = [[], {}, {}, true, true];
   vi.stubEnv('LC_ALL', 'C');
   vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
@@ -178,6 +189,7 @@ function findingsPage(query: URLSearchParams): unknown {
   const checks = [
     { name: 'services', status, checked: 1 },
     { name: 'domains', status, checked: 0 },
+    { name: 'backups', status, checked: backups.length },
   ];
   return items && { ...page(items), checks, isFrozen: !hasQuorum, isPartial: false, digest: '' };
 }
@@ -203,9 +215,10 @@ function respond(path: string): unknown {
       exit: { code: 137 },
     },
     '/stacks': page([shop]),
+    '/cluster/backups': page(backups),
     '/domains': page([domain]),
     '/networks': page([{ ...meta, id: 'n', spec: { name: 'front' } }]),
-    '/tasks': page(query.has('service') ? [failed] : [failed, { ...waiting, why: explained.why }]),
+    '/tasks': page(query.has('service') ? [failed] : [failed, running, { ...waiting, why: explained.why }]),
     '/tasks/task-web-1': failed,
     '/tasks/task-db-1/explain': canExplain ? explained : undefined,
     '/logs': {
@@ -283,6 +296,13 @@ describe('swarm why', () => {
     arrange();
     expect(await swarm('why', 'web')).toMatch(new RegExp(`^web: No failure found.*${text}`, 's'));
   });
+  test('does not report a task as healthy if the data path of its node is not checked', async () => {
+    findings = [finding(named('node', 'node-1'), { check: 'usage', headline: 'Busy.' })];
+    expect(await swarm('why', 'api.1')).toBe('api.1: No issues found.\n');
+    const unprobed = { check: 'data path', severity: 'unknown', headline: 'Not probed.' } as const;
+    findings = [finding(named('cluster', 'cluster'), { ...unprobed, affects: [named('node', 'node-1')] })];
+    expect(await swarm('why', 'api.1')).toBe('api.1: No failure found.\n  Not probed.\n');
+  });
   test('shows the per-node reasons and a suggested fix for a pending task', async () => {
     vi.stubEnv('LC_ALL', 'fr_FR.UTF-8');
     await swarm('why', 'db.1');
@@ -332,7 +352,8 @@ describe('swarm doctor', () => {
 
   test.each([
     ['info', 'ok   services: all 1 healthy\nhint', 0],
-    ['unknown', '??? ', 0],
+    // A service that still lacks tasks fails the command, as in 0.3.0.
+    ['unknown', '??? ', 1],
     ['warning', 'BAD ', 1],
     ['error', 'BAD ', 1],
   ] as const)('marks a finding of severity %s', async (severity, marker, exitCode) => {
@@ -341,6 +362,19 @@ describe('swarm doctor', () => {
     expect(JSON.parse(await swarm('doctor', '--format', 'json'))).toEqual(findings);
     expect(await swarm('doctor', '--format', '{{.subject.name}}')).toBe('web\n');
     expect(process.exitCode).toBe(exitCode);
+  });
+  test('does not fail for something else that it could not check', async () => {
+    findings = [finding(named('domain', 'app.test'), { check: 'domains', severity: 'unknown' })];
+    expect(await swarm('doctor')).toContain('???  domains: It broke.');
+    expect(process.exitCode).toBe(0);
+  });
+  test('does not count an interrupted backup as the last one', async () => {
+    const backup = { ...meta, id: 'b', name: 'b', destination: '/b', nodeId: 'node-1', rev: 1 };
+    backups = [
+      { ...backup, endedAtMs: Date.now(), isUnfinished: true },
+      { ...backup, endedAtMs: Date.now() - 3 * 3_600_000 },
+    ];
+    expect(await swarm('doctor')).toMatch(/backups: last backup completed 3 ?h/);
   });
   test('passes no check on frozen data', async () => {
     hasQuorum = false;

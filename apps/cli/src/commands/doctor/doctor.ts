@@ -31,7 +31,7 @@ const SUMMARIES: Readonly<Record<string, (count: string, client: Client) => stri
   volumes: (count) => `${count} bound to services, none unavailable`,
   backups: async (_count, client) => {
     const { items } = await client.call('listBackups', {});
-    const last = items.find(({ error }) => error === undefined);
+    const last = items.find(({ error, isUnfinished }) => error === undefined && isUnfinished !== true);
     return `last backup completed ${ago(last?.endedAtMs, Date.now())}`;
   },
   'history database': () => 'ok',
@@ -56,8 +56,13 @@ export function registerDoctor(program: Command): void {
       } else {
         printObjects(findings, options);
       }
-      process.exitCode = findings.some(isFailure) ? 1 : 0;
+      process.exitCode = findings.some((each) => isFailure(each) || lacksTasks(each)) ? 1 : 0;
     });
+}
+
+/** A service that is starting has not failed, but scripts rely on exit code 0 only when all tasks are running. */
+function lacksTasks({ check, severity }: FindingView): boolean {
+  return check === 'services' && severity === 'unknown';
 }
 
 async function formatSection(connection: Connection, section: Section): Promise<string[]> {

@@ -1,6 +1,7 @@
 import type { Client, ExplainView, FindingView, ServiceView } from '@skep/contract';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { ObjectName, hostMatches } from '@skep/model';
+import { overlayNodeIds } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound, isMissingEndpoint } from '../../connection/errors.ts';
@@ -12,8 +13,10 @@ import { findTask } from '../task/find-task.ts';
 /** The object that `swarm why` diagnoses. */
 export interface Target {
   readonly name: string;
-  /** Selects its findings. Tasks have none. */
+  /** Selects its findings. */
   readonly filter?: FindingFilter;
+  /** Limits the findings to those of one check. */
+  readonly check?: string;
   /** What the manager reports about a service, task or node. */
   readonly explained?: Partial<ExplainView>;
   readonly service?: ServiceView;
@@ -103,7 +106,10 @@ async function taskTarget(connection: Connection, name: string): Promise<Target 
   const explained = await connection.client
     .call('explainTask', { params: { task: task.id }, headers: languageHeader() })
     .catch(ignoreNotFound);
-  return { name: slotName(task), explained: explained ?? { why: task.why } };
+  const target = { name: slotName(task), explained: explained ?? { why: task.why } };
+  // A task has no findings of its own, but it can depend on the data path of its node.
+  const subject = [...overlayNodeIds([task])];
+  return subject.length === 0 ? target : { ...target, filter: { subject }, check: 'data path' };
 }
 
 async function domainTarget(client: Client, name: string): Promise<Target | undefined> {

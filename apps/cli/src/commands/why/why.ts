@@ -67,8 +67,12 @@ function gapsOf(health: Health | undefined, { texts }: Reader): string[] {
 }
 
 /** The manager applies the filter, because it truncates the objects that a finding affects. */
-async function findingsOf({ filter }: Target, { connection }: Context): Promise<readonly FindingView[]> {
-  return (filter && (await readFindings(connection.client, filter))?.items) ?? [];
+async function findingsOf(
+  { filter, check }: Target,
+  { connection }: Context,
+): Promise<readonly FindingView[]> {
+  const items = (filter && (await readFindings(connection.client, filter))?.items) ?? [];
+  return items.filter((each) => check === undefined || each.check === check);
 }
 
 const nonEmpty = <T extends { readonly length: number }>(value: T): T | undefined =>
