@@ -480,6 +480,28 @@ test('a container that joins a network namespace has the hostname and resolver f
   await fixture.remove(named, joiner, owner);
 });
 
+test.each(['renamed', 'started', 'removed'])(
+  'a container that is %s during a copy leaves no mount',
+  async (change) => {
+    const { containers } = fixture.engine;
+    const name = `copied-${change}`;
+    const { id } = await containers.create({ ...sleeper, name, anonymousVolumes: ['/data'] });
+    const archive = Readable.from([buildTar([{ path: 'f', type: 'file', content: 'kept' }])]);
+    await containers.putArchive(id, '/data', archive);
+    const copy = containers.getArchive(name, '/');
+    if (change === 'removed') {
+      // The copy may fail, because its files are deleted.
+      await Promise.all([fixture.remove(id), copy.then(({ tar }) => buffer(tar)).catch(() => undefined)]);
+    } else {
+      await (change === 'started' ? containers.start(id) : containers.rename(id, 'other'));
+      expect((await buffer((await copy).tar)).includes('kept')).toBe(true);
+      await fixture.remove(id);
+    }
+    const isOwn = (leftover: string): boolean => leftover.includes('file-views') || leftover.includes(id);
+    await expect.poll(() => fixture.leftovers().filter(isOwn)).toEqual([]);
+  },
+);
+
 test('privileged containers have devices, can mount, and have no seccomp filter', async () => {
   const id = await fixture.start({ ...sleeper, security: { privileged: true } });
   expect(

@@ -314,12 +314,13 @@ export class ContainerManager implements ContainerApi {
   }
 
   async getArchive(ref: string, path: string): Promise<{ stat: PathStat; tar: Readable }> {
+    const entry = this.#resolve(ref);
     const archive = await this.#files.use(
-      { entry: this.#resolve(ref), path },
+      { entry, path },
       (at) => getArchive(this.#context.transferPool, at, path),
       (result) => result.tar,
     );
-    publishContainerEvent(this.#context, this.#resolve(ref), 'archive-path', { path });
+    publishContainerEvent(this.#context, entry, 'archive-path', { path });
     return archive;
   }
 
@@ -341,7 +342,7 @@ export class ContainerManager implements ContainerApi {
         ...(owner && { owner }),
       }),
     );
-    publishContainerEvent(this.#context, this.#resolve(ref), 'extract-to-dir', { path });
+    publishContainerEvent(this.#context, entry, 'extract-to-dir', { path });
   }
 
   async exportArchive(ref: string): Promise<Readable> {
