@@ -1,4 +1,5 @@
 // The rules for sidecars that the Compose parser and the managers share.
+import { hasAutoscaleLabels } from './autoscale-labels.ts';
 import { routesOf } from './route-labels.ts';
 import type { ServiceSpec } from './service.ts';
 import { sidecarTargetOf } from './sidecar.ts';
@@ -23,11 +24,7 @@ const TARGET_SETTINGS: readonly TargetSetting[] = [
   },
   { path: 'endpoint.ports', what: 'published ports', isSet: ({ endpoint }) => hasItems(endpoint?.ports) },
   { path: 'labels', what: 'domains', isSet: (spec) => hasItems(routesOf(spec)) },
-  {
-    path: 'labels',
-    what: 'autoscaling settings',
-    isSet: ({ labels = {} }) => Object.keys(labels).some((key) => key.startsWith('skep.autoscale')),
-  },
+  { path: 'labels', what: 'autoscaling settings', isSet: hasAutoscaleLabels },
   {
     path: 'task.container.dns',
     what: 'DNS settings',

@@ -13,6 +13,8 @@ test.each([
   ['skep.image-watch', ['skep.image.watch']],
   ['skep.atMostOnce', ['skep.at-most-once']],
   ['skep.mesh', ['skep.mesh.PORT']],
+  ['skep.watch', ['skep.image.watch']],
+  ['skep.basic-auth', ['skep.domain.basic-auth']],
   ['skep.domain.constructor', []],
   ['skep.team', []],
 ])('the suggestions for %s are %j', (label, expected) => {
@@ -21,6 +23,9 @@ test.each([
 
 test.each<[LabelTarget, string, string, string, string]>([
   ['service', 'skep.domains', 'a.test', 'warning', 'did you mean skep.domain?'],
+  ['service', 'Skep.domain', 'a.test', 'warning', 'did you mean skep.domain?'],
+  ['service', 'skep_image_watch', '5m', 'warning', 'did you mean skep.image.watch?'],
+  ['volume', 'skep.disposable', 'flase', 'warning', 'counts as true'],
   ['service', 'skep.backup.befor', 'x', 'warning', 'did you mean skep.backup.before?'],
   ['service', 'skep.backup.timeout', '10', 'warning', 'use a duration'],
   ['service', 'skep.disposable', 'flase', 'warning', 'use "true" or "false"'],
@@ -33,6 +38,7 @@ test.each<[LabelTarget, string, string, string, string]>([
   ['service', 'skep.mesh.80', 'all', 'error', 'use "even" or "local"'],
   ['service', 'skep.image.watch', '59s', 'error', 'from 1m to 7d'],
   ['service', 'skep.image.watch', '8d', 'error', 'from 1m to 7d'],
+  ['service', 'skep.image.watch', 'false', 'error', 'or "off"'],
   ['container', 'skep.schedule', '@daily', 'error', 'no effect on a container'],
   ['volume', 'skep.plugin.storage', 'x', 'error', '"shared"'],
 ])('on a %s, %s=%s causes the %s "%s"', (...[target, label, text, severity, message]) => {
@@ -44,7 +50,7 @@ test.each<[LabelTarget, string, string, string, string]>([
 
 test('valid, internal and foreign labels have no problem', () => {
   const labels = { 'skep.disposable': '', 'skep.domain-a.port': ' 80 ', 'skep.deployed': 'x', skeptic: 'x' };
-  expect([...labelProblems(labels, 'service')]).toEqual([]);
+  expect([...labelProblems({ ...labels, 'skep-team': 'x' }, 'service')]).toEqual([]);
 });
 
 test('an invalid stored value reads as the default', () => {

@@ -52,6 +52,9 @@ export function settingValue<L extends SettingLabel>(labels: Labels | undefined,
 
 const lettersOf = (label: string): string => label.toLowerCase().replace(/[^a-z]/g, '');
 
+/** The labels by their letters, to find one that differs only in case and separators. */
+const BY_LETTERS = new Map([...ALL_SETTINGS.keys()].map((label) => [lettersOf(label), label]));
+
 /** Corrects a label one segment at a time. A label that ends early is completed. */
 function correctionsOf(node: SettingNode, prefix: string, [key, ...rest]: readonly string[]): string[] {
   const keys = [...node.children.keys()].filter((each) => each !== node.setting?.valueKey);
@@ -69,9 +72,10 @@ function correctionsOf(node: SettingNode, prefix: string, [key, ...rest]: readon
 
 /** Returns suggestions for an unknown label. */
 export function similarLabels(label: string): string[] {
-  const letters = lettersOf(label);
-  const same = [...ALL_SETTINGS.keys()].filter((each) => lettersOf(each) === letters);
-  return same.length > 0 ? same : correctionsOf(ROOT, 'skep', label.split('.').slice(1)).slice(0, 3);
+  const same = BY_LETTERS.get(lettersOf(label));
+  const corrected = same === undefined ? correctionsOf(ROOT, 'skep', label.split('.').slice(1)) : [same];
+  const inGroups = [...ALL_SETTINGS.keys()].filter((each) => each.endsWith(`.${settingNameOf(label)}`));
+  return (corrected.length > 0 ? corrected : inGroups).slice(0, 3);
 }
 
 /** Returns why a label is unknown or its value is invalid, with the remedy. */
@@ -85,7 +89,8 @@ export function valueProblem(label: string, text: string): string | undefined {
 
 /** Describes a `skep.*` label that is unknown, invalid or on the wrong kind of object. */
 function labelProblem(label: string, text: string, target: LabelTarget): string | undefined {
-  if (!label.startsWith('skep.') || INTERNAL_LABELS.has(label)) {
+  const isOurs = label.startsWith('skep.') || (/^skep/i.test(label) && BY_LETTERS.has(lettersOf(label)));
+  if (!isOurs || INTERNAL_LABELS.has(label)) {
     return undefined;
   }
   const setting = findSetting(label);

@@ -4,7 +4,7 @@ import { formatPrefix, parseIp, parsePrefix, prefixOf } from '@skep/kernel/ip';
 import { formatDomain, isWildcardHost, parseDomain } from '../domain-name.ts';
 import { RATE_PERIODS } from '../route-basics.ts';
 import type { ValueType } from './setting.ts';
-import { boolean, bytesFrom, invalid, listOf, quoted, valueType } from './value-types.ts';
+import { boolean, bytesFrom, invalid, listOf, notValid, quoted, valueType } from './value-types.ts';
 
 const YEAR_SECONDS = 31_536_000;
 const RATE_MAX = 1_000_000;
@@ -33,7 +33,7 @@ function parseHsts(text: string): Result<string | undefined> {
   const [, age, subdomains, preload] =
     /^max-age=(\d{1,9})(; ?includeSubDomains)?(; ?preload)?$/i.exec(text) ?? [];
   if (age === undefined) {
-    return invalid(`${quoted(text)} is not valid; use ${HSTS_FORMS}`);
+    return notValid(text, HSTS_FORMS);
   }
   return preload !== undefined && (subdomains === undefined || Number(age) < YEAR_SECONDS)
     ? invalid(`preload requires includeSubDomains and a max-age of at least ${String(YEAR_SECONDS)}`)

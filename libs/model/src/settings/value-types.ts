@@ -10,6 +10,8 @@ const PERCENT_MAX = 1000;
 
 export const invalid = (message: string): Result<never> => fail('invalid_argument', message);
 export const quoted = (text: string): string => JSON.stringify(text.slice(0, 80));
+export const notValid = (text: string, expected: string): Result<never> =>
+  invalid(`${quoted(text)} is not valid; use ${expected}`);
 
 /** Creates a type from a function that returns undefined for an invalid value. */
 export function valueType<T>(
@@ -19,7 +21,7 @@ export function valueType<T>(
 ): ValueType<T> {
   const parse = (text: string): Result<T> => {
     const value = read(text);
-    return value === undefined ? invalid(`${quoted(text)} is not valid; use ${expected}`) : ok(value);
+    return value === undefined ? notValid(text, expected) : ok(value);
   };
   return { kind, expected, parse };
 }
@@ -35,9 +37,14 @@ export function oneOf<const T extends string>(words: readonly T[]): ValueType<T>
 export const boolean: ValueType<'true' | 'false'> = { ...oneOf(['true', 'false']), kind: 'boolean' };
 
 /** For the labels that `isLabelSet` reads, which may have no value. */
-export const marker: ValueType<string> = {
+export const marker: ValueType<'true' | 'false'> = {
   ...boolean,
-  parse: (text) => (/^(|true|1|yes|on|false|0|no|off)$/i.test(text) ? ok(text) : boolean.parse(text)),
+  parse: (text) => {
+    const [word, on] = /^(?:(|true|1|yes|on)|false|0|no|off)$/i.exec(text) ?? [];
+    return word === undefined
+      ? invalid(`${quoted(text)} is not valid, and counts as true; use ${boolean.expected}`)
+      : ok(on === undefined ? 'false' : 'true');
+  },
 };
 
 export const port = valueType('count', 'a port of the container, from 1 to 65535', (text) =>
@@ -85,8 +92,12 @@ export function duration(min: string, max: string): ValueType<number> {
 }
 
 export function orOff<T>(type: ValueType<T>): ValueType<T | undefined> {
-  const parse = (text: string): Result<T | undefined> => (text === 'off' ? ok(undefined) : type.parse(text));
-  return { ...type, expected: `${type.expected}, or "off"`, words: ['off'], parse };
+  const expected = `${type.expected}, or "off"`;
+  const parse = (text: string): Result<T | undefined> => {
+    const value = text === 'off' ? ok(undefined) : type.parse(text);
+    return value.ok ? value : notValid(text, expected);
+  };
+  return { ...type, expected, words: ['off'], parse };
 }
 
 export function isTimeZone(name: string): boolean {
