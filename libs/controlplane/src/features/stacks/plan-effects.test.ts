@@ -46,6 +46,10 @@ test.each<[Labels, Labels, string[]]>([
     { 'at-most-once': 'false' },
     ['The setting at-most-once will return to its default.'],
   ],
+  [{ disposable: 'true' }, { disposable: 'no' }, ['The setting disposable will return to its default.']],
+  [{}, { disposable: '' }, ['The setting disposable will be "true".']],
+  [{ disposable: '' }, { disposable: 'true' }, []],
+  [{}, { 'backup.timeout': '60m' }, []],
   [{}, { domains: 'a.test', builder: 'true', after: 'db' }, []],
 ])('%j to %j', (before, after, messages) => {
   expect(planEffects(specOf(before), specOf(after)).map(({ message }) => message)).toEqual(messages);

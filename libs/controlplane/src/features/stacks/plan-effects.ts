@@ -146,24 +146,32 @@ function schedule({ labels = {} }: ServiceSpec): Feature[] {
     : [];
 }
 
-/** Returns the settings outside of groups that differ from their default. */
+/** Returns the settings outside of groups that differ from their default. A label of the container takes precedence. */
 function singleSettings({ labels, task }: ServiceSpec): Feature[] {
   const onContainer = Object.entries(task.container.labels ?? {}).filter(
     ([label]) => findSetting(label)?.on?.includes('container') === true,
   );
-  return [...Object.entries(labels ?? {}), ...onContainer].flatMap(([label, text]): Feature[] => {
-    const setting = settingGroupOf(label) === undefined ? findSetting(label) : undefined;
-    if (
-      setting === undefined ||
-      setting.composeKey !== undefined ||
-      !targetsOf(setting).includes('service')
-    ) {
-      return [];
-    }
-    const parsed = setting.type.parse(text);
-    const params = { name: settingNameOf(label), value: setting.isSensitive === true ? MASKED_VALUE : text };
-    return parsed.ok && parsed.value !== undefined && text !== setting.default
-      ? [{ key: label, kind: setting.effect ?? 'setting', params, settings: parsed.value }]
-      : [];
-  });
+  return Object.entries({ ...labels, ...Object.fromEntries(onContainer) }).flatMap(
+    ([label, text]): Feature[] => {
+      const setting = settingGroupOf(label) === undefined ? findSetting(label) : undefined;
+      if (
+        setting === undefined ||
+        setting.composeKey !== undefined ||
+        !targetsOf(setting).includes('service')
+      ) {
+        return [];
+      }
+      const parsed = setting.type.parse(text);
+      const fallback = setting.default === undefined ? undefined : setting.type.parse(setting.default);
+      if (!parsed.ok || parsed.value === undefined || isDeepEqual(parsed, fallback)) {
+        return [];
+      }
+      const shown = typeof parsed.value === 'string' ? parsed.value : text;
+      const params = {
+        name: settingNameOf(label),
+        value: setting.isSensitive === true ? MASKED_VALUE : shown,
+      };
+      return [{ key: label, kind: setting.effect ?? 'setting', params, settings: parsed.value }];
+    },
+  );
 }
