@@ -1,15 +1,15 @@
 import { defined } from '@skep/kernel';
 import type { ServiceSpec, UpdateConfig } from '@skep/model';
 
-import { formatDuration, formatSize, withoutLabels } from './format.ts';
+import { formatDuration, formatSize } from './format.ts';
 
 /** Returns the `deploy` section of a service, or undefined if it is empty. */
-export function exportDeploy(spec: ServiceSpec, internalLabels: readonly string[]): object | undefined {
+export function exportDeploy(spec: ServiceSpec, labels: ServiceSpec['labels']): object | undefined {
   const { mode, task, update, rollback, endpoint } = spec;
   const { restart, placement, resources } = task;
   const section = defined({
     ...exportMode(mode),
-    labels: withoutLabels(spec.labels, internalLabels),
+    labels,
     endpoint_mode: endpoint?.mode,
     update_config: exportUpdate(update),
     rollback_config: exportUpdate(rollback),

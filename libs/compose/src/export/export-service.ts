@@ -4,6 +4,7 @@ import {
   STACK_LABEL,
   START_AFTER_LABEL,
   secretVariableOf,
+  formatStartAfter,
   startAfterOf,
   parseSidecarNetwork,
   sidecarNetwork,
@@ -79,7 +80,7 @@ export function exportService(key: string, spec: ServiceSpec, context: ExportCon
     },
     platform: exportPlatform(spec.task),
     depends_on: exportStartOrder(spec, context.stackName),
-    deploy: exportDeploy(spec, [STACK_LABEL, STACK_IMAGE_LABEL, START_AFTER_LABEL, FILE_DIGEST_LABEL]),
+    deploy: exportDeploy(spec, exportLabels(spec, context.stackName)),
   });
 }
 
@@ -229,6 +230,13 @@ function exportSecurity({ privileges = {}, hostAccess = {} }: ContainerSpec): st
     ...Object.entries(labels).map(([name, value]) => `label:${name}:${value}`),
   ];
   return options.length === 0 ? undefined : options;
+}
+
+/** Omits the labels that a deploy sets. `depends_on` cannot name a service of another stack, so that stays in its label. */
+function exportLabels({ labels }: ServiceSpec, stackName: string): Record<string, string> | undefined {
+  const own = withoutLabels(labels, [STACK_LABEL, STACK_IMAGE_LABEL, START_AFTER_LABEL, FILE_DIGEST_LABEL]);
+  const outside = startAfterOf(labels).filter(({ service }) => keyInStack(stackName, service) === undefined);
+  return outside.length === 0 ? own : { ...own, [START_AFTER_LABEL]: formatStartAfter(outside) };
 }
 
 function exportStartOrder({ labels }: ServiceSpec, stackName: string): object | undefined {

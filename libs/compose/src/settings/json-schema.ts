@@ -11,7 +11,7 @@ const VARIABLE = { type: 'string', pattern: '\\$' };
 const mapping = (keywords: object): object => ({ type: ['object', 'null'], ...keywords });
 
 function formsOf({ type: { kind, words } }: Setting): object[] {
-  const list = [SCALAR, { type: 'array', items: SCALAR }];
+  const list = [{ type: ['string', 'number'] }, { type: 'array', items: SCALAR }];
   return {
     boolean: [{ type: 'boolean' }, { enum: words }, VARIABLE],
     choice: [{ enum: words }, VARIABLE],

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { exportStack } from '../export/export-stack.ts';
 import { parseStack, type StackSpecs } from '../parse-stack.ts';
 import { completionsAt, keyAt, suggestKeys } from '../shape/key-tree.ts';
 
@@ -60,6 +61,26 @@ test('keeps other labels, and accepts a label with the same value', () => {
   expect(labelsOf(text)).toEqual({ a: 'b', domain: 'a.test,b.test' });
 });
 
+test.each(['[skep.disposable]', '{skep.disposable: yes}'])(
+  'the labels %s equal disposable: true',
+  (labels) => {
+    expect(labelsOf(web('{disposable: true}', `deploy: {labels: ${labels}}`))).toEqual({
+      disposable: 'true',
+    });
+  },
+);
+
+test.each(['depends_on: [db]', 'links: [db]', 'network_mode: service:db'])(
+  'a dependency on another stack adds to %s, and survives an export',
+  (key) => {
+    const text = web('{after: [auth_api:healthy, shop_db:healthy]}', `${key}\n  db: {image: db}`);
+    const { name, services, networks } = stackOf(text);
+    expect(services[0]?.labels?.['skep.after']).toBe('auth_api:healthy,shop_db:started');
+    const stack = { name, services, secrets: [], configs: [], networks: networks.map(({ spec }) => spec) };
+    expect(stackOf(exportStack(stack)).services).toEqual(expect.arrayContaining([...services]));
+  },
+);
+
 test.each([
   ['{domain: [a.test]}', '{domain: [b.test]}', { domain: 'b.test' }],
   ['{domain: a.test}', '{domain: {port: 80}}', { domain: 'a.test', 'domain.port': '80' }],
@@ -112,7 +133,17 @@ test.each([
     'error 4:22 the label skep.domain has a different value',
   ],
   ['{backup: {after: a}}', 'labels: {skep.backup.after: b}', 'error 4:30 the label skep.backup.after has'],
-  ['{after: db}', 'depends_on: []', 'error 4:21 depends_on replaces'],
+  ['{after: db}', '\n  db: {image: db}', 'warning 4:21 db is not the full name of this stack'],
+  [
+    '{domain: a.test, allow: 10.0.0.1}',
+    '',
+    'error 4:30 unknown setting allow; did you mean domain: {allow}?',
+  ],
+  ['{domain: a.test, skep.domain.allow: 10.0.0.1}', '', 'error 4:30 unknown setting skep.domain.allow'],
+  ['{domain: false}', '', 'error 4:22 must be a string or a list, not a boolean'],
+  ['{backup: {before: false}}', '', 'error 4:31 must be a string or a list, not a boolean'],
+  ['', '\nvolumes: {c: {external: true, x-skep: {disposable: true}}}', 'warning 6:31 x-skep has no effect'],
+  ['', '\nsecrets: {s: {external: {name: t}, x-skep: {git-hosts: a}}}', 'warning 6:36 x-skep has no effect'],
   ['{domain: a.test}', 'deploy: 5', 'error 5:13 must be a mapping'],
   ['{domain: a.test}', 'deploy: {labels: [{a: b}]}', 'error 5:23 must be a string'],
 ])('%s %s gives %s', (settings, more, expected) => {

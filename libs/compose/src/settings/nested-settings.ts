@@ -43,22 +43,32 @@ export function withSettingLabels(root: Tree, report: Report): Tree {
   return result;
 }
 
-/** Released versions ignored `x-skep`, so content that is not a setting only gets a warning. */
 function readObject({ tree, path }: Cursor, node: SettingNode, report: Report): NestedValue[] {
+  const warn = (at: DocumentPath, message: string): void =>
+    report({ severity: 'warning', path: [...path, ...at], atKey: true, message });
   if (treeAt(tree, ['deploy', 'x-skep']) !== undefined) {
-    const message = 'x-skep has no effect under deploy; move it to the service';
-    report({ severity: 'warning', path: [...path, 'deploy', 'x-skep'], atKey: true, message });
+    warn(['deploy', 'x-skep'], 'x-skep has no effect under deploy; move it to the service');
   }
   const block = childOf(tree, 'x-skep');
-  const lenient: Report = (finding) => {
-    // Ignoring a key such as `domain.allow` would leave the domain open.
-    const [key = ''] = String(finding.path[3]).split('.');
-    report(childNodeOf(node, key) === undefined ? { ...finding, severity: 'warning' } : finding);
-  };
-  return block === undefined
-    ? []
-    : readNode({ tree: block, path: [...path, 'x-skep'] }, node, 'skep', lenient);
+  if (block === undefined) {
+    return [];
+  }
+  if (isExternal(childOf(tree, 'external'))) {
+    warn(['x-skep'], 'x-skep has no effect on an external object; set the labels when you create it');
+    return [];
+  }
+  // Released versions ignored `x-skep`, so a block without any setting only gets warnings. In any other block, to
+  // ignore a key such as a misplaced `allow` would leave the domain open.
+  const hasSettings = entriesOf(block).some(
+    ([key]) => childNodeOf(node, key.split('.')[0] ?? '') !== undefined,
+  );
+  const reportKey: Report = (finding) => report(hasSettings ? finding : { ...finding, severity: 'warning' });
+  return readNode({ tree: block, path: [...path, 'x-skep'] }, node, 'skep', reportKey);
 }
+
+/** The shape of the file reports an invalid value. */
+const isExternal = (tree: Tree | undefined): boolean =>
+  tree !== undefined && (tree.kind === 'map' || flag({ tree, path: [] }, () => undefined) === true);
 
 function readNode(cursor: Cursor, node: SettingNode, label: string, report: Report): NestedValue[] {
   const { tree, path } = cursor;
@@ -98,7 +108,12 @@ function unknownSetting({ label, children }: SettingNode, written: string): stri
 /** Returns the text of the label, if the value is valid. */
 function readValue(cursor: Cursor, { type }: Setting, report: Report): string | undefined {
   let value: string | undefined;
-  if (cursor.tree.kind === 'list' && (type.kind === 'list' || type.kind === 'command')) {
+  const { tree } = cursor;
+  const takesList = type.kind === 'list' || type.kind === 'command';
+  if (takesList && tree.kind === 'scalar' && typeof tree.value === 'boolean') {
+    // As text, `false` would be a valid host name or command.
+    reportError(cursor, report, 'must be a string or a list, not a boolean; remove the key to turn it off');
+  } else if (takesList && tree.kind === 'list') {
     const items = list(text)(cursor, report);
     value = type.kind === 'list' ? items?.join(',') : JSON.stringify(items);
   } else {
@@ -132,8 +147,6 @@ function withLabels({ tree, path }: Cursor, values: readonly NestedValue[], repo
       other?.kind === 'scalar' && !isDeepEqual(setting.type.parse(other.text), setting.type.parse(labelText));
     if (differs(childOf(own, label)) || differs(childOf(outer, label))) {
       reportError(value, report, `the label ${label} has a different value; remove one of the two`);
-    } else if (label === 'skep.after' && childOf(tree, 'depends_on') !== undefined) {
-      reportError(value, report, 'depends_on replaces this setting; remove one of the two');
     }
   }
   const added = values.map((value) => [value.label, textTree(value.labelText, value.tree.place)] as const);

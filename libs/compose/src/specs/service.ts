@@ -11,6 +11,7 @@ import {
   START_AFTER_LABEL,
   formatStartAfter,
   parseSidecarNetwork,
+  startAfterOf,
   type ServiceMode,
   type ServiceSpec,
   type StartAfter,
@@ -43,7 +44,7 @@ export function toServiceSpec(key: string, service: ComposeService, context: Sta
       ...exposeLabel(service, labels),
       ...labels,
       ...context.data.labels(task.container.mounts, labels),
-      ...startOrder(key, service, context),
+      ...startOrder(key, service, startAfterOf(labels), context),
       [STACK_LABEL]: context.stackName,
       [STACK_IMAGE_LABEL]: runImageOf(key, service, context),
     },
@@ -71,11 +72,21 @@ export const CONDITIONS = {
   service_completed_successfully: 'completed',
 } as const;
 
+/** Adds the dependencies within the file to those that the label lists, such as services of other stacks. */
 function startOrder(
   name: string,
   { depends_on: dependsOn, network_mode: mode }: ComposeService,
+  listed: readonly StartAfter[],
   context: StackContext,
 ): Record<string, string> {
+  const short = listed.find(({ service }) => context.file.services?.has(service) === true)?.service;
+  if (short !== undefined && context.service === undefined) {
+    context.report({
+      severity: 'warning',
+      path: ['services', name, 'deploy', 'labels', START_AFTER_LABEL],
+      message: `${short} is not the full name of this stack's service; use depends_on, or ${scopedName(context.stackName, short)}`,
+    });
+  }
   const linked = [context.relations.linkedServices.get(name) ?? [], parseSidecarNetwork(mode) ?? []].flat();
   const others: NonNullable<typeof dependsOn> = new Map([
     ...linked.map((key) => [key, {}] as const),
@@ -86,9 +97,10 @@ function startOrder(
       ? [{ service: scopedName(context.stackName, key), condition: CONDITIONS[condition] }]
       : [],
   );
+  const byName = new Map([...listed, ...dependencies].map((each) => [each.service, each]));
   // Sorted, so that reordering `depends_on` does not count as a change.
-  dependencies.sort((a, b) => (a.service < b.service ? -1 : 1));
-  return dependencies.length === 0 ? {} : { [START_AFTER_LABEL]: formatStartAfter(dependencies) };
+  const all = [...byName.values()].sort((a, b) => (a.service < b.service ? -1 : 1));
+  return dependencies.length === 0 ? {} : { [START_AFTER_LABEL]: formatStartAfter(all) };
 }
 
 /** A service that others require to complete runs once, as in Docker Compose. */
