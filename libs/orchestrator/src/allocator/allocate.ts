@@ -90,7 +90,7 @@ export function recordAllocationError(tx: WriteTx, task: Task, error: SwarmError
   tx.setTaskStatus(task.id, {
     state: 'new',
     atMs: tx.nowMs,
-    message: 'waiting for IP address allocation',
+    message: `waiting for ${taskReason === 'sched.portRange' ? 'port' : 'IP address'} allocation`,
     err: error.message,
     reason: {
       code: typeof taskReason === 'string' ? taskReason : 'sched.network',

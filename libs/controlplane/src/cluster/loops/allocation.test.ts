@@ -41,7 +41,28 @@ test('a service waits with a reason until a dynamic port is free', () => {
   );
   cluster.pass(20_000);
   expect(headlineOf(cluster, id)).toContain('No port is free');
+  expect(cluster.tasks(id)[0]?.status.message).toBe('waiting for port allocation');
   reserve('30001-32767');
   cluster.pass(20_000);
   expect([cluster.running(id).length, headlineOf(cluster, id)]).toEqual([1, undefined]);
+});
+
+test('a tick of a scheduled job does not start a task that waits for a port', () => {
+  const cluster = setUp();
+  cluster.run((tx) => tx.patch('cluster', tx.cluster()!.id, { reservedPorts: ['30000-32767'] }));
+  const id = deploy(
+    cluster,
+    aSpec('job', 1, {
+      labels: { 'skep.schedule': '* * * * *' },
+      mode: { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
+      endpoint: { ports: [{ protocol: 'tcp', targetPort: 80, publishMode: 'ingress' }] },
+    }),
+  );
+  cluster.pass(70_000);
+  // A new leader retries all waiting tasks, in the pass that also records the tick.
+  cluster.loops.stop();
+  cluster.pass(60_000);
+  cluster.loops.start();
+  cluster.pass(1000);
+  expect(cluster.tasks(id).map(({ status }) => status.reason?.code)).toEqual(['sched.portRange']);
 });

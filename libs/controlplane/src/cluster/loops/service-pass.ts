@@ -52,10 +52,6 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     work.recordServicePass(serviceId);
     return false;
   }
-  const schedule = runSchedule(tx, stored);
-  if (schedule.mustCommit) {
-    return true;
-  }
   const routed = syncDefaultOrder(tx, settleHandover(tx, recoverLastGood(tx, syncSidecarFields(tx, stored))));
   const { service, error } = allocateService(tx, routed, context.allocator);
   if (error !== undefined) {
@@ -63,6 +59,11 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     if (error.message !== knownError?.message) {
       context.onProblem({ kind: 'service', id: serviceId, message: error.message });
     }
+  }
+  // This pass places waiting tasks even if the schedule ends it early, so the allocation comes first.
+  const schedule = runSchedule(tx, service);
+  if (schedule.mustCommit) {
+    return true;
   }
   const input = inputOf(tx, service, context);
   const { tasks, wakeAtMs: settleAtMs } = settleLostTasks(
