@@ -43,8 +43,11 @@ test('the digest cannot be computed from the findings, so it confirms no guess a
   const { first } = new FakeCluster(1);
   const listOnce = async () => {
     const server = await TestApiServer.start(first);
-    const response = server.local().call('listFindings', { query: { subject: ['none'] } });
-    return response.finally(() => server.stop());
+    try {
+      return await server.local().call('listFindings', { query: { subject: ['none'] } });
+    } finally {
+      await server.stop();
+    }
   };
   const [before, after] = [await listOnce(), await listOnce()];
   expect([after.items, after.checks]).toEqual([before.items, before.checks]);
