@@ -105,7 +105,7 @@ function allocationWaits(): Report[] {
   return ['allocate', 'vip', 'ports'].flatMap((name) => {
     const where = `libs/orchestrator/src/allocator/${name}.ts`;
     const codes = readFileSync(join(ROOT, where), 'utf8').match(/sched\.\w+/g) ?? [];
-    return codes.map((code) => ({ code, params: name === 'ports' ? [] : ['net'], where }));
+    return codes.map((code) => ({ code, params: code === 'sched.portRange' ? [] : ['net'], where }));
   });
 }
 
