@@ -178,6 +178,11 @@ describe('service specs', () => {
     [{ Global: {} }, { type: 'global' }],
     [{ GlobalJob: {} }, { type: 'global-job' }],
     [{ ReplicatedJob: {} }, { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 }],
+    // `docker stack deploy` sends this for a job with `replicas: 0`.
+    [
+      { ReplicatedJob: { MaxConcurrent: 0, TotalCompletions: 0 } },
+      { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 0 },
+    ],
     [
       { ReplicatedJob: { MaxConcurrent: 3 } },
       { type: 'replicated-job', maxConcurrent: 3, totalCompletions: 3 },

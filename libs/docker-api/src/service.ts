@@ -95,7 +95,7 @@ function modeFromDocker(mode: DockerServiceMode): ServiceMode {
     const maxConcurrent = mode.ReplicatedJob.MaxConcurrent ?? 1;
     return {
       type: 'replicated-job',
-      maxConcurrent,
+      maxConcurrent: maxConcurrent === 0 ? 1 : maxConcurrent,
       totalCompletions: mode.ReplicatedJob.TotalCompletions ?? maxConcurrent,
     };
   }
