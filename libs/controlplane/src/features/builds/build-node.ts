@@ -1,5 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import { supports, type Node } from '@skep/model';
+import { settingValue } from '@skep/model/settings';
 
 import { platformName } from '../../cluster/images/tag-resolution.ts';
 
@@ -14,7 +15,7 @@ const nameOf = ({ id, spec, description }: Node): string => spec.name || (descri
  * @throws SwarmError `failed_precondition` if no node can build.
  */
 export function chooseBuildNode(nodes: readonly Node[], platform?: string): Node {
-  const labelled = nodes.filter(({ spec }) => spec.labels?.[BUILDER_LABEL] === 'true');
+  const labelled = nodes.filter(({ spec }) => settingValue(spec.labels, BUILDER_LABEL) === 'true');
   // A dedicated builder is usually drained, so that it runs no tasks.
   const allowed = labelled.length > 0 ? labelled : nodes.filter(({ spec }) => spec.availability === 'active');
   const [os = '', architecture] = platform?.split('/') ?? [];

@@ -1,5 +1,6 @@
 import { ok, type Result } from '@skep/kernel';
 import type { SecretSpec } from '@skep/model';
+import { settingValue } from '@skep/model/settings';
 
 import type { GitAddress } from './git-address.ts';
 import { invalidField } from './invalid-field.ts';
@@ -27,7 +28,7 @@ export function checkSecretHost(
   { name, labels }: Pick<SecretSpec, 'name' | 'labels'>,
   { host }: Pick<GitAddress, 'host'>,
 ): Result<undefined> {
-  const hosts = labels?.[GIT_HOSTS_LABEL]?.split(',').map((each) => each.trim().toLowerCase());
+  const hosts = settingValue(labels, GIT_HOSTS_LABEL)?.map((each) => each.toLowerCase());
   return hosts === undefined || hosts.includes(host.toLowerCase())
     ? ok(undefined)
     : invalidSecret(
