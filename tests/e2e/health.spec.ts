@@ -1,3 +1,5 @@
+import { setTimeout } from 'node:timers/promises';
+
 import { expect as baseExpect, test, type Page } from '@playwright/test';
 
 import type { FindingView } from '@skep/contract';
@@ -11,6 +13,8 @@ import { WebhookReceiver } from './webhook-receiver.ts';
 /** Breaks each feature in turn. Every place that shows health must show the same finding, until the repair. */
 const expect = baseExpect.configure({ timeout: 20_000 });
 const EVENTUALLY = { timeout: 120_000, intervals: [300] };
+/** The nodes send samples every 10 seconds. */
+const SAMPLES_MS = 12_000;
 /** The browser and Prometheus use a follower, and the CLI uses the leader. */
 const FOLLOWER = consoleUrl('h2');
 const USER = `ada${String(process.pid)}`;
@@ -31,6 +35,7 @@ const saveChannel = () =>
 test.beforeAll(async () => {
   cluster = new Cluster();
   await cluster.call('POST', '/users', { name: USER, role: 'admin', password: PASSWORD });
+  await cluster.joinWorker();
   // The hosts share the CPUs of the machine with other tests.
   await cluster.swarm('update --alert-cpu 0');
   await cluster.cleanUp();
@@ -75,7 +80,7 @@ async function placesOf(page: Page, finding: FindingView): Promise<Record<string
 async function expectShown(page: Page, finding: FindingView, isShown: boolean): Promise<void> {
   // A session does not outlast the skipped time.
   await page.request.post(`${FOLLOWER}/api/v1/session`, {
-    data: { name: USER, password: PASSWORD },
+    data: { username: USER, password: PASSWORD },
     headers: { 'x-requested-with': 'skep' },
     failOnStatusCode: true,
   });
@@ -126,15 +131,30 @@ async function waitForFinding({ check, code, subject, isDelayed }: Fault, isPres
   return found;
 }
 
+/** Skips the delay of the alert. A silence keeps it from firing before the nodes have sent new samples. */
+async function skipDelay(fault: Fault): Promise<void> {
+  const body = { match: { all: true }, durationMs: 3_600_000, reason: 'The clocks move' };
+  const { item } = (await cluster.call('POST', '/cluster/silences', body)) as { item: { id: string } };
+  await saveChannel();
+  await cluster.skipMinutes(16);
+  await setTimeout(SAMPLES_MS);
+  await waitForFinding(fault, true);
+  expect(receiver.messages).toEqual([]);
+  await cluster.call('DELETE', `/cluster/silences/${item.id}`);
+  await expect.poll(() => receiver.messages).not.toEqual([]);
+}
+
 /** Returns the finding, and the message about it. A hint sends none. */
 async function expectReported(page: Page, fault: Fault) {
   const finding = (await waitForFinding(fault, true))!;
   await expectShown(page, finding, true);
   if (fault.wait !== undefined) {
-    expect(await cluster.trySwarm(fault.wait)).toMatchObject({
-      exitCode: 1,
-      stderr: expect.stringContaining(finding.next),
-    });
+    const { exitCode, stderr } = await cluster.trySwarm(fault.wait);
+    expect(stderr).toContain(finding.next);
+    expect(exitCode).not.toBe(0);
+  }
+  if (fault.needsSamples === true) {
+    await skipDelay(fault);
   }
   const code = fault.event ?? fault.code;
   const isSent = finding.severity !== 'info' || fault.event !== undefined;

@@ -89,6 +89,7 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     controllers: ['AutoscaleController'],
     code: 'autoscale.atMaximum',
     subject: 'queue',
+    needsSamples: true,
     inject: async (cluster) => {
       await cluster.service('queue', '--replicas 2', FILL_MEMORY);
       await cluster.swarm('service autoscale set --min 2 --max 2 --memory 4m --up-window 10s queue');
@@ -161,7 +162,8 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     subject: 'quiet.example.com',
     inject: async (cluster) => {
       await cluster.service('quiet', plainDomain('quiet.example.com'), SERVE);
-      await cluster.swarm('service update --detach --label-add skep.domain.port=81 quiet');
+      const labels = '--label-add skep.domain.port=81 --label-add skep.port-readiness=false';
+      await cluster.swarm(`service update --detach ${labels} quiet`);
       return () => cluster.swarm('service update --label-add skep.domain.port=80 quiet');
     },
   },

@@ -8,7 +8,7 @@ import type { FindingView } from '@skep/contract';
 import { commandWords } from '@skep/kernel/testing';
 import { must, mustCall, run, type CommandResult } from '@skep/lab';
 
-import { IMAGE, lab } from '../swarm-lab.ts';
+import { IMAGE, lab, swarm } from '../swarm-lab.ts';
 
 const CLI = fileURLToPath(new URL('../../../apps/cli/dist/swarm.mjs', import.meta.url));
 /** A process of a host notices a new clock offset within a second. */
@@ -59,11 +59,21 @@ export class Cluster {
     return stdout;
   }
 
+  /** The lab leaves `h4` out of the cluster, for the test that adds a node in the console. */
+  async joinWorker(): Promise<void> {
+    if (!(await this.swarm('node ls')).includes('h4')) {
+      const token = (await this.swarm('join-token --quiet worker')).trim();
+      await swarm('h4', 'join', '--token', token, `${lab.host('h1').paths.address}:2377`);
+      await lab.waitReady(lab.hosts.length);
+    }
+  }
+
   /** Creates a service that is removed after the test. */
   async service(name: string, flags: string, script = 'sleep 9999'): Promise<void> {
     this.defer(() => this.trySwarm(`service rm ${name}`));
-    const common = `--name ${name} --stop-signal KILL --update-monitor 1s`;
-    await this.swarm(`service create ${common} ${flags} ${IMAGE} sh -c`, script);
+    const common = `--name ${name} --stop-signal KILL`;
+    const monitor = flags.includes('-job') ? '' : '--update-monitor 1s';
+    await this.swarm(`service create ${common} ${monitor} ${flags} ${IMAGE} sh -c`, script);
   }
 
   shell(host: string, script: string): Promise<string> {

@@ -17,6 +17,8 @@ export interface Fault {
   readonly wait?: string;
   /** The finding appears only after minutes. */
   readonly isDelayed?: boolean;
+  /** The finding needs current usage samples, which are missing for a moment after the clocks have moved. */
+  readonly needsSamples?: boolean;
   /** The code of a notification that is sent once and is never resolved. */
   readonly event?: string;
 }
