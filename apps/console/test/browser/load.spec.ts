@@ -103,7 +103,6 @@ function expectWithinBudget({ messages }: Burst, commits: number): void {
   expect(messages.length).toBeLessThan(MESSAGES * 2);
   const bytes = messages.reduce((sum, text) => sum + text.length, 0);
   expect(bytes / (MESSAGES * CHANGES_EACH)).toBeLessThan(BYTES_PER_CHANGE);
-  expect(commits).toBeGreaterThan(0);
   expect(commits).toBeLessThanOrEqual(messages.length * COMMITS_PER_MESSAGE);
 }
 
@@ -126,6 +125,7 @@ test('the service list rerenders only the rows whose tasks changed', async ({ pa
   const burst = await sendBurst(manager, socket, ({ serviceId }) => selected.has(serviceId));
   const { commits, regions } = await takeRenders(page);
   expectWithinBudget(burst, commits);
+  expect(commits).toBeGreaterThan(0);
   expect(sorted(regions.filter((place) => place !== 'page'))).toEqual(
     sorted(burst.tasks.map(({ serviceId }) => serviceId)),
   );
@@ -186,6 +186,7 @@ test('the map rerenders only the nodes whose tasks changed', async ({ page, mana
   const burst = await sendBurst(manager, socket, ({ nodeId }) => selected.has(nodeId ?? ''));
   const { commits, regions } = await takeRenders(page);
   expectWithinBudget(burst, commits);
+  expect(commits).toBeGreaterThan(0);
   const nameOf = (id: string | undefined) => nodes.find((node) => node.id === id)?.description?.hostname;
   expect(sorted(regions.filter((place) => place !== 'page'))).toEqual(
     sorted(burst.tasks.map(({ nodeId }) => nameOf(nodeId))),
