@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 
 import { STACK_LABEL } from '@skep/model';
 
+import { ManagerReports } from '../src/health/manager-reports.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestApiServer } from './test-api-server.ts';
 
@@ -67,6 +68,20 @@ test('the leader shows the problems of a follower, and a manager without a repor
   await expect.poll(ofFollower, { timeout: 20_000 }).not.toContain('manager.controller');
   expect((await list()).checks).toContainEqual({ name: 'controllers', status: 'unknown', checked: 2 });
 });
+
+test('the report of a manager that was disconnected is not used again, because it may have restarted', async () => {
+  const ofFollower = () => codes({ subject: second.nodeId });
+  await expect.poll(ofFollower, { timeout: 20_000 }).not.toContain('manager.unchecked');
+  const receive = vi.spyOn(ManagerReports.prototype, 'receive').mockReturnValue();
+  const status = cluster.first.status();
+  const managers = status.managers.map((each) => ({ ...each, isConnected: each.nodeId !== second.nodeId }));
+  const disconnected = vi.spyOn(cluster.first, 'status').mockReturnValue({ ...status, managers });
+  await list();
+  disconnected.mockRestore();
+  expect(await ofFollower()).toContain('manager.unchecked');
+  receive.mockRestore();
+  await expect.poll(ofFollower, { timeout: 20_000 }).not.toContain('manager.unchecked');
+}, 60_000);
 
 test('only another manager can send a report', async () => {
   expect((await leader.request('POST', '/internal/v1/manager-report')).status).toBe(404);

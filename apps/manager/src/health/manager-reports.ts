@@ -11,17 +11,20 @@ import { CBOR_TYPE } from '../request/body.ts';
 
 export const MANAGER_REPORT_PATH = '/internal/v1/manager-report';
 const INTERVAL_MS = 1000;
+/** A follower does not always notice the disconnection for which the leader has discarded its report. */
+const REPEAT_MS = 10_000;
 
 interface TermReport {
   readonly term: number;
   readonly report: ManagerReport;
 }
 
-/** Collects the state of each manager on the leader. A follower sends its report once per term, and when it changes. */
+/** Collects the state of each manager on the leader. A follower also sends its report at once when it changes. */
 @Injectable()
 export class ManagerReports {
   readonly #received = new Map<string, TermReport>();
   #sent: TermReport | undefined;
+  #sentAtMs = 0;
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
@@ -34,6 +37,10 @@ export class ManagerReports {
 
   all(): ManagerReport[] {
     const { term, managers } = this.controlPlane.status();
+    // A disconnected manager can return as a new process.
+    for (const { nodeId } of managers.filter(({ isConnected }) => isConnected === false)) {
+      this.#received.delete(nodeId);
+    }
     const others = managers.flatMap(({ nodeId }) => this.#received.get(nodeId) ?? []);
     return [this.#own(), ...others.filter((each) => each.term === term).map(({ report }) => report)];
   }
@@ -52,7 +59,9 @@ export class ManagerReports {
   async #send(): Promise<void> {
     const { term, leader, isLeader } = this.controlPlane.status();
     const report = this.#own();
-    if (leader === undefined || isLeader || isDeepEqual(this.#sent, { term, report })) {
+    const nowMs = this.duties.ports.clock.monotonicMs();
+    const isKnown = isDeepEqual(this.#sent, { term, report }) && nowMs - this.#sentAtMs < REPEAT_MS;
+    if (leader === undefined || isLeader || isKnown) {
       return;
     }
     const headers = { 'content-type': CBOR_TYPE };
@@ -63,6 +72,7 @@ export class ManagerReports {
     // An older leader responds with 404.
     if (response !== undefined && response.status < 500) {
       this.#sent = { term, report };
+      this.#sentAtMs = nowMs;
     }
   }
 }
