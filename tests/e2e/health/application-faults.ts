@@ -63,6 +63,7 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     controllers: ['OneOffController'],
     code: 'service.preStartFailed',
     subject: 'crm_web',
+    wait: 'service scale --timeout 20s crm_web=2',
     inject: async (cluster) => {
       const deploy = (command: string) =>
         `stack deploy -c ${cluster.file('crm.yaml', composeOf({ image: cluster.image, pre_start: [{ command }] }))} crm`;

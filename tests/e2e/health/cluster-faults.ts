@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { must } from '@skep/lab';
+import { must, waitUntil } from '@skep/lab';
 
 import { HostPrograms } from '../../compatibility/host-programs.ts';
 import { WebhookReceiver } from '../webhook-receiver.ts';
@@ -196,7 +196,13 @@ export const CLUSTER_FAULTS: readonly Fault[] = [
     inject: async (cluster) => {
       const repair = await crash('h4')(cluster);
       await cluster.swarm('ca --rotate --yes --detach');
-      return repair;
+      return async () => {
+        await repair();
+        // The last phase closes the connections between the managers.
+        const isComplete = async () =>
+          ((await cluster.call('GET', '/cluster/ca')) as { rotation?: object }).rotation === undefined;
+        await waitUntil('the rotation is complete', isComplete, { timeoutMs: 120_000 });
+      };
     },
   },
   {

@@ -204,6 +204,7 @@ class ServiceWaiter {
     this.#line.show(`${name}: ${convergence.text}${reason}`, name);
     const blocked = convergence.state === 'waiting' ? convergence.blocked : undefined;
     if (this.#staysBlocked(blocked !== undefined || volume?.isBlocked === true, nowMs)) {
+      this.#showRemedy();
       return blocked === undefined
         ? { code: 'failed_precondition', message: `service ${name}: ${cause} (see "swarm why ${name}")` }
         : blockedFailure(name, blocked);
@@ -287,6 +288,10 @@ class ServiceWaiter {
       note(`${this.name}: ${labels.lines}`);
       lines.forEach((text) => note(`  ${text}`));
     }
+    this.#showRemedy();
+  }
+
+  #showRemedy(): void {
     const { next = '', command } = this.#observed?.view.why ?? {};
     if (next !== '') {
       this.#line.clear();
