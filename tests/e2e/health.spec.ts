@@ -161,6 +161,11 @@ async function expectReported(page: Page, fault: Fault) {
   const message = isSent
     ? await waitForMessage(({ objects }) => objects.some((each) => each.code === code))
     : undefined;
+  if (message !== undefined && fault.event === undefined) {
+    // A finding can become more severe during the delay of its alert.
+    const { severity } = (await waitForFinding(fault, true))!;
+    expect(message).toMatchObject({ status: 'firing', severity });
+  }
   return { finding, message };
 }
 
@@ -177,7 +182,6 @@ for (const fault of FAULTS) {
     await waitForFinding(fault, false);
     await expectShown(page, finding, false);
     if (message !== undefined && fault.event === undefined) {
-      expect(message).toMatchObject({ status: 'firing', severity: finding.severity });
       const [{ name } = { name: '' }] = message.objects;
       await waitForMessage(
         ({ status, kind, objects }) =>
