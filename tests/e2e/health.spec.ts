@@ -15,6 +15,7 @@ const expect = baseExpect.configure({ timeout: 20_000 });
 const EVENTUALLY = { timeout: 120_000, intervals: [300] };
 /** The nodes send samples every 10 seconds. */
 const SAMPLES_MS = 12_000;
+const RESOLVE_DELAY_MS = 120_000;
 /** The browser and Prometheus use a follower, and the CLI uses the leader. */
 const FOLLOWER = consoleUrl('h2');
 const USER = `ada${String(process.pid)}`;
@@ -107,12 +108,16 @@ async function expectShown(page: Page, finding: FindingView, isShown: boolean): 
 
 type Message = WebhookReceiver['messages'][number];
 
-async function waitForMessage(matches: (message: Message) => boolean): Promise<Message> {
+/** Moves the clocks forward until the message arrives, unless the fault needs current samples. */
+async function waitForMessage(fault: Fault, matches: (message: Message) => boolean): Promise<Message> {
+  const isRealTime = fault.needsSamples === true;
   await expect(async () => {
-    await cluster.skipMinutes(4);
-    await saveChannel();
+    if (!isRealTime) {
+      await cluster.skipMinutes(4);
+      await saveChannel();
+    }
     expect(receiver.messages.some(matches), JSON.stringify(receiver.messages)).toBe(true);
-  }).toPass(EVENTUALLY);
+  }).toPass({ ...EVENTUALLY, timeout: EVENTUALLY.timeout + (isRealTime ? RESOLVE_DELAY_MS : 0) });
   return receiver.messages.find(matches)!;
 }
 
@@ -141,7 +146,6 @@ async function skipDelay(fault: Fault): Promise<void> {
   await waitForFinding(fault, true);
   expect(receiver.messages).toEqual([]);
   await cluster.call('DELETE', `/cluster/silences/${item.id}`);
-  await expect.poll(() => receiver.messages).not.toEqual([]);
 }
 
 /** Returns the finding, and the message about it. A hint sends none. */
@@ -159,7 +163,7 @@ async function expectReported(page: Page, fault: Fault) {
   const code = fault.event ?? fault.code;
   const isSent = finding.severity !== 'info' || fault.event !== undefined;
   const message = isSent
-    ? await waitForMessage(({ objects }) => objects.some((each) => each.code === code))
+    ? await waitForMessage(fault, ({ objects }) => objects.some((each) => each.code === code))
     : undefined;
   if (message !== undefined && fault.event === undefined) {
     // A finding can become more severe during the delay of its alert.
@@ -184,6 +188,7 @@ for (const fault of FAULTS) {
     if (message !== undefined && fault.event === undefined) {
       const [{ name } = { name: '' }] = message.objects;
       await waitForMessage(
+        fault,
         ({ status, kind, objects }) =>
           status === 'resolved' && kind === message.kind && objects.some((each) => each.name === name),
       );

@@ -93,7 +93,8 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     needsSamples: true,
     inject: async (cluster) => {
       await cluster.service('queue', '--replicas 2', FILL_MEMORY);
-      await cluster.swarm('service autoscale set --min 2 --max 2 --memory 4m --up-window 10s queue');
+      const windows = '--up-window 10s --down-window 10s';
+      await cluster.swarm(`service autoscale set --min 2 --max 2 --memory 4m ${windows} queue`);
       return () => cluster.swarm('service autoscale set --memory 64m queue');
     },
   },
