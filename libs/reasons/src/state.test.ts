@@ -100,6 +100,12 @@ describe('task', () => {
     },
   );
 
+  test('is not shown as failed on a node whose state is unknown', () => {
+    const at = (state: 'down' | 'unknown') => taskStateAt(task(), node({ status: { state, addr: '' } }), NOW);
+    expect(at('unknown')).toEqual({ family: 'wait', glyph: 'unknown', label: 'task.unknown' });
+    expect(at('down').family).toBe('bad');
+  });
+
   test('is bad in every phase of a crash loop, and recovers after it', () => {
     const loop = { count: 9, sinceMs: NOW - 50_000, lastMs: NOW, exitCode: 1 };
     const down = node({ status: { state: 'down', addr: '' } });

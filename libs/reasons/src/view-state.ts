@@ -100,6 +100,10 @@ export function activeCrashLoop(task: TaskFacts, nowMs: number): ReturnType<type
 /** Returns a task's display state. A crash loop stays bad while its next task waits or runs, so it does not flap. */
 export function taskStateAt(task: TaskFacts, node: NodeFacts | undefined, nowMs: number): ViewState {
   const state = taskState(task, node);
+  // Without a quorum, every node is unknown, and its tasks probably still run.
+  if (state.label === 'task.unknown' && node?.status.state === 'unknown') {
+    return { ...state, family: 'wait' };
+  }
   const loop = activeCrashLoop(task, nowMs);
   if (state.family === 'bad' || loop === undefined) {
     return state;
