@@ -69,7 +69,9 @@ test('the leader authorizes a forwarded request against its own state', async ()
   const manager = cluster.managers[1]!;
   const { forward } = manager;
   manager.forward = (request) => {
-    cluster.commit((tx) => tx.remove('apiToken', item.id));
+    if (request.path === '/api/v1/users') {
+      cluster.commit((tx) => tx.remove('apiToken', item.id));
+    }
     return forward.call(manager, request);
   };
   const response = await follower.request('POST', '/api/v1/users', {

@@ -200,7 +200,7 @@ test('retries a request that did not reach the leader, but not an in-doubt reque
     new SwarmError('not_leader', 'this manager is no longer the leader'),
   ];
   manager.forward = (request) => {
-    const failure = failures.shift();
+    const failure = request.path.startsWith('/api/') ? failures.shift() : undefined;
     return failure === undefined ? forward(request) : Promise.reject(failure);
   };
   expect((await follower.request('POST', '/api/v1/secrets', { headers, body: SECRET })).status).toBe(201);

@@ -349,9 +349,9 @@ test('a re-elected leader records no totals before all nodes have reported', asy
 test('fetches again what was added during a paginated transfer', async () => {
   const parts = [{ untilMs: START, next: 'node/a' }, { untilMs: START + 5000 }];
   let requestCount = 0;
-  cluster.first.handler = () => {
+  cluster.first.handler = ({ path }) => {
     const body = encodeCbor({ widths: {}, series: [], ...parts[requestCount % 2] });
-    requestCount += 1;
+    requestCount += Number(path.startsWith(USAGE_CHANGES_PATH));
     return Promise.resolve({ status: 200, headers: {}, body: Buffer.from(body) });
   };
   await advance(MINUTE);
