@@ -153,9 +153,10 @@ async function expectReported(page: Page, fault: Fault) {
   const finding = (await waitForFinding(fault, true))!;
   await expectShown(page, finding, true);
   if (fault.wait !== undefined) {
-    const { exitCode, stderr } = await cluster.trySwarm(fault.wait);
-    expect(stderr).toContain(finding.next);
-    expect(exitCode).not.toBe(0);
+    expect(await cluster.trySwarm(fault.wait.command)).toMatchObject({
+      exitCode: fault.wait.exitCode,
+      stderr: expect.stringContaining(finding.next),
+    });
   }
   if (fault.needsSamples === true) {
     await skipDelay(fault);

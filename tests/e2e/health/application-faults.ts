@@ -36,7 +36,7 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     controllers: ['ControlLoops'],
     code: 'service.unplaced',
     subject: 'trainer',
-    wait: 'service scale --timeout 5s trainer=1',
+    wait: { command: 'service scale --timeout 5s trainer=1', exitCode: 9 },
     inject: async (cluster) => {
       await cluster.service('trainer', '--detach --constraint node.labels.gpu==yes');
       return () => cluster.swarm('node update --label-add gpu=yes h4');
@@ -63,7 +63,7 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     controllers: ['OneOffController'],
     code: 'service.preStartFailed',
     subject: 'crm_web',
-    wait: 'service scale --timeout 20s crm_web=2',
+    wait: { command: 'service scale --timeout 20s crm_web=2', exitCode: 6 },
     inject: async (cluster) => {
       const deploy = (command: string) =>
         `stack deploy -c ${cluster.file('crm.yaml', composeOf({ image: cluster.image, pre_start: [{ command }] }))} crm`;

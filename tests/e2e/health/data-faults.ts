@@ -20,7 +20,7 @@ export const DATA_FAULTS: readonly Fault[] = [
     controllers: ['InventoryController'],
     code: 'sched.volumeEmpty',
     subject: 'db_data',
-    wait: 'service scale db=1',
+    wait: { command: 'service scale db=1', exitCode: 6 },
     inject: async (cluster) => {
       await runWithVolume(cluster, 'db');
       await cluster.swarm('service scale db=0');

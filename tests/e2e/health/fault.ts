@@ -14,7 +14,7 @@ export interface Fault {
   /** Causes the fault, and returns its repair. */
   readonly inject: (cluster: Cluster) => Promise<() => Promise<unknown>>;
   /** A command that waits for the subject. It must fail with the remedy of the finding. */
-  readonly wait?: string;
+  readonly wait?: { readonly command: string; readonly exitCode: number };
   /** The finding appears only after minutes. */
   readonly isDelayed?: boolean;
   /** The finding needs current usage samples, which are missing for a moment after the clocks have moved. */
