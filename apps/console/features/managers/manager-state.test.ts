@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { RaftView } from '@skep/contract';
 
-import { adviceOf, lagOf, logsOf, memberState, quorumStatusOf, type Member } from './manager-state.ts';
+import { lagOf, logsOf, memberState, quorumStatusOf, type Member } from './manager-state.ts';
 
 const member = (raftId: number, overrides: Partial<Member> = {}): Member => ({
   raftId,
@@ -15,7 +15,7 @@ const member = (raftId: number, overrides: Partial<Member> = {}): Member => ({
   ...overrides,
 });
 
-function raft(managers: number, lost = 0, overrides: Partial<RaftView> = {}): RaftView {
+function raft(managers: number, lost = 0): RaftView {
   const members = Array.from({ length: managers }, (_, at) =>
     member(at + 1, at >= managers - lost ? { reachability: 'unreachable' } : {}),
   );
@@ -31,7 +31,6 @@ function raft(managers: number, lost = 0, overrides: Partial<RaftView> = {}): Ra
     members,
     summary: '',
     advice: [],
-    ...overrides,
   };
 }
 
@@ -62,21 +61,6 @@ test('a learner does not count for quorum, and a lagging member is catching up',
     undefined,
     0,
   ]);
-});
-
-test.each([
-  [raft(3), []],
-  [raft(1), ['one']],
-  [raft(2), ['two']],
-  [raft(4), ['even']],
-  [raft(9), ['many']],
-  [raft(3, 1), ['noneSpare']],
-  [raft(3, 2), []],
-  [raft(3, 0, { disk: 'slow' }), ['diskSlow']],
-  [raft(2, 0, { disk: 'full' }), ['diskFull', 'two']],
-  [raft(3, 3, { isStalled: true }), ['leftBehind']],
-])('gives advice for case %#', (view, advice) => {
-  expect(adviceOf(view)).toEqual(advice);
 });
 
 test('collects log statistics by node and skips managers that report none', () => {

@@ -5,8 +5,6 @@ export type Member = RaftView['members'][number];
 
 /** Lag in entries that is normal under continuous writes. */
 const LAG_MAX = 500;
-/** More managers slow down every commit. */
-const MANAGERS_MAX = 7;
 
 export interface QuorumStatus {
   readonly managers: number;
@@ -63,24 +61,4 @@ export type LogStats = NonNullable<RaftView['log']>;
 /** Indexes log statistics by node. Each manager reports only its own log. */
 export function logsOf(views: readonly Pick<RaftView, 'nodeId' | 'log'>[]): ReadonlyMap<string, LogStats> {
   return new Map(views.flatMap(({ nodeId, log }) => (log === undefined ? [] : [[nodeId, log] as const])));
-}
-
-export type Advice = 'leftBehind' | 'diskFull' | 'diskSlow' | 'one' | 'two' | 'even' | 'many' | 'noneSpare';
-
-/** Returns recommendations for the managers, most severe first. */
-export function adviceOf(raft: RaftView): readonly Advice[] {
-  if (raft.isStalled === true) {
-    return ['leftBehind'];
-  }
-  const { managers, reachable, mayFail, missing } = quorumStatusOf(raft);
-  const checks: readonly (readonly [Advice, boolean])[] = [
-    ['diskFull', raft.disk === 'full'],
-    ['noneSpare', reachable < managers && mayFail === 0 && missing === 0],
-    ['one', managers === 1],
-    ['two', managers === 2],
-    ['even', managers > 2 && managers % 2 === 0],
-    ['many', managers > MANAGERS_MAX],
-    ['diskSlow', raft.disk === 'slow'],
-  ];
-  return checks.flatMap(([advice, applies]) => (applies ? [advice] : []));
 }

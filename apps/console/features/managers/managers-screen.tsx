@@ -10,6 +10,8 @@ import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { NodeLink } from '../../components/cluster/entity-links.tsx';
+import { FindingBanners } from '../../components/cluster/findings.tsx';
+import { useHealth } from '../../live/use-health.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
@@ -21,15 +23,7 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import {
-  adviceOf,
-  lagOf,
-  logsOf,
-  memberState,
-  quorumStatusOf,
-  type LogStats,
-  type Member,
-} from './manager-state.ts';
+import { lagOf, logsOf, memberState, quorumStatusOf, type LogStats, type Member } from './manager-state.ts';
 
 const Recovery = lazyNamed(async () => (await import('../session/recovery.tsx')).Recovery);
 
@@ -68,11 +62,8 @@ export function ManagersScreen() {
       <div className="space-y-4 py-4">
         <div className="space-y-3 px-4 sm:px-6">
           <QuorumSummary raft={raft} />
-          {adviceOf(raft).map((advice) => (
-            <Banner key={advice} tone="warn">
-              {t(`advice.${advice}`)}
-            </Banner>
-          ))}
+          <ManagerFindings />
+          {raft.members.length === 1 ? <Banner tone="warn">{t('single')}</Banner> : null}
           {isQuorumLost ? (
             <LazyBoundary>
               <Recovery raft={raft} />
@@ -93,6 +84,16 @@ function QuorumSummary({ raft }: { readonly raft: RaftView }) {
     <p className="text-md font-medium">
       {raft.hasQuorum ? t('quorumSummary', { ...quorum }) : t('quorumLost', { ...quorum })}
     </p>
+  );
+}
+
+/** Omits the lost quorum, which the summary and the recovery steps describe. */
+function ManagerFindings() {
+  const { findings } = useHealth();
+  return (
+    <FindingBanners
+      findings={findings.filter(({ check, code }) => check === 'managers' && code !== 'cluster.quorum')}
+    />
   );
 }
 

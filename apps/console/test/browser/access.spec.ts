@@ -134,3 +134,21 @@ test('shows the health of the managers, and the recovery steps after quorum loss
     'true',
   );
 });
+
+test('the managers page shows the finding about an unreachable manager, until it returns', async ({
+  page,
+  manager: { world },
+}) => {
+  const setReachability = (reachability: 'reachable' | 'unreachable') =>
+    world.changeInBatches((tx) => {
+      const { id, manager } = world.node('manager-3');
+      tx.patch('node', id, { manager: { ...manager!, reachability } });
+    });
+  await openLive(page, '/settings/managers');
+  const banner = page.getByRole('main').locator('div[data-finding="manager.lost"]');
+  setReachability('unreachable');
+  await expect(banner).toContainText('Manager manager-3 is unreachable. The cluster cannot tolerate');
+  await expect(banner).toContainText('Bring the host back online');
+  setReachability('reachable');
+  await expect(banner).toHaveCount(0);
+});
