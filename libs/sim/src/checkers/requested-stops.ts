@@ -71,13 +71,13 @@ function isStopRequested(tx: ReadTx, task: Task): boolean {
   return isDrained || isRunCancelled(service, task) || isVolumeMoving(tx, task) || isRestored;
 }
 
-/** Whether the run of a job has reached its timeout, or the next run replaces it. */
+/** Whether a user has cancelled the run of a job, it has reached its timeout, or the next run replaces it. */
 function isRunCancelled({ schedule, jobIteration }: Service, task: Task): boolean {
   if (schedule === undefined) {
     return task.jobIteration !== jobIteration;
   }
   const state = schedule.runs.find(({ number }) => number === task.jobIteration)?.state;
-  return state === 'timed-out' || state === 'replaced';
+  return state === 'cancelled' || state === 'timed-out' || state === 'replaced';
 }
 
 function isVolumeMoving(tx: ReadTx, { spec, slot }: Task): boolean {
