@@ -23,7 +23,8 @@ const [issuerPort, authPort] = [await reservePort(), await reservePort()];
 const issuer = `http://127.0.0.1:${issuerPort}`;
 afterAll(() => site.remove());
 
-function startProvider(): void {
+/** oauth2-proxy exits if the provider does not listen when it starts. */
+async function startProvider(): Promise<void> {
   const provider = new Provider(issuer, {
     clients: [
       { client_id: 'app', client_secret: 'secret', redirect_uris: ['https://app.test/oauth2/callback'] },
@@ -37,6 +38,7 @@ function startProvider(): void {
   });
   const server = createServer(provider.callback()).listen(issuerPort, '127.0.0.1');
   onTestFinished(() => server.close().closeAllConnections());
+  await once(server, 'listening');
 }
 
 function startOauth2Proxy() {
@@ -51,7 +53,7 @@ function startOauth2Proxy() {
       ...['--email-domain=example.com', '--code-challenge-method=S256', '--upstream=static://202'],
       ...['--reverse-proxy', '--set-xauthrequest', '--skip-provider-button'],
     ],
-    { stdio: 'ignore' },
+    { stdio: ['ignore', 'ignore', 'inherit'] },
   );
   onTestFinished(() => void child.kill());
   return child;
@@ -91,7 +93,7 @@ class Browser {
 }
 
 test('a user signs in, returns to the requested page, and is locked out when oauth2-proxy stops', async () => {
-  startProvider();
+  await startProvider();
   const oauth2Proxy = startOauth2Proxy();
   await site.apply([
     owner('auth', { '': 'app.test/oauth2', '.port': String(authPort) }),
