@@ -238,6 +238,7 @@ test('sends a request to another task if one refuses the connection, and counts 
 const peersThat = (isReady: boolean) => [{ nodeId: 'peer', hostname: 'peer', addr: '127.0.0.2', isReady }];
 const remote = endpoint('app', '127.0.1.4', 'peer');
 const lost = { endpoints: [remote, ...base.endpoints], peers: peersThat(false) };
+const lostWithReload = { ...lost, settings: { ...base.settings, retriesRequests: true } };
 
 /** Sends a request to the remote task, which responds only on `finish`. */
 async function openRequest() {
@@ -245,7 +246,8 @@ async function openRequest() {
   onTestFinished(() => silent.close().closeAllConnections());
   await apply({ endpoints: [remote], peers: peersThat(true) });
   const outcome = get().then(({ body }) => body, String);
-  const [, response] = (await once(silent, 'request')) as [unknown, ServerResponse];
+  const missed = outcome.then((text) => Promise.reject(new Error(`the task got no request: ${text}`)));
+  const [, response] = (await Promise.race([once(silent, 'request'), missed])) as [unknown, ServerResponse];
   return { outcome, finish: () => response.end('finished') };
 }
 
@@ -263,13 +265,13 @@ test.each([
 });
 
 test.each([
-  ['no other change', () => Promise.resolve()],
-  ['a reload', () => apply({ ...lost, settings: { ...base.settings, retriesRequests: true } })],
-  ['a restart of the agent', () => fixture.restartAgent()],
-])('ends the requests to a lost node, with %s', async (_name, next) => {
+  ['no other change', () => apply(lost)],
+  ['a reload after it', () => apply(lost).then(() => apply(lostWithReload))],
+  ['a reload in the same change', () => apply(lostWithReload)],
+  ['a restart of the agent', () => apply(lost).then(() => fixture.restartAgent())],
+])('ends the requests to a lost node, with %s', async (_name, lose) => {
   const { outcome } = await openRequest();
-  await apply(lost);
-  await next();
+  await lose();
   expect(await outcome).toMatch(/socket hang up|ECONNRESET|50[23]/);
 });
 

@@ -232,7 +232,7 @@ export class NodeProxy {
     this.#prepare(planned, caPem);
     this.#applied = undefined;
     if (before !== undefined) {
-      await disableRemovedServers(this.#api, before.plan, planned.plan);
+      await disableRemovedServers(this.#api, before.plan, planned, this.#lost);
     }
     const problem = await this.#startOrReload(before);
     if (problem === undefined) {

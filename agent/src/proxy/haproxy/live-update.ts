@@ -22,6 +22,8 @@ function serversOf({ servers }: ProxyPlan): Map<string, string> {
   );
 }
 
+const addressOf = (definition = ''): string => definition.replace(/:.*/, '');
+
 /**
  * Changes a running HAProxy from one plan to the next, so that no connection is closed. A route gets its servers and
  * its certificate before its first request. Returns the servers that were disabled.
@@ -56,7 +58,7 @@ export async function updateLive(
   const removed = [...had.keys()].filter((server) => !wanted.has(server));
   for (const server of removed) {
     await api.expect(NO_OUTPUT, `disable server ${server}`);
-    if (lostAddresses.has(had.get(server)?.split(':')[0] ?? '')) {
+    if (lostAddresses.has(addressOf(had.get(server)))) {
       lost.add(server);
     }
   }
@@ -71,12 +73,16 @@ export async function updateLive(
 export async function disableRemovedServers(
   api: RuntimeApi,
   before: ProxyPlan,
-  after: ProxyPlan,
+  { plan, lostAddresses }: PlannedProxy,
+  lost: LostServers,
 ): Promise<void> {
-  const kept = new Set(Object.values(after.servers).flatMap((servers) => Object.keys(servers)));
-  for (const server of serversOf(before).keys()) {
+  const kept = new Set(Object.values(plan.servers).flatMap((servers) => Object.keys(servers)));
+  for (const [server, definition] of serversOf(before)) {
     if (!kept.has(server.slice(server.indexOf('/') + 1))) {
       await api.send(`disable server ${server}`).catch(() => undefined);
+      if (lostAddresses.has(addressOf(definition))) {
+        lost.add(server);
+      }
     }
   }
 }

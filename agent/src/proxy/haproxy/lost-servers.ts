@@ -25,6 +25,7 @@ export class LostServers {
 
   /** Starts the grace period of a disabled server. */
   add(server: string): void {
+    this.delete(server);
     this.#pending.set(
       server,
       this.#timers.after(LOST_SERVER_GRACE_MS, () => this.#shutDown(server)),
