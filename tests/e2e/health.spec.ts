@@ -54,8 +54,11 @@ test.afterEach(async () => {
   await cluster.cleanUp();
 });
 
-/** Returns whether each place shows the finding. */
-async function placesOf(page: Page, finding: FindingView): Promise<Record<string, boolean>> {
+/** A measured value in a headline changes with each sample. */
+const withoutNumbers = (text: string): string => text.replace(/\b\d[\d.]*/g, 'N');
+
+/** Returns whether each place shows the finding, and the output of the commands. */
+async function placesOf(page: Page, finding: FindingView) {
   const { id, code, severity, subject, headline } = finding;
   const doctor = await cluster.trySwarm('doctor --format', '{{.id}} {{.code}} {{.severity}}');
   const why = await cluster.trySwarm('why --format json', subject.name);
@@ -66,15 +69,19 @@ async function placesOf(page: Page, finding: FindingView): Promise<Record<string
     why: findings.some((each) => each.id === id && each.code === code),
   };
   if (severity === 'info') {
-    return places;
+    return { places, output: doctor.stdout };
   }
   const metrics = await page.request.get(`${FOLLOWER}/metrics`, { failOnStatusCode: true });
   const labels = `code="${code}",severity="${severity}",kind="${subject.kind}",name="${subject.name}"`;
   const list = CLI_LISTS.has(subject.kind) && (await cluster.trySwarm(`${subject.kind} ls`));
+  const listed = list ? list.stdout + list.stderr : '';
   return {
-    ...places,
-    metrics: (await metrics.text()).includes(labels),
-    ...(list && { list: (list.stdout + list.stderr).includes(headline.slice(0, 25)) }),
+    places: {
+      ...places,
+      metrics: (await metrics.text()).includes(labels),
+      ...(list && { list: withoutNumbers(listed).includes(withoutNumbers(headline).slice(0, 25)) }),
+    },
+    output: `${headline}\n${doctor.stdout}${listed}`,
   };
 }
 
@@ -85,8 +92,8 @@ async function expectShown(page: Page, finding: FindingView, isShown: boolean): 
     headers: { 'x-requested-with': 'skep' },
     failOnStatusCode: true,
   });
-  const places = Object.entries(await placesOf(page, finding));
-  expect(places).toEqual(places.map(([name]) => [name, isShown]));
+  const { places, output } = await placesOf(page, finding);
+  expect(Object.entries(places), output).toEqual(Object.keys(places).map((name) => [name, isShown]));
 
   const { code, severity, subject } = finding;
   await page.goto(`${FOLLOWER}/health`);
