@@ -14,10 +14,10 @@ import type { FilterFields } from '../../ui/lists/filter.ts';
 import { ListScreen } from '../../ui/lists/list-screen.tsx';
 import { useTextFilter } from '../../ui/lists/use-filtered.ts';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { stateOrder } from '../../ui/status/state-order.ts';
 import { DataTable, type Column } from '../../ui/table/data-table.tsx';
 import { useForbidden } from '../session/blocked.ts';
+import { DomainBadge } from './domain-badge.tsx';
 import { DomainCertificate, DomainLink, Expiry, ExpiryText, Targets } from './domain-cells.tsx';
 import { domainState } from './domain-state.ts';
 
@@ -33,7 +33,8 @@ export function DomainList() {
   const query = useDomains();
   const list = useTextFilter(query.data ?? NONE, fieldsOf);
   const health = useHealth();
-  const noteOf = (item: DomainItem) => findingNote(domainState(item, health).finding, { hasRemedy: true });
+  const noteOf = (item: DomainItem) =>
+    findingNote(domainState(health.of('domain', item.domain)).finding, { hasRemedy: true });
   const columns = useColumns();
   const canDeploy = useForbidden('service.write') === undefined;
   return (
@@ -64,7 +65,7 @@ export function DomainList() {
             <div className="space-y-1">
               <div className="flex items-center justify-between gap-3">
                 <DomainLink item={item} />
-                <StateBadge state={domainState(item, health)} />
+                <DomainBadge item={item} />
               </div>
               <p className="flex flex-wrap items-center gap-x-3 text-xs">
                 <Owner item={item} />
@@ -104,8 +105,8 @@ function useColumns(): readonly Column<DomainItem>[] {
         key: 'state',
         header: t('state'),
         width: '180px',
-        cell: (item) => <StateBadge state={domainState(item, health)} />,
-        sort: (item) => stateOrder(domainState(item, health), item.domain),
+        cell: (item) => <DomainBadge item={item} />,
+        sort: (item) => stateOrder(domainState(health.of('domain', item.domain)), item.domain),
       },
       {
         key: 'domain',

@@ -1,7 +1,7 @@
 import type { CertificateView, DomainView, ProxyNodeView } from '@skep/contract';
 import type { ViewState } from '@skep/reasons';
 
-import { withHealth, type Health, type HealthState } from '../../live/health.ts';
+import { withHealth, type SubjectHealth, type HealthState } from '../../live/health.ts';
 
 type Styles = Readonly<Partial<Record<string, Omit<ViewState, 'label'>>>>;
 
@@ -56,8 +56,7 @@ const DOMAIN_STATES: Readonly<Partial<Record<string, ViewState>>> = {
 };
 
 /** The findings of a domain include those of its certificate and of the proxy. */
-export function domainState({ domain }: Pick<DomainView, 'domain'>, health: Health): HealthState {
-  const subject = health.of('domain', domain);
+export function domainState(subject: SubjectHealth): HealthState {
   return withHealth(
     DOMAIN_STATES[subject.findings[0]?.code ?? ''] ?? { ...OK, label: 'domain.active' },
     subject,

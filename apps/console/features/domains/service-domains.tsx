@@ -6,13 +6,11 @@ import type { RouteUsage } from '@skep/contract';
 
 import type { DomainItem, Domains } from '../../api/use-domains.ts';
 import { useRouteUsage } from '../../api/use-usage.ts';
-import { useHealth } from '../../live/use-health.ts';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { Pending } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { DomainBadge } from './domain-badge.tsx';
 import { DomainCertificate, DomainLink, ExpiryText, Targets } from './domain-cells.tsx';
-import { domainState } from './domain-state.ts';
 import { trafficOf } from './traffic.ts';
 
 interface ServiceDomainsProps {
@@ -56,7 +54,6 @@ interface RouteLineProps {
 
 function RouteLine({ items, usage }: RouteLineProps) {
   const t = useTranslations('domains');
-  const health = useHealth();
   const format = useFormatter();
   const isPassthrough = items[0]?.route.protocol === 'passthrough';
   return (
@@ -66,7 +63,7 @@ function RouteLine({ items, usage }: RouteLineProps) {
           <div key={item.domain}>
             <div className="flex flex-wrap items-center gap-x-3">
               <DomainLink item={item} />
-              <StateBadge state={domainState(item, health)} />
+              <DomainBadge item={item} />
             </div>
             <p className="flex flex-wrap items-center gap-x-4 text-xs text-muted">
               <span>

@@ -11,14 +11,12 @@ import { portLink } from '../../../components/cluster/port-links.ts';
 import { ImageName } from '../../../components/cluster/service-cells.tsx';
 import { useNodeOf } from '../../../live/live.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
-import { useHealth } from '../../../live/use-health.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { CopyButton } from '../../../ui/controls/copy.tsx';
 import { DateTime, RelTime } from '../../../ui/format/quantity.tsx';
 import { EntityLink } from '../../../ui/layout/page.tsx';
 import { SlotBar } from '../../../ui/status/slot-bar.tsx';
-import { StateBadge } from '../../../ui/status/state-badge.tsx';
-import { domainState } from '../../domains/domain-state.ts';
+import { DomainBadge } from '../../domains/domain-badge.tsx';
 import { revisionNumber } from '../revision-number.ts';
 import type { ScheduleQuery } from '../schedule/use-schedule.ts';
 import type { Revisions } from '../use-revisions.ts';
@@ -140,17 +138,16 @@ function Endpoints({ service, summary, domains }: Omit<SummaryStripProps, 'revis
   const t = useTranslations('service.summary');
   const d = useTranslations('domains');
   const nodeOf = useNodeOf();
-  const health = useHealth();
   const running = summary.slots.find(({ serving }) => serving !== undefined)?.serving;
   const hosts = { ingress: window.location.hostname, task: nodeOf(running?.nodeId ?? '')?.status.addr };
   const endpoints = [
     ...(domains.data ?? [])
       .filter(({ redirectTo }) => redirectTo === undefined)
-      .map((item): Endpoint => {
-        const state = domainState(item, health);
-        const note = state.family === 'ok' ? null : <StateBadge state={state} />;
-        return { text: item.domain, url: item.url, note };
-      }),
+      .map((item): Endpoint => ({
+        text: item.domain,
+        url: item.url,
+        note: <DomainBadge item={item} isHiddenIfHealthy />,
+      })),
     ...(service.endpoint?.ports ?? service.spec.endpoint?.ports ?? []).map((port): Endpoint => {
       const { text, url, target } = portLink(port, hosts);
       return { text, url, note: `→ ${target}` };
