@@ -248,12 +248,19 @@ test.describe('with 1,200 services and 4,000 tasks', () => {
     ] as const) {
       const socket = await openTracked(page, path);
       await expect(page.locator(`tr[data-row="${row ?? ''}"]`)).toBeVisible();
-      expect(await page.locator('tr[data-row]').count()).toBeLessThan(100);
+      const mounted = await page
+        .locator('tr[data-row]')
+        .evaluateAll((rows) => rows.map(({ dataset }) => dataset['row']));
+      expect(mounted.length).toBeLessThan(100);
+      const stable = mounted.slice(0, Math.max(1, mounted.length - 1));
       await takeRenders(page);
       const burst = await sendBurst(manager, socket, ({ serviceId }) => serviceId === first?.id);
       const { commits, regions } = await takeRenders(page);
       expect(commits).toBeLessThanOrEqual(burst.messages.length * COMMITS_PER_MESSAGE);
-      expect(regions.filter((place) => place !== 'page')).toEqual([row]);
+      // When the row loses the note of its finding, one more row fits into the rendered range and mounts.
+      const rows = regions.filter((place) => place !== 'page');
+      expect(rows.filter((each) => stable.includes(each))).toEqual([row]);
+      expect(rows.length).toBeLessThanOrEqual(2);
     }
   });
 
