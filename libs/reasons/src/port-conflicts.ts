@@ -12,11 +12,11 @@ export function portConflictReasons(
     .flatMap(conditionReasons)
     .filter(({ code }) => code === 'node.portConflict' || code === 'node.portReserved')
     .flatMap((reason) => {
-      const conflicting = reason.params['ports']?.split(', ') ?? [];
-      const ports = (endpoint?.ports ?? [])
+      const published = (endpoint?.ports ?? [])
         .filter(({ publishMode }) => publishMode === 'ingress' || reason.code === 'node.portReserved')
-        .map(({ publishedPort = 0, protocol }) => `${String(publishedPort)}/${protocol}`)
-        .filter((port) => conflicting.includes(port))
+        .map(({ publishedPort = 0, protocol }) => `${String(publishedPort)}/${protocol}`);
+      const ports = (reason.params['ports']?.split(', ') ?? [])
+        .filter((port) => published.includes(port))
         .join(', ');
       return ports === '' ? [] : [{ ...reason, params: { ...reason.params, ports } }];
     });

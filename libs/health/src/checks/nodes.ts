@@ -23,10 +23,14 @@ const ALERT = { holdMs: MINUTE_MS };
 export function checkNodes(state: ClusterState): CheckResult {
   const { nodes } = state;
   let domains: Subject[] | undefined;
-  const affectedBy = (node: Node, reason: Reason): Subject[] =>
-    reason.code.startsWith('node.proxy')
-      ? (domains ??= domainSubjects(domainStates(state)))
-      : portUsers(node, reason, state);
+  const findingsOf = (node: Node, reason: Reason): Finding | Finding[] => {
+    if (reason.code.startsWith('node.proxy')) {
+      return conditionFinding(node, reason, (domains ??= domainSubjects(domainStates(state))));
+    }
+    return reason.code.startsWith('node.port')
+      ? portFindings(node, reason, state)
+      : conditionFinding(node, reason, []);
+  };
   return {
     checked: nodes.length,
     findings: [
@@ -35,7 +39,7 @@ export function checkNodes(state: ClusterState): CheckResult {
         ...stateFindings(node, state),
         ...conditionReasons(node)
           .filter((reason) => !isDataPathFinding(reason))
-          .map((reason) => conditionFinding(node, reason, affectedBy(node, reason))),
+          .flatMap((reason) => findingsOf(node, reason)),
       ]),
     ],
     unsettled: unsettledKeys(state),
@@ -92,11 +96,20 @@ function conditionFinding(node: Node, reason: Reason, affects: readonly Subject[
   return { key, subject: nodeSubject(node), affects, severity: 'error', reason, alert: ALERT };
 }
 
-function portUsers(node: Node, { code }: Reason, { services }: ClusterState): Subject[] {
-  return (code.startsWith('node.port') ? services : [])
-    .filter(({ service }) => (service.endpoint?.ports.length ?? 0) > 0)
-    .filter(({ service }) => portConflictReasons(service, [node]).some((each) => each.code === code))
-    .map(({ service }) => serviceSubject(service));
+/** A service that publishes only some of the ports gets a finding that names those. The node has one alert for all. */
+function portFindings(node: Node, reason: Reason, { services }: ClusterState): Finding[] {
+  const affects: Subject[] = [];
+  const parts: Finding[] = [];
+  for (const { service } of services.filter((each) => (each.service.endpoint?.ports.length ?? 0) > 0)) {
+    const own = portConflictReasons(service, [node]).find(({ code }) => code === reason.code);
+    if (own?.params['ports'] === reason.params['ports']) {
+      affects.push(serviceSubject(service));
+    } else if (own !== undefined) {
+      const key = `${conditionKey(node.id, reason.code)}:${service.id}`;
+      parts.push({ ...conditionFinding(node, own, [serviceSubject(service)]), key, alert: false });
+    }
+  }
+  return [conditionFinding(node, reason, affects), ...parts];
 }
 
 /** Reports the results of the probes between nodes. Tasks can be running and still be unreachable. */
