@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { fakeManager } from '../testing/fake-manager.ts';
 import { toChannel } from './notification.ts';
 
 const mail = { smtp: 'mail.example.com', from: 'skep@example.com', to: ['ops@example.com'] };
@@ -47,4 +48,37 @@ test.each([
   [{ ...mail, smtp: 'mail.example.com:smtp' }, /--smtp: "mail.example.com:smtp" is not a valid address/],
 ] as const)('rejects %j', (options, message) => {
   expect(() => toChannel(options, {}, 'en')).toThrow(message);
+});
+
+test.each([
+  [
+    '--webhook json',
+    { type: 'webhook', format: 'json', host: 'old.example.com' },
+    'webhook URL',
+    '--url-file',
+  ],
+  [
+    '--smtp mail.example.com --username skep --from skep@example.com --to ops@example.com',
+    {
+      type: 'email',
+      host: 'mail.example.com',
+      port: 587,
+      security: 'starttls',
+      username: 'skep',
+      from: mail.from,
+      to: mail.to,
+    },
+    'SMTP password',
+    '--password-file',
+  ],
+])('set %s says that it keeps the stored secret', async (flags, destination, secret, flag) => {
+  const item = { name: 'ops', destination, minSeverity: 'warning', language: 'en', setAtMs: 1, waiting: 0 };
+  const { swarm } = await fakeManager({
+    'GET /cluster/notification-channels': { items: [item] },
+    'PUT /cluster/notification-channels/ops': { item, rev: 1 },
+  });
+  expect(await swarm(`notification set ${flags} ops`)).toMatchObject({
+    exitCode: 0,
+    stderr: `The ${secret} is unchanged. To replace it, use ${flag}.\n`,
+  });
 });

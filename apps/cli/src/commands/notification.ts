@@ -5,7 +5,7 @@ import { SwarmError, defined, errorMessage, parseHostPort } from '@skep/kernel';
 import { NotificationKind } from '@skep/model';
 
 import { terminalLanguage } from '../terminal/locale.ts';
-import { ago, print, printList, type ListOptions } from '../terminal/output.ts';
+import { ago, note, print, printList, type ListOptions } from '../terminal/output.ts';
 import { promptSecret } from '../terminal/prompts.ts';
 import { collect, type Command } from './command.ts';
 
@@ -106,7 +106,7 @@ function registerSet(group: Command): void {
   group
     .command('set <channel>')
     .description(
-      'create or replace a notification channel (prompts for the webhook URL or SMTP password, or reads it from stdin)',
+      'create or replace a notification channel (prompts for a missing webhook URL or SMTP password, or reads it from stdin)',
     )
     .examples(
       'swarm notification set --webhook slack --url-file url.txt team',
@@ -143,7 +143,19 @@ function registerSet(group: Command): void {
       const body = toChannel(options, secrets, terminalLanguage());
       await connection.client.call('putNotificationChannel', { params: { channel }, body });
       print(`Notification channel ${channel} saved. Test it with: swarm notification test ${channel}`);
+      noteKeptSecret(body.destination);
     });
+}
+
+/** A secret on stdin is not read if the channel already has one. */
+function noteKeptSecret(destination: Destination): void {
+  if (destination.type === 'webhook') {
+    if (destination.url === undefined) {
+      note('The webhook URL is unchanged. To replace it, use --url-file.');
+    }
+  } else if (destination.username !== undefined && destination.password === undefined) {
+    note('The SMTP password is unchanged. To replace it, use --password-file.');
+  }
 }
 
 /** Reads secrets from files. Prompts for a missing one unless the channel already has it. */
