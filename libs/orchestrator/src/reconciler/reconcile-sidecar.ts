@@ -23,8 +23,9 @@ export function reconcileSidecar(input: ReconcileInput, targets: readonly Task[]
   for (const target of targets.filter(isActive)) {
     const slot = slotOf(target, byTarget.get(target.id) ?? []);
     const { facts, isOccupied } = reconcileSlot(slot, input, plan);
+    const replicaTasks = byReplica.get(slotOrNodeOf(target)) ?? [];
     if (isOccupied) {
-      slots.push(facts);
+      slots.push({ ...facts, replicaTasks });
     } else if (plan.create.length < input.createMax) {
       plan.create.push({ ...positionOf(slot), desiredState: 'ready', isLastGood });
     } else {
@@ -32,10 +33,7 @@ export function reconcileSidecar(input: ReconcileInput, targets: readonly Task[]
     }
     if (target.desiredState === 'running') {
       // The sidecar of the target's predecessor may still write to the same volumes.
-      const earlier = stoppingTasks(
-        { ...slot, tasks: byReplica.get(slotOrNodeOf(target)) ?? [] },
-        input.node,
-      );
+      const earlier = stoppingTasks({ ...slot, tasks: replicaTasks }, input.node);
       startReadyTasks({ ...facts, stopping: [...facts.stopping, ...earlier] }, input, plan);
     }
   }

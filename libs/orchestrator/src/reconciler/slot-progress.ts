@@ -163,12 +163,15 @@ function releaseTime(
 }
 
 /** Whether the same update added this slot. It replaces nothing, so other slots do not wait for it. */
-function isAddition({ slot }: SlotFacts, { spec, previousSpec, specVersion }: Service): boolean {
+function isAddition(
+  { slot, replicaTasks = slot.tasks }: SlotFacts,
+  { spec, previousSpec, specVersion }: Service,
+): boolean {
   const hasGrown =
     spec.mode.type === 'replicated' &&
     previousSpec?.mode.type === 'replicated' &&
     spec.mode.replicas > previousSpec.mode.replicas;
-  return hasGrown && slot.tasks.every((task) => task.specVersion === specVersion);
+  return hasGrown && replicaTasks.every((task) => task.specVersion === specVersion);
 }
 
 /** With start-first, the old task stays until the new one has run for the monitor period. */

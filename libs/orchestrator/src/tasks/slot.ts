@@ -89,6 +89,8 @@ export interface SlotFacts {
   readonly isFinished: boolean;
   /** The outdated task runs on a node under disk pressure, where its replacement cannot go. */
   readonly isOnFullDisk?: boolean;
+  /** All tasks of a sidecar's replica, including those that joined other tasks of the target. */
+  readonly replicaTasks?: readonly Task[];
 }
 
 /** Whether a node can report that its tasks have stopped. */
