@@ -68,6 +68,8 @@ export class OutageExtension implements WorldExtension {
   readonly #firing = new Set<string>();
   #minority: { readonly nodeIds: readonly string[]; readonly sinceMs: number } | undefined;
   #heartbeat = { count: 0, atMs: 0, nodeId: '' };
+  /** When the silence was acknowledged, on the clock of the leader. An alert can be queued until then. */
+  #silencedAtMs = Infinity;
   #alertCount = 0;
   #leaderAlertCount = 0;
 
@@ -86,9 +88,11 @@ export class OutageExtension implements WorldExtension {
 
   start(): void {
     const { world } = this.#context;
+    let offsetMs = 0;
     world.requests.retryUntilAcknowledged(
       (tx) => {
         const createdAtMs = this.#time.from(tx.nowMs);
+        offsetMs = createdAtMs - world.queue.nowMs * SPEED;
         const expiresAtMs = createdAtMs + SILENCE_MS * SPEED;
         createSilence(tx, {
           id: 's',
@@ -99,7 +103,10 @@ export class OutageExtension implements WorldExtension {
           expiresAtMs,
         });
       },
-      () => world.queue.after(PARTITION_AFTER_MS, () => this.#partition()),
+      () => {
+        this.#silencedAtMs = offsetMs + world.queue.nowMs * SPEED;
+        world.queue.after(PARTITION_AFTER_MS, () => this.#partition());
+      },
     );
   }
 
@@ -188,7 +195,8 @@ export class OutageExtension implements WorldExtension {
   /** After a crash, a manager may learn of a silence only after it has queued its alert. */
   #checkSilence({ nodeId, ports }: ManagerParts, { atMs }: Message): void {
     const silences = ports.view(requireCluster).silences ?? [];
-    if (this.#context.world.crashCount === 0 && silences.some(({ expiresAtMs }) => atMs < expiresAtMs)) {
+    const isSilenced = silences.some(({ expiresAtMs }) => this.#silencedAtMs <= atMs && atMs < expiresAtMs);
+    if (this.#context.world.crashCount === 0 && isSilenced) {
       throw new Violation('anytime_silenceHolds', `${nodeId} sent an alert during a silence`);
     }
   }

@@ -3,9 +3,11 @@ import { rootCertificates } from 'node:tls';
 
 import { expect, test } from 'vitest';
 
+import { CLUSTER } from '@skep/health';
 import { CERTIFICATE_CONFIG_ID, DEFAULT_ALERT_THRESHOLDS, type Node, type Service } from '@skep/model';
 import { certificateIdOf } from '@skep/orchestrator';
 
+import { evaluateConditions } from './conditions.ts';
 import { EVENT_MAX_AGE_MS } from './one-time-events.ts';
 import { NO_USAGE, conditionsOf, stateOf, type Objects } from './testing/conditions-of.ts';
 
@@ -369,4 +371,27 @@ test('an alert about a domain has the stack of its route, also if stacks share t
   expect(conditions.find(({ key }) => key === 'domain:app.test:domain.conflict')?.stack).toBe('copy');
   const stackOf = (domain: string) => subjectOf(`domain:${domain}:domain.failing`)?.stack;
   expect(['app.test', 'app.test/shop', 'app.test/removed'].map(stackOf)).toEqual(['blog', 'shop', undefined]);
+});
+
+test('a silence applies at once, although the report is older', () => {
+  const reason = { code: 'cluster.heartbeat', params: {} };
+  const finding = { key: 'k', check: 'c', subject: CLUSTER, severity: 'error', reason, sinceMs: 0 } as const;
+  const report = {
+    findings: [finding],
+    pending: [],
+    checks: [],
+    unsettled: new Set<string>(),
+    isFrozen: false,
+    rev: 1,
+  };
+  const silence = {
+    id: 's',
+    match: {},
+    reason: 'move',
+    createdBy: 'ada',
+    createdAtMs: 1,
+    expiresAtMs: 60_000,
+  };
+  const tx = stateOf({ cluster: [{ silences: [silence] }] }, 1);
+  expect(evaluateConditions(tx, report, [], 1).conditions).toMatchObject([{ key: 'k', isSilenced: true }]);
 });

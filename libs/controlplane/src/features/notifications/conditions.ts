@@ -52,7 +52,8 @@ function conditionOf(tx: ReadTx, finding: ReportedFinding, nowMs: number): Condi
 /** An event counts at the time when it occurred. It can name several services, all of which must be silenced. */
 function isSilenced(tx: ReadTx, { finding, kind, name, stack, reason }: Condition, nowMs: number): boolean {
   if (finding !== undefined) {
-    return finding.silence !== undefined;
+    // The report can be older than a silence.
+    return silenceOf(finding, tx.cluster()?.silences, nowMs) !== undefined;
   }
   return name.split(', ').every((each) => {
     const service = tx.byName('service', each);
