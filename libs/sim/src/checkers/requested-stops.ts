@@ -1,5 +1,7 @@
-import { isRunSkipped, isTransferActive, type Service, type Task } from '@skep/model';
+import { isLostTask, isRunSkipped, isTransferActive, type Service, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
+
+import { allowsNode } from './rollout-stops.ts';
 
 const replicasOf = (service: Service | undefined): number =>
   service?.spec.mode.type === 'replicated' ? service.spec.mode.replicas : 0;
@@ -68,7 +70,10 @@ function isStopRequested(tx: ReadTx, task: Task): boolean {
   }
   const isRestored = tx.cluster()?.recovery !== undefined && task.spec.container.mounts !== undefined;
   const isDrained = tx.get('node', task.nodeId ?? '')?.spec.availability === 'drain';
-  return isDrained || isRunCancelled(service, task) || isVolumeMoving(tx, task) || isRestored;
+  // A constraint that excludes only lost tasks applies without a rollout, so they cannot return to service.
+  const isExcluded =
+    isLostTask(task) && task.specVersion === service.specVersion && !allowsNode(service.spec, task.nodeId);
+  return isDrained || isExcluded || isRunCancelled(service, task) || isVolumeMoving(tx, task) || isRestored;
 }
 
 /** Whether a user has cancelled the run of a job, it has reached its timeout, or the next run replaces it. */
