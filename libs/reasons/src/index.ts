@@ -58,5 +58,5 @@ export {
 } from './autoscale.ts';
 export { formatNames, formatNodeNames } from './name-lists.ts';
 export { principalName } from './principal-name.ts';
-export { portConflictReasons } from './port-conflicts.ts';
+export { servicePortConflict } from './port-conflicts.ts';
 export { describeStayReason } from './rebalance.ts';

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 
 import type { Node, PortConfig } from '@skep/model';
 
-import { portConflictReasons } from './port-conflicts.ts';
+import { servicePortConflict } from './port-conflicts.ts';
+import { conditionReasons } from './problems.ts';
 
 const node = (id: string, state: string, ports: string): Node =>
   ({
@@ -22,7 +23,10 @@ test("reports only conflicts with the service's mesh ports, on ready nodes", () 
     node('h2', 'ready', '80/udp, 8080/tcp'),
     node('h3', 'down', '80/tcp'),
   ];
-  expect(portConflictReasons({ endpoint: { mode: 'vip', ports, virtualIps: [] } }, nodes)).toMatchObject([
-    { code: 'node.portConflict', params: { node: 'h1', ports: '80/tcp' } },
-  ]);
+  const conflicts = nodes
+    .flatMap(conditionReasons)
+    .flatMap(
+      (reason) => servicePortConflict({ endpoint: { mode: 'vip', ports, virtualIps: [] } }, reason) ?? [],
+    );
+  expect(conflicts).toMatchObject([{ code: 'node.portConflict', params: { node: 'h1', ports: '80/tcp' } }]);
 });

@@ -1,23 +1,20 @@
-import type { Node, Service } from '@skep/model';
+import type { Service } from '@skep/model';
 
 import type { Reason } from './explain.ts';
-import { conditionReasons } from './problems.ts';
 
-/** Returns the reasons of the nodes on which a port of the service is reserved, or a mesh port is in use. */
-export function portConflictReasons(
+/**
+ * Limits a node's port conflict to the ports of one service. Returns `undefined` if the service publishes none of them.
+ * A reserved port affects every publish mode, but a port that is in use affects only the routing mesh.
+ */
+export function servicePortConflict(
   { endpoint }: Pick<Service, 'endpoint'>,
-  nodes: readonly Node[],
-): Reason[] {
-  return nodes
-    .flatMap(conditionReasons)
-    .filter(({ code }) => code === 'node.portConflict' || code === 'node.portReserved')
-    .flatMap((reason) => {
-      const published = (endpoint?.ports ?? [])
-        .filter(({ publishMode }) => publishMode === 'ingress' || reason.code === 'node.portReserved')
-        .map(({ publishedPort = 0, protocol }) => `${String(publishedPort)}/${protocol}`);
-      const ports = (reason.params['ports']?.split(', ') ?? [])
-        .filter((port) => published.includes(port))
-        .join(', ');
-      return ports === '' ? [] : [{ ...reason, params: { ...reason.params, ports } }];
-    });
+  reason: Reason,
+): Reason | undefined {
+  const published = (endpoint?.ports ?? [])
+    .filter(({ publishMode }) => publishMode === 'ingress' || reason.code === 'node.portReserved')
+    .map(({ publishedPort = 0, protocol }) => `${String(publishedPort)}/${protocol}`);
+  const ports = (reason.params['ports']?.split(', ') ?? [])
+    .filter((port) => published.includes(port))
+    .join(', ');
+  return ports === '' ? undefined : { ...reason, params: { ...reason.params, ports } };
 }

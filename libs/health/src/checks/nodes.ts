@@ -5,7 +5,7 @@ import {
   isDataPathFinding,
   isHeldNode,
   livenessReason,
-  portConflictReasons,
+  servicePortConflict,
   unprobedNodes,
   type Reason,
   formatNodeNames,
@@ -101,7 +101,7 @@ function portFindings(node: Node, reason: Reason, { services }: ClusterState): F
   const affects: Subject[] = [];
   const parts: Finding[] = [];
   for (const { service } of services.filter((each) => (each.service.endpoint?.ports.length ?? 0) > 0)) {
-    const own = portConflictReasons(service, [node]).find(({ code }) => code === reason.code);
+    const own = servicePortConflict(service, reason);
     if (own?.params['ports'] === reason.params['ports']) {
       affects.push(serviceSubject(service));
     } else if (own !== undefined) {
