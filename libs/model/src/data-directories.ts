@@ -1,5 +1,7 @@
 // The service labels that describe data directories. The console imports this module, so it must not load zod.
 import type { Labels } from './meta.ts';
+import { settingValue } from './settings/labels.ts';
+import { escapePath, hostPaths, unescapePath } from './settings/value-types.ts';
 import { STACK_LABEL } from './stack-label.ts';
 import type { DirectoryOwner } from './volume.ts';
 
@@ -15,9 +17,6 @@ export interface DataSource {
   readonly path: string;
   readonly directory: string;
 }
-
-const escapePath = (path: string): string => path.replaceAll('%', '%25').replaceAll(',', '%2C');
-const unescapePath = (text: string): string => text.replaceAll('%2C', ',').replaceAll('%25', '%');
 
 /** Removes `.`, `..` and redundant slashes from an absolute path. */
 export function normalizeHostPath(path: string): string {
@@ -50,14 +49,11 @@ export function dataDirectoryProblem(path: string): string | undefined {
   return normalizeHostPath(path) === '/' ? 'is the root directory' : undefined;
 }
 
-export const formatDataDirectories = (paths: readonly string[]): string => paths.map(escapePath).join(',');
+export const formatDataDirectories = (paths: readonly string[]): string => hostPaths.join(paths);
 
 /** Returns the entries of {@link DATA_DIRECTORIES_LABEL} as written, including invalid ones. */
 export function listedDataDirectories(serviceLabels: Labels | undefined): string[] {
-  return (serviceLabels?.[DATA_DIRECTORIES_LABEL] ?? '')
-    .split(',')
-    .map((text) => unescapePath(text.trim()))
-    .filter((path) => path !== '');
+  return settingValue(serviceLabels, DATA_DIRECTORIES_LABEL) ?? [];
 }
 
 /** Returns the normalized data directory of a service that contains a host path, if any. */

@@ -43,6 +43,8 @@ test.each([
     '{mesh: {8080: even}, image: {watch: off}, rebalance: False}',
     { 'mesh.8080': 'even', 'image.watch': 'off', rebalance: 'false' },
   ],
+  [`{data-directories: ['/srv/a,b', /srv/100%25]}`, { 'data-directories': '/srv/a%2Cb,/srv/100%2525' }],
+  ['{data-directories: /srv/a%2Cb}', { 'data-directories': '/srv/a%2Cb' }],
   ['', {}],
 ])('converts %s to labels', (settings, labels) => {
   expect(labelsOf(web(settings))).toEqual(labels);

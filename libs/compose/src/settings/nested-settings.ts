@@ -115,7 +115,7 @@ function readValue(cursor: Cursor, { type }: Setting, report: Report): string | 
     reportError(cursor, report, 'must be a string or a list, not a boolean; remove the key to turn it off');
   } else if (takesList && tree.kind === 'list') {
     const items = list(text)(cursor, report);
-    value = type.kind === 'list' ? items?.join(',') : JSON.stringify(items);
+    value = type.kind === 'list' ? items && (type.join?.(items) ?? items.join(',')) : JSON.stringify(items);
   } else {
     value = type.kind === 'boolean' ? flag(cursor, report)?.toString() : text(cursor, report);
   }

@@ -7,8 +7,10 @@ import {
   command,
   cpuUsage,
   duration,
+  hostPaths,
   marker,
   memoryUsage,
+  names,
   oneOf,
   orOff,
   port,
@@ -77,7 +79,7 @@ export const SETTINGS = {
   },
   'skep.concurrent-writes': { ...MARKER, help: 'allow two tasks to write to one volume at the same time' },
   'skep.data-directories': {
-    type: commaList('absolute host paths'),
+    type: hostPaths,
     help: 'mounted host paths that bind tasks and are backed up, like volumes',
     permission: 'host.paths',
     tolerates: 'all',
@@ -135,7 +137,7 @@ export const SETTINGS = {
     composeKey: 'expose',
   },
   'skep.takeover': {
-    type: commaList('names'),
+    type: names,
     help: 'stacks or services from which this service may take domains',
     tolerates: 'placement',
   },

@@ -13,6 +13,8 @@ export interface ValueType<T> {
   /** The values that editors offer. */
   readonly words?: readonly string[];
   readonly parse: (text: string) => Result<T>;
+  /** Converts the items of a YAML list to the text of the label. If absent, they are joined with commas. */
+  readonly join?: (items: readonly string[]) => string;
 }
 
 export interface SettingOptions {

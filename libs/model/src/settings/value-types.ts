@@ -138,6 +138,23 @@ export function commaList(expected: string, item = /^/): ValueType<string[]> {
   });
 }
 
+export const escapePath = (path: string): string => path.replaceAll('%', '%25').replaceAll(',', '%2C');
+export const unescapePath = (text: string): string => text.replaceAll('%2C', ',').replaceAll('%25', '%');
+
+/** Paths that are separated by commas. An invalid path is kept, so that it does not disable the others. */
+export const hostPaths = {
+  ...valueType('list', 'absolute host paths', (text) =>
+    text
+      .split(',')
+      .map((each) => unescapePath(each.trim()))
+      .filter((path) => path !== ''),
+  ),
+  join: (paths: readonly string[]): string => paths.map(escapePath).join(','),
+};
+
+/** Names that are separated by commas or white space. The list may be empty. */
+export const names = valueType('list', 'names', (text): string[] => text.match(/[^\s,]+/g) ?? []);
+
 const isArguments = (value: unknown): value is string[] =>
   Array.isArray(value) && value.length <= ARGUMENTS_MAX && value.every((each) => typeof each === 'string');
 

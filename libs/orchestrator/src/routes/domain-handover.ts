@@ -13,6 +13,7 @@ import {
   type ServiceSpec,
   type Task,
 } from '@skep/model';
+import { settingValue } from '@skep/model/settings';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { isTaskCurrent } from '../tasks/spec-change.ts';
@@ -29,7 +30,7 @@ const orAbsent = (handover: DomainHandover): DomainHandover | undefined =>
   isDeepEqual(handover, NONE) ? undefined : handover;
 
 export function mayTakeFrom(spec: ServiceSpec | undefined, holder: Service | undefined): boolean {
-  const names = spec?.labels?.[TAKEOVER_LABEL]?.match(/[^\s,]+/g) ?? [];
+  const names = settingValue(spec?.labels, TAKEOVER_LABEL) ?? [];
   return names.some((name) => name === holder?.spec.name || name === holder?.spec.labels?.[STACK_LABEL]);
 }
 
