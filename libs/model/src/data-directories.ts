@@ -1,7 +1,5 @@
 // The service labels that describe data directories. The console imports this module, so it must not load zod.
 import type { Labels } from './meta.ts';
-import { settingValue } from './settings/labels.ts';
-import { escapePath, hostPaths, unescapePath } from './settings/value-types.ts';
 import { STACK_LABEL } from './stack-label.ts';
 import type { DirectoryOwner } from './volume.ts';
 
@@ -17,6 +15,9 @@ export interface DataSource {
   readonly path: string;
   readonly directory: string;
 }
+
+const escapePath = (path: string): string => path.replaceAll('%', '%25').replaceAll(',', '%2C');
+const unescapePath = (text: string): string => text.replaceAll('%2C', ',').replaceAll('%25', '%');
 
 /** Removes `.`, `..` and redundant slashes from an absolute path. */
 export function normalizeHostPath(path: string): string {
@@ -49,12 +50,18 @@ export function dataDirectoryProblem(path: string): string | undefined {
   return normalizeHostPath(path) === '/' ? 'is the root directory' : undefined;
 }
 
-export const formatDataDirectories = (paths: readonly string[]): string => hostPaths.join(paths);
+export const formatDataDirectories = (paths: readonly string[]): string => paths.map(escapePath).join(',');
+
+/** The registry's type uses this parser too. The reverse import would add the registry to the console's service page. */
+export const parseDataDirectories = (text: string): string[] =>
+  text
+    .split(',')
+    .map((each) => unescapePath(each.trim()))
+    .filter((path) => path !== '');
 
 /** Returns the entries of {@link DATA_DIRECTORIES_LABEL} as written, including invalid ones. */
-export function listedDataDirectories(serviceLabels: Labels | undefined): string[] {
-  return settingValue(serviceLabels, DATA_DIRECTORIES_LABEL) ?? [];
-}
+export const listedDataDirectories = (serviceLabels: Labels | undefined): string[] =>
+  parseDataDirectories(serviceLabels?.[DATA_DIRECTORIES_LABEL] ?? '');
 
 /** Returns the normalized data directory of a service that contains a host path, if any. */
 export function dataDirectoryOf(source: string, serviceLabels: Labels | undefined): string | undefined {

@@ -2,6 +2,7 @@ import { fail, ok, unwrap, type Result } from '@skep/kernel/errors';
 import { tryParseJson } from '@skep/kernel/json';
 import { parseBytes, parseDurationMs } from '@skep/kernel/units';
 
+import { formatDataDirectories, parseDataDirectories } from '../data-directories.ts';
 import type { ValueType } from './setting.ts';
 
 const LIST_MAX = 1000;
@@ -138,18 +139,10 @@ export function commaList(expected: string, item = /^/): ValueType<string[]> {
   });
 }
 
-export const escapePath = (path: string): string => path.replaceAll('%', '%25').replaceAll(',', '%2C');
-export const unescapePath = (text: string): string => text.replaceAll('%2C', ',').replaceAll('%25', '%');
-
-/** Paths that are separated by commas. An invalid path is kept, so that it does not disable the others. */
-export const hostPaths = {
-  ...valueType('list', 'absolute host paths', (text) =>
-    text
-      .split(',')
-      .map((each) => unescapePath(each.trim()))
-      .filter((path) => path !== ''),
-  ),
-  join: (paths: readonly string[]): string => paths.map(escapePath).join(','),
+/** An invalid path is kept, so that it does not disable the others. */
+export const hostPaths: ValueType<string[]> = {
+  ...valueType('list', 'absolute host paths', parseDataDirectories),
+  join: formatDataDirectories,
 };
 
 /** Names that are separated by commas or white space. The list may be empty. */
