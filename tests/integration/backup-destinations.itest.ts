@@ -48,6 +48,11 @@ const get = (url: string): Promise<string> =>
 const backups = async (): Promise<BackupRecordView[]> =>
   (JSON.parse(await get('/api/v1/cluster/backups?stack=shop')) as { items: BackupRecordView[] }).items;
 
+const passphraseMarks = async (ids?: string[]): Promise<boolean[]> =>
+  (await backups())
+    .filter(({ id, rev }) => rev !== undefined && (ids?.includes(id) ?? true))
+    .map(({ hasOtherPassphrase = false }) => hasOtherPassphrase);
+
 /** A new schedule starts a backup. A check waits in the queue until its retention has ended. */
 async function runStackSchedule(): Promise<void> {
   const before = (await backups())[0]?.name;
@@ -184,9 +189,15 @@ test('a new passphrase warns, marks the older backups, and keeps the other setti
   const { stdout, stderr } = await fixture.swarm('h1', ...SCHEDULE);
   expect(stdout).toMatch(/Secondary:.*Drills:.*Stack: +shop/s);
   expect(stderr.match(/existing backups still need the passphrase/g)).toHaveLength(1);
-  await waitUntil(
-    'they are marked',
-    async () => (await backups()).every(({ hasOtherPassphrase }) => hasOtherPassphrase),
-    WAIT,
-  );
+  expect(new Set(await passphraseMarks())).toEqual(new Set([true]));
+});
+
+test('the marks remain after the next backup, and end when the old passphrase returns', async () => {
+  const older = (await backups()).map(({ id }) => id);
+  const marks = async () => new Set(await passphraseMarks(older));
+  await swarm('backup', 'run');
+  expect(await marks()).toEqual(new Set([true]));
+  writeFileSync(path('passphrase'), 'only for this test, of course\n');
+  await swarm(...SCHEDULE);
+  await expect.poll(marks, { timeout: WAIT.timeoutMs }).toEqual(new Set([false]));
 });

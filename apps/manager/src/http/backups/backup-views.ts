@@ -66,6 +66,19 @@ export function toHistoryView({ isCut, ...history }: SavedHistory): SavedHistory
   return defined({ ...history, isTruncated: isCut });
 }
 
+/**
+ * Marks a backup that the leader has not opened with the schedule's passphrase. The leader checks one backup at a
+ * time, and only in a current destination that it can reach. Without the mark, a user could discard the old passphrase.
+ */
+export function withPassphraseMark(
+  record: BackupRecord,
+  plan: Pick<BackupPlan, 'passphraseId'> | undefined,
+): BackupRecord {
+  const isUnchecked =
+    plan !== undefined && record.rev !== undefined && record.passphraseId !== plan.passphraseId;
+  return isUnchecked ? { ...record, hasOtherPassphrase: true } : record;
+}
+
 /** Released clients call a backup good unless it has an `error`, so a failed drill and an interruption set one. */
 export function toRecordView(record: BackupRecord): BackupRecordView {
   const { place, history, passphraseId: _id, statusVersion: _version, ...shown } = record;

@@ -12,7 +12,7 @@ import { toUpdateContext } from '../../audit/writer.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { toJobView, toRecordView } from './backup-views.ts';
+import { toJobView, toRecordView, withPassphraseMark } from './backup-views.ts';
 
 /** Shorter than the 30 seconds for which a follower waits for the leader. */
 export const RESPONSE_MS = 25_000;
@@ -35,7 +35,7 @@ export class BackupsController {
           (record) =>
             stack === undefined || [record, ...(record.volumes ?? [])].some((each) => each.stack === stack),
         )
-        .map(toRecordView),
+        .map((record) => toRecordView(withPassphraseMark(record, tx.list('backupPlan')[0]))),
       rev: tx.logIndex,
     }));
   }

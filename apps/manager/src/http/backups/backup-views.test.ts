@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+
+import type { BackupRecord } from '@skep/model';
+
+import { withPassphraseMark } from './backup-views.ts';
+
+test.each([
+  ['that the leader has not checked since the change', { rev: 1, passphraseId: 'old' }, 'new', true],
+  ['of 0.3.0 after a change', { rev: 1 }, 'new', true],
+  ['that failed the check', { rev: 1, passphraseId: 'new', hasOtherPassphrase: true }, 'new', true],
+  ['that the current passphrase opens', { rev: 1, passphraseId: 'new' }, 'new', undefined],
+  ['of 0.3.0 without a change', { rev: 1 }, undefined, undefined],
+  ['that failed and stored nothing', { passphraseId: 'old' }, 'new', undefined],
+])('decides whether a backup %s needs an earlier passphrase', (_name, record, passphraseId, isMarked) => {
+  const plan = passphraseId === undefined ? {} : { passphraseId };
+  expect(withPassphraseMark(record as BackupRecord, plan).hasOtherPassphrase).toBe(isMarked);
+});
+
+test('marks no backup without a schedule', () => {
+  const record = { rev: 1, passphraseId: 'old' } as BackupRecord;
+  expect(withPassphraseMark(record, undefined).hasOtherPassphrase).toBeUndefined();
+});
