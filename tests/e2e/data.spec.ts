@@ -264,7 +264,14 @@ test('warns about a new passphrase, marks older backups, and verifies one with t
     .first()
     .click();
   await dialog().getByLabel('Backup passphrase').fill(FIRST_PASSPHRASE);
+  // The check replaces the backup's record, which must not close the dialog.
+  const name = await dialog().getByRole('heading').innerText();
+  writeFileSync(join(folder, 'passphrase'), FIRST_PASSPHRASE);
+  await swarm('h1', 'backup', 'check', name, '--passphrase-file', join(folder, 'passphrase'));
+  const poll = await page.waitForRequest('**/cluster/backups');
+  await poll.response();
   await inspect('backup-details');
+  await expect(dialog().getByLabel('Backup passphrase')).toHaveValue(FIRST_PASSPHRASE);
   await confirm('Verify');
   await see('This backup can be restored');
 });

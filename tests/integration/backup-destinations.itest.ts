@@ -48,9 +48,9 @@ const get = (url: string): Promise<string> =>
 const backups = async (): Promise<BackupRecordView[]> =>
   (JSON.parse(await get('/api/v1/cluster/backups?stack=shop')) as { items: BackupRecordView[] }).items;
 
-const passphraseMarks = async (ids?: string[]): Promise<boolean[]> =>
+const passphraseMarks = async (names?: string[]): Promise<boolean[]> =>
   (await backups())
-    .filter(({ id, rev }) => rev !== undefined && (ids?.includes(id) ?? true))
+    .filter(({ name, rev }) => rev !== undefined && (names?.includes(name) ?? true))
     .map(({ hasOtherPassphrase = false }) => hasOtherPassphrase);
 
 /** A new schedule starts a backup. A check waits in the queue until its retention has ended. */
@@ -193,7 +193,7 @@ test('a new passphrase warns, marks the older backups, and keeps the other setti
 });
 
 test('the marks remain after the next backup, and end when the old passphrase returns', async () => {
-  const older = (await backups()).map(({ id }) => id);
+  const older = (await backups()).map(({ name }) => name);
   const marks = async () => new Set(await passphraseMarks(older));
   await swarm('backup', 'run');
   expect(await marks()).toEqual(new Set([true]));

@@ -18,6 +18,10 @@ import { backupState, bytesOf, type Backup } from './backup-state.ts';
 const RemoveBackup = lazyDialog(async () => (await import('./remove-backup.tsx')).RemoveBackup);
 const BackupDialog = lazyDialog(async () => (await import('./backup-dialog.tsx')).BackupDialog);
 
+/** The record of a stored backup gets a new ID with each change, for example after a check. */
+const keyOf = ({ id, rev, destination, name }: Backup): string =>
+  rev === undefined ? id : `${destination}\n${name}`;
+
 interface BackupsTableProps {
   readonly backups: readonly Backup[];
   readonly blocked: string | undefined;
@@ -30,9 +34,9 @@ export function BackupsTable({ backups, blocked, job, onDeleted, onRestore }: Ba
   const t = useTranslations('backups');
   const notesOf = useBackupNotes();
   const [deleted, setDeleted] = useState<string>();
-  const [openId, setOpenId] = useState<string>();
-  const opened = backups.find(({ id }) => id === openId);
-  const columns = useColumns(setOpenId);
+  const [openKey, setOpenKey] = useState<string>();
+  const opened = backups.find((backup) => keyOf(backup) === openKey);
+  const columns = useColumns(setOpenKey);
   const rowActions = (backup: Backup) =>
     backup.rev === undefined ? null : (
       <>
@@ -50,7 +54,7 @@ export function BackupsTable({ backups, blocked, job, onDeleted, onRestore }: Ba
           blocked={blocked}
           onClick={() =>
             backup.hasOtherPassphrase === true
-              ? setOpenId(backup.id)
+              ? setOpenKey(keyOf(backup))
               : job.start({ type: 'check', name: backup.name })
           }
         >
@@ -70,7 +74,7 @@ export function BackupsTable({ backups, blocked, job, onDeleted, onRestore }: Ba
         label={t('title')}
         columns={columns}
         rows={backups}
-        rowKey={({ id }) => id}
+        rowKey={keyOf}
         note={(backup) =>
           noteOf(backup) === '' ? null : <span className="block truncate text-muted">└ {noteOf(backup)}</span>
         }
@@ -87,7 +91,7 @@ export function BackupsTable({ backups, blocked, job, onDeleted, onRestore }: Ba
               <button
                 type="button"
                 className="mono min-h-6 text-left text-xs break-all text-muted underline"
-                onClick={() => setOpenId(backup.id)}
+                onClick={() => setOpenKey(keyOf(backup))}
               >
                 {backup.name}
               </button>
@@ -108,14 +112,14 @@ export function BackupsTable({ backups, blocked, job, onDeleted, onRestore }: Ba
           backup={opened}
           blocked={blocked}
           onStart={job.start}
-          onClose={() => setOpenId(undefined)}
+          onClose={() => setOpenKey(undefined)}
         />
       )}
     </>
   );
 }
 
-function useColumns(onOpen: (id: string) => void): readonly Column<Backup>[] {
+function useColumns(onOpen: (key: string) => void): readonly Column<Backup>[] {
   const t = useTranslations('backups');
   const nodeOf = useNodeOf();
   return useMemo(
@@ -138,15 +142,15 @@ function useColumns(onOpen: (id: string) => void): readonly Column<Backup>[] {
         key: 'name',
         header: t('name'),
         // Truncated at the start, because names differ only in the timestamp at the end.
-        cell: ({ id, name }) => (
+        cell: (backup) => (
           <button
             type="button"
-            title={name}
+            title={backup.name}
             dir="rtl"
             className="mono block min-h-6 w-full truncate text-left hover:underline"
-            onClick={() => onOpen(id)}
+            onClick={() => onOpen(keyOf(backup))}
           >
-            <bdi>{name}</bdi>
+            <bdi>{backup.name}</bdi>
           </button>
         ),
         sort: ({ name }) => name,
