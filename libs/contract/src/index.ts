@@ -105,6 +105,7 @@ export {
   roleHolds,
   type Access,
   type Permission,
+  type Scope,
 } from './schemas/permission.ts';
 export {
   FieldChange,

@@ -215,6 +215,24 @@ export {
 export { evenPortsOf, unpublishedMeshPort } from './mesh-spread.ts';
 export { ObjectName, PayloadName } from './name.ts';
 export {
+  CustomRole,
+  Project,
+  ProjectName,
+  RoleBinding,
+  RoleName,
+  Share,
+  SharedKind,
+  BindingKind,
+} from './project.ts';
+export {
+  ALL_PROJECTS,
+  DEFAULT_PROJECT,
+  projectOfName,
+  projectPrefix,
+  qualifiedName,
+  shortName,
+} from './project-names.ts';
+export {
   DEFAULT_NETWORK_KEY_INTERVAL_MS,
   ENCRYPTED_OPTION,
   WIREGUARD_LABEL,

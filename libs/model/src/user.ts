@@ -28,7 +28,12 @@ export const UserName = z
 export const User = z.strictObject({
   ...objectMetaShape,
   name: UserName,
+  /** The role in the default project and for cluster objects. `admin` applies to all projects. */
   role: UserRole,
+  /** The user has only the roles that projects bind, and can view the cluster's own objects. `role` is `viewer`. */
+  isProjectMember: z.literal(true).optional(),
+  /** The groups to which projects can bind roles. */
+  groups: z.array(z.string()).optional(),
   /** Argon2id in PHC string form. */
   passwordHash: z.string(),
   disabled: z.boolean().optional(),
@@ -48,6 +53,8 @@ export const ApiToken = z.strictObject({
   ownerId: z.string(),
   tokenSha256: z.string(),
   expiresAtMs: z.int(),
+  /** Set if the token has `limit.role` in one project instead of `role`, optionally only to deploy one stack. */
+  limit: z.strictObject({ project: z.string(), role: z.string(), stack: z.string().optional() }).optional(),
   /**
    * Set if the credential is a client certificate for the Docker API. Its `tokenSha256` has a prefix, so no manager of any
    * version accepts the certificate as a bearer token. It is valid only while the token that requested it exists.

@@ -91,6 +91,8 @@ export const VERSION_GATES = {
   programQueries: { session: 10 },
   /** `Task.targetTaskId` and `Task.awaitedSidecars`. */
   sidecars: { session: 10 },
+  /** The project of a Docker client, and the names that it sees. */
+  projectClients: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -174,6 +176,8 @@ export const VERSION_GATES = {
   dnsApis: { manager: 8 },
   /** `Volume.pendingMark` and `Volume.outdatedBy`, and transfers of data directories. */
   copyMarks: { manager: 8 },
+  /** Projects, role bindings, custom roles and limited tokens. An older manager would grant access to everything. */
+  projects: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

@@ -111,6 +111,8 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   notificationChannels: text('notification channels', 'les canaux de notification'),
   passwordLink: text('a password link', 'un lien de définition du mot de passe'),
   plan: text('a plan', 'un plan'),
+  project: text('a project', 'un projet'),
+  projects: text('projects', 'les projets'),
   proxy: text('the proxy settings', 'les réglages du proxy'),
   prune: text('a prune', 'un nettoyage'),
   raft: text('Raft status', 'l’état de Raft'),

@@ -12,6 +12,7 @@ import type {
   Login,
   Network,
   Node,
+  Project,
   Secret,
   Service,
   ServiceWebhook,
@@ -51,6 +52,7 @@ export interface ObjectOf {
   jobRun: JobRunRecord;
   deployment: Deployment;
   stackRestore: StackRestore;
+  project: Project;
 }
 
 export type Kind = keyof ObjectOf;
@@ -81,6 +83,7 @@ export const KINDS = [
   'jobRun',
   'deployment',
   'stackRestore',
+  'project',
 ] as const satisfies readonly Kind[];
 
 /**
@@ -165,6 +168,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   jobRun: 'job run',
   deployment: 'deployment',
   stackRestore: 'stack restore',
+  project: 'project',
 };
 
 /** Returns an object's name for messages, or its ID if it has none. */

@@ -22,6 +22,7 @@ export const accessEndpoints = {
     tag: 'access',
     summary: 'List roles and their permissions',
     access: 'signed-in',
+    scope: 'account',
     response: z.object({ items: z.array(RoleView) }),
   }),
   listUsers: endpoint({
@@ -30,6 +31,7 @@ export const accessEndpoints = {
     tag: 'access',
     summary: 'List users',
     access: 'user.read',
+    scope: 'cluster',
     query: z.strictObject(listShape),
     response: page(UserView),
   }),
@@ -39,6 +41,7 @@ export const accessEndpoints = {
     tag: 'access',
     summary: 'Create a user. Without a password, the user sets one through a one-time link',
     access: 'user.write',
+    scope: 'cluster',
     status: 201,
     body: z.strictObject({
       name: UserName,
@@ -55,6 +58,7 @@ export const accessEndpoints = {
     tag: 'access',
     summary: 'Get a user by ID or name',
     access: 'user.read',
+    scope: 'cluster',
     params: z.strictObject({ user: Ref }),
     response: UserView,
   }),
@@ -65,6 +69,7 @@ export const accessEndpoints = {
     summary:
       'Update the role or password of a user, or disable or enable the user. The last administrator cannot be demoted',
     access: 'user.write',
+    scope: 'cluster',
     params: z.strictObject({ user: Ref }),
     body: z.strictObject({
       role: UserRole.optional(),
@@ -82,6 +87,7 @@ export const accessEndpoints = {
     summary:
       'Create a one-time link for setting a password. It expires after 3 days and replaces any earlier link',
     access: 'user.write',
+    scope: 'cluster',
     status: 201,
     params: z.strictObject({ user: Ref }),
     response: PasswordLinkView,
@@ -92,6 +98,7 @@ export const accessEndpoints = {
     tag: 'access',
     summary: 'Revoke the console sessions and CLI logins of a user, except the one that sends the request',
     access: 'user.write',
+    scope: 'cluster',
     params: z.strictObject({ user: Ref }),
     response: z.object({
       ...changed(UserView).shape,
@@ -105,6 +112,7 @@ export const accessEndpoints = {
     tag: 'access',
     summary: 'Remove a user and revoke their sessions and API tokens',
     access: 'user.write',
+    scope: 'cluster',
     params: z.strictObject({ user: Ref }),
     response: Removed,
   }),
@@ -114,6 +122,7 @@ export const accessEndpoints = {
     tag: 'access',
     summary: 'List your API tokens. Administrators see all tokens',
     access: 'token.own',
+    scope: 'account',
     query: z.strictObject(listShape),
     response: page(TokenView),
   }),
@@ -124,6 +133,7 @@ export const accessEndpoints = {
     summary:
       'Create an API token, which is returned only once. Its role cannot exceed that of its owner. A token cannot create tokens',
     access: 'token.own',
+    scope: 'account',
     status: 201,
     body: z.strictObject({
       name: z.string().min(1).max(128),
@@ -140,6 +150,7 @@ export const accessEndpoints = {
     tag: 'access',
     summary: 'Revoke an API token on all managers. A token can revoke only itself',
     access: 'token.own',
+    scope: 'account',
     params: z.strictObject({ token: Ref }),
     response: Removed,
   }),

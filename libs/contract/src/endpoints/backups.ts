@@ -117,6 +117,7 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'Get the backup schedule, or null if there is none',
     access: 'cluster.read',
+    scope: 'cluster',
     response: z.strictObject({
       schedule: BackupScheduleView.nullable(),
       /** What the alerts and `swarm doctor` report. Absent without a schedule, and from managers up to 0.3.0. */
@@ -130,6 +131,7 @@ export const backupEndpoints = {
     summary:
       'Set the backup schedule. The schedules of stacks and the secondary destination remain. The leader first checks that it can write, read and delete at the destination',
     access: 'cluster.backup',
+    scope: 'cluster',
     body: z.strictObject({
       destination: renamedFrom('place', BackupDestinationSpec),
       ...timingShape,
@@ -156,6 +158,7 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'Remove the backup schedule, with those of stacks. Existing backups are kept',
     access: 'cluster.backup',
+    scope: 'cluster',
     response: Removed,
   }),
   putStackBackupSchedule: endpoint({
@@ -165,6 +168,7 @@ export const backupEndpoints = {
     summary:
       "Set the backup timing and retention of a stack. It uses the destinations and passphrase of the cluster's schedule",
     access: 'cluster.backup',
+    scope: 'cluster',
     params: z.strictObject({ stack: ObjectName }),
     body: z.strictObject(stackTimingShape),
     response: changed(BackupScheduleView),
@@ -176,6 +180,7 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'Remove the backup schedule of a stack. Existing backups are kept',
     access: 'cluster.backup',
+    scope: 'cluster',
     params: z.strictObject({ stack: ObjectName }),
     response: Removed,
   }),
@@ -185,6 +190,7 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'Set a secondary destination, which receives a copy of each backup. The leader tests it first',
     access: 'cluster.backup',
+    scope: 'cluster',
     body: z.strictObject({ destination: BackupDestinationSpec }),
     response: changed(BackupScheduleView),
     example: { destination: { type: 'folder', path: '/mnt/offsite' } },
@@ -195,6 +201,7 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'Stop using the secondary destination. Its files are kept',
     access: 'cluster.backup',
+    scope: 'cluster',
     response: Removed,
   }),
   listBackups: endpoint({
@@ -203,6 +210,7 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'List backups and the last failed attempt, newest first',
     access: 'cluster.read',
+    scope: 'cluster',
     /** `stack`: only the backups of that stack, and those that have one of its volumes. */
     query: z.strictObject({ stack: ObjectName.optional() }),
     response: page(BackupRecordView),
@@ -213,6 +221,7 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'Create a backup at the destination of the schedule',
     access: 'cluster.backup',
+    scope: 'cluster',
     status: 201,
     response: z.strictObject({ item: BackupRecordView }),
   }),
@@ -222,6 +231,7 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'Verify a backup: download it, decrypt it and load it into a temporary store',
     access: 'cluster.backup',
+    scope: 'cluster',
     body: z.strictObject(backupChoice),
     response: z.strictObject({ item: BackupRecordView }),
     example: { name: 'skep-2hq5xk0v4m1n-20261129T033000Z.backup' },
@@ -232,6 +242,7 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'Start a job that creates a backup, verifies or drills one, or restores its images',
     access: 'cluster.backup',
+    scope: 'cluster',
     status: 201,
     body: z.discriminatedUnion('type', [
       /** With `stack` or `volumes` (not both), it has the cluster state and only those volumes, whatever the schedule includes. */
@@ -256,6 +267,7 @@ export const backupEndpoints = {
     summary:
       'Get the progress and result of a backup job. A leader change ends the job, which then returns 404',
     access: 'cluster.backup',
+    scope: 'cluster',
     isAtLeader: true,
     params: z.strictObject({ job: Ref }),
     response: z.object({ item: BackupJobView }),
@@ -267,6 +279,7 @@ export const backupEndpoints = {
     summary:
       'Delete a backup from all destinations. Requires `force` if it is the newest good backup or has the newest copy of a volume',
     access: 'cluster.backup',
+    scope: 'cluster',
     params: z.strictObject({ backup: Ref }),
     query: z.strictObject({ force: QueryFlag.optional() }),
     response: Removed,
@@ -278,6 +291,7 @@ export const backupEndpoints = {
     summary:
       'Restore a volume to a node on which it is missing or empty. Returns within 20 seconds; repeat the request until `isDone` is true',
     access: 'cluster.backup',
+    scope: 'cluster',
     body: z.strictObject({
       volume: z.string().min(1).max(255),
       /** The volume's original node. Required if several nodes had a volume with this name. */

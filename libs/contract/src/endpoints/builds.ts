@@ -40,6 +40,7 @@ export const buildEndpoints = {
     summary:
       'Build an image on a node. The body is one line of JSON with the options, followed by the context as a tar archive. The response has one JSON event per line. Closing the connection cancels the build',
     access: 'image.build',
+    scope: 'project',
     isWrite: false,
     query: z.strictObject({
       ...jobShape,
@@ -56,6 +57,7 @@ export const buildEndpoints = {
     summary:
       'Load the images of a `docker save` archive or an OCI layout on a node. The response has one JSON event per line, like that of a build',
     access: 'image.build',
+    scope: 'project',
     isWrite: false,
     query: z.strictObject(jobShape),
     body: Bytes,
@@ -67,6 +69,7 @@ export const buildEndpoints = {
     tag: 'builds',
     summary: 'List the running and recent builds and image uploads of all or selected nodes, newest first',
     access: 'image.build',
+    scope: 'project',
     query: z.strictObject({
       limit: listShape.limit,
       cursor: listShape.cursor,
@@ -83,6 +86,7 @@ export const buildEndpoints = {
     summary:
       'Read the log of a build, as one JSON event per line. With `follow`, the response ends with the build',
     access: 'image.build',
+    scope: 'project',
     params,
     query: z.strictObject({ follow: QueryFlag.optional() }),
     response: Bytes,
@@ -93,6 +97,7 @@ export const buildEndpoints = {
     tag: 'builds',
     summary: 'Cancel a running build or image upload',
     access: 'image.build',
+    scope: 'project',
     isWrite: false,
     params,
     response: BuildView,

@@ -35,6 +35,7 @@ export const caEndpoints = {
     tag: 'cluster',
     summary: 'Get the root CA of the cluster and, during a rotation, the progress of each node',
     access: 'cluster.read',
+    scope: 'cluster',
     response: CaStatusView,
   }),
   rotateCa: endpoint({
@@ -44,6 +45,7 @@ export const caEndpoints = {
     summary:
       'Start a rotation of the root CA: to a generated root, or to `certificatePem` with `keyPem` or the CFSSL endpoints `externalUrls`. With the current certificate, only the key and the endpoints change',
     access: 'cluster.write',
+    scope: 'cluster',
     body: z.strictObject({
       certificatePem: Pem.optional(),
       keyPem: Pem.optional(),
@@ -58,6 +60,7 @@ export const caEndpoints = {
     tag: 'cluster',
     summary: 'Cancel the CA rotation, and return all nodes to the original root',
     access: 'cluster.write',
+    scope: 'cluster',
     response: CaStatusView,
   }),
   resumeCaRotation: endpoint({
@@ -66,6 +69,7 @@ export const caEndpoints = {
     tag: 'cluster',
     summary: 'Undo the cancellation of the CA rotation, and continue to the new root',
     access: 'cluster.write',
+    scope: 'cluster',
     response: CaStatusView,
   }),
 };

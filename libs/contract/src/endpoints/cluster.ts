@@ -26,6 +26,7 @@ export const clusterEndpoints = {
     tag: 'cluster',
     summary: 'Get the cluster and its settings',
     access: 'cluster.read',
+    scope: 'cluster',
     response: ClusterView,
   }),
   patchCluster: endpoint({
@@ -35,6 +36,7 @@ export const clusterEndpoints = {
     summary:
       'Update cluster settings with a merge patch of the spec, `deployerPermissions`, `volumeFailover`, `failover`, `restrictLoopback`, `publishIpv6`, `addressPools`, `subnetPrefixLength`, `reservedPorts`, `portTakeoverDelayMs`, `strictNodeAddresses`, `maskSensitiveValues`, `encryptNetworks`, `networkKeyIntervalMs`, `systemReserved`, `portReadiness`, `startFirst`, `pinDigests`, `logDriver`, `logRetention` and `alertThresholds`',
     access: 'cluster.write',
+    scope: 'cluster',
     query: z.strictObject({ version: Version.optional() }),
     body: ClusterPatch,
     response: changed(ClusterView),
@@ -46,6 +48,7 @@ export const clusterEndpoints = {
     tag: 'cluster',
     summary: 'Get the join tokens',
     access: 'joinToken.read',
+    scope: 'cluster',
     response: JoinTokensView,
   }),
   rotateJoinToken: endpoint({
@@ -54,6 +57,7 @@ export const clusterEndpoints = {
     tag: 'cluster',
     summary: 'Rotate the join token of a role. The old token stops working',
     access: 'joinToken.rotate',
+    scope: 'cluster',
     body: z.strictObject({ role: NodeRole }),
     response: JoinTokensView,
     example: { role: 'worker' },
@@ -65,6 +69,7 @@ export const clusterEndpoints = {
     summary:
       'Request a new WireGuard key from every node. A node has finished when its engine label `skep.wireguard` ends with the new `networkKeyGeneration`',
     access: 'cluster.write',
+    scope: 'cluster',
     response: changed(ClusterView),
   }),
   getUnlockKey: endpoint({
@@ -73,6 +78,7 @@ export const clusterEndpoints = {
     tag: 'cluster',
     summary: 'Get the unlock key',
     access: 'unlockKey.read',
+    scope: 'cluster',
     response: UnlockKeyView,
   }),
   rotateUnlockKey: endpoint({
@@ -82,6 +88,7 @@ export const clusterEndpoints = {
     summary:
       'Rotate the unlock key. Running managers re-encrypt their data keys immediately, the others when they reconnect',
     access: 'unlockKey.rotate',
+    scope: 'cluster',
     response: UnlockKeyView,
   }),
   backupCluster: endpoint({
@@ -91,6 +98,7 @@ export const clusterEndpoints = {
     summary:
       'Download an encrypted backup of the cluster state (including secrets, keys and users) and the history, for `swarm restore`',
     access: 'cluster.backup',
+    scope: 'cluster',
     isWrite: false,
     body: z.strictObject({ passphrase: z.string().min(12).max(1024) }),
     response: BackupView,
@@ -102,6 +110,7 @@ export const clusterEndpoints = {
     tag: 'cluster',
     summary: 'Get the Raft status of this manager: members, leader, term and log indexes',
     access: 'cluster.read',
+    scope: 'cluster',
     response: RaftView,
   }),
   getRaftProgress: endpoint({
@@ -110,6 +119,7 @@ export const clusterEndpoints = {
     tag: 'cluster',
     summary: 'Get the Raft status of the leader, including the replication progress of each manager',
     access: 'cluster.read',
+    scope: 'cluster',
     isAtLeader: true,
     response: RaftView,
   }),
@@ -119,6 +129,7 @@ export const clusterEndpoints = {
     tag: 'cluster',
     summary: 'Transfer leadership to another manager',
     access: 'cluster.write',
+    scope: 'cluster',
     body: z.strictObject({ node: z.string().min(1).max(256) }),
     response: RaftView,
     example: { node: 'manager-2' },

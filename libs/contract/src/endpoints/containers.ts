@@ -63,6 +63,7 @@ export const containerEndpoints = {
     tag: 'containers',
     summary: 'List task, Compose and standalone containers on all or selected nodes',
     access: 'node.read',
+    scope: 'cluster',
     query: z.strictObject({
       ...listShape,
       /** Node IDs or names. Defaults to all nodes. */
@@ -82,6 +83,7 @@ export const containerEndpoints = {
     tag: 'containers',
     summary: 'Start a container that does not belong to a service',
     access: 'container.write',
+    scope: 'cluster',
     params,
     query: NodeQuery,
     response: ContainerResult,
@@ -92,6 +94,7 @@ export const containerEndpoints = {
     tag: 'containers',
     summary: 'Stop a container that does not belong to a service',
     access: 'container.write',
+    scope: 'cluster',
     params,
     query: NodeQuery,
     body: z.strictObject({ timeoutSeconds }).optional(),
@@ -103,6 +106,7 @@ export const containerEndpoints = {
     tag: 'containers',
     summary: 'Restart a container that does not belong to a service',
     access: 'container.write',
+    scope: 'cluster',
     params,
     query: NodeQuery,
     body: z.strictObject({ timeoutSeconds }).optional(),
@@ -114,6 +118,7 @@ export const containerEndpoints = {
     tag: 'containers',
     summary: 'Remove a container that does not belong to a service. A running container requires `force`',
     access: 'container.write',
+    scope: 'cluster',
     params,
     query: z.strictObject({
       node: Ref,
@@ -129,6 +134,7 @@ export const containerEndpoints = {
     tag: 'containers',
     summary: 'Get the last log lines of a container',
     access: 'container.logs',
+    scope: 'cluster',
     params,
     query: z.strictObject({
       node: Ref,

@@ -13,6 +13,7 @@ export const deploymentEndpoints = {
     tag: 'deployments',
     summary: 'List the deployments of stacks and services, newest first',
     access: 'service.read',
+    scope: 'project',
     query: z.strictObject({
       /** Selects the deployments of a stack, and those of its individual services. */
       stack: ObjectName.optional(),
@@ -31,6 +32,7 @@ export const deploymentEndpoints = {
     tag: 'deployments',
     summary: 'Get a deployment by ID, or the latest one of a stack or service by its name',
     access: 'service.read',
+    scope: 'project',
     params: z.strictObject({ deployment: Ref }),
     response: DeploymentView,
   }),

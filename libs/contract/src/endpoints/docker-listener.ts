@@ -43,6 +43,7 @@ export const dockerListenerEndpoints = {
     tag: 'access',
     summary: 'Get the settings of the TLS listener for Docker clients, and check it on every manager',
     access: 'cluster.read',
+    scope: 'cluster',
     response: DockerListenerView,
   }),
   patchDockerListener: endpoint({
@@ -51,6 +52,7 @@ export const dockerListenerEndpoints = {
     tag: 'access',
     summary: 'Enable, disable or configure the TLS listener for Docker clients',
     access: 'cluster.write',
+    scope: 'cluster',
     body: Settings.partial(),
     response: z.object({ rev: z.int() }),
     example: { isEnabled: true, port: 2376 },
@@ -61,6 +63,7 @@ export const dockerListenerEndpoints = {
     tag: 'access',
     summary: 'Replace the CA of the Docker API, which revokes all client certificates',
     access: 'cluster.write',
+    scope: 'cluster',
     response: z.object({ rev: z.int() }),
   }),
   listDockerCertificates: endpoint({
@@ -69,6 +72,7 @@ export const dockerListenerEndpoints = {
     tag: 'access',
     summary: 'List your client certificates for the Docker API. Administrators see all certificates',
     access: 'token.own',
+    scope: 'account',
     query: z.strictObject(listShape),
     response: page(DockerCertificateView),
   }),
@@ -79,6 +83,7 @@ export const dockerListenerEndpoints = {
     summary:
       'Issue a client certificate for the Docker API. If an API token requests it, it expires and is revoked with that token',
     access: 'token.own',
+    scope: 'account',
     status: 201,
     body: z.strictObject({
       name: z.string().min(1).max(128),
@@ -104,6 +109,7 @@ export const dockerListenerEndpoints = {
     tag: 'access',
     summary: 'Revoke a client certificate, and close its connections',
     access: 'token.own',
+    scope: 'account',
     params: z.strictObject({ certificate: Ref }),
     response: Removed,
   }),

@@ -88,6 +88,7 @@ export const domainEndpoints = {
     tag: 'domains',
     summary: 'List the domains of all services, with their routes and problems',
     access: 'service.read',
+    scope: 'project',
     isAtLeader: true,
     query: z.strictObject({ ...listShape, ...byService }),
     response: page(DomainView),
@@ -98,6 +99,7 @@ export const domainEndpoints = {
     tag: 'usage',
     summary: 'List the current request rate, error rate and latency of routes',
     access: 'service.read',
+    scope: 'project',
     isAtLeader: true,
     query: z.strictObject({ ...listShape, ...byService }),
     response: page(RouteUsage),
@@ -108,6 +110,7 @@ export const domainEndpoints = {
     tag: 'domains',
     summary: 'Get the settings of the ingress proxy, and its state on each node',
     access: 'cluster.read',
+    scope: 'cluster',
     response: ProxyView,
   }),
   updateProxy: endpoint({
@@ -116,6 +119,7 @@ export const domainEndpoints = {
     tag: 'domains',
     summary: 'Change settings of the ingress proxy. Null removes an optional setting',
     access: 'cluster.write',
+    scope: 'cluster',
     body: z.strictObject({
       ...ProxySettings.partial().shape,
       nodeLabel: ProxySettings.shape.nodeLabel.nullable(),

@@ -13,6 +13,7 @@ export const findingEndpoints = {
     tag: 'cluster',
     summary: 'List what is wrong or could not be checked, most severe first',
     access: 'cluster.read',
+    scope: 'cluster',
     isAtLeader: true,
     hasLocalFallback: true,
     /** The filters match the subject of a finding, or an object that it affects. */

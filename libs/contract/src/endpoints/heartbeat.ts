@@ -20,6 +20,7 @@ export const heartbeatEndpoints = {
     tag: 'cluster',
     summary: 'Get the heartbeat settings and the result of the last call. `item` is null if no URL is set',
     access: 'cluster.read',
+    scope: 'cluster',
     isAtLeader: true,
     response: z.strictObject({ item: HeartbeatView.nullable() }),
   }),
@@ -30,6 +31,7 @@ export const heartbeatEndpoints = {
     summary:
       'Set the URL that the leader calls while it has a quorum. An omitted field keeps its value, but a new URL resets `caPem`',
     access: 'cluster.write',
+    scope: 'cluster',
     body: z.strictObject({
       url: WebhookUrl.optional(),
       /** Initially one minute. */
@@ -46,6 +48,7 @@ export const heartbeatEndpoints = {
     tag: 'cluster',
     summary: 'Remove the heartbeat URL',
     access: 'cluster.write',
+    scope: 'cluster',
     response: Removed,
   }),
   testHeartbeat: endpoint({
@@ -54,6 +57,7 @@ export const heartbeatEndpoints = {
     tag: 'cluster',
     summary: 'Call the heartbeat URL now. Returns the error if the call fails',
     access: 'cluster.write',
+    scope: 'cluster',
     response: z.strictObject({ item: HeartbeatView }),
   }),
 };

@@ -42,6 +42,7 @@ export const imageEndpoints = {
     tag: 'images',
     summary: 'List images on all or selected nodes, with the containers and services that use them',
     access: 'node.read',
+    scope: 'cluster',
     query: z.strictObject({
       ...listShape,
       /** Node IDs or names. Defaults to all nodes. */
@@ -57,6 +58,7 @@ export const imageEndpoints = {
     summary:
       'List the tags of a repository in its registry, newest versions first, with the stored credentials',
     access: 'service.write',
+    scope: 'project',
     isAtLeader: true,
     params: z.strictObject({
       /** Such as `nginx` or `registry.example.com/team/app`. A tag or digest is ignored. */
@@ -79,6 +81,7 @@ export const imageEndpoints = {
     summary:
       'Pull an image on nodes with the registry credentials of the cluster, or copy it from the node `from`. Returns within 15 seconds; repeat the request until `isDone` is true for every node',
     access: 'image.write',
+    scope: 'cluster',
     body: z.strictObject({
       image: ImageName,
       /** Node IDs or names. Defaults to every ready node. */
@@ -108,6 +111,7 @@ export const imageEndpoints = {
     tag: 'images',
     summary: 'Remove an image from nodes by ID, or remove one of its tags',
     access: 'image.write',
+    scope: 'cluster',
     params: z.strictObject({ image: z.string().min(1).max(1024) }),
     query: z.strictObject({
       /** Node IDs or names. Defaults to every node that has the image. */

@@ -51,6 +51,7 @@ export const notificationEndpoints = {
     tag: 'cluster',
     summary: 'List notification channels and their delivery status',
     access: 'cluster.read',
+    scope: 'cluster',
     isAtLeader: true,
     response: z.strictObject({ items: z.array(NotificationChannelView) }),
   }),
@@ -61,6 +62,7 @@ export const notificationEndpoints = {
     summary:
       'Create or update a webhook or email channel. An omitted URL, signing key or password keeps its value',
     access: 'cluster.write',
+    scope: 'cluster',
     params,
     body: z.strictObject({
       destination: renamedFrom(
@@ -91,6 +93,7 @@ export const notificationEndpoints = {
     tag: 'cluster',
     summary: 'Remove a notification channel',
     access: 'cluster.write',
+    scope: 'cluster',
     params,
     response: Removed,
   }),
@@ -100,6 +103,7 @@ export const notificationEndpoints = {
     tag: 'cluster',
     summary: 'Send a test notification. Returns the delivery error if it fails',
     access: 'cluster.write',
+    scope: 'cluster',
     params,
     response: z.strictObject({ item: NotificationChannelView }),
   }),

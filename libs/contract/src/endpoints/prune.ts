@@ -37,6 +37,7 @@ export const pruneEndpoints = {
     tag: 'nodes',
     summary: 'Get the disk usage of containers, images, volumes, build cache and logs on each node',
     access: 'node.read',
+    scope: 'cluster',
     query: z.strictObject({
       /** Node IDs or names. Defaults to all nodes. */
       node: QueryList.optional(),
@@ -50,6 +51,7 @@ export const pruneEndpoints = {
     summary:
       'List stopped containers, unused images and unused volumes, with the space that pruning would reclaim',
     access: 'node.read',
+    scope: 'cluster',
     query: z.strictObject({
       /** Node IDs or names. Defaults to all nodes. */
       node: QueryList.optional(),
@@ -77,6 +79,7 @@ export const pruneEndpoints = {
     // Each item also requires the permission for its kind: `container.write` (also for logs),
     // `image.write` (also for the build cache) or `volume.write`.
     access: 'node.read',
+    scope: 'cluster',
     body: z.strictObject({
       items: z
         .array(z.strictObject({ kind: Kind, nodeId: z.string().max(64), id: z.string().min(1).max(1024) }))

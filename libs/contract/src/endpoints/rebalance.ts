@@ -15,6 +15,7 @@ export const rebalanceEndpoints = {
     tag: 'nodes',
     summary: 'Get the rebalance settings, and the progress of the current or latest rebalance',
     access: 'service.read',
+    scope: 'cluster',
     isAtLeader: true,
     response: z.strictObject({
       settings: RebalanceSettings,
@@ -31,6 +32,7 @@ export const rebalanceEndpoints = {
     tag: 'nodes',
     summary: 'Preview a rebalance: the moves, the tasks per node, and why the other tasks stay',
     access: 'service.read',
+    scope: 'cluster',
     isWrite: false,
     body: z.strictObject({ services }),
     response: RebalancePlan,
@@ -43,6 +45,7 @@ export const rebalanceEndpoints = {
     summary:
       'Start a rebalance. With `moves`, the request fails unless the current plan has exactly these moves',
     access: 'service.rebalance',
+    scope: 'cluster',
     body: z.strictObject({
       services,
       moves: z
@@ -59,6 +62,7 @@ export const rebalanceEndpoints = {
     tag: 'nodes',
     summary: 'Cancel the current rebalance. Tasks that have not moved yet stay on their nodes',
     access: 'service.rebalance',
+    scope: 'cluster',
     response: changed(RebalanceRun),
   }),
   patchRebalanceSettings: endpoint({
@@ -67,6 +71,7 @@ export const rebalanceEndpoints = {
     tag: 'nodes',
     summary: 'Update the automatic mode and the budget of rebalancing',
     access: 'cluster.write',
+    scope: 'cluster',
     body: RebalanceSettings.partial(),
     response: changed(RebalanceSettings),
     example: { isAutomatic: true, maxPerHour: 10 },

@@ -33,6 +33,7 @@ export const registryEndpoints = {
     tag: 'registries',
     summary: 'List the registry credentials of the cluster and of services, without passwords',
     access: 'secret.read',
+    scope: 'project',
     query: z.strictObject(listShape),
     response: page(RegistryLoginView),
   }),
@@ -42,6 +43,7 @@ export const registryEndpoints = {
     tag: 'registries',
     summary: 'Set the credentials for a registry. They apply to all services and replace earlier credentials',
     access: 'cluster.write',
+    scope: 'cluster',
     status: 201,
     body: z.strictObject({
       registry: RegistryHost,
@@ -63,6 +65,7 @@ export const registryEndpoints = {
     tag: 'registries',
     summary: 'Remove registry credentials by ID. Running containers are not affected',
     access: 'cluster.write',
+    scope: 'cluster',
     params: z.strictObject({ login: Ref }),
     response: Removed,
   }),

@@ -38,6 +38,7 @@ export const sessionEndpoints = {
     tag: 'bootstrap',
     summary: 'Check whether the cluster has an administrator',
     access: 'public',
+    scope: 'account',
     response: BootstrapView,
   }),
   setUp: endpoint({
@@ -46,6 +47,7 @@ export const sessionEndpoints = {
     tag: 'bootstrap',
     summary: 'Create the first administrator with the one-time setup token, and sign in',
     access: 'public',
+    scope: 'account',
     status: 201,
     body: z.strictObject({
       token: z.string().min(1).max(200),
@@ -62,6 +64,7 @@ export const sessionEndpoints = {
     tag: 'bootstrap',
     summary: 'Create a one-time setup link. It expires after 30 minutes and replaces any earlier link',
     access: 'setup.write',
+    scope: 'cluster',
     status: 201,
     response: SetupTokenView,
   }),
@@ -71,6 +74,7 @@ export const sessionEndpoints = {
     tag: 'session',
     summary: 'Sign in with a username and password. Sets the session cookie',
     access: 'public',
+    scope: 'account',
     status: 201,
     body: z.strictObject({ username: z.string().min(1).max(64), password: z.string().min(1).max(1024) }),
     response: MeView,
@@ -82,6 +86,7 @@ export const sessionEndpoints = {
     tag: 'session',
     summary: 'Set a password with a one-time link, and sign in',
     access: 'public',
+    scope: 'account',
     status: 201,
     body: z.strictObject({
       token: z.string().min(1).max(200),
@@ -97,6 +102,7 @@ export const sessionEndpoints = {
     tag: 'session',
     summary: 'Sign out and revoke the session on all managers',
     access: 'signed-in',
+    scope: 'account',
     status: 204,
     response: NoContent,
   }),
@@ -106,6 +112,7 @@ export const sessionEndpoints = {
     tag: 'session',
     summary: 'Get the identity and permissions of the caller',
     access: 'signed-in',
+    scope: 'account',
     response: MeView,
   }),
   extendSession: endpoint({
@@ -114,6 +121,7 @@ export const sessionEndpoints = {
     tag: 'session',
     summary: 'Extend the session to 12 hours from now, up to 7 days after sign-in',
     access: 'signed-in',
+    scope: 'account',
     response: MeView,
   }),
   updateMe: endpoint({
@@ -122,6 +130,7 @@ export const sessionEndpoints = {
     tag: 'session',
     summary: 'Change your language or password. A new password revokes your other sessions',
     access: 'signed-in',
+    scope: 'account',
     body: z.strictObject({
       locale: z.string().max(35).optional(),
       password: z.strictObject({ current: z.string().min(1).max(1024), new: Password }).optional(),

@@ -14,6 +14,7 @@ export const silenceEndpoints = {
     tag: 'cluster',
     summary: 'List the active silences',
     access: 'cluster.read',
+    scope: 'cluster',
     response: z.strictObject({ items: z.array(Silence) }),
   }),
   createSilence: endpoint({
@@ -22,6 +23,7 @@ export const silenceEndpoints = {
     tag: 'cluster',
     summary: 'Suppress the alerts of matching findings for a limited time',
     access: 'cluster.write',
+    scope: 'cluster',
     status: 201,
     body: z.strictObject({
       match: z
@@ -53,6 +55,7 @@ export const silenceEndpoints = {
     tag: 'cluster',
     summary: 'End a silence, given its ID or a unique prefix',
     access: 'cluster.write',
+    scope: 'cluster',
     params: z.strictObject({ silence: z.string().min(1).max(64) }),
     response: Removed,
   }),

@@ -80,6 +80,7 @@ const syncStackGit = endpoint({
   tag: 'stacks',
   summary: 'Sync a stack with its Git repository. Deploys a new commit, or replaces a manual deploy',
   access: 'stack.write',
+  scope: 'project',
   params: StackParams,
   body: z.strictObject({ reset, rebuild }).optional(),
   response: StackGitDeployed,
@@ -92,6 +93,7 @@ export const stackGitEndpoints = {
     tag: 'stacks',
     summary: 'Get the Git sync settings and status of a stack, or null if it has none',
     access: 'stack.read',
+    scope: 'project',
     isAtLeader: true,
     params: StackParams,
     response: z.strictObject({ git: StackGitView.nullable() }),
@@ -103,6 +105,7 @@ export const stackGitEndpoints = {
     summary:
       'Deploy a stack from a Git repository and enable Git sync. If the deploy fails, nothing is changed',
     access: 'stack.write',
+    scope: 'project',
     params: StackParams,
     body: z.strictObject({
       ...settingsShape,
@@ -125,6 +128,7 @@ export const stackGitEndpoints = {
     tag: 'stacks',
     summary: 'Plan a deploy from a Git repository. Errors in the files are returned in `blockers`',
     access: 'stack.write',
+    scope: 'project',
     params: StackParams,
     body: z.strictObject({ ...settingsShape, reset, resolveImage }).omit({ pollIntervalMs: true }),
     response: Plan,
@@ -137,6 +141,7 @@ export const stackGitEndpoints = {
     summary:
       'Update the Git sync settings of a stack. Omitted fields are unchanged, and null clears a field. A change of source deploys immediately',
     access: 'stack.write',
+    scope: 'project',
     params: StackParams,
     body: z.strictObject({
       address: settingsShape.address.optional(),
@@ -164,6 +169,7 @@ export const stackGitEndpoints = {
     summary:
       'Get the progress or result of a sync that builds images. A request that starts such a sync fails with 503 and the ID in `details.syncId`, and the sync continues',
     access: 'stack.write',
+    scope: 'project',
     isAtLeader: true,
     params: StackParams.extend({ sync: Ref }),
     /** A sync that is still running has neither `result` nor `error`. */
@@ -179,6 +185,7 @@ export const stackGitEndpoints = {
     tag: 'stacks',
     summary: 'Disable Git sync. The stack keeps running',
     access: 'stack.write',
+    scope: 'project',
     params: StackParams,
     response: Removed,
   }),

@@ -65,6 +65,7 @@ export const stackRestoreEndpoints = {
     summary:
       'Start restoring the data of a stack and the revision that wrote it from one backup, or plan that',
     access: 'cluster.backup',
+    scope: 'project',
     params,
     body: z.strictObject({
       /** Defaults to the backup with the newest data of the stack. */
@@ -94,6 +95,7 @@ export const stackRestoreEndpoints = {
     tag: 'stacks',
     summary: 'Get the latest restore into a stack. `item` is absent if there was none in the last day',
     access: 'stack.read',
+    scope: 'project',
     isAtLeader: true,
     params,
     response: z.object({ item: StackRestoreView.optional() }),
@@ -104,6 +106,7 @@ export const stackRestoreEndpoints = {
     tag: 'stacks',
     summary: 'Cancel the restore into a stack',
     access: 'cluster.backup',
+    scope: 'project',
     params,
     body: z.strictObject({
       /** For a restore that has ended with `isPartial`: allow the stack to start with the data that it has. */

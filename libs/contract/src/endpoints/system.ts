@@ -42,6 +42,7 @@ export const systemEndpoints = {
     tag: 'history',
     summary: 'List cluster events, newest first',
     access: 'event.read',
+    scope: 'project',
     query: z.strictObject({
       ...historyShape,
       /** Matches any of the values. */
@@ -64,6 +65,7 @@ export const systemEndpoints = {
     tag: 'history',
     summary: 'List audit log entries, newest first. Requires the history database',
     access: 'audit.read',
+    scope: 'project',
     query: z.strictObject({
       ...historyShape,
       actor: z.string().max(256).optional(),
@@ -77,6 +79,7 @@ export const systemEndpoints = {
     tag: 'system',
     summary: 'Get the health of this manager: quorum, replication lag and database',
     access: 'signed-in',
+    scope: 'account',
     response: HealthView,
   }),
 };

@@ -6,6 +6,7 @@ import { Ref } from '../schemas/query.ts';
 const common = {
   tag: 'tasks',
   access: 'task.exec',
+  scope: 'project',
   params: z.strictObject({ task: Ref }),
   query: z.strictObject({
     /** Relative to the container's root directory. */

@@ -42,6 +42,7 @@ export const taskEndpoints = {
     tag: 'tasks',
     summary: 'List tasks, including the task history, newest first in each slot',
     access: 'task.read',
+    scope: 'project',
     query: z.strictObject({
       ...listShape,
       /** Service IDs or names. */
@@ -71,6 +72,7 @@ export const taskEndpoints = {
     tag: 'tasks',
     summary: 'Diagnose a task: the problem, its start time, its cause and a remedy',
     access: 'task.read',
+    scope: 'project',
     params: z.strictObject({ task: Ref }),
     response: ExplainView,
   }),
@@ -80,6 +82,7 @@ export const taskEndpoints = {
     tag: 'tasks',
     summary: 'Get a task',
     access: 'task.read',
+    scope: 'project',
     params: z.strictObject({ task: Ref }),
     response: TaskView,
   }),
@@ -89,6 +92,7 @@ export const taskEndpoints = {
     tag: 'tasks',
     summary: 'Get the recent health checks of a task with their output',
     access: 'task.logs',
+    scope: 'project',
     params: z.strictObject({ task: Ref }),
     response: z.object({
       /** Oldest first. Empty without a health check or before its first run. */
@@ -103,6 +107,7 @@ export const taskEndpoints = {
     summary:
       'Get the last log lines of services, stacks, tasks or nodes, merged by time. To follow logs, use the WebSocket /logs/stream',
     access: 'task.logs',
+    scope: 'project',
     query: z.strictObject({
       service: QueryList.optional(),
       stack: QueryList.optional(),
@@ -125,6 +130,7 @@ export const taskEndpoints = {
     summary:
       'List the ended tasks that have logs, newest first, including those of removed services. The result is the union of the filters',
     access: 'task.logs',
+    scope: 'project',
     query: z.strictObject({
       /** Service IDs or names. */
       service: QueryList.optional(),

@@ -63,6 +63,7 @@ export const upgradeEndpoints = {
     tag: 'upgrade',
     summary: 'Get the latest cluster upgrade and the progress of each node',
     access: 'cluster.read',
+    scope: 'cluster',
     response: z.object({
       rev: z.int(),
       /** Absent if there has been no upgrade. */
@@ -75,6 +76,7 @@ export const upgradeEndpoints = {
     tag: 'upgrade',
     summary: 'Upload a package to the leader in chunks. `digest` is the SHA-256 of the complete file',
     access: 'cluster.write',
+    scope: 'cluster',
     isAtLeader: true,
     params: z.strictObject({ digest: PackageDigest }),
     body: z.strictObject({
@@ -94,6 +96,7 @@ export const upgradeEndpoints = {
     tag: 'upgrade',
     summary: 'Plan an upgrade and list its blockers, without changing anything',
     access: 'cluster.write',
+    scope: 'cluster',
     isAtLeader: true,
     body: z.strictObject({ packages: Packages }),
     response: UpgradePlanView,
@@ -105,6 +108,7 @@ export const upgradeEndpoints = {
     tag: 'upgrade',
     summary: 'Start a rolling upgrade, with the leader last. Replaces a paused upgrade',
     access: 'cluster.write',
+    scope: 'cluster',
     isAtLeader: true,
     status: 201,
     body: z.strictObject({
@@ -127,6 +131,7 @@ export const upgradeEndpoints = {
     tag: 'upgrade',
     summary: 'Resume a paused upgrade and retry the failed steps',
     access: 'cluster.write',
+    scope: 'cluster',
     isAtLeader: true,
     response: UpgradeResponse,
   }),
@@ -136,6 +141,7 @@ export const upgradeEndpoints = {
     tag: 'upgrade',
     summary: 'Cancel the upgrade. Each node keeps the version that it runs',
     access: 'cluster.write',
+    scope: 'cluster',
     isAtLeader: true,
     response: UpgradeResponse,
   }),

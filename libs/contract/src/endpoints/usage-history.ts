@@ -127,6 +127,7 @@ export const usageHistoryEndpoints = {
     summary:
       'Get the usage of the cluster, a node, a service, a task or a route over time, annotated with events',
     access: 'cluster.read',
+    scope: 'cluster',
     query: z
       .strictObject({
         /** At most one target, by name or ID. Defaults to the cluster. */

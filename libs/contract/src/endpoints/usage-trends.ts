@@ -31,6 +31,7 @@ export const usageTrendEndpoints = {
     summary:
       'List a few samples of the last hour of resource usage for nodes, services or the tasks of a service',
     access: 'cluster.read',
+    scope: 'cluster',
     query: z
       .strictObject({
         /**

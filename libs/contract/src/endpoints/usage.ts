@@ -137,6 +137,7 @@ export const usageEndpoints = {
     tag: 'usage',
     summary: 'List the current CPU, memory, disk and network usage of nodes',
     access: 'node.read',
+    scope: 'cluster',
     isAtLeader: true,
     query: z.strictObject({ ...listShape, sort: sortBy(NODE_USAGE_NAMES) }),
     response: page(NodeUsage),
@@ -147,6 +148,7 @@ export const usageEndpoints = {
     tag: 'usage',
     summary: 'List the current resource usage of services, summed over their running tasks',
     access: 'service.read',
+    scope: 'project',
     isAtLeader: true,
     query: z.strictObject({ ...listShape, sort: sortBy(CONTAINER_USE_NAMES) }),
     response: page(ServiceUsage),
@@ -157,6 +159,7 @@ export const usageEndpoints = {
     tag: 'usage',
     summary: 'List the current resource usage of running tasks',
     access: 'task.read',
+    scope: 'project',
     isAtLeader: true,
     query: z.strictObject({
       ...listShape,

@@ -8,6 +8,7 @@ import { NodeQuery, nodeShape } from '../schemas/host-lists.ts';
 const common = {
   tag: 'volumes',
   access: 'volume.write',
+  scope: 'cluster',
   params: z.strictObject({
     volume: z
       .string()

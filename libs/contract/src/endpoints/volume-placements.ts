@@ -52,6 +52,7 @@ export const volumePlacementEndpoints = {
     summary:
       'List the nodes that hold each named volume and data directory, and the services that are bound to them',
     access: 'node.read',
+    scope: 'cluster',
     /** Exact volume names, and IDs or names of nodes and services. */
     query: z.strictObject({
       volume: QueryList.optional(),
@@ -73,6 +74,7 @@ export const volumePlacementEndpoints = {
     tag: 'volumes',
     summary: 'Bind services to the copy of a volume on a node. No data is copied or deleted',
     access: 'volume.write',
+    scope: 'cluster',
     body: z.strictObject({
       volume: VolumeName,
       node: Ref,
@@ -92,6 +94,7 @@ export const volumePlacementEndpoints = {
     tag: 'volumes',
     summary: 'Forget a data directory, or a volume on a node that is down or removed. No file is deleted',
     access: 'volume.write',
+    scope: 'cluster',
     query: z.strictObject({ volume: VolumeName, node: Ref }),
     response: Removed,
   }),

@@ -54,6 +54,7 @@ export const volumeTransferEndpoints = {
     tag: 'volumes',
     summary: 'List active volume moves and restores, and those that ended in the last day, newest first',
     access: 'node.read',
+    scope: 'cluster',
     isAtLeader: true,
     response: page(VolumeTransferView),
   }),
@@ -63,6 +64,7 @@ export const volumeTransferEndpoints = {
     tag: 'volumes',
     summary: 'Get the phase and progress of a move or restore',
     access: 'node.read',
+    scope: 'cluster',
     isAtLeader: true,
     params,
     response: z.object({ item: VolumeTransferView }),
@@ -74,6 +76,7 @@ export const volumeTransferEndpoints = {
     summary:
       'Start moving a volume and its services to another node. Repeating the request returns the active move',
     access: 'volume.write',
+    scope: 'cluster',
     status: 201,
     body: z.strictObject({
       volume,
@@ -93,6 +96,7 @@ export const volumeTransferEndpoints = {
     tag: 'volumes',
     summary: 'Start moving every volume of a node that a replicated service or job is bound to',
     access: 'volume.write',
+    scope: 'cluster',
     params: z.strictObject({ node: Ref }),
     body: z.strictObject({
       to: Ref.optional(),
@@ -110,6 +114,7 @@ export const volumeTransferEndpoints = {
     summary:
       'Start restoring a volume from a backup. If its node is down or removed, its services move with it',
     access: 'cluster.backup',
+    scope: 'cluster',
     status: 201,
     body: z.strictObject({
       volume,
@@ -142,6 +147,7 @@ export const volumeTransferEndpoints = {
     tag: 'volumes',
     summary: 'Cancel a move or restore. Services stay on their current nodes',
     access: 'volume.write',
+    scope: 'cluster',
     params,
     response: changed(VolumeTransferView),
   }),
@@ -151,6 +157,7 @@ export const volumeTransferEndpoints = {
     tag: 'cluster',
     summary: 'Start restoring every unavailable volume from its newest backup, and move its services with it',
     access: 'cluster.backup',
+    scope: 'cluster',
     body: z.strictObject({
       /** Only the volumes of this lost node. */
       node: Ref.optional(),
@@ -171,6 +178,7 @@ export const volumeTransferEndpoints = {
     tag: 'cluster',
     summary: 'Resume scheduled backups after a cluster restore, even if some volumes are still unavailable',
     access: 'cluster.backup',
+    scope: 'cluster',
     response: Removed,
   }),
 };

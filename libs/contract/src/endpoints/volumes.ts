@@ -49,6 +49,7 @@ export const volumeEndpoints = {
     tag: 'volumes',
     summary: 'List volumes on all or selected nodes, with the containers that use them',
     access: 'node.read',
+    scope: 'cluster',
     query: z.strictObject({
       ...listShape,
       /** Node IDs or names. Defaults to all nodes. */
@@ -66,6 +67,7 @@ export const volumeEndpoints = {
     summary:
       'Remove a volume and its data. Fails if a container other than an exited task uses it, and with `force=false` if a service is bound to it',
     access: 'volume.write',
+    scope: 'project',
     params,
     query: NodeQuery.extend({
       /** `false` fails if a service is bound to the volume. Default: `true`. */
@@ -79,6 +81,7 @@ export const volumeEndpoints = {
     tag: 'volumes',
     summary: 'List the files in a directory of a volume',
     access: 'volume.read',
+    scope: 'project',
     params,
     query: z.strictObject({ node: Ref, path: path.optional() }),
     response: z.object({
@@ -94,6 +97,7 @@ export const volumeEndpoints = {
     tag: 'volumes',
     summary: 'Download a file from a volume',
     access: 'volume.read',
+    scope: 'project',
     params,
     query: z.strictObject({ node: Ref, path: path.min(1) }),
     response: Bytes,
@@ -105,6 +109,7 @@ export const volumeEndpoints = {
     summary:
       'Upload the request body as a file to a volume. An existing file is replaced atomically and keeps its owner and mode',
     access: 'volume.write',
+    scope: 'project',
     // Any manager streams the upload to the node, so the leader is not needed.
     isWrite: false,
     params,
@@ -118,6 +123,7 @@ export const volumeEndpoints = {
     tag: 'volumes',
     summary: 'Download a volume, or one of its directories, as a tar archive',
     access: 'volume.read',
+    scope: 'project',
     params,
     query: z.strictObject({ node: Ref, path: path.optional() }),
     response: Bytes,

@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 import { z } from 'zod';
 
-import type { Access } from './permission.ts';
+import type { Access, Scope } from './permission.ts';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
@@ -20,6 +20,7 @@ export interface Endpoint<
   readonly tag: string;
   readonly summary: string;
   readonly access: Access;
+  readonly scope: Scope;
   /** Whether the operation needs the leader because it writes to the replicated store or is a dry run of a write. */
   readonly isWrite: boolean;
   /** Whether it reads state that only the leader has. */
@@ -50,6 +51,7 @@ interface EndpointInit<P extends z.ZodType, Q extends z.ZodType, B extends z.Zod
   readonly tag: string;
   readonly summary: string;
   readonly access: Access;
+  readonly scope: Scope;
   readonly isWrite?: boolean;
   readonly isAtLeader?: boolean;
   readonly hasLocalFallback?: boolean;
@@ -74,6 +76,7 @@ export function endpoint<
     tag: init.tag,
     summary: init.summary,
     access: init.access,
+    scope: init.scope,
     isWrite: init.isWrite ?? init.method !== 'GET',
     isAtLeader: init.isAtLeader ?? false,
     hasLocalFallback: init.hasLocalFallback === true,

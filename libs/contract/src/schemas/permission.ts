@@ -105,6 +105,14 @@ export const ROLE_LIST_PERMISSIONS: readonly Permission[] = [
 /** What an endpoint requires: a permission, authentication only, or nothing. */
 export type Access = Permission | 'signed-in' | 'public';
 
+/**
+ * Where the permission of an endpoint is checked, and what the request sees.
+ * - `project`: in the project of the object in the path, or else in the selected project. It sees only that project.
+ * - `cluster`: in the caller's cluster role. It sees the projects that the caller may read.
+ * - `account`: like `cluster`, for the caller's own account and for public endpoints.
+ */
+export type Scope = 'project' | 'cluster' | 'account';
+
 const METRICS: readonly Permission[] = ['metrics.read'];
 
 const VIEWER: readonly Permission[] = [

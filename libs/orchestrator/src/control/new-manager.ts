@@ -52,6 +52,7 @@ const REQUIREMENTS: readonly Requirement[] = [
     feature: 'lostTasks',
     isUsed: (tx) => tx.list('service').some((service) => isWriterWithoutFailover(tx, service)),
   },
+  { subject: 'projects', feature: 'projectClients', isUsed: (tx) => tx.count('project') > 0 },
 ];
 
 /**

@@ -1,0 +1,60 @@
+import { z } from 'zod';
+
+import { objectMetaShape } from './meta.ts';
+
+const SLUG = /^[a-z][a-z0-9]*(?:-[a-z0-9]+)*$/;
+const SLUG_RULE =
+  'must start with a lowercase letter, and contain only lowercase letters, digits and single hyphens';
+
+/** It is part of every name in the project, which has at most 63 characters. */
+export const ProjectName = z.string().max(20, 'must be 20 characters or fewer').regex(SLUG, SLUG_RULE);
+
+/** The name of a built-in or custom role. */
+export const RoleName = z.string().max(40).regex(SLUG, SLUG_RULE);
+
+export const BindingKind = z.enum(['user', 'group', 'token']);
+export type BindingKind = z.infer<typeof BindingKind>;
+
+/** Gives a subject a role in one project. A subject has at most one binding per project. */
+export const RoleBinding = z.strictObject({
+  kind: BindingKind,
+  /** The ID of a user or token, so that a new one with the same name inherits nothing, or the name of a group. */
+  subject: z.string(),
+  role: RoleName,
+});
+export type RoleBinding = z.infer<typeof RoleBinding>;
+
+/** A named set of permissions that can be bound in any project. */
+export const CustomRole = z.strictObject({
+  name: RoleName,
+  description: z.string().optional(),
+  permissions: z.array(z.string()),
+});
+export type CustomRole = z.infer<typeof CustomRole>;
+
+export const SharedKind = z.enum(['network', 'secret', 'config']);
+export type SharedKind = z.infer<typeof SharedKind>;
+
+/** Lets the services of other projects use an object. */
+export const Share = z.strictObject({
+  kind: SharedKind,
+  /** The qualified name, so that the share outlives a rotation. */
+  name: z.string(),
+  projects: z.array(ProjectName),
+});
+export type Share = z.infer<typeof Share>;
+
+/**
+ * A project owns every object whose name has its prefix. Its ID is its name. The default project has an object only
+ * after its first change.
+ */
+export const Project = z.strictObject({
+  ...objectMetaShape,
+  name: ProjectName,
+  description: z.string().optional(),
+  bindings: z.array(RoleBinding).optional(),
+  shares: z.array(Share).optional(),
+  /** A removed project keeps its prefix. Otherwise its logs and backups would pass to the default project. */
+  isRemoved: z.literal(true).optional(),
+});
+export type Project = z.infer<typeof Project>;

@@ -1,0 +1,135 @@
+import { SwarmError } from '@skep/kernel';
+import { DEFAULT_PROJECT, projectOfName, projectPrefix, type Project } from '@skep/model';
+import { KIND_TITLES, titleOf, type PatchFields, type ReadTx, type WriteTx } from '@skep/store';
+
+import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { notFound } from './resolve.ts';
+
+const PROJECTS_MAX = 1000;
+
+/** The kinds whose names decide their project. The other kinds of a project depend on one of these. */
+const NAMED_KINDS = ['stack', 'service', 'network', 'secret', 'config', 'volume'] as const;
+
+const IMPLICIT_DEFAULT: Project = {
+  id: DEFAULT_PROJECT,
+  name: DEFAULT_PROJECT,
+  version: 0,
+  createdAtMs: 0,
+  updatedAtMs: 0,
+};
+
+/** Returns a project unless it was removed. The default project always exists. */
+export function findProject(tx: ReadTx, name: string): Project | undefined {
+  const project = tx.get('project', name) ?? (name === DEFAULT_PROJECT ? IMPLICIT_DEFAULT : undefined);
+  return project?.isRemoved === true ? undefined : project;
+}
+
+/** @throws SwarmError `not_found`. */
+export function requireProject(tx: ReadTx, name: string): Project {
+  const project = findProject(tx, name);
+  if (project === undefined) {
+    throw notFound('project', name);
+  }
+  return project;
+}
+
+/** Returns all projects, the default project first. */
+export function listProjects(tx: ReadTx): Project[] {
+  const others = tx
+    .list('project')
+    .filter(({ name, isRemoved }) => name !== DEFAULT_PROJECT && isRemoved !== true);
+  return [requireProject(tx, DEFAULT_PROJECT), ...others];
+}
+
+/** Describes the objects whose names have the prefix of a project, such as "service staging--web". */
+function objectsWithPrefix(tx: ReadTx, project: string): string[] {
+  const described = NAMED_KINDS.flatMap((kind) =>
+    tx
+      .list(kind)
+      .map((object) => titleOf(kind, object))
+      .filter((name) => projectOfName(name, (prefix) => prefix === project) === project)
+      .map((name) => `${KIND_TITLES[kind]} ${name}`),
+  );
+  return [...new Set(described)];
+}
+
+function summarize(objects: readonly string[]): string {
+  const more = objects.length > 3 ? ` and ${String(objects.length - 3)} more` : '';
+  return objects.slice(0, 3).join(', ') + more;
+}
+
+/** @throws SwarmError `name_conflict`, or `failed_precondition` if the project would take over existing objects. */
+export function createProject(tx: WriteTx, input: Pick<Project, 'name' | 'description'>): Project {
+  const { name } = input;
+  assertManagersSupport(tx, 'projects', 'projects');
+  if (findProject(tx, name) !== undefined) {
+    throw new SwarmError('name_conflict', `project ${name} already exists`, {
+      details: { kind: 'project', name },
+    });
+  }
+  const removed = tx.get('project', name);
+  if (removed !== undefined) {
+    const { id, version, createdAtMs, updatedAtMs } = removed;
+    return tx.update('project', { id, version, createdAtMs, updatedAtMs, ...input });
+  }
+  if (tx.count('project') >= PROJECTS_MAX) {
+    throw new SwarmError(
+      'resource_exhausted',
+      `the limit of ${String(PROJECTS_MAX)} projects is reached, removed ones included; reuse the name of a removed project`,
+    );
+  }
+  const taken = objectsWithPrefix(tx, name);
+  if (taken.length > 0) {
+    throw new SwarmError(
+      'failed_precondition',
+      `the default project has names that start with ${projectPrefix(name)} (${summarize(taken)}); choose another project name`,
+    );
+  }
+  return tx.create('project', { id: name, ...input });
+}
+
+/**
+ * Sets fields of a project, or removes those that are undefined. Concurrent changes of a project conflict, and the
+ * later one is planned again.
+ * @throws SwarmError `not_found`.
+ */
+export function updateProject(
+  tx: WriteTx,
+  name: string,
+  fields: Omit<PatchFields<Project>, 'name'>,
+): Project {
+  assertManagersSupport(tx, 'projects', 'projects');
+  const project = requireProject(tx, name);
+  if (project === IMPLICIT_DEFAULT) {
+    tx.create('project', { id: name, name });
+  }
+  return tx.update('project', tx.patch('project', name, fields));
+}
+
+/**
+ * Removes an empty project, with its settings and the shares that it received.
+ * @throws SwarmError `not_found`, or `failed_precondition` if it owns objects.
+ */
+export function removeProject(tx: WriteTx, name: string): Project {
+  const { id, version, createdAtMs, updatedAtMs } = requireProject(tx, name);
+  if (name === DEFAULT_PROJECT) {
+    throw new SwarmError('failed_precondition', 'the default project cannot be removed');
+  }
+  const owned = objectsWithPrefix(tx, name);
+  if (owned.length > 0) {
+    throw new SwarmError(
+      'failed_precondition',
+      `project ${name} is not empty; first remove ${summarize(owned)}`,
+    );
+  }
+  for (const { name: owner, shares = [] } of tx.list('project')) {
+    if (shares.some(({ projects }) => projects.includes(name))) {
+      const kept = shares.map((share) => ({
+        ...share,
+        projects: share.projects.filter((each) => each !== name),
+      }));
+      updateProject(tx, owner, { shares: kept.filter(({ projects }) => projects.length > 0) });
+    }
+  }
+  return tx.update('project', { id, version, createdAtMs, updatedAtMs, name, isRemoved: true });
+}
