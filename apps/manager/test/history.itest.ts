@@ -16,6 +16,7 @@ import type { HistoryRecord } from '@skep/model';
 import { Store, encodeEntry } from '@skep/store';
 
 import { Database, type Executor } from '../src/history/database.ts';
+import { HistoryReader } from '../src/history/history-reader.ts';
 import { findMigrationsDir, migrate, readMigrations } from '../src/history/migrate.ts';
 import { connect } from '../src/history/postgres-address.ts';
 import { Projector } from '../src/history/projector.ts';
@@ -355,6 +356,40 @@ describe('through the API', () => {
       ]);
     } finally {
       await apiServer.stop();
+    }
+  });
+
+  test('filters by project, in the database and in the store', async () => {
+    const cluster = new FakeCluster();
+    const own = fixture.external();
+    await own.start();
+    const apiServer = await TestApiServer.start(cluster.first, { database: own });
+    try {
+      for (const project of [undefined, 'staging', 'production']) {
+        const fields = { action: 'planted', target: { kind: 'service' }, ...(project && { project }) };
+        const events = [{ ...fields, severity: 'info', message: '' } as const];
+        await cluster.first.update({ actor: ACTOR, requestId: 'r', audit: fields, events }, () => undefined);
+      }
+      await until('it is projected', () => apiServer.projector.projectedIndex === cluster.logIndex);
+      const reader = new HistoryReader(cluster.first, own);
+      const withoutDatabase = new HistoryReader(cluster.first, fixture.external());
+      for (const [projects, expected] of [
+        [undefined, ['production', 'staging', undefined]],
+        [['staging'], ['staging']],
+        [
+          ['default', 'production'],
+          ['production', undefined],
+        ],
+        [[], []],
+      ] as const) {
+        const query = { action: ['planted'], projects };
+        for (const page of [reader.audit(query), reader.events(query), withoutDatabase.events(query)]) {
+          expect((await page).items.map(({ project }) => project)).toEqual(expected);
+        }
+      }
+    } finally {
+      await apiServer.stop();
+      await own.stop();
     }
   });
 

@@ -32,6 +32,8 @@ export const AuditRecord = z.strictObject({
   /** `detail` as codes with parameters. Absent for free text, and in entries of 0.1.0 and 0.2.0. */
   detailParts: z.array(AuditDetailPart).optional(),
   requestId: z.string(),
+  /** The project that owns the target. Absent for the default project and for cluster objects. */
+  project: z.string().optional(),
 });
 export type AuditRecord = z.infer<typeof AuditRecord>;
 
@@ -44,6 +46,8 @@ export const EventRecord = z.strictObject({
   target: z.strictObject({ kind: z.string(), id: z.string().optional(), name: z.string().optional() }),
   message: z.string(),
   attributes: z.record(z.string(), z.string()).optional(),
+  /** The project that owns the target. Absent for the default project and for cluster objects. */
+  project: z.string().optional(),
 });
 export type EventRecord = z.infer<typeof EventRecord>;
 

@@ -8,6 +8,7 @@ import type { DependencyState } from '@skep/contract';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, backoffMs, errorMessage, every } from '@skep/kernel';
 
+import { ADD_COLUMNS } from './added-columns.ts';
 import { EmbeddedServer, type EmbeddedOptions } from './embedded/embedded-server.ts';
 import { findMigrationsDir, migrate, readMigrations } from './migrate.ts';
 import { isOutage } from './outage.ts';
@@ -299,6 +300,7 @@ async function migrateAt(address: PostgresAddress, logger: Logger): Promise<Clie
   try {
     const here = dirname(fileURLToPath(import.meta.url));
     const applied = await migrate(client, readMigrations(findMigrationsDir(here)));
+    await client.query(ADD_COLUMNS);
     if (applied.length > 0) {
       logger.info({ migrations: applied }, 'history database migrated');
     }

@@ -11,8 +11,8 @@ import type { Database } from './database.ts';
 import { historyCipherOf } from './encryption-policy.ts';
 import type { Prisma } from './generated/client.ts';
 import { nextOf, parseCursor, parseRevisionCursor } from './history-cursor.ts';
-import { eventsOfStore, type EventQuery } from './store-events.ts';
-import { toTarget } from './stored-records.ts';
+import { eventsOfStore, type EventQuery, type ProjectFilter } from './store-events.ts';
+import { projectField, toTarget } from './stored-records.ts';
 
 const LIMIT_DEFAULT = 100;
 /** The number of recent log entries that are searched for a node's events. */
@@ -22,7 +22,8 @@ const STORE_SCAN_MAX = 10_000;
 /** The number of a user's latest revisions that are scanned to find their services. */
 const OWN_REVISIONS_MAX = 1000;
 
-type HistoryQuery = EventQuery | RequestOf<'listAudit'>['query'];
+type AuditQuery = RequestOf<'listAudit'>['query'] & ProjectFilter;
+type HistoryQuery = EventQuery | AuditQuery;
 
 /** Reads the history from the database. While the database is down, recent events come from the store. */
 @Injectable()
@@ -61,12 +62,13 @@ export class HistoryReader {
       target: toTarget(row),
       message: row.message,
       ...(row.attributes === null ? {} : { attributes: row.attributes as Record<string, string> }),
+      ...projectField(row),
     }));
     return { items, ...nextOf(items.at(-1)?.id, rows.length > limit), source: 'database' };
   }
 
   /** @throws SwarmError `unavailable` while there is no database. */
-  async audit(query: RequestOf<'listAudit'>['query']): Promise<ResponseOf<'listAudit'>> {
+  async audit(query: AuditQuery): Promise<ResponseOf<'listAudit'>> {
     const limit = query.limit ?? LIMIT_DEFAULT;
     const rows = await this.database.query((client) =>
       client.auditEntry.findMany({
@@ -91,6 +93,7 @@ export class HistoryReader {
       ...(row.detail === null ? {} : { detail: row.detail }),
       ...('detailParts' in row ? { detailParts: row.detailParts as AuditDetailPart[] } : {}),
       requestId: row.requestId,
+      ...projectField(row),
     }));
     return { items, ...nextOf(items.at(-1)?.id, rows.length > limit), source: 'database' };
   }
@@ -236,6 +239,10 @@ export class HistoryReader {
           { logIndex: position.logIndex, seq: { lt: position.seq } },
         ],
       });
+    }
+    if (query.projects !== undefined) {
+      const named = { project: { in: [...query.projects] } };
+      and.push(query.projects.includes('default') ? { OR: [named, { project: null }] } : named);
     }
     if (query.action !== undefined) {
       and.push({ OR: query.action.map((action) => ({ action: { startsWith: action } })) });

@@ -47,34 +47,35 @@ export function toStatements(
 }
 
 function toAuditRow(record: RecordOf<'audit'>): object {
-  const { atMs, actor, action, target, outcome, detail, requestId } = record;
-  return { at: new Date(atMs), actor, action, target, outcome, detail, requestId };
+  const { atMs, actor, action, target, outcome, detail, requestId, project } = record;
+  return { at: new Date(atMs), actor, action, target, outcome, detail, requestId, project };
 }
 
 function putAudits(clusterId: string, rows: readonly object[]): Statement {
   return sql`
     INSERT INTO audit_entry
       (cluster_id, log_index, seq, at, actor_name, actor_from, actor_via,
-       action, target_kind, target_id, target_name, outcome, detail, request_id)
+       action, target_kind, target_id, target_name, outcome, detail, request_id, project)
     SELECT ${clusterId}, "logIndex", seq, at, actor->>'name', actor->>'from', actor->>'via',
-       action, target->>'kind', target->>'id', target->>'name', outcome, detail, "requestId"
+       action, target->>'kind', target->>'id', target->>'name', outcome, detail, "requestId", project
     FROM jsonb_to_recordset(${json(rows)}::jsonb) AS part
-      ("logIndex" bigint, seq int, at timestamptz, actor jsonb, action text, target jsonb, outcome text, detail text, "requestId" text)
+      ("logIndex" bigint, seq int, at timestamptz, actor jsonb, action text, target jsonb, outcome text, detail text, "requestId" text,
+       project text)
     ON CONFLICT DO NOTHING`;
 }
 
 function toEventRow(record: RecordOf<'event'>): object {
-  const { atMs, action, severity, target, message, attributes } = record;
-  return { at: new Date(atMs), action, severity, target, message, attributes };
+  const { atMs, action, severity, target, message, attributes, project } = record;
+  return { at: new Date(atMs), action, severity, target, message, attributes, project };
 }
 
 function putEvents(clusterId: string, rows: readonly object[]): Statement {
   return sql`
     INSERT INTO cluster_event
-      (cluster_id, log_index, seq, at, action, severity, target_kind, target_id, target_name, message, attributes)
-    SELECT ${clusterId}, "logIndex", seq, at, action, severity, target->>'kind', target->>'id', target->>'name', message, attributes
+      (cluster_id, log_index, seq, at, action, severity, target_kind, target_id, target_name, message, attributes, project)
+    SELECT ${clusterId}, "logIndex", seq, at, action, severity, target->>'kind', target->>'id', target->>'name', message, attributes, project
     FROM jsonb_to_recordset(${json(rows)}::jsonb) AS part
-      ("logIndex" bigint, seq int, at timestamptz, action text, severity text, target jsonb, message text, attributes jsonb)
+      ("logIndex" bigint, seq int, at timestamptz, action text, severity text, target jsonb, message text, attributes jsonb, project text)
     ON CONFLICT DO NOTHING`;
 }
 

@@ -4,7 +4,12 @@ import type { HistoryEntry } from '@skep/model';
 import { toEventView } from '../views/views.ts';
 import { nextOf, parseCursor, type HistoryPosition } from './history-cursor.ts';
 
-export type EventQuery = Omit<RequestOf<'listEvents'>['query'], 'mine'>;
+export interface ProjectFilter {
+  /** The projects whose records may be returned; absent for all. `default` also selects the records without a project. */
+  readonly projects?: readonly string[] | undefined;
+}
+
+export type EventQuery = Omit<RequestOf<'listEvents'>['query'], 'mine'> & ProjectFilter;
 
 /**
  * Lists the events that the store still retains, as a fallback while the database is down. `changedBy` restricts them
@@ -24,6 +29,7 @@ export function eventsOfStore(
   const found = history
     .map(toEventView)
     .filter((event) => event !== undefined)
+    .filter(({ project = 'default' }) => query.projects?.includes(project) ?? true)
     .filter((event) => matchesEvent(event, query) && isBefore(event, position))
     .filter(({ target }) => changedBy === undefined || changedServices.has(target.id ?? ''))
     .reverse();

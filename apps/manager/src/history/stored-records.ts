@@ -26,10 +26,10 @@ export function storedRecords(
 ): AsyncGenerator<IndexedRecord, void, void> {
   const ofCluster = (text: string): Statement => ({ text, values: [clusterId] });
   const audit = ofCluster(`
-    SELECT ${POSITION}, seq, ${ACTOR}, ${TARGET}, action, outcome, detail, request_id AS "requestId"
+    SELECT ${POSITION}, seq, ${ACTOR}, ${TARGET}, action, outcome, detail, request_id AS "requestId", project
     FROM audit_entry WHERE cluster_id = $1 ORDER BY log_index DESC, seq DESC`);
   const events = ofCluster(`
-    SELECT ${POSITION}, seq, ${TARGET}, action, severity, message, attributes
+    SELECT ${POSITION}, seq, ${TARGET}, action, severity, message, attributes, project
     FROM cluster_event WHERE cluster_id = $1 ORDER BY log_index DESC, seq DESC`);
   // No index has this order. Only the keys are sorted, because specs and compose files are large.
   const services = ofCluster(`
@@ -120,6 +120,7 @@ function toAudit(row: AuditEntry & Pick<AuditRecord, 'detailParts'>): IndexedRec
     ...(row.detail === null ? {} : { detail: row.detail }),
     ...(needsParts ? { detailParts } : {}),
     requestId,
+    ...projectField(row),
   };
 }
 
@@ -132,6 +133,7 @@ function toEvent(row: ClusterEvent): IndexedRecord['record'] {
     target: toTarget(row),
     message: row.message,
     ...(row.attributes === null ? {} : { attributes: row.attributes as Record<string, string> }),
+    ...projectField(row),
   };
 }
 
@@ -182,4 +184,8 @@ export function toTarget({
     ...(targetId === null ? {} : { id: targetId }),
     ...(targetName === null ? {} : { name: targetName }),
   };
+}
+
+export function projectField({ project }: Pick<AuditEntry, 'project'>): Pick<AuditRecord, 'project'> {
+  return project === null ? {} : { project };
 }

@@ -4,6 +4,7 @@ import { escapeLiteral, type Client } from 'pg';
 
 import { SwarmError } from '@skep/kernel';
 
+import { ADD_COLUMNS, HAS_ADDED_COLUMNS } from '../added-columns.ts';
 import { migrate, type Migration } from '../migrate.ts';
 import { CREATE_USAGE_TABLE } from '../usage-table.ts';
 import { describeContents, describeSchema, listRelations } from './database-summary.ts';
@@ -32,6 +33,9 @@ export async function copyDatabase({ from, to, migrations, exportFile }: CopyOpt
       to,
       migrations.filter(({ name }) => rows.some((row) => row.name === name)),
     );
+  }
+  if ((await from.query(HAS_ADDED_COLUMNS)).rowCount === 1) {
+    await to.query(ADD_COLUMNS);
   }
   if (tables.includes('usage_hour')) {
     await to.query(CREATE_USAGE_TABLE);
