@@ -32,7 +32,7 @@ import { ClusterBackups } from '@skep/controlplane/backups';
 import { PackageStore } from '@skep/controlplane/upgrades';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, newObjectId } from '@skep/kernel';
-import { defaultClusterSpec, type HistoryEntry } from '@skep/model';
+import { defaultClusterSpec, type AuditHead, type HistoryEntry } from '@skep/model';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import { updateNode } from '@skep/orchestrator/control/node';
 import {
@@ -267,6 +267,10 @@ export class FakeManager implements ControlPlane {
 
   watch(options?: WatchOptions): Subscription {
     return this.store.watch(options);
+  }
+
+  auditHead(): AuditHead | undefined {
+    return this.store.auditHead();
   }
 
   historyAfter(afterIndex: number, limit?: number): HistoryEntry[] {

@@ -161,7 +161,7 @@ test('restores every record type unchanged, and a repeated restore is idempotent
     records.push({ logIndex: 1, seq, record });
   });
   records.push({ logIndex: 2, seq: 0, record: stack(1, 'ada', 'services: {web: {image: a}}\n') });
-  await before.write(toStatements(CLUSTER, records, cipher));
+  await before.write(toStatements(CLUSTER, records, { cipher, isEncrypted: true }));
   const saved = await copy(before);
   expect(saved).toMatchObject({ records: 1204, isComplete: true });
   const expected = await recordsIn(before);

@@ -122,7 +122,7 @@ test('a deployed variable is in no file of the server, and the API still returns
 
 test('two managers encrypt the rows of a released version and leave no plaintext in tables, statistics or WAL', async () => {
   const records = recordsWith('MARKER-released', 45);
-  await database.write(toStatements('old', records, undefined));
+  await database.write(toStatements('old', records, { cipher, isEncrypted: false }));
   await database.rows(sql`ANALYZE`);
   await database.rows(sql`CHECKPOINT`);
   expect(filesWith('MARKER-released').length).toBeGreaterThan(4);
@@ -146,7 +146,7 @@ test('two managers encrypt the rows of a released version and leave no plaintext
 test('only the key of the cluster reads the rows, until they are decrypted for a rollback', async () => {
   const records = recordsWith('rollback', 25);
   const otherKey = new HistoryCipher(Buffer.alloc(32, 'another key'));
-  await database.write(toStatements('back', records, cipher));
+  await database.write(toStatements('back', records, { cipher, isEncrypted: true }));
   expect(JSON.stringify(await read('back', otherKey))).not.toContain('rollback');
   await convert('back', false);
   expect(await read('back', otherKey)).toEqual(records);

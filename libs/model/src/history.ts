@@ -19,6 +19,46 @@ export const AuditDetailPart = z.strictObject({
 });
 export type AuditDetailPart = z.infer<typeof AuditDetailPart>;
 
+/** The process at the other end of a local socket. Names are absent if the host has no account for the ID. */
+export const UnixPeer = z.object({
+  uid: z.int().nonnegative(),
+  user: z.string().max(256).optional(),
+  /** The user who logged in. It does not change with `sudo` or `su`, and services have none. */
+  loginUid: z.int().nonnegative().optional(),
+  loginUser: z.string().max(256).optional(),
+});
+export type UnixPeer = z.infer<typeof UnixPeer>;
+
+/** The old and new value of a field, as JSON text that may be shortened or masked. An absent side was not set. */
+export const AuditChange = z.strictObject({
+  kind: z.string(),
+  name: z.string(),
+  /** Empty if the object was created or removed. With the suffix `[]`, the values are the removed and added list items. */
+  path: z.string(),
+  before: z.string().optional(),
+  after: z.string().optional(),
+});
+export type AuditChange = z.infer<typeof AuditChange>;
+
+/** The place of an audit entry in the hash chain. */
+export const AuditLink = z.strictObject({
+  /** Counts the entries of the chain, from 1. */
+  number: z.int().positive(),
+  /** The SHA-256 of the entry and of the other fields of this link. */
+  hash: z.string(),
+  /** The hash and time of the preceding entry. */
+  previous: z.strictObject({ hash: z.string(), atMs: z.int() }).optional(),
+});
+export type AuditLink = z.infer<typeof AuditLink>;
+
+/** The newest entry of the hash chain. */
+export interface AuditHead {
+  readonly number: number;
+  readonly hash: string;
+  readonly atMs: number;
+  readonly logIndex: number;
+}
+
 export const AuditRecord = z.strictObject({
   type: z.literal('audit'),
   atMs: z.int(),
@@ -26,6 +66,15 @@ export const AuditRecord = z.strictObject({
   /** `<kind>.<verb>`, such as `service.update`. */
   action: z.string(),
   target: z.strictObject({ kind: z.string(), id: z.string().optional(), name: z.string().optional() }),
+  /** The person: a user of the cluster, or without `id` an account on a host. */
+  user: z.strictObject({ id: z.string().optional(), name: z.string() }).optional(),
+  /** The type is `session`, `token`, `certificate`, or `unix` with the user ID of a process on a local socket. */
+  credential: z.strictObject({ type: z.string(), id: z.string(), name: z.string().optional() }).optional(),
+  changes: z.array(AuditChange).optional(),
+  /** Set if `changes` reached its size limit. */
+  hasMoreChanges: z.literal(true).optional(),
+  /** Makes the store start a new hash chain with this entry. */
+  startsChain: z.literal(true).optional(),
   outcome: z.enum(['ok', 'denied', 'failed']),
   /** A field-level summary of the change, or the reason for the denial or failure. Never contains secret values. */
   detail: z.string().optional(),
@@ -90,5 +139,7 @@ export const HistoryEntry = z.strictObject({
   logIndex: z.int().nonnegative(),
   seq: z.int().nonnegative(),
   record: HistoryRecord,
+  /** The store links audit records while all managers support the hash chain. */
+  chain: AuditLink.optional(),
 });
 export type HistoryEntry = z.infer<typeof HistoryEntry>;

@@ -171,7 +171,18 @@ export {
   DeploymentState,
   type PendingService,
 } from './deployment.ts';
-export { Actor, AuditDetailPart, AuditRecord, EventRecord, HistoryEntry, HistoryRecord } from './history.ts';
+export {
+  Actor,
+  AuditChange,
+  AuditDetailPart,
+  AuditLink,
+  AuditRecord,
+  EventRecord,
+  HistoryEntry,
+  HistoryRecord,
+  UnixPeer,
+  type AuditHead,
+} from './history.ts';
 export {
   MailDestination,
   NotificationChannel,

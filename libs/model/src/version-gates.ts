@@ -176,6 +176,8 @@ export const VERSION_GATES = {
   dnsApis: { manager: 8 },
   /** `Volume.pendingMark` and `Volume.outdatedBy`, and transfers of data directories. */
   copyMarks: { manager: 8 },
+  /** The hash chain, `Cluster.audit`, and the Unix user of a forwarded request. */
+  auditLog: { manager: 8 },
   /** Projects, role bindings, custom roles and limited tokens. An older manager would grant access to everything. */
   projects: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;

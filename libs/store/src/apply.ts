@@ -1,6 +1,7 @@
 import { SwarmError, assertNever, isSwarmError } from '@skep/kernel';
-import type { HistoryEntry, Task } from '@skep/model';
+import type { HistoryEntry, Node, Task } from '@skep/model';
 
+import { endsChain, linkRecord } from './audit-links.ts';
 import {
   type Entry,
   type MergeAction,
@@ -70,9 +71,15 @@ export function applyEntry(state: StoreState, entry: Entry, logIndex: number): A
     return rejected(header, error);
   }
   const events = commit(state, overlay, logIndex);
-  const history = (entry.history ?? []).map((record, seq) =>
-    deepFreeze({ id: historyId(logIndex, seq), logIndex, seq, record }),
-  );
+  const history = (entry.history ?? []).map((record, seq) => {
+    const chain = linkRecord(state, record, logIndex);
+    return deepFreeze({ id: historyId(logIndex, seq), logIndex, seq, record, ...(chain && { chain }) });
+  });
+  for (const { kind, base, next } of overlay.changes()) {
+    if (kind === 'node' && (endsChain(base as Node | undefined) || endsChain(next as Node | undefined))) {
+      state.auditHead = undefined;
+    }
+  }
   state.history.append(history);
   if (overlay.trimUpTo !== undefined) {
     state.history.trim(overlay.trimUpTo);

@@ -1,5 +1,5 @@
 import { SwarmError, decodeCbor, encodeCbor, sha256Hex, type Steps } from '@skep/kernel';
-import type { HistoryEntry, Task } from '@skep/model';
+import type { AuditHead, HistoryEntry, Task } from '@skep/model';
 
 import { deepFreeze } from './freeze.ts';
 import type { HistoryLog } from './history-log.ts';
@@ -26,11 +26,11 @@ export function captureState(state: StoreState): StateImage {
   const tables = KINDS.map((kind) => ({ kind, objects: [...state.tables[kind].values()] as AnyObject[] }));
   const history = state.history.copy();
   const recent = [...state.recent.values()];
-  const { logIndex } = state;
+  const { logIndex, auditHead } = state;
   return {
     logIndex,
     *parts() {
-      yield frame(encodeCbor({ v: SNAPSHOT_VERSION, t: 'head', logIndex }));
+      yield frame(encodeCbor({ v: SNAPSHOT_VERSION, t: 'head', logIndex, ...(auditHead && { auditHead }) }));
       const specs = new SpecTable();
       for (const { kind, objects } of tables) {
         objects.sort((a, b) => (a.id < b.id ? -1 : 1));
@@ -135,6 +135,7 @@ export function* restoreState(bytes: Uint8Array): Steps<StoreState> {
   }
   const specs = decodeSpecs(parts.find((part) => part['t'] === 'specs'));
   state.logIndex = head['logIndex'];
+  state.auditHead = head['auditHead'] as AuditHead | undefined;
   for (const part of parts) {
     // A newer manager marks the tables that older ones may skip, as it does with actions.
     const isSkipped = part['ign'] === true && !(typeof part['k'] === 'string' && isKind(part['k']));

@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
-import type { Task } from '@skep/model';
+import type { AuditHead, Task } from '@skep/model';
 
 import { HistoryLog } from './history-log.ts';
 import {
@@ -99,6 +99,7 @@ export class StoreState {
   readonly claims = new Map<string, Owner>();
   readonly addressCounts = new Map<string, number>();
   readonly history = new HistoryLog();
+  auditHead: AuditHead | undefined;
   readonly recent = new Map<string, RecentEntry>();
 
   get(kind: Kind, id: string): AnyObject | undefined {

@@ -1,5 +1,5 @@
 import { assert, runSteps, type Steps } from '@skep/kernel';
-import type { HistoryEntry } from '@skep/model';
+import type { AuditHead, HistoryEntry } from '@skep/model';
 
 import { applyEntry, type AppliedEntry } from './apply.ts';
 import { StateDigest, digestTables } from './digest.ts';
@@ -36,6 +36,11 @@ export class Store {
   /** History records not yet trimmed whose log index is greater than `afterIndex`, in order. */
   historyAfter(afterIndex: number, limit = 1000): HistoryEntry[] {
     return this.#state.history.after(afterIndex, limit);
+  }
+
+  /** Returns the newest entry of the audit log's hash chain, or undefined while no chain is started. */
+  auditHead(): AuditHead | undefined {
+    return this.#state.auditHead;
   }
 
   /** Runs `fn` in a copy-on-write transaction and returns the resulting actions. The state does not change. */

@@ -96,6 +96,12 @@ export interface WriteTx extends ReadTx {
    * does not see the result.
    */
   retime(kind: Kind, id: string, changes: readonly TimeChange[]): void;
+  /** Returns the objects that this transaction has written so far, with their stored and their new state. */
+  changes(): Iterable<{
+    readonly kind: Kind;
+    readonly base: ObjectOf[Kind] | undefined;
+    readonly next: ObjectOf[Kind] | undefined;
+  }>;
   /** Adds an audit or event record to the entry. */
   record(record: HistoryRecord): void;
   /** Drops history records up to a log index, once every manager has projected them. */

@@ -1,19 +1,21 @@
 import { z } from 'zod';
 
 import { defined } from '@skep/kernel';
-import { Actor, Role, type User } from '@skep/model';
+import { Actor, Role, UnixPeer, isLoginToken, type ApiToken, type User } from '@skep/model';
 
 /** The authenticated identity of a request. A follower sends it as JSON when it forwards the request to the leader. */
 export const Principal = z.strictObject({
   /** `duty`: a user on whose behalf a background controller acts. No request has this kind. */
   kind: z.enum(['user', 'token', 'local', 'duty']),
-  /** `user:<name>`, `token:<name>` or `local:root@<host>`: the name in audit entries. */
+  /** `user:<name>`, `token:<name> (<owner>)` or `local:root@<host>`: the name in audit entries. */
   id: z.string(),
   name: z.string(),
   role: Role,
   userId: z.string().optional(),
   sessionId: z.string().optional(),
   tokenId: z.string().optional(),
+  /** The process on the local socket. Older managers reject the field. */
+  peer: UnixPeer.optional(),
   locale: z.string().optional(),
   sessionExpiresAtMs: z.int().optional(),
   from: z.string(),
@@ -30,6 +32,16 @@ export const VIA_HEADER = 'x-skep-via';
 
 export function actorOf(principal: Principal): Actor {
   return { name: principal.id, from: principal.from, via: principal.via };
+}
+
+/** Only the owner makes the name of a token unique. A CLI login acts as its user. */
+export function tokenActorName(token: ApiToken, owner: User | undefined): string {
+  if (owner === undefined) {
+    return `${token.certificate === undefined ? 'token' : 'certificate'}:${token.name}`;
+  }
+  return token.certificate !== undefined || isLoginToken(token)
+    ? `user:${owner.name}`
+    : `token:${token.name} (${owner.name})`;
 }
 
 export function localPrincipal(hostname: string, via: string | undefined): Principal {
@@ -70,4 +82,9 @@ export function parsePrincipal(text: string): Principal {
 
 export function formatPrincipal(principal: Principal): string {
   return Buffer.from(JSON.stringify(principal), 'utf8').toString('base64url');
+}
+
+/** Compares by ID, because a name can be copied or reused. */
+export function isSameCredential(a: Principal, b: Principal): boolean {
+  return a.kind === b.kind && a.userId === b.userId && a.sessionId === b.sessionId && a.tokenId === b.tokenId;
 }

@@ -8,7 +8,7 @@ import { defined, errorMessage } from '@skep/kernel';
 import { AuditRecord, type Actor } from '@skep/model';
 
 import { sha256Of } from '../access/credential.ts';
-import { actorOf, localPrincipal } from '../access/principal.ts';
+import { actorOf, localPrincipal, type Principal } from '../access/principal.ts';
 import type { ManagerConfig } from '../core/config.ts';
 import { Ids } from '../core/ids.ts';
 import { LeaderClient } from '../core/leader-client.ts';
@@ -61,7 +61,7 @@ export class AuditLog {
         throw new Error('no leader');
       }
       if (this.controlPlane.status().isLeader) {
-        await this.write(actorOf(principal), requestId, note);
+        await this.write(principal, requestId, note);
         return;
       }
       const { status } = await withTimeout(
@@ -125,8 +125,9 @@ export class AuditLog {
   }
 
   /** Writes the entry. Leader only. @throws SwarmError `not_leader`, `unavailable`. */
-  async write(actor: Actor, requestId: string, audit: AuditNote): Promise<void> {
-    await this.controlPlane.update({ actor, requestId, timeoutMs: WAIT_MS, audit }, () => undefined);
+  async write(by: Principal | Actor, requestId: string, audit: AuditNote): Promise<void> {
+    const who = 'kind' in by ? { actor: actorOf(by), principal: by } : { actor: by };
+    await this.controlPlane.update({ ...who, requestId, timeoutMs: WAIT_MS, audit }, () => undefined);
   }
 }
 

@@ -31,12 +31,13 @@ export class Writer {
 
 /** Builds the update context of a change, for control plane functions that open the transaction themselves. */
 export function toUpdateContext<T>(
-  caller: Pick<Caller, 'actor' | 'requestId'>,
+  caller: Pick<Caller, 'actor' | 'requestId'> & Partial<Pick<Caller, 'principal'>>,
   change: Change<T>,
 ): UpdateContext<T> {
   const { events } = change;
   return defined({
     actor: caller.actor,
+    principal: caller.principal,
     requestId: caller.requestId,
     timeoutMs: LEADER_WAIT_MS,
     audit: (value) => {

@@ -18,6 +18,7 @@ import {
   localPrincipal,
   parsePrincipal,
   sessionPrincipal,
+  tokenActorName,
   type Principal,
 } from '../access/principal.ts';
 import type { ManagerConfig } from '../core/config.ts';
@@ -87,7 +88,7 @@ export class Authenticator {
         tx,
         defined({
           kind: 'token',
-          id: `token:${token.name}`,
+          id: tokenActorName(token, owner),
           name: token.name,
           role: token.role,
           tokenId: token.id,
@@ -112,7 +113,7 @@ export class Authenticator {
         tx,
         defined({
           kind: 'token',
-          id: owner === undefined ? `certificate:${token.name}` : `user:${owner.name}`,
+          id: tokenActorName(token, owner),
           name: owner?.name ?? token.name,
           role: token.role,
           tokenId: token.id,

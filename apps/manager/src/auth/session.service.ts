@@ -121,6 +121,7 @@ export class SessionService {
     await this.controlPlane.update(
       {
         actor: actorOf(principal),
+        principal,
         requestId,
         timeoutMs: LEADER_WAIT_MS,
         audit: { action: 'session.remove', target: { kind: 'user', name: principal.name } },

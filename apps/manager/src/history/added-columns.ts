@@ -10,7 +10,6 @@ export const ADD_COLUMNS = `DO $$ BEGIN
       ADD COLUMN IF NOT EXISTS project TEXT,
       ADD COLUMN IF NOT EXISTS identity JSONB,
       ADD COLUMN IF NOT EXISTS changes TEXT,
-      ADD COLUMN IF NOT EXISTS chain_number BIGINT,
       ADD COLUMN IF NOT EXISTS chain TEXT;
     ALTER TABLE cluster_event ADD COLUMN IF NOT EXISTS project TEXT;
   END IF;

@@ -80,6 +80,22 @@ export class HistoryCipher {
     return plain as T;
   }
 
+  /** Encrypts the value of a column that older versions do not read. Without the key, no such value can be forged. */
+  encryptJson(value: object, column: string): string {
+    return this.encryptBytes(Buffer.from(json(value)), column).toString('base64');
+  }
+
+  /** Returns undefined for a value that is absent or damaged. */
+  decryptJson(text: string | null, column: string): unknown {
+    try {
+      return text === null
+        ? undefined
+        : JSON.parse(this.decryptBytes(Buffer.from(text, 'base64'), column).toString());
+    } catch {
+      return undefined;
+    }
+  }
+
   /** Encrypts `plain` and authenticates it together with `label`. */
   encryptBytes(plain: Uint8Array, label: string): Buffer {
     const nonce = randomBytes(NONCE_BYTES);

@@ -1,12 +1,13 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { AuditView, EventView, RequestOf, ResponseOf, ServiceRevisionView } from '@skep/contract';
+import type { EventView, RequestOf, ResponseOf, ServiceRevisionView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
-import { Actor, EventRecord, ServiceSpec, type AuditDetailPart, type AuditRecord } from '@skep/model';
+import { Actor, DEFAULT_PROJECT, EventRecord, ServiceSpec } from '@skep/model';
 
 import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import { historyId } from '../views/views.ts';
+import { auditOfRow, toAuditView } from './audit-rows.ts';
 import type { Database } from './database.ts';
 import { historyCipherOf } from './encryption-policy.ts';
 import type { Prisma } from './generated/client.ts';
@@ -75,26 +76,18 @@ export class HistoryReader {
         where: {
           ...this.#where(query),
           ...(query.actor === undefined ? {} : { actorName: { contains: query.actor } }),
+          ...(query.user === undefined ? {} : { identity: { path: ['user', 'name'], equals: query.user } }),
+          ...(query.credential === undefined
+            ? {}
+            : { OR: [{ identity: { path: ['credential', 'id'], string_starts_with: query.credential } }] }),
           ...(query.outcome === undefined ? {} : { outcome: query.outcome }),
         },
         orderBy: [{ logIndex: 'desc' }, { seq: 'desc' }],
         take: limit + 1,
       }),
     );
-    const items = this.#decrypt(rows.slice(0, limit)).map((row): AuditView => ({
-      id: historyId(Number(row.logIndex), row.seq),
-      logIndex: Number(row.logIndex),
-      seq: row.seq,
-      atMs: row.at.getTime(),
-      actor: toActor(row),
-      action: row.action,
-      target: toTarget(row),
-      outcome: row.outcome as AuditRecord['outcome'],
-      ...(row.detail === null ? {} : { detail: row.detail }),
-      ...('detailParts' in row ? { detailParts: row.detailParts as AuditDetailPart[] } : {}),
-      requestId: row.requestId,
-      ...projectField(row),
-    }));
+    const cipher = historyCipherOf(this.controlPlane);
+    const items = rows.slice(0, limit).map((row) => toAuditView(auditOfRow(row, cipher)));
     return { items, ...nextOf(items.at(-1)?.id, rows.length > limit), source: 'database' };
   }
 
@@ -242,7 +235,7 @@ export class HistoryReader {
     }
     if (query.projects !== undefined) {
       const named = { project: { in: [...query.projects] } };
-      and.push(query.projects.includes('default') ? { OR: [named, { project: null }] } : named);
+      and.push(query.projects.includes(DEFAULT_PROJECT) ? { OR: [named, { project: null }] } : named);
     }
     if (query.action !== undefined) {
       and.push({ OR: query.action.map((action) => ({ action: { startsWith: action } })) });

@@ -230,8 +230,7 @@ export class Projector {
   }
 
   #toStatements(records: readonly IndexedRecord[]): Statement[] {
-    const { cipher, isEncrypted } = this.#options.encryption();
-    return toStatements(this.#options.clusterId(), records, isEncrypted ? cipher : undefined);
+    return toStatements(this.#options.clusterId(), records, this.#options.encryption());
   }
 
   async #cleanOnce(): Promise<void> {

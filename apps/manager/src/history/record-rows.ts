@@ -1,6 +1,7 @@
 import { assertNever } from '@skep/kernel';
 import type { HistoryEntry, HistoryRecord } from '@skep/model';
 
+import type { HistoryEncryption } from './encryption-policy.ts';
 import type { HistoryCipher } from './history-cipher.ts';
 import { json, sql, type Statement } from './sql.ts';
 
@@ -10,21 +11,26 @@ type RecordOf<T extends HistoryRecord['type']> = Extract<HistoryRecord, { type: 
 
 /**
  * Returns idempotent statements that insert the records. Audit entries and events, of which there can be thousands, use
- * one statement each. Without a cipher the records are stored in plaintext.
+ * one statement each.
  */
 export function toStatements(
   clusterId: string,
   entries: readonly IndexedRecord[],
-  cipher: HistoryCipher | undefined,
+  { cipher, isEncrypted }: Pick<HistoryEncryption, 'cipher' | 'isEncrypted'>,
 ): Statement[] {
-  const stored = <T extends object>(record: T): T => cipher?.encrypt(record) ?? record;
+  const stored = <T extends object>(record: T): T => (isEncrypted ? cipher.encrypt(record) : record);
   const audits: object[] = [];
   const events: object[] = [];
   const others: Statement[] = [];
-  for (const { logIndex, seq, record } of entries) {
+  for (const { logIndex, seq, record, chain } of entries) {
     switch (record.type) {
       case 'audit':
-        audits.push({ logIndex, seq, ...toAuditRow(stored(record)) });
+        audits.push({
+          logIndex,
+          seq,
+          ...toAuditRow(stored(record)),
+          ...addedAuditColumns(record, chain, cipher),
+        });
         break;
       case 'event':
         events.push({ logIndex, seq, ...toEventRow(stored(record)) });
@@ -51,16 +57,29 @@ function toAuditRow(record: RecordOf<'audit'>): object {
   return { at: new Date(atMs), actor, action, target, outcome, detail, requestId, project };
 }
 
+function addedAuditColumns(
+  { user, credential, changes, hasMoreChanges }: RecordOf<'audit'>,
+  chain: IndexedRecord['chain'],
+  cipher: HistoryCipher,
+): object {
+  return {
+    identity: (user ?? credential) && { user, credential },
+    changes: changes && cipher.encryptJson({ changes, hasMoreChanges }, 'changes'),
+    chain: chain && cipher.encryptJson(chain, 'chain'),
+  };
+}
+
 function putAudits(clusterId: string, rows: readonly object[]): Statement {
   return sql`
     INSERT INTO audit_entry
       (cluster_id, log_index, seq, at, actor_name, actor_from, actor_via,
-       action, target_kind, target_id, target_name, outcome, detail, request_id, project)
+       action, target_kind, target_id, target_name, outcome, detail, request_id, project, identity, changes, chain)
     SELECT ${clusterId}, "logIndex", seq, at, actor->>'name', actor->>'from', actor->>'via',
-       action, target->>'kind', target->>'id', target->>'name', outcome, detail, "requestId", project
+       action, target->>'kind', target->>'id', target->>'name', outcome, detail, "requestId", project,
+       identity, changes, chain
     FROM jsonb_to_recordset(${json(rows)}::jsonb) AS part
       ("logIndex" bigint, seq int, at timestamptz, actor jsonb, action text, target jsonb, outcome text, detail text, "requestId" text,
-       project text)
+       project text, identity jsonb, changes text, chain text)
     ON CONFLICT DO NOTHING`;
 }
 

@@ -1,5 +1,5 @@
 import type { EventView, RequestOf, ResponseOf } from '@skep/contract';
-import type { HistoryEntry } from '@skep/model';
+import { DEFAULT_PROJECT, type HistoryEntry } from '@skep/model';
 
 import { toEventView } from '../views/views.ts';
 import { nextOf, parseCursor, type HistoryPosition } from './history-cursor.ts';
@@ -29,7 +29,7 @@ export function eventsOfStore(
   const found = history
     .map(toEventView)
     .filter((event) => event !== undefined)
-    .filter(({ project = 'default' }) => query.projects?.includes(project) ?? true)
+    .filter(({ project = DEFAULT_PROJECT }) => query.projects?.includes(project) ?? true)
     .filter((event) => matchesEvent(event, query) && isBefore(event, position))
     .filter(({ target }) => changedBy === undefined || changedServices.has(target.id ?? ''))
     .reverse();

@@ -4,6 +4,7 @@ import { isSwarmError } from '@skep/kernel';
 import type { Actor, AuditRecord, EventRecord, ServiceSpec } from '@skep/model';
 import { detailPartsOf } from '@skep/reasons';
 
+import { AUDIT_COLUMNS, auditOfRow, type AuditRow } from './audit-rows.ts';
 import type { Executor } from './database.ts';
 import type { AuditEntry, ClusterEvent, ServiceRevision, StackRevision } from './generated/client.ts';
 import type { HistoryCipher } from './history-cipher.ts';
@@ -26,7 +27,7 @@ export function storedRecords(
 ): AsyncGenerator<IndexedRecord, void, void> {
   const ofCluster = (text: string): Statement => ({ text, values: [clusterId] });
   const audit = ofCluster(`
-    SELECT ${POSITION}, seq, ${ACTOR}, ${TARGET}, action, outcome, detail, request_id AS "requestId", project
+    SELECT ${AUDIT_COLUMNS}
     FROM audit_entry WHERE cluster_id = $1 ORDER BY log_index DESC, seq DESC`);
   const events = ofCluster(`
     SELECT ${POSITION}, seq, ${TARGET}, action, severity, message, attributes, project
@@ -52,10 +53,25 @@ export function storedRecords(
       WHERE whole.cluster_id = $1 AND whole.stack_id = id AND whole.revision = number OFFSET 0
     ) AS whole`);
   return newestFirst([
-    rowsOf(tx, cipher, { name: 'audits', query: audit, page: PAGE.short, toRecord: toAudit }),
-    rowsOf(tx, cipher, { name: 'events', query: events, page: PAGE.short, toRecord: toEvent }),
-    rowsOf(tx, cipher, { name: 'services', query: services, page: PAGE.spec, toRecord: toServiceRevision }),
-    rowsOf(tx, cipher, { name: 'stacks', query: stacks, page: PAGE.text, toRecord: toStackRevision }),
+    rowsOf(tx, cipher, {
+      name: 'audits',
+      query: audit,
+      page: PAGE.short,
+      toEntry: (row: AuditRow) => toAudit(row, cipher),
+    }),
+    rowsOf(tx, cipher, { name: 'events', query: events, page: PAGE.short, toEntry: atPosition(toEvent) }),
+    rowsOf(tx, cipher, {
+      name: 'services',
+      query: services,
+      page: PAGE.spec,
+      toEntry: atPosition(toServiceRevision),
+    }),
+    rowsOf(tx, cipher, {
+      name: 'stacks',
+      query: stacks,
+      page: PAGE.text,
+      toEntry: atPosition(toStackRevision),
+    }),
   ]);
 }
 
@@ -64,7 +80,7 @@ interface Table<Row> {
   readonly name: string;
   readonly query: Statement;
   readonly page: number;
-  readonly toRecord: (row: Row) => IndexedRecord['record'];
+  readonly toEntry: (row: Row & RowPosition) => IndexedRecord;
 }
 
 /** The driver returns 64-bit integers as text. */
@@ -73,10 +89,14 @@ interface RowPosition {
   readonly seq?: number;
 }
 
+function atPosition<Row>(toRecord: (row: Row) => IndexedRecord['record']): Table<Row>['toEntry'] {
+  return (row) => ({ logIndex: Number(row.logIndex), seq: row.seq ?? 0, record: toRecord(row) });
+}
+
 async function* rowsOf<Row extends object>(
   tx: Executor,
   cipher: HistoryCipher,
-  { name, query, page, toRecord }: Table<Row>,
+  { name, query, page, toEntry }: Table<Row>,
 ): AsyncGenerator<IndexedRecord, void, void> {
   await tx.rows({ ...query, text: `DECLARE ${name} NO SCROLL CURSOR FOR ${query.text}` });
   for (;;) {
@@ -84,7 +104,7 @@ async function* rowsOf<Row extends object>(
     for (const row of rows) {
       const plain = decryptIfIntact(cipher, row);
       if (plain !== undefined) {
-        yield { logIndex: Number(row.logIndex), seq: row.seq ?? 0, record: toRecord(plain) };
+        yield toEntry(plain);
       }
     }
     if (rows.length < page) {
@@ -105,23 +125,13 @@ function decryptIfIntact<Row extends object>(cipher: HistoryCipher, row: Row): R
   }
 }
 
-function toAudit(row: AuditEntry & Pick<AuditRecord, 'detailParts'>): IndexedRecord['record'] {
-  const { action, requestId, detailParts } = row;
+function toAudit(row: AuditRow, cipher: HistoryCipher): IndexedRecord {
+  const entry = auditOfRow(row, cipher);
+  const { detailParts, ...record } = entry.record;
   // 0.2.0 skips records with unknown fields when it restores a backup, so codes that follow from the text are left out.
-  const needsParts =
-    detailParts !== undefined && !isDeepStrictEqual(detailParts, detailPartsOf({ detail: row.detail ?? '' }));
-  return {
-    type: 'audit',
-    atMs: row.at.getTime(),
-    actor: toActor(row),
-    action,
-    target: toTarget(row),
-    outcome: row.outcome as AuditRecord['outcome'],
-    ...(row.detail === null ? {} : { detail: row.detail }),
-    ...(needsParts ? { detailParts } : {}),
-    requestId,
-    ...projectField(row),
-  };
+  return isDeepStrictEqual(detailParts, detailPartsOf({ detail: record.detail ?? '' }))
+    ? { ...entry, record }
+    : entry;
 }
 
 function toEvent(row: ClusterEvent): IndexedRecord['record'] {

@@ -64,6 +64,7 @@ export class ExecAuditor {
     await this.controlPlane.update(
       {
         actor: actorOf(principal),
+        principal,
         requestId: context.requestId,
         timeoutMs: WAIT_MS,
         audit: {

@@ -3,6 +3,7 @@ import { SubscribeMessage, WebSocketGateway } from '@nestjs/websockets';
 import { RUN_UNACKED_INPUT_BYTES_MAX, RunStartFrame, SOCKETS } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
+import { canExtendAudit } from '@skep/orchestrator/control/audit';
 import { assertOneOffSupport } from '@skep/orchestrator/control/one-off';
 
 import { actorOf } from '../access/principal.ts';
@@ -34,6 +35,7 @@ export class RunGateway extends TerminalGateway {
         service: connection.params['service'] ?? '',
         options,
         actor: actorOf(connection.principal),
+        ...(this.controlPlane.view(canExtendAudit) && { principal: connection.principal }),
         requestId: connection.context.requestId,
       });
       return {

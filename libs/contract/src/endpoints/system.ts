@@ -69,6 +69,10 @@ export const systemEndpoints = {
     query: z.strictObject({
       ...historyShape,
       actor: z.string().max(256).optional(),
+      /** The name of a person. Selects all of their sessions, tokens and certificates. */
+      user: z.string().max(256).optional(),
+      /** The ID of a session, token or certificate, or its prefix. */
+      credential: z.string().max(256).optional(),
       outcome: z.enum(['ok', 'denied', 'failed']).optional(),
     }),
     response: historyPage(AuditView),

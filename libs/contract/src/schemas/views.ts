@@ -3,6 +3,7 @@ import { z } from 'zod';
 import {
   Actor,
   ApiToken,
+  AuditLink,
   AuditRecord,
   CaRotation,
   Cluster,
@@ -358,7 +359,11 @@ const historyKeyShape = {
 export const EventView = z.strictObject({ ...historyKeyShape, ...EventRecord.omit({ type: true }).shape });
 export type EventView = z.infer<typeof EventView>;
 
-export const AuditView = z.strictObject({ ...historyKeyShape, ...AuditRecord.omit({ type: true }).shape });
+export const AuditView = z.strictObject({
+  ...historyKeyShape,
+  ...AuditRecord.omit({ type: true, startsChain: true }).shape,
+  chain: AuditLink.optional(),
+});
 export type AuditView = z.infer<typeof AuditView>;
 
 export const DependencyState = z.enum(['ok', 'slow', 'down', 'off']);

@@ -1,6 +1,6 @@
 import { systemClock } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, formatHostPort, hostOf, withPort, Listeners } from '@skep/kernel';
-import type { HistoryEntry, NodeRole } from '@skep/model';
+import type { AuditHead, HistoryEntry, NodeRole } from '@skep/model';
 import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
 import type {
@@ -184,6 +184,10 @@ class Manager implements ControlPlane {
 
   watch(options?: WatchOptions): Subscription {
     return this.#components.replica.store.watch(options);
+  }
+
+  auditHead(): AuditHead | undefined {
+    return this.#components.replica.store.auditHead();
   }
 
   historyAfter(afterIndex: number, limit?: number): HistoryEntry[] {

@@ -31,7 +31,6 @@ const FIX_DELAY_MS = 4000;
 const CALLER: Requester = {
   actor: { name: 'system', from: 'sim', via: 'system' },
   requestId: 'gitops',
-  principal: { name: 'system' },
 };
 const BARRIER = { action: 'barrier', severity: 'info', target: { kind: 'cluster' }, message: '' } as const;
 

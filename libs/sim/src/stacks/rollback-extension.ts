@@ -28,7 +28,6 @@ const DEPLOYS_PER_MINUTE = 12;
 const callerOf = (name: string): Requester => ({
   actor: { name, from: 'sim', via: 'system' },
   requestId: name,
-  principal: { name },
 });
 
 /** Each release renames the worker. The service `broken` cannot start. */

@@ -16,6 +16,7 @@ import { currentGitDeployment } from '@skep/orchestrator/control/deployments/fin
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { changeStackGit, requireStackGit } from '@skep/orchestrator/control/stacks/stack-git';
 
+import { isSameCredential } from '../../access/principal.ts';
 import { Writer } from '../../audit/writer.ts';
 import type { ManagerConfig } from '../../core/config.ts';
 import { publicUrl } from '../../core/public-url.ts';
@@ -171,11 +172,11 @@ export class StackGitController {
       const { code, message } = toErrorRecord(outcome.error);
       return { ...sync.view(), error: { code, message } };
     }
-    // Only the user who created a webhook gets its secret.
+    // Only the credential that created a webhook gets its secret.
     const { request, settings, stored } = prepared;
     const isNew =
       settings.webhookSecret !== stored?.git?.webhookSecret &&
-      request.caller.principal.id === caller.principal.id;
+      isSameCredential(request.caller.principal, caller.principal);
     return {
       ...sync.view(),
       result: this.#toResponse(name, outcome.deployed, isNew ? settings.webhookSecret : undefined),

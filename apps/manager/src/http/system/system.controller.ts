@@ -5,7 +5,7 @@ import { settingsSchema } from '@skep/compose';
 import { API_PREFIX, toOpenApi, type HealthView } from '@skep/contract';
 
 import { assertAccess } from '../../access/authorization.ts';
-import { actorOf, type Principal } from '../../access/principal.ts';
+import type { Principal } from '../../access/principal.ts';
 import { AUDIT_PATH, AuditLog, parseNote } from '../../audit/audit-log.ts';
 import { Authenticator } from '../../auth/authenticator.ts';
 import { HealthService } from '../../health/health.service.ts';
@@ -88,7 +88,7 @@ export class SystemController {
   @Post(AUDIT_PATH.slice(1))
   async audit(@Req() request: Request, @Res() response: Response): Promise<void> {
     const { principal, context } = this.#forwardedBy(request);
-    await this.auditLog.write(actorOf(principal), context.requestId, parseNote(request.query));
+    await this.auditLog.write(principal, context.requestId, parseNote(request.query));
     response.status(204).end();
   }
 

@@ -14,6 +14,8 @@ import {
   TaskStats,
 } from '@skep/wire';
 
+import { Authentication } from '../../consensus/state/audit-identity.ts';
+
 export const Bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, 'must be bytes');
 
 /** A search for retained logs. The tasks of `nodeIds` match in addition to those of `filter.select`. */
@@ -60,6 +62,8 @@ export const StreamRequest = z.union([
     service: z.string(),
     options: OneOffOptions,
     actor: Actor,
+    /** Requires the manager gate `auditLog`. */
+    principal: Authentication.optional(),
     requestId: z.string(),
   }),
   /** Samples of the given tasks, or of all running tasks of a service or node. */

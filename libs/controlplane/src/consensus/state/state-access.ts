@@ -3,6 +3,9 @@ import type { Actor, AuditRecord, EventRecord } from '@skep/model';
 import type { ReadTx, WriteTx, Subscription, WatchOptions } from '@skep/store';
 import type { ManagerAddress } from '@skep/wire';
 
+import { auditChanges } from './audit-changes.ts';
+import { identityOf, signInIdentityOf, type Authentication } from './audit-identity.ts';
+
 /** An {@link AuditRecord} without the fields that the update fills in. */
 export interface AuditDraft extends Omit<AuditRecord, 'type' | 'atMs' | 'actor' | 'requestId' | 'outcome'> {
   /** Defaults to `ok`. */
@@ -15,6 +18,8 @@ export type EventDraft = Omit<EventRecord, 'type' | 'atMs'>;
 /** The actor of an update, and the history records that are committed in the same Raft entry. */
 export interface UpdateContext<T> {
   readonly actor: Actor;
+  /** Names the person and the credential in the audit entry. */
+  readonly principal?: Authentication | undefined;
   readonly requestId: string;
   /** The function form receives the update's return value, such as the ID of a created object. */
   readonly audit?: AuditDraft | ((value: T) => AuditDraft);
@@ -80,13 +85,17 @@ export function leaderContext<T>(
 
 /** Extends a change so that it also records the audit entry and the events of its context. */
 export function withHistory<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): (tx: WriteTx) => T {
-  const { actor, requestId, audit, events = [] } = context;
+  const { actor, principal, requestId, audit, events = [] } = context;
   return (tx) => {
+    // The change may remove the user or the token.
+    const identity = audit && principal && identityOf(tx, principal);
     const value = fn(tx);
     const draft = typeof audit === 'function' ? audit(value) : audit;
     if (draft !== undefined) {
       tx.record({
         ...draft,
+        ...(identity ?? signInIdentityOf(tx)),
+        ...auditChanges(tx),
         type: 'audit',
         atMs: tx.nowMs,
         actor,

@@ -17,7 +17,6 @@ import type { GitBuildRequest, GitOpsPorts, Repository } from './gitops-ports.ts
 const CALLER: Requester = {
   actor: { name: 'ada', from: 'test', via: 'api' },
   requestId: 'request',
-  principal: { name: 'ada' },
 };
 const GIT: StackGit = {
   address: 'https://git.example/shop.git',

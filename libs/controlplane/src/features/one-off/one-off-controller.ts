@@ -16,8 +16,11 @@ import { detailFields } from '../../cluster/audit/audit-detail.ts';
 import type { StreamChannel } from '../../cluster/broker/stream-api.ts';
 import type { LeaderStreamPorts } from '../../cluster/broker/stream-ports.ts';
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';
+import type { Authentication } from '../../consensus/state/audit-identity.ts';
 import { leaderContext, type ChangesState } from '../../consensus/state/state-access.ts';
 import { RunChannel } from './run-channel.ts';
+
+type RunRequest = OneOffRequest & { readonly principal?: Authentication | undefined };
 
 export interface OneOffPorts
   extends ChangesState, ControllerPorts, Pick<LeaderStreamPorts, 'openOnNode' | 'onApplied'> {
@@ -63,7 +66,7 @@ export class OneOffController implements Controller {
    * Runs a one-off task. Closing the channel stops and removes it. Other errors are reported through the channel.
    * @throws SwarmError `resource_exhausted`.
    */
-  open(request: OneOffRequest): StreamChannel {
+  open(request: RunRequest): StreamChannel {
     if (new Set([...this.#taskIds, ...this.#channels.keys()]).size >= ONE_OFF_TASKS_MAX) {
       throw new SwarmError(
         'resource_exhausted',
@@ -115,11 +118,12 @@ export class OneOffController implements Controller {
     });
   }
 
-  async #start(id: string, request: OneOffRequest, channel: RunChannel): Promise<void> {
-    const { actor, requestId } = request;
+  async #start(id: string, request: RunRequest, channel: RunChannel): Promise<void> {
+    const { actor, principal, requestId } = request;
     const { value: task } = await this.#ports.update<Task>(
       {
         actor,
+        principal,
         requestId,
         placesTasks: true,
         audit: (created) => ({

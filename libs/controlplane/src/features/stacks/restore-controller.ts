@@ -84,7 +84,7 @@ export class StackRestoreController implements Controller {
   }
 }
 
-const requesterOf = ({ id, actor }: StackRestore): Requester => ({ actor, requestId: id, principal: actor });
+const requesterOf = ({ id, actor }: StackRestore): Requester => ({ actor, requestId: id });
 
 /** The deployment counts as a rollback, which is never rolled back automatically. */
 function recordRestoredRevision(

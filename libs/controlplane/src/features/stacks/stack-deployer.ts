@@ -383,7 +383,8 @@ export class StackDeployer<C extends Requester> {
       hasNestedSettings: stack.hasNestedSettings,
       ...options,
       ...stack.stored,
-      deployedBy: caller.principal.name,
+      // The name of a token alone does not identify its owner.
+      deployedBy: caller.actor.name.replace(/^\w+:/, ''),
     };
   }
 

@@ -13,7 +13,6 @@ import type { ServiceUpdate, VolumeProblems } from './volume-problems.ts';
 export interface Requester {
   readonly actor: Actor;
   readonly requestId: string;
-  readonly principal: { readonly name: string };
 }
 
 export interface StackAuthorizer<C> {

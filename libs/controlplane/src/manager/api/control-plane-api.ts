@@ -1,4 +1,4 @@
-import type { ControllerFailure, HistoryEntry } from '@skep/model';
+import type { ControllerFailure, AuditHead, HistoryEntry } from '@skep/model';
 
 import type {
   ForwardedRequest,
@@ -56,6 +56,8 @@ export interface ControlPlane extends ChangesState, WatchesState, ReadsUsage {
   onStatus(callback: (status: ControlPlaneStatus) => void): () => void;
   /** Returns the untrimmed history records after log index `afterIndex`, in order. Used by the projector. */
   historyAfter(afterIndex: number, limit?: number): HistoryEntry[];
+  /** Returns the newest entry of the audit log's hash chain, or undefined while no chain is started. */
+  auditHead(): AuditHead | undefined;
 
   /**
    * Forwards an API request to the leader. If the response has an `x-skep-rev` header, waits until that revision is

@@ -232,6 +232,7 @@ export async function finishBootstrap(
         audit: {
           action: 'cluster.init',
           target: { kind: 'cluster', id: identity.clusterId, name: settings.clusterName },
+          startsChain: true,
         },
       },
       (tx) => {

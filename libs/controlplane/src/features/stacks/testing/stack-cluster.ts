@@ -24,7 +24,6 @@ import type { Requester } from '../stack-ports.ts';
 const callerOf = (name: string): Requester => ({
   actor: { name, from: '', via: 'api' },
   requestId: '',
-  principal: { name },
 });
 
 /** One node that runs the stack `shop`. The images `once:N` complete, `crash:N` fail, and `reject:N` never start. */
