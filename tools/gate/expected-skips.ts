@@ -42,6 +42,7 @@ const RULES: readonly SkipRule[] = [
   needsProgram('apps/cli/src/machine/port-forwarder.itest.ts', 'qemu-system-x86_64'),
   needsProgram('apps/cli/src/machine/docker-context.test.ts', 'docker'),
   needsProgram('apps/manager/test/monitoring-files.test.ts', 'promtool'),
+  needsProgram('tests/integration/quotas.itest.ts', 'cosign'),
 ];
 
 function needsProgram(file: string, program: string): SkipRule {

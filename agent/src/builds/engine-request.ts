@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
 import { SwarmError, defined } from '@skep/kernel';
-import type { BuildOptions } from '@skep/model';
+import type { BuildOptions, BuildQuota } from '@skep/model';
 
 import type { BuildRequest, BuildSource, NamedContext } from '../engine/api/build-api.ts';
 
 const IMAGE_SCHEME = 'docker-image://';
+const CPU_PERIOD_US = 100_000;
 
 /**
  * Converts the options and the uploaded archives of a build to a request for the engine. The builder reads named
@@ -18,6 +19,7 @@ export async function toEngineRequest(
   options: BuildOptions,
   input: Readable,
   scratch: string,
+  { nanoCpus, memoryBytes }: Pick<BuildQuota, 'nanoCpus' | 'memoryBytes'> = {},
 ): Promise<BuildRequest> {
   const { remote, contexts = [], secrets = {}, network, shmBytes, ulimits } = options;
   const { dockerfile, dockerfileText, buildArgs, labels, target, platform } = options;
@@ -47,7 +49,13 @@ export async function toEngineRequest(
     contexts: Object.fromEntries(named),
     secret: (id) => Promise.resolve(values.get(id)),
     networkMode: network,
-    resources: defined({ shmBytes, ulimits }),
+    resources: defined({
+      ...{ shmBytes, ulimits, memoryBytes },
+      memorySwapBytes: memoryBytes,
+      cpuPeriodUs: nanoCpus && CPU_PERIOD_US,
+      cpuQuotaUs: nanoCpus && Math.round((nanoCpus / 1e9) * CPU_PERIOD_US),
+    }),
+    isSerial: (nanoCpus ?? memoryBytes) === undefined ? undefined : true,
     ...{
       dockerfile,
       dockerfileText,

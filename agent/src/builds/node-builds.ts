@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 
 import { SwarmError, defined, errorMessage, toErrorRecord } from '@skep/kernel';
 import type { BuildOptions, BuildRecord } from '@skep/model';
-import type { BuildHostRequest, BuildJob, BuildStreamOpen } from '@skep/wire';
+import { tooManyBuilds, type BuildHostRequest, type BuildJob, type BuildStreamOpen } from '@skep/wire';
 
 import { BuildStore } from './build-store.ts';
 import { ImageTagger } from './image-tagger.ts';
@@ -25,6 +25,7 @@ export interface NodeBuildsOptions extends Omit<BuildPorts, 'tagger'> {
 interface Running {
   readonly build: RunningBuild;
   readonly finished: Promise<BuildRecord>;
+  readonly project: string | undefined;
 }
 
 /** Runs the builds and image uploads that managers request, and keeps their records and logs. */
@@ -60,6 +61,10 @@ export class NodeBuilds {
       );
     }
     const { job } = open;
+    const { project, concurrent = Infinity } = job.restrictions.limits ?? {};
+    if ([...this.#running.values()].filter((each) => each.project === project).length >= concurrent) {
+      throw tooManyBuilds(project ?? '', concurrent);
+    }
     const build = new RunningBuild(job, channel, { ...this.#options, tagger: this.#state.tagger });
     channel.signal.addEventListener('abort', () => {
       build.abort(
@@ -67,7 +72,7 @@ export class NodeBuilds {
       );
     });
     const finished = this.#run(build, job, open.kind === 'build' ? open.options : undefined, channel);
-    this.#running.set(job.id, { build, finished });
+    this.#running.set(job.id, { build, finished, project });
     const record = await finished.finally(() => this.#running.delete(job.id));
     await channel.send({ type: 'finished', build: record });
   }
@@ -95,7 +100,7 @@ export class NodeBuilds {
 
   async #run(
     build: RunningBuild,
-    { id, requestedBy, stack, commit }: BuildJob,
+    { id, requestedBy, stack, commit, restrictions }: BuildJob,
     options: BuildOptions | undefined,
     channel: BuildChannel,
   ): Promise<BuildRecord> {
@@ -105,6 +110,7 @@ export class NodeBuilds {
       log.warn({ build: id, err: errorMessage(error) }, 'failed to write the files of a build');
     const started = defined<BuildRecord>({
       ...{ id, requestedBy, stack, commit },
+      quotaProject: restrictions.limits?.project,
       kind: options === undefined ? 'upload' : 'build',
       state: 'running',
       tags: options?.tags ?? [],

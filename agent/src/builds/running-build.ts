@@ -117,13 +117,13 @@ export class RunningBuild {
 
   async #build(options: BuildOptions, scratch: string): Promise<TaggedImage> {
     const { engine, tagger, containerSubnets } = this.#ports;
-    const { cacheScope, nodeAddresses } = this.#job.restrictions;
+    const { cacheScope, nodeAddresses, limits } = this.#job.restrictions;
     const { tags = [] } = options;
     if (this.#job.stack === undefined) {
       await tagger.check(tags, this.#tagRequest());
     }
     const { imageId } = await engine.builds.build({
-      ...(await toEngineRequest(options, this.#channel.input, scratch)),
+      ...(await toEngineRequest(options, this.#channel.input, scratch, limits)),
       ...defined<Partial<BuildRequest>>({
         cacheScope,
         deployedImages: this.#job.deployedImages,

@@ -35,7 +35,13 @@ type RequestOf<Name> = Extract<HostRequest, { readonly ask: Name }>;
 
 type DelegatedRequest =
   | RequestOf<
-      'applyTrust' | 'diskUsage' | 'hasProgram' | 'pruneBuildCache' | 'removeRetainedLogs' | 'retainedLogs'
+      | 'applyTrust'
+      | 'diskUsage'
+      | 'hasProgram'
+      | 'imageSignatures'
+      | 'pruneBuildCache'
+      | 'removeRetainedLogs'
+      | 'retainedLogs'
     >
   | Parameters<NodeBuilds['handle']>[0]
   | Parameters<NodeVolumes['handle']>[0];
@@ -147,6 +153,11 @@ export class HostQueryHandler {
   async #delegate(query: DelegatedRequest): Promise<HostResponse<HostRequest['ask']>> {
     if (query.ask === 'retainedLogs') {
       return this.#worker.retainedLogs?.list(query.filter) ?? { tasks: [], total: 0 };
+    }
+    if (query.ask === 'imageSignatures') {
+      return tryCredentials(query.logins.map(defined), (login) =>
+        this.#engine.images.registrySignatures(query.image, login),
+      );
     }
     if (query.ask === 'hasProgram') {
       return query.names.some((name) => hasProgram(name));

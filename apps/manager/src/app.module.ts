@@ -21,6 +21,7 @@ import { NetworksModule } from './http/networks/networks.module.ts';
 import { NodesModule } from './http/nodes/nodes.module.ts';
 import { NotificationsModule } from './http/notifications/notifications.module.ts';
 import { PayloadsModule } from './http/payloads/payloads.module.ts';
+import { QuotasModule } from './http/quotas/quotas.module.ts';
 import { RebalanceModule } from './http/rebalance/rebalance.module.ts';
 import { RedeployModule } from './http/redeploy/redeploy.module.ts';
 import { RegistriesModule } from './http/registries/registries.module.ts';
@@ -59,6 +60,7 @@ import { WebSocketModule } from './ws/ws.module.ts';
     PayloadsModule,
     RedeployModule,
     AutoscaleModule,
+    QuotasModule,
     RebalanceModule,
     RegistriesModule,
     ServicesModule,

@@ -7,6 +7,7 @@ import {
   ImageResolver,
   Leadership,
   encryptBackup,
+  withAdmission,
   withHistory,
   type Backup,
   type ControlPlane,
@@ -214,7 +215,7 @@ export class FakeManager implements ControlPlane {
     if (!this.cluster.hasQuorum) {
       throw new SwarmError('unavailable', 'no majority of the managers answers');
     }
-    return this.cluster.commit(withHistory(context, fn), context.requestId);
+    return this.cluster.commit(withHistory(context, withAdmission(fn)), context.requestId);
   }
 
   appliedRev(): number {

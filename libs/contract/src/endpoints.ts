@@ -17,6 +17,7 @@ import { imageEndpoints } from './endpoints/images.ts';
 import { nodeEndpoints } from './endpoints/nodes.ts';
 import { notificationEndpoints } from './endpoints/notifications.ts';
 import { pruneEndpoints } from './endpoints/prune.ts';
+import { quotaEndpoints } from './endpoints/quotas.ts';
 import { rebalanceEndpoints } from './endpoints/rebalance.ts';
 import { redeployEndpoints } from './endpoints/redeploy.ts';
 import { registryEndpoints } from './endpoints/registries.ts';
@@ -53,6 +54,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof scheduleEndpoints &
   typeof deploymentEndpoints &
   typeof autoscaleEndpoints &
+  typeof quotaEndpoints &
   typeof findingEndpoints &
   typeof rebalanceEndpoints &
   typeof domainEndpoints &
@@ -97,6 +99,7 @@ export const ENDPOINTS: Endpoints = {
   ...scheduleEndpoints,
   ...deploymentEndpoints,
   ...autoscaleEndpoints,
+  ...quotaEndpoints,
   ...findingEndpoints,
   ...rebalanceEndpoints,
   ...domainEndpoints,

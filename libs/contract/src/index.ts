@@ -192,3 +192,4 @@ export {
 export { type DockerCertificateView, type DockerListenerView } from './endpoints/docker-listener.ts';
 export type { DeploymentSummary, DeploymentView } from './schemas/deployment-view.ts';
 export { CheckView, FindingView } from './schemas/finding-view.ts';
+export type { QuotaView } from './endpoints/quotas.ts';

@@ -47,4 +47,4 @@ export { streamFileDurably } from './consensus/wal/durable-file.ts';
 export { consoleProxyKeyOf, historyKeyOf } from './cluster/ca/derived-keys.ts';
 export type { RouteTraffic } from './cluster/dispatcher/nodes/route-traffic.ts';
 export { lastChangeMs, observeQuorumLoss } from './cluster/membership/quorum-loss.ts';
-export { withHistory } from './consensus/state/state-access.ts';
+export { withAdmission, withHistory } from './consensus/state/state-access.ts';

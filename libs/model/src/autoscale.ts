@@ -31,7 +31,7 @@ export const AutoscaleStatus = z.strictObject({
   id: z.string(),
   name: z.string(),
   /**
-   * `stable`, `measuring`, `scalingUp`, `scalingDown`, `atMinimum`, `atMaximum`, `pending`, `metricsMissing`,
+   * `stable`, `measuring`, `scalingUp`, `scalingDown`, `atMinimum`, `atMaximum`, `atQuota`, `pending`, `metricsMissing`,
    * `updating`, `updatePaused`, `paused`, `invalid` or `unsupported`. Later versions may add states.
    */
   state: z.string(),

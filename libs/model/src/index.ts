@@ -224,6 +224,14 @@ export {
   parseBooleanOption,
 } from './bridge-options.ts';
 export { evenPortsOf, unpublishedMeshPort } from './mesh-spread.ts';
+export {
+  BuildQuota,
+  LOCAL_IMAGES,
+  ProjectQuota,
+  QuotaUsage,
+  QuotaViolation,
+  type QuotaResource,
+} from './quota.ts';
 export { ObjectName, PayloadName } from './name.ts';
 export {
   CustomRole,

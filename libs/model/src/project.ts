@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
+import { ProjectQuota } from './quota.ts';
 
 const SLUG = /^[a-z][a-z0-9]*(?:-[a-z0-9]+)*$/;
 const SLUG_RULE =
@@ -54,6 +55,9 @@ export const Project = z.strictObject({
   description: z.string().optional(),
   bindings: z.array(RoleBinding).optional(),
   shares: z.array(Share).optional(),
+  quota: ProjectQuota.optional(),
+  /** Counts the changes that the quota has admitted. Two concurrent ones conflict on it. */
+  admissions: z.int().optional(),
   /** A removed project keeps its prefix. Otherwise its logs and backups would pass to the default project. */
   isRemoved: z.literal(true).optional(),
 });

@@ -91,6 +91,10 @@ export const VERSION_GATES = {
   programQueries: { session: 10 },
   /** `Task.targetTaskId` and `Task.awaitedSidecars`. */
   sidecars: { session: 10 },
+  /** `BuildRestrictions.limits`. */
+  buildLimits: { session: 10 },
+  /** The host request `imageSignatures`. */
+  imageSignatures: { session: 10 },
   /** The project of a Docker client, and the names that it sees. */
   projectClients: { session: 10 },
 

@@ -45,6 +45,7 @@ export type { ConfinedStat, DirectoryListing } from './io/archive/archive-job.ts
 export { ContentStore } from './io/store/content-store.ts';
 export { chainIds, type UnpackedLayer } from './io/store/layer-store.ts';
 export { ImageStore, type ImageName, type StoredImage } from './io/store/image-store.ts';
+export { readCosignSignatures, type CosignSignature } from './io/registry/cosign-signatures.ts';
 export { RegistryClient } from './io/registry/registry-client.ts';
 export { findManifest } from './io/transfer/find-manifest.ts';
 export { PeerClient, REGISTRY_NAMES_HEADER, type ImagePeer } from './io/transfer/peer-client.ts';

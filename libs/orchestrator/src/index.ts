@@ -189,3 +189,4 @@ export {
   targetTasksOf,
 } from './reconciler/sidecar-targets.ts';
 export { targetServiceOf } from './tasks/sidecars.ts';
+export { quotaNodesOf } from './quota/headroom.ts';

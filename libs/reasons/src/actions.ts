@@ -112,6 +112,7 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   passwordLink: text('a password link', 'un lien de définition du mot de passe'),
   plan: text('a plan', 'un plan'),
   project: text('a project', 'un projet'),
+  projectQuota: text('the quota of a project', 'le quota d’un projet'),
   projects: text('projects', 'les projets'),
   proxy: text('the proxy settings', 'les réglages du proxy'),
   prune: text('a prune', 'un nettoyage'),

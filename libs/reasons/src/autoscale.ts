@@ -5,6 +5,7 @@ import type { Reason } from './explain.ts';
 /** The states that need an operator. */
 const PROBLEMS: ReadonlySet<string> = new Set([
   'atMaximum',
+  'atQuota',
   'pending',
   'metricsMissing',
   'updatePaused',

@@ -5,6 +5,7 @@ import { effectsEn } from './effects-en.ts';
 import { failoverEn } from './failover-en.ts';
 import { healthEn } from './health-en.ts';
 import { noticesEn } from './notices-en.ts';
+import { quotasEn } from './quotas-en.ts';
 import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
 import { setupEn } from './setup-en.ts';
@@ -21,6 +22,7 @@ export const en = {
   problems: {
     ...failoverEn.problems,
     ...autoscaleEn.problems,
+    ...quotasEn.problems,
     ...certificatesEn.problems,
     ...rolloutsEn.problems,
     ...schedulesEn.problems,
@@ -166,6 +168,7 @@ export const en = {
   next: {
     ...failoverEn.next,
     ...autoscaleEn.next,
+    ...quotasEn.next,
     ...certificatesEn.next,
     ...rolloutsEn.next,
     ...schedulesEn.next,

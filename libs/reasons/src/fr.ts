@@ -5,6 +5,7 @@ import { effectsFr } from './effects-fr.ts';
 import { failoverFr } from './failover-fr.ts';
 import { healthFr } from './health-fr.ts';
 import { noticesFr } from './notices-fr.ts';
+import { quotasFr } from './quotas-fr.ts';
 import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import { setupFr } from './setup-fr.ts';
@@ -17,6 +18,7 @@ export const fr: Texts = {
   problems: {
     ...failoverFr.problems,
     ...autoscaleFr.problems,
+    ...quotasFr.problems,
     ...certificatesFr.problems,
     ...rolloutsFr.problems,
     ...schedulesFr.problems,
@@ -168,6 +170,7 @@ export const fr: Texts = {
   next: {
     ...failoverFr.next,
     ...autoscaleFr.next,
+    ...quotasFr.next,
     ...certificatesFr.next,
     ...rolloutsFr.next,
     ...schedulesFr.next,

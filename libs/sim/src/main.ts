@@ -25,6 +25,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 outages: a cluster that loses its quorum;
                 releases: a cluster with good and bad releases;
                 pools: an ingress network that grows and changes its subnets;
+                quotas: concurrent changes in a project with a quota;
                 combined: a random subset of all features, with availability checks
                 (default: all)
   --seed N      run one seed, and print its scenario and result

@@ -19,6 +19,7 @@ const SEEDS_MAX: Readonly<Record<World, number>> = {
   releases: 30,
   outages: 12,
   pools: 8,
+  quotas: 8,
   combined: 12,
 };
 
@@ -124,6 +125,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   forgetOutage: ['outages', 5, 'eventually_quorumAlertResolves'],
   ignoreSilences: ['outages', 1, 'anytime_silenceHolds'],
   skipQuorumCheck: ['outages', 1, 'anytime_heartbeatNeedsQuorum'],
+  skipQuotaFence: ['quotas', 1, 'anytime_quotaIsNotExceeded'],
   releaseUsedSubnet: ['pools', 1, 'anytime_nothingGivenTwice'],
   stopLostTasks: ['combined', 1, 'anytime_healthyTaskStays'],
   preferReplacement: ['combined', 1, 'anytime_originalIsKept'],

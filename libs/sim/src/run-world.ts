@@ -10,6 +10,7 @@ import { isRaftPlant, type PLANTS, type Plant } from './core/plants.ts';
 import { ONE_OFF_EXTENSIONS, drawOneOffScenario } from './one-off/one-off-world.ts';
 import { POOL_EXTENSIONS } from './pools/pools-world.ts';
 import { PRE_START_EXTENSIONS } from './pre-start/pre-start-world.ts';
+import { QUOTA_EXTENSIONS } from './quotas/quotas-world.ts';
 import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
 import { REBALANCE_EXTENSIONS, drawRebalanceScenario } from './rebalance/rebalance-world.ts';
@@ -68,6 +69,7 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   rebalance: cluster('rebalance', drawRebalanceScenario, withServices(REBALANCE_EXTENSIONS)),
   ca: cluster('ca', drawCaScenario, withServices(CA_EXTENSIONS)),
   releases: cluster('releases', drawReleasesScenario, () => RELEASE_WORLD_EXTENSIONS),
+  quotas: cluster('quotas', drawSwarmScenario, () => QUOTA_EXTENSIONS),
   pools: cluster('pools', drawSwarmScenario, () => POOL_EXTENSIONS),
   outages: cluster('outages', drawOutageScenario, () => ({
     outages: (context) => new OutageExtension(context),

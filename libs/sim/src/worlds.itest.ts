@@ -21,6 +21,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   outages: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   oneoff: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   releases: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 7),
+  quotas: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   pools: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   combined: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
 };
@@ -57,6 +58,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   outages: { leaderAlerts: 0, quorumAlerts: 0, heartbeatCalls: 20 },
   oneoff: { oneOffTasks: 5, oneOffStarts: 2, oneOffFailovers: 0 },
   releases: { liveReleases: 3, failedReleases: 1, rollbacks: 0, migrations: 1, healthyStops: 5 },
+  quotas: { admitted: 3, atLimit: 1 },
   pools: { addedSubnets: 3, removedSubnets: 1 },
   combined: {
     singleFaults: 0,

@@ -2,8 +2,10 @@ import {
   STACK_LABEL,
   claimedDomainsOf,
   compareTaskStates,
+  isClientRun,
   isTerminalState,
   liveSpecs,
+  originServiceIdOf,
   routesOf,
   slotOrNodeOf,
   sidecarTargetOf,
@@ -20,7 +22,7 @@ import { isNamed, nameOf, type Kind, type ObjectOf } from './objects.ts';
 /** The non-unique indexes of each kind. Other kinds are few enough to scan. */
 export interface BucketsOf {
   readonly deployment: 'target';
-  readonly task: 'service' | 'node' | 'slot';
+  readonly task: 'service' | 'node' | 'slot' | 'oneOff';
   readonly service: 'hostPort' | 'domain' | 'stoppedStack' | 'sidecarTarget';
 }
 
@@ -47,11 +49,12 @@ export function bucketKeysOf(kind: Kind, object: ObjectOf[Kind]): readonly Bucke
     return [];
   }
   const task = object as Task;
-  return [
+  const keys: BucketKey[] = [
     { bucket: 'service', key: task.serviceId },
     { bucket: 'node', key: task.nodeId ?? '' },
     { bucket: 'slot', key: slotKey(task.serviceId, task.slot) },
   ];
+  return isClientRun(task) ? [...keys, { bucket: 'oneOff', key: originServiceIdOf(task) }] : keys;
 }
 
 /** A deploy looks these up for each service of a stack. A service that is pending deletion has none. */

@@ -41,6 +41,7 @@ export class Overlay extends ReadQueries implements WriteTx {
   readonly nowMs: number;
   readonly records: HistoryRecord[] = [];
   readonly retimes: RetimeAction[] = [];
+  readonly scratch = new Map<symbol, unknown>();
   trimUpTo: number | undefined;
   #state: StoreState;
   readonly #changes = new Map<string, PendingChange>();

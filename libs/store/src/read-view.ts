@@ -68,6 +68,10 @@ export abstract class ReadQueries implements ReadTx {
     return this.objectsIn('task', 'slot', slotKey(serviceId, slot));
   }
 
+  oneOffTasksOf(serviceId: string): Task[] {
+    return this.objectsIn('task', 'oneOff', serviceId);
+  }
+
   servicesByHostPort(protocol: string, port: number): Service[] {
     return this.objectsIn('service', 'hostPort', portClaim(protocol, port));
   }

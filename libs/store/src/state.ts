@@ -67,6 +67,7 @@ export function newBucketTable(): BucketTable {
     service: new Buckets(),
     node: new Buckets(),
     slot: new Buckets(),
+    oneOff: new Buckets(),
     target: new Buckets(),
     hostPort: new Buckets(),
     domain: new Buckets(),

@@ -31,6 +31,8 @@ export interface ReadTx {
   /** Returns the tasks assigned to a node. An empty ID returns the unassigned tasks, including terminated ones. */
   tasksByNode(nodeId: string): Task[];
   tasksBySlot(serviceId: string, slot: number): Task[];
+  /** Returns the tasks of `swarm run` that were created from a service. */
+  oneOffTasksOf(serviceId: string): Task[];
   /** Returns the services with a live spec that publishes a port in host mode, except those that are pending deletion. */
   servicesByHostPort(protocol: string, port: number): Service[];
   /** Returns the services with a route or redirect for exactly this host, except those that are pending deletion. */
@@ -62,6 +64,8 @@ export interface PatchOptions {
 export interface WriteTx extends ReadTx {
   /** The proposer's time, which is stored in the entry. A change must use no other clock. */
   readonly nowMs: number;
+  /** Values that the steps of one transaction share. They are not stored. */
+  readonly scratch: Map<symbol, unknown>;
   /**
    * Adds an object. `version`, `createdAtMs` and `updatedAtMs` are set when it is applied.
    * @throws SwarmError `already_exists` for an existing ID, `name_conflict` for a name in use, `invalid_argument` for a

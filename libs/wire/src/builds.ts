@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
-import { BuildOptions, BuildRecord, BuildTimeoutMs, RegistryCredentials } from '@skep/model';
+import { SwarmError } from '@skep/kernel';
+import { BuildOptions, BuildQuota, BuildRecord, BuildTimeoutMs, RegistryCredentials } from '@skep/model';
 
 // Everything in this file is only for agents with the gate `clusterBuilds`.
 
@@ -15,6 +16,8 @@ export const BuildRestrictions = z.strictObject({
   nodeAddresses: z.array(z.string()).optional(),
   /** The full tags that services use, with a service for each. If present, the tags of others cannot be replaced. */
   usedTags: z.record(z.string(), z.string()).optional(),
+  /** The quota of the build's project, which also binds administrators. Only for agents with the gate `buildLimits`. */
+  limits: z.strictObject({ project: z.string(), ...BuildQuota.omit({ timeoutMs: true }).shape }).optional(),
 });
 export type BuildRestrictions = z.infer<typeof BuildRestrictions>;
 
@@ -72,4 +75,12 @@ export const BUILD_RESPONSES = {
 
 export function isBuildRequest(request: { readonly ask: string }): request is BuildHostRequest {
   return Object.hasOwn(BUILD_RESPONSES, request.ask);
+}
+
+/** The error of a node, or of the manager that counts the builds of all nodes. */
+export function tooManyBuilds(project: string, limit: number): SwarmError {
+  return new SwarmError(
+    'resource_exhausted',
+    `project ${project} has reached its limit of concurrent builds (${String(limit)}); wait for one to finish`,
+  );
 }

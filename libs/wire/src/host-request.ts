@@ -80,6 +80,12 @@ export const HostRequest = z.discriminatedUnion('ask', [
     image: z.string().min(1).max(1024),
     logins: z.array(RegistryCredentials).max(10),
   }),
+  /** The digest of an image in its registry, and its cosign signatures. Only for agents with the gate `imageSignatures`. */
+  z.strictObject({
+    ask: z.literal('imageSignatures'),
+    image: z.string().min(1).max(1024),
+    logins: z.array(RegistryCredentials).max(10),
+  }),
   /** Whether one of the programs is on the PATH. Only for agents with the gate `programQueries`. */
   z.strictObject({
     ask: z.literal('hasProgram'),
@@ -239,6 +245,12 @@ export const HOST_RESPONSES = {
   }),
   resolveImage: z.object({ digest: z.string() }),
   imageTags: z.object({ tags: z.array(z.string()), isTruncated: z.boolean() }),
+  imageSignatures: z.object({
+    digest: z.string().regex(/^sha(?:256|512):[0-9a-f]{64,128}$/),
+    signatures: z
+      .array(z.object({ payloadType: z.string().optional(), payload: z.string(), signature: z.string() }))
+      .max(64),
+  }),
   imageVolumes: z.object({ paths: z.array(z.string()) }),
   removeImage: z.object({ untagged: z.array(z.string()), deleted: z.array(z.string()) }),
   removeVolume: z.null(),

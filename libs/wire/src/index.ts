@@ -116,6 +116,7 @@ export type { DataPathResult } from './data-path.ts';
 export {
   BuildMessage,
   isBuildRequest,
+  tooManyBuilds,
   type BuildHostRequest,
   type BuildJob,
   type BuildRestrictions,

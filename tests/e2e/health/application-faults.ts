@@ -99,6 +99,18 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     },
   },
   {
+    title: 'a project is over its quota',
+    check: 'quotas',
+    code: 'quota.exceeded',
+    subject: 'limited--web',
+    inject: async (cluster) => {
+      await cluster.swarm('project create limited');
+      await cluster.service('limited--web', '--replicas 2');
+      await cluster.swarm('project quota set --tasks 1 limited');
+      return () => cluster.swarm('project quota rm limited');
+    },
+  },
+  {
     title: 'a watched tag does not exist',
     check: 'images',
     controllers: ['ImageWatchController'],

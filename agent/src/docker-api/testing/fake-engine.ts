@@ -103,6 +103,10 @@ export class FakeImages implements ImageApi {
     return this.tags.has(withTag(ref));
   }
 
+  async registrySignatures(reference: string): ReturnType<ImageApi['registrySignatures']> {
+    return { digest: await this.registryDigest(reference), signatures: [] };
+  }
+
   async registryVolumes(): Promise<readonly string[]> {
     return [];
   }

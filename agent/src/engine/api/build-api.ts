@@ -85,6 +85,8 @@ export interface BuildRequest {
   /** `name:address`. */
   readonly extraHosts?: readonly string[];
   readonly resources?: BuildResources;
+  /** Runs one RUN step at a time, so that `resources` limit the entire build. */
+  readonly isSerial?: boolean;
   /** Builds share cached steps and cache mounts only within one scope. The default is that of the host's users. */
   readonly cacheScope?: string;
   /**

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-import type { Credentials, Platform, PushFormat } from '@skep/oci';
+import type { CosignSignature, Credentials, Platform, PushFormat } from '@skep/oci';
 
 import type { HealthcheckConfig } from './container-config.ts';
 
@@ -168,6 +168,11 @@ export interface ImageApi {
     readonly sizeBytes: number;
     readonly platforms: readonly Required<Platform>[];
   }>;
+  /** The digest of an image in its registry, and the cosign signatures of that digest. */
+  registrySignatures(
+    reference: string,
+    options?: Pick<PullOptions, 'credentials'>,
+  ): Promise<{ readonly digest: string; readonly signatures: CosignSignature[] }>;
   /** The `VOLUME` paths of an image in its registry. No layer is downloaded. */
   registryVolumes(reference: string, options?: Pick<PullOptions, 'credentials'>): Promise<readonly string[]>;
   /**

@@ -17,6 +17,7 @@ import {
   parseManifest,
   parsePlatform,
   parseReference,
+  readCosignSignatures,
   parseReferenceParts,
   platformFromNodeArch,
   pullImage,
@@ -178,6 +179,19 @@ export class ImageManager implements ImageApi {
     return this.#withClient(reference, options, (client) =>
       registryVolumes(client, reference, AbortSignal.timeout(CONFIG_TIMEOUT_MS)),
     );
+  }
+
+  async registrySignatures(
+    text: string,
+    options: PullOptions = {},
+  ): ReturnType<ImageApi['registrySignatures']> {
+    const reference = unwrap(parseReference(text));
+    const signal = AbortSignal.timeout(CONFIG_TIMEOUT_MS);
+    const digest = reference.digest ?? (await this.registryDigest(text, { ...options, signal }));
+    return this.#withClient(reference, options, async (client) => ({
+      digest,
+      signatures: await readCosignSignatures(client, digest, signal),
+    }));
   }
 
   async #withClient<T>(

@@ -4,18 +4,14 @@ import { deployedImagesOf } from '@skep/compose';
 import type { BuildEvent, BuildView, MissingNode } from '@skep/contract';
 import { getHelperCredentials } from '@skep/controlplane';
 import { coded, detailFields } from '@skep/controlplane/audit';
-import {
-  assertCanBuild,
-  chooseBuildNode,
-  readBuildMessages,
-  restrictionsOf,
-} from '@skep/controlplane/builds';
+import { admitBuild, assertCanBuild, readBuildMessages, restrictionsOf } from '@skep/controlplane/builds';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, every, toErrorRecord, type Clock } from '@skep/kernel';
-import { BUILD_TIMEOUT_MS, supports, type BuildOptions, type RegistryCredentials } from '@skep/model';
+import { supports, type BuildOptions, type RegistryCredentials } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
-import type { BuildJob } from '@skep/wire';
+import { projectOf } from '@skep/store';
+import { tooManyBuilds, type BuildJob } from '@skep/wire';
 
 import { buildPermissionsOf } from '../access/build-permissions.ts';
 import { AuditLog } from '../audit/audit-log.ts';
@@ -83,6 +79,7 @@ export class BuildsService {
           if (message.type === 'finished') {
             break;
           }
+          await this.#assertConcurrency(job);
           yield { type: 'started', build };
         }
       }
@@ -162,8 +159,25 @@ export class BuildsService {
     return { ...record, nodeId, node };
   }
 
+  /**
+   * Counts the builds of a project on all nodes. Each build is recorded before it counts the others, so two concurrent
+   * ones cannot both miss each other. @throws SwarmError `resource_exhausted`.
+   */
+  async #assertConcurrency({ id, restrictions: { limits } }: BuildJob): Promise<void> {
+    if (limits?.concurrent === undefined) {
+      return;
+    }
+    const { builds } = await this.list();
+    const others = builds.filter(
+      (each) => each.state === 'running' && each.quotaProject === limits.project && each.id !== id,
+    );
+    if (others.length >= limits.concurrent) {
+      throw tooManyBuilds(limits.project, limits.concurrent);
+    }
+  }
+
   #prepare(request: BuildRequest, { principal }: Caller): { readonly node: NodeRef; readonly job: BuildJob } {
-    const { options, stack, commit, timeoutMs = BUILD_TIMEOUT_MS } = request;
+    const { options, stack, commit } = request;
     const requestedId = request.node === undefined ? undefined : this.hosts.resolveNode(request.node).nodeId;
     return this.hosts.view((tx) => {
       const permissions = buildPermissionsOf(tx, principal, this.clock.nowMs());
@@ -173,7 +187,15 @@ export class BuildsService {
         { network: options?.network, stack },
         { nodes, services: tx.list('service') },
       );
-      const node = nodes.find(({ id }) => id === requestedId) ?? chooseBuildNode(nodes, options?.platform);
+      const project = projectOf(tx, stack ?? options?.tags?.[0] ?? '');
+      const { node, timeoutMs, limits } = admitBuild({
+        project,
+        quota: tx.get('project', project)?.quota,
+        nodes,
+        node: nodes.find(({ id }) => id === requestedId),
+        platform: options?.platform,
+        timeoutMs: request.timeoutMs,
+      });
       assertCanBuild(node);
       const tagOwner = stack === undefined ? `user:${permissions.userId}` : `stack:${stack}`;
       return {
@@ -185,7 +207,7 @@ export class BuildsService {
           commit,
           timeoutMs,
           tagOwner,
-          restrictions,
+          restrictions: defined({ ...restrictions, limits }),
           deployedImages:
             stack !== undefined && supports(node, 'buildReuse')
               ? deployedImagesOf(objectsOfStack(tx, stack).services, options?.tags ?? [])

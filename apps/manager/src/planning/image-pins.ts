@@ -6,7 +6,7 @@ import type { ImageProblems } from '@skep/controlplane/stacks';
 import type { Clock } from '@skep/kernel';
 import { taggedNameOf, type Service, type ServiceSpec } from '@skep/model';
 import { withImage } from '@skep/orchestrator/control/service';
-import type { ReadTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 
 import {
   addedRegistries,
@@ -18,6 +18,7 @@ import { HostsService } from '../agents/hosts.service.ts';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import type { Caller } from '../request/request-context.ts';
 import { ImageChecks } from './image-checks.ts';
+import { ImageProvenance } from './image-provenance.ts';
 import { RegistryQueries, queryNodeOf } from './registry-queries.ts';
 import { VolumeChecks } from './volume-checks.ts';
 
@@ -39,6 +40,7 @@ export class ImagePins {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(HostsService) hosts: HostsService,
     @Inject(RegistryQueries) private readonly registries: RegistryQueries,
+    @Inject(ImageProvenance) readonly provenance: ImageProvenance,
   ) {
     this.#checks = new ImageChecks(registries);
     this.volumes = new VolumeChecks(hosts, (image) => this.#checks.isUnresponsive(image));
@@ -54,6 +56,7 @@ export class ImagePins {
       this.controlPlane.images.settle(specs.map(imageOf)).then(() => this.#compareBuilds(specs)),
       this.volumes.prepare(specs, 'write'),
     ]);
+    await this.provenance.prepare(specs);
   }
 
   /**
@@ -69,8 +72,9 @@ export class ImagePins {
     const isLocalOnly = resolveImage === 'never';
     await this.#checkAddedRegistries(specs, caller);
     // Viewers may request plans, but must not browse private repositories with the stored credentials.
+    const mayQuery = roleHolds(caller.principal.role, 'service.write');
     const pulled =
-      !isLocalOnly && roleHolds(caller.principal.role, 'service.write')
+      !isLocalOnly && mayQuery
         ? specs.filter((spec) => !built.includes(imageOf(spec).split('@')[0] ?? ''))
         : [];
     const [problems] = await Promise.all([
@@ -78,6 +82,7 @@ export class ImagePins {
       this.volumes.prepare(specs, 'plan', isLocalOnly),
     ]);
     await this.#compareBuilds(pulled);
+    await this.provenance.prepare(mayQuery ? specs : []);
     return problems;
   }
 
@@ -96,13 +101,17 @@ export class ImagePins {
    * build.
    * @throws SwarmError `failed_precondition` for an ambiguous name.
    */
-  pinned(tx: ReadTx, spec: ServiceSpec, before?: ServiceSpec): ServiceSpec {
+  pinned(tx: WriteTx, spec: ServiceSpec, before?: ServiceSpec): ServiceSpec {
     const isUnchanged = before !== undefined && imageOf(before) === imageOf(spec);
-    return isUnchanged ? spec : withImage(spec, this.#resolve(tx, spec, before));
+    if (isUnchanged) {
+      this.provenance.attest(tx, spec);
+      return spec;
+    }
+    return withImage(spec, this.#resolve(tx, spec, before));
   }
 
   /** Returns the image of each service of a stack. A deploy resolves every name again. */
-  ofStack(tx: ReadTx, specs: readonly ServiceSpec[]): ReadonlyMap<string, string> {
+  ofStack(tx: WriteTx, specs: readonly ServiceSpec[]): ReadonlyMap<string, string> {
     return new Map(
       specs.map((spec) => [spec.name, this.#resolve(tx, spec, tx.byName('service', spec.name)?.spec)]),
     );
@@ -196,7 +205,11 @@ export class ImagePins {
     return new Map(problems.flat());
   }
 
-  #resolve(tx: ReadTx, spec: ServiceSpec, before: ServiceSpec | undefined): string {
-    return this.controlPlane.images.pinned(tx, imageOf(spec), before && imageOf(before));
+  #resolve(tx: WriteTx, spec: ServiceSpec, before: ServiceSpec | undefined): string {
+    const image =
+      this.provenance.pinned(tx, spec.name, imageOf(spec)) ??
+      this.controlPlane.images.pinned(tx, imageOf(spec), before && imageOf(before));
+    this.provenance.attest(tx, withImage(spec, image));
+    return image;
   }
 }

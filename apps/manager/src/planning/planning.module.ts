@@ -26,6 +26,7 @@ import { HistoryModule } from '../history/history.module.ts';
 import { isMaskedFor, withCurrentValues } from '../masking/mask.ts';
 import type { Caller } from '../request/request-context.ts';
 import { ImagePins } from './image-pins.ts';
+import { ImageProvenance } from './image-provenance.ts';
 import { RegistryQueries } from './registry-queries.ts';
 
 type Ports = StackPorts<Caller>;
@@ -66,6 +67,7 @@ function systemCaller({ hostname, newId }: Duties['ports']): Caller {
   imports: [AgentsModule, HistoryModule],
   providers: [
     ImagePins,
+    ImageProvenance,
     RegistryQueries,
     {
       provide: PORTS,
@@ -75,7 +77,7 @@ function systemCaller({ hostname, newId }: Duties['ports']): Caller {
     { provide: StackDeployer, inject: [PORTS], useFactory: (ports: Ports) => new StackDeployer(ports) },
     { provide: ServicePlanner, inject: [PORTS], useFactory: (ports: Ports) => new ServicePlanner(ports) },
   ],
-  exports: [ImagePins, RegistryQueries, ServicePlanner, StackDeployer],
+  exports: [ImagePins, ImageProvenance, RegistryQueries, ServicePlanner, StackDeployer],
 })
 export class PlanningModule {
   constructor(

@@ -20,7 +20,7 @@ const CACHE_ENTRIES_MAX = 200;
 const CONCURRENCY_PER_REGISTRY = 4;
 const PENDING_MAX = 64;
 
-type Query = 'resolveImage' | 'imageTags';
+type Query = 'resolveImage' | 'imageTags' | 'imageSignatures';
 
 interface Entry {
   readonly response: Promise<unknown>;
@@ -33,8 +33,9 @@ interface RegistryQueue {
 }
 
 /** Returns the node that queries registries for a service, or undefined if none is ready. */
-export function queryNodeOf(tx: ReadTx, serviceId: string): string | undefined {
-  return candidateNodes(tx, serviceId).find((id) => supports(tx.get('node', id), 'imageTags'));
+export function queryNodeOf(tx: ReadTx, serviceId: string, ask?: Query): string | undefined {
+  const feature = ask === 'imageSignatures' ? ask : 'imageTags';
+  return candidateNodes(tx, serviceId).find((id) => supports(tx.get('node', id), feature));
 }
 
 /** Queries registries through a node, with the credentials that a task would use, a cache and a concurrency limit. */
@@ -59,6 +60,11 @@ export class RegistryQueries {
   tags(image: string, serviceId: string): Promise<HostResponse<'imageTags'>> {
     const { registry, repository } = imageRepositoryOf(image);
     return this.#cached('imageTags', `${registry}/${repository}`, serviceId);
+  }
+
+  /** It is not cached, because a pipeline deploys an image directly after it has signed it. @throws as `digest` does. */
+  signatures(image: string, serviceId: string): Promise<HostResponse<'imageSignatures'>> {
+    return this.#enqueue('imageSignatures', image, serviceId) as Promise<HostResponse<'imageSignatures'>>;
   }
 
   #cached<Q extends Query>(ask: Q, image: string, serviceId: string): Promise<HostResponse<Q>> {
@@ -110,7 +116,7 @@ export class RegistryQueries {
   }
 
   async #send(ask: Query, image: string, serviceId: string, deadlineMs: number): Promise<unknown> {
-    const nodeId = this.hosts.view((tx) => queryNodeOf(tx, serviceId));
+    const nodeId = this.hosts.view((tx) => queryNodeOf(tx, serviceId, ask));
     if (nodeId === undefined) {
       throw new SwarmError('unavailable', 'no node is ready to query the registry');
     }

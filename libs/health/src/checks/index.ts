@@ -11,6 +11,7 @@ import { checkManagers } from './managers.ts';
 import { checkDataPath, checkNodes } from './nodes.ts';
 import { checkHeartbeat, checkNotifications } from './notifications.ts';
 import { checkRebalance, checkTransfers, checkUpgrade } from './operations.ts';
+import { checkQuotas } from './quotas.ts';
 import { checkImageWatches, checkServices } from './services.ts';
 import { checkSettings } from './settings.ts';
 import { checkStacks } from './stacks.ts';
@@ -26,6 +27,7 @@ export const CHECKS = {
   usage: checkUsage,
   services: checkServices,
   autoscaling: checkAutoscaling,
+  quotas: checkQuotas,
   images: checkImageWatches,
   stacks: checkStacks,
   domains: checkDomains,

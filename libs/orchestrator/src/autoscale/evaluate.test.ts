@@ -118,6 +118,16 @@ describe('the recommendation', () => {
     expect(fixture.status).toMatchObject({ state: 'atMaximum', recommended: 50 });
   });
 
+  test('stops at the quota of the project, and continues when it is raised', () => {
+    const fixture = under(50, 1);
+    fixture.cluster.run((tx) =>
+      tx.create('project', { id: 'default', name: 'default', quota: { tasks: 3 } }),
+    );
+    expect([fixture.run(300), fixture.status.state]).toEqual([['1>3'], 'atQuota']);
+    fixture.cluster.run((tx) => tx.patch('project', 'default', { quota: { tasks: 4 } }));
+    expect(fixture.run(300).at(-1)).toBe('3>4');
+  });
+
   test('is the highest of all metrics, and the decision names that metric', () => {
     const fixture = under(0.1, 4, { memory: '1m' });
     fixture.usage.memory = 1.5 * 2 ** 20;

@@ -13,6 +13,7 @@ import type { ReadTx } from '@skep/store';
 
 import { canAutoscale } from '../nodes/manager-level.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
+import { replicaHeadroom } from '../quota/headroom.ts';
 import { autoscaleSettingOf, clampReplicas, replicasIn } from '../tasks/autoscale-policy.ts';
 import { observe, replicasOf, type Replicas, type AutoscaleSamples, type Observation } from './observe.ts';
 import { continueHistory, stabilize, withRecommendation, type AutoscaleHistory } from './stabilize.ts';
@@ -91,7 +92,9 @@ function evaluatePolicy(
   if (hold !== undefined) {
     return { outcome: { state: hold, metrics }, history: withRecommendation(before, from, monotonicMs) };
   }
-  const inRange = clampReplicas(from, policy);
+  const withinQuota = (count: number): number =>
+    count > from ? Math.min(count, from + replicaHeadroom(tx, service)) : count;
+  const inRange = withinQuota(clampReplicas(from, policy));
   if (inRange !== from) {
     const state = inRange > from ? 'scalingUp' : 'scalingDown';
     return { outcome: { state, metrics, recommended: inRange, waitMs: 0 }, decision: { from, to: inRange } };
@@ -99,14 +102,23 @@ function evaluatePolicy(
   const leading = readings.reduce((a, b) => (isHigher(b, a) ? b : a));
   const { recommended } = leading;
   const ceiling = replicas.pending > 0 ? from : Math.max(2 * from, from + STEP_MIN);
-  const wanted = Math.min(ceiling, clampReplicas(recommended, policy));
+  const unlimited = Math.min(ceiling, clampReplicas(recommended, policy));
+  const wanted = withinQuota(unlimited);
   // A gap in the samples does not end an overload, so the up window continues. Only a new sample can cause a decision.
   const isGap = wanted === from && replicas.overloaded.size > 0 && readings.some(isBetweenTasks);
   const latest = before.recommendations.at(-1)?.replicas ?? from;
   const history = withRecommendation(before, isGap ? Math.max(from, latest) : wanted, monotonicMs);
   if (wanted === from) {
     const silent = context.unchangedForMs < REPORT_GRACE_MS ? [] : silentNodesOf(tx, readings);
-    const state = restingState({ from, recommended, policy, readings, silent, pending: replicas.pending });
+    const state = restingState({
+      from,
+      unlimited,
+      recommended,
+      policy,
+      readings,
+      silent,
+      pending: replicas.pending,
+    });
     const silentNodes = state === 'metricsMissing' ? silent : undefined;
     return { outcome: defined<Outcome>({ state, metrics, recommended, silentNodes }), history };
   }
@@ -172,6 +184,8 @@ function silentNodesOf(tx: ReadTx, readings: readonly Reading[]): string[] {
 
 interface Rest {
   readonly from: number;
+  /** The count that the service would get without a quota. */
+  readonly unlimited: number;
   readonly recommended: number;
   readonly policy: AutoscalePolicy;
   readonly readings: readonly Reading[];
@@ -180,7 +194,10 @@ interface Rest {
 }
 
 /** Returns the reason why the count stays as it is. */
-function restingState({ from, recommended, policy, readings, silent, pending }: Rest): string {
+function restingState({ from, unlimited, recommended, policy, readings, silent, pending }: Rest): string {
+  if (unlimited > from) {
+    return 'atQuota';
+  }
   if (pending > 0) {
     return 'pending';
   }

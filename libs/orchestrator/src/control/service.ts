@@ -16,6 +16,8 @@ import type { WriteTx } from '@skep/store';
 
 import { matchesPlacement } from '../nodes/node-fitness.ts';
 import { newRun, runAfterChange, keepMigratedImage, specForRetry } from '../pre-start/request-run.ts';
+import { withDefaultLimits } from '../quota/default-limits.ts';
+import { admissionNotes } from '../quota/notes.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { hasSamePlacement, revisionFields, servingRevision } from '../tasks/good-revision.ts';
 import { digestsForRelease } from '../tasks/image-digests.ts';
@@ -55,7 +57,7 @@ export function createService(
 ): Service {
   assertDomainsFree(tx, spec, { isStackDeploy });
   freeRetainedPorts(tx, spec);
-  const resolved = resolveServiceSpec(tx, spec);
+  const resolved = resolveServiceSpec(tx, withDefaultLimits(tx, spec));
   assertAccessLists(tx, resolved, { isStackDeploy });
   const specVersion = nextSpecVersion(tx);
   const created = tx.create('service', {
@@ -113,11 +115,14 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   assertDomainsFree(tx, input.spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
   freeRetainedPorts(tx, input.spec);
   const withCount = input.isScale === true ? withManualReplicas : withAutoscaledReplicas;
-  const spec = withCount(resolveServiceSpec(tx, input.spec, service.id, input.isRollback), service.spec);
+  const limited = input.isRollback === true ? input.spec : withDefaultLimits(tx, input.spec, service.spec);
+  const spec = withCount(resolveServiceSpec(tx, limited, service.id, input.isRollback), service.spec);
   assertAccessLists(tx, spec, { ownId: service.id, isStackDeploy: input.isStackDeploy });
   const isRollback = input.isRollback === true;
   const record = isRollback && input.isStackDeploy !== true ? rollbackRecord(tx, service, spec) : {};
-  if (!isRollback) {
+  if (isRollback) {
+    admissionNotes(tx).isExempt = true;
+  } else {
     assertTargetsListen(tx, service, spec);
   }
   const updated = replaceSpec(
@@ -243,6 +248,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
       `service ${input.service} does not have a previous spec${remedy}`,
     );
   }
+  admissionNotes(tx).isExempt = true;
   const before = withAutoscaledReplicas(target.spec, service.spec);
   // The rollback of a migration is not kept as drift: deploying its release again must run it.
   const isSkipped = isMigration(tx, service);

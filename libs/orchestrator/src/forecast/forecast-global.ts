@@ -2,6 +2,7 @@ import { constraintsOf, type Service, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
+import { allowedNodes } from '../quota/project-nodes.ts';
 import { eligibleNodes } from '../reconciler/reconcile-global.ts';
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
 import { demandOf } from '../scheduler/demand.ts';
@@ -33,7 +34,7 @@ export function forecastGlobal(
     ([nodeId]) => unfitCauseOf(tx.get('node', nodeId), constraints) === undefined,
   );
   const filled = new Set(staying.map(([nodeId]) => nodeId));
-  const added = eligibleNodes(targetServiceOf(tx, after.spec) ?? after, tx.list('node')).filter(
+  const added = eligibleNodes(targetServiceOf(tx, after.spec) ?? after, allowedNodes(tx, after)).filter(
     ({ id }) => !filled.has(id),
   );
   const demand = demandOf(tx, after, { spec: after.spec.task });
@@ -95,6 +96,6 @@ function tasksByNode(
       (isSameRun && task.status.state === 'complete' && task.jobIteration === after.jobIteration),
   );
   return all.length === 0
-    ? new Map(eligibleNodes(before, tx.list('node')).map(({ id }) => [id, undefined]))
+    ? new Map(eligibleNodes(before, allowedNodes(tx, before)).map(({ id }) => [id, undefined]))
     : new Map(onePerSlot(present, after, nodes).map((task) => [task.nodeId ?? '', task]));
 }

@@ -11,6 +11,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
 import { withSidecars } from '../placement/sidecar-demand.ts';
+import { allowedNodes } from '../quota/project-nodes.ts';
 import { eligibleNodes } from '../reconciler/reconcile-global.ts';
 import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
 import { demandOf, type Demand } from '../scheduler/demand.ts';
@@ -226,7 +227,7 @@ function slotCountOf(tx: ReadTx, service: Service | undefined): number {
       return Math.min(mode.maxConcurrent, completionsOf(service.spec));
     case 'global':
     case 'global-job':
-      return eligibleNodes(service, tx.list('node')).length;
+      return eligibleNodes(service, allowedNodes(tx, service)).length;
   }
 }
 

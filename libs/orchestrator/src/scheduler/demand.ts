@@ -26,6 +26,7 @@ import {
   needsIngress,
 } from '../allocator/ports.ts';
 import { compileConstraint } from '../nodes/node-fitness.ts';
+import { projectNodesOf, type ProjectNodes } from '../quota/project-nodes.ts';
 import { hostPortText } from './host-ports.ts';
 import type { NodeInfo, Usage } from './node-info.ts';
 
@@ -38,6 +39,8 @@ export interface Demand {
   readonly constraints: readonly ((subject: ConstraintSubject) => boolean)[];
   /** The constraints as written, for messages. */
   readonly constraintTexts: readonly string[];
+  /** Present if the quota of the project restricts its nodes. */
+  readonly projectNodes?: ProjectNodes | undefined;
   readonly platforms: readonly Platform[];
   /** See `hostPortText`. */
   readonly hostPorts: readonly string[];
@@ -98,7 +101,7 @@ const NO_TASK_PORTS: NonNullable<Task['endpointPorts']> = [];
 type NetworkReader = Pick<ReadTx, 'get' | 'ingressNetwork'>;
 
 /** Combines the service's current placement rules with the task's own requirements and those of its networks. */
-export function demandOf(tx: NetworkReader, service: Service, task: Pick<Task, 'spec'>): Demand {
+export function demandOf(tx: ReadTx, service: Service, task: Pick<Task, 'spec'>): Demand {
   const placement = service.spec.task.placement ?? {};
   const { nanoCpus = 0, memoryBytes = 0, generic = [] } = task.spec.resources?.reservations ?? {};
   const ports = hostModePorts(service.spec);
@@ -110,6 +113,7 @@ export function demandOf(tx: NetworkReader, service: Service, task: Pick<Task, '
     generic,
     constraints: constraintsOf(placement).map(compileConstraint),
     constraintTexts: placement.constraints ?? [],
+    projectNodes: projectNodesOf(tx, service),
     platforms: placement.platforms ?? [],
     hostPorts: staticHostPorts(ports),
     hostAddresses: hostAddressesOf(service.spec),

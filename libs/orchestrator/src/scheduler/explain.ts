@@ -36,7 +36,10 @@ export function explainRejections(
     ranked.find(([filter]) => filter.name === 'disk') ??
     ranked.find(([filter]) => filter.name === 'encryption') ??
     // The constraints are not the cause if a node meets them.
-    ranked.find(([filter, infos]) => filter.name !== 'ready' && infos.some(meetsConstraints)) ??
+    ranked.find(
+      ([filter, infos]) => !['ready', 'project'].includes(filter.name) && infos.some(meetsConstraints),
+    ) ??
+    ranked.find(([filter, infos]) => filter.name === 'project' && infos.some(meetsConstraints)) ??
     ranked.find(([filter]) => filter.name !== 'ready') ??
     ranked[0];
   const texts = ranked.map(([filter, infos]) => filter.explain(infos.length));

@@ -18,6 +18,7 @@ import type { NodeInfo } from './node-info.ts';
 export interface Filter {
   readonly name:
     | 'ready'
+    | 'project'
     | 'resources'
     | 'plugin'
     | 'version'
@@ -51,6 +52,19 @@ const ready: Filter = {
   fits: (demand, info) => (demand.isSidecar === true ? info.node.status.state === 'ready' : info.isReady),
   explain: (count = 1) => `${String(count)} node${count === 1 ? '' : 's'} not available for new tasks`,
   reason: () => ({ code: 'sched.drained' }),
+};
+
+/** Precedes the other filters, so that their reasons name only nodes that the project may use. */
+const project: Filter = {
+  name: 'project',
+  isDynamic: false,
+  appliesTo: (demand) => demand.projectNodes !== undefined,
+  fits: (demand, info) => demand.projectNodes?.allows(info.node) !== false,
+  explain: onNodes('not allowed by the quota of the project'),
+  reason: ({ projectNodes }) => ({
+    code: 'sched.project',
+    params: { project: projectNodes?.project ?? '', constraint: projectNodes?.constraints.join(', ') ?? '' },
+  }),
 };
 
 const resources: Filter = {
@@ -300,6 +314,7 @@ const disk: Filter = {
 /** All filters, in evaluation order. */
 export const FILTERS: readonly Filter[] = [
   ready,
+  project,
   resources,
   plugin,
   version,

@@ -97,6 +97,7 @@ export const PLANTS = {
   ],
   outages: ['everySurvivorSends', 'forgetOutage', 'ignoreSilences', 'skipQuorumCheck'],
   pools: ['releaseUsedSubnet'],
+  quotas: ['skipQuotaFence'],
   combined: [
     'stopLostTasks',
     'preferReplacement',

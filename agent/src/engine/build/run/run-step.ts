@@ -77,7 +77,7 @@ export async function runCommand(
   const program = context.programs[runtime.name === 'runc' ? 'runc' : 'crun']?.path ?? runtime.name;
   const args = ['--root', `${bundle}/state`, 'run', '--bundle', bundle, id];
   const argv = withOomScore(spec.process.oomScoreAdj, [program, ...args]);
-  const exitCode = await withLocks(build, prepared.locks, async () => {
+  const exitCode = await withLocks(build, [...prepared.locks, ...serialLocksOf(request)], async () => {
     try {
       return await runRuntimeProcess({ argv, networkPath: network.namespacePath, user, output, signal });
     } finally {
@@ -95,6 +95,18 @@ export async function runCommand(
     );
   }
   removeMountStubs(rootfs, stubs);
+}
+
+const serialLocks = new WeakMap<Build['request'], string>();
+
+/** Returns the lock that the steps of a serial build share. */
+function serialLocksOf(request: Build['request']): string[] {
+  if (request.isSerial !== true) {
+    return [];
+  }
+  const key = serialLocks.get(request) ?? `serial/${newHexId(randomBytes)}`;
+  serialLocks.set(request, key);
+  return [key];
 }
 
 /** The files are writable, as in Docker's classic builder. Changes do not reach the image. */

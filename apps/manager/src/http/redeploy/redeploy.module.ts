@@ -6,6 +6,7 @@ import { ImageWatchController } from '@skep/controlplane/redeploy';
 import { AgentsModule } from '../../agents/agents.module.ts';
 import { Duties } from '../../core/duties.ts';
 import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';
+import { PlanningModule } from '../../planning/planning.module.ts';
 import { RedeployController } from './redeploy.controller.ts';
 import { ServiceWebhookController } from './service-webhook.controller.ts';
 import { TagResolver } from './tag-resolver.ts';
@@ -13,7 +14,7 @@ import { WebhookDeployer } from './webhook-deployer.ts';
 
 /** Serves the redeploy webhooks of services, and runs the image watch. */
 @Module({
-  imports: [AgentsModule],
+  imports: [AgentsModule, PlanningModule],
   controllers: [RedeployController, ServiceWebhookController],
   providers: [TagResolver, WebhookDeployer, WebhookReceiver],
 })

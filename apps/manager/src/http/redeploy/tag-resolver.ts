@@ -8,6 +8,7 @@ import type { RunningImages } from '@skep/orchestrator/control/redeploy';
 
 import { HostsService, unavailableReason } from '../../agents/hosts.service.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { ImageProvenance } from '../../planning/image-provenance.ts';
 import { isRunByAll } from '../services/image-tag.ts';
 import { RESOLVE_MS, resolverNodeOf } from '../services/image-updater.ts';
 
@@ -17,7 +18,12 @@ export class TagResolver implements RedeployImages {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(HostsService) private readonly hosts: HostsService,
+    @Inject(ImageProvenance) private readonly provenance: ImageProvenance,
   ) {}
+
+  verify({ spec }: Service, image: string): ReturnType<ImageProvenance['verify']> {
+    return this.provenance.verify(spec.name, image);
+  }
 
   async originOf(service: Service, tag: string): ReturnType<RedeployImages['originOf']> {
     const { images } = this.controlPlane;

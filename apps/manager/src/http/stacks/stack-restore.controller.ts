@@ -6,6 +6,7 @@ import { dryRun } from '@skep/controlplane/stacks';
 import { defined } from '@skep/kernel';
 import type { ServiceSpec, StackRestore } from '@skep/model';
 import { VolumeIndex, nodeTitle } from '@skep/orchestrator';
+import { admit } from '@skep/orchestrator/control/quota';
 import { applyDefinition } from '@skep/orchestrator/control/stack-restore/apply-definition';
 import { newestStackBackup } from '@skep/orchestrator/control/stack-restore/choose-backup';
 import { restoreOf, transfersOf } from '@skep/orchestrator/control/stack-restore/hold';
@@ -15,7 +16,7 @@ import {
   type StartedRestore,
 } from '@skep/orchestrator/control/stack-restore/start-restore';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
-import type { ReadTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';
@@ -73,7 +74,16 @@ export class StackRestoresController {
         revision: saved.byName('stack', stack)?.revision,
         warnings: [...started.warnings, ...imageWarnings],
       });
+    const start = (tx: WriteTx, replace: boolean | undefined): StartedRestore => {
+      const started = startStackRestore(tx, defined({ ...request, replace }), ids);
+      started.restore.definition.services.forEach(({ spec }) => this.images.provenance.attest(tx, spec));
+      return started;
+    };
     if (body.dryRun === true) {
+      await dryRun(controlPlane, caller, (tx) => {
+        start(tx, true);
+        admit(tx);
+      });
       return { rev: controlPlane.appliedRev(), plan: controlPlane.view((tx) => planOf(tx, planned)) };
     }
     const change = {
@@ -82,7 +92,7 @@ export class StackRestoresController {
       detail: `${stack} from ${backup}`,
     };
     const { value, rev } = await this.writer.write(caller, change, (tx) => {
-      const started = startStackRestore(tx, request, ids);
+      const started = start(tx, body.replace);
       return { plan: planOf(tx, started), item: this.#toView(tx, started.restore) };
     });
     return { ...value, rev };

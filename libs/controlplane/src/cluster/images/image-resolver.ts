@@ -77,6 +77,16 @@ export class ImageResolver {
     return is === 'registry' ? 'registry' : 'nodes';
   }
 
+  /** Whether nodes have an image that none of them has pulled from a registry. A digest takes precedence over the tag. */
+  isLocalOnly(tx: ReadTx, image: string): boolean {
+    const name = parseImageName(image);
+    if (name.digest === undefined) {
+      return this.sourceOf(tx, image) === 'nodes';
+    }
+    const copies = readyCopies(tx, this.#ports.index, name);
+    return copies.length > 0 && copies.every((copy) => copy.image.digests.length === 0);
+  }
+
   /**
    * Returns the tag and the pinned reference of a local build whose tag may also exist in a registry: its name has the
    * registry's host, or the service runs an image from there. Other names, such as `app:1`, never leave the cluster.

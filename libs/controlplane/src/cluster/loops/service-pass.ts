@@ -1,6 +1,7 @@
-import { isLostTask, isRunSkipped, isSidecar, type Service, type Task } from '@skep/model';
+import { isLostTask, isRunSkipped, isSidecar, type Node, type Service, type Task } from '@skep/model';
 import {
   allocateService,
+  quotaNodesOf,
   handoverWakeAtMs,
   settleHandover,
   syncDefaultOrder,
@@ -39,6 +40,9 @@ import type { WriteTx } from '@skep/store';
 import type { PassContext } from './pass-context.ts';
 import { ROLLOUT_SLOT, slotKey } from './work-queue.ts';
 
+/** Any change in its project can release the quota that a global service waits for. */
+const QUOTA_RETRY_MS = 5000;
+
 export type ServiceContext = PassContext & { readonly created: Task[]; readonly volumes: VolumeIndex };
 
 /** Reconciles a service in full. Returns true if it needs another pass immediately. */
@@ -76,6 +80,12 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   recordWait(tx, service, wait);
   const hold = runPreStart(tx, service, wait && dependencyHold(tx, wait), context);
   const targets = targetTasksOf(tx, service);
+  let quotaRetryAtMs: number | undefined;
+  const nodes = (): readonly Node[] => {
+    const allowed = quotaNodesOf(tx, service);
+    quotaRetryAtMs = allowed.shortage && tx.nowMs + QUOTA_RETRY_MS;
+    return allowed.nodes;
+  };
   const plan = reconcileService({
     ...input,
     targets,
@@ -83,7 +93,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
     service: tx.get('service', serviceId) ?? service,
     hold,
     hasRunningDependents: () => hasRunningDependents(tx, service, tx.nowMs),
-    nodes: () => tx.list('node'),
+    nodes,
     createMax: context.createMax - context.created.length,
   });
   context.created.push(...applyTaskPlan(tx, service, plan, context.newId));
@@ -96,7 +106,7 @@ export function runServicePass(tx: WriteTx, serviceId: string, context: ServiceC
   removeServiceIfEmpty(tx, current);
   const hasSettled = error === undefined && hold === undefined && isSettled(service, plan);
   work.recordServicePass(serviceId, hasSettled ? plan : undefined);
-  const wakeAtMs = earliest(plan.wakeAtMs, handoverWakeAtMs(service, tx.nowMs));
+  const wakeAtMs = earliest(plan.wakeAtMs, handoverWakeAtMs(service, tx.nowMs), quotaRetryAtMs);
   if (work.rollouts.has(serviceId)) {
     wakeTimes.set(serviceId, earliest(wakeAtMs, settleAtMs, reapAtMs));
     wakeTimes.set(slotKey(serviceId, ROLLOUT_SLOT), plan.rolloutWakeAtMs);

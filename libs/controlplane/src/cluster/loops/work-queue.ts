@@ -4,6 +4,7 @@ import {
   isTerminalState,
   type Cluster,
   type Node,
+  type Project,
   type Service,
   type Task,
   type Volume,
@@ -177,6 +178,9 @@ export class WorkQueue {
             this.isRetryDue = true;
           }
           break;
+        case 'project':
+          this.#onProject(event.old, event.new);
+          break;
         case 'volume':
           this.#onVolume(tx, event.old, event.new);
           break;
@@ -247,6 +251,13 @@ export class WorkQueue {
       this.services.add(key);
     } else {
       this.addSlot(key.slice(0, slash), Number(key.slice(slash + 1)));
+    }
+  }
+
+  #onProject(before: Project | undefined, after: Project | undefined): void {
+    if (!isDeepEqual(before?.quota, after?.quota)) {
+      this.#globalServices.forEach((id) => this.services.add(id));
+      this.isRetryDue = true;
     }
   }
 

@@ -24,7 +24,7 @@ const RECORDED: Partial<Record<Kind, string>> = {
   user: 'name role locale groups',
   apiToken: 'name role ownerId',
   login: 'registry repositories serviceId credentials.username',
-  project: 'description bindings shares',
+  project: 'description bindings shares quota',
   volume: 'nodeId',
   certificate: 'source bundle.hosts bundle.issuer bundle.notAfterMs',
 };
@@ -40,7 +40,7 @@ const DERIVED_KINDS: ReadonlySet<Kind> = new Set<Kind>([
   'volumeTransfer',
 ]);
 const DERIVED_FIELDS: ReadonlySet<string> = new Set(
-  'id version createdAtMs updatedAtMs changedFrom signedInAtMs deployedAtMs deployedBy copies releases'.split(
+  'id version createdAtMs updatedAtMs changedFrom signedInAtMs deployedAtMs deployedBy copies releases admissions'.split(
     ' ',
   ),
 );

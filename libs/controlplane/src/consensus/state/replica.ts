@@ -15,7 +15,7 @@ import type { Logger } from 'pino';
 
 import type { CommittedEntry, RaftHandle } from '../driver/raft-handle.ts';
 import { ApplyQueue } from './apply-queue.ts';
-import { withHistory, type UpdateContext, type UpdateResult } from './state-access.ts';
+import { withAdmission, withHistory, type UpdateContext, type UpdateResult } from './state-access.ts';
 
 /** Maximum attempts of a change that conflicts with concurrent changes. */
 const ATTEMPTS_MAX = 12;
@@ -142,7 +142,7 @@ export class Replica {
   }
 
   async #attempt<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T): Promise<Attempt<T>> {
-    const planned = this.plan(context, fn);
+    const planned = this.plan(context, withAdmission(fn));
     if (planned.actions.length === 0 && planned.history.length === 0) {
       return { result: { value: planned.value, rev: this.appliedRev } };
     }

@@ -1,5 +1,6 @@
 import type { Clock } from '@skep/kernel';
 import type { Actor, AuditRecord, EventRecord } from '@skep/model';
+import { admit } from '@skep/orchestrator/control/quota';
 import type { ReadTx, WriteTx, Subscription, WatchOptions } from '@skep/store';
 import type { ManagerAddress } from '@skep/wire';
 
@@ -106,6 +107,18 @@ export function withHistory<T>(context: UpdateContext<T>, fn: (tx: WriteTx) => T
     for (const event of typeof events === 'function' ? events(value) : events) {
       tx.record({ ...event, type: 'event', atMs: tx.nowMs });
     }
+    return value;
+  };
+}
+
+/**
+ * Extends a change with the admission by the quotas of projects. Every `update` has it, so no request or controller can
+ * omit it. The control loops use `updateInBatches`, and only carry out what was admitted.
+ */
+export function withAdmission<T>(fn: (tx: WriteTx) => T): (tx: WriteTx) => T {
+  return (tx) => {
+    const value = fn(tx);
+    admit(tx);
     return value;
   };
 }

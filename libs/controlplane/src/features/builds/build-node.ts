@@ -7,7 +7,9 @@ import { platformName } from '../../cluster/images/tag-resolution.ts';
 /** Nodes with this label set to `true` run the builds that name no node. */
 const BUILDER_LABEL = 'skep.builder';
 
-const nameOf = ({ id, spec, description }: Node): string => spec.name || (description?.hostname ?? id);
+export const isBuilder = ({ spec }: Node): boolean => settingValue(spec.labels, BUILDER_LABEL) === 'true';
+
+export const nameOf = ({ id, spec, description }: Node): string => spec.name || (description?.hostname ?? id);
 
 /**
  * Returns the node for a build that names none. The choice does not depend on load, so consecutive builds find their
@@ -15,7 +17,7 @@ const nameOf = ({ id, spec, description }: Node): string => spec.name || (descri
  * @throws SwarmError `failed_precondition` if no node can build.
  */
 export function chooseBuildNode(nodes: readonly Node[], platform?: string): Node {
-  const labelled = nodes.filter(({ spec }) => settingValue(spec.labels, BUILDER_LABEL) === 'true');
+  const labelled = nodes.filter(isBuilder);
   // A dedicated builder is usually drained, so that it runs no tasks.
   const allowed = labelled.length > 0 ? labelled : nodes.filter(({ spec }) => spec.availability === 'active');
   const [os = '', architecture] = platform?.split('/') ?? [];

@@ -97,6 +97,7 @@ export class ImageWatchController implements Controller {
     const shared: RedeployImages = {
       originOf: (service, tag) => images.originOf(service, tag),
       compareTasks: (service, digest) => images.compareTasks(service, digest),
+      verify: async (service, image) => images.verify?.(service, image),
       registryDigest: (service, tag) =>
         (request ??= images.registryDigest(service, tag).catch((error: unknown) => {
           if (isSwarmError(error, 'resource_exhausted')) {

@@ -1,5 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import { pinnedDigestOf, taggedNameOf, type Actor, type Service } from '@skep/model';
+import { admissionNotes, type ImageFacts } from '@skep/orchestrator/control/quota';
 import {
   decideRedeploy,
   redeployService,
@@ -32,6 +33,8 @@ export interface RedeployImages {
   registryDigest(service: Service, tag: string): Promise<string>;
   /** Compares the images of the running tasks with a digest. Returns undefined if no task runs. */
   compareTasks(service: Service, digest: string): Promise<RunningImages | undefined>;
+  /** Verifies the signature of an image, if the service's project requires one. */
+  verify?(service: Service, image: string): Promise<ImageFacts | undefined>;
 }
 
 export interface RedeployPlan {
@@ -41,6 +44,7 @@ export interface RedeployPlan {
   /** `name:tag@digest`. */
   readonly image: string;
   readonly isLocal: boolean;
+  readonly signature?: ImageFacts | undefined;
   readonly decision: RedeployDecision;
 }
 
@@ -64,7 +68,8 @@ export async function planRedeploy(
     (trigger === 'watch' && watchedImage === image);
   const running = isKnown ? undefined : await images.compareTasks(service, digest);
   const decision = decideRedeploy({ trigger, service, image, running });
-  return { trigger, service, image, isLocal: origin.type === 'nodes', decision };
+  const signature = decision.type === 'update' ? await images.verify?.(service, image) : undefined;
+  return { trigger, service, image, isLocal: origin.type === 'nodes', signature, decision };
 }
 
 const CAUSES = {
@@ -77,7 +82,8 @@ const CAUSES = {
  * @throws SwarmError `version_conflict` if the service has changed since the plan.
  */
 export function commitRedeploy(tx: WriteTx, plan: RedeployPlan, actor: Actor, deploymentId: string): Service {
-  const { trigger, service, image } = plan;
+  const { trigger, service, image, isLocal, signature } = plan;
+  admissionNotes(tx).images.set(image, { ...signature, isLocal });
   const updated = redeployService(tx, requireUnchanged(tx, service), image);
   recordRevision(tx, updated, { actor }, CAUSES[trigger].message);
   const origin = { id: deploymentId, actor, trigger: CAUSES[trigger].trigger };

@@ -2,6 +2,7 @@ import type { StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan } from '@skep/contract';
 import { runStepsInSlices } from '@skep/io/concurrency';
 import { isSwarmError, takeSteps, type Steps, type SwarmError } from '@skep/kernel';
+import { QUOTA_REASON, reviewAdmission } from '@skep/orchestrator/control/quota';
 import type { WriteTx } from '@skep/store';
 import type { ChangesState } from '../../consensus/state/state-access.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
@@ -58,17 +59,39 @@ export async function dryRunInSteps<C extends Requester, T>(
   return finish();
 }
 
-/** A dry run that also reports new host access. `positions` locates it in the Compose file. */
+/** A dry run that also reports new host access and violations of quotas. `stack` locates them in the Compose file. */
 export function dryRunWithReview<C extends Requester, T>(
   ports: StackPorts<C>,
   caller: C,
   fn: (tx: WriteTx) => Steps<T>,
-  positions?: StackSpecs['hostAccessPositions'],
+  stack?: Pick<StackSpecs, 'hostAccessPositions' | 'fieldPositions'>,
 ): Promise<{ readonly value: T } & Pick<Plan, 'warnings' | 'blockers'>> {
   return dryRunInSteps(ports, caller, function* (tx) {
     const before = tx.list('service');
-    return { value: yield* fn(tx), ...ports.authorizer.reviewHostAccess(tx, caller, before, positions) };
+    const value = yield* fn(tx);
+    const { warnings, blockers } = ports.authorizer.reviewHostAccess(
+      tx,
+      caller,
+      before,
+      stack?.hostAccessPositions,
+    );
+    const violations = reviewAdmission(tx).map(({ service, path, message }) => ({
+      path,
+      code: QUOTA_REASON,
+      message,
+      ...(stack && service !== undefined ? positionOf(service, path, stack.fieldPositions) : {}),
+    }));
+    return { value, warnings, blockers: [...blockers, ...violations] };
   });
+}
+
+/** Returns the position of a service's field in the Compose file, or else that of the service. */
+export function positionOf(
+  service: string,
+  path: string,
+  positions: StackSpecs['fieldPositions'],
+): Pick<FieldProblem, 'line' | 'column'> | undefined {
+  return positions.get(`${service} ${path.split('[')[0] ?? ''}`) ?? positions.get(`${service} `);
 }
 
 /** Adapts a short transaction to the functions that take steps. */

@@ -1,4 +1,5 @@
 import { SwarmError, isSwarmError, type Steps } from '@skep/kernel';
+import { admissionNotes, admitBatches } from '@skep/orchestrator/control/quota';
 import type { DeployStackInput } from '@skep/orchestrator/control/stacks/stack';
 import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import { type WriteTx, ENTRY_BYTES_MAX, ENTRY_CHANGES_MAX } from '@skep/store';
@@ -53,13 +54,17 @@ export class StackBatches<C extends Requester> {
     const done: StackChange[] = [];
     try {
       const { authorizer } = this.#ports;
-      const value = await dryRunInSteps(this.#ports, caller, function* (tx) {
+      const { value, allowance } = await dryRunInSteps(this.#ports, caller, function* (tx) {
         const before = tx.list('service');
         const validated = yield* change.validate(tx);
         authorizer.assertHostPermissions(tx, caller, before);
-        return validated;
+        return { value: validated, allowance: admitBatches(tx) };
       });
-      await this.#writeBatches(caller, change, done);
+      const batch: typeof change.batch = (tx, ...rest) => {
+        admissionNotes(tx).allowance = allowance;
+        return change.batch(tx, ...rest);
+      };
+      await this.#writeBatches(caller, { ...change, batch }, done);
       return await change.finish(value, done);
     } catch (error: unknown) {
       if (done.length === 0 || !isSwarmError(error)) {

@@ -2,6 +2,7 @@ import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@ske
 import { defined, isSwarmError, runSteps, type Steps } from '@skep/kernel';
 import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
+import { admissionNotes } from '@skep/orchestrator/control/quota';
 import { assertNotBeingRestored } from '@skep/orchestrator/control/stack-restore/hold';
 import {
   deployStackBatch,
@@ -125,12 +126,17 @@ export class StackDeployer<C extends Requester> {
       const { value, ...review } = await dryRunWithReview(
         this.#ports,
         caller,
-        (tx) =>
-          this.#deploy(tx, stack, {
+        (tx) => {
+          // The builds run after the plan.
+          for (const { image } of stack.services.map(({ task }) => task.container)) {
+            admissionNotes(tx).images.set(image, { isLocal: built.includes(image.split('@')[0] ?? '') });
+          }
+          return this.#deploy(tx, stack, {
             options: { prune: body.prune !== false, isReset: body.reset === true, isBlind: true, toRevision },
             caller,
-          }),
-        stack.hostAccessPositions,
+          });
+        },
+        stack,
       );
       const { actions, warnings: clusterWarnings, volumes } = value;
       return toPlan({

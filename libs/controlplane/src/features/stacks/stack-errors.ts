@@ -3,7 +3,7 @@ import type { FieldProblem, Plan } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
-import { toBlockers } from './dry-run.ts';
+import { positionOf, toBlockers } from './dry-run.ts';
 import { findMissingObjects, type MissingObject } from './missing-objects.ts';
 
 /**
@@ -61,9 +61,6 @@ function serviceOf(error: unknown): string | undefined {
   const service = isSwarmError(error) ? error.details['stackService'] : undefined;
   return typeof service === 'string' ? service : undefined;
 }
-
-const positionOf = (service: string, path: string, positions: StackSpecs['fieldPositions']) =>
-  positions.get(`${service} ${path.split('[')[0] ?? ''}`) ?? positions.get(`${service} `);
 
 const isMissingObject = ({ code, path }: Pick<FieldProblem, 'code' | 'path'>): boolean =>
   code === 'not_found' && /\.(?:network|secret|config)s(?:\[|$)/.test(path);

@@ -43,8 +43,8 @@ interface ImageResolver<C> {
     built?: readonly string[],
     resolveImage?: 'changed' | 'never',
   ): Promise<ImageProblems>;
-  pinned(tx: ReadTx, spec: ServiceSpec, before?: ServiceSpec): ServiceSpec;
-  ofStack(tx: ReadTx, specs: readonly ServiceSpec[]): ReadonlyMap<string, string>;
+  pinned(tx: WriteTx, spec: ServiceSpec, before?: ServiceSpec): ServiceSpec;
+  ofStack(tx: WriteTx, specs: readonly ServiceSpec[]): ReadonlyMap<string, string>;
   outdatedBuild(tx: ReadTx, spec: ServiceSpec): FieldProblem[];
   readonly volumes: {
     prepare(specs: readonly ServiceSpec[], purpose: 'plan'): Promise<void>;

@@ -87,6 +87,21 @@ export class RegistryClient {
     return { bytes, digest, mediaType };
   }
 
+  /** Fetches the index of the manifests that refer to a digest. Returns undefined if the registry lacks that API. */
+  async getReferrers(digest: string, signal?: AbortSignal): Promise<Buffer | undefined> {
+    const response = await this.#origin.send({
+      method: 'GET',
+      path: `/v2/${this.#reference.path}/referrers/${digest}`,
+      scope: this.#scope('pull'),
+      signal,
+    });
+    if (response.status === 200) {
+      return readBody(response, DOCUMENT_BYTES_MAX);
+    }
+    await discard(response);
+    return undefined;
+  }
+
   /** Resolves a tag with a HEAD request. Returns undefined if the registry does not report a digest. */
   async findDigest(tag: string, signal?: AbortSignal): Promise<Digest | undefined> {
     try {

@@ -3,6 +3,7 @@ import { SwarmError, isDeepEqual } from '@skep/kernel';
 import { STACK_LABEL, isTransferActive, volumeIdOf, type StackRestore } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { admissionNotes } from '../../quota/notes.ts';
 import { isAlive, isNodeReachable } from '../../tasks/slot.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex, isSameUser } from '../../volumes/volume-index.ts';
@@ -81,6 +82,8 @@ export function advanceRestore(
 ): DeployStackResult | undefined {
   const { id, stack, actor } = restore;
   const step = nextRestoreStep(tx, restore, tx.nowMs);
+  // The restore was admitted at its start, and has reserved its quota since.
+  admissionNotes(tx).isExempt = true;
   switch (step.kind) {
     case 'apply':
       return complete(tx, restore, env);
@@ -120,6 +123,7 @@ function changeAll(tx: ReadTx, stack: string, change: () => StackBatch): void {
 
 function undoStop(tx: WriteTx, { stack, phase, wasStopped }: StackRestore): void {
   if (phase === 'stopping' && wasStopped !== true && holdingRestore(tx, stack) === undefined) {
+    admissionNotes(tx).isExempt = true;
     changeAll(tx, stack, () => startStack(tx, stack));
   }
 }

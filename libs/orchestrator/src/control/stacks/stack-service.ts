@@ -11,6 +11,8 @@ import {
 } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { withDefaultLimits } from '../../quota/default-limits.ts';
+import { admissionNotes } from '../../quota/notes.ts';
 import { withAutoscaledReplicas } from '../../tasks/autoscale-policy.ts';
 import { runsOnce } from '../../tasks/good-revision.ts';
 import { restoreImageDigest } from '../../tasks/image-digests.ts';
@@ -110,6 +112,9 @@ function applyDefinition(
   spec: ServiceSpec,
   { image: resolved, isReset, rollback, mayRunOnce, replaced, env }: ServiceDeploy,
 ): StackChange {
+  if (rollback !== undefined) {
+    admissionNotes(tx).isExempt = true;
+  }
   const image = servedImage(spec, rollback) ?? resolved;
   const existing = tx.byName('service', spec.name);
   const stamped = withDigest(mayRunOnce ? withDefaultRestart(spec, existing) : spec, fileDigest(spec));
@@ -122,10 +127,8 @@ function applyDefinition(
     };
   }
   assertSameMode(existing, spec);
-  const fromFile = withAutoscaledReplicas(
-    withForceUpdate(withImage(stamped, image), existing),
-    existing.spec,
-  );
+  const declared = withForceUpdate(withImage(stamped, image), existing);
+  const fromFile = withAutoscaledReplicas(withDefaultLimits(tx, declared, existing.spec), existing.spec);
   const isUnchanged = isFromFile(existing.spec, spec) && !isReset;
   // A newer digest from a registry is drift, which a rollback keeps too.
   const build = resolved === imageOf(spec) ? resolved : image;

@@ -3,6 +3,7 @@ import type { Service } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
+import { admissionNotes } from '../../quota/notes.ts';
 import { dependencyIdsOf } from '../../reconciler/reconcile-stopped.ts';
 import { cancelRuns } from '../../schedules/advance.ts';
 import { scheduleFacts, writeSchedule } from '../../schedules/run-schedule.ts';
@@ -42,6 +43,7 @@ export function stopStack(tx: WriteTx, name: string, by: string): StackBatch {
 export function startStack(tx: WriteTx, name: string): StackBatch {
   assertNotHeld(tx, name);
   const pending = inStartOrder(tx, name).filter(({ stopped }) => stopped !== undefined);
+  admissionNotes(tx).starting = new Set(pending.map(({ id }) => id));
   return changeBatch(pending, (service) => {
     if (service.schedule !== undefined) {
       writeSchedule(tx, service, withNextTick(service.schedule, service.spec, tx.nowMs));

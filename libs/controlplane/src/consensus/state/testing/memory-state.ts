@@ -5,7 +5,12 @@ import type { EventRecord } from '@skep/model';
 import { Store, encodeEntry, toEntries, toEntry, type Entry, type ReadTx, type WriteTx } from '@skep/store';
 import { pino, type Logger } from 'pino';
 
-import { withHistory, type ChangesStateInBatches, type WatchesState } from '../state-access.ts';
+import {
+  withAdmission,
+  withHistory,
+  type ChangesStateInBatches,
+  type WatchesState,
+} from '../state-access.ts';
 
 interface Timer {
   atMs: number;
@@ -41,7 +46,10 @@ export class MemoryState implements Timers {
       log,
       newId: this.newId,
       view: (fn) => fn(store.view()),
-      update: async (context, fn) => ({ value: this.run(withHistory(context, fn)), rev: store.logIndex }),
+      update: async (context, fn) => ({
+        value: this.run(withHistory(context, withAdmission(fn))),
+        rev: store.logIndex,
+      }),
       updateInBatches: async (context, fn) => ({
         value: this.changeInBatches(withHistory(context, fn)),
         rev: store.logIndex,

@@ -1,0 +1,18 @@
+import type { ProjectQuota } from '@skep/model';
+import type { WriteTx } from '@skep/store';
+
+import { updateProject } from './projects.ts';
+
+export { QUOTA_REASON, admit, admitBatches, reviewAdmission } from '../quota/admission.ts';
+export { admissionNotes, type BatchAllowance } from '../quota/notes.ts';
+export { isProjectNode, quotaOfName } from '../quota/project-nodes.ts';
+export { isFromRegistries, type ImageFacts } from '../quota/spec-rules.ts';
+export { quotaStatusOf, quotaStatuses } from '../quota/status.ts';
+
+/**
+ * Replaces the quota of a project. An empty one removes it. Nothing that runs is stopped.
+ * @throws SwarmError `not_found`, or `failed_precondition` while a manager is too old to enforce it.
+ */
+export function setProjectQuota(tx: WriteTx, project: string, quota: ProjectQuota): void {
+  updateProject(tx, project, { quota: Object.keys(quota).length === 0 ? undefined : quota });
+}

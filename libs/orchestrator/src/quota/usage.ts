@@ -1,0 +1,162 @@
+// Usage is computed from the desired state, not from tasks. A restart, a failover or the overlap of an update therefore
+// never changes it, and its cost does not depend on the number of tasks.
+import {
+  STACK_LABEL,
+  isTerminalState,
+  releaseStepsOf,
+  sidecarTargetOf,
+  type ProjectQuota,
+  type QuotaResource,
+  type QuotaUsage,
+  type Service,
+  type ServiceSpec,
+  type StackRestore,
+  type Task,
+  type TaskSpec,
+} from '@skep/model';
+import { completionsOf } from '@skep/model/job-completions';
+import { projectOf, type ReadTx } from '@skep/store';
+
+import { matchesPlacement } from '../nodes/node-fitness.ts';
+import { CONCURRENT_RUNS_MAX } from '../schedules/advance.ts';
+import { scheduleLabelsOf, scheduleSettingsOf } from '../schedules/settings.ts';
+import { isActive } from '../tasks/slot.ts';
+import { isProjectNode, usedNodesOf } from './project-nodes.ts';
+
+export const QUOTA_RESOURCES = ['tasks', 'nanoCpus', 'memoryBytes', 'publishedPorts'] as const;
+
+export const NO_USAGE: QuotaUsage = { nanoCpus: 0, memoryBytes: 0, tasks: 0, publishedPorts: 0 };
+
+export function mapUsage(amountOf: (resource: QuotaResource) => number): QuotaUsage {
+  return {
+    nanoCpus: amountOf('nanoCpus'),
+    memoryBytes: amountOf('memoryBytes'),
+    tasks: amountOf('tasks'),
+    publishedPorts: amountOf('publishedPorts'),
+  };
+}
+
+export const sumUsage = (all: readonly QuotaUsage[]): QuotaUsage =>
+  mapUsage((resource) => all.reduce((sum, usage) => sum + usage[resource], 0));
+
+const maxUsage = (a: QuotaUsage, b: QuotaUsage): QuotaUsage => mapUsage((each) => Math.max(a[each], b[each]));
+
+/** Returns by how much `a` exceeds `b`. */
+export const excessUsage = (a: QuotaUsage, b: QuotaUsage): QuotaUsage =>
+  mapUsage((resource) => Math.max(0, a[resource] - b[resource]));
+
+/** Whether a quota limits a sum, so that concurrent changes compete for it. */
+export const limitsUsage = (quota: ProjectQuota): boolean =>
+  QUOTA_RESOURCES.some((resource) => quota[resource] !== undefined);
+
+/** A service, or one that a restore will create. */
+export type Workload = Pick<Service, 'id' | 'spec' | 'stopped' | 'lastGood'>;
+
+/** The objects of one project that count toward its quota. */
+export interface ProjectState {
+  readonly services: readonly Workload[];
+  readonly restores: readonly StackRestore[];
+  readonly oneOffs: readonly Task[];
+}
+
+export const isRunningOneOff = (task: Task): boolean => isActive(task) && !isTerminalState(task.status.state);
+
+/** Reads the state of several projects in one pass over the services. */
+export function projectStates(tx: ReadTx): (project: string) => ProjectState {
+  const live = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
+  const servicesOf = Map.groupBy(live, ({ spec }) => projectOf(tx, spec.name));
+  return (project) => {
+    const services = servicesOf.get(project) ?? [];
+    return {
+      services,
+      restores: tx.list('stackRestore').filter(({ stack }) => projectOf(tx, stack) === project),
+      oneOffs: services.flatMap(({ id }) => tx.oneOffTasksOf(id)).filter(isRunningOneOff),
+    };
+  };
+}
+
+/** A task counts with its limits, which the kernel enforces, or with its reservations if they are higher. */
+export function taskUsage({ resources }: TaskSpec): QuotaUsage {
+  const amountOf = (resource: 'nanoCpus' | 'memoryBytes'): number =>
+    Math.max(resources?.limits?.[resource] ?? 0, resources?.reservations?.[resource] ?? 0);
+  return { ...NO_USAGE, tasks: 1, nanoCpus: amountOf('nanoCpus'), memoryBytes: amountOf('memoryBytes') };
+}
+
+/** Computes usage. With `placed`, a global service counts only the nodes that it has used, not all that it selects. */
+export class UsageMeter {
+  readonly #tx: ReadTx;
+  readonly #quota: ProjectQuota;
+  readonly #globals: 'desired' | 'placed';
+
+  constructor(tx: ReadTx, quota: ProjectQuota, globals: 'desired' | 'placed' = 'desired') {
+    this.#tx = tx;
+    this.#quota = quota;
+    this.#globals = globals;
+  }
+
+  total({ services, restores, oneOffs }: ProjectState): QuotaUsage {
+    return sumUsage([
+      ...this.byService(services).values(),
+      ...restores.map((restore) => this.#reservedBy(restore, services)),
+      ...oneOffs.map(({ spec }) => taskUsage(spec)),
+    ]);
+  }
+
+  /** Returns the usage by service name. Until an update has succeeded, the revision of its rollback counts too. */
+  byService(services: readonly Workload[]): Map<string, QuotaUsage> {
+    const byName = new Map(services.map((service) => [service.spec.name, service]));
+    const usageOf = (service: Workload, spec: ServiceSpec): QuotaUsage => {
+      const target = byName.get(sidecarTargetOf(spec.task) ?? '');
+      const count = service.stopped === undefined ? this.taskCount(target ?? { ...service, spec }) : 0;
+      const task = taskUsage(spec.task);
+      return { ...mapUsage((each) => count * task[each]), publishedPorts: spec.endpoint?.ports?.length ?? 0 };
+    };
+    return new Map(
+      services.map((service) => {
+        const good = service.lastGood === undefined ? NO_USAGE : usageOf(service, service.lastGood.spec);
+        return [service.spec.name, maxUsage(usageOf(service, service.spec), good)];
+      }),
+    );
+  }
+
+  /** Returns how many tasks a service can run at once. A job counts between its runs too, so no run is rejected. */
+  taskCount({ id, spec }: Pick<Workload, 'id' | 'spec'>): number {
+    const { mode, labels, task } = spec;
+    if (mode.type === 'replicated') {
+      return Math.max(mode.replicas, releaseStepsOf(task.container).length > 0 ? 1 : 0);
+    }
+    const mayOverlap =
+      Object.keys(scheduleLabelsOf(labels)).length > 0 && scheduleSettingsOf(labels).concurrency === 'allow';
+    const perRun =
+      mode.type === 'replicated-job'
+        ? Math.min(mode.maxConcurrent, completionsOf(spec))
+        : this.#nodeCount(id, task);
+    return perRun * (mayOverlap ? CONCURRENT_RUNS_MAX : 1);
+  }
+
+  /** A node that is down or drained counts, so that its task can return. */
+  #nodeCount(serviceId: string, task: TaskSpec): number {
+    const used = usedNodesOf(this.#tx, serviceId);
+    return this.#tx
+      .list('node')
+      .filter(
+        (node) => used.has(node.id) || (this.#globals === 'desired' && isProjectNode(this.#quota, node)),
+      )
+      .filter((node) => matchesPlacement(node, task)).length;
+  }
+
+  /** A restore stops its stack, and reserves what the stack needs to start again after a success or a failure. */
+  #reservedBy(restore: StackRestore, services: readonly Workload[]): QuotaUsage {
+    const { stack, definition, start, phase, wasStopped } = restore;
+    if (definition === undefined) {
+      return NO_USAGE;
+    }
+    const sum = (some: readonly Workload[]): QuotaUsage => sumUsage([...this.byService(some).values()]);
+    const current = services.filter(({ spec }) => spec.labels?.[STACK_LABEL] === stack);
+    const mayResume = phase !== 'copying' && wasStopped !== true;
+    const resumed = mayResume ? sum(current.map((each) => ({ ...each, stopped: undefined }))) : NO_USAGE;
+    const restored = sum(definition.services.map(({ spec }) => ({ id: '', spec })));
+    const needed = start ? restored : { ...NO_USAGE, publishedPorts: restored.publishedPorts };
+    return excessUsage(maxUsage(needed, resumed), sum(current));
+  }
+}

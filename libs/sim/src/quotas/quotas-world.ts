@@ -1,0 +1,92 @@
+import type { ServiceSpec } from '@skep/model';
+import { Violation } from '@skep/orchestrator/checkers';
+import {
+  createService,
+  removeService,
+  restartService,
+  scaleService,
+} from '@skep/orchestrator/control/service';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import type { Command } from '../swarm/requests.ts';
+import type { ExtensionContext, Extensions } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
+
+const PROJECT = 'team';
+const SERVICES = ['a', 'b', 'c'].map((name) => `${PROJECT}--${name}`);
+
+const specOf = (name: string, replicas: number): ServiceSpec => ({
+  name,
+  task: { container: { image: 'good:1' } },
+  mode: { type: 'replicated', replicas },
+});
+
+const replicasIn = (tx: ReadTx): number =>
+  SERVICES.map((name) => tx.byName('service', name)?.spec.mode).reduce(
+    (sum, mode) => sum + (mode?.type === 'replicated' ? mode.replicas : 0),
+    0,
+  );
+
+/** Users of a project compete for its quota, and an administrator raises and lowers it. */
+class QuotasExtension implements WorldExtension {
+  readonly #context: ExtensionContext;
+  readonly figures = { admitted: 0, atLimit: 0 };
+  #replicas = 0;
+  #count = 0;
+
+  constructor(context: ExtensionContext) {
+    this.#context = context;
+  }
+
+  setUp(tx: WriteTx): void {
+    tx.create('project', { id: PROJECT, name: PROJECT, quota: { tasks: 4 } });
+  }
+
+  nextCommand(): Command {
+    const { random, world } = this.#context;
+    if (random.chance(0.2)) {
+      const quota = { tasks: random.pick([2, 4, 6]) };
+      return (tx) => tx.patch('project', PROJECT, { quota });
+    }
+    // The other requests are in flight together with the first.
+    const [first = '', ...others] = SERVICES;
+    others.forEach((service) => world.guard(world.requests.command(this.#change(service))));
+    return this.#change(first);
+  }
+
+  #change(service: string): Command {
+    const { random, plant } = this.#context;
+    const replicas = random.nextInt(4);
+    const change = random.pick<Command>([
+      (tx) => scaleService(tx, { service, replicas }),
+      (tx) => scaleService(tx, { service, replicas }),
+      (tx) => restartService(tx, { service }),
+      (tx) => removeService(tx, service),
+    ]);
+    const newId = (): string => `limited${String((this.#count += 1))}`;
+    return (tx) => {
+      if (plant === 'skipQuotaFence') {
+        // Planted bug: admission does not write the counter on which concurrent changes conflict.
+        const patch = tx.patch.bind(tx);
+        tx.patch = (kind, id, fields, options) => patch(kind, id, kind === 'project' ? {} : fields, options);
+      }
+      return tx.byName('service', service) === undefined
+        ? createService(tx, specOf(service, replicas), { newId })
+        : change(tx);
+    };
+  }
+
+  onApplied(tx: ReadTx): void {
+    const [before, after] = [this.#replicas, replicasIn(tx)];
+    const { tasks: limit = Infinity } = tx.get('project', PROJECT)?.quota ?? {};
+    this.#replicas = after;
+    if (after > Math.max(before, limit)) {
+      const text = `a change raised the replicas from ${String(before)} to ${String(after)}, above the limit ${String(limit)}`;
+      throw new Violation('anytime_quotaIsNotExceeded', text);
+    }
+    this.figures.admitted += Number(after > before);
+    this.figures.atLimit += Number(after > before && after === limit);
+  }
+}
+
+export const QUOTA_EXTENSIONS: Extensions = { quotas: (context) => new QuotasExtension(context) };
