@@ -16,17 +16,16 @@ import { EMPTY_FORM, completeForm, type ServiceForm } from '../../edit/service/s
 import { routes } from '../../navigation/routes.ts';
 import { LazyBoundary, lazyNamed, lazyPanel, usePreload } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
-import { CliEquivalent } from '../../ui/controls/cli-equivalent.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useUserDraft } from '../session/use-user-draft.ts';
-import { serviceCreateCommand } from './create-command.ts';
 import { DeployFields } from './deploy-fields.tsx';
 import { focusFirstError, useFieldErrors } from './field-errors.ts';
 
+const CliCommand = lazyNamed(async () => (await import('./cli-command.tsx')).CliCommand);
 const EditScreen = lazyNamed(async () => (await import('./edit-screen.tsx')).EditScreen);
 const PlanPanel = lazyPanel(async () => (await import('../../components/changes/plan-panel.tsx')).PlanPanel);
 const PANELS = [PlanPanel];
@@ -194,7 +193,9 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
                 ? t('apply', { count: form.replicas })
                 : t(form.mode === 'job' ? 'applyJob' : 'applyGlobal')}
             </Button>
-            <CliEquivalent command={serviceCreateCommand(spec)} />
+            <LazyBoundary>
+              <CliCommand spec={spec} />
+            </LazyBoundary>
           </Panel>
         ) : (
           <LazyBoundary fallback={<Loading rows={3} />}>
