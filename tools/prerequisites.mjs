@@ -36,6 +36,7 @@ const TESTS = {
   jq: 'jq',
   tcpdump: 'tcpdump',
   skopeo: 'skopeo',
+  oathtool: 'oathtool',
   gpg: 'gpg',
   'gpg-agent': 'gpg-agent',
   'apt-ftparchive': 'apt-utils',

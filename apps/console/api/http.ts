@@ -108,7 +108,7 @@ async function toProblem(response: Response): Promise<Problem> {
  */
 export async function openResponse(method: Method, path: string, options: RequestOptions): Promise<Response> {
   let response = await send(method, path, options);
-  if (response.status === 401 && signIn !== undefined && path !== '/session') {
+  if (response.status === 401 && signIn !== undefined && !path.startsWith('/session')) {
     await signIn();
     response = await send(method, path, options);
   }

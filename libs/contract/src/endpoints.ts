@@ -23,6 +23,7 @@ import { redeployEndpoints } from './endpoints/redeploy.ts';
 import { registryEndpoints } from './endpoints/registries.ts';
 import { configEndpoints, networkEndpoints, secretEndpoints } from './endpoints/resources.ts';
 import { scheduleEndpoints } from './endpoints/schedules.ts';
+import { secondFactorEndpoints } from './endpoints/second-factor.ts';
 import { serviceEndpoints } from './endpoints/services.ts';
 import { sessionEndpoints } from './endpoints/session.ts';
 import { silenceEndpoints } from './endpoints/silences.ts';
@@ -42,6 +43,7 @@ import { volumeTransferEndpoints } from './endpoints/volume-transfers.ts';
 import { volumeEndpoints } from './endpoints/volumes.ts';
 
 export type Endpoints = typeof sessionEndpoints &
+  typeof secondFactorEndpoints &
   typeof clusterEndpoints &
   typeof caEndpoints &
   typeof backupEndpoints &
@@ -87,6 +89,7 @@ export type Endpoints = typeof sessionEndpoints &
 /** The REST API by operation: the source of the manager's controllers, the OpenAPI document and the typed client. */
 export const ENDPOINTS: Endpoints = {
   ...sessionEndpoints,
+  ...secondFactorEndpoints,
   ...clusterEndpoints,
   ...caEndpoints,
   ...backupEndpoints,

@@ -76,6 +76,11 @@ export {
 } from './sockets/exec.ts';
 export { PortForwardStartFrame, portForwardPath, PortForwardServerFrame } from './sockets/port-forward.ts';
 export { RUN_UNACKED_INPUT_BYTES_MAX, RunStartFrame, runPath } from './sockets/run.ts';
+export {
+  SecondFactorPrompt,
+  type PasskeyAssertion,
+  type PasskeyAttestation,
+} from './schemas/second-factor.ts';
 export { HostUserView, MissingNode, NodeResult } from './schemas/host-lists.ts';
 export { isContinuation, logLevelOf } from './sockets/log-level.ts';
 export { LogReader, type LogLine, type LogTask } from './sockets/log-reader.ts';

@@ -12,6 +12,7 @@ import { NotificationChannel, NotificationState } from './notification.ts';
 import { PORT_RANGE_FORMAT, PORT_TAKEOVER_DELAY_MAX_MS, parsePortRange } from './port-range.ts';
 import { ProxySettings } from './proxy-settings.ts';
 import { RebalanceState } from './rebalance.ts';
+import { SecondFactorPolicy } from './second-factor.ts';
 import { LogDriver } from './service.ts';
 import { SILENCES_MAX, Silence } from './silence.ts';
 import { TEMPLATE_REPOSITORIES_MAX, TemplateRepository } from './template-repository.ts';
@@ -94,6 +95,8 @@ export const Cluster = z.strictObject({
    * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means false.
    */
   maskSensitiveValues: z.boolean().optional(),
+  /** The local users who must have a second factor. Absent means `off`. */
+  requireSecondFactor: SecondFactorPolicy.optional(),
   /**
    * The log driver of containers that name none: Docker's `TaskDefaults.LogDriver`. Absent in clusters created by 0.1.0
    * and 0.2.0, where it means `json-file` without a size limit.

@@ -400,6 +400,13 @@ export {
   UserRole,
   isLoginToken,
 } from './user.ts';
+export type {
+  Factor,
+  PasskeyFactor,
+  SecondFactorPolicy,
+  SecondFactorState,
+  TotpFactor,
+} from './second-factor.ts';
 export { canonicalSpec, canonicalTaskSpec, isSameSpec } from './canonical-spec.ts';
 export { advanceLineage, commitLineage, markLineage, newLineage } from './copy-lineage.ts';
 export { compareVersions, generationOf, mergeClocks, newestData } from './data-versions.ts';

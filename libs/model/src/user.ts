@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
+import { SecondFactorState } from './second-factor.ts';
 
 /**
  * The RBAC roles. A viewer reads. An operator also restarts, scales and drains. A deployer also deploys and writes
@@ -36,6 +37,7 @@ export const User = z.strictObject({
   groups: z.array(z.string()).optional(),
   /** Argon2id in PHC string form. */
   passwordHash: z.string(),
+  secondFactor: SecondFactorState.optional(),
   disabled: z.boolean().optional(),
   locale: z.string().optional(),
   /** The time of the last sign-in. */

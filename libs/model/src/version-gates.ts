@@ -176,6 +176,8 @@ export const VERSION_GATES = {
   /** Backups and schedules of stacks, the secondary destination, drills, and backup files of format 4. */
   backupScopes: { manager: 8 },
   stackRestores: { manager: 8 },
+  /** `User.secondFactor` and `Cluster.requireSecondFactor`. An older leader accepts a password alone. */
+  secondFactors: { manager: 8 },
   /** DNS providers of the type `api`. */
   dnsApis: { manager: 8 },
   /** `Volume.pendingMark` and `Volume.outdatedBy`, and transfers of data directories. */

@@ -41,6 +41,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'host.notActive': ['journalctl -u skep'],
   'setting.masking': ['swarm update {flags}'],
   'setting.loopback': ['swarm update {flags}'],
+  'setting.secondFactor': ['swarm update {flags}'],
   'setting.ipv6': ['swarm update {flags}'],
   'setting.nodeAddresses': ['swarm update {flags}'],
   'setting.portTakeover': ['swarm update {flags}'],

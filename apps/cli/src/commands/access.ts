@@ -39,13 +39,14 @@ function registerUserLists(user: Command): void {
       printList<UserView>(
         {
           items,
-          header: ['NAME', 'ROLE', 'STATE', 'CREATED', 'SIGNED IN'],
+          header: ['NAME', 'ROLE', 'STATE', 'CREATED', 'SIGNED IN', 'SECOND FACTOR'],
           row: (item) => [
             item.name,
             item.role,
             item.disabled === true ? 'disabled' : 'enabled',
             ago(item.createdAtMs, nowMs),
             item.signedInAtMs === undefined ? '' : ago(item.signedInAtMs, nowMs),
+            describeSecondFactors(item),
           ],
           id: ({ name }) => name,
         },
@@ -57,6 +58,10 @@ function registerUserLists(user: Command): void {
     .description('show detailed information on users')
     .examples('swarm user inspect ada')
     .handleInspect(({ client }, name) => client.call('getUser', { params: { user: name } }));
+}
+
+function describeSecondFactors({ secondFactors = [], mustEnroll }: UserView): string {
+  return mustEnroll === true ? 'setup required' : secondFactors.join(', ') || 'none';
 }
 
 function registerUserChanges(user: Command): void {
@@ -85,11 +90,15 @@ function registerUserChanges(user: Command): void {
       '--revoke-sessions',
       "revoke the user's browser sessions and CLI logins, and list the remaining API tokens",
     )
+    .option(
+      '--reset-second-factor',
+      "remove the user's second factors and recovery codes, and revoke their sessions",
+    )
     .option('--disable', 'disable the user and revoke their sessions')
     .option('--enable', 'enable a disabled user')
     .handle<UserUpdateOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
-      const { role, password, disable, enable, link, revokeSessions } = options;
+      const { role, password, disable, enable, link, revokeSessions, resetSecondFactor } = options;
       if (disable === true && enable === true) {
         throw new SwarmError('invalid_argument', '--disable and --enable cannot be used together');
       }
@@ -100,14 +109,17 @@ function registerUserChanges(user: Command): void {
         password: password === true ? await promptSecret(`New password for ${name}`) : undefined,
       });
       const isChanged = Object.keys(body).length > 0;
-      if (!isChanged && link !== true && revokeSessions !== true) {
+      if (!isChanged && ![link, revokeSessions, resetSecondFactor].includes(true)) {
         throw new SwarmError(
           'invalid_argument',
-          'nothing to update; use --role, --password, --link, --revoke-sessions, --disable or --enable',
+          'nothing to update; use --role, --password, --link, --revoke-sessions, --reset-second-factor, --disable or --enable',
         );
       }
       if (isChanged) {
         await connection.client.call('patchUser', { params: { user: name }, body });
+      }
+      if (resetSecondFactor === true) {
+        await connection.client.call('resetSecondFactor', { params: { user: name } });
       }
       if (revokeSessions === true) {
         const revoked = await connection.client.call('endUserSessions', { params: { user: name } });
@@ -146,6 +158,7 @@ interface UserUpdateOptions {
   readonly password?: boolean;
   readonly link?: boolean;
   readonly revokeSessions?: boolean;
+  readonly resetSecondFactor?: boolean;
   readonly disable?: boolean;
   readonly enable?: boolean;
 }

@@ -6,19 +6,23 @@ import { connect as connectTls } from 'node:tls';
 import { password as promptPassword, confirm, isCancel } from '@clack/prompts';
 
 import { HttpPool } from '@skep/io/http-pool';
-import { SwarmError, defined, stringAt, tryParseJson } from '@skep/kernel';
+import { SwarmError, defined, stringAt } from '@skep/kernel';
 import { LOGIN_TOKEN_PREFIX } from '@skep/model';
 
 import { parseHostResponse } from '../connection/connection.ts';
 import { DEFAULT_CONTEXT, readContexts, writeContexts } from '../connection/contexts.ts';
 import { fingerprintOf, hasFingerprint } from '../connection/fingerprint.ts';
 import { DEFAULT_SOCKET, parseHost } from '../connection/target.ts';
-import { print, printList, type ListOptions } from '../terminal/output.ts';
+import { note, print, printList, type ListOptions } from '../terminal/output.ts';
+import { isInteractive, promptText } from '../terminal/prompts.ts';
 import type { Command } from './command.ts';
+import { signInWithPassword } from './password-sign-in.ts';
 
 interface LoginOptions {
   readonly user: string;
   readonly passwordStdin?: boolean;
+  readonly code?: string;
+  readonly enrollTotp?: boolean;
   readonly caFingerprint?: string;
   readonly name?: string;
   readonly days: string;
@@ -79,6 +83,11 @@ export function registerContext(program: Command): void {
     .requiredOption('-u, --user <name>', 'username')
     .option('--password-stdin', 'read the password from stdin')
     .option(
+      '--code <text>',
+      'code of the authenticator app, or a recovery code (default: prompt if required)',
+    )
+    .option('--enroll-totp', 'set up an authenticator app as the second factor')
+    .option(
       '--ca-fingerprint <sha256>',
       'expected fingerprint of the cluster CA, as shown by "swarm ca --fingerprint" (default: prompt)',
     )
@@ -119,20 +128,14 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
         body: body === undefined ? undefined : JSON.stringify(body),
       }),
     );
-  const session = await call('POST', '/session', { username: options.user, password }, {});
-  const text = await session.body.text();
-  if (session.statusCode >= 400) {
-    throw new SwarmError(
-      'unauthenticated',
-      stringAt(tryParseJson(text), 'detail') ??
-        `sign-in failed with HTTP status ${String(session.statusCode)}`,
-    );
-  }
-  const cookie = [session.headers['set-cookie'] ?? []]
-    .flat()
-    .map((line) => line.split(';')[0] ?? '')
-    .join('; ');
-  const role = stringAt(tryParseJson(text), 'role');
+  const { cookie, body: me } = await signInWithPassword((path, body) => call('POST', path, body, {}), {
+    username: options.user,
+    password,
+    code: options.code,
+    terminal: isInteractive() ? { prompt: promptText, note } : undefined,
+    enrollTotp: options.enrollTotp,
+  });
+  const role = stringAt(me, 'role');
   const createToken = (tokenName: string) =>
     call('POST', '/tokens', { name: tokenName, role, days: Number(options.days) }, { cookie });
   const tokenName = `${LOGIN_TOKEN_PREFIX}${hostname()}`.slice(0, 100);

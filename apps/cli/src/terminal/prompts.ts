@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 
-import { confirm, isCancel, password as promptPassword } from '@clack/prompts';
+import { confirm, isCancel, password as promptPassword, text } from '@clack/prompts';
 
 import { SwarmError } from '@skep/kernel';
 
@@ -32,6 +32,19 @@ export async function requireConfirmation(
     throw new SwarmError('invalid_argument', `${question} Without a terminal, confirm with --yes.`);
   }
   await confirmOnTerminal(question);
+}
+
+/** Prompts on a terminal for a line that is not empty. @throws SwarmError `cancelled`. */
+export async function promptText(message: string): Promise<string> {
+  const response = await text({
+    message,
+    output: process.stderr,
+    validate: (value = '') => (value.trim() === '' ? 'A value is required.' : undefined),
+  });
+  if (isCancel(response)) {
+    throw new SwarmError('cancelled', 'cancelled at the prompt');
+  }
+  return response.trim();
 }
 
 /** Prompts for a secret without echo. Without a terminal, reads the first line of stdin. */

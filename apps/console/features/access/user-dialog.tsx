@@ -23,7 +23,7 @@ import {
 import { RoleField } from './role-field.tsx';
 
 interface UserDialogProps {
-  readonly verb: 'role' | 'password' | 'sessions' | 'disable' | 'remove';
+  readonly verb: 'role' | 'password' | 'secondFactor' | 'sessions' | 'disable' | 'remove';
   readonly user: UserView;
   readonly onClose: () => void;
 }
@@ -34,6 +34,8 @@ export function UserDialog({ verb, ...props }: UserDialogProps) {
       return <RoleDialog {...props} />;
     case 'password':
       return <PasswordDialog {...props} />;
+    case 'secondFactor':
+      return <ResetSecondFactorDialog {...props} />;
     default:
       return <RevokeDialog verb={verb} {...props} />;
   }
@@ -116,6 +118,22 @@ function PasswordDialog({ user, onClose }: Props) {
         <PasswordLinkField name={user.name} link={link} />
       )}
     </Dialog>
+  );
+}
+
+function ResetSecondFactorDialog({ user, onClose }: Props) {
+  const t = useTranslations('secondFactor');
+  return (
+    <ConfirmRemoval
+      title={t('resetTitle', { name: user.name })}
+      text={t('resetText')}
+      command={`swarm user update --reset-second-factor ${user.name}`}
+      confirm={t('reset')}
+      onClose={onClose}
+      act={async () => {
+        await call('resetSecondFactor', { params: { user: user.id } });
+      }}
+    />
   );
 }
 

@@ -8,8 +8,9 @@ import type { UserView } from '@skep/contract';
 import { IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
+import { useMe } from '../session/session.tsx';
 
-export type UserAction = 'role' | 'password' | 'sessions' | 'disable' | 'enable' | 'remove';
+export type UserAction = 'role' | 'password' | 'secondFactor' | 'sessions' | 'disable' | 'enable' | 'remove';
 
 interface UserMenuProps {
   readonly user: UserView;
@@ -20,11 +21,15 @@ interface UserMenuProps {
 
 export function UserMenu({ user, isLast, onChoose }: UserMenuProps) {
   const t = useTranslations('access');
+  const factor = useTranslations('secondFactor');
+  const isSelf = useMe()?.userId === user.id;
   const blocked = useBlocked('user.write');
   const lastAdminBlocked = blocked ?? (isLast ? t('lastAdministrator') : undefined);
+  const resetBlocked =
+    (user.secondFactors ?? []).length === 0 ? factor('resetNone') : isSelf ? factor('resetSelf') : undefined;
   const entry = (verb: UserAction, reason: string | undefined) => ({
     key: verb,
-    label: t(`verbs.${verb}`),
+    label: verb === 'secondFactor' ? factor('reset') : t(`verbs.${verb}`),
     blocked: reason,
     tone: verb === 'remove' ? ('danger' as const) : ('plain' as const),
     onSelect: () => {
@@ -42,6 +47,7 @@ export function UserMenu({ user, isLast, onChoose }: UserMenuProps) {
       entries={[
         entry('role', lastAdminBlocked),
         entry('password', blocked ?? (user.disabled === true ? t('enableFirst') : undefined)),
+        entry('secondFactor', blocked ?? resetBlocked),
         entry(
           'sessions',
           blocked ?? ((user.sessions ?? 0) + (user.logins ?? 0) === 0 ? t('noSessions') : undefined),

@@ -125,6 +125,16 @@ function UserName({ user }: { readonly user: UserView }) {
   );
 }
 
+function SecondFactors({ user }: { readonly user: UserView }) {
+  const t = useTranslations('secondFactor');
+  const types = (['passkey', 'totp'] as const).filter((type) => user.secondFactors?.includes(type) === true);
+  return types.length === 0 ? (
+    <span className="text-muted">{user.mustEnroll === true ? t('mustEnroll') : t('none')}</span>
+  ) : (
+    types.map((type) => t(`types.${type}`)).join(', ')
+  );
+}
+
 function UserCard({ user, menu }: { readonly user: UserView; readonly menu: ReactNode }) {
   const t = useTranslations('access');
   const shell = useTranslations('shell');
@@ -171,6 +181,7 @@ function useColumns(): readonly Column<UserView>[] {
   const t = useTranslations('access');
   const c = useTranslations('common');
   const shell = useTranslations('shell');
+  const factor = useTranslations('secondFactor');
   const languageName = useLanguageName();
   return useMemo(
     () => [
@@ -188,6 +199,13 @@ function useColumns(): readonly Column<UserView>[] {
         width: '160px',
         cell: (user) => <StateBadge state={userState(user)} />,
         sort: (user) => userState(user).label,
+      },
+      {
+        key: 'secondFactor',
+        header: factor('title'),
+        width: '210px',
+        cell: (user) => <SecondFactors user={user} />,
+        sort: ({ secondFactors = [] }) => secondFactors.join(),
       },
       {
         key: 'signedIn',
@@ -218,6 +236,6 @@ function useColumns(): readonly Column<UserView>[] {
         sort: ({ locale }) => locale ?? '',
       },
     ],
-    [t, c, shell, languageName],
+    [t, c, shell, factor, languageName],
   );
 }

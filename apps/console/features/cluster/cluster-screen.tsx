@@ -20,6 +20,7 @@ import { useBlocked } from '../session/blocked.ts';
 import { AlertPanel, FailoverPanel, PoolsPanel, PortsPanel, ReservationPanel } from './editable-panels.tsx';
 import { EncryptionPanel } from './encryption-panel.tsx';
 import { optionLines, type LogFields } from './log-form.ts';
+import { SecondFactorPolicy } from './second-factor-policy.tsx';
 import { SettingsPanel } from './settings-panel.tsx';
 import { Ipv6Ports, SaferDefaults, ValueMasking, VolumeFailover } from './toggle-panels.tsx';
 
@@ -53,6 +54,7 @@ export function ClusterScreen() {
           <div className="min-w-0 space-y-4">
             <AutolockPanel isOn={cluster.spec.autoLockManagers} />
             <JoinTokensPanel />
+            <SecondFactorPolicy cluster={cluster} />
             <LogSettings cluster={cluster} />
             <ReservationPanel cluster={cluster} />
             <SaferDefaults cluster={cluster} />

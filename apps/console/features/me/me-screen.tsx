@@ -24,6 +24,7 @@ import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 import { useMe } from '../session/session.tsx';
 import { KEY_GROUPS } from './key-groups.ts';
 import { KeyList } from './key-list.tsx';
+import { SecondFactorPanel } from './second-factor-panel.tsx';
 
 const THEMES: readonly ThemePreference[] = ['system', 'dark', 'light'];
 const LOCALES: readonly LocalePreference[] = ['system', 'en', 'fr'];
@@ -87,6 +88,7 @@ export function MeScreen() {
             <Fact name={t('role')}>{me === undefined ? '' : shell(`roles.${me.role}`)}</Fact>
           </FactsPanel>
           {me?.via === 'session' ? <Password /> : null}
+          {me?.via === 'session' ? <SecondFactorPanel /> : null}
         </div>
         <Panel title={t('keyboard')} className="lg:col-span-2">
           <div className="space-y-4">

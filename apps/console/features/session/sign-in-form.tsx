@@ -10,6 +10,8 @@ import { TextField } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { QuorumNotice } from './quorum-notice.tsx';
+import { SecondStep } from './second-factor/lazy-second-step.ts';
+import { promptOf } from './second-factor/prompt.ts';
 import { useSession } from './session.tsx';
 
 /** Username and password form. It supports paste and password managers. */
@@ -18,11 +20,18 @@ export function SignInForm({ name = '', onDone }: { readonly name?: string; read
   const { signedIn } = useSession();
   const [username, setUsername] = useState(name);
   const [password, setPassword] = useState('');
-  const action = useMutation(async () => {
-    await call('signIn', { body: { username: username.trim(), password } });
+  const finish = async () => {
     await signedIn();
     onDone?.();
+  };
+  const action = useMutation(async () => {
+    await call('signIn', { body: { username: username.trim(), password } });
+    await finish();
   });
+  const prompt = promptOf(action.error);
+  if (prompt !== undefined) {
+    return <SecondStep prompt={prompt} password={password} onDone={finish} onBack={action.clear} />;
+  }
   return (
     <QuorumNotice>
       <Form className="space-y-4" onSubmit={() => void action.run()}>

@@ -15,6 +15,8 @@ import { TextField } from '../../ui/controls/field.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, errorsByField, toProblem } from '../../ui/status/problem.tsx';
+import { SecondStep } from '../session/second-factor/lazy-second-step.ts';
+import { promptOf } from '../session/second-factor/prompt.ts';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
 import { AuthLayout, strong } from './auth-layout.tsx';
@@ -56,6 +58,10 @@ function CreateAdministrator({ token }: { readonly token: string }) {
   const { bootstrap, signedIn } = useSession();
   const [username, setUsername] = useState('admin');
   const newPassword = useNewPassword();
+  const finish = async () => {
+    await signedIn();
+    router.replace(routes.overview());
+  };
   const action = useMutation(async () => {
     await call('setUp', {
       body: {
@@ -65,9 +71,21 @@ function CreateAdministrator({ token }: { readonly token: string }) {
         locale: resolveLocale(preferences().locale, navigator.languages),
       },
     });
-    await signedIn();
-    router.replace(routes.overview());
+    await finish();
   });
+  const prompt = promptOf(action.error);
+  if (prompt !== undefined) {
+    return (
+      <AuthLayout title={t('signInTitle')}>
+        <SecondStep
+          prompt={prompt}
+          password={newPassword.password}
+          onDone={finish}
+          onBack={() => window.location.assign(routes.login())}
+        />
+      </AuthLayout>
+    );
+  }
   const { missing } = newPassword;
   const problem = action.error === undefined ? undefined : toProblem(action.error);
   const isTokenRejected =

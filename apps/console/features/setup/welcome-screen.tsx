@@ -13,6 +13,8 @@ import { Button, LinkButton } from '../../ui/controls/button.tsx';
 import { Form } from '../../ui/controls/form.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { SecondStep } from '../session/second-factor/lazy-second-step.ts';
+import { promptOf } from '../session/second-factor/prompt.ts';
 import { useSession } from '../session/session.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
 import { AuthLayout, strong } from './auth-layout.tsx';
@@ -31,6 +33,10 @@ export function WelcomeScreen() {
   }, [t]);
   const token = fragment.get('token') ?? '';
   const name = fragment.get('name') ?? '';
+  const finish = async () => {
+    await signedIn();
+    router.replace(routes.overview());
+  };
   const action = useMutation(async () => {
     await call('choosePassword', {
       body: {
@@ -39,9 +45,21 @@ export function WelcomeScreen() {
         locale: resolveLocale(preferences().locale, navigator.languages),
       },
     });
-    await signedIn();
-    router.replace(routes.overview());
+    await finish();
   });
+  const prompt = promptOf(action.error);
+  if (prompt !== undefined) {
+    return (
+      <AuthLayout title={t('signInTitle')}>
+        <SecondStep
+          prompt={prompt}
+          password={newPassword.password}
+          onDone={finish}
+          onBack={() => router.replace(routes.login())}
+        />
+      </AuthLayout>
+    );
+  }
   if (state.kind === 'unreachable') {
     return <Unreachable />;
   }

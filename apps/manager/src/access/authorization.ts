@@ -3,12 +3,15 @@ import { SwarmError } from '@skep/kernel';
 import { Role, type HostPermission, type User } from '@skep/model';
 import { isSessionExpired } from '@skep/orchestrator/control/access';
 import { isCurrentCertificate } from '@skep/orchestrator/control/docker-listener';
+import { isLoginAwaitingEnrollment, mustEnroll } from '@skep/orchestrator/control/second-factor';
 import type { ReadTx } from '@skep/store';
 
 import type { Principal } from './principal.ts';
 
 export const CERTIFICATE_REVOKED =
   'the client certificate was revoked; get a new one with "swarm docker context" or "swarm docker cert create"';
+
+const ENROLLMENT_REQUIRED = 'the cluster requires a second factor; sign in again to set one up';
 
 /** The current role of an authenticated principal, or the reason why its access has ended. */
 export type AccessStatus = { readonly role: Role } | { readonly ended: string };
@@ -43,6 +46,9 @@ function tokenStatus(tx: ReadTx, { tokenId, name }: Principal, nowMs: number): A
   if (token.expiresAtMs <= nowMs) {
     return { ended: `the ${title} has expired` };
   }
+  if (isLoginAwaitingEnrollment(tx, token)) {
+    return { ended: ENROLLMENT_REQUIRED };
+  }
   const owner = tx.get('user', token.ownerId);
   if (owner?.disabled === true) {
     return { ended: `the owner of the ${title} is disabled` };
@@ -55,6 +61,9 @@ function sessionStatus(tx: ReadTx, { sessionId, userId }: Principal, nowMs: numb
   const user = tx.get('user', userId ?? '');
   if (session === undefined || user === undefined || isSessionExpired(session, nowMs)) {
     return { ended: 'the session has expired or was revoked; sign in again' };
+  }
+  if (mustEnroll(tx, user)) {
+    return { ended: ENROLLMENT_REQUIRED };
   }
   return userStatus(user, user.name);
 }

@@ -2,7 +2,8 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { RequestOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
+import { coded } from '@skep/controlplane/audit';
+import { SwarmError, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
 import {
   createSession,
@@ -10,24 +11,31 @@ import {
   removeExpiredSessions,
   removeSession,
 } from '@skep/orchestrator/control/access';
+import { mustEnroll } from '@skep/orchestrator/control/second-factor';
 
 import { newCredential } from '../access/credential.ts';
 import { actorOf, sessionPrincipal, type Principal } from '../access/principal.ts';
-import { FailureAudit } from '../audit/failure-audit.ts';
 import { userTarget } from '../audit/targets.ts';
 import { signInContext } from '../audit/writer.ts';
 import { Ids } from '../core/ids.ts';
 import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
 import type { RequestContext } from '../request/request-context.ts';
-import { PasswordHasher } from './password.ts';
-import { SignInThrottle } from './sign-in-throttle.ts';
+import { CredentialChecker } from './credential-checker.ts';
+import type { FactorMethod } from './second-factor/factor-verifier.ts';
+import { secondFactorNeeded } from './second-factor/prompt.ts';
 
 /** A session expires 12 hours after its last use, and after 7 days at the latest. */
 export const SESSION_SLIDING_MS = 12 * 3_600_000;
 export const SESSION_ABSOLUTE_MS = 7 * 86_400_000;
 /** A session is extended at most this often, so that most reads cause no write. */
 const EXTEND_EVERY_MS = 60_000;
+
+const METHOD_DETAILS = {
+  totp: 'withTotp',
+  passkey: 'withPasskey',
+  recoveryCode: 'withRecoveryCode',
+} as const;
 
 export interface OpenedSession {
   readonly principal: Principal;
@@ -40,58 +48,40 @@ export interface OpenedSession {
 export class SessionService {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(PasswordHasher) private readonly hasher: PasswordHasher,
-    @Inject(SignInThrottle) private readonly throttle: SignInThrottle,
-    @Inject(FailureAudit) private readonly failures: FailureAudit,
+    @Inject(CredentialChecker) private readonly credentials: CredentialChecker,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(Ids) private readonly ids: Ids,
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
   ) {}
 
+  /** @throws SwarmError as {@link CredentialChecker} and {@link open} do. */
+  async signIn(body: RequestOf<'signIn'>['body'], context: RequestContext): Promise<OpenedSession> {
+    const user = await this.credentials.checkPassword(body, context, 'session.create');
+    if (user.secondFactor === undefined) {
+      return this.open(user, context);
+    }
+    const { method } = await this.credentials.checkFactor(user, body, context, 'session.create');
+    return this.open(user, context, method);
+  }
+
   /**
-   * @throws SwarmError `unauthenticated`, with the same message for an unknown name and a wrong password;
-   * `resource_exhausted`.
+   * Opens a session for an authenticated user. `method` is the second factor that the caller has verified. Every sign-in
+   * ends here, so no link or password can bypass a factor.
+   * @throws SwarmError `unauthenticated` with `details.secondFactor` if the user needs a second factor.
    */
-  async signIn(
-    { username, password }: RequestOf<'signIn'>['body'],
-    context: RequestContext,
-  ): Promise<OpenedSession> {
-    const user = this.controlPlane.view((tx) => tx.byName('user', username));
-    const isValid = await this.verifyPassword(user, { username, password, from: context.from });
-    if (!isValid || user === undefined || user.disabled === true) {
-      const reason =
-        user === undefined ? 'no such account' : isValid ? 'the account is disabled' : 'wrong password';
-      this.failures.recordFailedAuthentication(context, defined({ action: 'session.create', user }), reason);
-      throw new SwarmError('unauthenticated', 'incorrect username or password');
-    }
-    return this.open(user, context);
-  }
-
-  /** Verifies a user's password, with throttling. @throws SwarmError `resource_exhausted`. */
-  async verifyPassword(
-    user: User | undefined,
-    input: { readonly username: string; readonly password: string; readonly from: string },
-  ): Promise<boolean> {
-    const attempt = { subject: `account ${input.username.toLowerCase()}`, address: input.from };
-    this.throttle.begin(attempt);
-    try {
-      const isValid = await this.hasher.verify(user?.passwordHash, input.password);
-      if (isValid && user?.disabled !== true) {
-        this.throttle.succeeded(attempt);
-      }
-      return isValid;
-    } catch (error: unknown) {
-      this.throttle.cancel(attempt);
-      throw error;
-    }
-  }
-
-  /** Opens a session for an authenticated user. */
-  async open(user: User, context: RequestContext): Promise<OpenedSession> {
+  async open(user: User, context: RequestContext, method?: FactorMethod): Promise<OpenedSession> {
     const credential = newCredential('', this.randomBytes);
     const { value: expiresAtMs } = await this.controlPlane.update(
-      signInContext<number>(user.name, context, { action: 'session.create', target: userTarget(user) }),
+      signInContext<number>(user.name, context, {
+        action: 'session.create',
+        target: userTarget(user),
+        ...(method === undefined ? {} : { detail: coded(METHOD_DETAILS[method]) }),
+      }),
       (tx) => {
+        const current = tx.get('user', user.id) ?? user;
+        if (mustEnroll(tx, current) || (current.secondFactor !== undefined && method === undefined)) {
+          throw secondFactorNeeded(current);
+        }
         removeExpiredSessions(tx);
         return createSession(
           tx,

@@ -107,9 +107,10 @@ export function toPayloadView(payload: Secret | Config): SecretView & ConfigView
 
 /** `sessions` is the number of open sessions. */
 export function toUserView(user: User, sessions: number, nowMs: number): UserView {
-  const { passwordHash: _passwordHash, link, ...rest } = user;
+  const { passwordHash: _passwordHash, secondFactor, link, ...rest } = user;
   const linkExpiresAtMs = link !== undefined && link.expiresAtMs > nowMs ? link.expiresAtMs : undefined;
-  return defined({ ...rest, sessions, linkExpiresAtMs });
+  const secondFactors = [...new Set(secondFactor?.factors.map(({ type }) => type))].sort();
+  return defined({ ...rest, secondFactors, sessions, linkExpiresAtMs });
 }
 
 /** A token that was created on a manager host has the owner `local:<id>`, which is not a user. */

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { UserName } from '@skep/model';
 
 import { NoContent, endpoint } from '../schemas/endpoint.ts';
+import { authenticationShape } from '../schemas/second-factor.ts';
 import { MeView } from '../schemas/views.ts';
 
 export const PASSWORD_LENGTH_MIN = 12;
@@ -72,11 +73,12 @@ export const sessionEndpoints = {
     method: 'POST',
     path: '/session',
     tag: 'session',
-    summary: 'Sign in with a username and password. Sets the session cookie',
+    summary:
+      'Sign in with a username, a password, and a second factor if the user has one. Sets the session cookie',
     access: 'public',
     scope: 'account',
     status: 201,
-    body: z.strictObject({ username: z.string().min(1).max(64), password: z.string().min(1).max(1024) }),
+    body: z.strictObject({ username: z.string().min(1).max(64), ...authenticationShape }),
     response: MeView,
     example: { username: 'admin', password: 'correct horse battery' },
   }),
@@ -84,7 +86,7 @@ export const sessionEndpoints = {
     method: 'POST',
     path: '/session/password-link',
     tag: 'session',
-    summary: 'Set a password with a one-time link, and sign in',
+    summary: 'Set a password with a one-time link, and sign in unless the user needs a second factor',
     access: 'public',
     scope: 'account',
     status: 201,

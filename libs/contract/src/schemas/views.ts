@@ -79,6 +79,7 @@ export const ClusterView = z.strictObject({
   startFirst: clusterShape.startFirst,
   pinDigests: clusterShape.pinDigests,
   maskSensitiveValues: clusterShape.maskSensitiveValues,
+  requireSecondFactor: clusterShape.requireSecondFactor,
   encryptNetworks: clusterShape.encryptNetworks,
   networkKeyIntervalMs: clusterShape.networkKeyIntervalMs,
   networkKeyGeneration: clusterShape.networkKeyGeneration,
@@ -294,7 +295,11 @@ export const ServiceRevisionView = z.strictObject({
 export type ServiceRevisionView = z.infer<typeof ServiceRevisionView>;
 
 export const UserView = z.strictObject({
-  ...User.omit({ passwordHash: true, link: true }).shape,
+  ...User.omit({ passwordHash: true, secondFactor: true, link: true }).shape,
+  /** The types of the user's second factors: `totp`, `passkey`. Absent before 0.4.0. */
+  secondFactors: z.array(z.string()).optional(),
+  /** Present if the user must set up a second factor at the next sign-in. */
+  mustEnroll: z.boolean().optional(),
   /** The number of open browser sessions. */
   sessions: z.int().nonnegative().optional(),
   /** The number of unexpired `swarm login` tokens. */

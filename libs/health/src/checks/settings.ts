@@ -1,5 +1,6 @@
 import { ignoredOptions, supports, type Cluster, type Service } from '@skep/model';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
+import { isLocalUser } from '@skep/orchestrator/control/second-factor';
 import type { ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';
@@ -22,6 +23,7 @@ const RESERVE_FLAGS =
 const RECOMMENDED: readonly (readonly [code: string, flags: string, applies: Applies])[] = [
   ['setting.masking', '--mask-sensitive-values=true', (cluster) => cluster.maskSensitiveValues !== true],
   ['setting.loopback', '--restrict-loopback=true', isLoopbackOpen],
+  ['setting.secondFactor', '--require-second-factor admins', hasAdminWithoutFactor],
   ['setting.ipv6', '--publish-ipv6=true', isUnset('publishIpv6')],
   ['setting.nodeAddresses', '--strict-node-addresses=true', isUnset('strictNodeAddresses')],
   ['setting.portTakeover', '--port-takeover-delay 2m', isUnset('portTakeoverDelayMs')],
@@ -39,6 +41,22 @@ const RECOMMENDED: readonly (readonly [code: string, flags: string, applies: App
 
 function isLoopbackOpen({ restrictLoopback, deployerRights }: Cluster): boolean {
   return restrictLoopback === undefined && deployerRights?.includes('host.network') === false;
+}
+
+/** Every role can read findings, so the hint names no user. */
+function hasAdminWithoutFactor({ requireSecondFactor }: Cluster, tx: ReadTx): boolean {
+  return (
+    requireSecondFactor === undefined &&
+    tx
+      .list('user')
+      .some(
+        (user) =>
+          user.role === 'admin' &&
+          isLocalUser(user) &&
+          user.disabled !== true &&
+          user.secondFactor === undefined,
+      )
+  );
 }
 
 function lacksLogLimit({ logDriver }: Cluster, tx: ReadTx): boolean {

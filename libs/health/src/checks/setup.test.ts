@@ -9,6 +9,7 @@ import {
   type Cluster,
   type Node,
   type Service,
+  type User,
   type Volume,
 } from '@skep/model';
 import { certificateConfigOf, patchCertificateConfig } from '@skep/orchestrator';
@@ -113,6 +114,18 @@ describe('settings', () => {
       { manager: { raftId: 1, isLeader: true, addr: '', reachability: 'reachable', level } },
     );
     expect(run(checkSettings, {}, manager).join().includes('--log-opt')).toBe(level > 6);
+  });
+
+  test.each<[Partial<Cluster>, Partial<User>, boolean]>([
+    [{}, {}, true],
+    [{ requireSecondFactor: 'off' }, {}, false],
+    [{}, { role: 'deployer' }, false],
+    [{}, { disabled: true }, false],
+    [{}, { secondFactor: { factors: [], recoveryCodeSha256s: [] } }, false],
+  ])('recommends a second factor with %j and the administrator %j: %s', (cluster, change, isShown) => {
+    const user: Add = (tx) =>
+      tx.create('user', { id: 'u', name: 'ada', role: 'admin', passwordHash: '', ...change });
+    expect(run(checkSettings, cluster, user).join().includes('--require-second-factor')).toBe(isShown);
   });
 
   test('names an ignored option, without a masked value', () => {

@@ -69,6 +69,7 @@ export interface UpdateClusterInput extends LogFields, PortFields, ReleaseDefaul
   readonly volumeFailover?: boolean | undefined;
   readonly failover?: Cluster['failover'];
   readonly maskSensitiveValues?: boolean | undefined;
+  readonly requireSecondFactor?: Cluster['requireSecondFactor'];
   readonly restrictLoopback?: boolean | undefined;
   readonly publishIpv6?: boolean | undefined;
   readonly encryptNetworks?: boolean | undefined;
@@ -106,6 +107,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     changedFrom: cluster.version,
     spec: input.spec,
     ...loopbackSetting(tx, input.restrictLoopback),
+    ...secondFactorSetting(tx, input),
     ...poolSettings(tx, input),
     ...ipv6Setting(tx, input),
     ...portSettings(tx, input),
@@ -144,6 +146,16 @@ function loopbackSetting(tx: ReadTx, restrictLoopback?: boolean): Pick<Cluster, 
     assertManagersSupport(tx, 'loopbackRestrictions', 'loopback restrictions');
   }
   return restrictLoopback === undefined ? {} : { restrictLoopback };
+}
+
+function secondFactorSetting(
+  tx: ReadTx,
+  { requireSecondFactor }: UpdateClusterInput,
+): Pick<Cluster, 'requireSecondFactor'> {
+  if (requireSecondFactor !== undefined && requireSecondFactor !== 'off') {
+    assertManagersSupport(tx, 'secondFactors', 'second factors');
+  }
+  return defined({ requireSecondFactor });
 }
 
 function ipv6Setting(tx: ReadTx, { publishIpv6 }: UpdateClusterInput): Pick<Cluster, 'publishIpv6'> {

@@ -4,6 +4,7 @@ import type { ReadTx } from '@skep/store';
 
 import { hasIpv6HostAddress } from '../allocator/ports.ts';
 import { isWriterWithoutFailover } from '../failover/start-gates.ts';
+import { usesSecondFactors } from './second-factor.ts';
 
 interface Requirement {
   readonly subject: string;
@@ -42,6 +43,7 @@ const REQUIREMENTS: readonly Requirement[] = [
     feature: 'remoteDockerClients',
     isUsed: (tx) => tx.cluster()?.dockerListener?.isEnabled === true,
   },
+  { subject: 'second factors', feature: 'lostTasks', isUsed: usesSecondFactors },
   {
     subject: 'at-most-once services',
     feature: 'lostTasks',

@@ -11,6 +11,7 @@ import {
   type UpgradePlan,
 } from '../upgrade/plan.ts';
 import type { ControlEnv } from './env.ts';
+import { usesSecondFactors } from './second-factor.ts';
 
 export interface UpgradeInput extends Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'> {
   readonly packages: readonly UpgradePackage[];
@@ -43,9 +44,25 @@ export function isUnknownToLeader(tx: ReadTx, leaderId: string): boolean {
 }
 
 export function planClusterUpgrade(tx: ReadTx, packages: readonly UpgradePackage[]): UpgradePlan {
-  return planUpgrade(tx.list('node'), packages, {
+  const plan = planUpgrade(tx.list('node'), packages, {
     isLocked: tx.cluster()?.spec.autoLockManagers ?? false,
   });
+  return dropsSecondFactors(tx, plan)
+    ? { ...plan, blockers: [...plan.blockers, SECOND_FACTOR_BLOCKER] }
+    : plan;
+}
+
+const SECOND_FACTOR_BLOCKER =
+  'managers before 0.4.0 accept a password without its second factor; first run "swarm update --require-second-factor off", and "swarm user update --reset-second-factor" for each user who has one';
+
+function dropsSecondFactors(tx: ReadTx, { nodes }: UpgradePlan): boolean {
+  return (
+    usesSecondFactors(tx) &&
+    nodes.some(
+      (node) =>
+        tx.get('node', node.nodeId)?.manager !== undefined && /^0\.[1-3]\./.test(node.package?.version ?? ''),
+    )
+  );
 }
 
 /**

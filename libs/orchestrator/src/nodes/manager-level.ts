@@ -60,6 +60,7 @@ const AGENT_FEATURES: Partial<Record<ManagerFeature, SessionFeature>> = {
   storedIpv6: 'ipv6',
   dockerListener: 'remoteDockerClients',
   failover: 'lostTasks',
+  secondFactors: 'lostTasks',
   goodRevisions: 'lostTasks',
 };
 

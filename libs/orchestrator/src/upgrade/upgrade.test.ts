@@ -8,6 +8,7 @@ import {
 } from '@skep/model';
 import { beforeEach, describe, expect, test } from 'vitest';
 
+import { assertCanBecomeManager } from '../control/new-manager.ts';
 import {
   beginUpgrade,
   cancelUpgrade,
@@ -469,6 +470,17 @@ describe('upgrade preconditions', () => {
     ]);
     expect(hosts.finish().state).toBe('done');
     expect(order()).toEqual(['w1', 'm2', 'm3', 'm1']);
+  });
+
+  test('rejects a version without second factors while a user has one', () => {
+    const secondFactor = { factors: [], recoveryCodeSha256s: [] };
+    expect(planClusterUpgrade(hosts.view, [DEB]).blockers).toEqual([]);
+    hosts.run((tx) =>
+      tx.create('user', { id: 'u', name: 'ada', role: 'admin', passwordHash: '', secondFactor }),
+    );
+    expect(beginError()).toContain('accept a password without its second factor');
+    expect(planClusterUpgrade(hosts.view, [{ ...DEB, version: '0.4.0' }]).blockers).toEqual([]);
+    expect(() => assertCanBecomeManager(hosts.view, 'old', 9)).toThrow('does not support second factors');
   });
 
   test('accepts any package kind for a host with a custom install command', () => {

@@ -27,6 +27,7 @@ interface SettingsOptions extends PoolFlags {
   readonly logRetention?: string;
   readonly logRetentionSize?: string;
   readonly maskSensitiveValues?: string;
+  readonly requireSecondFactor?: string;
   readonly publishIpv6?: string;
   readonly portReadiness?: string;
   readonly startFirst?: string;
@@ -49,7 +50,9 @@ const NS_PER_MS = 1_000_000;
 
 /** Registers `swarm update`. */
 export function registerSettings(program: Command): void {
-  const command = addReleaseOptions(addPortOptions(addPoolOptions(program.command('update'))));
+  const command = addReleaseOptions(
+    addPortOptions(addPoolOptions(addAccessOptions(program.command('update')))),
+  );
   addEncryptionOptions(addAlertOptions(addReservationOptions(addFailoverOptions(command))))
     .description('update the cluster settings')
     .examples(
@@ -90,10 +93,6 @@ export function registerSettings(program: Command): void {
     .option(
       '--log-retention-size <bytes>',
       'size limit of the logs of ended tasks on each node (initially 1g)',
-    )
-    .option(
-      '--mask-sensitive-values <true|false>',
-      'hide environment values, command lines and config contents from viewers and operators',
     )
     .option(
       '--publish-ipv6 <true|false>',
@@ -203,6 +202,18 @@ function addReservationOptions(command: Command): Command {
     );
 }
 
+function addAccessOptions(command: Command): Command {
+  return command
+    .option(
+      '--mask-sensitive-values <true|false>',
+      'hide environment values, command lines and config contents from viewers and operators',
+    )
+    .option(
+      '--require-second-factor <off|admins|all>',
+      'local users who need a second factor; those without one are signed out and must set one up',
+    );
+}
+
 function addAlertOptions(command: Command): Command {
   return command
     .option(
@@ -276,6 +287,7 @@ export function settingsPatch(
     pinDigests: parseBoolean(options.pinDigests),
     reservedPorts: parseReservedPorts(options.reservedPorts),
     portTakeoverDelayMs: parseMilliseconds('--port-takeover-delay', options.portTakeoverDelay),
+    requireSecondFactor: options.requireSecondFactor,
     restrictLoopback: parseBoolean(options.restrictLoopback),
     systemReserved: compact({
       nanoCpus: parseNanoCpus('--system-reserved-cpu', options.systemReservedCpu),

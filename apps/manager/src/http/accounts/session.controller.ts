@@ -1,15 +1,17 @@
 import { Controller, Inject, Req, Res } from '@nestjs/common';
 import type { Request, Response } from 'express';
 
-import type { MeView, RequestOf, SetupTokenView } from '@skep/contract';
+import type { MeView, RequestOf, ResponseOf, SetupTokenView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { isSwarmError } from '@skep/kernel';
+import { defined, isSwarmError } from '@skep/kernel';
 
 import { deployerPermissionsIn } from '../../access/authorization.ts';
 import type { Principal } from '../../access/principal.ts';
 import { FailureAudit } from '../../audit/failure-audit.ts';
+import { signInContext } from '../../audit/writer.ts';
 import { formatSessionCookie } from '../../auth/cookies.ts';
 import { PasswordLinks } from '../../auth/password-links.ts';
+import { EnrollmentService } from '../../auth/second-factor/enrollment.service.ts';
 import { SessionService, type OpenedSession } from '../../auth/session.service.ts';
 import { SetupService } from '../../auth/setup.service.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
@@ -24,6 +26,7 @@ export class SessionController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(SessionService) private readonly sessions: SessionService,
+    @Inject(EnrollmentService) private readonly enrollment: EnrollmentService,
     @Inject(SetupService) private readonly setup: SetupService,
     @Inject(PasswordLinks) private readonly links: PasswordLinks,
     @Inject(FailureAudit) private readonly failures: FailureAudit,
@@ -74,6 +77,19 @@ export class SessionController {
       throw error;
     });
     return this.#signedIn(await this.sessions.open(user, context), request, response);
+  }
+
+  @Handles('completeEnrollment')
+  async completeEnrollment(
+    @Input() { body }: RequestOf<'completeEnrollment'>,
+    @Req() request: Request,
+    @Res({ passthrough: true }) response: Response,
+  ): Promise<ResponseOf<'completeEnrollment'>> {
+    const context = contextOf(request);
+    const { user, type, change, apply, recoveryCodes } = await this.enrollment.confirm(body);
+    await this.controlPlane.update(signInContext(user.name, context, change), (tx) => apply(tx));
+    const me = this.#signedIn(await this.sessions.open(user, context, type), request, response);
+    return defined({ ...me, recoveryCodes });
   }
 
   @Handles('signOut')

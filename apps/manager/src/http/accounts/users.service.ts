@@ -13,12 +13,13 @@ import {
   updateUser,
 } from '@skep/orchestrator/control/access';
 import { resolveUser } from '@skep/orchestrator/control/resolve';
+import { mustEnroll } from '@skep/orchestrator/control/second-factor';
 import type { ReadTx } from '@skep/store';
 
 import { userTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
+import { CredentialChecker } from '../../auth/credential-checker.ts';
 import { PasswordHasher } from '../../auth/password.ts';
-import { SessionService } from '../../auth/session.service.ts';
 import { Ids } from '../../core/ids.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toPage } from '../../request/list.ts';
@@ -31,7 +32,7 @@ export class UsersService {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(PasswordHasher) private readonly hasher: PasswordHasher,
-    @Inject(SessionService) private readonly sessions: SessionService,
+    @Inject(CredentialChecker) private readonly credentials: CredentialChecker,
     @Inject(Ids) private readonly ids: Ids,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM_BYTES) private readonly randomBytes: RandomBytes,
@@ -58,6 +59,7 @@ export class UsersService {
     return (user) => ({
       ...toUserView(user, open.get(user.id)?.length ?? 0, nowMs),
       logins: logins.get(user.id)?.length ?? 0,
+      ...(mustEnroll(tx, user) ? { mustEnroll: true } : {}),
     });
   }
 
@@ -163,7 +165,11 @@ export class UsersService {
     from: string,
   ): Promise<string> {
     if (
-      !(await this.sessions.verifyPassword(user, { username: user.name, password: password.current, from }))
+      !(await this.credentials.verifyPassword(user, {
+        username: user.name,
+        password: password.current,
+        from,
+      }))
     ) {
       throw new SwarmError('permission_denied', 'the current password is wrong', {
         fields: [{ path: 'password.current', code: 'wrong_password', message: 'is wrong' }],

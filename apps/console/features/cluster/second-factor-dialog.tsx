@@ -1,0 +1,48 @@
+'use client';
+
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import type { SecondFactorPolicy } from '@skep/model';
+
+import { call } from '../../api/call.ts';
+import { useMutation } from '../../api/use-request.ts';
+import { SelectField } from '../../ui/controls/select-field.tsx';
+import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
+import { Banner } from '../../ui/layout/panel.tsx';
+
+const POLICIES: readonly SecondFactorPolicy[] = ['off', 'admins', 'all'];
+
+export function PolicyDialog({
+  current,
+  onClose,
+}: {
+  readonly current: SecondFactorPolicy;
+  readonly onClose: () => void;
+}) {
+  const t = useTranslations('secondFactor');
+  const [policy, setPolicy] = useState(current);
+  const action = useMutation(async () => {
+    // The change can end this session, so the live state may not get it before the next sign-in.
+    await call('patchCluster', { body: { requireSecondFactor: policy } });
+    onClose();
+  });
+  return (
+    <ActionDialog
+      title={t('title')}
+      confirm={t('changePolicy')}
+      command={`swarm update --require-second-factor ${policy}`}
+      action={action}
+      onClose={onClose}
+    >
+      <SelectField
+        label={t('policy')}
+        value={policy}
+        values={POLICIES}
+        name={(each) => t(`policies.${each}`)}
+        onChange={setPolicy}
+      />
+      {policy === 'off' ? null : <Banner tone="warn">{t('policyWarning')}</Banner>}
+    </ActionDialog>
+  );
+}

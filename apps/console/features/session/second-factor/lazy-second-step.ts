@@ -1,0 +1,3 @@
+import { lazyDialog } from '../../../ui/browser/lazy.tsx';
+
+export const SecondStep = lazyDialog(async () => (await import('./second-step.tsx')).SecondStep);
