@@ -33,10 +33,10 @@ const create = (name: string, image: string, ...flags: string[]): Promise<Comman
     '1000',
   );
 
-function build(step: string, ...flags: string[]): Promise<CommandResult> {
+function build(step: string, node = 'h2'): Promise<CommandResult> {
   const context = mkdtempSync(join(fixture.folder, 'context-'));
   writeFileSync(join(context, 'Dockerfile'), `FROM ${fixture.image}\nRUN ${step}\n`);
-  return fixture.swarm('h1', 'build', ...flags, context);
+  return fixture.swarm('h1', 'build', '--node', node, '--tag', 'built:1', context);
 }
 
 const outputOf = ({ stdout, stderr }: CommandResult): string => stdout + stderr;
@@ -78,11 +78,7 @@ test('the node enforces the limits of a build, and the limit of concurrent build
     registries: ['local'],
     builds: { nanoCpus: 5e8, memoryBytes: 2 ** 25, concurrent: 1, timeoutMs: 60_000 },
   });
-  const limited = await build(
-    'cat /sys/fs/cgroup/cpu.max /sys/fs/cgroup/cpu*/cpu.cfs_quota_us; true',
-    '--tag',
-    'built:1',
-  );
+  const limited = await build('cat /sys/fs/cgroup/cpu.max /sys/fs/cgroup/cpu*/cpu.cfs_quota_us; true');
   expect(outputOf(limited)).toMatch(/^50000\b/m);
   expect(await create('built', 'built:1')).toMatchObject({ exitCode: 0 });
   expect(outputOf(await create('pulled', fixture.image))).toContain('allowed registries: local');
@@ -91,12 +87,12 @@ test('the node enforces the limits of a build, and the limit of concurrent build
   );
 
   await setQuota({ builds: { concurrent: 1, timeoutMs: 12_000 } });
-  const slow = build('sleep 1000', '--node', 'h1');
+  const slow = build('sleep 1000', 'h1');
   await vi.waitFor(
     async () => expect(JSON.stringify(await api('GET', '/builds'))).toContain('running'),
     WAIT,
   );
-  for (const result of await Promise.all(['h1', 'h2'].map((node) => build('true', '--node', node)))) {
+  for (const result of await Promise.all(['h1', 'h2'].map((node) => build('true', node)))) {
     expect(outputOf(result)).toContain('limit of concurrent builds (1)');
   }
   expect(outputOf(await slow)).toContain('timed out after 12s');

@@ -233,3 +233,11 @@ test.each([
   };
   expect(team.try(create)).toEqual(rules);
 });
+
+test('a tag of an earlier revision is a new image, because it may have moved', () => {
+  const team = new Team();
+  team.create(image('app:1'));
+  team.update(image(`app:1@${DIGEST}`));
+  team.setQuota({ signingKeys: ['key'] });
+  expect(team.update(image('app:1'))).toEqual(['signingKeys']);
+});

@@ -2,6 +2,7 @@ import { SwarmError, formatBytes } from '@skep/kernel';
 import {
   imagesOf,
   isClientRun,
+  pinnedDigestOf,
   retainedSpecs,
   type ProjectQuota,
   type QuotaResource,
@@ -157,7 +158,11 @@ function addedViolations(tx: WriteTx, { project, quota, specs }: ProjectChange):
       return violations;
     }
     const known = new Set(specViolations(before.spec, context).map(({ rule, value }) => `${rule} ${value}`));
-    const knownImages = retainedSpecs(before).flatMap(({ task }) => imagesOf(task.container));
+    const knownImages = retainedSpecs(before).flatMap((spec) =>
+      imagesOf(spec.task.container).filter(
+        (image) => spec === before.spec || pinnedDigestOf(image) !== undefined,
+      ),
+    );
     const hasGrown = meter.taskCount({ ...before, spec: after.spec }) > meter.taskCount(before);
     return violations.filter(({ rule, value }) =>
       rule === 'registries' || rule === 'signingKeys'
