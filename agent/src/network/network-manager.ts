@@ -9,6 +9,7 @@ import type { Logger } from 'pino';
 
 import type { NetworkProvider } from '../engine/api/network-provider.ts';
 import type {
+  Denials,
   LocalNetworkSpec,
   NetworkApi,
   NetworkStats,
@@ -24,6 +25,7 @@ import { HostResolvers } from './dns/host-resolvers.ts';
 import type { ResolverConfig } from './dns/resolv-conf.ts';
 import { NetworkEncryption } from './encryption/network-encryption.ts';
 import { FastPath } from './fastpath/fast-path.ts';
+import { DenialCounter } from './host/denial-counter.ts';
 import { findEarlierContainers } from './host/earlier-containers.ts';
 import { HostNetwork } from './host/host-network.ts';
 import { findByReference, listViews, serviceViews } from './host/network-views.ts';
@@ -31,7 +33,7 @@ import { newLocalNetwork } from './host/new-local-network.ts';
 import { hasDockerBridge } from './kernel/docker-engine.ts';
 import { NetnsDirectory } from './kernel/netns.ts';
 import { checkNftVersion } from './kernel/nft-version.ts';
-import { ipv6Obstacle, observeIpv6, observeKernel, readSysctl } from './kernel/observe.ts';
+import { ipv6Obstacle, observeIpv6, observeKernel, observeNftJson, readSysctl } from './kernel/observe.ts';
 import type { Observation } from './kernel/observe.ts';
 import {
   parseForeignDevices,
@@ -40,13 +42,17 @@ import {
   parseHostNetworks,
   parseNonBridges,
   parseHostAddresses,
+  parseHostIpv6Addresses,
 } from './kernel/parse-ip.ts';
 import { releaseParents, withParent } from './macvlan/parent-links.ts';
+import { parseDeniedFlows } from './nft/parse-denials.ts';
+import { ourTables } from './nft/render-nft.ts';
 import { planNetworks } from './plan/plan.ts';
 import { PublishedPorts } from './ports/published-ports.ts';
 import type { ReservedPortsOptions } from './ports/reserved-ports.ts';
 import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
 import { overlayPools } from './state/ipv6-overlays.ts';
+import { projectOfContainer } from './state/isolation.ts';
 import { LocalNetworkStore } from './state/local-network-store.ts';
 import { DEFAULT_NAMING, type Naming } from './state/naming.ts';
 import { ClusterFile, toClusterFile, StateFile } from './state/state-file.ts';
@@ -79,6 +85,7 @@ export class NetworkManager implements NetworkApi {
   readonly #logger: Logger;
   readonly #host: HostNetwork;
   readonly #underlay = new Underlay(isLocalAddress);
+  readonly #denials = new DenialCounter();
   readonly #netns: NetnsDirectory;
   readonly #reconciler: KernelReconciler;
   readonly #ports: PublishedPorts;
@@ -92,6 +99,7 @@ export class NetworkManager implements NetworkApi {
   #predefined: PredefinedIds = { hostId: '', noneId: '', createdAtMs: 0 };
   #foreignSubnets: readonly string[] = [];
   #hostAddresses: readonly string[] = [];
+  #hostIpv6Addresses: readonly string[] = [];
   #listings = { addresses: '', routes: '' };
   #rotation = 0;
   #persistTimer: NodeJS.Timeout | undefined;
@@ -110,7 +118,11 @@ export class NetworkManager implements NetworkApi {
     const tunnel = { ...this.#naming, port: 0, ...options.wireguard };
     this.encryption = new NetworkEncryption({ ...tunnel, stateDir: options.stateDir, logger: this.#logger });
     const encryptionObstacle = (): string | undefined => this.encryption.obstacle;
-    this.#host = new HostNetwork({ naming: this.#naming, encryptionObstacle });
+    this.#host = new HostNetwork({
+      naming: this.#naming,
+      nameservers: options.nameservers,
+      encryptionObstacle,
+    });
     this.#netns = new NetnsDirectory(join(options.runDir, 'netns'));
     this.#localStore = new LocalNetworkStore(options.stateDir, this.#logger);
     this.#clusterFile = new StateFile(options.stateDir, 'cluster.json', ClusterFile);
@@ -132,6 +144,10 @@ export class NetworkManager implements NetworkApi {
           decideDns(question, {
             index: this.#host.names(),
             attachments: this.#containers.attachmentsOf(containerId),
+            project: projectOfContainer(
+              this.#host.containers.get(containerId),
+              this.#host.cluster?.isolation?.projects,
+            ),
             rotation: (this.#rotation = (this.#rotation + 1) % 0x10000),
           }),
         serversOf: (containerId) => this.#containers.serversOf(containerId),
@@ -292,6 +308,16 @@ export class NetworkManager implements NetworkApi {
     return this.#hostAddresses;
   }
 
+  hostIpv6Addresses(): readonly string[] {
+    return this.#hostIpv6Addresses;
+  }
+
+  async denials(): Promise<Denials | undefined> {
+    const { inet } = ourTables(this.#naming.nftTable);
+    const flows = this.#host.cluster?.isolation && parseDeniedFlows(await observeNftJson(inet, 'sets'));
+    return flows && this.#denials.update(flows, this.#host, performance.now());
+  }
+
   hostNetworks(): readonly string[] {
     return this.#host.observed.networks ?? [];
   }
@@ -344,6 +370,7 @@ export class NetworkManager implements NetworkApi {
     const { addresses, routes } = observation.listings;
     this.#listings = { addresses, routes };
     this.#hostAddresses = parseHostAddresses(this.#naming, addresses);
+    this.#hostIpv6Addresses = parseHostIpv6Addresses(this.#naming, addresses);
     this.#ports.mesh.dockerPorts = observation.dockerMeshPorts;
     this.#foreignSubnets = parseForeignSubnets(this.#naming, addresses);
     const gateways = parseGateways(observation.listings.routes);
@@ -384,7 +411,7 @@ export class NetworkManager implements NetworkApi {
       const file = this.#clusterFile.read();
       this.#host.restoreNodeIndexes(file?.nodeIndexes ?? {});
       if (file?.state !== undefined) {
-        this.#host.setCluster({ ...file.state, portSettings: this.#ports.reserved.settings });
+        this.#host.setCluster({ ...file.state, portSettings: this.#ports.reserved.settings, isCached: true });
         this.#observeUnderlay();
       }
     } catch (err) {

@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 
 import { processTimers, sleep } from '@skep/io/timers';
 import { errorMessage, hostOf, type Timers } from '@skep/kernel';
-import { PORT_SETTINGS_ID } from '@skep/wire';
+import { ISOLATION_ID, PORT_SETTINGS_ID } from '@skep/wire';
 
 import type { MembershipState } from '../cluster/identity-store.ts';
 import type { NetworkApi } from '../network/api/network-api.ts';
@@ -13,9 +13,20 @@ import { effectiveEndpoints } from './state/effective-endpoints.ts';
 
 export function networkStateOf(
   { nodeId, advertiseAddr, dataPathAddr, dataPathPort, managers }: MembershipState,
-  { networks, peers, wireguardPeers, services, endpoints, portSettings }: AssignmentState,
+  {
+    networks,
+    peers,
+    wireguardPeers,
+    services,
+    endpoints,
+    portSettings,
+    isolation,
+    policies,
+    hostPorts,
+  }: AssignmentState,
   hostname: string | undefined,
 ): ClusterNetworkState {
+  const settings = isolation.get(ISOLATION_ID);
   return {
     self: { nodeId, hostname, dataPathAddr: dataPathAddr ?? advertiseAddr, dataPathPort },
     networks: [...networks.values()],
@@ -25,6 +36,11 @@ export function networkStateOf(
     endpoints: effectiveEndpoints(endpoints),
     publishIpv6: portSettings.get(PORT_SETTINGS_ID)?.publishIpv6,
     portSettings: portSettings.get(PORT_SETTINGS_ID),
+    isolation: settings && {
+      ...settings,
+      policies: [...policies.values()],
+      hostPorts: [...hostPorts.values()],
+    },
     managers: managers.map(({ addr }) => hostOf(addr)),
   };
 }

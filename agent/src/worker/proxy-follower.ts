@@ -1,6 +1,6 @@
 import { resolvesWithin } from '@skep/io/timers';
 import { isTerminalState } from '@skep/model';
-import { PROXY_ASSIGNMENT_ID, type Assignments } from '@skep/wire';
+import { ISOLATION_ID, PROXY_ASSIGNMENT_ID, type Assignments } from '@skep/wire';
 import { isLocalAddress } from '../network/kernel/local-address.ts';
 
 import type { ProxyAssignment } from '../proxy/plan/proxy-input.ts';
@@ -12,7 +12,7 @@ type Options = Pick<WorkerOptions, 'proxy' | 'state' | 'identity'>;
 
 /** A proxy that is stuck must not keep tasks from stopping. */
 const APPLY_TIMEOUT_MS = 3000;
-const UNRELATED_KINDS: ReadonlySet<string> = new Set(['secret', 'config', 'task']);
+const UNRELATED_KINDS: ReadonlySet<string> = new Set(['secret', 'config', 'task', 'policy', 'hostPorts']);
 
 /** Passes the assignments on to the ingress proxy. They are not stored, so nothing is passed on before the first session. */
 export class ProxyFollower {
@@ -74,6 +74,7 @@ function proxyAssignmentOf(
     endpoints: effectiveEndpoints(assignments.endpoints).filter(({ networkId }) => networkId === ingress?.id),
     peers: [...assignments.peers.values()],
     managers,
+    projects: assignments.isolation.get(ISOLATION_ID)?.projects,
     self: {
       nodeId,
       dataPathAddr,

@@ -69,7 +69,7 @@ export interface WorkerOptions {
   readonly engine: EngineApi;
   readonly networks: Pick<
     NetworkApi,
-    'watchPortConflicts' | 'encryption' | 'setClusterState' | 'clearClusterState'
+    'watchPortConflicts' | 'denials' | 'encryption' | 'setClusterState' | 'clearClusterState'
   >;
   readonly store: WorkerStorage;
   /** Defaults to the real process. */

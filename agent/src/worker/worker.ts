@@ -126,6 +126,7 @@ export class Worker {
       log: options.log,
       containers: () => [...this.#runners].map(([taskId, { containerId }]) => ({ taskId, containerId })),
       proxy: options.proxy,
+      networks: options.networks,
       send: this.#send,
       random: () => this.#runtime.random(),
       timers,

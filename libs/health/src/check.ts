@@ -18,11 +18,21 @@ export interface RouteOutcome {
   readonly wasServed?: boolean | undefined;
 }
 
+/** Connections that one node has denied recently; see `WireDenial`. */
+export interface Denial {
+  readonly serviceId: string;
+  readonly rule: 'allow-from' | 'allow-to' | 'node-ports';
+  readonly peer: string;
+  readonly port: string;
+  readonly count: number;
+}
+
 /** The latest measurements of the nodes. Undefined means unknown. */
 export interface Usage {
   node(nodeId: string): Sample<HostFigure> | undefined;
   task(nodeId: string, taskId: string): Sample<'memoryBytes'> | undefined;
   route(routeId: string): RouteOutcome | undefined;
+  denials?(nodeId: string): readonly Denial[] | undefined;
 }
 
 interface DnsProgramProbe {

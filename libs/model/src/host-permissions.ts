@@ -1,7 +1,7 @@
 import { logRequirements } from './host-logging.ts';
 import { mountRequirements } from './host-paths.ts';
 import { privilegeRequirements } from './host-privileges.ts';
-import type { HostRequirement } from './host-requirement.ts';
+import { truncate, type HostRequirement } from './host-requirement.ts';
 import type { ServiceSpec } from './service.ts';
 
 /** Returns all settings of a service that require a host permission. */
@@ -17,7 +17,20 @@ export function hostRequirementsOf(spec: ServiceSpec): HostRequirement[] {
     ...networks.flatMap(({ target }, index) =>
       networkRequirements(target, `task.networks[${String(index)}].target`),
     ),
+    ...nodePortRequirements(spec.labels?.[NODE_PORTS_LABEL]),
   ];
+}
+
+const NODE_PORTS_LABEL = 'skep.network.node-ports';
+
+function nodePortRequirements(text: string | undefined): HostRequirement[] {
+  return (text?.match(/[^\s,]+/g) ?? []).map((ports) => ({
+    right: 'host.network',
+    what: `connects to port ${truncate(ports)} of the nodes`,
+    path: `labels.${NODE_PORTS_LABEL}`,
+    grants: [`node-port:${ports}`],
+    isNew: true,
+  }));
 }
 
 function networkRequirements(target: string, path: string): HostRequirement[] {

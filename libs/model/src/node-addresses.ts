@@ -5,6 +5,8 @@ import type { Node } from './node.ts';
 /** The engine label with the IPv4 addresses of the host's interfaces, separated by commas. */
 export const HOST_ADDRESSES_LABEL = 'skep.host-addresses';
 export const HOST_ADDRESSES_MAX = 8;
+/** The same for IPv6, without link-local addresses. */
+export const HOST_IPV6_ADDRESSES_LABEL = 'skep.host-ipv6-addresses';
 
 /** Of the documentation ranges, only 192.0.2.0/24 is listed, which hypervisors use for host-only links. */
 const PRIVATE_IPV4 = [
@@ -44,6 +46,11 @@ export function interfaceAddressesOf({ description }: Pick<Node, 'description'>)
   return description?.engine.labels?.[HOST_ADDRESSES_LABEL]
     ?.split(',', HOST_ADDRESSES_MAX)
     .filter(isRoutableIpv4);
+}
+
+export function ipv6AddressesOf({ description }: Pick<Node, 'description'>): string[] {
+  const reported = description?.engine.labels?.[HOST_IPV6_ADDRESSES_LABEL]?.split(',', HOST_ADDRESSES_MAX);
+  return reported?.filter((text) => parseIp(text)?.family === 6) ?? [];
 }
 
 /** Returns the IPv4 addresses, other than its data path address, from which a node's packets can arrive. */

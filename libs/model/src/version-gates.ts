@@ -95,6 +95,8 @@ export const VERSION_GATES = {
   buildLimits: { session: 10 },
   /** The host request `imageSignatures`. */
   imageSignatures: { session: 10 },
+  /** The assignments `isolation`, `policy` and `hostPorts`, `WireRoutes.access` and `UsageReport.denials`. */
+  isolation: { session: 10 },
   /** The project of a Docker client, and the names that it sees. */
   projectClients: { session: 10 },
 
@@ -178,6 +180,8 @@ export const VERSION_GATES = {
   stackRestores: { manager: 8 },
   /** `User.secondFactor` and `Cluster.requireSecondFactor`. An older leader accepts a password alone. */
   secondFactors: { manager: 8 },
+  /** The labels `skep.network.*`. An older leader would not send them to the nodes. */
+  networkPolicies: { manager: 8 },
   /** DNS providers of the type `api`. */
   dnsApis: { manager: 8 },
   /** `Volume.pendingMark` and `Volume.outdatedBy`, and transfers of data directories. */

@@ -190,3 +190,4 @@ export {
 } from './reconciler/sidecar-targets.ts';
 export { targetServiceOf } from './tasks/sidecars.ts';
 export { quotaNodesOf } from './quota/headroom.ts';
+export { needsIsolation } from './nodes/needs-isolation.ts';

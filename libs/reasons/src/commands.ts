@@ -10,6 +10,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'sched.resources': ['swarm top nodes'],
   'sched.maxreplicas': ['swarm service update --replicas-max-per-node COUNT {self}'],
   'sched.drained': ['swarm node activate NODE'],
+  'sched.isolation': ['swarm upgrade status'],
   'sched.version': ['swarm upgrade status'],
   'sched.subnet': ['swarm network ls'],
   'sched.staticAddress': ['swarm network inspect {net}'],

@@ -5,6 +5,7 @@ import { effectsEn } from './effects-en.ts';
 import { failoverEn } from './failover-en.ts';
 import { healthEn } from './health-en.ts';
 import { noticesEn } from './notices-en.ts';
+import { POLICIES_EN } from './policies-en.ts';
 import { quotasEn } from './quotas-en.ts';
 import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
@@ -43,6 +44,8 @@ export const en = {
     'sched.plugin': 'No node has the plugin {plugin}.',
     'sched.ipv6': 'The task needs IPv6, which is disabled on the nodes.',
     'sched.encryption': 'Network {net} is encrypted, and {node} cannot encrypt: {cause}.',
+    'sched.isolation':
+      'The Skep version on the nodes cannot enforce the isolation of projects or a network policy.',
     'sched.version': 'The Skep version on the nodes is too old for this task.',
     'sched.network': 'Network {net} has no free IP addresses.',
     'sched.networkUnnamed': 'One of the task’s networks has no free IP addresses.',
@@ -162,6 +165,7 @@ export const en = {
     'cluster.root': 'The root CA certificate of the cluster expires in {days} days.',
     'cluster.caRotation': 'The CA rotation is waiting for {nodes}, so two roots are still trusted.',
     ...USAGE_EN.headlines,
+    ...POLICIES_EN.headlines,
     'cluster.disk': 'Low disk space on {node}: {free} of {size} free.',
     'cluster.files': 'Low on inodes on {node}: {free} of {size} free.',
   },
@@ -185,6 +189,7 @@ export const en = {
     'sched.plugin': 'Start the plugin on a node, or use a driver that the nodes have.',
     'sched.ipv6': 'Enable IPv6 on a node, or use a network and a host address without IPv6.',
     'sched.encryption': 'Make WireGuard available on a node that the task can use.',
+    'sched.isolation': 'Upgrade the nodes.',
     'sched.version': 'Upgrade the nodes.',
     'sched.networkMissing': 'Create the network, then deploy the service again.',
     'sched.subnet': 'Remove unused networks, or set larger address pools.',
@@ -302,6 +307,7 @@ export const en = {
     'cluster.root': 'Rotate the CA before the certificate expires: swarm ca --rotate.',
     'cluster.caRotation': 'Start, repair or remove these nodes. For details, run swarm ca --status.',
     ...USAGE_EN.next,
+    ...POLICIES_EN.next,
     'cluster.disk': 'Remove unused images and volumes, or enlarge the disk.',
     'cluster.files': 'Remove unused images or small files to free inodes.',
   },
@@ -312,6 +318,7 @@ export const en = {
     'sched.plugin': 'Missing plugin {plugin}.',
     'sched.ipv6': 'IPv6 is disabled.',
     'sched.encryption': 'Cannot join the encrypted network {net}: {cause}.',
+    'sched.isolation': 'Skep version is too old for network isolation.',
     'sched.version': 'Skep version is too old.',
     'sched.constraint': 'Does not satisfy {constraint}.',
     'sched.platform': 'The image does not support {platform}.',

@@ -5,6 +5,7 @@ import { effectsFr } from './effects-fr.ts';
 import { failoverFr } from './failover-fr.ts';
 import { healthFr } from './health-fr.ts';
 import { noticesFr } from './notices-fr.ts';
+import { POLICIES_FR } from './policies-fr.ts';
 import { quotasFr } from './quotas-fr.ts';
 import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
@@ -39,6 +40,8 @@ export const fr: Texts = {
     'sched.plugin': 'Aucun nœud ne dispose du plugin {plugin}.',
     'sched.ipv6': 'La tâche a besoin d’IPv6, qui est désactivé sur les nœuds.',
     'sched.encryption': 'Le réseau {net} est chiffré, et {node} ne peut pas chiffrer : {cause}.',
+    'sched.isolation':
+      'La version de Skep des nœuds ne peut appliquer ni l’isolation des projets ni une politique réseau.',
     'sched.version': 'La version de Skep des nœuds est trop ancienne pour cette tâche.',
     'sched.network': 'Le réseau {net} n’a plus d’adresse IP libre.',
     'sched.networkUnnamed': 'Un des réseaux de la tâche n’a plus d’adresse IP libre.',
@@ -164,6 +167,7 @@ export const fr: Texts = {
     'cluster.root': 'Le certificat de la CA racine du cluster expire dans {days} jours.',
     'cluster.caRotation': 'La rotation de la CA attend {nodes}, donc deux racines sont encore approuvées.',
     ...USAGE_FR.headlines,
+    ...POLICIES_FR.headlines,
     'cluster.disk': 'Espace disque faible sur {node} : {free} libres sur {size}.',
     'cluster.files': 'Inodes bientôt épuisés sur {node} : {free} libres sur {size}.',
   },
@@ -189,6 +193,7 @@ export const fr: Texts = {
     'sched.plugin': 'Démarrez le plugin sur un nœud, ou utilisez un driver disponible sur les nœuds.',
     'sched.ipv6': 'Activez IPv6 sur un nœud, ou utilisez un réseau et une adresse d’hôte sans IPv6.',
     'sched.encryption': 'Rendez WireGuard disponible sur un nœud que la tâche peut utiliser.',
+    'sched.isolation': 'Mettez les nœuds à niveau.',
     'sched.version': 'Mettez les nœuds à niveau.',
     'sched.networkMissing': 'Créez le réseau, puis redéployez le service.',
     'sched.subnet': 'Supprimez les réseaux inutiles, ou agrandissez les pools d’adresses.',
@@ -315,6 +320,7 @@ export const fr: Texts = {
     'cluster.caRotation':
       'Démarrez, réparez ou supprimez ces nœuds. Pour les détails, lancez swarm ca --status.',
     ...USAGE_FR.next,
+    ...POLICIES_FR.next,
     'cluster.disk': 'Supprimez les images et volumes inutilisés, ou agrandissez le disque.',
     'cluster.files': 'Supprimez des images inutilisées ou de petits fichiers pour libérer des inodes.',
   },
@@ -324,6 +330,7 @@ export const fr: Texts = {
     'sched.plugin': 'Plugin {plugin} absent.',
     'sched.ipv6': 'IPv6 est désactivé.',
     'sched.encryption': 'Ne peut pas rejoindre le réseau chiffré {net} : {cause}.',
+    'sched.isolation': 'Version de Skep trop ancienne pour l’isolation réseau.',
     'sched.version': 'Version de Skep trop ancienne.',
     'sched.constraint': 'Ne satisfait pas {constraint}.',
     'sched.platform': 'L’image ne prend pas en charge {platform}.',

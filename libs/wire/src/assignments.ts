@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { ConfigSpec, LogSettings, Task } from '@skep/model';
 
+import { WireHostPorts, WireIsolation, WirePolicy } from './isolation.ts';
 import {
   WireEndpoint,
   WireGuardPeer,
@@ -64,6 +65,9 @@ export const ASSIGNMENT_KINDS = [
   'certificate',
   'logSettings',
   'portSettings',
+  'isolation',
+  'policy',
+  'hostPorts',
 ] as const;
 export type AssignmentKind = (typeof ASSIGNMENT_KINDS)[number];
 
@@ -87,6 +91,10 @@ export const AssignmentChange = z.union([
   put('logSettings', LogSettings),
   // Only for agents with the gate `ipv6`.
   put('portSettings', WirePortSettings),
+  // Only for agents with the gate `isolation`.
+  put('isolation', WireIsolation),
+  put('policy', WirePolicy),
+  put('hostPorts', WireHostPorts),
   z.strictObject({ op: z.literal('remove'), kind: z.enum(ASSIGNMENT_KINDS), id: z.string() }),
 ]);
 export type AssignmentChange = z.infer<typeof AssignmentChange>;

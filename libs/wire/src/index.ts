@@ -131,3 +131,12 @@ export {
   type LatencyHistogram,
 } from './latency.ts';
 export { ADDRESS_CHECK_TIMEOUT_MS } from './join.ts';
+export {
+  DENIALS_MAX,
+  ISOLATION_ID,
+  WireHostPorts,
+  WireIsolation,
+  WirePolicy,
+  type WireDenial,
+  type WirePorts,
+} from './isolation.ts';

@@ -31,6 +31,8 @@ export const WireRoutes = z.strictObject({
   createdAtMs: z.int(),
   /** See `RouteOwner.ranks`. */
   ranks: z.record(z.string(), z.int()).optional(),
+  /** The projects whose tasks may send requests. Absent for the console, and if that is only the default project. */
+  access: z.strictObject({ project: z.string(), allowProjects: z.array(z.string()).optional() }).optional(),
   routes: z.array(
     z.strictObject({
       ...ServedRoute.shape,

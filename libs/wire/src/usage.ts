@@ -1,5 +1,7 @@
 import { z } from 'zod';
 
+import { DENIALS_MAX, WireDenial } from './isolation.ts';
+
 /**
  * The metrics of a task, in wire order. The list is append-only: a reader ignores extra values, and treats those that
  * an older writer omits as unknown. `...Total` are counters since the container started.
@@ -18,6 +20,8 @@ export const TASK_METRICS = [
   'oomKillsTotal',
   /** The recently used page cache, which is part of `memoryBytes`. */
   'activeCacheBytes',
+  /** Connections from or to the task that a network policy or the isolation of projects has denied. */
+  'deniedConnectionsTotal',
 ] as const;
 
 /** The metrics of a node, with the same rules. `...Total` are counters since boot. */
@@ -76,6 +80,8 @@ export const UsageReport = z.strictObject({
     .array(z.tuple([z.string().max(64), z.array(z.int().nonnegative()).max(64).readonly()]))
     .max(10_000)
     .optional(),
+  /** Needs `isolation`. */
+  denials: z.array(WireDenial).max(DENIALS_MAX).optional(),
 });
 export type UsageReport = z.infer<typeof UsageReport>;
 

@@ -43,6 +43,18 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     },
   },
   {
+    title: 'a network policy denies a connection',
+    check: 'network policies',
+    code: 'policy.deniedTo',
+    subject: 'exporter',
+    needsSamples: true,
+    inject: async (cluster) => {
+      const connect = `while sleep 1; do nc -w 1 ${cluster.lab.switch.clientAddress} 9; done`;
+      await cluster.service('exporter', '--label skep.network.allow-to=none', connect);
+      return () => cluster.swarm('service update --detach --label-rm skep.network.allow-to exporter');
+    },
+  },
+  {
     title: 'a scheduled job fails',
     check: 'services',
     code: 'service.runFailed',

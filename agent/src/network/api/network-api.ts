@@ -1,4 +1,5 @@
 import type { PortConfig } from '@skep/model';
+import type { WireDenial } from '@skep/wire';
 
 import type { NetworkProvider } from '../../engine/api/network-provider.ts';
 import type { PoolSpec } from '../address/ipam-checks.ts';
@@ -54,11 +55,21 @@ export interface NetworkApi {
   hostNetworks(): readonly string[];
   /** The IPv4 addresses of the host's interfaces. */
   hostAddresses?(): readonly string[];
+  hostIpv6Addresses?(): readonly string[];
+
+  /** Reads the counters of denied connections. Undefined while the node enforces nothing. Absent in a simulation. */
+  denials?(): Promise<Denials | undefined>;
 
   /** Stops the DNS server and releases all resources. Containers keep their networks. */
   close(): Promise<void>;
   /** Removes all our objects from the kernel, then closes. Used by `leave`, `lab down` and Ctrl-C. */
   removeAll(): Promise<void>;
+}
+
+export interface Denials {
+  /** By container ID, since the container or this process started. */
+  readonly totals: ReadonlyMap<string, number>;
+  readonly recent: WireDenial[];
 }
 
 /** The state of this node's WireGuard tunnel. */

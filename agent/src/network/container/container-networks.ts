@@ -31,7 +31,7 @@ import {
 } from './container-plan.ts';
 import type { JoinableNetwork } from './container-plan.ts';
 import { ContainerPorts } from './container-ports.ts';
-import { isBehindMacvlan, isOnOverlay, needsEmbeddedDns } from './container-resolvers.ts';
+import { isBehindMacvlan, isOnOverlay, isSubjectToPolicy, needsEmbeddedDns } from './container-resolvers.ts';
 import {
   adoptedAttachments,
   defaultRouteLines,
@@ -305,7 +305,10 @@ export class ContainerNetworks implements NetworkProvider {
   socketToward(containerId: string, server: string): number | undefined {
     const address = requireIp(server.includes(':') ? '::' : '0.0.0.0');
     const request = { protocol: 'udp', address, port: 0, mode: 'hold' } as const;
-    return this.#isOnlyReachableFromContainer(containerId, server)
+    const { host } = this.#options;
+    const isOwn = this.#records.get(containerId)?.request.dns.nameservers?.includes(server) === true;
+    const isChecked = isOwn && isSubjectToPolicy(server, host.containers.get(containerId), host);
+    return isChecked || this.#isOnlyReachableFromContainer(containerId, server)
       ? this.#options.netns.enter(containerId, () => openSocket(request))
       : undefined;
   }
@@ -376,7 +379,7 @@ export class ContainerNetworks implements NetworkProvider {
     reconciler.recordCreated(created);
     host.putContainer(container);
     if (
-      !isSelfContained(container, host.localNetworks) ||
+      !isSelfContained(container, host.localNetworks, host.cluster) ||
       created.some(({ master }) => master === undefined)
     ) {
       await reconciler.reconcile();
@@ -465,7 +468,7 @@ export class ContainerNetworks implements NetworkProvider {
 
   #reconcileInBackground(changed: LocalContainer): void {
     const { host, reconciler } = this.#options;
-    if (!isSelfContained(changed, host.localNetworks)) {
+    if (!isSelfContained(changed, host.localNetworks, host.cluster)) {
       // The reconciler logs, counts and retries a failed pass.
       reconciler.reconcile().catch(() => undefined);
     }

@@ -1,8 +1,17 @@
-import { containsIp, parseIp, requirePrefix } from '@skep/kernel';
+import { containsIp, isLoopbackHost, parseIp, requirePrefix } from '@skep/kernel';
+import { DEFAULT_PROJECT } from '@skep/model';
 
 import { areReachableByContainers } from '../dns/resolv-conf.ts';
+import type { HostNetwork } from '../host/host-network.ts';
+import { isLocalAddress } from '../kernel/local-address.ts';
 import { overlayPools } from '../state/ipv6-overlays.ts';
-import type { ClusterNetworkState, LocalAttachment } from '../state/state.ts';
+import { projectOfContainer } from '../state/isolation.ts';
+import {
+  poolsOf,
+  type ClusterNetworkState,
+  type LocalAttachment,
+  type LocalContainer,
+} from '../state/state.ts';
 import { findNetwork, gatewayFor, isMacvlan, type JoinableNetwork } from './container-plan.ts';
 import type { GatewayNetworks } from './container-state.ts';
 
@@ -20,6 +29,40 @@ export function isOnOverlay(
       (network) =>
         joined.has(network.id) &&
         overlayPools(network).some(({ subnet }) => containsIp(requirePrefix(subnet), address)),
+    )
+  );
+}
+
+/**
+ * Whether the queries to a resolver that a container has chosen must pass the container's rules. Sent from the host, they
+ * could reach another project, or an address that its policy denies.
+ */
+export function isSubjectToPolicy(
+  server: string,
+  container: LocalContainer | undefined,
+  { cluster, localNetworks }: Pick<HostNetwork, 'cluster' | 'localNetworks'>,
+): boolean {
+  if (cluster?.isolation === undefined || container?.taskId === undefined) {
+    return false;
+  }
+  const { projects, policies, nodeAddresses } = cluster.isolation;
+  const address = parseIp(server);
+  const bridges = [...localNetworks.values()].flatMap((network) => poolsOf(network));
+  const nodes = [
+    ...cluster.peers.flatMap(({ addr, otherAddrs = [] }) => [addr, ...otherAddrs]),
+    ...Object.values(nodeAddresses).flat(),
+  ];
+  return (
+    projectOfContainer(container, projects) !== DEFAULT_PROJECT ||
+    policies.some(({ serviceId, allowTo }) => serviceId === container.serviceId && allowTo !== undefined) ||
+    address === undefined ||
+    // An IPv4 address in IPv6 notation.
+    address.value >> 32n === 0xffffn ||
+    isLoopbackHost(server) ||
+    isLocalAddress(server) ||
+    nodes.some((node) => parseIp(node)?.value === address.value) ||
+    [...cluster.networks.flatMap(overlayPools), ...bridges].some(({ subnet }) =>
+      containsIp(requirePrefix(subnet), address),
     )
   );
 }

@@ -5,7 +5,12 @@ import type { NetworkRequest, PreparedNetwork } from '../../engine/api/network-p
 import { SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 import { GUARDED_GATEWAY_MAC, overlayGroup } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
-import type { LocalAttachment, LocalContainer, LocalPublication } from '../state/state.ts';
+import type {
+  ClusterNetworkState,
+  LocalAttachment,
+  LocalContainer,
+  LocalPublication,
+} from '../state/state.ts';
 import {
   findNetwork,
   gatewayFor,
@@ -44,14 +49,19 @@ export function localContainer(
 }
 
 /**
- * Whether a container's interfaces are its only kernel state: it is on local bridges only and publishes no ports. Such
- * a container needs no reconcile pass, whose cost grows with the number of containers.
+ * Whether a container's interfaces are its only kernel state: it is on local bridges only, publishes no ports, and the
+ * cluster isolates nothing. Such a container needs no reconcile pass, whose cost grows with the number of containers.
  */
 export function isSelfContained(
   { attachments, publications }: Pick<LocalContainer, 'attachments' | 'publications'>,
   bridges: ReadonlyMap<string, unknown>,
+  cluster?: Pick<ClusterNetworkState, 'isolation'>,
 ): boolean {
-  return publications.length === 0 && attachments.every(({ networkId }) => bridges.has(networkId));
+  return (
+    cluster?.isolation === undefined &&
+    publications.length === 0 &&
+    attachments.every(({ networkId }) => bridges.has(networkId))
+  );
 }
 
 /** Returns the addresses of both families that are in use or reserved on a network, without prefix length. */

@@ -1,4 +1,5 @@
 import { formatIp } from '@skep/kernel';
+import { DEFAULT_PROJECT, qualifiedName, shortName } from '@skep/model';
 
 import type { Link } from '../../engine/api/link.ts';
 import type { LocalAttachment } from '../state/state.ts';
@@ -27,6 +28,8 @@ export interface DnsView {
   readonly attachments: readonly (Pick<LocalAttachment, 'networkId' | 'links'> & {
     readonly address?: string;
   })[];
+  /** The client's project, whose names need no prefix. */
+  readonly project?: string;
   /** Rotates the address list (round-robin DNS), for clients that use only the first address. */
   readonly rotation: number;
 }
@@ -117,15 +120,22 @@ interface FoundName {
 }
 
 function lookUp(name: string, view: DnsView): FoundName | undefined {
+  const { project = DEFAULT_PROJECT } = view;
   const scopes = view.attachments.flatMap(({ networkId, links = [], address = '' }) => {
     const network = view.index.networks.get(networkId);
     return network === undefined ? [] : [{ network, links, address, name }];
   });
   const qualified = scopes.flatMap((scope) => {
-    const suffix = `.${scope.network.name.toLowerCase()}`;
-    return name.endsWith(suffix) ? [{ ...scope, name: name.slice(0, -suffix.length) }] : [];
+    const full = scope.network.name.toLowerCase();
+    const suffix = [`.${full}`, `.${shortName(project, full)}`].find((each) => name.endsWith(each));
+    return suffix === undefined ? [] : [{ ...scope, name: name.slice(0, -suffix.length) }];
   });
-  const candidates = [...scopes, ...qualified];
+  const written = [...scopes, ...qualified];
+  // The client's own project comes first, because a shared network can have another service with the short name.
+  const own = written.flatMap((scope) =>
+    inProject(project, scope.name).map((each) => ({ ...scope, name: each })),
+  );
+  const candidates = [...own, ...written];
   for (const { network, links, address, name: candidateName } of candidates) {
     const key = keyIn(network, links, candidateName);
     if (key !== undefined) {
@@ -143,6 +153,15 @@ function lookUp(name: string, view: DnsView): FoundName | undefined {
     }
   }
   return undefined;
+}
+
+/** Returns what a name can mean in a project: a service or a task, or a service after `tasks.` or a slot. */
+function inProject(project: string, name: string): string[] {
+  if (project === DEFAULT_PROJECT) {
+    return [];
+  }
+  const start = name.indexOf('.') + 1;
+  return [...new Set([0, start])].map((at) => name.slice(0, at) + qualifiedName(project, name.slice(at)));
 }
 
 /** A link alias exists even if its target does not. */

@@ -1,11 +1,10 @@
 import { errorMessage } from '@skep/kernel';
-import type { IpFamily } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { applyNft } from '../kernel/apply.ts';
 import type { NftEvent } from '../kernel/notifications.ts';
 import { observeNftJson } from '../kernel/observe.ts';
-import { nftTableOf } from '../nft/render-nft.ts';
+import { ourTables } from '../nft/render-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 import type { Naming } from '../state/naming.ts';
 import { isPortClosed } from './closed-ports.ts';
@@ -15,7 +14,6 @@ import { renderOpenings } from './openings.ts';
 
 /** The error of nft for a table with the owner flag, such as that of firewalld 2. */
 const NOT_OWNER = 'Operation not permitted';
-const FAMILIES: readonly IpFamily[] = [4, 6];
 
 /** The traffic that the host's firewalls must accept. */
 interface Requirements {
@@ -49,7 +47,7 @@ export class Firewalls {
     this.#naming = naming;
     this.#logger = logger;
     this.#chainName = `${naming.nftTable}-forward`;
-    this.#ourTables = new Set(FAMILIES.map((family) => nftTableOf(family, naming.nftTable)));
+    this.#ourTables = new Set(Object.values(ourTables(naming.nftTable)));
   }
 
   /** Messages about what an administrator must fix. */

@@ -12,6 +12,8 @@ import { bridgeConflicts, nodeAddresses, subnetConflicts } from './subnet-confli
 
 export interface HostNetworkOptions {
   readonly naming: Naming;
+  /** The servers of `swarmd --dns`. */
+  readonly nameservers?: readonly string[] | undefined;
   /** Returns why this host cannot encrypt, if it cannot. */
   readonly encryptionObstacle?: () => string | undefined;
 }
@@ -183,6 +185,7 @@ export class HostNetwork {
         hasFastPath: this.observed.hasFastPath,
         hasNumberedMaps: this.observed.hasNumberedMaps,
         ipv6: this.observed.ipv6,
+        resolvers: [...(this.#options.nameservers ?? []), ...(this.observed.resolvers ?? [])],
         nodeIndexes: this.#nodeIndexes,
         earlierContainers: this.earlierContainers,
         heldPorts: new Set<string>(),

@@ -29,7 +29,7 @@ const NFT = {
 } as const;
 /** The table name is attribute 1 in every message type. */
 const NFTA = { table: 1, chainName: 3, chainHook: 4, chainOfRule: 2 } as const;
-const FAMILIES: Readonly<Record<number, string>> = { 1: 'inet', 2: 'ip', 10: 'ip6' };
+const FAMILIES: Readonly<Record<number, string>> = { 1: 'inet', 2: 'ip', 7: 'bridge', 10: 'ip6' };
 
 /** Returns the {@link keyOf} keys of the removed objects. */
 export function decodeRemovals(datagram: Buffer): string[] {

@@ -183,6 +183,14 @@ export function parseHostAddresses(naming: Naming, addresses: string): string[] 
     .filter((address) => !/^(?:127|169\.254)\./.test(address));
 }
 
+/** The IPv6 addresses at which other hosts can reach this one. */
+export function parseHostIpv6Addresses(naming: Naming, addresses: string): string[] {
+  return parseArray(LinkEntry, addresses, 'ip address')
+    .filter((link) => !isOurLink(naming, link))
+    .flatMap((link) => link.addr_info.flatMap(({ local = '' }) => (local.includes(':') ? [local] : [])))
+    .filter((address) => address !== '::1' && !isLinkLocal(address));
+}
+
 /** Names of all devices that are not bridges. */
 export function parseNonBridges(addresses: string): string[] {
   return parseArray(LinkEntry, addresses, 'ip address')

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { ourTableFamilies } from '../nft/parse-nft.ts';
+import { tableNames } from '../nft/parse-nft.ts';
 import { DEFAULT_NAMING } from '../state/naming.ts';
 import { keyOf } from './kernel-object.ts';
 import {
@@ -251,11 +251,13 @@ test("IPv6 addresses that we assign to a bridge are ours, and the host's are for
   expect(parseForeignDevices(DEFAULT_NAMING, addresses)).toEqual(['eth0']);
 });
 
-test('our tables are found by family', () => {
+test('tables are found by their chains', () => {
   const chain = (family: string, table: string): object => ({ chain: { family, table, name: 'c' } });
   const listing = (...chains: object[]): string => JSON.stringify({ nftables: chains });
-  const families = (text: string): unknown => [...ourTableFamilies('skep', text)];
-  expect(families(listing(chain('ip', 'skep'), chain('ip6', 'skep'), chain('inet', 'skep')))).toEqual([4, 6]);
-  expect(families(listing(chain('ip6', 'other')))).toEqual([]);
+  const families = (text: string): unknown => [...tableNames(text)];
+  expect(families(listing(chain('ip', 'skep'), chain('ip', 'skep'), chain('ip6', 'other')))).toEqual([
+    'ip skep',
+    'ip6 other',
+  ]);
   expect(families('none')).toEqual([]);
 });

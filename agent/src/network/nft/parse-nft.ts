@@ -1,4 +1,4 @@
-import { tryParseJson, type IpFamily } from '@skep/kernel';
+import { tryParseJson } from '@skep/kernel';
 import { z } from 'zod';
 
 const ChainListing = z.looseObject({
@@ -40,10 +40,7 @@ export function plainElements(text: string, name: string): ReadonlySet<string> |
   return new Set(elements.filter((element) => typeof element === 'string'));
 }
 
-/** Returns the families that have a table of this name. Empty for an invalid listing. */
-export function ourTableFamilies(ourTable: string, text: string): ReadonlySet<IpFamily> {
-  const families = chainsIn(text).filter(({ table }) => table === ourTable);
-  return new Set(
-    families.flatMap(({ family }): IpFamily[] => (family === 'ip' ? [4] : family === 'ip6' ? [6] : [])),
-  );
+/** Returns the tables (`ip skep`) in a listing of chains. Empty for an invalid listing. */
+export function tableNames(text: string): ReadonlySet<string> {
+  return new Set(chainsIn(text).map(({ family, table }) => `${family} ${table}`));
 }

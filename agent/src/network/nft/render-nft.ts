@@ -29,6 +29,18 @@ export function nftTableOf(family: IpFamily, name: string): string {
   return `${family === 4 ? 'ip' : 'ip6'} ${name}`;
 }
 
+export type OurTables = Readonly<Record<'ipv4' | 'ipv6' | 'inet' | 'bridge', string>>;
+
+/** Returns all tables that we may create. The last two enforce isolation. */
+export function ourTables(name: string): OurTables {
+  return {
+    ipv4: nftTableOf(4, name),
+    ipv6: nftTableOf(6, name),
+    inet: `inet ${name}_policy`,
+    bridge: `bridge ${name}_policy`,
+  };
+}
+
 /** Renders one transaction that replaces the table with the model. */
 export function renderNftTable(table: string, model: NftModel): string {
   const lines = [`add table ${table}`, `delete table ${table}`, `add table ${table}`];
@@ -49,7 +61,7 @@ export function renderNftTable(table: string, model: NftModel): string {
 
 /**
  * Renders the transaction that changes a table from `from` to `to`, or nothing if they are equal. Elements are deleted
- * first and chains last, because a referenced chain cannot be deleted.
+ * first and chains last, because a referenced chain cannot be deleted. New chains precede the rules that refer to them.
  */
 export function renderNftDelta(table: string, from: NftModel, to: NftModel): string {
   if (!hasSameSchema(from, to)) {
@@ -57,9 +69,13 @@ export function renderNftDelta(table: string, from: NftModel, to: NftModel): str
   }
   const elements = (name: string, model: NftModel): ReadonlyMap<string, string> =>
     model.sets.get(name)?.elements ?? new Map<string, string>();
+  const removed = sorted(from.chains).filter(([name]) => !to.chains.has(name));
   const lines = [
     ...sorted(to.sets).flatMap(([name, set]) =>
       elementLines('delete', table, name, difference(elements(name, from), set.elements)),
+    ),
+    ...sorted(to.chains).flatMap(([name, chain]) =>
+      from.chains.has(name) ? [] : chainLine(table, name, chain),
     ),
     ...sorted(to.chains).flatMap(([name, chain]) =>
       chainDelta(table, name, { from: from.chains.get(name), to: chain }),
@@ -67,9 +83,7 @@ export function renderNftDelta(table: string, from: NftModel, to: NftModel): str
     ...sorted(to.sets).flatMap(([name, set]) =>
       elementLines('add', table, name, difference(set.elements, elements(name, from))),
     ),
-    ...sorted(from.chains)
-      .filter(([name]) => !to.chains.has(name))
-      .flatMap(([name]) => [`flush chain ${table} ${name}`, `delete chain ${table} ${name}`]),
+    ...['flush', 'delete'].flatMap((verb) => removed.map(([name]) => `${verb} chain ${table} ${name}`)),
   ];
   return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
@@ -98,7 +112,7 @@ function chainDelta(
   const { from, to } = chains;
   const rules = to.rules.map((rule) => `add rule ${table} ${name} ${rule}`);
   if (from === undefined) {
-    return [chainLine(table, name, to), ...rules];
+    return rules;
   }
   return isSameRules(from, to) ? [] : [`flush chain ${table} ${name}`, ...rules];
 }

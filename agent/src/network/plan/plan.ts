@@ -6,6 +6,7 @@ import { planTunnel, type TunnelPlan } from '../encryption/tunnel-plan.ts';
 import { toKernelState } from '../kernel/kernel-object.ts';
 import type { KernelObject, KernelState } from '../kernel/kernel-object.ts';
 import { planNft, planNft6 } from '../nft/plan-nft.ts';
+import { planPolicy, type PolicyTables } from '../nft/plan-policy.ts';
 import type { NftModel } from '../nft/render-nft.ts';
 import { activeOverlays, usablePeers } from '../state/active-overlays.ts';
 import type { ActiveOverlay } from '../state/active-overlays.ts';
@@ -39,6 +40,10 @@ export interface NetworkPlan {
   readonly nft: NftModel;
   /** The IPv6 table. Absent if no network has IPv6. */
   readonly nft6?: NftModel;
+  /** Absent while the cluster has neither a project nor a network policy. */
+  readonly policy?: PolicyTables | undefined;
+  /** See `ClusterNetworkState.isCached`. */
+  readonly isCached?: boolean | undefined;
   readonly udpPorts: UdpPorts;
   /** Undefined if this host is on no encrypted network. */
   readonly tunnel: TunnelPlan | undefined;
@@ -67,6 +72,8 @@ export function planNetworks(rawInput: PlanInput): NetworkPlan {
     kernel: toKernelState(objects),
     nft,
     ...(hasIpv6 ? { nft6: planNft6(input, dualStack) } : {}),
+    policy: planPolicy(input, [...overlays, ...dualStack.overlays]),
+    isCached: input.cluster?.isCached,
     udpPorts: planUdpPorts(input, [...overlays, ...dualStack.overlays]),
     tunnel: planTunnel(input, overlays),
     problems,

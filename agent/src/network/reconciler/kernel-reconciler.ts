@@ -16,7 +16,6 @@ import type { NetlinkEvents } from '../kernel/netlink-monitor.ts';
 import { observeKernel } from '../kernel/observe.ts';
 import type { Observation } from '../kernel/observe.ts';
 import { applyOps, reconcile } from '../kernel/reconcile.ts';
-import { ourTableFamilies } from '../nft/parse-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 import type { Naming } from '../state/naming.ts';
 import { NftTables } from './nft-tables.ts';
@@ -111,7 +110,7 @@ export class KernelReconciler {
   async removeAll(): Promise<void> {
     const { naming } = this.#options;
     const { kernel, chains } = await observeKernel(naming, new Map());
-    this.#nft.setPresent(ourTableFamilies(naming.nftTable, chains));
+    this.#nft.setPresent(chains);
     this.#firewalls.setChains(chains);
     await this.#firewalls.removeAll();
     await this.#nft.removeAll();
@@ -185,7 +184,7 @@ export class KernelReconciler {
     this.#concurrentChanges = changes;
     try {
       const observation = await observeKernel(this.#options.naming, plan.kernel);
-      this.#nft.setPresent(ourTableFamilies(this.#options.naming.nftTable, observation.chains));
+      this.#nft.setPresent(observation.chains);
       this.#firewalls.setChains(observation.chains);
       this.#options.onObserved(observation);
       return changes.reduce((state, change) => change(state), observation.kernel);

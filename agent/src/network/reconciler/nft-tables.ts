@@ -1,29 +1,29 @@
-import type { IpFamily } from '@skep/kernel';
-
 import { applyNft } from '../kernel/apply.ts';
 import type { NftEvent } from '../kernel/notifications.ts';
 import { observeNftTable } from '../kernel/observe.ts';
-import { nftTableOf, renderNftDelta, renderNftRemoval, renderNftTable } from '../nft/render-nft.ts';
-import type { NftModel } from '../nft/render-nft.ts';
+import { withoutDeniedSets } from '../nft/parse-denials.ts';
+import { tableNames } from '../nft/parse-nft.ts';
+import { ourTables, renderNftDelta, renderNftRemoval, renderNftTable } from '../nft/render-nft.ts';
+import type { NftModel, OurTables } from '../nft/render-nft.ts';
 import type { NetworkPlan } from '../plan/plan.ts';
 
-const FAMILIES: readonly IpFamily[] = [4, 6];
+type Plan = Pick<NetworkPlan, 'nft' | 'nft6' | 'policy' | 'isCached'>;
 
-/** Our nftables tables: one for IPv4, and one for IPv6 while a network uses it. Both change in one transaction. */
+/** Our nftables tables: one for IPv4, and the others while they are needed. All change in one transaction. */
 export class NftTables {
-  readonly #name: string;
+  readonly #names: OurTables;
   /** The model last applied to each table, and its listing once observed. */
-  #applied = new Map<IpFamily, { readonly model: NftModel; listing?: string }>();
-  /** Families whose table existed at the last observation. */
-  #present: ReadonlySet<IpFamily> = new Set();
+  #applied = new Map<string, { readonly model: NftModel; listing?: string }>();
+  /** The tables that existed at the last observation. */
+  #present: ReadonlySet<string> = new Set();
 
   constructor(name: string) {
-    this.#name = name;
+    this.#names = ourTables(name);
   }
 
-  /** Records which of our tables exist in the kernel. */
-  setPresent(present: ReadonlySet<IpFamily>): void {
-    this.#present = present;
+  /** Records which tables exist in the kernel, from the output of `nft -j list chains`. */
+  setPresent(chains: string): void {
+    this.#present = tableNames(chains);
   }
 
   /**
@@ -31,8 +31,7 @@ export class NftTables {
    * the cache if so. Our own transactions end by adding what the model has.
    */
   noteRemovals(events: readonly NftEvent[]): boolean {
-    const isDamaged = [...this.#applied].some(([family, { model }]) => {
-      const name = nftTableOf(family, this.#name);
+    const isDamaged = [...this.#applied].some(([name, { model }]) => {
       const ours = events.filter(({ table, what }) => table === name && what !== 'chain');
       const lastByChain = new Map(ours.map(({ chain, isRemoval }) => [chain, isRemoval]));
       return [...lastByChain].some(
@@ -52,7 +51,7 @@ export class NftTables {
   }
 
   /** Applies a plan. The first transaction replaces the tables, and later ones apply only the difference. */
-  async apply(plan: Pick<NetworkPlan, 'nft' | 'nft6'>): Promise<'replaced' | 'updated'> {
+  async apply(plan: Plan): Promise<'replaced' | 'updated'> {
     if (this.#applied.size > 0) {
       try {
         await this.#commit(plan);
@@ -65,33 +64,46 @@ export class NftTables {
     return 'replaced';
   }
 
-  async #commit({ nft, nft6 }: Pick<NetworkPlan, 'nft' | 'nft6'>): Promise<void> {
-    const desired = new Map<IpFamily, NftModel>([
-      [4, nft],
-      ...(nft6 === undefined ? [] : ([[6, nft6]] as const)),
-    ]);
-    const transaction = FAMILIES.map((family) => this.#transaction(family, desired.get(family))).join('');
+  /** Returns the tables to change. One without a model is removed. */
+  #desired({ nft, nft6, policy, isCached }: Plan): Map<string, NftModel | undefined> {
+    const { ipv4, ipv6, inet, bridge } = this.#names;
+    const desired = new Map<string, NftModel | undefined>().set(ipv4, nft).set(ipv6, nft6);
+    // The saved state can be older than the rules in the kernel. It could reopen a path, or reset an allowed connection.
+    const isKept = isCached === true && this.#present.has(inet) && !this.#applied.has(inet);
+    return isKept ? desired : desired.set(inet, policy?.inet).set(bridge, policy?.bridge);
+  }
+
+  async #commit(plan: Plan): Promise<void> {
+    const desired = this.#desired(plan);
+    const transaction = [...desired].map(([table, model]) => this.#transaction(table, model)).join('');
     if (transaction === '') {
       return;
     }
     const before = this.#applied;
     this.invalidate();
     await applyNft(transaction);
-    this.#present = new Set(desired.keys());
-    for (const [family, model] of desired) {
-      const old = before.get(family);
-      this.#applied.set(family, old?.model === model ? old : { model });
+    const present = new Set(this.#present);
+    for (const [table, model] of desired) {
+      if (model === undefined) {
+        present.delete(table);
+      } else {
+        const old = before.get(table);
+        present.add(table);
+        this.#applied.set(table, old?.model === model ? old : { model });
+      }
     }
+    this.#present = present;
   }
 
   /** Returns false, and invalidates the cache, if another program has changed a table. */
   async check(): Promise<boolean> {
     let isUnchanged = true;
-    for (const [family, applied] of [...this.#applied]) {
-      const listing = await observeNftTable(nftTableOf(family, this.#name));
-      if (this.#applied.get(family) !== applied) {
+    for (const [table, applied] of [...this.#applied]) {
+      const text = await observeNftTable(table);
+      if (this.#applied.get(table) !== applied) {
         continue;
       }
+      const listing = text && withoutDeniedSets(text);
       if (listing === undefined || (applied.listing !== undefined && applied.listing !== listing)) {
         isUnchanged = false;
       } else {
@@ -105,15 +117,16 @@ export class NftTables {
   }
 
   async removeAll(): Promise<void> {
-    const tables: IpFamily[] = this.#present.has(6) ? [4, 6] : [4];
-    await applyNft(tables.map((family) => renderNftRemoval(nftTableOf(family, this.#name))).join(''));
+    const tables = Object.values(this.#names).filter(
+      (table) => table === this.#names.ipv4 || this.#present.has(table),
+    );
+    await applyNft(tables.map(renderNftRemoval).join(''));
   }
 
-  #transaction(family: IpFamily, model: NftModel | undefined): string {
-    const table = nftTableOf(family, this.#name);
-    const applied = this.#applied.get(family);
+  #transaction(table: string, model: NftModel | undefined): string {
+    const applied = this.#applied.get(table);
     if (model === undefined) {
-      return applied !== undefined || this.#present.has(family) ? renderNftRemoval(table) : '';
+      return applied !== undefined || this.#present.has(table) ? renderNftRemoval(table) : '';
     }
     return applied === undefined ? renderNftTable(table, model) : renderNftDelta(table, applied.model, model);
   }

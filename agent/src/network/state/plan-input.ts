@@ -31,6 +31,8 @@ export interface HostFacts {
   readonly earlierContainers: ReadonlySet<string>;
   /** Mesh ports, as `tcp/8080`, that are reserved or that a host process holds. They are skipped. */
   readonly heldPorts: ReadonlySet<string>;
+  /** The DNS servers of containers that set none. */
+  readonly resolvers?: readonly string[];
   /** Ports of services that a host process holds on IPv6. They are published only on IPv4. */
   readonly heldIpv6Ports?: ReadonlySet<string>;
 }

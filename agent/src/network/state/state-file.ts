@@ -9,6 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { IsolationState } from './isolation.ts';
 import type { ClusterNetworkState } from './state.ts';
 
 import { isDiskFull, isErrno } from '@skep/io/fs';
@@ -37,6 +38,7 @@ export const ClusterFile = z.strictObject({
       endpoints: z.array(WireEndpoint),
       publishIpv6: z.boolean().optional(),
       managers: z.array(z.string()).optional(),
+      isolation: IsolationState.optional(),
     })
     .optional(),
 });
@@ -60,6 +62,8 @@ export function toClusterFile(
       services: [...cluster.services],
       endpoints: [...cluster.endpoints],
       publishIpv6: cluster.publishIpv6,
+      // An earlier version discards the file, and with it the ways to the tasks that it cannot isolate.
+      isolation: cluster.isolation,
     },
   };
 }

@@ -11,6 +11,7 @@ import type {
 import type { Link } from '../../engine/api/link.ts';
 import { familyOf, type PoolSpec } from '../address/ipam-checks.ts';
 import type { AddressPool } from '../address/pools.ts';
+import type { IsolationState } from './isolation.ts';
 
 /**
  * The cluster's network state from the managers: the `network`, `peer`, `service` and `endpoint` assignments, plus this
@@ -31,6 +32,10 @@ export interface ClusterNetworkState {
   readonly portSettings?: Omit<WirePortSettings, 'publishIpv6'> | undefined;
   /** The nodes that can encrypt, this host included. Absent in the state that is loaded from the cluster file. */
   readonly wireguardPeers?: readonly WireGuardPeer[];
+  /** Absent while the cluster has neither a project nor a network policy. */
+  readonly isolation?: IsolationState | undefined;
+  /** The state was loaded from the cluster file. */
+  readonly isCached?: boolean;
   /** IP addresses of the managers. */
   readonly managers?: readonly string[] | undefined;
 }

@@ -1,6 +1,7 @@
 import { flushCompileCache } from 'node:module';
 
 import { defined, errorMessage } from '@skep/kernel';
+import type { WireDenial } from '@skep/wire';
 import { pino } from 'pino';
 
 import type { LiveNetwork, NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
@@ -29,6 +30,7 @@ export interface HostCommands {
   running(input: { readonly containerId: string; readonly isRunning: boolean; readonly pid: number }): void;
   createLocalNetwork(spec: LocalNetworkSpec): { readonly id: string; readonly subnet: string };
   stats(input: null): { readonly problems: readonly string[]; readonly reconciles: number };
+  denials(input: null): readonly WireDenial[];
   encryptionLabels(input: null): Readonly<Record<string, string>>;
   removeAll(input: null): void;
   close(input: null): void;
@@ -101,6 +103,8 @@ async function run(call: HostCall): Promise<unknown> {
     }
     case 'stats':
       return opened().stats();
+    case 'denials':
+      return (await opened().denials())?.recent;
     case 'encryptionLabels':
       return opened().encryption.labels();
     case 'removeAll':

@@ -88,6 +88,7 @@ export interface ContainerInput {
   readonly name: string;
   readonly attachments: NetworkRequest['attachments'];
   readonly taskId?: string;
+  readonly serviceId?: string;
   readonly hasHealthcheck?: boolean;
   readonly dns?: NetworkRequest['dns'];
   readonly publications?: NetworkRequest['publications'];
@@ -204,7 +205,10 @@ export class TestHost {
       exposedPorts: [],
       hasHealthcheck: input.hasHealthcheck ?? false,
       dns: input.dns ?? {},
-      labels: input.taskId === undefined ? {} : { 'com.docker.swarm.task.id': input.taskId },
+      labels: {
+        ...(input.taskId === undefined ? {} : { 'com.docker.swarm.task.id': input.taskId }),
+        ...(input.serviceId === undefined ? {} : { 'com.docker.swarm.service.id': input.serviceId }),
+      },
       sysctls: {},
     };
     const prepared = await this.call('prepare', request);

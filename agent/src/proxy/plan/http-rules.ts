@@ -1,6 +1,7 @@
 import { PROXY_KEY_HEADER, type WireProxy } from '@skep/wire';
 
 import { middlewareRules } from './middleware-rules.ts';
+import { IS_CONTAINER, callerRules } from './project-access.ts';
 import {
   LOOKUP,
   PASSWORD_RULE,
@@ -16,12 +17,16 @@ export { MAP_FILE, WILDCARD_HOST, allowRules, field } from './rule-terms.ts';
 
 /* The rules that interpret the route map. They are the same for all routes, and their order matters. */
 
+const OTHER_PROJECT =
+  'this domain belongs to another project; its service must list yours in skep.network.allow-projects';
+
 /** Returns the routing rules of the HTTP frontend. They follow `forwardedRules`, which sets `src` and `secure`. */
-export function frontendRules(settings: WireProxy): string[] {
+export function frontendRules(settings: WireProxy, hasProjects: boolean): string[] {
   return [
-    ...lookupRules(),
+    ...lookupRules(hasProjects),
     ...acmeRules(),
     `${respond(404, 'no service has this domain')} unless ${isSet('route')}`,
+    ...(hasProjects ? callerRules('http-request', respond(403, OTHER_PROJECT)) : []),
     ...redirectRules(settings),
     ...guardRules(),
     ...rewriteRules(),
@@ -41,7 +46,8 @@ export const BACKEND_RULES: readonly string[] = [
  * Finds the route. The path is matched as an application may read it: decoded, in lower case, and without repeated
  * slashes or parameters. Otherwise another spelling would get past a route's allow list or password.
  */
-function lookupRules(): string[] {
+function lookupRules(hasProjects: boolean): string[] {
+  const outside = hasProjects ? ` !${IS_CONTAINER}` : '';
   const exact = `http-request set-var(txn.route) var(txn.host),concat(,txn.path,/),${LOOKUP} if { var(txn.host) -m len 1: }`;
   return [
     'http-request set-var(txn.host) req.fhdr(host),field(1,:/),lower,rtrim(.)',
@@ -50,7 +56,7 @@ function lookupRules(): string[] {
     `${exact} !unusual`,
     'http-request set-log-level silent',
     // The fast path: most routes have no option, so their requests skip all further rules.
-    `http-request allow if secure { ${field('flags')} -m str https } || { ${field('flags')} -m str none }`,
+    `http-request allow if secure { ${field('flags')} -m str https }${outside} || { ${field('flags')} -m str none }${outside}`,
     'http-request set-var(txn.unusual) bool(1) if unusual',
     String.raw`http-request set-var(txn.path) "path,url_dec,lower,regsub(';[^/]*','',g),regsub('[/\\\\]+','/',g)" if ${isSet('unusual')}`,
     `${respond(400, 'the path is not validly encoded')} if ${isSet('unusual')} !{ path,url_dec -m found } || { path_sub %00 }`,

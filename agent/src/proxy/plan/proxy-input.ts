@@ -19,6 +19,8 @@ export interface ProxyAssignment {
   readonly endpoints: readonly WireEndpoint[];
   readonly peers: readonly WirePeer[];
   readonly managers: readonly ManagerAddress[];
+  /** See `WireIsolation.projects`. */
+  readonly projects?: readonly string[] | undefined;
   readonly self: {
     readonly nodeId: string;
     readonly dataPathAddr: string;

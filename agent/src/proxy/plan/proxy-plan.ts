@@ -10,8 +10,9 @@ import { headerReserveOf, type HeaderReserve } from './buffers.ts';
 import { certificateEntries } from './certificate-list.ts';
 import { renderFrontends } from './haproxy-config.ts';
 import { healthEntries } from './health-check.ts';
+import { callerEntries, withPermittedAuth } from './project-access.ts';
 import type { Listeners, ProxyAssignment } from './proxy-input.ts';
-import { renderRouteMap, type ServedClaim } from './route-map.ts';
+import { renderRouteMap } from './route-map.ts';
 import { lostAddressesOf, serverFinder, type Servers } from './servers.ts';
 
 /** The desired state of HAProxy, as JSON data. It has no private keys. */
@@ -53,8 +54,10 @@ export function planProxy(
   listeners: Listeners,
   running?: ProxyPlan,
 ): PlannedProxy {
-  const { settings, owners } = assignment;
-  const claims: ServedClaim[] = domainClaimsOf(owners).filter(({ shadowedBy }) => shadowedBy === undefined);
+  const { settings, owners, projects = [] } = assignment;
+  const claims = withPermittedAuth(
+    domainClaimsOf(owners).filter(({ shadowedBy }) => shadowedBy === undefined),
+  );
   const routes = new Map(claims.map((claim) => [routeIdOf(claim.owner.id, claim.route.name), claim]));
   const requests = [...routes].map(([routeId, { route }]): SlotRequest => ({
     routeId,
@@ -80,6 +83,7 @@ export function planProxy(
     capacity: slots.capacity,
     bindsPassthrough,
     reserve,
+    hasProjects: projects.length > 0,
   });
   const lists = new AccessLists(assignment.users);
   return {
@@ -96,7 +100,11 @@ export function planProxy(
           serversOf(owner.id, route),
         ]),
       ),
-      map: [...renderRouteMap(claims, slots.byRoute, settings, lists), ...healthEntries(settings)],
+      map: [
+        ...renderRouteMap(claims, slots.byRoute, settings, lists),
+        ...callerEntries(claims, slots.byRoute, projects),
+        ...healthEntries(settings),
+      ],
       certificates: Object.fromEntries(served.map(([host, { digest }]) => [host, digest])),
     },
     lostAddresses: lostAddressesOf(assignment),

@@ -27,6 +27,7 @@ import type { AssignedRoute } from './proxy-input.ts';
  *   /origin/LIST_ID/SHA256/     `yes`
  *   /paths/HOST/                `yes`, if the route or the access to it depends on the path
  *   /auth/DOMAIN|               the backend of an authentication service
+ *   /caller/BACKEND/HEX_TAG/    `yes`, if the containers of that project may use the route; without a tag, all may
  *   /text/DIGEST/               a page or headers, in Base64; likewise /status/CODE/ for the default pages
  */
 

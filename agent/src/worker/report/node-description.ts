@@ -1,5 +1,9 @@
 import { machine } from 'node:os';
-import { HOST_ADDRESSES_LABEL, HOST_ADDRESSES_MAX } from '@skep/model/node-addresses';
+import {
+  HOST_ADDRESSES_LABEL,
+  HOST_ADDRESSES_MAX,
+  HOST_IPV6_ADDRESSES_LABEL,
+} from '@skep/model/node-addresses';
 
 import {
   HOST_NETWORKS_LABEL,
@@ -31,12 +35,16 @@ export async function describeNode(
     readonly hostname: string;
     readonly version: string;
     readonly labels: Readonly<Record<string, string>>;
-    readonly networks: Pick<NetworkApi, 'hostNetworks' | 'hostAddresses' | 'listNetworks' | 'encryption'>;
+    readonly networks: Pick<
+      NetworkApi,
+      'hostNetworks' | 'hostAddresses' | 'hostIpv6Addresses' | 'listNetworks' | 'encryption'
+    >;
   },
 ): Promise<NodeDescription> {
   const info = await engine.info();
   const hostNetworks = host.networks.hostNetworks();
   const addresses = host.networks.hostAddresses?.().slice(0, HOST_ADDRESSES_MAX) ?? [];
+  const ipv6 = host.networks.hostIpv6Addresses?.().slice(0, HOST_ADDRESSES_MAX) ?? [];
   return {
     hostname: host.hostname,
     platform: { os: 'linux', architecture: machine() },
@@ -49,6 +57,7 @@ export async function describeNode(
         ...(hostNetworks.length === 0 ? {} : { [HOST_NETWORKS_LABEL]: hostNetworks.join(',') }),
         ...localSubnetLabels(host.networks),
         ...(addresses.length === 0 ? {} : { [HOST_ADDRESSES_LABEL]: addresses.join(',') }),
+        ...(ipv6.length === 0 ? {} : { [HOST_IPV6_ADDRESSES_LABEL]: ipv6.join(',') }),
         ...host.networks.encryption?.labels(),
         ...(ipv6Obstacle() === undefined ? {} : { [IPV6_DISABLED_LABEL]: 'true' }),
       },

@@ -15,6 +15,8 @@ import {
   type UsageReport,
 } from '@skep/wire';
 
+import type { Denials, NetworkApi } from '../../network/api/network-api.ts';
+
 /** Jitter for the first report, so that a new leader does not receive all of them at once. */
 const FIRST_JITTER_MS = 1_000;
 /** Rates need two reports, so the second one does not wait for a full interval. */
@@ -34,6 +36,7 @@ export interface UsagePorts {
         takeLatency(): Promise<ReadonlyMap<string, LatencyHistogram>>;
       }
     | undefined;
+  readonly networks?: Pick<NetworkApi, 'denials'>;
   readonly log: Logger;
   /** Returns this node's tasks and their containers, if they have one. */
   containers(): readonly { readonly taskId: string; readonly containerId: string | undefined }[];
@@ -41,6 +44,10 @@ export interface UsagePorts {
   /** Returns a number in [0, 1). */
   random(): number;
   readonly timers: Timers;
+}
+
+function withDenied(metrics: TaskMetrics, denials: Denials | undefined, containerId = ''): TaskMetrics {
+  return denials ? { ...metrics, deniedConnectionsTotal: denials.totals.get(containerId) ?? 0 } : metrics;
 }
 
 /** Reports the resource usage of this node and its tasks at the interval that the leader requests. */
@@ -104,6 +111,7 @@ export class UsageReporter {
     const host = await engine.hostUsage();
     const routes = this.#ports.proxy && (await this.#ports.proxy.metrics());
     const latency = routes && (await this.#ports.proxy.takeLatency());
+    const denials = this.#ports.networks?.denials && (await this.#ports.networks.denials());
     const taskIds: string[] = [];
     const figures: TaskMetrics[] = [];
     for (const [index, { taskId, containerId }] of this.#ports.containers().slice(0, TASKS_MAX).entries()) {
@@ -113,7 +121,7 @@ export class UsageReporter {
       const read = containerId === undefined ? undefined : engine.containers.usage(containerId);
       if (read !== undefined) {
         taskIds.push(taskId);
-        figures.push(read);
+        figures.push(withDenied(read, denials, containerId));
       }
     }
     if (generation === this.#generation) {
@@ -128,6 +136,7 @@ export class UsageReporter {
         ...(latency && sessionSupports(this.#leaderLevel, 'latencyHistograms')
           ? { latency: [...latency] }
           : {}),
+        ...(denials && sessionSupports(this.#leaderLevel, 'isolation') ? { denials: denials.recent } : {}),
       });
     }
   }

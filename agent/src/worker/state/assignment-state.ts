@@ -6,9 +6,12 @@ import {
   type WireCertificate,
   type WireEndpoint,
   type WireGuardPeer,
+  type WireHostPorts,
+  type WireIsolation,
   type WireNetwork,
   type WirePayload,
   type WirePeer,
+  type WirePolicy,
   type WirePortSettings,
   type WireProxy,
   type WireRoutes,
@@ -32,6 +35,9 @@ export interface AssignmentState {
   readonly certificates: Map<string, WireCertificate>;
   readonly logSettings: Map<string, LogSettings>;
   readonly portSettings: Map<string, WirePortSettings>;
+  readonly isolation: Map<string, WireIsolation>;
+  readonly policies: Map<string, WirePolicy>;
+  readonly hostPorts: Map<string, WireHostPorts>;
 }
 
 /** The changes that one update made. */
@@ -58,40 +64,34 @@ export function emptyAssignmentState(): AssignmentState {
     certificates: new Map(),
     logSettings: new Map(),
     portSettings: new Map(),
+    isolation: new Map(),
+    policies: new Map(),
+    hostPorts: new Map(),
   };
 }
 
+const TABLES = {
+  task: 'tasks',
+  secret: 'secrets',
+  config: 'configs',
+  network: 'networks',
+  peer: 'peers',
+  wireguardPeer: 'wireguardPeers',
+  service: 'services',
+  endpoint: 'endpoints',
+  proxy: 'proxy',
+  routes: 'routes',
+  users: 'users',
+  certificate: 'certificates',
+  logSettings: 'logSettings',
+  portSettings: 'portSettings',
+  isolation: 'isolation',
+  policy: 'policies',
+  hostPorts: 'hostPorts',
+} as const satisfies Record<AssignmentChange['kind'], keyof AssignmentState>;
+
 export function tableOf(state: AssignmentState, kind: AssignmentChange['kind']): Map<string, unknown> {
-  switch (kind) {
-    case 'task':
-      return state.tasks;
-    case 'secret':
-      return state.secrets;
-    case 'config':
-      return state.configs;
-    case 'network':
-      return state.networks;
-    case 'peer':
-      return state.peers;
-    case 'wireguardPeer':
-      return state.wireguardPeers;
-    case 'service':
-      return state.services;
-    case 'endpoint':
-      return state.endpoints;
-    case 'proxy':
-      return state.proxy;
-    case 'routes':
-      return state.routes;
-    case 'users':
-      return state.users;
-    case 'certificate':
-      return state.certificates;
-    case 'logSettings':
-      return state.logSettings;
-    case 'portSettings':
-      return state.portSettings;
-  }
+  return state[TABLES[kind]];
 }
 
 /** Returns the removals that a complete update implies for everything it omits. */

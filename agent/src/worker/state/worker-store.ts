@@ -24,6 +24,9 @@ const PERSISTED_KINDS: ReadonlySet<string> = new Set([
   'endpoint',
   'logSettings',
   'portSettings',
+  'isolation',
+  'policy',
+  'hostPorts',
 ]);
 
 /**

@@ -8,6 +8,7 @@ import { checkExposure } from './exposure.ts';
 import { checkDnsProgram } from './manager-probes.ts';
 import { checkControllers, checkHistory } from './manager-reports.ts';
 import { checkManagers } from './managers.ts';
+import { checkNetworkPolicies } from './network-policies.ts';
 import { checkDataPath, checkNodes } from './nodes.ts';
 import { checkHeartbeat, checkNotifications } from './notifications.ts';
 import { checkRebalance, checkTransfers, checkUpgrade } from './operations.ts';
@@ -40,6 +41,7 @@ export const CHECKS = {
   backups: checkBackups,
   subnets: checkSubnets,
   encryption: checkEncryption,
+  'network policies': checkNetworkPolicies,
   internet: checkExposure,
   settings: checkSettings,
   upgrade: checkUpgrade,

@@ -8,7 +8,7 @@ import { ALL_SETTINGS, INTERNAL_LABELS } from './registry.ts';
 /** The names that start with `skep.`, but that users cannot set as a label. */
 const OTHER_NAMES = [
   // Engine labels, which agents report.
-  /^skep\.(host-(addresses|networks)|image-port|ipv6-disabled|local-subnets|node-ports|session-level|upgrade|wireguard(-problem)?)$/,
+  /^skep\.(host-((ipv6-)?addresses|networks)|image-port|ipv6-disabled|local-subnets|node-ports|session-level|upgrade|wireguard(-problem)?)$/,
   // Files, systemd units and host names.
   /^skep\.(asc|deb|tar|token|sock|socket|service|slice|example|test)(\.|$)/,
   // Keys in the browser's storage, and fields of image configurations.

@@ -61,6 +61,11 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.mesh.PORT': 'répartition d’un port publié : sur toutes les tâches, ou de préférence en local',
   'skep.expose': 'port par défaut des domaines',
   'skep.takeover': 'stacks ou services dont ce service peut reprendre les domaines',
+  'skep.network.allow-from': 'seuls services autorisés à se connecter à celui-ci, avec des ports facultatifs',
+  'skep.network.allow-to':
+    'seules adresses hors du cluster que les tâches peuvent joindre, avec des ports facultatifs',
+  'skep.network.allow-projects': 'autres projets autorisés à utiliser les ports publiés et les domaines',
+  'skep.network.node-ports': 'ports des nœuds que les tâches peuvent joindre malgré leur isolation',
   'skep.builder': 'ne construire les images que sur les nœuds portant ce label',
   'skep.git-hosts': 'serveurs Git autorisés à recevoir le secret',
 } satisfies Record<SettingLabel, string>;

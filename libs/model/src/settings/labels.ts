@@ -107,7 +107,9 @@ function labelProblem(label: string, text: string, target: LabelTarget): string 
 export function isEnforced(label: string, target: LabelTarget): boolean {
   const setting = findSetting(label);
   const [home] = setting === undefined ? ['service'] : targetsOf(setting);
-  if (setting === undefined ? settingGroupOf(label) === undefined : setting.tolerates === 'all') {
+  // A misspelled policy would leave the service open.
+  const isStrict = settingGroupOf(label) !== undefined || label.startsWith('skep.network.');
+  if (setting === undefined ? !isStrict : setting.tolerates === 'all') {
     return false;
   }
   return (

@@ -1,4 +1,5 @@
 // See docs/internals/checklists/new-setting.md.
+import { destinationRules, portRules, projectNames, sourceRules } from './network-types.ts';
 import { HEADER_SETTINGS, ROUTE_SETTINGS } from './route-settings.ts';
 import type { Setting } from './setting.ts';
 import {
@@ -140,6 +141,24 @@ export const SETTINGS = {
     type: names,
     help: 'stacks or services from which this service may take domains',
     tolerates: 'placement',
+  },
+
+  'skep.network.allow-from': {
+    type: sourceRules,
+    help: 'only services that may connect to this one, each with optional ports',
+  },
+  'skep.network.allow-to': {
+    type: destinationRules,
+    help: 'only addresses outside the cluster that the tasks may connect to, each with optional ports',
+  },
+  'skep.network.allow-projects': {
+    type: projectNames,
+    help: 'other projects that may use the published ports and domains',
+  },
+  'skep.network.node-ports': {
+    type: portRules,
+    help: 'ports of the nodes that the tasks may connect to, although they are isolated',
+    permission: 'host.network',
   },
 
   'skep.builder': { ...SWITCH, on: ['node'], help: 'build images only on the nodes with this label' },

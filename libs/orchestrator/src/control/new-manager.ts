@@ -1,5 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import { hasAtMostOnceLabel, isEncryptedNetwork, sessionSupports, type SessionFeature } from '@skep/model';
+import { hasNetworkPolicy } from '@skep/model/network-policy';
 import type { ReadTx } from '@skep/store';
 
 import { hasIpv6HostAddress } from '../allocator/ports.ts';
@@ -44,6 +45,11 @@ const REQUIREMENTS: readonly Requirement[] = [
     isUsed: (tx) => tx.cluster()?.dockerListener?.isEnabled === true,
   },
   { subject: 'second factors', feature: 'lostTasks', isUsed: usesSecondFactors },
+  {
+    subject: 'network policies',
+    feature: 'isolation',
+    isUsed: (tx) => tx.list('service').some(({ spec }) => hasNetworkPolicy(spec)),
+  },
   {
     subject: 'at-most-once services',
     feature: 'lostTasks',

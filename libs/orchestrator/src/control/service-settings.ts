@@ -17,6 +17,7 @@ import type { ReadTx } from '@skep/store';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { TAKEOVER_LABEL } from '../routes/domain-handover.ts';
 import { invalidField } from './env.ts';
+import { assertNetworkPolicy } from './network-policy.ts';
 import { skepLabelsOf, type NewerRule } from './newer-rules.ts';
 import { assertRouteLabels } from './service-routes.ts';
 
@@ -54,6 +55,7 @@ export function settingRules(tx: ReadTx, stored: ServiceSpec | undefined): Newer
     assertAtMostOnce,
     assertImageWatch,
     assertRouteLabels,
+    assertNetworkPolicy,
   ];
   return rules.map((rule) => ({ input: skepLabelsOf, assert: (spec) => rule(spec, tx, stored) }));
 }

@@ -58,6 +58,7 @@ const allManagersSupport = (
 const AGENT_FEATURES: Partial<Record<ManagerFeature, SessionFeature>> = {
   networkEncryption: 'encryptedNetworks',
   storedIpv6: 'ipv6',
+  networkPolicies: 'isolation',
   dockerListener: 'remoteDockerClients',
   failover: 'lostTasks',
   secondFactors: 'lostTasks',

@@ -25,6 +25,7 @@ import {
   hostModePorts,
   needsIngress,
 } from '../allocator/ports.ts';
+import { needsIsolation } from '../nodes/needs-isolation.ts';
 import { compileConstraint } from '../nodes/node-fitness.ts';
 import { projectNodesOf, type ProjectNodes } from '../quota/project-nodes.ts';
 import { hostPortText } from './host-ports.ts';
@@ -52,6 +53,8 @@ export interface Demand {
   readonly needsIpv6?: boolean;
   /** The minimum session level of the node's agent. */
   readonly sessionLevel: number;
+  /** The task is in a project other than the default one, or has a network policy. */
+  readonly needsIsolation?: boolean;
   /** The name of an encrypted network that the task joins. */
   readonly encryptedNetwork?: string | undefined;
   /** 0 means unlimited. */
@@ -119,6 +122,7 @@ export function demandOf(tx: ReadTx, service: Service, task: Pick<Task, 'spec'>)
     hostAddresses: hostAddressesOf(service.spec),
     ...networks,
     isSidecar: isSidecar(service.spec),
+    needsIsolation: needsIsolation(tx, service),
     sessionLevel: Math.max(
       sessionLevelFor(
         task,

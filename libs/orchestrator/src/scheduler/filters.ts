@@ -6,6 +6,7 @@ import {
   isPluginDriver,
   ociArchitecture,
   sessionLevelOf,
+  supports,
   type Platform,
   type TaskReason,
 } from '@skep/model';
@@ -22,6 +23,7 @@ export interface Filter {
     | 'resources'
     | 'plugin'
     | 'version'
+    | 'isolation'
     | 'constraint'
     | 'encryption'
     | 'platform'
@@ -174,6 +176,15 @@ const version: Filter = {
   reason: () => ({ code: 'sched.version' }),
 };
 
+const isolation: Filter = {
+  name: 'isolation',
+  isDynamic: false,
+  appliesTo: (demand) => demand.needsIsolation === true,
+  fits: (_demand, info) => supports(info.node, 'isolation'),
+  explain: onNodes('network isolation requires a newer Skep version'),
+  reason: () => ({ code: 'sched.isolation' }),
+};
+
 const constraint: Filter = {
   name: 'constraint',
   isDynamic: false,
@@ -317,6 +328,7 @@ export const FILTERS: readonly Filter[] = [
   project,
   resources,
   plugin,
+  isolation,
   version,
   constraint,
   encryption,

@@ -112,6 +112,10 @@ const GAUGES = {
   skep_task_disk_written_bytes_total: ['Total bytes written to disk by the task.', ...TASK],
   skep_task_processes: ['Number of processes and threads of the task.', ...TASK],
   skep_task_oom_kills_total: ['Total processes of the task killed by the OOM killer.', ...TASK],
+  skep_task_denied_connections_total: [
+    'Total connections from or to the task that network isolation denied.',
+    ...TASK,
+  ],
   skep_route_requests_total: [
     'Total requests to the route on all proxy nodes, since the leader was elected.',
     ...ROUTE,

@@ -36,6 +36,7 @@ const TASK_METRICS = {
   writtenBytesTotal: 'skep_task_disk_written_bytes_total',
   pids: 'skep_task_processes',
   oomKillsTotal: 'skep_task_oom_kills_total',
+  deniedConnectionsTotal: 'skep_task_denied_connections_total',
 } as const;
 
 const ROUTE_METRICS = {

@@ -25,6 +25,7 @@ const step: fc.Arbitrary<Step> = fc.record({
     'attachment',
     'certificate',
     'cluster',
+    'project',
   ),
   index: fc.nat(5),
   value: fc.nat(63),

@@ -9,7 +9,9 @@ import {
   type Attachment,
   type Task,
 } from '@skep/model';
+import { needsIsolation } from '@skep/orchestrator';
 import {
+  ISOLATION_ID,
   LOG_SETTINGS_ID,
   PORT_SETTINGS_ID,
   PROXY_ASSIGNMENT_ID,
@@ -23,14 +25,30 @@ import {
 import { Keys } from './assignment-keys.ts';
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
 import type { DesiredObject } from './change-cache.ts';
+import {
+  ISOLATION_KINDS,
+  desiredIsolationObject,
+  hasProjects,
+  hostPortTaskIds,
+  isHiddenFrom,
+  withoutMesh,
+  type IsolationKind,
+} from './isolation-assignments.ts';
 import { portSettingsOf } from './port-settings.ts';
-import { PROXY_KINDS, desiredProxyObject, proxyIdsOf, runsProxy } from './proxy-assignments.ts';
+import {
+  PROXY_KINDS,
+  desiredProxyObject,
+  proxyIdsOf,
+  runsProxy,
+  type ProxyKind,
+} from './proxy-assignments.ts';
 import { SentPeers, withPeersFor } from './sent-peers.ts';
 import { withRevisionDigest } from './task-image.ts';
 import { withPreflight } from './task-preflight.ts';
 import { portCheckOf } from './task-traffic.ts';
 import {
   EVERYWHERE,
+  RESTRICTED,
   basicAuthSecretIdsOf,
   endpointId,
   isAssigned,
@@ -47,6 +65,7 @@ import { desiredWireGuardPeer, hasEncryptedNetwork } from './wireguard-assignmen
 const PUT_ORDER: readonly AssignmentKind[] = [
   'logSettings',
   'portSettings',
+  ...ISOLATION_KINDS,
   'secret',
   'config',
   'network',
@@ -112,6 +131,7 @@ export class AssignmentSet {
   #scope: NodeScope = { networkIds: new Set(), secretIds: new Set(), configIds: new Set() };
   #runsProxy = false;
   #needsPeerKeys = false;
+  #hasProjects = false;
 
   constructor(nodeId: string, sessionLevel: number) {
     this.nodeId = nodeId;
@@ -122,6 +142,10 @@ export class AssignmentSet {
   /** The node's networks, as of the last computed changes. */
   get networkIds(): ReadonlySet<string> {
     return this.#scope.networkIds;
+  }
+
+  get #isEnforcing(): boolean {
+    return sessionSupports(this.#sessionLevel, 'isolation');
   }
 
   /** Returns all assignments of the node, as puts. */
@@ -139,6 +163,11 @@ export class AssignmentSet {
     for (const id of view.servicesOn(EVERYWHERE)) {
       keys.add('service', id);
     }
+    for (const id of view.servicesOn(RESTRICTED)) {
+      keys.add('policy', id);
+    }
+    this.#hasProjects = false;
+    this.#updateProjects(view, keys);
     this.#addScopeKeys(view, this.#scope, keys);
     this.#runsProxy = false;
     this.#updateProxyRole(view, keys);
@@ -161,6 +190,9 @@ export class AssignmentSet {
     if (changed.some(({ kind }) => kind === 'service')) {
       // A list may have lost its last route.
       this.#sent('users').forEach((_fingerprint, id) => keys.add('users', id));
+    }
+    if (changed.some(({ kind }) => kind !== 'task')) {
+      this.#updateProjects(view, keys);
     }
     if (isScopeStale) {
       this.#updateScope(view, keys);
@@ -198,6 +230,7 @@ export class AssignmentSet {
       case 'service':
         keys.add('service', object.id);
         keys.add('routes', object.id);
+        keys.add('policy', object.id);
         basicAuthSecretIdsOf(view.tx.get('service', object.id)).forEach((id) => keys.add('users', id));
         for (const task of view.tx.tasksByNode(this.nodeId)) {
           if (task.serviceId === object.id) {
@@ -213,6 +246,8 @@ export class AssignmentSet {
       case 'certificate':
         keys.add(object.kind, object.id);
         return false;
+      case 'project':
+        return false;
       case 'cluster':
         keys.add('logSettings', LOG_SETTINGS_ID);
         keys.add('portSettings', PORT_SETTINGS_ID);
@@ -221,6 +256,17 @@ export class AssignmentSet {
         keys.add('routes', CONSOLE_ROUTE_ID);
         this.#sent('task').forEach((_fingerprint, id) => keys.add('task', id));
         return false;
+    }
+  }
+
+  /** Adds the host-mode ports of all tasks if the cluster gets its first project or loses its last. */
+  #updateProjects(view: AssignmentView, keys: Keys): void {
+    keys.add('isolation', ISOLATION_ID);
+    if (hasProjects(view.tx) !== this.#hasProjects) {
+      this.#hasProjects = !this.#hasProjects;
+      for (const id of this.#hasProjects ? hostPortTaskIds(view) : this.#sent('hostPorts').keys()) {
+        keys.add('hostPorts', id);
+      }
     }
   }
 
@@ -254,6 +300,9 @@ export class AssignmentSet {
     const isOwn = task?.nodeId === this.nodeId || this.#sent('task').has(id);
     if (isOwn) {
       keys.add('task', id);
+    }
+    if (this.#hasProjects) {
+      keys.add('hostPorts', id);
     }
     this.#addEndpointKeys(task, object, keys);
     return isOwn && this.#mayChangeScope(task, object);
@@ -380,10 +429,21 @@ export class AssignmentSet {
       case 'portSettings':
         return this.#desiredSettings(view, kind, id);
       default:
-        return this.#runsProxy
-          ? desiredProxyObject(view, kind, id, { nodeId: this.nodeId, sessionLevel: this.#sessionLevel })
-          : undefined;
+        return this.#desiredRules(view, kind, id);
     }
+  }
+
+  #desiredRules(
+    view: AssignmentView,
+    kind: IsolationKind | ProxyKind,
+    id: string,
+  ): DesiredObject | undefined {
+    if (kind === 'isolation' || kind === 'policy' || kind === 'hostPorts') {
+      return this.#isEnforcing ? desiredIsolationObject(view, kind, id) : undefined;
+    }
+    return this.#runsProxy
+      ? desiredProxyObject(view, kind, id, { nodeId: this.nodeId, sessionLevel: this.#sessionLevel })
+      : undefined;
   }
 
   #desiredSettings(
@@ -403,7 +463,8 @@ export class AssignmentSet {
   #desiredService(view: AssignmentView, id: string): DesiredObject | undefined {
     const service = view.tx.get('service', id);
     const { networkIds } = this.#scope;
-    const value = service && toWireService(service, { networkIds, sessionLevel: this.#sessionLevel });
+    const wire = service && toWireService(service, { networkIds, sessionLevel: this.#sessionLevel });
+    const value = wire && isHiddenFrom(view.tx, wire.name, this.#sessionLevel) ? withoutMesh(wire) : wire;
     return value && withFingerprint({ op: 'put', kind: 'service', id, value });
   }
 
@@ -433,6 +494,10 @@ export class AssignmentSet {
       return undefined;
     }
     const service = view.tx.get('service', task.serviceId);
+    // It would also run an isolated task without its rules.
+    if (!this.#isEnforcing && service !== undefined && needsIsolation(view.tx, service)) {
+      return undefined;
+    }
     const pinned = withRevisionDigest(view, task, this.#sessionLevel);
     const value = toWireTask(withPreflight(pinned, service, this.#sessionLevel), {
       service,
@@ -474,6 +539,10 @@ export class AssignmentSet {
     const memberId = id.slice(0, slash);
     const task = view.tx.get('task', memberId);
     if (task !== undefined) {
+      const isHidden = isHiddenFrom(view.tx, task.serviceName, this.#sessionLevel);
+      if (isHidden && view.tx.get('network', networkId)?.spec.ingress === true) {
+        return undefined;
+      }
       const node = view.tx.get('node', task.nodeId ?? '');
       const service = view.tx.get('service', task.serviceId);
       return view.shared.endpoint(id, task, { networkId, node, service, sessionLevel: this.#sessionLevel });

@@ -26,6 +26,7 @@ export interface ChangedObject {
     | 'config'
     | 'attachment'
     | 'cluster'
+    | 'project'
     | 'certificate';
   readonly id: string;
   /** The networks on which a task or attachment had an address before the change. */

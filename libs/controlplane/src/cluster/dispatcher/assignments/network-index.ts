@@ -90,6 +90,7 @@ export function indexEvent(
     case 'secret':
     case 'config':
     case 'cluster':
+    case 'project':
     case 'certificate':
       return { kind, id };
     default:

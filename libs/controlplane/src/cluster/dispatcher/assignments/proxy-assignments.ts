@@ -21,6 +21,7 @@ import { PROXY_ASSIGNMENT_ID, type WireProxy, type WireRoutes } from '@skep/wire
 import { consoleProxyKeyOf } from '../../ca/derived-keys.ts';
 import type { AssignmentView } from './assignment-view.ts';
 import type { DesiredObject } from './change-cache.ts';
+import { isHiddenFrom, routeAccessOf } from './isolation-assignments.ts';
 import { ROUTED, basicAuthSecretIdsOf, guardedBy } from './wire-objects.ts';
 
 export const PROXY_KINDS = ['proxy', 'certificate', 'users', 'routes'] as const;
@@ -84,7 +85,11 @@ export function desiredProxyObject(
         const route = consoleRouteOf(proxySettingsOf(view.tx.cluster()));
         return route && desiredRoutes({ id, createdAtMs: 0, routes: [route] });
       }
-      const routes = memoize(converted, view.tx.get('service', id), desiredServiceRoutes);
+      const service = view.tx.get('service', id);
+      if (service === undefined || isHiddenFrom(view.tx, service.spec.name, sessionLevel)) {
+        return undefined;
+      }
+      const routes = memoize(converted, service, () => desiredServiceRoutes(view, service));
       return hasUserLists && sessionSupports(sessionLevel, 'routeMiddleware')
         ? routes
         : memoize(converted, routes, (shared) => toOlderRoutes(view, shared));
@@ -150,12 +155,20 @@ function desiredRoutes(value: WireRoutes): DesiredObject {
   return { change: { op: 'put', kind: 'routes', id: value.id, value }, fingerprint: JSON.stringify(value) };
 }
 
-function desiredServiceRoutes(service: Service): DesiredObject | undefined {
+function desiredServiceRoutes({ tx }: AssignmentView, service: Service): DesiredObject | undefined {
   const { id, createdAtMs } = service;
   const routes = [...servedRoutesOf(service)];
   return routes.length === 0
     ? undefined
-    : desiredRoutes(defined({ id, createdAtMs, routes, ranks: domainRanksOf(service) }));
+    : desiredRoutes(
+        defined({
+          id,
+          createdAtMs,
+          routes,
+          ranks: domainRanksOf(service),
+          access: routeAccessOf(tx, service),
+        }),
+      );
 }
 
 function desiredUsers(secret: Secret): DesiredObject {
@@ -179,7 +192,10 @@ function toOlderRoutes(view: AssignmentView, { change, fingerprint }: DesiredObj
       usersId === undefined ? route : { ...route, userDigests: digestsOf(view.tx.get('secret', usersId)) },
     );
   return {
-    change: { ...change, value: defined<WireRoutes>({ ...change.value, routes, ranks: undefined }) },
+    change: {
+      ...change,
+      value: defined<WireRoutes>({ ...change.value, routes, ranks: undefined, access: undefined }),
+    },
     fingerprint,
   };
 }

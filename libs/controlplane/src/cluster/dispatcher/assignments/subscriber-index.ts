@@ -2,6 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import {
   isAwaitingPort,
   logSettingsOf,
+  sessionLevelOf,
   stopSettingsOf,
   type Cluster,
   type Node,
@@ -11,9 +12,18 @@ import {
 import { otherAddressesOf } from '@skep/model/node-addresses';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
+import { extraAddressesOf, hasProjects, haveSameHostPorts } from './isolation-assignments.ts';
 import { portSettingsOf } from './port-settings.ts';
 import { defaultHostnameOf } from './task-hostnames.ts';
-import { EVERYWHERE, ROUTED, isAssigned, isLive, reachOf, receivesTraffic } from './wire-objects.ts';
+import {
+  EVERYWHERE,
+  RESTRICTED,
+  ROUTED,
+  isAssigned,
+  isLive,
+  reachOf,
+  receivesTraffic,
+} from './wire-objects.ts';
 import { keyRotationOf, wireGuardLabelOf } from './wireguard-assignments.ts';
 
 /** A node that receives changes, with its networks as of the last assignments sent. */
@@ -22,7 +32,7 @@ export interface Subscriber {
   readonly networkIds: ReadonlySet<string>;
 }
 
-type TasksOfServices = Pick<ReadTx, 'tasksByService'>;
+type TasksOfServices = Pick<ReadTx, 'tasksByService' | 'list'>;
 
 interface Placed {
   readonly nodeId?: string | undefined;
@@ -79,7 +89,7 @@ export class SubscriberIndex<L extends Subscriber> {
   affectedBy(tx: TasksOfServices, event: StoreEvent, networkIds: Iterable<string>): Iterable<L> {
     switch (event.kind) {
       case 'task':
-        return affectsAssignments(event.old, event.new) ? this.#ofMember(event, networkIds) : [];
+        return this.#ofTask(tx, event, networkIds);
       case 'attachment':
         return this.#ofMember(event, networkIds);
       case 'service':
@@ -93,6 +103,18 @@ export class SubscriberIndex<L extends Subscriber> {
       default:
         return this.#byNode.values();
     }
+  }
+
+  /** While projects exist, every node must know the host-mode ports of all tasks. */
+  #ofTask(
+    tx: TasksOfServices,
+    event: { readonly old?: Task; readonly new?: Task },
+    networkIds: Iterable<string>,
+  ): Iterable<L> {
+    if (!haveSameHostPorts(event.old, event.new) && hasProjects(tx)) {
+      return this.#byNode.values();
+    }
+    return affectsAssignments(event.old, event.new) ? this.#ofMember(event, networkIds) : [];
   }
 
   /** A node's labels decide whether it runs the proxy, and its availability whether that is draining. */
@@ -126,7 +148,7 @@ export class SubscriberIndex<L extends Subscriber> {
   }
 
   /**
-   * A service affects the nodes on its networks. Its ingress ports and domains affect all nodes, and its host ports, stop settings and
+   * A service affects the nodes on its networks. Its ingress ports, domains and policy affect all nodes, and its host ports, stop settings and
    * digests the nodes of its tasks.
    */
   #ofService(
@@ -134,7 +156,7 @@ export class SubscriberIndex<L extends Subscriber> {
     { id, old: before, new: after }: { readonly id: string; readonly old?: Service; readonly new?: Service },
   ): Iterable<L> {
     const reach = [before, after].flatMap((service) => (service === undefined ? [] : reachOf(service)));
-    if (reach.includes(EVERYWHERE) || reach.includes(ROUTED)) {
+    if ([EVERYWHERE, ROUTED, RESTRICTED].some((each) => reach.includes(each))) {
       return this.#byNode.values();
     }
     const affected = new Set<L>();
@@ -176,6 +198,8 @@ function isSamePeer(before: Node | undefined, after: Node | undefined): boolean 
     before.status.addr === after.status.addr &&
     before.dataPathAddr === after.dataPathAddr &&
     isDeepEqual(otherAddressesOf(before), otherAddressesOf(after)) &&
+    isDeepEqual(extraAddressesOf(before), extraAddressesOf(after)) &&
+    sessionLevelOf(before.description) === sessionLevelOf(after.description) &&
     wireGuardLabelOf(before) === wireGuardLabelOf(after) &&
     before.description?.hostname === after.description?.hostname &&
     receivesTraffic(before) === receivesTraffic(after)

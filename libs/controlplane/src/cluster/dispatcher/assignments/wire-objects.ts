@@ -24,6 +24,7 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
+import { hasNetworkPolicy } from '@skep/model/network-policy';
 import { dataPathAddressOf, otherAddressesOf } from '@skep/model/node-addresses';
 import { servedRoutesOf } from '@skep/orchestrator';
 import { addressOf } from '@skep/store';
@@ -120,6 +121,9 @@ export const EVERYWHERE = '*';
 /** A pseudo network ID for services with domains, which every proxy node receives. */
 export const ROUTED = '@';
 
+/** A pseudo network ID for services with a network policy, which every node receives. */
+export const RESTRICTED = '!';
+
 /** Returns a pseudo network ID for the services whose routes use a secret for basic authentication. */
 export const guardedBy = (secretId: string): string => `${ROUTED}${secretId}`;
 
@@ -137,6 +141,7 @@ export function reachOf(service: Service): string[] {
     ...(service.endpoint?.virtualIps ?? []).map(({ networkId }) => networkId),
     ...(ingressPortsOf(service).length === 0 ? [] : [EVERYWHERE]),
     ...(servedRoutesOf(service).length === 0 ? [] : [ROUTED]),
+    ...(hasNetworkPolicy(service.spec) ? [RESTRICTED] : []),
     ...basicAuthSecretIdsOf(service).map(guardedBy),
   ];
   return [...new Set(networkIds)];

@@ -6,6 +6,7 @@ import {
   type HostMetrics,
   type TaskMetrics,
   type UsageReport,
+  type WireDenial,
 } from '@skep/wire';
 
 import {
@@ -39,6 +40,7 @@ export interface UsageView {
   task(nodeId: string, taskId: string): Measured<TaskMetrics> | undefined;
   route(routeId: string): RouteTraffic | undefined;
   requests(nodeId: string, routeIds: readonly string[]): NodeRequests | undefined;
+  denials?(nodeId: string): readonly WireDenial[] | undefined;
 }
 
 export interface ReadsUsage {
@@ -131,6 +133,10 @@ export class UsageCache implements UsageView {
 
   requests(nodeId: string, routeIds: readonly string[]): NodeRequests | undefined {
     return this.#routes.requests(nodeId, routeIds);
+  }
+
+  denials(nodeId: string): readonly WireDenial[] | undefined {
+    return this.node(nodeId) && this.#samples.get(nodeId)?.last.report.denials;
   }
 
   #measured<F extends object>(

@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import { WIREGUARD_LABEL } from '@skep/model';
+import { SESSION_LEVEL_LABEL, WIREGUARD_LABEL } from '@skep/model';
 import type { Attachment, Certificate, Cluster, Network, Node, Service, Task, TaskState } from '@skep/model';
 import type { StoreEvent, Kind, NewObject, ObjectOf } from '@skep/store';
 
@@ -69,6 +69,7 @@ function idOf({ kind, index }: Pick<Step, 'kind' | 'index'>): string {
     network: NETWORKS[index % 3],
     node: NODES[index % 3],
     cluster: 'cluster',
+    project: `p${String(index % 2)}`,
   };
   return ids[kind] ?? `${kind === 'report' ? 'task' : kind}${String(index)}`;
 }
@@ -87,6 +88,7 @@ const networksOf = ({ value }: Step): string[] => NETWORKS.filter((_id, bit) => 
 
 const SAMPLES = {
   cluster: (_id: string, step: Step) => clusterOf(step),
+  project: (id: string) => ({ id, name: id }),
   secret: (id: string, { value }: Step) => ({ id, spec: { name: id }, data: new Uint8Array([value]) }),
 
   certificate(id: string, { value }: Step): NewObject<Certificate> {
@@ -130,7 +132,10 @@ const SAMPLES = {
   },
 
   node(id: string, step: Step): NewObject<Node> {
-    const labels = { [WIREGUARD_LABEL]: `${String(step.value % 10).repeat(42)}A=,7947,0` };
+    const labels = {
+      [WIREGUARD_LABEL]: `${String(step.value % 10).repeat(42)}A=,7947,0`,
+      [SESSION_LEVEL_LABEL]: step.value >= 48 ? '10' : '0',
+    };
     const description = {
       hostname: id,
       platform: {},
@@ -168,6 +173,9 @@ const SAMPLES = {
       },
       // A task's spec is immutable, so a new version represents another task.
       specVersion: step.value,
+      ...(step.value >= 40 && {
+        endpointPorts: [{ protocol: 'tcp', targetPort: 80, publishedPort: step.value, publishMode: 'host' }],
+      }),
       status: { state: stateOf(step), atMs: 0, message: '' },
       desiredState: step.value % 7 === 0 ? 'shutdown' : 'running',
       networks: networksOf(step).map((networkId) => ({
@@ -184,7 +192,9 @@ const SAMPLES = {
         name: id,
         labels:
           step.value % 3 === 0
-            ? {}
+            ? step.value >= 40
+              ? { 'skep.network.allow-from': `*:${String(step.value)}` }
+              : {}
             : { 'skep.domain': `d${String(step.value)}.test`, 'skep.domain.basic-auth': 's' },
         mode: { type: 'global' },
         task: {

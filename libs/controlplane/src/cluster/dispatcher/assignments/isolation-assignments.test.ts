@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+
+import { SESSION_LEVEL } from '@skep/model';
+
+import { SampleState } from '../testing/sample-state.ts';
+import { AssignmentSet } from './assignment-set.ts';
+
+/** Returns a cluster with one service that has a domain and a mesh port, and its task on n3. */
+function clusterWith(name: string, labels: Record<string, string> = {}): SampleState {
+  const cluster = new SampleState();
+  cluster.apply({ kind: 'network', index: 0, value: 1 });
+  cluster.apply({ kind: 'node', index: 2, value: 0 });
+  cluster.apply({ kind: 'cluster', index: 0, value: 1, isGone: true });
+  cluster.apply({ kind: 'service', index: 1, value: 1 });
+  cluster.apply({ kind: 'task', index: 1, value: 17 });
+  if (name.includes('--')) {
+    cluster.put('project', { id: 'red', name: 'red' });
+  }
+  const service = cluster.view.get('service', 'service1')!;
+  cluster.put('service', {
+    ...service,
+    spec: { ...service.spec, name, labels: { ...service.spec.labels, ...labels } },
+  });
+  cluster.put('task', { ...cluster.view.get('task', 'task1')!, serviceName: name });
+  return cluster;
+}
+
+function sentTo(cluster: SampleState, level: number): string[] {
+  const related = new Set(['isolation', 'policy', 'routes', 'endpoint', 'task']);
+  return new AssignmentSet('n3', level).complete(cluster.assignments).flatMap((change) => {
+    const hasMesh = change.op === 'put' && change.kind === 'service' && change.value.ingressPorts.length > 0;
+    return hasMesh ? 'mesh' : related.has(change.kind) ? change.kind : [];
+  });
+}
+
+test('a cluster without projects and policies sends nothing about isolation', () => {
+  for (const level of [9, SESSION_LEVEL]) {
+    expect(sentTo(clusterWith('web'), level)).toEqual(['mesh', 'endpoint', 'routes', 'task']);
+  }
+});
+
+test("an older agent gets no way to a project's service, and not its task", () => {
+  const cluster = clusterWith('red--web');
+  expect(sentTo(cluster, SESSION_LEVEL)).toEqual(['isolation', 'mesh', 'endpoint', 'routes', 'task']);
+  expect(sentTo(cluster, 9)).toEqual([]);
+});
+
+test('a policy arrives before its task, which an older agent does not get', () => {
+  const cluster = clusterWith('web', { 'skep.network.allow-to': 'none' });
+  expect(sentTo(cluster, SESSION_LEVEL)).toEqual([
+    'isolation',
+    'policy',
+    'mesh',
+    'endpoint',
+    'routes',
+    'task',
+  ]);
+  expect(sentTo(cluster, 9)).toEqual(['mesh', 'endpoint', 'routes']);
+});

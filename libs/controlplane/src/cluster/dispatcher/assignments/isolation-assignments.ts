@@ -1,0 +1,168 @@
+import { isDeepEqual } from '@skep/kernel';
+import {
+  DEFAULT_PROJECT,
+  proxySettingsOf,
+  sessionSupports,
+  supports,
+  type Node,
+  type Service,
+  type Task,
+} from '@skep/model';
+import { hasNetworkPolicy, networkPolicyOf } from '@skep/model/network-policy';
+import { ipv6AddressesOf } from '@skep/model/node-addresses';
+import { projectOf, type ReadTx } from '@skep/store';
+import {
+  ISOLATION_ID,
+  type WireHostPorts,
+  type WireIsolation,
+  type WireRoutes,
+  type WireService,
+} from '@skep/wire';
+
+import type { AssignmentView } from './assignment-view.ts';
+import type { DesiredObject } from './change-cache.ts';
+import { RESTRICTED, ROUTED, isLive } from './wire-objects.ts';
+
+export const ISOLATION_KINDS = ['isolation', 'policy', 'hostPorts'] as const;
+export type IsolationKind = (typeof ISOLATION_KINDS)[number];
+
+function projectsOf(tx: Pick<ReadTx, 'list'>): string[] {
+  return tx
+    .list('project')
+    .filter(({ name, isRemoved }) => name !== DEFAULT_PROJECT && isRemoved !== true)
+    .sort((a, b) => a.createdAtMs - b.createdAtMs || (a.name < b.name ? -1 : 1))
+    .map(({ name }) => name);
+}
+
+export const hasProjects = (tx: Pick<ReadTx, 'list'>): boolean =>
+  tx.list('project').some(({ name, isRemoved }) => name !== DEFAULT_PROJECT && isRemoved !== true);
+
+/**
+ * Whether an agent must not offer a way to a service, because it would let its own containers in. It gets neither the
+ * service's published ports, nor its routes, nor its tasks on the ingress network.
+ */
+export function isHiddenFrom(tx: ReadTx, serviceName: string, sessionLevel: number): boolean {
+  return !sessionSupports(sessionLevel, 'isolation') && projectOf(tx, serviceName) !== DEFAULT_PROJECT;
+}
+
+export function withoutMesh({ evenPorts: _evenPorts, ...service }: WireService): WireService {
+  return { ...service, ingressPorts: [] };
+}
+
+/** Returns the projects that may use the routes of a service, unless that is only the default project. */
+export function routeAccessOf(tx: ReadTx, { spec }: Service): WireRoutes['access'] {
+  const project = projectOf(tx, spec.name);
+  const { allowProjects } = networkPolicyOf(spec, project);
+  if (allowProjects === undefined) {
+    return project === DEFAULT_PROJECT ? undefined : { project };
+  }
+  return { project, allowProjects };
+}
+
+/** The addresses of a node that its `peer` assignment lacks. It does not get its own `peer`, which has its NAT address. */
+export function extraAddressesOf(node: Node): string[] {
+  return [...(node.natAddr === undefined ? [] : [node.natAddr]), ...ipv6AddressesOf(node)];
+}
+
+/** A dynamic port is known only after the node has reported it. */
+function hostPortsOf(task: Task | undefined): WireHostPorts['ports'] {
+  if (task?.endpointPorts === undefined || !isLive(task)) {
+    return [];
+  }
+  const ports = [...task.endpointPorts, ...(task.status.hostPorts ?? [])].flatMap(
+    ({ publishMode, protocol, publishedPort: port = 0 }) =>
+      publishMode === 'host' && port > 0
+        ? [[`${protocol}/${String(port)}`, { protocol, port }] as const]
+        : [],
+  );
+  return [...new Map(ports).values()];
+}
+
+export function haveSameHostPorts(before: Task | undefined, after: Task | undefined): boolean {
+  return isDeepEqual(hostPortsOf(before), hostPortsOf(after));
+}
+
+function isolationOf({ tx, servicesOn }: AssignmentView): WireIsolation | undefined {
+  const projects = projectsOf(tx);
+  const [restricted] = servicesOn(RESTRICTED);
+  if (projects.length === 0 && restricted === undefined) {
+    return undefined;
+  }
+  const { httpPort, httpsPort, consoleDomain } = proxySettingsOf(tx.cluster());
+  const [routed] = servicesOn(ROUTED);
+  const nodes = tx.list('node').sort((a, b) => (a.id < b.id ? -1 : 1));
+  const addresses = nodes.map((node) => [node.id, extraAddressesOf(node)] as const);
+  return {
+    projects,
+    olderNodes: nodes.filter((node) => !supports(node, 'isolation')).map(({ id }) => id),
+    nodeAddresses: Object.fromEntries(addresses.filter(([, list]) => list.length > 0)),
+    proxyPorts: (routed ?? consoleDomain) === undefined ? [] : [httpPort, httpsPort],
+  };
+}
+
+function changeOf(
+  view: AssignmentView,
+  kind: IsolationKind,
+  id: string,
+): DesiredObject['change'] | undefined {
+  const { tx } = view;
+  switch (kind) {
+    case 'isolation': {
+      const value = isolationOf(view);
+      return value && { op: 'put', kind, id: ISOLATION_ID, value };
+    }
+    case 'policy': {
+      const spec = tx.get('service', id)?.spec;
+      return spec && hasNetworkPolicy(spec)
+        ? {
+            op: 'put',
+            kind,
+            id,
+            value: { serviceId: id, ...networkPolicyOf(spec, projectOf(tx, spec.name)) },
+          }
+        : undefined;
+    }
+    case 'hostPorts': {
+      const task = tx.get('task', id);
+      const ports = hostPortsOf(task);
+      if (task?.nodeId === undefined || ports.length === 0 || !hasProjects(tx)) {
+        return undefined;
+      }
+      const { serviceId, serviceName, nodeId } = task;
+      return {
+        op: 'put',
+        kind,
+        id,
+        value: { serviceId, project: projectOf(tx, serviceName), nodeId, ports },
+      };
+    }
+  }
+}
+
+/** All nodes get the same objects, so each is built once per flush. */
+const built = new WeakMap<AssignmentView, Map<string, DesiredObject | undefined>>();
+
+export function desiredIsolationObject(
+  view: AssignmentView,
+  kind: IsolationKind,
+  id: string,
+): DesiredObject | undefined {
+  const cache = built.get(view) ?? new Map<string, DesiredObject | undefined>();
+  const key = `${kind}:${id}`;
+  if (!cache.has(key)) {
+    const change = changeOf(view, kind, id);
+    built.set(view, cache.set(key, change && { change, fingerprint: JSON.stringify(change.value) }));
+  }
+  return cache.get(key);
+}
+
+const tasksWithHostPorts = new WeakMap<AssignmentView, string[]>();
+
+/** Returns the IDs that a `hostPorts` assignment can have while projects exist. */
+export function hostPortTaskIds(view: AssignmentView): readonly string[] {
+  const ids =
+    tasksWithHostPorts.get(view) ??
+    view.tx.list('task').flatMap((task) => (hostPortsOf(task).length === 0 ? [] : [task.id]));
+  tasksWithHostPorts.set(view, ids);
+  return ids;
+}
