@@ -185,6 +185,7 @@ const folderLayers = {
     'payloads',
     'registries',
     'services',
+    'sso',
     'volumes',
     'stacks',
     'redeploy',
@@ -226,6 +227,7 @@ const folderLayers = {
     'gitops',
     'health',
     'notifications',
+    'sso',
   ],
   'agent/src': [
     'process',

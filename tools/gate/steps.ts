@@ -106,6 +106,7 @@ const SEEDS = {
   sidecars: { from: 21, test: 0, full: 2, soak: 500 },
   prestart: { from: 5, test: 0, full: 2, soak: 500 },
   quotas: { from: 3, test: 0, full: 2, soak: 500 },
+  sso: { from: 3, test: 0, full: 2, soak: 500 },
   pools: { from: 3, test: 0, full: 2, soak: 500 },
   outages: { from: 3, test: 0, full: 4, soak: 500 },
   oneoff: { from: 3, test: 0, full: 2, soak: 500 },

@@ -27,6 +27,7 @@ import { registerRegistry } from './commands/registry.ts';
 import { registerSchedule } from './commands/schedule/schedule.ts';
 import { registerService } from './commands/service/service.ts';
 import { registerSilence } from './commands/silence.ts';
+import { registerSso } from './commands/sso.ts';
 import { registerStack } from './commands/stack/stack.ts';
 import { registerTemplate } from './commands/stack/template-catalog.ts';
 import { registerSystem } from './commands/system/system.ts';
@@ -96,6 +97,7 @@ export function createProgram(): Command {
   registerUpgrade(program);
   registerMigrate(program);
   registerAccess(program);
+  registerSso(program);
   registerDocker(program);
   registerContext(program);
   registerMachine(program);

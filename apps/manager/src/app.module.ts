@@ -26,6 +26,7 @@ import { RebalanceModule } from './http/rebalance/rebalance.module.ts';
 import { RedeployModule } from './http/redeploy/redeploy.module.ts';
 import { RegistriesModule } from './http/registries/registries.module.ts';
 import { ServicesModule } from './http/services/services.module.ts';
+import { SsoModule } from './http/sso/sso.module.ts';
 import { StacksModule } from './http/stacks/stacks.module.ts';
 import { SystemModule } from './http/system/system.module.ts';
 import { TasksModule } from './http/tasks/tasks.module.ts';
@@ -64,6 +65,7 @@ import { WebSocketModule } from './ws/ws.module.ts';
     RebalanceModule,
     RegistriesModule,
     ServicesModule,
+    SsoModule,
     StacksModule,
     SystemModule,
     TasksModule,

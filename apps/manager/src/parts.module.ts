@@ -7,7 +7,7 @@ import {
 } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
 import { certificateNetwork, type CertificateNetwork } from '@skep/controlplane/certificates';
-import { OutageFile } from '@skep/controlplane/notifications';
+import { DEFAULT_EGRESS, OutageFile, type EgressPolicy } from '@skep/controlplane/notifications';
 import { ComposeReader } from '@skep/controlplane/stacks';
 import { UsageHistory } from '@skep/controlplane/usage-history';
 import { processTimers } from '@skep/io/timers';
@@ -43,6 +43,8 @@ export interface AppParts {
   readonly outagePath?: string | undefined;
   /** Default: the real ACME client, DNS and HTTP. */
   readonly certificateNetwork?: CertificateNetwork | undefined;
+  /** The hosts that an identity provider may have. Default: all but cloud metadata services. */
+  readonly ssoEgress?: EgressPolicy;
   /** Default: a new reader, with a new worker thread. */
   readonly composeReader?: ComposeReader;
 }
@@ -64,6 +66,7 @@ export class PartsModule implements OnApplicationShutdown {
       { provide: tokens.USAGE_HISTORY, useValue: parts.usageHistory ?? new UsageHistory() },
       { provide: tokens.USAGE_DIR, useValue: parts.usageDir ?? null },
       { provide: tokens.CERTIFICATE_NETWORK, useValue: parts.certificateNetwork ?? certificateNetwork },
+      { provide: tokens.SSO_EGRESS, useValue: parts.ssoEgress ?? DEFAULT_EGRESS },
       { provide: tokens.CONSOLE_BUILD, useValue: parts.build },
       { provide: tokens.CONTROLLER_PORTS, inject: [Ids], useFactory: (ids: Ids) => dutyPorts(parts, ids) },
       { provide: ComposeReader, useValue: parts.composeReader ?? new ComposeReader(parts.logger) },

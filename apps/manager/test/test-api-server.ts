@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 
 import type { CertificateNetwork } from '@skep/controlplane/certificates';
+import { DEFAULT_EGRESS } from '@skep/controlplane/notifications';
 import type { UsageHistory } from '@skep/controlplane/usage-history';
 import { until } from '@skep/kernel/testing';
 import type { Role } from '@skep/model';
@@ -123,6 +124,7 @@ export class TestApiServer {
       usageDir: options.usageDir,
       timers: options.timers,
       certificateNetwork: options.certificateNetwork ?? OFFLINE_NETWORK,
+      ssoEgress: { ...DEFAULT_EGRESS, isBlocked: (host) => !['127.0.0.1', 'localhost'].includes(host) },
       composeReader,
     });
   }

@@ -6,6 +6,7 @@ import { backupEndpoints } from './endpoints/backups.ts';
 import { buildEndpoints } from './endpoints/builds.ts';
 import { caEndpoints } from './endpoints/ca.ts';
 import { certificateEndpoints } from './endpoints/certificates.ts';
+import { cliLoginEndpoints } from './endpoints/cli-logins.ts';
 import { clusterEndpoints } from './endpoints/cluster.ts';
 import { containerEndpoints } from './endpoints/containers.ts';
 import { deploymentEndpoints } from './endpoints/deployments.ts';
@@ -27,6 +28,7 @@ import { secondFactorEndpoints } from './endpoints/second-factor.ts';
 import { serviceEndpoints } from './endpoints/services.ts';
 import { sessionEndpoints } from './endpoints/session.ts';
 import { silenceEndpoints } from './endpoints/silences.ts';
+import { ssoEndpoints } from './endpoints/sso.ts';
 import { stackGitEndpoints } from './endpoints/stack-git.ts';
 import { stackRestoreEndpoints } from './endpoints/stack-restores.ts';
 import { stackEndpoints } from './endpoints/stacks.ts';
@@ -49,6 +51,8 @@ export type Endpoints = typeof sessionEndpoints &
   typeof backupEndpoints &
   typeof notificationEndpoints &
   typeof heartbeatEndpoints &
+  typeof ssoEndpoints &
+  typeof cliLoginEndpoints &
   typeof silenceEndpoints &
   typeof nodeEndpoints &
   typeof serviceEndpoints &
@@ -95,6 +99,8 @@ export const ENDPOINTS: Endpoints = {
   ...backupEndpoints,
   ...notificationEndpoints,
   ...heartbeatEndpoints,
+  ...ssoEndpoints,
+  ...cliLoginEndpoints,
   ...silenceEndpoints,
   ...nodeEndpoints,
   ...serviceEndpoints,

@@ -45,6 +45,8 @@ export {
 } from './endpoints/builds.ts';
 export { ImageView } from './endpoints/images.ts';
 export { NodePatch } from './endpoints/nodes.ts';
+export { CliLoginView } from './endpoints/cli-logins.ts';
+export { SsoView } from './endpoints/sso.ts';
 export { HeartbeatView } from './endpoints/heartbeat.ts';
 export { NotificationChannelView } from './endpoints/notifications.ts';
 export { DiskUsageRow, PruneItem } from './endpoints/prune.ts';

@@ -1,4 +1,4 @@
-import type { AutoscaleStatus, HeartbeatStatus, ManagerReport, Node, Service } from '@skep/model';
+import type { AutoscaleStatus, HeartbeatStatus, ManagerReport, Node, Service, SsoStatus } from '@skep/model';
 import type { NodeLookup, QuorumLoss, ServiceSummary } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
@@ -48,6 +48,7 @@ export interface Observations {
   /** Present while this manager has no leader. */
   readonly quorumLoss?: QuorumLoss | undefined;
   readonly heartbeat?: HeartbeatStatus | undefined;
+  readonly sso?: SsoStatus | undefined;
   readonly usage: Usage;
   readonly autoscalers?: readonly AutoscaleStatus[];
   readonly managers?: readonly ManagerReport[];

@@ -15,6 +15,7 @@ import { RebalanceState } from './rebalance.ts';
 import { SecondFactorPolicy } from './second-factor.ts';
 import { LogDriver } from './service.ts';
 import { SILENCES_MAX, Silence } from './silence.ts';
+import { SsoSettings } from './sso.ts';
 import { TEMPLATE_REPOSITORIES_MAX, TemplateRepository } from './template-repository.ts';
 
 export const ClusterSpec = z.strictObject({
@@ -140,6 +141,7 @@ export const Cluster = z.strictObject({
   notificationChannels: z.array(NotificationChannel).max(16).optional(),
   notified: NotificationState.optional(),
   heartbeat: Heartbeat.optional(),
+  sso: SsoSettings.optional(),
   silences: z.array(Silence).max(SILENCES_MAX).optional(),
   /** Absent until a setting is changed; see `proxySettingsOf`. */
   proxy: ProxySettings.optional(),

@@ -196,6 +196,8 @@ export {
   WebhookDestination,
   notificationFilterShape,
 } from './notification.ts';
+export { GOOGLE_ISSUER, SsoGroup, SsoOptions, SsoSettings, SsoStatus } from './sso.ts';
+export { SsoAccount } from './sso-account.ts';
 export { Heartbeat, HeartbeatStatus } from './heartbeat.ts';
 export { SILENCES_MAX, Silence, SilenceMatcher, activeSilences, formatSilenceMatcher } from './silence.ts';
 export { nextCount, toCounter64 } from './counter.ts';

@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
 import { SecondFactorState } from './second-factor.ts';
+import { SsoAccount } from './sso-account.ts';
 
 /**
  * The RBAC roles. A viewer reads. An operator also restarts, scales and drains. A deployer also deploys and writes
@@ -35,6 +36,8 @@ export const User = z.strictObject({
   isProjectMember: z.literal(true).optional(),
   /** The groups to which projects can bind roles. */
   groups: z.array(z.string()).optional(),
+  /** Set for a user of the identity provider, which decides about `role`, `isProjectMember` and `groups`. */
+  sso: SsoAccount.optional(),
   /** Argon2id in PHC string form. */
   passwordHash: z.string(),
   secondFactor: SecondFactorState.optional(),

@@ -155,6 +155,8 @@ export const VERSION_GATES = {
   quorumAlerts: { manager: 8 },
   heartbeatUrl: { manager: 8 },
   silences: { manager: 8 },
+  /** `Cluster.sso` and `User.sso`. An older manager would accept the tokens of a suspended user. */
+  singleSignOn: { manager: 8 },
   deployments: { manager: 8 },
   /** `Cluster.reservedPorts` and `Cluster.portTakeoverDelayMs`. */
   storedReservedPorts: { manager: 8 },

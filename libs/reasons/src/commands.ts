@@ -163,6 +163,8 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'channel.unverified': ['swarm notification test {self}'],
   'upgrade.failed': ['swarm upgrade status'],
   'rebalance.failed': ['swarm service ps {self}'],
+  'cluster.sso': ['swarm sso test'],
+  'cluster.ssoNoRefresh': ['swarm sso status'],
   'cluster.heartbeat': ['swarm heartbeat test'],
   'cluster.backup': ['swarm backup run'],
   'cluster.backupDamaged': ['swarm backup ls'],

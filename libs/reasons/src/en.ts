@@ -156,6 +156,10 @@ export const en = {
       'Manager {node} has lost quorum: it cannot reach {unreachable}. It rejects changes, and its data is frozen since {since}.',
     'cluster.noLeader':
       'Manager {node} has no leader. It rejects changes, and its data is frozen since {since}.',
+    'cluster.ssoPending': 'The identity provider {issuer} is not checked yet.',
+    'cluster.sso': 'Users cannot be verified with the identity provider {issuer}: {error}',
+    'cluster.ssoNoRefresh':
+      'The identity provider issued no refresh token (affected users: {count}). A user whom it disables keeps access until the grace period ends.',
     'cluster.heartbeatPending': 'No heartbeat to {host} is confirmed yet.',
     'cluster.heartbeat': 'The heartbeat to {host} failed: {error}',
     'cluster.backup': 'Backups need attention: {why}',
@@ -297,6 +301,10 @@ export const en = {
     'cluster.quorum':
       'Restart the unreachable managers, or repair the network. If they are still running, they may have a quorum: do not force a new cluster.',
     'cluster.noLeader': 'If no leader is elected within a minute, check the logs and disks of the managers.',
+    'cluster.sso':
+      'Check the provider and the single sign-on settings. Unverified users lose access when the grace period ends.',
+    'cluster.ssoNoRefresh':
+      'Allow refresh tokens and the scope offline_access at the provider, or enable the consent prompt. Users must then sign in again.',
     'cluster.heartbeat': 'Check the heartbeat URL, and that the leader can reach it.',
     'cluster.backup': 'Fix the cause, then run a new backup.',
     'cluster.backupDamaged':
@@ -404,6 +412,12 @@ export const en = {
     withTotp: 'with an authenticator app',
     withPasskey: 'with a passkey',
     withRecoveryCode: 'with a recovery code',
+    ssoAccount: 'account {what} at {more}',
+    ssoSuspended: 'suspended: {what}',
+    ssoResumed: 'no longer suspended',
+    ssoRole: 'role changed from {what} to {more}',
+    groupsAdded: 'groups added: {what}',
+    groupsRemoved: 'groups removed: {what}',
     linkMade: 'created a password link',
     linkUsed: 'set the password with a link',
     newVersion: 'new version',

@@ -62,6 +62,7 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'node.diskPressure': ['node.diskPressure', 'node.diskPressureInodes'],
   'node.disconnected': ['node.disconnectedUntil', 'node.disconnected'],
   'manager.lost': ['manager.lost', 'manager.lostLast'],
+  'cluster.sso': ['cluster.sso', 'cluster.ssoPending'],
   'cluster.heartbeat': ['cluster.heartbeat', 'cluster.heartbeatPending'],
   'cluster.quorum': ['cluster.quorum', 'cluster.noLeader'],
 };

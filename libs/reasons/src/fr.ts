@@ -157,6 +157,11 @@ export const fr: Texts = {
       'Le manager {node} a perdu le quorum : il ne peut pas joindre {unreachable}. Il rejette les modifications, et ses données sont figées depuis {since}.',
     'cluster.noLeader':
       'Le manager {node} n’a pas de leader. Il rejette les modifications, et ses données sont figées depuis {since}.',
+    'cluster.ssoPending': 'Le fournisseur d’identité {issuer} n’est pas encore vérifié.',
+    'cluster.sso':
+      'Impossible de vérifier les utilisateurs auprès du fournisseur d’identité {issuer} : {error}',
+    'cluster.ssoNoRefresh':
+      'Le fournisseur d’identité n’a émis aucun refresh token (utilisateurs concernés : {count}). Un utilisateur qu’il désactive garde son accès jusqu’à la fin du délai de grâce.',
     'cluster.heartbeatPending': 'Aucun heartbeat vers {host} n’est encore confirmé.',
     'cluster.heartbeat': 'Le heartbeat vers {host} a échoué : {error}',
     'cluster.backup': 'Les sauvegardes nécessitent une intervention : {why}',
@@ -309,6 +314,10 @@ export const fr: Texts = {
       'Redémarrez les managers injoignables, ou réparez le réseau. S’ils fonctionnent encore, ils ont peut-être le quorum : ne forcez pas un nouveau cluster.',
     'cluster.noLeader':
       'Si aucun leader n’est élu en une minute, vérifiez les logs et les disques des managers.',
+    'cluster.sso':
+      'Vérifiez le fournisseur et les paramètres SSO. Les utilisateurs non vérifiés perdent leur accès à la fin du délai de grâce.',
+    'cluster.ssoNoRefresh':
+      'Autorisez les refresh tokens et le scope offline_access chez le fournisseur, ou activez la demande de consentement. Les utilisateurs doivent ensuite se reconnecter.',
     'cluster.heartbeat': 'Vérifiez l’URL de heartbeat, et que le leader peut la joindre.',
     'cluster.backup': 'Corrigez la cause, puis lancez une nouvelle sauvegarde.',
     'cluster.backupDamaged':
@@ -416,6 +425,12 @@ export const fr: Texts = {
     withTotp: 'avec une application d’authentification',
     withPasskey: 'avec une clé d’accès',
     withRecoveryCode: 'avec un code de récupération',
+    ssoAccount: 'compte {what} chez {more}',
+    ssoSuspended: 'suspendu : {what}',
+    ssoResumed: 'suspension levée',
+    ssoRole: 'rôle passé de {what} à {more}',
+    groupsAdded: 'groupes ajoutés : {what}',
+    groupsRemoved: 'groupes retirés : {what}',
     linkMade: 'lien de définition du mot de passe créé',
     linkUsed: 'mot de passe défini par un lien',
     newVersion: 'nouvelle version',

@@ -19,6 +19,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 stacks: a cluster with a stack that is stopped and started;
                 rebalance: a cluster that moves tasks;
                 ca: a cluster that rotates its root CA;
+                sso: users of an identity provider that fails and rotates tokens;
                 sidecars: services that share a network namespace;
                 prestart: releases with pre_start steps;
                 oneoff: a cluster with one-off tasks;

@@ -17,6 +17,7 @@ import { REBALANCE_EXTENSIONS, drawRebalanceScenario } from './rebalance/rebalan
 import { RELEASE_WORLD_EXTENSIONS, drawReleasesScenario } from './releases/releases-world.ts';
 import { SCHEDULE_EXTENSIONS, drawSchedulesScenario } from './schedules/schedules-world.ts';
 import { SIDECAR_EXTENSIONS } from './sidecars/sidecars-world.ts';
+import { SsoExtension } from './sso/sso-extension.ts';
 import { RollbackExtension } from './stacks/rollback-extension.ts';
 import { STACK_EXTENSIONS, drawStacksScenario } from './stacks/stacks-world.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
@@ -61,6 +62,7 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   schedules: cluster('schedules', drawSchedulesScenario, () => SCHEDULE_EXTENSIONS),
   prestart: cluster('pre-start', drawOneOffScenario, () => PRE_START_EXTENSIONS),
   sidecars: cluster('sidecars', drawOneOffScenario, () => SIDECAR_EXTENSIONS),
+  sso: cluster('sso', drawOneOffScenario, () => ({ sso: (context) => new SsoExtension(context) })),
   stacks: cluster('stacks', drawStacksScenario, () => ({
     ...STACK_EXTENSIONS,
     'stack rollbacks': (context) => new RollbackExtension(context),

@@ -136,6 +136,18 @@ export const CLUSTER_FAULTS: readonly Fault[] = [
     inject: failingReceiver('heartbeat set', 'heartbeat test', 'heartbeat rm'),
   },
   {
+    title: 'the identity provider is unreachable',
+    check: 'single sign-on',
+    controllers: ['SsoController'],
+    code: 'cluster.sso',
+    subject: 'cluster',
+    inject: async (cluster) => {
+      // The settings are saved although their test fails.
+      await cluster.trySwarm('sso set --issuer http://127.0.0.1:1 --client-id skep');
+      return () => cluster.swarm('sso rm --yes');
+    },
+  },
+  {
     title: 'the history database of a follower cannot start',
     check: 'history database',
     controllers: ['UsageArchiver'],

@@ -43,7 +43,7 @@ function registerUserLists(user: Command): void {
           row: (item) => [
             item.name,
             item.role,
-            item.disabled === true ? 'disabled' : 'enabled',
+            item.disabled === true ? 'disabled' : item.ssoError === undefined ? 'enabled' : 'suspended',
             ago(item.createdAtMs, nowMs),
             item.signedInAtMs === undefined ? '' : ago(item.signedInAtMs, nowMs),
             describeSecondFactors(item),

@@ -15,11 +15,13 @@ import { fingerprintOf, hasFingerprint } from '../connection/fingerprint.ts';
 import { DEFAULT_SOCKET, parseHost } from '../connection/target.ts';
 import { note, print, printList, type ListOptions } from '../terminal/output.ts';
 import { isInteractive, promptText } from '../terminal/prompts.ts';
+import { anonymousClient, logInWithBrowser } from './browser-login.ts';
 import type { Command } from './command.ts';
 import { signInWithPassword } from './password-sign-in.ts';
 
 interface LoginOptions {
-  readonly user: string;
+  readonly user?: string;
+  readonly browser: boolean;
   readonly passwordStdin?: boolean;
   readonly code?: string;
   readonly enrollTotp?: boolean;
@@ -79,8 +81,9 @@ export function registerContext(program: Command): void {
   program
     .command('login <url>')
     .description('sign in to a manager and save an API token in a context')
-    .examples('swarm login --user ada https://10.0.0.1:8377')
-    .requiredOption('-u, --user <name>', 'username')
+    .examples('swarm login https://10.0.0.1:8377', 'swarm login --user ada https://10.0.0.1:8377')
+    .option('--no-browser', 'print the address at which to approve the login, but do not open it')
+    .option('-u, --user <name>', 'sign in with the password of this user (default: approve in a browser)')
     .option('--password-stdin', 'read the password from stdin')
     .option(
       '--code <text>',
@@ -104,9 +107,21 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
       'a Unix socket does not require sign-in; use the https:// URL of a manager',
     );
   }
+  if (
+    options.user === undefined &&
+    (options.passwordStdin ?? options.code ?? options.enrollTotp) !== undefined
+  ) {
+    throw new SwarmError('invalid_argument', '--password-stdin, --code and --enroll-totp require --user');
+  }
   const caPem = target.url.startsWith('https:')
     ? await trustedCa(new URL(target.url), options.caFingerprint)
     : undefined;
+  if (options.user === undefined) {
+    const request = { url: target.url, days: Number(options.days), opensBrowser: options.browser };
+    const login = await logInWithBrowser(anonymousClient(target.url, caPem), request);
+    saveLogin({ ...login, host: target.url, caPem }, options);
+    return;
+  }
   const password = await readPassword(options.passwordStdin === true);
   const pool = HttpPool.direct({ ca: caPem });
   const call = async (
@@ -154,17 +169,29 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
       `${target.url} returned no token; check that it is the address of a manager`,
     );
   }
-  const name = options.name ?? new URL(target.url).hostname;
+  saveLogin({ host: target.url, caPem, token, user: options.user, role }, options);
+}
+
+interface Login {
+  readonly host: string;
+  readonly caPem: string | undefined;
+  readonly token: string;
+  readonly user: string;
+  readonly role: string | undefined;
+}
+
+function saveLogin({ host, caPem, token, user, role }: Login, options: LoginOptions): void {
+  const name = options.name ?? new URL(host).hostname;
   const file = readContexts();
   writeContexts({
     current: name,
     contexts: {
       ...file.contexts,
-      [name]: defined({ host: target.url, token, caPem }),
+      [name]: defined({ host, token, caPem }),
     },
   });
   print(
-    `Signed in as ${options.user} (${role}). The current context is ${name}; its token expires in ${options.days} days.`,
+    `Signed in as ${user} (${role}). The current context is ${name}; its token expires in ${options.days} days.`,
   );
 }
 

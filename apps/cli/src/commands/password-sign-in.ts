@@ -87,11 +87,11 @@ async function promptForFactor(
       'unauthenticated',
       hasTotp
         ? `user ${username} needs a second factor; pass the code of the authenticator app with --code`
-        : `${passkeysOnly}; add an authenticator app in the console, or pass a recovery code with --code`,
+        : `${passkeysOnly}; run swarm login without --user, or pass a recovery code with --code`,
     );
   }
   if (!hasTotp) {
-    terminal.note(`The ${passkeysOnly}. Add an authenticator app in the console, or enter a recovery code.`);
+    terminal.note(`The ${passkeysOnly}. Run swarm login without --user, or enter a recovery code.`);
   }
   return promptForCode(terminal, hasTotp ? 'Authentication code or recovery code' : 'Recovery code', attempt);
 }

@@ -24,6 +24,8 @@ export function UserMenu({ user, isLast, onChoose }: UserMenuProps) {
   const factor = useTranslations('secondFactor');
   const isSelf = useMe()?.userId === user.id;
   const blocked = useBlocked('user.write');
+  const sso = useTranslations('sso');
+  const managed = user.sso === undefined ? undefined : sso('managed');
   const lastAdminBlocked = blocked ?? (isLast ? t('lastAdministrator') : undefined);
   const resetBlocked =
     (user.secondFactors ?? []).length === 0 ? factor('resetNone') : isSelf ? factor('resetSelf') : undefined;
@@ -45,9 +47,9 @@ export function UserMenu({ user, isLast, onChoose }: UserMenuProps) {
         </IconButton>
       }
       entries={[
-        entry('role', lastAdminBlocked),
-        entry('password', blocked ?? (user.disabled === true ? t('enableFirst') : undefined)),
-        entry('secondFactor', blocked ?? resetBlocked),
+        entry('role', managed ?? lastAdminBlocked),
+        entry('password', managed ?? blocked ?? (user.disabled === true ? t('enableFirst') : undefined)),
+        entry('secondFactor', managed ?? blocked ?? resetBlocked),
         entry(
           'sessions',
           blocked ?? ((user.sessions ?? 0) + (user.logins ?? 0) === 0 ? t('noSessions') : undefined),

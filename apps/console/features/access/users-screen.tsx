@@ -120,6 +120,7 @@ function UserName({ user }: { readonly user: UserView }) {
   return (
     <span className="font-medium">
       {user.name}
+      {user.sso === undefined ? null : <span className="font-normal text-muted"> · SSO</span>}
       {me?.userId === user.id ? <span className="font-normal text-muted"> {t('you')}</span> : null}
     </span>
   );

@@ -3,17 +3,25 @@ import type { ViewState } from '@skep/reasons';
 
 import { routes } from '../../navigation/routes.ts';
 
-const isAdministrator = ({ role, disabled }: UserView): boolean => role === 'admin' && disabled !== true;
+const isAdministrator = ({ role, disabled, sso }: UserView): boolean =>
+  role === 'admin' && disabled !== true && sso?.suspension === undefined;
 
-/** Whether this is the only enabled administrator, which the managers do not allow to remove or demote. */
+/**
+ * Whether this is the only enabled administrator, which the managers do not allow to remove or demote. Users of the
+ * identity provider do not replace a local one.
+ */
 export function isLastAdministrator(user: UserView, users: readonly UserView[]): boolean {
-  return isAdministrator(user) && users.filter(isAdministrator).length === 1;
+  const peers = users.filter(({ sso }) => user.sso !== undefined || sso === undefined);
+  return isAdministrator(user) && peers.filter(isAdministrator).length === 1;
 }
 
 /** Returns a user's status. `invited` means that the user has a password link and has never signed in. */
 export function userState(user: UserView): ViewState {
   if (user.disabled === true) {
     return { family: 'off', glyph: 'stopped', label: 'user.disabled' };
+  }
+  if (user.ssoError !== undefined) {
+    return { family: 'off', glyph: 'stopped', label: 'user.suspended' };
   }
   return user.linkExpiresAtMs !== undefined && user.signedInAtMs === undefined
     ? { family: 'wait', glyph: 'pending', label: 'user.invited' }

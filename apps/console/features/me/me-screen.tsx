@@ -87,8 +87,8 @@ export function MeScreen() {
             <Fact name={t('name')}>{me?.name ?? ''}</Fact>
             <Fact name={t('role')}>{me === undefined ? '' : shell(`roles.${me.role}`)}</Fact>
           </FactsPanel>
-          {me?.via === 'session' ? <Password /> : null}
-          {me?.via === 'session' ? <SecondFactorPanel /> : null}
+          {me?.via === 'session' && me.isSsoUser !== true ? <Password /> : null}
+          {me?.via === 'session' && me.isSsoUser !== true ? <SecondFactorPanel /> : null}
         </div>
         <Panel title={t('keyboard')} className="lg:col-span-2">
           <div className="space-y-4">

@@ -8,6 +8,7 @@ import { routes } from '../../navigation/routes.ts';
 import { setTabTitle } from '../../ui/browser/tab-status.ts';
 import { useSession } from '../session/session.tsx';
 import { SignInForm } from '../session/sign-in-form.tsx';
+import { SsoButton } from '../session/sso-button.tsx';
 import { Unreachable } from '../session/unreachable.tsx';
 import { AuthLayout } from './auth-layout.tsx';
 
@@ -41,6 +42,7 @@ export function LoginScreen() {
       description={bootstrap === undefined ? '\u00a0' : t('signInTo', { cluster: bootstrap.clusterName })}
     >
       <SignInForm />
+      <SsoButton next={next} />
     </AuthLayout>
   );
 }

@@ -4,6 +4,7 @@ import { Role, type HostPermission, type User } from '@skep/model';
 import { isSessionExpired } from '@skep/orchestrator/control/access';
 import { isCurrentCertificate } from '@skep/orchestrator/control/docker-listener';
 import { isLoginAwaitingEnrollment, mustEnroll } from '@skep/orchestrator/control/second-factor';
+import { ssoAccessError } from '@skep/orchestrator/control/sso-users';
 import type { ReadTx } from '@skep/store';
 
 import type { Principal } from './principal.ts';
@@ -21,6 +22,10 @@ export type AccessStatus = { readonly role: Role } | { readonly ended: string };
  * arrived.
  */
 export function accessStatusOf(tx: ReadTx, principal: Principal, nowMs: number): AccessStatus {
+  const ended = ssoAccessError(tx, tx.get('user', principal.userId ?? ''), nowMs);
+  if (ended !== undefined) {
+    return { ended };
+  }
   switch (principal.kind) {
     case 'local':
       return { role: principal.role };

@@ -129,6 +129,7 @@ const ACTIONS: Partial<Record<Operation, string>> = {
   createSetupToken: 'setup.token',
   deployStackGit: 'stack.deploy',
   endRecovery: 'cluster.recover',
+  finishSsoSignIn: 'session.create',
   getJoinTokens: 'joinToken.read',
   getUnlockKey: 'unlockKey.read',
   syncStackGit: 'stackGit.poll',

@@ -34,7 +34,7 @@ export class SetupService {
   ) {}
 
   isSetUp(): boolean {
-    return this.controlPlane.view((tx) => tx.count('user') > 0);
+    return this.controlPlane.view((tx) => tx.count('user') > 0 || tx.cluster()?.sso !== undefined);
   }
 
   /** @throws SwarmError `permission_denied` for anyone but root on a manager host. */

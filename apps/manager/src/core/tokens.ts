@@ -6,6 +6,7 @@ export const CLOCK = Symbol('Clock');
 export const CONTROLLER_PORTS = Symbol('ControllerPorts');
 export const LOGGER = Symbol('Logger');
 export const RANDOM_BYTES = Symbol('RandomBytes');
+export const SSO_EGRESS = Symbol('SsoEgress');
 export const DATABASE = Symbol('Database');
 export const PROJECTOR = Symbol('Projector');
 export const CONSOLE_BUILD = Symbol('ConsoleBuild');

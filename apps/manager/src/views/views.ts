@@ -54,6 +54,7 @@ export function toClusterView(cluster: Cluster): ClusterView {
     notificationChannels: _channels,
     notified: _notified,
     heartbeat: _heartbeat,
+    sso: _sso,
     silences: _silences,
     templateRepositories: _templateRepositories,
     changedFrom: _changedFrom,
@@ -107,10 +108,18 @@ export function toPayloadView(payload: Secret | Config): SecretView & ConfigView
 
 /** `sessions` is the number of open sessions. */
 export function toUserView(user: User, sessions: number, nowMs: number): UserView {
-  const { passwordHash: _passwordHash, secondFactor, link, ...rest } = user;
+  const { passwordHash: _passwordHash, secondFactor, link, ...rest } = withoutRefreshToken(user);
   const linkExpiresAtMs = link !== undefined && link.expiresAtMs > nowMs ? link.expiresAtMs : undefined;
   const secondFactors = [...new Set(secondFactor?.factors.map(({ type }) => type))].sort();
   return defined({ ...rest, secondFactors, sessions, linkExpiresAtMs });
+}
+
+function withoutRefreshToken(user: User): User {
+  if (user.sso === undefined) {
+    return user;
+  }
+  const { encryptedRefreshToken: _token, ...sso } = user.sso;
+  return { ...user, sso };
 }
 
 /** A token that was created on a manager host has the owner `local:<id>`, which is not a user. */

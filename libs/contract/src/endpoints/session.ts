@@ -19,6 +19,8 @@ export const BootstrapView = z.strictObject({
   build: z.string(),
   clusterName: z.string(),
   nodeName: z.string(),
+  /** The name of the identity provider, if single sign-on is configured. */
+  ssoName: z.string().optional(),
   /** Present while this manager has no leader, which prevents a sign-in. */
   isFrozen: z.boolean().optional(),
 });

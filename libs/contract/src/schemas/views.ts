@@ -300,6 +300,9 @@ export const UserView = z.strictObject({
   secondFactors: z.array(z.string()).optional(),
   /** Present if the user must set up a second factor at the next sign-in. */
   mustEnroll: z.boolean().optional(),
+  sso: User.shape.sso.unwrap().omit({ encryptedRefreshToken: true }).optional(),
+  /** Why a user of the identity provider has no access. */
+  ssoError: z.string().optional(),
   /** The number of open browser sessions. */
   sessions: z.int().nonnegative().optional(),
   /** The number of unexpired `swarm login` tokens. */
@@ -345,6 +348,8 @@ export const MeView = z.strictObject({
   role: Role,
   actualRole,
   via: z.enum(['session', 'token', 'local']),
+  /** Set for a user of the identity provider, who has no password. */
+  isSsoUser: z.literal(true).optional(),
   /** Only the names that the version in the header `x-skep-client-version` accepts. The default is 0.1.0. */
   permissions: z.array(z.enum(PERMISSIONS)),
   /** Every permission of the caller; new versions add names. Absent from managers before 0.3.0. */

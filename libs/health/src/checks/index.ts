@@ -15,6 +15,7 @@ import { checkRebalance, checkTransfers, checkUpgrade } from './operations.ts';
 import { checkQuotas } from './quotas.ts';
 import { checkImageWatches, checkServices } from './services.ts';
 import { checkSettings } from './settings.ts';
+import { checkSso } from './sso.ts';
 import { checkStacks } from './stacks.ts';
 import { checkSubnets } from './subnets.ts';
 import { checkUsage } from './usage.ts';
@@ -48,6 +49,7 @@ export const CHECKS = {
   rebalance: checkRebalance,
   notifications: checkNotifications,
   heartbeat: checkHeartbeat,
+  'single sign-on': checkSso,
   'history database': checkHistory,
   controllers: checkControllers,
 } satisfies Readonly<Record<string, Check>>;

@@ -33,6 +33,9 @@ export interface UpdateUserInput {
 export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
   const user = resolveUser(tx, input.user);
   assertVersion(user, input.version);
+  if (input.passwordHash !== undefined || (input.role ?? user.role) !== user.role) {
+    assertLocalUser(user);
+  }
   const { user: _ref, version: _version, keptTokenId, ...changes } = input;
   const { link: _link, ...withoutLink } = user;
   const revokesAccess = input.passwordHash !== undefined || input.disabled === true;
@@ -54,6 +57,7 @@ export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
  */
 export function setPasswordLink(tx: WriteTx, ref: string, link: NonNullable<User['link']>): User {
   const user = resolveUser(tx, ref);
+  assertLocalUser(user);
   if (user.disabled === true) {
     throw new SwarmError('failed_precondition', `user ${user.name} is disabled; enable the user first`);
   }
@@ -95,13 +99,30 @@ export function removeUser(tx: WriteTx, ref: string): User {
   return user;
 }
 
-const isAdmin = (user: User | undefined): boolean => user?.role === 'admin' && user.disabled !== true;
+function assertLocalUser({ name, sso }: User): void {
+  if (sso !== undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `user ${name} uses single sign-on, so has no password and gets the role from groups; change them at the identity provider, or see "swarm sso set --role-mapping"`,
+    );
+  }
+}
+
+const isAdmin = (user: User | undefined): boolean =>
+  user?.role === 'admin' && user.disabled !== true && user.sso?.suspension === undefined;
 
 function assertNotLastAdmin(tx: ReadTx, before: User, after: User | undefined): void {
   if (!isAdmin(before) || isAdmin(after)) {
     return;
   }
   const others = tx.list('user').filter((user) => user.id !== before.id && isAdmin(user));
+  // The identity provider can demote its users at any time, so they do not replace a local administrator.
+  if (before.sso === undefined && others.length > 0 && others.every(({ sso }) => sso !== undefined)) {
+    throw new SwarmError(
+      'failed_precondition',
+      `user ${before.name} is the last administrator who can sign in without the identity provider; give another local user the admin role first`,
+    );
+  }
   if (others.length === 0) {
     throw new SwarmError(
       'failed_precondition',
@@ -111,7 +132,7 @@ function assertNotLastAdmin(tx: ReadTx, before: User, after: User | undefined): 
 }
 
 /** Removes a user's browser sessions, except `keptId`. Returns how many it removed. */
-function removeSessionsOf(tx: WriteTx, userId: string, keptId?: string): number {
+export function removeSessionsOf(tx: WriteTx, userId: string, keptId?: string): number {
   const sessions = tx.list('session').filter(({ id, userId: owner }) => owner === userId && id !== keptId);
   sessions.forEach((session) => tx.remove('session', session.id));
   return sessions.length;

@@ -6,6 +6,7 @@ import type { ReadTx } from '@skep/store';
 import { hasIpv6HostAddress } from '../allocator/ports.ts';
 import { isWriterWithoutFailover } from '../failover/start-gates.ts';
 import { usesSecondFactors } from './second-factor.ts';
+import { usesSso } from './sso-settings.ts';
 
 interface Requirement {
   readonly subject: string;
@@ -49,6 +50,11 @@ const REQUIREMENTS: readonly Requirement[] = [
     subject: 'network policies',
     feature: 'isolation',
     isUsed: (tx) => tx.list('service').some(({ spec }) => hasNetworkPolicy(spec)),
+  },
+  {
+    subject: 'single sign-on',
+    feature: 'lostTasks',
+    isUsed: usesSso,
   },
   {
     subject: 'at-most-once services',

@@ -12,6 +12,7 @@ import {
 } from '../upgrade/plan.ts';
 import type { ControlEnv } from './env.ts';
 import { usesSecondFactors } from './second-factor.ts';
+import { usesSso } from './sso-settings.ts';
 
 export interface UpgradeInput extends Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'> {
   readonly packages: readonly UpgradePackage[];
@@ -47,21 +48,23 @@ export function planClusterUpgrade(tx: ReadTx, packages: readonly UpgradePackage
   const plan = planUpgrade(tx.list('node'), packages, {
     isLocked: tx.cluster()?.spec.autoLockManagers ?? false,
   });
-  return dropsSecondFactors(tx, plan)
-    ? { ...plan, blockers: [...plan.blockers, SECOND_FACTOR_BLOCKER] }
-    : plan;
+  const blockers = [
+    ...(usesSecondFactors(tx) ? [SECOND_FACTOR_BLOCKER] : []),
+    ...(usesSso(tx) ? [SSO_BLOCKER] : []),
+  ];
+  return installsOldManager(tx, plan) ? { ...plan, blockers: [...plan.blockers, ...blockers] } : plan;
 }
+
+const SSO_BLOCKER =
+  'managers before 0.4.0 accept the tokens of users whom the identity provider has disabled; first run "swarm sso rm", and "swarm user rm" for each of its users';
 
 const SECOND_FACTOR_BLOCKER =
   'managers before 0.4.0 accept a password without its second factor; first run "swarm update --require-second-factor off", and "swarm user update --reset-second-factor" for each user who has one';
 
-function dropsSecondFactors(tx: ReadTx, { nodes }: UpgradePlan): boolean {
-  return (
-    usesSecondFactors(tx) &&
-    nodes.some(
-      (node) =>
-        tx.get('node', node.nodeId)?.manager !== undefined && /^0\.[1-3]\./.test(node.package?.version ?? ''),
-    )
+function installsOldManager(tx: ReadTx, { nodes }: UpgradePlan): boolean {
+  return nodes.some(
+    (node) =>
+      tx.get('node', node.nodeId)?.manager !== undefined && /^0\.[1-3]\./.test(node.package?.version ?? ''),
   );
 }
 

@@ -483,6 +483,14 @@ describe('upgrade preconditions', () => {
     expect(() => assertCanBecomeManager(hosts.view, 'old', 9)).toThrow('does not support second factors');
   });
 
+  test('rejects a version without single sign-on while the provider has a user', () => {
+    const sso = { issuer: 'https://id.test', subject: 's', verifiedAtMs: 0 };
+    hosts.run((tx) => tx.create('user', { id: 'u', name: 'ada', role: 'admin', passwordHash: '', sso }));
+    expect(beginError()).toContain('swarm sso rm');
+    expect(planClusterUpgrade(hosts.view, [{ ...DEB, version: '0.4.0' }]).blockers).toEqual([]);
+    expect(() => assertCanBecomeManager(hosts.view, 'old', 9)).toThrow('does not support single sign-on');
+  });
+
   test('accepts any package kind for a host with a custom install command', () => {
     hosts.version('w1', OLD, { [UPGRADE_LABEL]: 'command' });
     expect(planClusterUpgrade(hosts.view, [DEB]).missing).toEqual([]);

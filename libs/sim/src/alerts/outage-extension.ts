@@ -277,7 +277,7 @@ export class OutageExtension implements WorldExtension {
 }
 
 /** The simulator has no read index. A committed entry also proves a quorum. */
-function confirmByWrite({ nodeId, ports }: ManagerParts): Promise<unknown> {
+export function confirmByWrite({ nodeId, ports }: ManagerParts): Promise<unknown> {
   const actor = { name: 'system', from: nodeId, via: 'system' } as const;
   const events = [
     { action: 'quorum.confirmed', severity: 'info', target: { kind: 'cluster' }, message: '' },

@@ -78,6 +78,7 @@ export const PLANTS = {
   ],
   schedules: ['forgetTick', 'startUnrecordedRun', 'dropNextTick'],
   stacks: ['ignoreStop', 'ignoreDependents', 'runRestoredJob'],
+  sso: ['dropRotatedToken'],
   sidecars: ['forgetSidecars'],
   prestart: ['forgetRunningSteps', 'ignorePreStart'],
   oneoff: ['forgetOneOffTasks', 'missDisconnect', 'loopsSeeOneOffTasks'],

@@ -21,11 +21,13 @@ export class BootstrapController {
 
   @Handles('getBootstrap')
   getBootstrap(): BootstrapView {
+    const ssoName = this.controlPlane.view((tx) => tx.cluster()?.sso?.displayName);
     return {
       state: this.setup.isSetUp() ? 'ready' : 'setup',
       build: BUILD,
       clusterName: this.controlPlane.view((tx) => tx.cluster()?.spec.name) ?? '',
       nodeName: this.config.hostname,
+      ...(ssoName === undefined ? {} : { ssoName }),
       ...(this.leader.hasLeader() ? {} : { isFrozen: true }),
     };
   }

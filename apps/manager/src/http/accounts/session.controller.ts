@@ -105,7 +105,8 @@ export class SessionController {
 
   @Handles('getMe')
   getMe(@From() caller: Caller, @Req() request: Request): MeView {
-    return this.#toView(request, caller.principal);
+    const sso = this.controlPlane.view((tx) => tx.get('user', caller.principal.userId ?? '')?.sso);
+    return { ...this.#toView(request, caller.principal), ...(sso === undefined ? {} : { isSsoUser: true }) };
   }
 
   @Handles('extendSession')

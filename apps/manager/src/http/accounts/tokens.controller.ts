@@ -25,8 +25,8 @@ import { withAcceptedRole } from '../../request/released-clients.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toTokenView } from '../../views/views.ts';
 
-const TOKEN_PREFIX = 'SKEP-';
-const DAY_MS = 86_400_000;
+export const TOKEN_PREFIX = 'SKEP-';
+export const DAY_MS = 86_400_000;
 
 @Controller()
 export class TokensController {

@@ -14,6 +14,7 @@ import {
 } from '@skep/orchestrator/control/access';
 import { resolveUser } from '@skep/orchestrator/control/resolve';
 import { mustEnroll } from '@skep/orchestrator/control/second-factor';
+import { ssoAccessError } from '@skep/orchestrator/control/sso-users';
 import type { ReadTx } from '@skep/store';
 
 import { userTarget } from '../../audit/targets.ts';
@@ -58,6 +59,7 @@ export class UsersService {
     const logins = Map.groupBy(this.#validTokens(tx).filter(isLoginToken), ({ ownerId }) => ownerId);
     return (user) => ({
       ...toUserView(user, open.get(user.id)?.length ?? 0, nowMs),
+      ...defined<Pick<UserView, 'ssoError'>>({ ssoError: ssoAccessError(tx, user, nowMs) }),
       logins: logins.get(user.id)?.length ?? 0,
       ...(mustEnroll(tx, user) ? { mustEnroll: true } : {}),
     });

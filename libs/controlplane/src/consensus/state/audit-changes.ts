@@ -12,7 +12,9 @@ const VALUE_CHARS_MAX = 300;
  * are recorded, so a new field is safe until it is listed here.
  */
 const RECORDED: Partial<Record<Kind, string>> = {
-  cluster: `spec addressPools deployerRights failover reservedPorts logDriver logRetention alertThresholds systemReserved
+  cluster: `sso.issuer sso.clientId sso.displayName sso.consoleUrls sso.scopes sso.usernameClaim sso.groupsClaims
+    sso.allowedGroups sso.allowedDomains sso.roleMappings
+    spec addressPools deployerRights failover reservedPorts logDriver logRetention alertThresholds systemReserved
     proxy dockerListener silences heartbeat.host heartbeat.intervalMs audit.retentionDays`,
   node: 'spec',
   service: 'spec',
@@ -21,7 +23,7 @@ const RECORDED: Partial<Record<Kind, string>> = {
   config: 'spec',
   stack: `message failureAction git.address git.ref git.paths git.secret git.everyMs git.isPruneOff git.build git.commit
     git.owner.actor`,
-  user: 'name role locale groups',
+  user: 'name role locale groups sso.issuer sso.subject sso.email sso.domain sso.suspension',
   apiToken: 'name role ownerId',
   login: 'registry repositories serviceId credentials.username',
   project: 'description bindings shares quota',

@@ -23,7 +23,7 @@ export interface UpdateContext<T> {
   readonly principal?: Authentication | undefined;
   readonly requestId: string;
   /** The function form receives the update's return value, such as the ID of a created object. */
-  readonly audit?: AuditDraft | ((value: T) => AuditDraft);
+  readonly audit?: AuditDraft | ((value: T) => AuditDraft | undefined);
   readonly events?: readonly EventDraft[] | ((value: T) => readonly EventDraft[]);
   /** How long each attempt waits for a quorum, and how long a conflicting update is retried. Defaults to 10 s. */
   readonly timeoutMs?: number;

@@ -1,0 +1,5 @@
+import { SsoScreen } from '../../../../features/access/sso-screen.tsx';
+
+export default function SsoPage() {
+  return <SsoScreen />;
+}

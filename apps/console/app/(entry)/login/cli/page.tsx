@@ -1,0 +1,5 @@
+import { CliLoginScreen } from '../../../../features/setup/cli-login-screen.tsx';
+
+export default function CliLoginPage() {
+  return <CliLoginScreen />;
+}
