@@ -182,6 +182,7 @@ const folderLayers = {
     'networks',
     'nodes',
     'notifications',
+    'audit',
     'payloads',
     'registries',
     'services',
@@ -228,6 +229,7 @@ const folderLayers = {
     'health',
     'notifications',
     'sso',
+    'audit-forwarding',
   ],
   'agent/src': [
     'process',

@@ -109,6 +109,7 @@ const SEEDS = {
   sso: { from: 3, test: 0, full: 2, soak: 500 },
   pools: { from: 3, test: 0, full: 2, soak: 500 },
   outages: { from: 3, test: 0, full: 4, soak: 500 },
+  audit: { from: 3, test: 0, full: 2, soak: 500 },
   oneoff: { from: 3, test: 0, full: 2, soak: 500 },
   rebalance: { from: 3, test: 0, full: 2, soak: 500 },
   ca: { from: 3, test: 0, full: 2, soak: 500 },

@@ -1,4 +1,5 @@
 import { registerAccess } from './commands/access.ts';
+import { registerAudit } from './commands/audit/audit.ts';
 import { registerBuild } from './commands/build/build.ts';
 import { registerBuilds } from './commands/build/builds.ts';
 import { registerCertificate } from './commands/certificate/certificate.ts';
@@ -98,6 +99,7 @@ export function createProgram(): Command {
   registerMigrate(program);
   registerAccess(program);
   registerSso(program);
+  registerAudit(program);
   registerDocker(program);
   registerContext(program);
   registerMachine(program);

@@ -44,9 +44,7 @@ test('the in-memory history returns the same responses as PostgreSQL', { timeout
   const scenario = SCENARIOS['trouble']!;
   const world = new World({ ...scenario, nowMs: Date.now() - scenario.ageMs });
   const manager = world.cluster.first;
-  const history = new FakeHistory(world.cluster.clusterId, () =>
-    manager.historyAfter(0, Number.POSITIVE_INFINITY),
-  );
+  const history = new FakeHistory(manager);
   const inMemory = new TestApiServer(manager, { database: history.asDatabase() });
   await inMemory.edge.start();
   const viewer = inMemory.client(await inMemory.bearer('viewer'));

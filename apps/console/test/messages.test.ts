@@ -169,6 +169,7 @@ const COMPUTED = [
   'plan.kind.',
   'history.via.',
   'notifications.severityHints.',
+  'auditLog.problems.',
   'logs.socket.',
   'logs.levelNames.',
   'roles.permissions.',

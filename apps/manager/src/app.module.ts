@@ -8,6 +8,7 @@ import { AuthorizationInterceptor } from './auth/authorization.interceptor.ts';
 import { LeaderInterceptor } from './forwarding/leader.interceptor.ts';
 import { HistoryModule } from './history/history.module.ts';
 import { AccountsModule } from './http/accounts/accounts.module.ts';
+import { AuditApiModule } from './http/audit/audit-api.module.ts';
 import { AutoscaleModule } from './http/autoscale/autoscale.module.ts';
 import { BackupsModule } from './http/backups/backups.module.ts';
 import { BuildsModule } from './http/builds/builds.module.ts';
@@ -44,6 +45,7 @@ import { WebSocketModule } from './ws/ws.module.ts';
 @Module({
   imports: [
     AccountsModule,
+    AuditApiModule,
     AuditModule,
     AuthModule,
     BackupsModule,

@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 
 import { accessEndpoints } from './endpoints/access.ts';
+import { auditEndpoints } from './endpoints/audit.ts';
 import { autoscaleEndpoints } from './endpoints/autoscale.ts';
 import { backupEndpoints } from './endpoints/backups.ts';
 import { buildEndpoints } from './endpoints/builds.ts';
@@ -53,6 +54,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof heartbeatEndpoints &
   typeof ssoEndpoints &
   typeof cliLoginEndpoints &
+  typeof auditEndpoints &
   typeof silenceEndpoints &
   typeof nodeEndpoints &
   typeof serviceEndpoints &
@@ -101,6 +103,7 @@ export const ENDPOINTS: Endpoints = {
   ...heartbeatEndpoints,
   ...ssoEndpoints,
   ...cliLoginEndpoints,
+  ...auditEndpoints,
   ...silenceEndpoints,
   ...nodeEndpoints,
   ...serviceEndpoints,

@@ -47,6 +47,7 @@ export { ImageView } from './endpoints/images.ts';
 export { NodePatch } from './endpoints/nodes.ts';
 export { CliLoginView } from './endpoints/cli-logins.ts';
 export { SsoView } from './endpoints/sso.ts';
+export { AuditDestinationView, AuditVerification } from './endpoints/audit.ts';
 export { HeartbeatView } from './endpoints/heartbeat.ts';
 export { NotificationChannelView } from './endpoints/notifications.ts';
 export { DiskUsageRow, PruneItem } from './endpoints/prune.ts';

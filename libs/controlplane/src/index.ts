@@ -26,7 +26,7 @@ export type { Measured, UsageView } from './cluster/dispatcher/nodes/usage-cache
 export { ImageIndex } from './cluster/images/image-index.ts';
 export { ImageResolver } from './cluster/images/image-resolver.ts';
 export { hasNeededDigest, neededImages } from './cluster/images/needed-images.ts';
-export { ControllerLoop, type ControllerPorts } from './consensus/leadership/controller.ts';
+export { ControllerLoop, type Controller, type ControllerPorts } from './consensus/leadership/controller.ts';
 export { LeadershipTakeover, type TakeoverPorts } from './consensus/leadership/takeover.ts';
 export {
   Leadership,

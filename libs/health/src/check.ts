@@ -1,4 +1,12 @@
-import type { AutoscaleStatus, HeartbeatStatus, ManagerReport, Node, Service, SsoStatus } from '@skep/model';
+import type {
+  AuditCursor,
+  AutoscaleStatus,
+  HeartbeatStatus,
+  ManagerReport,
+  Node,
+  Service,
+  SsoStatus,
+} from '@skep/model';
 import type { NodeLookup, QuorumLoss, ServiceSummary } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
@@ -49,6 +57,11 @@ export interface Observations {
   readonly quorumLoss?: QuorumLoss | undefined;
   readonly heartbeat?: HeartbeatStatus | undefined;
   readonly sso?: SsoStatus | undefined;
+  /** The progress of each audit destination. */
+  readonly auditForwarding?:
+    | readonly (HeartbeatStatus &
+        Pick<AuditCursor, 'lost'> & { name: string; pending?: number | undefined })[]
+    | undefined;
   readonly usage: Usage;
   readonly autoscalers?: readonly AutoscaleStatus[];
   readonly managers?: readonly ManagerReport[];

@@ -80,6 +80,12 @@ test('detects a copied, moved or unchained entry at every position', () => {
   }
 });
 
+test('a gap does not cast doubt on the entries before the chain', () => {
+  expect(verify([UNCHAINED, ...CHAIN.toSpliced(2, 1)]).problems).toEqual([
+    { type: 'missing', from: 3, to: 3 },
+  ]);
+});
+
 test('nothing can precede the creation of the cluster', () => {
   const record = { ...RECORD, action: 'cluster.init' };
   const first = { ...record, id: 'e1', chain: linkAfter(undefined, record) };

@@ -125,13 +125,14 @@ export class ChainVerifier {
     }
   }
 
-  finish(): ChainReport {
+  /** Retention goes on during a verification, so the caller can pass a later time. */
+  finish(expiredBeforeMs = this.#expected.expiredBeforeMs): ChainReport {
     const { from = 1, hash, isExcerpt = false } = this.#expected;
     if (isExcerpt) {
       this.#awaited.delete(this.#oldest?.previous?.hash ?? '');
     }
     for (const { number, atMs, below = 0 } of this.#awaited.values()) {
-      if (number >= from && !this.#isExpired(atMs)) {
+      if (number >= from && atMs >= (expiredBeforeMs ?? -Infinity)) {
         this.#report({ type: 'missing', from: Math.max(from, below + 1), to: number });
       }
     }
@@ -142,7 +143,9 @@ export class ChainVerifier {
   }
 
   #addUnchained(id: string, atMs: number): void {
-    if (this.#isBeforeCluster || (this.#awaited.size > 0 && !this.#isExpired(atMs))) {
+    const isInChain =
+      (this.#oldest === undefined ? this.#expected.head : this.#oldest.previous) !== undefined;
+    if (this.#isBeforeCluster || (isInChain && !this.#isExpired(atMs))) {
       this.#report({ type: 'inserted', id });
     } else {
       this.#counts.unchained += 1;

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { AlertThresholds } from './alert-thresholds.ts';
+import { AuditSettings } from './audit-settings.ts';
 import { CaRotation, SigningCa } from './cluster-ca.ts';
 import { DockerListener } from './docker-listener.ts';
 import { FailoverOverrides } from './failover.ts';
@@ -142,6 +143,7 @@ export const Cluster = z.strictObject({
   notified: NotificationState.optional(),
   heartbeat: Heartbeat.optional(),
   sso: SsoSettings.optional(),
+  audit: AuditSettings.optional(),
   silences: z.array(Silence).max(SILENCES_MAX).optional(),
   /** Absent until a setting is changed; see `proxySettingsOf`. */
   proxy: ProxySettings.optional(),

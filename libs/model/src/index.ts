@@ -172,6 +172,14 @@ export {
   type PendingService,
 } from './deployment.ts';
 export {
+  AUDIT_DESTINATIONS_MAX,
+  AuditCursor,
+  AuditDestination,
+  AuditSettings,
+  expiredBeforeMsOf,
+  type AuditPosition,
+} from './audit-settings.ts';
+export {
   Actor,
   AuditChange,
   AuditDetailPart,

@@ -51,6 +51,9 @@ const VERBS: Readonly<Record<string, Localized>> = {
 
 const NOUNS: Readonly<Record<string, Localized>> = {
   audit: text('the audit log', 'le journal d’audit'),
+  auditDestination: text('an audit destination', 'une destination d’audit'),
+  auditDestinations: text('audit destinations', 'les destinations d’audit'),
+  auditSettings: text('the audit log settings', 'les paramètres du journal d’audit'),
   autoscaler: text('the autoscaling status of a service', 'l’état de l’autoscaling d’un service'),
   autoscalers: text('autoscaled services', 'les services avec autoscaling'),
   rebalance: text('a rebalance', 'un rééquilibrage'),
@@ -176,6 +179,12 @@ const NOUNS: Readonly<Record<string, Localized>> = {
 /** Complete phrases for actions that a verb and a noun would describe poorly. */
 const PHRASES: Readonly<Record<string, Localized>> = {
   'atStackGit.look': text('Poll the repository of a stack', 'Interroger le dépôt d’une stack'),
+  'audit.startChain': text('Start the hash chain', 'Démarrer la chaîne de hachage'),
+  'audit.verify': text('Verify the audit log', 'Vérifier le journal d’audit'),
+  'auditDestination.use': text(
+    'Call the webhook of an audit destination',
+    'Appeler le webhook d’une destination d’audit',
+  ),
   'backupSchedule.use': text(
     'Use the credentials of the backup bucket',
     'Utiliser les identifiants du bucket de sauvegarde',

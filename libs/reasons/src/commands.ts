@@ -166,6 +166,8 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'cluster.sso': ['swarm sso test'],
   'cluster.ssoNoRefresh': ['swarm sso status'],
   'cluster.heartbeat': ['swarm heartbeat test'],
+  'cluster.auditForwarding': ['swarm audit forward ls'],
+  'cluster.auditLost': ['swarm audit forward ls'],
   'cluster.backup': ['swarm backup run'],
   'cluster.backupDamaged': ['swarm backup ls'],
   'cluster.recovery': ['swarm recover --dry-run'],

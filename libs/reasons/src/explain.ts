@@ -64,6 +64,7 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'manager.lost': ['manager.lost', 'manager.lostLast'],
   'cluster.sso': ['cluster.sso', 'cluster.ssoPending'],
   'cluster.heartbeat': ['cluster.heartbeat', 'cluster.heartbeatPending'],
+  'cluster.auditForwarding': ['cluster.auditForwarding', 'cluster.auditForwardingPending'],
   'cluster.quorum': ['cluster.quorum', 'cluster.noLeader'],
 };
 

@@ -25,6 +25,10 @@ export const healthEn = {
     'stack.stopped': 'Stack {self} is stopped.',
     'backup.none': 'No backup has completed yet.',
     'backup.unscheduled': 'Backups are not scheduled.',
+    'cluster.auditForwarding': 'The audit log is not forwarded to {destinations}: {error}',
+    'cluster.auditForwardingPending': 'No delivery of the audit log to {destinations} is confirmed yet.',
+    'cluster.auditLost':
+      'Some audit entries were not forwarded to {destinations}, because the leader no longer had them.',
     'channel.failing': 'Notifications to {self} are not delivered: {error}',
     'channel.unverified':
       'Notifications to {self} failed earlier, and the current leader has not sent one yet.',
@@ -54,6 +58,9 @@ export const healthEn = {
     'stack.stopped': 'Start it to run its services again.',
     'backup.none': 'Run a backup now.',
     'backup.unscheduled': 'Schedule them to a destination outside the cluster.',
+    'cluster.auditForwarding':
+      'Check the receiver, and that the leader can reach it. The entries are sent when it is back.',
+    'cluster.auditLost': 'Export the missing entries from another manager.',
     'channel.failing': 'Fix the channel, then send a test message.',
     'channel.unverified': 'Send a test message.',
     'upgrade.failed': 'Fix the cause, then resume or cancel the upgrade.',

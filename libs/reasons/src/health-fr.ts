@@ -28,6 +28,11 @@ export const healthFr = {
     'backup.unscheduled': 'Les sauvegardes ne sont pas planifiées.',
     'channel.unverified':
       'Les notifications vers {self} ont échoué, et le leader actuel n’en a pas encore envoyé.',
+    'cluster.auditForwarding': 'Le journal d’audit n’est pas transmis à {destinations} : {error}',
+    'cluster.auditForwardingPending':
+      'Aucun envoi du journal d’audit à {destinations} n’est encore confirmé.',
+    'cluster.auditLost':
+      'Des entrées d’audit n’ont pas été transmises à {destinations}, car le leader ne les avait plus.',
     'channel.failing': 'Les notifications vers {self} ne sont pas remises : {error}',
     'upgrade.failed': 'La mise à niveau s’est arrêtée à {node} : {error}',
     'rebalance.failed': 'Une tâche n’a pas pu être déplacée vers {node} : {error}',
@@ -55,6 +60,9 @@ export const healthFr = {
     'stack.stopped': 'Démarrez-la pour relancer ses services.',
     'backup.none': 'Lancez une sauvegarde maintenant.',
     'backup.unscheduled': 'Planifiez-les vers une destination extérieure au cluster.',
+    'cluster.auditForwarding':
+      'Vérifiez le destinataire, et que le leader peut le joindre. Les entrées seront envoyées à son retour.',
+    'cluster.auditLost': 'Exportez les entrées manquantes depuis un autre manager.',
     'channel.failing': 'Corrigez le canal, puis envoyez un message de test.',
     'channel.unverified': 'Envoyez un message de test.',
     'upgrade.failed': 'Corrigez la cause, puis reprenez ou annulez la mise à niveau.',

@@ -24,6 +24,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 prestart: releases with pre_start steps;
                 oneoff: a cluster with one-off tasks;
                 outages: a cluster that loses its quorum;
+                audit: a cluster that forwards its audit log;
                 releases: a cluster with good and bad releases;
                 pools: an ingress network that grows and changes its subnets;
                 quotas: concurrent changes in a project with a quota;

@@ -4,6 +4,7 @@ import { drawCombinedScenario } from './combined/combined-scenario.ts';
 import { combinedExtensions } from './combined/combined-world.ts';
 
 import { OutageExtension, drawOutageScenario } from './alerts/outage-extension.ts';
+import { AuditExtension } from './audit/audit-extension.ts';
 import { CA_EXTENSIONS, drawCaScenario } from './ca-rotation/ca-rotation-world.ts';
 import { CONTROLLER_EXTENSIONS, drawControllersScenario } from './controllers/controllers-world.ts';
 import { isRaftPlant, type PLANTS, type Plant } from './core/plants.ts';
@@ -75,6 +76,9 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   pools: cluster('pools', drawSwarmScenario, () => POOL_EXTENSIONS),
   outages: cluster('outages', drawOutageScenario, () => ({
     outages: (context) => new OutageExtension(context),
+  })),
+  audit: cluster('audit', drawControllersScenario, () => ({
+    audit: (context) => new AuditExtension(context),
   })),
   combined: cluster('combined', drawCombinedScenario, combinedExtensions),
 };

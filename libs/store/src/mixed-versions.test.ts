@@ -100,6 +100,7 @@ test('marks the kinds that older managers do not know as ignorable', () => {
     'jobRun',
     'deployment',
     'stackRestore',
+    'auditCursor',
   ]);
 });
 

@@ -1,6 +1,7 @@
 import type {
   ApiToken,
   Attachment,
+  AuditCursor,
   BackupPlan,
   BackupRecord,
   Certificate,
@@ -52,6 +53,7 @@ export interface ObjectOf {
   jobRun: JobRunRecord;
   deployment: Deployment;
   stackRestore: StackRestore;
+  auditCursor: AuditCursor;
   project: Project;
 }
 
@@ -83,6 +85,7 @@ export const KINDS = [
   'jobRun',
   'deployment',
   'stackRestore',
+  'auditCursor',
   'project',
 ] as const satisfies readonly Kind[];
 
@@ -111,6 +114,7 @@ const MERGED: ReadonlySet<string> = new Set<Kind>([
   'certificateConfig',
   'deployment',
   'stackRestore',
+  'auditCursor',
 ]);
 
 export function isIgnorable(kind: string): boolean {
@@ -168,6 +172,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   jobRun: 'job run',
   deployment: 'deployment',
   stackRestore: 'stack restore',
+  auditCursor: 'audit forwarding cursor',
   project: 'project',
 };
 

@@ -148,6 +148,19 @@ export const CLUSTER_FAULTS: readonly Fault[] = [
     },
   },
   {
+    title: 'an audit destination fails',
+    check: 'audit forwarding',
+    controllers: ['AuditForwarder'],
+    code: 'cluster.auditForwarding',
+    subject: 'cluster',
+    inject: (cluster) =>
+      failingReceiver(
+        `audit forward set siem --signing-key-file ${cluster.file('key', 'a signing key for the test')}`,
+        'audit forward test siem',
+        'audit forward rm siem',
+      )(cluster),
+  },
+  {
     title: 'the history database of a follower cannot start',
     check: 'history database',
     controllers: ['UsageArchiver'],

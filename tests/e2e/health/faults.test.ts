@@ -11,6 +11,8 @@ const ROOT = join(import.meta.dirname, '../../..');
 
 /** These do no work that a user has requested. The check `controllers` reports them if their passes keep failing. */
 const HOUSEKEEPING = [
+  'AuditChainStarter',
+  'AuditPruner',
   'HealthMonitor',
   'LeadershipTakeover',
   'ScratchCollector',

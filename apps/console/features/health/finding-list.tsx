@@ -25,6 +25,7 @@ const CLUSTER_PAGES: Readonly<Record<string, () => string>> = {
   upgrade: routes.upgrade,
   notifications: routes.notifications,
   heartbeat: routes.notifications,
+  'audit forwarding': routes.audit,
   'DNS provider': () => routes.domains({ tab: 'acme' }),
   'Docker API': routes.dockerClients,
 };

@@ -34,6 +34,8 @@ export function useAuditFormatter(): AuditFormatter {
       detail,
       facts: (entry) => ({
         actor: [entry.actor.name, actorName(entry)],
+        user: entry.user?.name,
+        credential: entry.credential?.id,
         action: [entry.action, action(entry)],
         kind: entry.target.kind,
         target: entry.target.name,

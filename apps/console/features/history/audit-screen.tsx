@@ -1,6 +1,6 @@
 'use client';
 
-import { Undo2 } from 'lucide-react';
+import { Info, Undo2 } from 'lucide-react';
 import { useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -12,7 +12,7 @@ import { useMutation, useQuery } from '../../api/use-request.ts';
 import { useConnection } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { Button, IconButton, LinkButton } from '../../ui/controls/button.tsx';
 import { MutedTime, RelTime } from '../../ui/format/quantity.tsx';
 import { Page } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
@@ -28,6 +28,10 @@ import { useAuditFormatter, type AuditFormatter } from './audit-formatter.ts';
 import { revertibleOf, type AuditEntry } from './revertible.ts';
 
 const RevertDialog = lazyDialog(async () => (await import('./revert-dialog.tsx')).RevertDialog);
+
+const EntryDialog = lazyDialog(async () => (await import('./audit-entry-dialog.tsx')).AuditEntryDialog);
+const VerifyDialog = lazyDialog(async () => (await import('./audit-verify-dialog.tsx')).AuditVerifyDialog);
+const SettingsDrawer = lazyDialog(async () => (await import('./audit-settings.tsx')).AuditSettings);
 
 const PAGE_SIZE = 200;
 
@@ -47,7 +51,7 @@ export function AuditScreen() {
   const isDown =
     deps.db === 'down' || (first.error !== undefined && toProblem(first.error).code === 'unavailable');
   return (
-    <Page title={t('audit')} actions={first.data === undefined ? undefined : <AuditExport />}>
+    <Page title={t('audit')} actions={<Actions hasEntries={first.data !== undefined} />}>
       {isDown && first.data === undefined ? (
         <div className="px-4 sm:px-6">
           <Banner tone="warn" role="status" actions={<Button onClick={first.reload}>{t('retry')}</Button>}>
@@ -72,6 +76,25 @@ export function AuditScreen() {
         </>
       )}
     </Page>
+  );
+}
+
+function Actions({ hasEntries }: { readonly hasEntries: boolean }) {
+  const t = useTranslations('auditLog');
+  const [open, setOpen] = useState<'verify' | 'settings'>();
+  const close = () => setOpen(undefined);
+  return (
+    <>
+      {hasEntries ? (
+        <>
+          <AuditExport />
+          <Button onClick={() => setOpen('verify')}>{t('verify')}</Button>
+        </>
+      ) : null}
+      <Button onClick={() => setOpen('settings')}>{t('settings')}</Button>
+      {open === 'verify' ? <VerifyDialog onClose={close} /> : null}
+      {open === 'settings' ? <SettingsDrawer onClose={close} /> : null}
+    </>
   );
 }
 
@@ -133,6 +156,15 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
   const formatter = useAuditFormatter();
 
   const [reverted, setReverted] = useState<AuditEntry>();
+  const [inspected, setInspected] = useState<AuditEntry>();
+  const buttons = (entry: AuditEntry) => (
+    <>
+      <RevertButton entry={entry} onRevert={setReverted} />
+      <IconButton label={t('showDetails')} onClick={() => setInspected(entry)}>
+        <Info size={14} strokeWidth={1.75} />
+      </IconButton>
+    </>
+  );
   const [older, setOlder] = useState<readonly AuditEntry[]>([]);
   const [next, setNext] = useState(first.next);
   const loadMore = useMutation(async () => {
@@ -167,7 +199,7 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
               </span>
             );
           }}
-          actions={(entry) => <RevertButton entry={entry} onRevert={setReverted} />}
+          actions={buttons}
           card={(entry) => (
             <div className="space-y-0.5">
               <div className="flex items-baseline justify-between gap-3">
@@ -180,9 +212,7 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
                 <span>{actorName(entry)}</span>
                 <RelTime atMs={entry.atMs} />
               </p>
-              <div className="-ml-2.5 empty:hidden">
-                <RevertButton entry={entry} onRevert={setReverted} />
-              </div>
+              <div className="-ml-2.5 flex items-center">{buttons(entry)}</div>
             </div>
           )}
         />
@@ -193,6 +223,9 @@ function Entries({ first }: { readonly first: ResponseOf<'listAudit'> }) {
             {t('older')}
           </Button>
         </div>
+      )}
+      {inspected === undefined ? null : (
+        <EntryDialog entry={inspected} onClose={() => setInspected(undefined)} />
       )}
       {reverted === undefined || revertible === undefined || revertible.kind === 'stack' ? null : (
         <RevertDialog

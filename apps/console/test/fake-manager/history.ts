@@ -2,6 +2,9 @@ import type { UsageKind } from '@skep/controlplane/usage-history';
 import { SwarmError } from '@skep/kernel';
 import type { Actor, AuditRecord, HistoryEntry } from '@skep/model';
 
+import { historyCipherOf } from '../../../manager/src/history/encryption-policy.ts';
+import type { HistoryCipher } from '../../../manager/src/history/history-cipher.ts';
+import type { FakeManager } from '../../../manager/test/fake-cluster.ts';
 import type { TestApiServerOptions } from '../../../manager/test/test-api-server.ts';
 
 type Database = NonNullable<TestApiServerOptions['database']>;
@@ -40,10 +43,12 @@ export class FakeHistory {
   hourlyUsage: (wanted: HourlyUsageQuery) => readonly HourlyUsage[] = () => [];
   readonly #clusterId: string;
   readonly #read: () => readonly HistoryEntry[];
+  readonly #cipher: () => HistoryCipher;
 
-  constructor(clusterId: string, read: () => readonly HistoryEntry[]) {
-    this.#clusterId = clusterId;
-    this.#read = read;
+  constructor(manager: FakeManager) {
+    this.#clusterId = manager.cluster.clusterId;
+    this.#read = () => manager.historyAfter(0, Number.POSITIVE_INFINITY);
+    this.#cipher = () => historyCipherOf(manager);
   }
 
   get state(): Database['state'] {
@@ -60,7 +65,7 @@ export class FakeHistory {
 
   async query<T>(work: (client: Client) => Promise<T>): Promise<T> {
     this.#assertUp();
-    const tables = tablesOf(this.#clusterId, this.#read());
+    const tables = tablesOf(this.#clusterId, this.#read(), this.#cipher());
     const client = Object.fromEntries(Object.entries(tables).map(([name, rows]) => [name, new Table(rows)]));
     return work(client as unknown as Client);
   }
@@ -171,20 +176,41 @@ interface Tables {
   readonly stackRevision: Row<'stackRevision'>[];
 }
 
-function tablesOf(clusterId: string, history: readonly HistoryEntry[]): Tables {
+function tablesOf(clusterId: string, history: readonly HistoryEntry[], cipher: HistoryCipher): Tables {
   const tables: Tables = { auditEntry: [], clusterEvent: [], serviceRevision: [], stackRevision: [] };
-  for (const { logIndex, seq, record } of history) {
+  for (const { logIndex, seq, record, chain } of history) {
     const common = { clusterId, logIndex: BigInt(logIndex), at: new Date(record.atMs) };
     switch (record.type) {
       case 'audit': {
-        const { action, outcome, requestId, detail = null } = record;
-        const rest = { action, outcome, requestId, detail, seq };
-        tables.auditEntry.push({ ...common, ...rest, ...actorOf(record.actor), ...targetOf(record.target) });
+        const {
+          action,
+          outcome,
+          requestId,
+          detail = null,
+          project = null,
+          user,
+          credential,
+          changes,
+          hasMoreChanges,
+        } = record;
+        const rest = { action, outcome, requestId, detail, seq, project };
+        const added = {
+          identity: { user, credential },
+          changes: cipher.encryptJson({ changes, hasMoreChanges }, 'changes'),
+          chain: chain === undefined ? null : cipher.encryptJson(chain, 'chain'),
+        };
+        tables.auditEntry.push({
+          ...common,
+          ...rest,
+          ...added,
+          ...actorOf(record.actor),
+          ...targetOf(record.target),
+        });
         break;
       }
       case 'event': {
-        const { action, severity, message, attributes = null } = record;
-        const rest = { action, severity, message, attributes, seq };
+        const { action, severity, message, attributes = null, project = null } = record;
+        const rest = { action, severity, message, attributes, seq, project };
         tables.clusterEvent.push({ ...common, ...rest, ...targetOf(record.target) });
         break;
       }

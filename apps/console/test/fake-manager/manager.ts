@@ -86,9 +86,7 @@ export class FakeManager {
   private constructor(world: World, options: FakeManagerOptions & { readonly hasPast: boolean }) {
     this.world = world;
     const manager = world.cluster.first;
-    this.history = new FakeHistory(world.cluster.clusterId, () =>
-      manager.historyAfter(0, Number.POSITIVE_INFINITY),
-    );
+    this.history = new FakeHistory(manager);
     manager.usageView = fakeUsage(world);
     this.hosts = new FakeHosts(world);
     this.volumes = new Volumes(world);

@@ -1,5 +1,6 @@
 import { Module } from '@nestjs/common';
 
+import { AuditTable } from './audit-table.ts';
 import { HistoryReader } from './history-reader.ts';
 import { HistorySaver } from './history-saver.ts';
 import { HistoryController } from './history.controller.ts';
@@ -7,7 +8,7 @@ import { UsageHours } from './usage-hours.ts';
 
 @Module({
   controllers: [HistoryController],
-  providers: [HistoryReader, HistorySaver, UsageHours],
-  exports: [HistoryReader, HistorySaver, UsageHours],
+  providers: [AuditTable, HistoryReader, HistorySaver, UsageHours],
+  exports: [AuditTable, HistoryReader, HistorySaver, UsageHours],
 })
 export class HistoryModule {}

@@ -4,7 +4,7 @@ import type { Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 
 import type { ControlPlane } from '@skep/controlplane';
-import { errorMessage, every, isSwarmError } from '@skep/kernel';
+import { SwarmError, errorMessage, every, isSwarmError } from '@skep/kernel';
 import type { HistoryEntry } from '@skep/model';
 
 import { drain } from '../core/watch.ts';
@@ -21,6 +21,7 @@ import { sql, type Statement } from './sql.ts';
 /** Records written in one transaction. */
 const BATCH_MAX = 500;
 const RETRY_MS = 2000;
+const CATCH_UP_MS = 15_000;
 /** The encryption policy can change without a history record. */
 const POLICY_CHECK_MS = 5000;
 /** A purge rewrites whole tables, so a failed one is not retried sooner. */
@@ -85,6 +86,22 @@ export class Projector {
   /** Last log index whose records are in the database. */
   get projectedIndex(): number {
     return this.#projectedIndex;
+  }
+
+  /** Waits until the records up to a log index are in the database. @throws SwarmError `unavailable`. */
+  async catchUp(logIndex: number): Promise<void> {
+    const deadlineMs = performance.now() + CATCH_UP_MS;
+    // The rows of a restored backup arrive after newer ones.
+    while (this.#projectedIndex < logIndex || this.#restored?.isDone === false) {
+      const { reason } = this.#options.database;
+      if (reason !== undefined || performance.now() > deadlineMs) {
+        throw new SwarmError(
+          'unavailable',
+          reason ?? 'the history database is still catching up; try again later',
+        );
+      }
+      await sleep(20);
+    }
   }
 
   start(): void {

@@ -44,6 +44,10 @@ export class RestoredHistory {
     this.#ports = ports;
   }
 
+  get isDone(): boolean {
+    return this.#isDone;
+  }
+
   /**
    * Stores the history on disk, replacing that of an earlier attempt. Call it before the cluster restarts at
    * `logIndex`.

@@ -55,6 +55,7 @@ export function toClusterView(cluster: Cluster): ClusterView {
     notified: _notified,
     heartbeat: _heartbeat,
     sso: _sso,
+    audit: _audit,
     silences: _silences,
     templateRepositories: _templateRepositories,
     changedFrom: _changedFrom,

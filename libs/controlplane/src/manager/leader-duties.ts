@@ -7,6 +7,7 @@ import { SwarmError } from '@skep/kernel';
 import { restoredLabels } from '@skep/orchestrator/control/stack-restore/stack-copy';
 import type { Store } from '@skep/store';
 
+import { AuditChainStarter } from '../cluster/audit/chain-starter.ts';
 import { HostClient } from '../cluster/broker/host-client.ts';
 import { LeaderStreams } from '../cluster/broker/leader-streams.ts';
 import type { LeaderStreamPorts } from '../cluster/broker/stream-ports.ts';
@@ -166,4 +167,13 @@ async function stage(backups: VolumeParts['backups'], request: StageRequest): Pr
       onProgress(bytes, copy.sizeBytes);
     },
   });
+}
+
+export function auditChainDuty(
+  ports: ComponentPorts,
+  store: Pick<Store, 'auditHead'>,
+  log: Logger,
+): LeaderDuty {
+  const starter = new AuditChainStarter({ ...ports, auditHead: () => store.auditHead() });
+  return new ControllerLoop({ ...ports, timers: processTimers, log }, () => starter);
 }

@@ -56,7 +56,14 @@ import type { TransferController } from '../features/volumes/transfer-controller
 import type { Channel } from '../transport/channel.ts';
 import { dialChannel, peerClient } from '../transport/dial-channel.ts';
 import type { ControlPlaneOptions } from './api/control-plane-options.ts';
-import { caRotationDuty, deploymentDuty, drillDuties, streamDuties, volumeDuties } from './leader-duties.ts';
+import {
+  auditChainDuty,
+  caRotationDuty,
+  deploymentDuty,
+  drillDuties,
+  streamDuties,
+  volumeDuties,
+} from './leader-duties.ts';
 
 export interface ManagerConfig {
   readonly options: ControlPlaneOptions & { readonly clock: Clock };
@@ -171,6 +178,7 @@ export class ManagerComponents {
     [oneOffTasks, collector].forEach((duty) => this.leadership.add(duty));
     this.leadership.add(deploymentDuty(ports, this.replica.store, log.child({ component: 'deployments' })));
     this.leadership.add(caRotationDuty(caPorts, this));
+    this.leadership.add(auditChainDuty(ports, this.replica.store, log.child({ component: 'audit' })));
     this.#guard = this.#newStateGuard();
   }
 

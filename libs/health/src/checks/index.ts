@@ -1,4 +1,5 @@
 import type { Check } from '../check.ts';
+import { checkAuditForwarding } from './audit.ts';
 import { checkAutoscaling } from './autoscaling.ts';
 import { checkBackups } from './backups.ts';
 import { checkCertificates, checkClusterCa, checkDockerCertificates } from './certificates.ts';
@@ -50,6 +51,7 @@ export const CHECKS = {
   notifications: checkNotifications,
   heartbeat: checkHeartbeat,
   'single sign-on': checkSso,
+  'audit forwarding': checkAuditForwarding,
   'history database': checkHistory,
   controllers: checkControllers,
 } satisfies Readonly<Record<string, Check>>;

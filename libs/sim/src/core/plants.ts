@@ -97,6 +97,7 @@ export const PLANTS = {
     'neverComplete',
   ],
   outages: ['everySurvivorSends', 'forgetOutage', 'ignoreSilences', 'skipQuorumCheck'],
+  audit: ['skipFailedAuditBatch'],
   pools: ['releaseUsedSubnet'],
   quotas: ['skipQuotaFence'],
   combined: [

@@ -11,6 +11,7 @@ export interface ManagerParts {
   readonly ports: Parameters<typeof leaderLoops>[0] & ControllerPorts;
   readonly dispatcher: Dispatcher;
   readonly watch: ControlPlane['watch'];
+  readonly store: Pick<ControlPlane, 'historyAfter' | 'auditHead'>;
   /** Whether the leader duties are running. */
   readonly isLeader: () => boolean;
   /** Throws `unavailable` while the duties are being created. */

@@ -125,6 +125,7 @@ export class SimManager implements MemberApplication {
       ports,
       dispatcher: this.#dispatcher,
       watch: (options) => this.replica.store.watch(options),
+      store: this.replica.store,
       isLeader: () => this.isLeading,
       raftStatus: () => this.#group.status(),
     });

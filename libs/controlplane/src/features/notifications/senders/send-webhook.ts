@@ -87,7 +87,7 @@ function redactUrl(text: string, { pathname, search }: URL): string {
     .reduce((left, part) => left.replaceAll(part, '…'), text);
 }
 
-function signatureOf(body: string, key: string): string {
+export function signatureOf(body: string, key: string): string {
   return `sha256=${createHmac('sha256', key).update(body).digest('hex')}`;
 }
 
