@@ -285,7 +285,7 @@ describe('administration', () => {
     await expect(root.call('patchUser', { params, body: { password: PASSWORD } })).rejects.toThrow(
       'single sign-on',
     );
-    await expect(root.call('patchUser', { params, body: { role: 'admin' } })).rejects.toThrow(
+    await expect(root.call('patchUser', { params, body: { role: 'deployer' } })).rejects.toThrow(
       'single sign-on',
     );
     await expect(root.call('createPasswordLink', { params })).rejects.toThrow('single sign-on');

@@ -35,7 +35,7 @@ export const EVENT_TIMES: Readonly<Partial<Record<Kind, readonly string[]>>> = {
     'loop.sinceMs',
     'loop.lastMs',
   ],
-  user: ['updatedAtMs'],
+  user: ['updatedAtMs', 'sso.verifiedAtMs'],
   session: ['createdAtMs', 'updatedAtMs'],
   upgrade: ['startedAtMs', 'nodes.*.sinceMs'],
   volume: ['createdAtMs', 'updatedAtMs'],

@@ -33,7 +33,7 @@ export interface UpdateUserInput {
 export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
   const user = resolveUser(tx, input.user);
   assertVersion(user, input.version);
-  if (input.passwordHash !== undefined || (input.role ?? user.role) !== user.role) {
+  if (input.passwordHash !== undefined || input.role !== undefined || 'groups' in input) {
     assertLocalUser(user);
   }
   const { user: _ref, version: _version, keptTokenId, ...changes } = input;

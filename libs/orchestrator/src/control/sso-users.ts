@@ -1,4 +1,4 @@
-import { SwarmError, defined, formatDurationMs, isDeepEqual, isWithinLast } from '@skep/kernel';
+import { SwarmError, defined, formatDurationMs, isDeepEqual } from '@skep/kernel';
 import { UserRole, type SsoAccount, type SsoSettings, type User } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -39,7 +39,7 @@ export function ssoAccessError(tx: ReadTx, user: User | undefined, nowMs: number
   if (suspension !== undefined) {
     return `the account "${user.name}" is suspended until its next sign-in: ${suspension}`;
   }
-  return isWithinLast(settings.gracePeriodMs, verifiedAtMs, nowMs)
+  return nowMs < verifiedAtMs + settings.gracePeriodMs
     ? undefined
     : `the identity provider has not confirmed the account "${user.name}" for ${formatDurationMs(settings.gracePeriodMs)}; sign in again`;
 }
