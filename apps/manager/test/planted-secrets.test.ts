@@ -92,6 +92,15 @@ describe('secrets from every input path', () => {
     await client.call('createUser', {
       body: { name: 'grace', role: 'viewer', password: 'PLANTED-password' },
     });
+    const totp = {
+      id: 't',
+      type: 'totp',
+      createdAtMs: 1,
+      lastStep: 1,
+      encryptedSecret: 'PLANTED-totp',
+    } as const;
+    const secondFactor = { factors: [totp], recoveryCodeSha256s: ['PLANTED-digest'] };
+    cluster.commit((tx) => tx.patch('user', tx.byName('user', 'grace')?.id ?? '', { secondFactor }));
     responses.push(JSON.stringify([plan, deployed]));
     const changed = await deploy(SOURCE.replace('"PLANTED-typed"', '"PLANTED-other"'), sent);
     expect(changed.status).toBe(200);
