@@ -289,6 +289,15 @@ describe('the cluster setting', () => {
     expect(audited().join()).toMatch(/requireSecondFactor.*off.*admins/);
   });
 
+  test('does not apply to users of single sign-on', async () => {
+    await setPolicy('all');
+    const { id, mustEnroll } = await root.call('getUser', { params: { user: 'ada' } });
+    const sso = { issuer: 'https://id.example.com', subject: '1', verifiedAtMs: Date.now() };
+    cluster.commit((tx) => tx.patch('user', id, { sso }));
+    expect(mustEnroll).toBe(true);
+    expect(await root.call('getUser', { params: { user: 'ada' } })).not.toHaveProperty('mustEnroll');
+  });
+
   test('applies to the administrator that a setup link creates', async () => {
     await setPolicy('admins');
     const { token } = await root.call('createSetupToken', {});

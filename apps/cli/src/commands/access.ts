@@ -60,7 +60,10 @@ function registerUserLists(user: Command): void {
     .handleInspect(({ client }, name) => client.call('getUser', { params: { user: name } }));
 }
 
-function describeSecondFactors({ secondFactors = [], mustEnroll }: UserView): string {
+function describeSecondFactors({ secondFactors = [], mustEnroll, sso }: UserView): string {
+  if (sso !== undefined) {
+    return 'provider';
+  }
   return mustEnroll === true ? 'setup required' : secondFactors.join(', ') || 'none';
 }
 

@@ -128,6 +128,9 @@ function UserName({ user }: { readonly user: UserView }) {
 
 function SecondFactors({ user }: { readonly user: UserView }) {
   const t = useTranslations('secondFactor');
+  if (user.sso !== undefined) {
+    return <span className="text-muted">{t('provider')}</span>;
+  }
   const types = (['passkey', 'totp'] as const).filter((type) => user.secondFactors?.includes(type) === true);
   return types.length === 0 ? (
     <span className="text-muted">{user.mustEnroll === true ? t('mustEnroll') : t('none')}</span>

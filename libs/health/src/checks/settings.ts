@@ -1,6 +1,5 @@
 import { ignoredOptions, supports, type Cluster, type Service } from '@skep/model';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
-import { isLocalUser } from '@skep/orchestrator/control/second-factor';
 import type { ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';
@@ -52,7 +51,7 @@ function hasAdminWithoutFactor({ requireSecondFactor }: Cluster, tx: ReadTx): bo
       .some(
         (user) =>
           user.role === 'admin' &&
-          isLocalUser(user) &&
+          user.sso === undefined &&
           user.disabled !== true &&
           user.secondFactor === undefined,
       )

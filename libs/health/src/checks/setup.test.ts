@@ -121,6 +121,7 @@ describe('settings', () => {
     [{ requireSecondFactor: 'off' }, {}, false],
     [{}, { role: 'deployer' }, false],
     [{}, { disabled: true }, false],
+    [{}, { sso: { issuer: 'https://id.example.com', subject: '1', verifiedAtMs: 1 } }, false],
     [{}, { secondFactor: { factors: [], recoveryCodeSha256s: [] } }, false],
   ])('recommends a second factor with %j and the administrator %j: %s', (cluster, change, isShown) => {
     const user: Add = (tx) =>

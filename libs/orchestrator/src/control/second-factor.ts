@@ -20,15 +20,10 @@ const PASSKEYS_MAX = 10;
 const FREE_FAILURES = 5;
 const BACKOFF = { baseMs: 30_000, maxMs: 3_600_000 };
 
-/** The second factor of other users is a matter for their identity provider. */
-export function isLocalUser(user: User): boolean {
-  return !('sso' in user);
-}
-
-/** Reports whether the cluster setting applies to a user. */
+/** Reports whether the cluster setting applies to a user. With single sign-on, the provider checks the factors. */
 export function isSecondFactorRequired(tx: ReadTx, user: User): boolean {
   const policy = tx.cluster()?.requireSecondFactor;
-  return isLocalUser(user) && (policy === 'all' || (policy === 'admins' && user.role === 'admin'));
+  return user.sso === undefined && (policy === 'all' || (policy === 'admins' && user.role === 'admin'));
 }
 
 /** Reports whether a user lacks a required second factor. The sessions and CLI logins of such a user are invalid. */
