@@ -18,7 +18,7 @@ import { SwarmError } from '@skep/kernel';
 import express, { type NextFunction, type Request, type Response } from 'express';
 
 import { consoleProxyKeyOf } from '@skep/controlplane';
-import { deployerPermissionsIn } from './access/authorization.ts';
+import { assertAnywhere } from './access/admit.ts';
 import { AppModule } from './app.module.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { consoleDomainContexts } from './console-domain-tls.ts';
@@ -144,7 +144,8 @@ export class ApiServer {
     server.use(
       jsonBody({
         identify: (request) => this.#app?.get(Authenticator).authenticate(request),
-        deployerPermissions: () => controlPlane.view(deployerPermissionsIn),
+        assertAnywhere: (principal, access) =>
+          controlPlane.view((tx) => assertAnywhere(tx, principal, access)),
       }),
     );
     server.use((error: unknown, request: Request, response: Response, _next: NextFunction) => {

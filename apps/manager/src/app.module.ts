@@ -22,6 +22,7 @@ import { NetworksModule } from './http/networks/networks.module.ts';
 import { NodesModule } from './http/nodes/nodes.module.ts';
 import { NotificationsModule } from './http/notifications/notifications.module.ts';
 import { PayloadsModule } from './http/payloads/payloads.module.ts';
+import { ProjectsModule } from './http/projects/projects.module.ts';
 import { QuotasModule } from './http/quotas/quotas.module.ts';
 import { RebalanceModule } from './http/rebalance/rebalance.module.ts';
 import { RedeployModule } from './http/redeploy/redeploy.module.ts';
@@ -61,6 +62,7 @@ import { WebSocketModule } from './ws/ws.module.ts';
     NodesModule,
     NotificationsModule,
     PayloadsModule,
+    ProjectsModule,
     RedeployModule,
     AutoscaleModule,
     QuotasModule,

@@ -14,6 +14,7 @@ import { processTimers } from '@skep/io/timers';
 import type { Clock, RandomBytes, Timers } from '@skep/kernel';
 import type { Logger } from 'pino';
 
+import { withScopedView } from './access/scoped-state.ts';
 import type { ManagerConfig } from './core/config.ts';
 import { Duties, type DutyPorts } from './core/duties.ts';
 import { Ids } from './core/ids.ts';
@@ -56,7 +57,8 @@ export class PartsModule implements OnApplicationShutdown {
 
   static with(parts: AppParts): DynamicModule {
     const providers: Provider[] = [
-      { provide: tokens.CONTROL_PLANE, useValue: parts.controlPlane },
+      { provide: tokens.CONTROL_PLANE, useValue: withScopedView(parts.controlPlane) },
+      { provide: tokens.UNFILTERED_CONTROL_PLANE, useValue: parts.controlPlane },
       { provide: tokens.CONFIG, useValue: parts.config },
       { provide: tokens.DATABASE, useValue: parts.database },
       { provide: tokens.PROJECTOR, useValue: parts.projector },

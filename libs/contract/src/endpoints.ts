@@ -18,6 +18,7 @@ import { heartbeatEndpoints } from './endpoints/heartbeat.ts';
 import { imageEndpoints } from './endpoints/images.ts';
 import { nodeEndpoints } from './endpoints/nodes.ts';
 import { notificationEndpoints } from './endpoints/notifications.ts';
+import { projectEndpoints } from './endpoints/projects.ts';
 import { pruneEndpoints } from './endpoints/prune.ts';
 import { quotaEndpoints } from './endpoints/quotas.ts';
 import { rebalanceEndpoints } from './endpoints/rebalance.ts';
@@ -88,6 +89,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof stackRestoreEndpoints &
   typeof templateEndpoints &
   typeof accessEndpoints &
+  typeof projectEndpoints &
   typeof dockerListenerEndpoints &
   typeof upgradeEndpoints &
   typeof systemEndpoints;
@@ -137,6 +139,7 @@ export const ENDPOINTS: Endpoints = {
   ...stackRestoreEndpoints,
   ...templateEndpoints,
   ...accessEndpoints,
+  ...projectEndpoints,
   ...dockerListenerEndpoints,
   ...upgradeEndpoints,
   ...systemEndpoints,

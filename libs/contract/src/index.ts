@@ -201,3 +201,12 @@ export { type DockerCertificateView, type DockerListenerView } from './endpoints
 export type { DeploymentSummary, DeploymentView } from './schemas/deployment-view.ts';
 export { CheckView, FindingView } from './schemas/finding-view.ts';
 export type { QuotaView } from './endpoints/quotas.ts';
+export { ProjectRoleView, ProjectView, RoleBindingView } from './endpoints/projects.ts';
+export {
+  CUSTOM_ROLE_PERMISSIONS,
+  PROJECT_HEADER,
+  PROJECT_READ_PERMISSIONS,
+  PROJECT_ROLES,
+  STACK_TOKEN_PERMISSIONS,
+  isProjectPermission,
+} from './schemas/project-permissions.ts';

@@ -11,6 +11,7 @@ import { LogRetention } from './log-retention.ts';
 import { DurationNs, Labels, changedFromShape, objectMetaShape } from './meta.ts';
 import { NotificationChannel, NotificationState } from './notification.ts';
 import { PORT_RANGE_FORMAT, PORT_TAKEOVER_DELAY_MAX_MS, parsePortRange } from './port-range.ts';
+import { CustomRole } from './project.ts';
 import { ProxySettings } from './proxy-settings.ts';
 import { RebalanceState } from './rebalance.ts';
 import { SecondFactorPolicy } from './second-factor.ts';
@@ -60,6 +61,8 @@ export const Cluster = z.strictObject({
    * could do then. It is outside the spec, because 0.1.0 rejects a spec with unknown fields.
    */
   deployerRights: z.array(HostPermission).max(16).optional(),
+  /** The roles that projects can bind besides the built-in ones. */
+  customRoles: z.array(CustomRole).optional(),
   /**
    * Whether a task may start on another node, without its data, while the node of its volume is unavailable. False in new
    * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means true.

@@ -4,6 +4,8 @@ import { BuildTimeoutMs } from './build.ts';
 
 /** The principal that Git sync deploys as. Its permissions are evaluated at each deploy. */
 export const StackGitOwner = z.strictObject({
+  /** The project in which the owner acts. Absent for the default project. */
+  project: z.string().optional(),
   kind: z.enum(['user', 'token', 'local']),
   /** The ID of the user or token. Absent for a host's local administrator. */
   id: z.string().optional(),

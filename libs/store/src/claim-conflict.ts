@@ -16,10 +16,16 @@ export function claimConflict(
     case 'name':
       return nameConflict(claimant.kind, title);
     case 'port':
+      if (holder === undefined) {
+        return new SwarmError(
+          'invalid_argument',
+          `port '${detail}' is already in use by a service of another project`,
+        );
+      }
       return new SwarmError(
         'invalid_argument',
-        `port '${detail}' is already in use by service '${holderName}' (${holder?.id ?? ''}) as an ingress port`,
-        { details: { port: Number(detail), serviceId: holder?.id ?? '', serviceName: holderName } },
+        `port '${detail}' is already in use by service '${holderName}' (${holder.id}) as an ingress port`,
+        { details: { port: Number(detail), serviceId: holder.id, serviceName: holderName } },
       );
     case 'ingress-network':
       return new SwarmError('already_exists', `ingress network (${holderName}) is already present`);

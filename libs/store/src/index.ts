@@ -2,7 +2,19 @@ export type { AppliedEntry, StoreEvent } from './apply.ts';
 export { ENTRY_BYTES_MAX, ENTRY_CHANGES_MAX, decodeEntry, encodeEntry, type Entry } from './entry.ts';
 export { addressOf } from './index-keys.ts';
 export { KINDS, KIND_TITLES, titleOf, type Kind, type NamedKind, type ObjectOf } from './objects.ts';
-export { projectOf } from './ownership.ts';
+export { hasProjects, ownershipOf, projectOf, type Ownership } from './ownership.ts';
+export {
+  canSee,
+  canSeeHost,
+  canSeeOwner,
+  canSeeUnowned,
+  completeState,
+  hideNames,
+  isFiltered,
+  projectState,
+  visibleState,
+  type Visibility,
+} from './project-view.ts';
 export { toEntries, toEntry, type Planned } from './plan.ts';
 export { attachmentsOn, servicesReferencing } from './references.ts';
 export { HISTORY_MAX } from './history-log.ts';

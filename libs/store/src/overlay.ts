@@ -11,7 +11,8 @@ import { claimConflict } from './claim-conflict.ts';
 import type { RetimeAction } from './entry.ts';
 import { deepFreeze } from './freeze.ts';
 import { bucketKeysOf, claimsOf, hasSameClaims, networkOfClaim, type BucketsOf } from './index-keys.ts';
-import { KIND_TITLES, KINDS, type Kind, type ObjectOf } from './objects.ts';
+import { KINDS, KIND_TITLES, nameOf, type Kind, type ObjectOf } from './objects.ts';
+import { projectOf, withProject } from './ownership.ts';
 import { ReadQueries } from './read-view.ts';
 import { newBucketTable, type AnyObject, type StoreState } from './state.ts';
 import type { NewObject, Owner, PatchFields, PatchOptions, Scalar, WriteTx } from './tx.ts';
@@ -185,7 +186,7 @@ export class Overlay extends ReadQueries implements WriteTx {
   }
 
   record(record: HistoryRecord): void {
-    this.records.push(deepFreeze(record));
+    this.records.push(deepFreeze(withProject(this, record)));
   }
 
   trimHistory(upToLogIndex: number): void {
@@ -259,7 +260,14 @@ export class Overlay extends ReadQueries implements WriteTx {
     for (const claim of claimsOf(kind, next)) {
       const owner = this.ownerOf(claim);
       if (owner !== undefined && (owner.id !== next.id || owner.kind !== kind)) {
-        throw claimConflict(claim, { kind, object: next }, this.get(owner.kind, owner.id));
+        const holder = this.get(owner.kind, owner.id);
+        const isForeign =
+          holder !== undefined && projectOf(this, nameOf(holder)) !== projectOf(this, nameOf(next));
+        throw claimConflict(
+          claim,
+          { kind, object: next },
+          isForeign && claim.startsWith('port/') ? undefined : holder,
+        );
       }
     }
   }

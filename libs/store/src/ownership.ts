@@ -1,8 +1,151 @@
-import { projectOfName } from '@skep/model';
+import {
+  ALL_PROJECTS,
+  DEFAULT_PROJECT,
+  STACK_LABEL,
+  isDataDirectory,
+  projectOfName,
+  qualifiedName,
+  volumeIdOf,
+  type HistoryRecord,
+  type Volume,
+} from '@skep/model';
 
+import type { Kind, ObjectOf } from './objects.ts';
 import type { ReadTx } from './tx.ts';
 
+type Lookup = Pick<ReadTx, 'get'>;
+
 /** Returns the project that owns the name of a stack, service, network, secret, config, volume or image. */
-export function projectOf(tx: Pick<ReadTx, 'get'>, name: string): string {
+export function projectOf(tx: Lookup, name: string): string {
   return projectOfName(name, (project) => tx.get('project', project) !== undefined);
+}
+
+/** Whether the cluster has ever had a project other than the default project. */
+export function hasProjects(tx: Pick<ReadTx, 'get' | 'count'>): boolean {
+  return tx.count('project') > (tx.get('project', DEFAULT_PROJECT) === undefined ? 0 : 1);
+}
+
+/** What decides who may see an object. */
+export interface Ownership {
+  readonly kind: Kind;
+  /** The name whose prefix is the project. For a task, it is that of the service. */
+  readonly name: string;
+  readonly stack: string | undefined;
+}
+
+type Owner = Omit<Ownership, 'kind'>;
+type Labelled = {
+  readonly spec: { readonly name: string; readonly labels?: Record<string, string> | undefined };
+};
+
+const bySpec = ({ spec }: Labelled): Owner => ({ name: spec.name, stack: spec.labels?.[STACK_LABEL] });
+
+/** An earlier version has the name of the current one, so that it stays shared. */
+function byOriginalName(payload: Labelled): Owner {
+  const { name, stack } = bySpec(payload);
+  const original = payload.spec.labels?.['skep.former'];
+  return { name: original !== undefined && name.replace(/\.\d+$/, '') === original ? original : name, stack };
+}
+
+function byService(tx: Lookup, id: string): Owner {
+  const service = tx.get('service', id);
+  return service === undefined ? { name: '', stack: undefined } : bySpec(service);
+}
+
+/** The path of a data directory has no prefix, so its stack or service decides. */
+function byVolume({ name, users, observed }: Volume): Owner {
+  const stack = observed?.lineage?.owner?.stack;
+  return { name: isDataDirectory(name) ? (users?.[0]?.service ?? stack ?? name) : name, stack };
+}
+
+const OF_CLUSTER = (): undefined => undefined;
+
+/** Every kind has a row, so a new kind does not compile until it declares its owner. */
+const OWNERS: { readonly [K in Kind]: (object: ObjectOf[K], tx: Lookup) => Owner | undefined } = {
+  service: bySpec,
+  task: ({ serviceName, spec }) => ({ name: serviceName, stack: spec.container.labels?.[STACK_LABEL] }),
+  network: (network) => (network.spec.ingress === true ? undefined : bySpec(network)),
+  secret: byOriginalName,
+  config: byOriginalName,
+  stack: ({ name }) => ({ name, stack: name }),
+  stackRestore: ({ stack }) => ({ name: stack, stack }),
+  deployment: ({ name, stack }) => ({ name, stack }),
+  volume: byVolume,
+  volumeTransfer: ({ volumes: [first], fromNodeId = '' }, tx) => {
+    const copy = tx.get('volume', volumeIdOf(fromNodeId, first?.name ?? ''));
+    return copy === undefined ? { name: first?.name ?? '', stack: undefined } : byVolume(copy);
+  },
+  backup: ({ stack }) => (stack === undefined ? undefined : { name: stack, stack }),
+  login: ({ serviceId }, tx) => (serviceId === undefined ? undefined : byService(tx, serviceId)),
+  // A standalone container belongs to the default project.
+  attachment: () => ({ name: '', stack: undefined }),
+  // These two are read only through their service.
+  serviceWebhook: OF_CLUSTER,
+  jobRun: OF_CLUSTER,
+  // The view decides these two by their hosts and members.
+  certificate: OF_CLUSTER,
+  project: OF_CLUSTER,
+  cluster: OF_CLUSTER,
+  node: OF_CLUSTER,
+  user: OF_CLUSTER,
+  apiToken: OF_CLUSTER,
+  session: OF_CLUSTER,
+  backupPlan: OF_CLUSTER,
+  upgrade: OF_CLUSTER,
+  certificateConfig: OF_CLUSTER,
+};
+
+/** Returns undefined for an object of the cluster itself, such as a node. */
+export function ownershipOf<K extends Kind>(tx: Lookup, kind: K, object: ObjectOf[K]): Ownership | undefined {
+  const owner = OWNERS[kind](object, tx);
+  return owner === undefined ? undefined : { kind, name: owner.name, stack: owner.stack };
+}
+
+/** The kinds of targets whose names have the prefix of their project. A user or node can have such a name too. */
+const PREFIXED_TARGETS: ReadonlySet<string> = new Set([
+  'service',
+  'task',
+  'stack',
+  'network',
+  'secret',
+  'config',
+  'volume',
+  'volumeTransfer',
+  'image',
+  'deployment',
+]);
+
+/** Adds the project of its subject to an audit entry or event that has none. */
+export function withProject(tx: ReadTx, record: HistoryRecord): HistoryRecord {
+  if (
+    (record.type !== 'audit' && record.type !== 'event') ||
+    record.project !== undefined ||
+    !hasProjects(tx)
+  ) {
+    return record;
+  }
+  const { kind, name = '' } = record.target;
+  const attributes = record.type === 'event' ? record.attributes : undefined;
+  const subjects = [
+    PREFIXED_TARGETS.has(kind) ? name : undefined,
+    kind === 'project' ? qualifiedName(name, '') : undefined,
+    kind === 'certificate' || kind === 'domain'
+      ? tx.servicesByDomain(name.split('/')[0] ?? '')[0]?.spec.name
+      : undefined,
+    attributes?.['service'],
+    attributes?.['stack'],
+    attributes?.['volume'],
+  ];
+  const project = subjects
+    .map((subject) => projectOf(tx, subject ?? ''))
+    .find((each) => each !== DEFAULT_PROJECT);
+  if (project !== undefined) {
+    return { ...record, project };
+  }
+  // An event about the cluster, such as a failed backup, can name the objects of several projects.
+  const words =
+    record.type === 'event' && !PREFIXED_TARGETS.has(kind) ? JSON.stringify(record).match(/[\w.-]+/g) : null;
+  return words?.some((word) => projectOf(tx, word) !== DEFAULT_PROJECT) === true
+    ? { ...record, project: ALL_PROJECTS }
+    : record;
 }

@@ -1,12 +1,22 @@
-import { rightThatGives, roleHolds, type Access } from '@skep/contract';
-import { SwarmError } from '@skep/kernel';
-import { Role, type HostPermission, type User } from '@skep/model';
+import { isProjectPermission, rightThatGives, type Access, type Permission } from '@skep/contract';
+import { SwarmError, defined } from '@skep/kernel';
+import { DEFAULT_PROJECT, type HostPermission, type User } from '@skep/model';
 import { isSessionExpired } from '@skep/orchestrator/control/access';
 import { isCurrentCertificate } from '@skep/orchestrator/control/docker-listener';
 import { isLoginAwaitingEnrollment, mustEnroll } from '@skep/orchestrator/control/second-factor';
 import { ssoAccessError } from '@skep/orchestrator/control/sso-users';
 import type { ReadTx } from '@skep/store';
 
+import {
+  ADMIN_GRANTS,
+  deployerPermissionsIn,
+  effectivePermissions,
+  hostPermissionsIn,
+  roleIn,
+  tokenGrants,
+  userGrants,
+  type Grants,
+} from './grants.ts';
 import type { Principal } from './principal.ts';
 
 export const CERTIFICATE_REVOKED =
@@ -14,8 +24,8 @@ export const CERTIFICATE_REVOKED =
 
 const ENROLLMENT_REQUIRED = 'the cluster requires a second factor; sign in again to set one up';
 
-/** The current role of an authenticated principal, or the reason why its access has ended. */
-export type AccessStatus = { readonly role: Role } | { readonly ended: string };
+/** The current grants of an authenticated principal, or the reason why its access has ended. */
+export type AccessStatus = { readonly grants: Grants } | { readonly ended: string };
 
 /**
  * Re-evaluates a principal: a session can expire, a token can be removed and a role can change after a request has
@@ -28,13 +38,13 @@ export function accessStatusOf(tx: ReadTx, principal: Principal, nowMs: number):
   }
   switch (principal.kind) {
     case 'local':
-      return { role: principal.role };
+      return { grants: ADMIN_GRANTS };
     case 'token':
       return tokenStatus(tx, principal, nowMs);
     case 'user':
       return sessionStatus(tx, principal, nowMs);
     case 'duty':
-      return userStatus(tx.get('user', principal.userId ?? ''), principal.name);
+      return userStatus(tx, tx.get('user', principal.userId ?? ''), principal.name);
   }
 }
 
@@ -58,7 +68,7 @@ function tokenStatus(tx: ReadTx, { tokenId, name }: Principal, nowMs: number): A
   if (owner?.disabled === true) {
     return { ended: `the owner of the ${title} is disabled` };
   }
-  return { role: lesserRole(token.role, owner?.role) };
+  return { grants: tokenGrants(tx, token) };
 }
 
 function sessionStatus(tx: ReadTx, { sessionId, userId }: Principal, nowMs: number): AccessStatus {
@@ -70,25 +80,47 @@ function sessionStatus(tx: ReadTx, { sessionId, userId }: Principal, nowMs: numb
   if (mustEnroll(tx, user)) {
     return { ended: ENROLLMENT_REQUIRED };
   }
-  return userStatus(user, user.name);
+  return userStatus(tx, user, user.name);
 }
 
-function userStatus(user: User | undefined, name: string): AccessStatus {
+function userStatus(tx: ReadTx, user: User | undefined, name: string): AccessStatus {
   if (user === undefined) {
     return { ended: `the account "${name}" was removed` };
   }
-  return user.disabled === true ? { ended: `the account "${name}" is disabled` } : { role: user.role };
+  return user.disabled === true
+    ? { ended: `the account "${name}" is disabled` }
+    : { grants: userGrants(tx, user) };
 }
 
-/** A token never has a higher role than its owner currently has. */
-export function lesserRole(role: Role, ownerRole: Role | undefined): Role {
-  const order = Role.options;
-  return ownerRole !== undefined && order.indexOf(ownerRole) < order.indexOf(role) ? ownerRole : role;
+/** A time at which nothing has expired, for checks after the one that has admitted the principal. */
+export const IGNORE_EXPIRY = 0;
+
+const NO_GRANTS: Grants = { clusterRole: 'metrics', hasDefaultRole: false, permissionsIn: () => [] };
+
+/** Returns the grants of a principal that {@link authorize} has admitted. It does not check the expiry again. */
+export function grantsOf(tx: ReadTx, principal: Principal): Grants {
+  const status = accessStatusOf(tx, principal, IGNORE_EXPIRY);
+  return 'grants' in status ? status.grants : NO_GRANTS;
+}
+
+/** Returns the principal as it acts in a project. */
+export function inProject(principal: Principal, project: string): Principal {
+  return defined({ ...principal, project: project === DEFAULT_PROJECT ? undefined : project });
+}
+
+/** Returns the permissions of a principal for the cluster and in its project. */
+export function permissionsOfPrincipal(tx: ReadTx, principal: Principal): readonly Permission[] {
+  return effectivePermissions(tx, grantsOf(tx, principal), principal.project ?? DEFAULT_PROJECT);
+}
+
+/** Returns the host permissions that a principal has as a deployer. See {@link hostPermissionsIn}. */
+export function hostPermissionsOf(tx: ReadTx, principal: Principal): readonly HostPermission[] | undefined {
+  return hostPermissionsIn(tx, grantsOf(tx, principal), principal.project ?? DEFAULT_PROJECT);
 }
 
 /**
- * Returns the principal with its current role.
- * @throws SwarmError `unauthenticated` if its access has ended, `permission_denied` if the role lacks `access`.
+ * Returns the principal with its current role. A permission of projects is checked in the principal's project.
+ * @throws SwarmError `unauthenticated` if its access has ended, `permission_denied` if it lacks `access`.
  */
 export function authorize(
   tx: ReadTx,
@@ -99,46 +131,67 @@ export function authorize(
   if ('ended' in status) {
     throw new SwarmError('unauthenticated', status.ended);
   }
-  const current = { ...principal, role: status.role };
-  assertAccess(current, request.access, deployerPermissionsIn(tx));
+  const { grants } = status;
+  const { access } = request;
+  const project = principal.project ?? DEFAULT_PROJECT;
+  const current = {
+    ...principal,
+    role: isProjectPermission(access) ? roleIn(grants, project) : grants.clusterRole,
+  };
+  if (
+    access !== 'signed-in' &&
+    access !== 'public' &&
+    !effectivePermissions(tx, grants, project).includes(access)
+  ) {
+    throw denial(tx, current, grants, access);
+  }
   return current;
 }
 
-/**
- * Returns the host permissions granted to deployers. A cluster that predates the setting grants none of the features
- * added since.
- */
-export function deployerPermissionsIn(tx: ReadTx): readonly HostPermission[] {
-  return tx.cluster()?.deployerRights ?? [];
+/** Checks a further permission of a request that {@link authorize} has admitted. @throws SwarmError `permission_denied`. */
+export function assertPermission(tx: ReadTx, principal: Principal, permission: Permission): void {
+  authorize(tx, principal, { access: permission, nowMs: IGNORE_EXPIRY });
 }
 
-/** @throws SwarmError `unauthenticated` or `permission_denied`, naming what is missing. */
-export function assertAccess(
-  principal: Principal | undefined,
-  access: Access,
-  deployerPermissions: readonly HostPermission[] = [],
-): asserts principal is Principal {
+/** @throws SwarmError `unauthenticated`. */
+export function assertSignedIn(principal: Principal | undefined): asserts principal is Principal {
   if (principal === undefined) {
     throw new SwarmError(
       'unauthenticated',
       'sign in, or send an API token as "Authorization: Bearer <token>"',
     );
   }
-  if (
-    access !== 'signed-in' &&
-    access !== 'public' &&
-    !roleHolds(principal.role, access, deployerPermissions)
-  ) {
-    const permission = principal.role === 'deployer' ? rightThatGives(access) : undefined;
-    const permissions = [...deployerPermissions, permission].join();
-    const remedy =
-      permission === undefined
-        ? ''
-        : `; an administrator can grant it to deployers: swarm update --deployer-permissions ${permissions}`;
-    throw new SwarmError(
-      'permission_denied',
-      `${principal.name} has the role ${principal.role}, which lacks the permission ${access}${remedy}`,
-      { details: { permission: access, role: principal.role } },
+}
+
+function denial(
+  tx: ReadTx,
+  { name, role, project = DEFAULT_PROJECT }: Principal,
+  grants: Grants,
+  permission: Permission,
+): SwarmError {
+  const error = (message: string): SwarmError =>
+    new SwarmError('permission_denied', message, { details: { permission, role } });
+  if (grants.stack !== undefined) {
+    return error(
+      `${name} is limited to deploying stack ${grants.stack}, and lacks the permission ${permission}`,
     );
   }
+  if (!isProjectPermission(permission) && !grants.hasDefaultRole) {
+    return error(
+      `${name} has roles only in projects, and lacks the permission ${permission} for the cluster`,
+    );
+  }
+  if (isProjectPermission(permission) && (project !== DEFAULT_PROJECT || !grants.hasDefaultRole)) {
+    return error(
+      grants.permissionsIn(project).length === 0
+        ? `${name} has no role in project ${project}; select one of your projects with --project, or list them with "swarm project ls"`
+        : `${name} lacks the permission ${permission} in project ${project}; ask an administrator of the project for another role`,
+    );
+  }
+  const hostPermission = role === 'deployer' ? rightThatGives(permission) : undefined;
+  const remedy =
+    hostPermission === undefined
+      ? ''
+      : `; an administrator can grant it to deployers: swarm update --deployer-permissions ${[...deployerPermissionsIn(tx), hostPermission].join()}`;
+  return error(`${name} has the role ${role}, which lacks the permission ${permission}${remedy}`);
 }

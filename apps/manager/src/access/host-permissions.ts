@@ -1,15 +1,12 @@
 import { listNames, type StackSpecs } from '@skep/compose';
 import { holdsHostRight, type FieldProblem, type Plan } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import {
-  HostPermission,
-  addedHostRequirements,
-  type HostRequirement,
-  type Role,
-  type Service,
-} from '@skep/model';
+import { HostPermission, addedHostRequirements, type HostRequirement, type Service } from '@skep/model';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import type { ReadTx } from '@skep/store';
+
+import { grantsOf, hostPermissionsOf } from './authorization.ts';
+import type { Principal } from './principal.ts';
 
 /** The host access that a change adds to a service. */
 interface AddedHostAccess {
@@ -20,9 +17,10 @@ interface AddedHostAccess {
 }
 
 /** Compares the services in `tx` with their state `before` the change. */
-function addedHostAccess(tx: ReadTx, before: readonly Service[], role: Role): AddedHostAccess[] {
+function addedHostAccess(tx: ReadTx, before: readonly Service[], principal: Principal): AddedHostAccess[] {
   const previousById = new Map(before.map((service) => [service.id, service]));
-  const { deployerRights } = requireCluster(tx);
+  const { role } = principal;
+  const deployerRights = hostPermissionsOf(tx, principal);
   return tx.list('service').flatMap((service) => {
     const previous = previousById.get(service.id);
     const needs = previous === service ? [] : addedHostRequirements(previous?.spec, service.spec);
@@ -32,31 +30,37 @@ function addedHostAccess(tx: ReadTx, before: readonly Service[], role: Role): Ad
 }
 
 /**
- * Runs a change, and rejects it if it gives a service host access that `role` may not grant.
+ * Runs a change, and rejects it if it gives a service host access that the principal may not grant.
  * @throws SwarmError `permission_denied`.
  */
-export function enforceHostPermissions<T, X extends ReadTx>(tx: X, role: Role, change: (tx: X) => T): T {
-  if (role === 'admin') {
+export function enforceHostPermissions<T, X extends ReadTx>(
+  tx: X,
+  principal: Principal,
+  change: (tx: X) => T,
+): T {
+  if (principal.role === 'admin') {
     return change(tx);
   }
   const before = tx.list('service');
   const value = change(tx);
-  assertHostPermissions(tx, role, before);
+  assertHostPermissions(tx, principal, before);
   return value;
 }
 
 /** Runs the check of {@link enforceHostPermissions} on the changes since `before`. */
-export function assertHostPermissions(tx: ReadTx, role: Role, before: readonly Service[]): void {
-  if (role === 'admin') {
+export function assertHostPermissions(tx: ReadTx, principal: Principal, before: readonly Service[]): void {
+  if (principal.role === 'admin') {
     return;
   }
-  const denials = denialsOf(tx, addedHostAccess(tx, before, role), role).map((finding) => toProblem(finding));
+  const denials = denialsOf(tx, addedHostAccess(tx, before, principal), principal).map((finding) =>
+    toProblem(finding),
+  );
   const [first] = denials;
   if (first !== undefined) {
     const more = denials.length > 1 ? ` (and ${String(denials.length - 1)} more services)` : '';
     throw new SwarmError('permission_denied', first.message + more, {
       fields: denials.slice(0, 100),
-      details: { reason: REASON, role },
+      details: { reason: REASON, role: principal.role },
     });
   }
 }
@@ -71,10 +75,10 @@ const TIME_ZONE = /^mounts host path \/etc\/(?:localtime|timezone)$/;
 export function hostFindings(
   tx: ReadTx,
   before: readonly Service[],
-  role: Role,
+  principal: Principal,
   positions?: Positions,
 ): Pick<Plan, 'warnings' | 'blockers'> {
-  const demands = addedHostAccess(tx, before, role);
+  const demands = addedHostAccess(tx, before, principal);
   const allowed = demands
     .filter(({ denied }) => denied.length === 0)
     .map(({ service, needs }) => ({ service, needs: needs.filter(({ what }) => !TIME_ZONE.test(what)) }))
@@ -83,7 +87,7 @@ export function hostFindings(
   const message = `host access (${listNames(all.map(({ right }) => right))}) for ${listNames(allowed.map(({ service }) => service))}: ${listNames(all.map(({ what }) => what))}`;
   return {
     warnings: allowed.slice(0, 1).map((first) => toProblem({ ...first, message }, positions)),
-    blockers: denialsOf(tx, demands, role).map((finding) => toProblem(finding, positions)),
+    blockers: denialsOf(tx, demands, principal).map((finding) => toProblem(finding, positions)),
   };
 }
 
@@ -98,7 +102,7 @@ function toProblem({ service, needs: [first], message }: Finding, positions?: Po
   return { path, code: REASON, message, ...positions?.get(`${service} ${path}`) };
 }
 
-function denialsOf(tx: ReadTx, demands: readonly AddedHostAccess[], role: Role): Finding[] {
+function denialsOf(tx: ReadTx, demands: readonly AddedHostAccess[], principal: Principal): Finding[] {
   const granted = requireCluster(tx).deployerRights ?? HostPermission.options;
   return demands
     .filter(({ denied }) => denied.length > 0)
@@ -106,7 +110,9 @@ function denialsOf(tx: ReadTx, demands: readonly AddedHostAccess[], role: Role):
       const permissions = new Set([...granted, ...needs.map(({ right }) => right)]);
       const suggested = HostPermission.options.filter((right) => permissions.has(right)).join(',');
       const hint =
-        role === 'deployer'
+        principal.role === 'deployer' &&
+        principal.project === undefined &&
+        grantsOf(tx, principal).hasDefaultRole
           ? `, or grant it to deployers with "swarm update --deployer-permissions ${suggested}"`
           : '';
       return {

@@ -5,7 +5,8 @@ import { SwarmError, isLoopbackHost } from '@skep/kernel';
 import { imagesOf, imageRepositoryOf, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { deployerPermissionsIn, accessStatusOf } from './authorization.ts';
+import { accessStatusOf, hostPermissionsOf } from './authorization.ts';
+import { deployerPermissionsIn } from './grants.ts';
 import type { Principal } from './principal.ts';
 
 const LOOKUP_MS = 12_000;
@@ -16,8 +17,11 @@ export function mayReachLoopback(tx: ReadTx, principal: Principal, nowMs: number
     return true;
   }
   const status = accessStatusOf(tx, principal, nowMs);
-  const role = 'role' in status ? status.role : undefined;
-  return role === 'admin' || (role === 'deployer' && deployerPermissionsIn(tx).includes('host.network'));
+  const role = 'grants' in status ? status.grants.clusterRole : undefined;
+  return (
+    role === 'admin' ||
+    (role === 'deployer' && hostPermissionsOf(tx, principal)?.includes('host.network') === true)
+  );
 }
 
 /** `what` names the server, `path` its field in the request. */

@@ -10,7 +10,10 @@ export const Principal = z.strictObject({
   /** `user:<name>`, `token:<name> (<owner>)` or `local:root@<host>`: the name in audit entries. */
   id: z.string(),
   name: z.string(),
+  /** The role in `project` for a permission of projects, and otherwise the cluster role. */
   role: Role,
+  /** The project in which the principal acts. It is absent for the default project, as older managers require. */
+  project: z.string().optional(),
   userId: z.string().optional(),
   sessionId: z.string().optional(),
   tokenId: z.string().optional(),

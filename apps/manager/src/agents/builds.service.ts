@@ -10,10 +10,10 @@ import { SwarmError, defined, errorMessage, every, toErrorRecord, type Clock } f
 import { supports, type BuildOptions, type RegistryCredentials } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
-import { projectOf } from '@skep/store';
+import { canSee } from '@skep/store';
 import { tooManyBuilds, type BuildJob } from '@skep/wire';
 
-import { buildPermissionsOf } from '../access/build-permissions.ts';
+import { buildPermissionsOf, ownerOfBuild, projectOfBuild } from '../access/build-permissions.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { Ids } from '../core/ids.ts';
 import { nodeName } from '../core/lookup.ts';
@@ -100,8 +100,17 @@ export class BuildsService {
     yield { type: 'finished', build };
   }
 
-  /** Returns the builds of all nodes, or of those in `refs`. Older nodes have none. */
+  /** Returns the builds that the request may see, of all nodes or of those in `refs`. */
   async list(refs?: readonly string[]): Promise<{ builds: BuildView[]; missing: MissingNode[] }> {
+    const { builds, missing } = await this.#listAll(refs);
+    return {
+      builds: this.hosts.view((tx) => builds.filter((build) => canSee(tx, ownerOfBuild(build)))),
+      missing,
+    };
+  }
+
+  /** Older nodes have no builds. */
+  async #listAll(refs?: readonly string[]): Promise<{ builds: BuildView[]; missing: MissingNode[] }> {
     const nodeIds = this.hosts.view((tx) =>
       (refs?.map((ref) => tx.get('node', this.hosts.resolveNode(ref).nodeId)) ?? tx.list('node')).flatMap(
         (node) => (node !== undefined && supports(node, 'clusterBuilds') ? [node.id] : []),
@@ -167,7 +176,7 @@ export class BuildsService {
     if (limits?.concurrent === undefined) {
       return;
     }
-    const { builds } = await this.list();
+    const { builds } = await this.#listAll();
     const others = builds.filter(
       (each) => each.state === 'running' && each.quotaProject === limits.project && each.id !== id,
     );
@@ -179,7 +188,7 @@ export class BuildsService {
   #prepare(request: BuildRequest, { principal }: Caller): { readonly node: NodeRef; readonly job: BuildJob } {
     const { options, stack, commit } = request;
     const requestedId = request.node === undefined ? undefined : this.hosts.resolveNode(request.node).nodeId;
-    return this.hosts.view((tx) => {
+    return this.hosts.viewAll((tx) => {
       const permissions = buildPermissionsOf(tx, principal, this.clock.nowMs());
       const nodes = tx.list('node');
       const restrictions = restrictionsOf(
@@ -187,7 +196,7 @@ export class BuildsService {
         { network: options?.network, stack },
         { nodes, services: tx.list('service') },
       );
-      const project = projectOf(tx, stack ?? options?.tags?.[0] ?? '');
+      const project = projectOfBuild(tx, principal, { stack, tags: options?.tags ?? [] });
       const { node, timeoutMs, limits } = admitBuild({
         project,
         quota: tx.get('project', project)?.quota,

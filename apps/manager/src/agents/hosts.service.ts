@@ -6,7 +6,7 @@ import { coded, detailFields, partsOf, type AuditDetail } from '@skep/controlpla
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import { supports, type Node, type RegistryCredentials } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
-import type { ReadTx } from '@skep/store';
+import { completeState, type ReadTx } from '@skep/store';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
 import { AuditLog, type AuditNote } from '../audit/audit-log.ts';
@@ -71,6 +71,11 @@ export class HostsService {
     return this.controlPlane.view(read);
   }
 
+  /** Reads the state of all projects, to decide what a host still needs. */
+  viewAll<T>(read: (tx: ReadTx) => T): T {
+    return this.view((tx) => read(completeState(tx)));
+  }
+
   /** Queries all nodes, or those in `refs`, concurrently. @throws SwarmError `not_found` for an unknown node. */
   async queryAll<Q extends HostRequest>(
     refs: readonly string[] | undefined,
@@ -112,7 +117,7 @@ export class HostsService {
 
   /** Returns the credentials for pulling an image: those of the service, if given, and those of the cluster. */
   credentialsFor(image: string, serviceId = ''): RegistryCredentials[] {
-    const candidates = this.view((tx) => credentialsFor(tx, { serviceId, image }));
+    const candidates = this.view((tx) => credentialsFor(completeState(tx), { serviceId, image }));
     const sent = candidates.filter(({ credentials }) => credentials !== undefined).slice(0, CREDENTIALS_MAX);
     for (const { id, registry } of sent) {
       const target = { kind: 'registryLogin', id, name: registry };

@@ -4,6 +4,7 @@ import type { Logger } from 'pino';
 
 import type { Operation } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
+import { DEFAULT_PROJECT, qualifiedName } from '@skep/model';
 
 import { LOGGER } from '../core/tokens.ts';
 import { contextOf, type Caller, type RequestContext } from '../request/request-context.ts';
@@ -95,7 +96,11 @@ function targetOf(operation: Operation, request: Request): { kind: string; name?
   const kind = actionOf(operation).split('.')[0] ?? 'request';
   const fromBody = typeof body === 'object' && body !== null && 'name' in body ? body.name : undefined;
   const name = Object.values(params)[0] ?? fromBody;
-  return { kind, ...(typeof name === 'string' && name !== '' ? { name: name.slice(0, 256) } : {}) };
+  // The prefix puts the entry in the audit log of the project.
+  const project = 'project' in params ? undefined : contextOf(request).principal?.project;
+  return typeof name === 'string' && name !== ''
+    ? { kind, name: qualifiedName(project ?? DEFAULT_PROJECT, name).slice(0, 256) }
+    : { kind };
 }
 
 const VERBS: Readonly<Record<string, string>> = { put: 'update', patch: 'update' };
@@ -139,6 +144,9 @@ const ACTIONS: Partial<Record<Operation, string>> = {
   pullService: 'service.update',
   putBackupSchedule: 'backupSchedule.set',
   putSecondaryBackupDestination: 'backupSchedule.set',
+  putProjectRole: 'projectRole.set',
+  putRoleBinding: 'roleBinding.set',
+  putShare: 'share.set',
   putStackBackupSchedule: 'backupSchedule.set',
   removeSecondaryBackupDestination: 'backupSchedule.remove',
   removeStackBackupSchedule: 'backupSchedule.remove',

@@ -1,4 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
+import { isProjectPermission } from '@skep/contract';
 
 import type { ControlPlane, UpdateContext, UpdateResult } from '@skep/controlplane';
 import { detailFields, type Change } from '@skep/controlplane/audit';
@@ -7,6 +8,7 @@ import type { WriteTx } from '@skep/store';
 
 import { authorize } from '../access/authorization.ts';
 import { enforceHostPermissions } from '../access/host-permissions.ts';
+import { assertChangesInScope } from '../access/project-guard.ts';
 import { LEADER_WAIT_MS } from '../core/leader-client.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import type { Caller, RequestContext } from '../request/request-context.ts';
@@ -23,8 +25,12 @@ export class Writer {
   write<T>(caller: Caller, change: Change<T>, fn: (tx: WriteTx) => T): Promise<UpdateResult<T>> {
     const { principal, access } = caller;
     return this.controlPlane.update(toUpdateContext(caller, change), (tx) => {
-      const { role } = authorize(tx, principal, { access, nowMs: tx.nowMs });
-      return enforceHostPermissions(tx, role, fn);
+      const current = authorize(tx, principal, { access, nowMs: tx.nowMs });
+      const value = enforceHostPermissions(tx, current, fn);
+      if (isProjectPermission(access) && access !== 'project.write') {
+        assertChangesInScope(tx, current);
+      }
+      return value;
     });
   }
 }

@@ -4,12 +4,15 @@ import type { Request } from 'express';
 import { ENDPOINTS, type Endpoint, type Operation } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 
-import { assertAccess, deployerPermissionsIn } from '../access/authorization.ts';
+import { admit } from '../access/admit.ts';
+import { IGNORE_EXPIRY, assertSignedIn, grantsOf, inProject } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
+import { scopeOf } from '../access/request-scope.ts';
 import { FailureAudit } from '../audit/failure-audit.ts';
-import { CONTROL_PLANE } from '../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from '../request/endpoint.decorator.ts';
 import { contextOf } from '../request/request-context.ts';
+import { restScopeRequest } from '../request/request-refs.ts';
 import { Authenticator, assertSameOrigin } from './authenticator.ts';
 import { SessionExtender } from './session-extender.ts';
 
@@ -40,7 +43,7 @@ export class AuthGuard implements CanActivate {
     @Inject(Authenticator) private readonly authenticator: Authenticator,
     @Inject(SessionExtender) private readonly extender: SessionExtender,
     @Inject(FailureAudit) private readonly failures: FailureAudit,
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
   ) {}
 
   canActivate(context: ExecutionContext): boolean {
@@ -68,7 +71,14 @@ export class AuthGuard implements CanActivate {
   #assertAccess(operation: Operation, request: Request, principal: Principal | undefined): void {
     const endpoint: Endpoint = ENDPOINTS[operation];
     try {
-      assertAccess(principal, endpoint.access, this.controlPlane.view(deployerPermissionsIn));
+      assertSignedIn(principal);
+      const scopeRequest = restScopeRequest(operation, request);
+      this.controlPlane.view((tx) => {
+        // A denial is audited in the project of the request.
+        const scope = scopeOf(tx, grantsOf(tx, principal), scopeRequest);
+        Object.assign(contextOf(request), { scope, principal: inProject(principal, scope.project) });
+        Object.assign(contextOf(request), admit(tx, principal, scopeRequest, IGNORE_EXPIRY));
+      });
     } catch (error: unknown) {
       if (endpoint.isWrite || SENSITIVE_READS.has(operation)) {
         this.failures.record(operation, request, error);

@@ -22,7 +22,7 @@ import {
   type Principal,
 } from '../access/principal.ts';
 import type { ManagerConfig } from '../core/config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE } from '../core/tokens.ts';
+import { CLOCK, CONFIG, UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { contextOf, isFromAgent, type RequestContext } from '../request/request-context.ts';
 import { readCookie, sessionCookieName } from './cookies.ts';
 
@@ -30,7 +30,7 @@ import { readCookie, sessionCookieName } from './cookies.ts';
 @Injectable()
 export class Authenticator {
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CONFIG) private readonly config: ManagerConfig,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}

@@ -2,7 +2,7 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShut
 import type { ControlPlane, ControllerPorts, DutyRole, DutySet, LeaderDuty } from '@skep/controlplane';
 import type { ControllerFailure } from '@skep/model';
 
-import { CONTROLLER_PORTS, CONTROL_PLANE } from './tokens.ts';
+import { CONTROLLER_PORTS, UNFILTERED_CONTROL_PLANE } from './tokens.ts';
 
 /** The ports that the controllers of this manager have in common. */
 export interface DutyPorts extends ControllerPorts, Pick<ControlPlane, 'nodeId' | 'view' | 'update'> {
@@ -17,7 +17,7 @@ export class Duties implements OnApplicationBootstrap, OnApplicationShutdown {
   #removers: (() => void)[] = [];
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CONTROLLER_PORTS) readonly ports: DutyPorts,
   ) {}
 

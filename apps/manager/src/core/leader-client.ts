@@ -12,7 +12,7 @@ import { resolvesWithin, sleep } from '@skep/io/timers';
 import { SwarmError, isSwarmError, isRecord, tryParseJson, type Clock } from '@skep/kernel';
 import type { QuorumLoss } from '@skep/reasons';
 
-import { CLOCK, CONTROL_PLANE } from './tokens.ts';
+import { CLOCK, UNFILTERED_CONTROL_PLANE } from './tokens.ts';
 
 /** How long a change waits for a leader. */
 export const LEADER_WAIT_MS = 5000;
@@ -36,7 +36,7 @@ export class LeaderClient {
   #lastChange: { readonly rev: number; readonly atMs: number | undefined } | undefined;
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) clock: Clock,
     @Inject(OutageFile) private readonly outageFile: OutageFile,
   ) {

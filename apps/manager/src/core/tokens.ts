@@ -1,5 +1,8 @@
 /** Injection tokens of the dependencies that are created outside of Nest. */
+/** In a request, its `view` shows only the projects that the request may see. */
 export const CONTROL_PLANE = Symbol('ControlPlane');
+/** For background work, for state that requests share, and for decisions that depend on all projects. */
+export const UNFILTERED_CONTROL_PLANE = Symbol('UnfilteredControlPlane');
 export const CONFIG = Symbol('ManagerConfig');
 export const CERTIFICATE_NETWORK = Symbol('CertificateNetwork');
 export const CLOCK = Symbol('Clock');

@@ -12,6 +12,7 @@ import {
   CLIENT_VERSION_HEADER,
   CONSISTENCY_HEADER,
   ENDPOINTS,
+  PROJECT_HEADER,
   type Endpoint,
   type Operation,
 } from '@skep/contract';
@@ -151,6 +152,7 @@ export class LeaderInterceptor implements NestInterceptor {
           ...pickHeader(request, 'accept-language'),
           ...pickHeader(request, 'x-requested-with'),
           ...pickHeader(request, CLIENT_VERSION_HEADER),
+          ...pickHeader(request, PROJECT_HEADER),
         },
         body: request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body), 'utf8'),
         principal,

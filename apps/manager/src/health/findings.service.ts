@@ -6,7 +6,7 @@ import type { HealthReport, Observations } from '@skep/health';
 
 import { Duties } from '../core/duties.ts';
 import { LeaderClient } from '../core/leader-client.ts';
-import { CONTROL_PLANE } from '../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { ManagerReports } from './manager-reports.ts';
 
 /** Connects the health monitor to what this manager observes. */
@@ -16,7 +16,7 @@ export class FindingsService {
   readonly #monitor: HealthMonitor;
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(LeaderClient) private readonly leader: LeaderClient,
     @Inject(ManagerReports) private readonly managers: ManagerReports,
     @Inject(Duties) duties: Duties,

@@ -8,7 +8,7 @@ import type { Clock } from '@skep/kernel';
 import { BUILD, type ManagerConfig } from '../core/config.ts';
 import { LeaderClient } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, DATABASE, PROJECTOR } from '../core/tokens.ts';
+import { CLOCK, CONFIG, UNFILTERED_CONTROL_PLANE, DATABASE, PROJECTOR } from '../core/tokens.ts';
 import type { Database } from '../history/database.ts';
 import type { Projector } from '../history/projector.ts';
 import { RaftReporter } from './raft-reporter.ts';
@@ -23,7 +23,7 @@ export class HealthService {
   #mark: { readonly rev: number; readonly atMs: number };
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CONFIG) private readonly config: ManagerConfig,
     @Inject(DATABASE) private readonly database: Database,
     @Inject(PROJECTOR) private readonly projector: Projector,

@@ -5,7 +5,7 @@ import { defined, encodeCbor, isDeepEqual } from '@skep/kernel';
 import type { ManagerReport } from '@skep/model';
 
 import { Duties } from '../core/duties.ts';
-import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import type { Database } from '../history/database.ts';
 import { CBOR_TYPE } from '../request/body.ts';
 
@@ -27,7 +27,7 @@ export class ManagerReports {
   #sentAtMs = 0;
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(DATABASE) private readonly database: Database,
     @Inject(Duties) private readonly duties: Duties,
   ) {

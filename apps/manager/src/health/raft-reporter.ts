@@ -13,13 +13,13 @@ import type { ReadTx } from '@skep/store';
 
 import { LeaderClient, type Freshness } from '../core/leader-client.ts';
 import { nodeName } from '../core/lookup.ts';
-import { CONTROL_PLANE } from '../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 
 /** Reports the state of the Raft group as this manager sees it. */
 @Injectable()
 export class RaftReporter {
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(LeaderClient) private readonly leader: LeaderClient,
   ) {}
 

@@ -1,10 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { EventView, RequestOf, ResponseOf, ServiceRevisionView } from '@skep/contract';
+import { type EventView, type RequestOf, type ResponseOf, type ServiceRevisionView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 import { Actor, DEFAULT_PROJECT, EventRecord, ServiceSpec } from '@skep/model';
 
+import { historyProjects, scopedStack } from '../access/scoped-state.ts';
 import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import { historyId } from '../views/views.ts';
 import { auditOfRow, toAuditView } from './audit-rows.ts';
@@ -35,7 +36,16 @@ export class HistoryReader {
   ) {}
 
   /** Lists events. `changedBy` restricts them to services that this actor has changed. */
+  /** Returns the events that the current request may see. */
   async events(query: EventQuery, changedBy?: string): Promise<ResponseOf<'listEvents'>> {
+    const page = await this.#events({ projects: historyProjects(), ...query }, changedBy);
+    const stack = scopedStack();
+    const isInStack = ({ target: { name = '' } }: EventView): boolean =>
+      name === stack || name.startsWith(`${stack ?? ''}_`);
+    return stack === undefined ? page : { ...page, items: page.items.filter(isInStack) };
+  }
+
+  async #events(query: EventQuery, changedBy?: string): Promise<ResponseOf<'listEvents'>> {
     const limit = query.limit ?? LIMIT_DEFAULT;
     if (this.database.reason !== undefined) {
       return eventsOfStore(this.controlPlane.historyAfter(0, STORE_SCAN_MAX), query, { changedBy, limit });
@@ -69,7 +79,8 @@ export class HistoryReader {
   }
 
   /** @throws SwarmError `unavailable` while there is no database. */
-  async audit(query: AuditQuery): Promise<ResponseOf<'listAudit'>> {
+  async audit(request: AuditQuery): Promise<ResponseOf<'listAudit'>> {
+    const query = { projects: historyProjects(), ...request };
     const limit = query.limit ?? LIMIT_DEFAULT;
     const rows = await this.database.query((client) =>
       client.auditEntry.findMany({

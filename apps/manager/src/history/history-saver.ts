@@ -4,7 +4,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { defined, errorMessage, type Clock } from '@skep/kernel';
 import type { SavedHistory } from '@skep/model';
 
-import { CLOCK, CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
+import { CLOCK, UNFILTERED_CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import type { Database } from './database.ts';
 import { historyCipherOf } from './encryption-policy.ts';
 import { copyHistory } from './history-copy.ts';
@@ -25,7 +25,7 @@ interface HistoryForBackup {
 @Injectable()
 export class HistorySaver {
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(DATABASE) private readonly database: Database,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}

@@ -10,7 +10,7 @@ import {
   type UsageKind,
 } from '@skep/controlplane/usage-history';
 
-import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import type { Database } from './database.ts';
 import { json, sql, type Statement } from './sql.ts';
 import { CREATE_USAGE_TABLE } from './usage-table.ts';
@@ -24,7 +24,7 @@ const NO_TABLE = '42P01';
 @Injectable()
 export class UsageHours implements UsageArchive {
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: Pick<ControlPlane, 'status'>,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: Pick<ControlPlane, 'status'>,
     @Inject(DATABASE) private readonly database: Pick<Database, 'reason' | 'rows'>,
   ) {}
 

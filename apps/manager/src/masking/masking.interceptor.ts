@@ -50,7 +50,7 @@ export class MaskingInterceptor implements NestInterceptor {
     }
     return next.handle().pipe(
       mergeMap((body: unknown) => {
-        const role = contextOf(request).principal?.role;
+        const role = contextOf(request).scope?.role;
         if (role === undefined || !this.controlPlane.view((tx) => isMaskedFor(tx, role))) {
           return Promise.resolve(body);
         }

@@ -15,7 +15,7 @@ import {
   mayReachLoopback,
 } from '../access/loopback.ts';
 import { HostsService } from '../agents/hosts.service.ts';
-import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import { CLOCK, UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import type { Caller } from '../request/request-context.ts';
 import { ImageChecks } from './image-checks.ts';
 import { ImageProvenance } from './image-provenance.ts';
@@ -36,7 +36,7 @@ export class ImagePins {
   readonly #hidden = new Map<string, string>();
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(HostsService) hosts: HostsService,
     @Inject(RegistryQueries) private readonly registries: RegistryQueries,

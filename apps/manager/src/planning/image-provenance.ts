@@ -18,7 +18,7 @@ import {
 } from '@skep/orchestrator/control/quota';
 import { projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
-import { CONTROL_PLANE } from '../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { findSigningKey } from './cosign.ts';
 import { RegistryQueries, accessDeniedMessage, isAccessDenied } from './registry-queries.ts';
 
@@ -39,7 +39,7 @@ export class ImageProvenance {
   readonly #results = new Map<string, Verification>();
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(RegistryQueries) private readonly registries: RegistryQueries,
   ) {}
 

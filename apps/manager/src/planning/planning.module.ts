@@ -17,10 +17,11 @@ import type { WatchOptions } from '@skep/store';
 import { authorize } from '../access/authorization.ts';
 import { assertHostPermissions, hostFindings } from '../access/host-permissions.ts';
 import { localPrincipal } from '../access/principal.ts';
+import { assertChangesInScope } from '../access/project-guard.ts';
 import { AgentsModule } from '../agents/agents.module.ts';
 import { Writer } from '../audit/writer.ts';
 import { Duties } from '../core/duties.ts';
-import { CONTROL_PLANE } from '../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { HistoryReader } from '../history/history-reader.ts';
 import { HistoryModule } from '../history/history.module.ts';
 import { isMaskedFor, withCurrentValues } from '../masking/mask.ts';
@@ -38,9 +39,15 @@ const authorizer: StackAuthorizer<Caller> = {
   assertMayDeploy: (tx, { principal }) => {
     authorize(tx, principal, { access: 'stack.write', nowMs: tx.nowMs });
   },
-  assertHostPermissions: (tx, { principal }, before) => assertHostPermissions(tx, principal.role, before),
-  reviewHostAccess: (tx, { principal: { role } }, before, positions) =>
-    hostFindings(tx, before, role, positions),
+  assertHostPermissions: (tx, { principal }, before) => {
+    assertHostPermissions(tx, principal, before);
+    assertChangesInScope(tx, principal);
+  },
+  reviewHostAccess: (tx, { principal }, before, positions) => {
+    // A plan must not show what its caller may not change.
+    assertChangesInScope(tx, principal);
+    return hostFindings(tx, before, principal, positions);
+  },
   maskFor: (tx, { principal }) => (isMaskedFor(tx, principal.role) ? withCurrentValues : undefined),
 };
 
@@ -71,7 +78,7 @@ function systemCaller({ hostname, newId }: Duties['ports']): Caller {
     RegistryQueries,
     {
       provide: PORTS,
-      inject: [CONTROL_PLANE, Duties, ComposeReader, HistoryReader, ImagePins, Writer],
+      inject: [UNFILTERED_CONTROL_PLANE, Duties, ComposeReader, HistoryReader, ImagePins, Writer],
       useFactory: stackPorts,
     },
     { provide: StackDeployer, inject: [PORTS], useFactory: (ports: Ports) => new StackDeployer(ports) },
@@ -84,7 +91,7 @@ export class PlanningModule {
     @Inject(Duties) duties: Duties,
     @Inject(ComposeReader) compose: ComposeReader,
     @Inject(StackDeployer) stacks: StackDeployer<Caller>,
-    @Inject(CONTROL_PLANE) controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) controlPlane: ControlPlane,
   ) {
     duties.add(sourceMigration({ ...duties.ports, compose }));
     const ports = {

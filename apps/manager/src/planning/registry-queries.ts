@@ -9,7 +9,7 @@ import type { ReadTx } from '@skep/store';
 import type { HostResponse } from '@skep/wire';
 
 import { HostsService } from '../agents/hosts.service.ts';
-import { CONTROL_PLANE } from '../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { candidateNodes } from './volume-checks.ts';
 
 /** Slightly above the time for which a node lists tags. */
@@ -47,7 +47,7 @@ export class RegistryQueries {
   #pending = 0;
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(HostsService) private readonly hosts: HostsService,
   ) {}
 

@@ -2,9 +2,8 @@ import express, { type NextFunction, type Request, type RequestHandler, type Res
 
 import { Bytes, type Access } from '@skep/contract';
 import { SwarmError, errorMessage, isRecord, isSwarmError } from '@skep/kernel';
-import type { HostPermission } from '@skep/model';
 
-import { assertAccess } from '../access/authorization.ts';
+import { assertSignedIn } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
 import { endpointOf } from './endpoint-match.ts';
 import { shapeProblem } from './json-shape.ts';
@@ -41,15 +40,15 @@ const parseBytes = express.raw({ limit: BODY_BYTES_MAX, type: CBOR_TYPE });
 
 interface AuthPorts {
   readonly identify: (request: Request) => Principal | undefined;
-  /** Returns the host permissions granted to deployers. */
-  readonly deployerPermissions: () => readonly HostPermission[];
+  /** @throws SwarmError unless the principal has the permission for the cluster, or in any project. */
+  readonly assertAnywhere: (principal: Principal, access: Access) => void;
 }
 
 /**
  * Middleware that parses JSON bodies after authentication. Anonymous clients may send a body only to public operations,
  * and only authorized clients may send a large one. Errors name the problem and its position.
  */
-export function jsonBody({ identify, deployerPermissions }: AuthPorts): RequestHandler {
+export function jsonBody({ identify, assertAnywhere }: AuthPorts): RequestHandler {
   return (request: Request, response: Response, next: NextFunction) => {
     if (endpointOf(request.method, request.path)?.body === Bytes) {
       // The handler streams the body after the guard has admitted the request.
@@ -67,8 +66,7 @@ export function jsonBody({ identify, deployerPermissions }: AuthPorts): RequestH
       next();
       return;
     }
-    const denial =
-      access === 'public' ? undefined : denialOf(identify(request), access, deployerPermissions());
+    const denial = access === 'public' ? undefined : denialOf(identify(request), access, assertAnywhere);
     if (denial?.code === 'unauthenticated') {
       throw denial;
     }
@@ -88,10 +86,11 @@ function hasBody({ headers }: Request): boolean {
 function denialOf(
   principal: Principal | undefined,
   access: Access,
-  deployerPermissions: readonly HostPermission[],
+  assertAnywhere: AuthPorts['assertAnywhere'],
 ): SwarmError | undefined {
   try {
-    assertAccess(principal, access, deployerPermissions);
+    assertSignedIn(principal);
+    assertAnywhere(principal, access);
     return undefined;
   } catch (error: unknown) {
     if (isSwarmError(error)) {

@@ -45,7 +45,8 @@ export const Input = createParamDecorator((_: unknown, context: ExecutionContext
     throw new Error('Input is for methods with Handles');
   }
   const request = context.switchToHttp().getRequest<Request>();
-  return validate(ENDPOINTS[operation], request) as RequestOf<Operation>;
+  const input = validate(ENDPOINTS[operation], request);
+  return (contextOf(request).qualify?.(input) ?? input) as RequestOf<Operation>;
 });
 
 /** Parameter decorator that injects the authenticated {@link Caller}. */

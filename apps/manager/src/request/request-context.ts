@@ -8,9 +8,12 @@ import type { Actor } from '@skep/model';
 import { PROXY_KEY_HEADER } from '@skep/wire';
 
 import type { Principal } from '../access/principal.ts';
+import type { RequestScope } from '../access/request-scope.ts';
 
 /** The listener that received a request. `local` is the Unix socket, whose users are administrators. */
 export type ListenerKind = 'local' | 'network';
+
+export type RequestInput = Record<'params' | 'query' | 'body', unknown>;
 
 export interface RequestContext {
   readonly requestId: string;
@@ -21,6 +24,10 @@ export interface RequestContext {
   /** The client's address, or the hostname on the local socket. */
   readonly from: string;
   principal?: Principal;
+  /** Set when the request is admitted. */
+  scope?: RequestScope;
+  /** Resolves the short names of the validated request. */
+  qualify?: (input: RequestInput) => RequestInput;
   /** The error code of the response. */
   problem?: ErrorCode;
 }

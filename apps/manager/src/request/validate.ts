@@ -19,7 +19,7 @@ const PARSE_OPTIONS = { ...PLAIN_LIMITS, reportInput: true };
  * @throws SwarmError `invalid_argument`.
  */
 export function validate(endpoint: Endpoint, request: Request): Record<'params' | 'query' | 'body', unknown> {
-  const query = withIfMatch(endpoint, request);
+  const query = withoutProject(endpoint, withIfMatch(endpoint, request));
   const parts = [
     ['params', endpoint.params.safeParse(request.params, PARSE_OPTIONS)],
     ['query', endpoint.query.safeParse(query, PARSE_OPTIONS)],
@@ -58,7 +58,13 @@ function invalid(errors: readonly FieldError[], isBodyMissing: boolean): SwarmEr
   });
 }
 
-function withIfMatch(endpoint: Endpoint, request: Request): unknown {
+/** Every endpoint accepts the parameter `project`, which selects the scope of the request. */
+function withoutProject(endpoint: Endpoint, query: Request['query']): unknown {
+  const { project: _project, ...rest } = query;
+  return 'shape' in endpoint.query && 'project' in (endpoint.query.shape as object) ? query : rest;
+}
+
+function withIfMatch(endpoint: Endpoint, request: Request): Request['query'] {
   const header = request.headers['if-match'];
   const hasVersion = 'shape' in endpoint.query && 'version' in (endpoint.query.shape as object);
   if (typeof header !== 'string' || !hasVersion) {

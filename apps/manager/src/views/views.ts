@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 
 import {
-  permissionsOf,
   type ClusterView,
   type ConfigView,
   type EventView,
@@ -24,7 +23,6 @@ import {
   type ClusterCa,
   type Config,
   type HistoryEntry,
-  type HostPermission,
   type Secret,
   type Service,
   type Stack,
@@ -36,6 +34,7 @@ import { stackRollbackTarget } from '@skep/orchestrator/control/stacks/stack-rel
 import { countSlots, countTasks, expectedTasks } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
+import { grantsOf, permissionsOfPrincipal } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
 import { toGitSummary } from './git-view.ts';
 
@@ -197,12 +196,8 @@ export function toStackView(
   };
 }
 
-export function toMeView(
-  principal: Principal,
-  deployerPermissions: readonly HostPermission[],
-  accepted: readonly Permission[],
-): MeView {
-  const all = [...permissionsOf(principal.role, deployerPermissions)];
+export function toMeView(tx: ReadTx, principal: Principal, accepted: readonly Permission[]): MeView {
+  const all = [...permissionsOfPrincipal(tx, principal)];
   return defined({
     principal: principal.id,
     name: principal.name,
@@ -210,6 +205,8 @@ export function toMeView(
     via: principal.kind === 'token' || principal.kind === 'local' ? principal.kind : 'session',
     permissions: all.filter((name) => accepted.includes(name)),
     allPermissions: all,
+    project: principal.project,
+    isProjectMember: grantsOf(tx, principal).hasDefaultRole ? undefined : true,
     userId: principal.userId,
     locale: principal.locale,
     sessionExpiresAtMs: principal.sessionExpiresAtMs,

@@ -11,7 +11,7 @@ import { awaitFirstFrame } from './open-sockets.ts';
 export type ExecStart = Extract<ExecClientFrame, { t: 'start' }>;
 type Resize = Extract<ExecClientFrame, { t: 'resize' }>;
 
-export const EXEC_SOCKET: Omit<SocketOptions, 'path' | 'access'> = {
+export const EXEC_SOCKET: Omit<SocketOptions, 'path' | 'access' | 'scope'> = {
   isCompressed: false,
   closingFrame: ({ code, message }): ExecServerFrame => ({ t: 'err', code, message }),
   errorCloseCode: 1000,

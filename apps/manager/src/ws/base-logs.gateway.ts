@@ -6,7 +6,7 @@ import { By, Frame, type Connection, type SocketOptions } from './connection.ts'
 import type { LogReader, Start } from './log-reader.ts';
 import { awaitFirstFrame } from './open-sockets.ts';
 
-export const LOG_SOCKET: Omit<SocketOptions, 'path' | 'access'> = {
+export const LOG_SOCKET: Omit<SocketOptions, 'path' | 'access' | 'scope'> = {
   isCompressed: true,
   closingFrame: ({ code, message }): LogsServerFrame => ({ t: 'error', code, message }),
   errorCloseCode: 1000,

@@ -1,12 +1,14 @@
 import { Catch, Injectable, type ArgumentsHost, type ExceptionFilter } from '@nestjs/common';
 import { ConnectedSocket, MessageBody } from '@nestjs/websockets';
-import type { Access } from '@skep/contract';
+import { type Access, type Scope } from '@skep/contract';
 import { Mutex } from '@skep/io/concurrency';
 import { SwarmError, tryParseJson } from '@skep/kernel';
 import type { RawData, WebSocket } from 'ws';
 import type { z } from 'zod';
 
 import type { Principal } from '../access/principal.ts';
+import type { RequestScope } from '../access/request-scope.ts';
+import { runInScope } from '../access/scoped-state.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { validateValue } from '../request/validate.ts';
@@ -16,6 +18,7 @@ export interface SocketOptions {
   /** Under `/api/v1`, with `:name` parts. */
   readonly path: string;
   readonly access: Access;
+  readonly scope: Scope;
   /** Compression is worth it for JSON state, not for terminals. */
   readonly isCompressed: boolean;
   /** Builds the last frame, which reports why the socket is closed. */
@@ -39,6 +42,7 @@ export class Connection {
   readonly socket: WebSocket;
   readonly context: RequestContext;
   readonly principal: Principal;
+  readonly scope: RequestScope;
   /** Values of the `:name` parts of the path. */
   readonly params: Readonly<Record<string, string>>;
   readonly #options: SocketOptions;
@@ -53,12 +57,13 @@ export class Connection {
 
   constructor(
     socket: WebSocket,
-    client: Pick<Connection, 'context' | 'principal' | 'params'>,
+    client: Pick<Connection, 'context' | 'principal' | 'scope' | 'params'>,
     options: SocketOptions,
   ) {
     this.socket = socket;
     this.context = client.context;
     this.principal = client.principal;
+    this.scope = client.scope;
     this.params = client.params;
     this.#options = options;
   }
@@ -121,7 +126,7 @@ export class Connection {
     void this.#handling.run(async () => {
       this.#waiting -= 1;
       try {
-        await (this.#isEnded ? undefined : handler(frame));
+        await (this.#isEnded ? undefined : runInScope(this.scope, () => handler(frame)));
       } catch (error: unknown) {
         this.fail(error);
       }

@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import { findRetainedLogs, type ControlPlane } from '@skep/controlplane';
+import { type ControlPlane } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import { STACK_LABEL, isLogReadable, isTerminalState, logSettingsOf, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
@@ -9,6 +9,7 @@ import { newestFirst, selectsService, type RetainedLogsFilter } from '@skep/wire
 import { findNode } from '../core/lookup.ts';
 import { CONTROL_PLANE } from '../core/tokens.ts';
 import { nodeNameOf } from './log-sources.ts';
+import { findVisibleLogs } from './visible-logs.ts';
 
 type Listing = ResponseOf<'listEndedTasks'>;
 type HistoryTask = Omit<Listing['items'][number], 'node'>;
@@ -32,7 +33,7 @@ export class EndedTasks {
     );
     // Read before the search, so that a task that leaves the history in between is not missed.
     const history = this.controlPlane.view((tx) => historyOf(tx, filter, nodeIds));
-    const found = await findRetainedLogs(this.controlPlane, { filter, nodeIds });
+    const found = await findVisibleLogs(this.controlPlane, { filter, nodeIds });
     return this.controlPlane.view((tx) => {
       const { periodMs } = logSettingsOf(tx.cluster()).retention;
       const retained = found.tasks.map(({ taskId: id, stack: _stack, version: _version, ...task }) => ({

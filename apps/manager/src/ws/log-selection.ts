@@ -1,5 +1,5 @@
 import type { LogsNotice, LogsSelect } from '@skep/contract';
-import { findRetainedLogs, type ControlPlane, type RetainedLogsResult } from '@skep/controlplane';
+import { type ControlPlane, type RetainedLogsResult } from '@skep/controlplane';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { describeLogRetention, logSettingsOf, type Service } from '@skep/model';
 import type { ReadTx } from '@skep/store';
@@ -8,6 +8,7 @@ import type { RetainedLogsFilter } from '@skep/wire';
 import { findNode } from '../core/lookup.ts';
 import { servicesOfStack } from '../views/views.ts';
 import { nodeNameOf, sourcesOf, type LogSource, type LogTask } from './log-sources.ts';
+import { findVisibleLogs } from './visible-logs.ts';
 
 /** The number of most recently ended tasks whose retained logs one request reads. Each needs a stream. */
 const RETAINED_READ_MAX = 100;
@@ -63,7 +64,7 @@ export async function selectLogs(ports: Ports, select: LogsSelect, range: LogRan
     untilMs,
     limit: RETAINED_READ_MAX,
   });
-  const search = hasEarlierTasks && tail !== 0 ? findRetainedLogs(ports, { filter, nodeIds }) : undefined;
+  const search = hasEarlierTasks && tail !== 0 ? findVisibleLogs(ports, { filter, nodeIds }) : undefined;
   const earlier = await search?.catch((error: unknown) => {
     // Without a leader the live sources fail too, and each reports that as its problem.
     if (live.length > 0 && ports.status().leader === undefined) {
@@ -156,7 +157,7 @@ async function findRemoved(
     return [];
   }
   const filter = { select: { ...NOTHING, [kind]: [ref] }, limit: 1 };
-  const { tasks, total, missing } = await findRetainedLogs(ports, { filter, nodeIds: [] });
+  const { tasks, total, missing } = await findVisibleLogs(ports, { filter, nodeIds: [] });
   if (total === 0) {
     throw ports.view((tx) => noLogsError(tx, error, missing));
   }

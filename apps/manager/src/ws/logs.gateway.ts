@@ -2,9 +2,11 @@ import { Inject, UseFilters } from '@nestjs/common';
 import { WebSocketGateway } from '@nestjs/websockets';
 import { SOCKETS } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import type { Clock } from '@skep/kernel';
+import { defined, type Clock } from '@skep/kernel';
+import { isFiltered } from '@skep/store';
 
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import { qualifyRefs } from '../request/qualify-input.ts';
 import { LOG_SOCKET, BaseLogsGateway } from './base-logs.gateway.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { LogReader, type Start } from './log-reader.ts';
@@ -29,7 +31,18 @@ export class LogsGateway extends BaseLogsGateway {
     const { controlPlane, sources, clock } = this;
     const reader = new LogReader({ socket: connection.socket, controlPlane, sources, clock });
     opened(reader);
-    selectLogs(controlPlane, frame.select, frame)
+    const select = controlPlane.view((tx) => {
+      const names = { tx, project: connection.scope.project };
+      const { services, stacks } = frame.select;
+      return isFiltered(tx)
+        ? defined({
+            ...frame.select,
+            services: services && qualifyRefs(names, 'service', services),
+            stacks: stacks && qualifyRefs(names, 'stack', stacks),
+          })
+        : frame.select;
+    });
+    selectLogs(controlPlane, select, frame)
       .then((selection) => {
         reader.read(selection, frame);
       })

@@ -1,5 +1,5 @@
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
-import { SOCKET_CLOSE, type Access } from '@skep/contract';
+import { SOCKET_CLOSE } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, every, type Clock } from '@skep/kernel';
@@ -7,11 +7,14 @@ import type { Kind, Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
 
-import { authorize } from '../access/authorization.ts';
+import { admit, type Admission } from '../access/admit.ts';
+import { authorize, inProject } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
-import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
+import type { ScopeRequest } from '../access/request-scope.ts';
+import { CLOCK, UNFILTERED_CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { drain } from '../core/watch.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
+import { accessKeyOf } from './stream-sight.ts';
 
 /** Maximum number of sockets per manager. The last ones are reserved, so that administrators can always connect. */
 export const SOCKETS_MAX = 1000;
@@ -24,12 +27,11 @@ const CLOCK_CHECK_MS = 1000;
 const CLOSE_TIMEOUT_MS = 1000;
 
 /** The kinds of objects that permissions depend on. */
-const AUTH_KINDS: ReadonlySet<Kind> = new Set(['user', 'session', 'apiToken', 'cluster']);
+const AUTH_KINDS: ReadonlySet<Kind> = new Set(['user', 'session', 'apiToken', 'cluster', 'project']);
 
-export interface OpenSocket {
+export interface OpenSocket extends Admission {
   readonly socket: WebSocket;
-  readonly principal: Principal;
-  readonly access: Access;
+  readonly scopeRequest: ScopeRequest;
   /** Builds the last frame, which reports why the socket is closed. */
   readonly closingFrame: (error: SwarmError) => unknown;
   /** Stops the work that runs for the socket. Called once, when either side closes it. */
@@ -40,11 +42,12 @@ export interface OpenSocket {
 @Injectable()
 export class OpenSockets implements OnApplicationShutdown {
   readonly #sockets = new Set<OpenSocket>();
+  readonly #accessKeys = new WeakMap<OpenSocket, string>();
   #subscription: Subscription | undefined;
   #stopTimer: (() => void) | undefined;
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
@@ -82,6 +85,10 @@ export class OpenSockets implements OnApplicationShutdown {
 
   add(open: OpenSocket): void {
     this.#sockets.add(open);
+    this.#accessKeys.set(
+      open,
+      this.controlPlane.view((tx) => accessKeyOf(tx, open)),
+    );
     open.socket.on('close', () => {
       this.#release(open);
     });
@@ -120,15 +127,28 @@ export class OpenSockets implements OnApplicationShutdown {
     }
   }
 
-  #accessError({ principal, access }: OpenSocket, nowMs: number): SwarmError | undefined {
+  #accessError(open: OpenSocket, nowMs: number): SwarmError | undefined {
+    const { principal, scope, scopeRequest } = open;
+    const { access } = scopeRequest;
     try {
-      const { role } = this.controlPlane.view((tx) => authorize(tx, principal, { access, nowMs }));
-      // The content of a `signed-in` socket depends on the role.
-      return access === 'signed-in' && role !== principal.role
-        ? new SwarmError('permission_denied', 'the role has changed; reconnect')
-        : undefined;
+      return this.controlPlane.view((tx) => {
+        const { role } = authorize(tx, principal, { access, nowMs });
+        // The content of a `signed-in` socket depends on the role.
+        const hasChanged =
+          access === 'signed-in'
+            ? accessKeyOf(tx, admit(tx, principal, scopeRequest, nowMs)) !== this.#accessKeys.get(open)
+            : scope.visibility === undefined && role !== 'admin';
+        if (hasChanged) {
+          return new SwarmError('permission_denied', 'the role has changed; reconnect');
+        }
+        const projects = scopeRequest.scope === 'project' ? (scope.visibility?.projects ?? []) : [];
+        [...projects].forEach((project) => authorize(tx, inProject(principal, project), { access, nowMs }));
+        return undefined;
+      });
     } catch (error: unknown) {
-      return toSwarmError(error);
+      const denial = toSwarmError(error);
+      // The selected project no longer exists for the principal.
+      return denial.code === 'not_found' ? new SwarmError('permission_denied', denial.message) : denial;
     }
   }
 }
@@ -169,6 +189,7 @@ export function closeWithError(
 
 const CLOSINGS: Readonly<Partial<Record<SwarmError['code'], { code: number; reason: string }>>> = {
   unauthenticated: { code: SOCKET_CLOSE.signedOut, reason: 'the session has ended or changed' },
+  not_found: { code: SOCKET_CLOSE.forbidden, reason: 'the project does not exist' },
   permission_denied: { code: SOCKET_CLOSE.forbidden, reason: 'the role no longer has this permission' },
   resource_exhausted: { code: SOCKET_CLOSE.full, reason: 'too many sockets are open' },
 };

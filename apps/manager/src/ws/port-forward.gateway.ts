@@ -4,6 +4,7 @@ import { PortForwardStartFrame, SOCKETS, holdsHostRight } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 
+import { hostPermissionsOf } from '../access/authorization.ts';
 import { HostsService } from '../agents/hosts.service.ts';
 import { findTaskHost, type TaskHost } from '../agents/task-host.ts';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
@@ -52,7 +53,7 @@ export class PortForwardGateway extends TerminalGateway {
     }
     const { role } = connection.principal;
     const allowsHostNetwork = this.hosts.view((tx) =>
-      holdsHostRight(role, HOST_NETWORK, tx.cluster()?.deployerRights),
+      holdsHostRight(role, HOST_NETWORK, hostPermissionsOf(tx, connection.principal)),
     );
     if (!allowsHostNetwork && task.spec.networks?.some(({ target }) => target === 'host') === true) {
       throw new SwarmError(

@@ -8,6 +8,7 @@ import { assertOneOffSupport } from '@skep/orchestrator/control/one-off';
 
 import { actorOf } from '../access/principal.ts';
 import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import { resolveTarget } from '../request/qualify-input.ts';
 import { EXEC_SOCKET, TerminalGateway } from './base-exec.gateway.ts';
 import { By, Frame, FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 
@@ -32,7 +33,12 @@ export class RunGateway extends TerminalGateway {
       this.controlPlane.view(assertOneOffSupport);
       const channel = await this.controlPlane.openStream({
         kind: 'run',
-        service: connection.params['service'] ?? '',
+        service: this.controlPlane.view((tx) =>
+          resolveTarget(
+            { tx, project: connection.scope.project },
+            { kind: 'service', ref: connection.params['service'] ?? '' },
+          ),
+        ),
         options,
         actor: actorOf(connection.principal),
         ...(this.controlPlane.view(canExtendAudit) && { principal: connection.principal }),

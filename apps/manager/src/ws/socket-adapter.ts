@@ -10,13 +10,16 @@ import type { Logger } from 'pino';
 import { isObservable, lastValueFrom } from 'rxjs';
 import { WebSocketServer, type WebSocket } from 'ws';
 
-import { assertAccess, deployerPermissionsIn } from '../access/authorization.ts';
+import { admit, type Admission } from '../access/admit.ts';
+import { IGNORE_EXPIRY, assertSignedIn } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
+import type { ScopeRequest } from '../access/request-scope.ts';
 import { Authenticator, assertSameOrigin } from '../auth/authenticator.ts';
 import { SessionExtender } from '../auth/session-extender.ts';
-import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
 import { contextOf } from '../request/request-context.ts';
+import { scopeRequestOf } from '../request/request-refs.ts';
 import { Connection, type SocketOptions } from './connection.ts';
 import { OpenSockets, closeWithError } from './open-sockets.ts';
 
@@ -63,7 +66,7 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
     @Inject(SessionExtender) private readonly extender: SessionExtender,
     @Inject(OpenSockets) private readonly sockets: OpenSockets,
     @Inject(LOGGER) private readonly logger: Logger,
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
   ) {}
 
   get count(): number {
@@ -149,38 +152,43 @@ export class SocketAdapter implements WebSocketAdapter<GatewayRoute, Connection,
     if (principal?.kind === 'user' && !context.isForwarded) {
       assertSameOrigin(request, { isChange: false });
     }
-    assertAccess(principal, 'signed-in');
+    assertSignedIn(principal);
     this.extender.touch(context);
     const { route, match } = found;
     const { access, closingFrame, isCompressed } = route.options;
-    const denial = this.#denial(principal, route.options);
-    if (denial !== undefined && principal.kind !== 'user') {
-      throw denial;
-    }
     const params = Object.fromEntries(
       Object.entries(match?.groups ?? {}).map(([name, value]) => [name, decodeURIComponent(value)]),
     );
+    const scopeRequest = {
+      ...scopeRequestOf({ ...route.options, isRead: true }, request, { params }),
+      // The first frame selects the logs, which can be of any project.
+      isWide: access === 'task.logs',
+    };
+    const admitted = this.#admit(principal, scopeRequest);
+    if (admitted instanceof SwarmError && principal.kind !== 'user') {
+      throw admitted;
+    }
     const server = isCompressed ? this.#compressed : this.#plain;
     server.handleUpgrade(request, socket, head, (accepted) => {
       this.#track(accepted);
-      if (denial !== undefined) {
-        closeWithError({ socket: accepted, closingFrame }, denial);
+      if (admitted instanceof SwarmError) {
+        closeWithError({ socket: accepted, closingFrame }, admitted);
         return;
       }
-      const connection = new Connection(accepted, { context, principal, params }, route.options);
+      const connection = new Connection(accepted, { context, ...admitted, params }, route.options);
       route.accept(connection);
       const release = (): void => {
         connection.end();
       };
-      this.sockets.add({ socket: accepted, principal, access, closingFrame, release });
+      this.sockets.add({ socket: accepted, ...admitted, scopeRequest, closingFrame, release });
     });
   }
 
-  #denial(principal: Principal, { access }: SocketOptions): SwarmError | undefined {
+  #admit(principal: Principal, request: ScopeRequest): Admission | SwarmError {
     try {
-      assertAccess(principal, access, this.controlPlane.view(deployerPermissionsIn));
+      const admitted = this.controlPlane.view((tx) => admit(tx, principal, request, IGNORE_EXPIRY));
       this.sockets.assertCapacity(principal);
-      return undefined;
+      return admitted;
     } catch (error: unknown) {
       return toSwarmError(error);
     }

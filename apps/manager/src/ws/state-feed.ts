@@ -2,9 +2,17 @@ import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import type { StreamOp, StreamTopic } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
-import type { Subscription } from '@skep/store';
+import {
+  canSeeOwner,
+  isFiltered,
+  ownershipOf,
+  type Ownership,
+  type ReadTx,
+  type Subscription,
+} from '@skep/store';
 
-import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import { stateOf, type RequestScope } from '../access/request-scope.ts';
+import { CLOCK, UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { drain } from '../core/watch.ts';
 import { KIND_OF_TOPIC, isPublished, toOp, toRow } from './rows.ts';
 
@@ -14,6 +22,8 @@ export interface FeedDelta {
   readonly rev: number;
   readonly atMs: number;
   readonly ops: readonly StreamOp[];
+  /** The owner of each operation's object. */
+  readonly owners: readonly (Ownership | undefined)[];
 }
 
 /**
@@ -29,6 +39,7 @@ interface Removal {
   readonly rev: number;
   readonly topic: StreamTopic;
   readonly id: string;
+  readonly owner: Ownership | undefined;
 }
 
 export interface FeedReader {
@@ -50,7 +61,7 @@ export class StateFeed implements OnApplicationShutdown {
   readonly #readers = new Set<FeedReader>();
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
@@ -86,12 +97,36 @@ export class StateFeed implements OnApplicationShutdown {
   }
 
   /** Returns the IDs of the objects created, changed or removed after a log index that the feed {@link reaches}. */
-  changedSince(rev: number, topic: StreamTopic): string[] {
-    const existing = this.controlPlane.view((tx) => tx.list(KIND_OF_TOPIC[topic]));
-    return [
-      ...this.#removals.filter((removal) => removal.topic === topic && removal.rev > rev),
-      ...existing.filter((object) => object.version > rev && isPublished(object)),
-    ].map(({ id }) => id);
+  changedSince(rev: number, topic: StreamTopic, scope?: RequestScope): string[] {
+    return this.#view(scope, (tx) =>
+      [
+        ...this.#removals.filter(
+          (each) => each.topic === topic && each.rev > rev && canSeeOwner(tx, each.owner),
+        ),
+        ...tx.list(KIND_OF_TOPIC[topic]).filter((object) => object.version > rev && isPublished(object)),
+      ].map(({ id }) => id),
+    );
+  }
+
+  /** Returns the operations of a delta that a reader may see. */
+  visibleOps({ ops, owners }: FeedDelta, scope?: RequestScope): readonly StreamOp[] {
+    return this.#view(scope, (tx) => {
+      if (!isFiltered(tx)) {
+        return ops;
+      }
+      // The changed columns of the cluster can name other projects' services, so it is sent as the reader sees it.
+      return ops
+        .filter((_, index) => canSeeOwner(tx, owners[index]))
+        .map((op) =>
+          op[0] === 'cluster' && op[1] !== '-'
+            ? ['cluster', '+', op[2], this.row('cluster', op[2], scope) ?? {}]
+            : op,
+        );
+    });
+  }
+
+  #view<T>(scope: RequestScope | undefined, read: (tx: ReadTx) => T): T {
+    return this.controlPlane.view((tx) => read(stateOf(tx, scope)));
   }
 
   /** Publishes all pending changes, so that a snapshot read next matches {@link rev}. */
@@ -100,6 +135,7 @@ export class StateFeed implements OnApplicationShutdown {
     this.#timer = undefined;
     this.#lastFlushMs = this.clock.monotonicMs();
     const ops: StreamOp[] = [];
+    const owners: (Ownership | undefined)[] = [];
     let isReset = false;
     for (const result of drain(this.#subscription, POLL_ENTRIES_MAX)) {
       if (result.type === 'resync') {
@@ -112,6 +148,8 @@ export class StateFeed implements OnApplicationShutdown {
           const op = this.#readers.size > 0 || event.op === 'remove' ? toOp(event) : undefined;
           if (op !== undefined) {
             ops.push(op);
+            const object = event.new ?? event.old;
+            owners.push(object && this.controlPlane.view((tx) => ownershipOf(tx, event.kind, object)));
           }
         }
       }
@@ -125,14 +163,14 @@ export class StateFeed implements OnApplicationShutdown {
     }
     this.#rev = Math.max(this.#rev, this.controlPlane.appliedRev());
     if (ops.length > 0) {
-      this.#append({ rev: this.#rev, atMs: this.clock.nowMs(), ops });
+      this.#append({ rev: this.#rev, atMs: this.clock.nowMs(), ops, owners });
     }
   }
 
   /** Returns a lazy row for each current object of a topic. Later changes do not affect them. */
-  snapshot(topic: StreamTopic): readonly (() => Readonly<Record<string, unknown>>)[] {
+  snapshot(topic: StreamTopic, scope?: RequestScope): readonly (() => Readonly<Record<string, unknown>>)[] {
     const kind = KIND_OF_TOPIC[topic];
-    return this.controlPlane.view((tx) =>
+    return this.#view(scope, (tx) =>
       tx
         .list(kind)
         .filter(isPublished)
@@ -141,9 +179,9 @@ export class StateFeed implements OnApplicationShutdown {
   }
 
   /** Returns the current row of an object, or undefined if it was removed. */
-  row(topic: StreamTopic, id: string): Readonly<Record<string, unknown>> | undefined {
+  row(topic: StreamTopic, id: string, scope?: RequestScope): Readonly<Record<string, unknown>> | undefined {
     const kind = KIND_OF_TOPIC[topic];
-    return this.controlPlane.view((tx) => {
+    return this.#view(scope, (tx) => {
       const object = tx.get(kind, id);
       return object === undefined ? undefined : toRow(kind, object);
     });
@@ -160,9 +198,9 @@ export class StateFeed implements OnApplicationShutdown {
   }
 
   #append(delta: FeedDelta): void {
-    for (const [topic, sign, id] of delta.ops) {
+    for (const [index, [topic, sign, id]] of delta.ops.entries()) {
       if (sign === '-') {
-        this.#removals.push({ rev: delta.rev, topic, id });
+        this.#removals.push({ rev: delta.rev, topic, id, owner: delta.owners[index] });
       }
     }
     if (this.#removals.length > REMOVALS_MAX * 1.1) {

@@ -1,9 +1,12 @@
 import type { StatsRow, StreamClientFrame, StreamServerFrame } from '@skep/contract';
 import type { ControlPlane, StreamChannel, StreamRequest } from '@skep/controlplane';
 import { resolveService } from '@skep/orchestrator/control/resolve';
+import { isFiltered, type ReadTx } from '@skep/store';
 
+import { stateOf, type RequestScope } from '../access/request-scope.ts';
 import { findNode } from '../core/lookup.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
+import { resolveTarget } from '../request/qualify-input.ts';
 
 /** Maximum number of subscriptions per client. */
 const SUBSCRIPTIONS_MAX = 8;
@@ -13,12 +16,14 @@ type Subscribe = Extract<StreamClientFrame, { t: 'sub' }>;
 /** Live samples of tasks for one client of the state stream. */
 export class StatsFeed {
   readonly #controlPlane: ControlPlane;
+  readonly #scope: RequestScope;
   readonly #send: (frame: StreamServerFrame) => void;
   readonly #channels = new Map<number, StreamChannel | undefined>();
   #isClosed = false;
 
-  constructor(controlPlane: ControlPlane, send: (frame: StreamServerFrame) => void) {
+  constructor(controlPlane: ControlPlane, scope: RequestScope, send: (frame: StreamServerFrame) => void) {
     this.#controlPlane = controlPlane;
+    this.#scope = scope;
     this.#send = send;
   }
 
@@ -59,7 +64,13 @@ export class StatsFeed {
     channel.onClose(() => this.#channels.delete(frame.id));
     channel.onItem((item) => {
       if (item.type === 'stats') {
-        const rows = item.stats.map((one): StatsRow => [
+        // A node reports the tasks of all projects.
+        const stats = this.#view((tx) =>
+          isFiltered(tx)
+            ? item.stats.filter(({ taskId }) => tx.get('task', taskId) !== undefined)
+            : item.stats,
+        );
+        const rows = stats.map((one): StatsRow => [
           one.taskId,
           one.cpuPercent,
           one.memoryBytes,
@@ -71,11 +82,21 @@ export class StatsFeed {
     });
   }
 
+  #view<T>(read: (tx: ReadTx) => T): T {
+    return this.#controlPlane.view((tx) => read(stateOf(tx, this.#scope)));
+  }
+
   #request({ scope, every }: Subscribe): StreamRequest {
-    return this.#controlPlane.view((tx) => {
+    return this.#view((tx) => {
       const base = { kind: 'stats', everyMs: every } as const;
       if ('service' in scope) {
-        return { ...base, serviceId: resolveService(tx, scope.service).id };
+        return {
+          ...base,
+          serviceId: resolveService(
+            tx,
+            resolveTarget({ tx, project: this.#scope.project }, { kind: 'service', ref: scope.service }),
+          ).id,
+        };
       }
       if ('node' in scope) {
         return { ...base, nodeId: findNode(tx, scope.node, this.#controlPlane.nodeId).id };

@@ -28,7 +28,10 @@ test('a large snapshot proceeds as the socket drains, at most two frames ahead',
       waiting.push(written ?? (() => undefined));
     },
   };
-  const snapshot = new StreamClient(socket, feed, ['tasks'], () => false).sendSnapshot();
+  const snapshot = new StreamClient(socket, feed, ['tasks'], {
+    isMasked: () => false,
+    key: '',
+  }).sendSnapshot();
   for (let done = 0; done < FRAMES; done += 1) {
     // Waits for event loop iterations, not for a timer.
     await yieldToEventLoop();

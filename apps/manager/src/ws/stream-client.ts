@@ -2,6 +2,7 @@ import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 
 import { mask, type StreamOp, type StreamServerFrame, type StreamTopic } from '@skep/contract';
 
+import type { RequestScope } from '../access/request-scope.ts';
 import type { FeedDelta, FeedReader, StateFeed } from './state-feed.ts';
 
 /** The socket buffer size above which a client counts as slow. */
@@ -15,7 +16,15 @@ export interface StreamSocket {
   send(text: string, written?: () => void): void;
 }
 
-/** Caches the JSON of a delta's operations for all clients with the same topics. */
+/** What a client may see. */
+export interface StreamSight {
+  readonly isMasked: () => boolean;
+  readonly scope?: RequestScope;
+  /** Equal for clients that see the same objects. */
+  readonly key: string;
+}
+
+/** Caches the JSON of a delta's operations for all clients with the same topics that see the same objects. */
 const opsTexts = new WeakMap<FeedDelta, Map<string, string>>();
 
 /**
@@ -38,6 +47,7 @@ export class StreamClient implements FeedReader {
   #timer: NodeJS.Timeout | undefined;
   readonly #unsubscribe: () => void;
   readonly #isMasked: () => boolean;
+  readonly #scope: RequestScope | undefined;
   /** Whether the rows that the client holds are masked. */
   #hasMaskedRows: boolean;
 
@@ -45,14 +55,15 @@ export class StreamClient implements FeedReader {
     socket: StreamSocket,
     feed: StateFeed,
     topics: readonly StreamTopic[],
-    isMasked: () => boolean,
+    { isMasked, scope, key }: StreamSight,
   ) {
+    this.#scope = scope;
     this.#isMasked = isMasked;
     this.#hasMaskedRows = isMasked();
     this.#socket = socket;
     this.#feed = feed;
     this.#topics = new Set(topics);
-    this.#topicsKey = [...this.#topics].sort().join();
+    this.#topicsKey = `${[...this.#topics].sort().join()} ${key}`;
     this.#unsubscribe = feed.subscribe(this);
   }
 
@@ -73,7 +84,7 @@ export class StreamClient implements FeedReader {
     }
     this.#rev = rev;
     for (const topic of this.#topics) {
-      const ids = this.#feed.changedSince(rev, topic);
+      const ids = this.#feed.changedSince(rev, topic, this.#scope);
       if (ids.length > 0) {
         this.#dirty.set(topic, new Set(ids));
       }
@@ -93,7 +104,10 @@ export class StreamClient implements FeedReader {
     const { rev } = this.#feed;
     const sending = {};
     this.#sending = sending;
-    const topics = [...this.#topics].map((topic) => ({ topic, rows: this.#feed.snapshot(topic) }));
+    const topics = [...this.#topics].map((topic) => ({
+      topic,
+      rows: this.#feed.snapshot(topic, this.#scope),
+    }));
     let written = Promise.resolve();
     let rowsSinceYield = 0;
     for (const { topic, rows } of topics) {
@@ -162,12 +176,12 @@ export class StreamClient implements FeedReader {
       return;
     }
     if (this.#sending !== undefined || this.#isIdle || this.#isSlow || this.#dirty.size > 0) {
-      this.#remember(delta.ops);
+      this.#remember(this.#feed.visibleOps(delta, this.#scope));
       return;
     }
     if (this.#socket.bufferedAmount > BUFFERED_MAX) {
       this.#isSlow = true;
-      this.#remember(delta.ops);
+      this.#remember(this.#feed.visibleOps(delta, this.#scope));
       this.#watchSocket();
       return;
     }
@@ -194,7 +208,9 @@ export class StreamClient implements FeedReader {
     const key = `${this.#topicsKey} ${String(this.#hasMaskedRows)}`;
     let text = texts.get(key);
     if (text === undefined) {
-      text = JSON.stringify(this.#visible(delta.ops.filter(([topic]) => this.#topics.has(topic))));
+      text = JSON.stringify(
+        this.#visible(this.#feed.visibleOps(delta, this.#scope).filter(([topic]) => this.#topics.has(topic))),
+      );
       texts.set(key, text);
     }
     return text;
@@ -228,7 +244,7 @@ export class StreamClient implements FeedReader {
     const ops: StreamOp[] = [];
     for (const [topic, ids] of this.#dirty) {
       for (const id of ids) {
-        const row = this.#feed.row(topic, id);
+        const row = this.#feed.row(topic, id, this.#scope);
         ops.push(row === undefined ? [topic, '-', id] : [topic, '+', id, row]);
       }
     }

@@ -6,22 +6,14 @@ import {
   type OnGatewayDisconnect,
   type OnGatewayInit,
 } from '@nestjs/websockets';
-import {
-  SOCKETS,
-  StreamClientFrame,
-  TOPIC_PERMISSIONS,
-  permissionsOf,
-  roleHolds,
-  type StreamServerFrame,
-  type StreamTopic,
-} from '@skep/contract';
+import { SOCKETS, StreamClientFrame, TOPIC_PERMISSIONS, type StreamServerFrame } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { processTimers } from '@skep/io/timers';
 import { every, type Clock } from '@skep/kernel';
 
-import { deployerPermissionsIn } from '../access/authorization.ts';
+import { permissionsOfPrincipal } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
-import { CLOCK, CONSOLE_BUILD, CONTROL_PLANE } from '../core/tokens.ts';
+import { CLOCK, CONSOLE_BUILD, UNFILTERED_CONTROL_PLANE } from '../core/tokens.ts';
 import { HealthService } from '../health/health.service.ts';
 import { isMaskedFor } from '../masking/mask.ts';
 import { By, Frame, FrameFilter, type Connection, type SocketOptions } from './connection.ts';
@@ -29,6 +21,7 @@ import { awaitFirstFrame } from './open-sockets.ts';
 import { StateFeed } from './state-feed.ts';
 import { StatsFeed } from './stats-feed.ts';
 import { StreamClient } from './stream-client.ts';
+import { sightKeyOf } from './stream-sight.ts';
 
 const MARK_MS = 5000;
 const HEALTH_CHECK_MS = 500;
@@ -65,7 +58,7 @@ export class StreamGateway
   #lastHealth = '';
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(StateFeed) private readonly feed: StateFeed,
     @Inject(HealthService) private readonly health: HealthService,
     @Inject(CLOCK) private readonly clock: Clock,
@@ -98,7 +91,7 @@ export class StreamGateway
 
   handleConnection(connection: Connection): void {
     const { socket } = connection;
-    const stats = new StatsFeed(this.controlPlane, (frame) => {
+    const stats = new StatsFeed(this.controlPlane, connection.scope, (frame) => {
       // Stale samples are useless, so they are dropped for a slow socket.
       if (socket.bufferedAmount < 64 * 1024) {
         socket.send(JSON.stringify(frame satisfies StreamServerFrame));
@@ -147,15 +140,19 @@ export class StreamGateway
       return;
     }
     session.onHello();
-    const { principal } = connection;
+    const { principal, scope } = connection;
     session.client?.close();
     this.feed.flush();
-    const topics = visibleTopics(principal, frame.topics);
-    const isMasked = (): boolean => this.controlPlane.view((tx) => isMaskedFor(tx, principal.role));
-    const client = new StreamClient(connection.socket, this.feed, topics, isMasked);
+    const perms = this.controlPlane.view((tx) => permissionsOfPrincipal(tx, principal));
+    const topics = frame.topics.filter((topic) => perms.includes(TOPIC_PERMISSIONS[topic]));
+    const key = this.controlPlane.view((tx) => sightKeyOf(tx, connection));
+    const isMasked = (): boolean => this.controlPlane.view((tx) => isMaskedFor(tx, scope.role));
+    const client = new StreamClient(connection.socket, this.feed, topics, { isMasked, scope, key });
     session.client = client;
-    // Masked rows and clear rows must not mix, so a client cannot resume from one into the other.
-    const epoch = isMasked() ? `${this.health.epoch}-masked` : this.health.epoch;
+    // Masked rows and clear rows must not mix, nor those of different projects, so a client cannot resume across them.
+    const epoch = [this.health.epoch, ...(isMasked() ? ['masked'] : []), ...(key === '' ? [] : [key])].join(
+      '-',
+    );
     const isSameEpoch = frame.resume?.epoch === epoch;
     const canResume = frame.resume !== undefined && isSameEpoch && this.feed.reaches(frame.resume.rev);
     client.send(this.#welcome(principal, epoch, canResume));
@@ -178,7 +175,8 @@ export class StreamGateway
       build: this.build,
       node: health.node,
       user: { principal: principal.id, name: principal.name, role: principal.role },
-      perms: permissionsOf(principal.role, this.controlPlane.view(deployerPermissionsIn)),
+      perms: this.controlPlane.view((tx) => permissionsOfPrincipal(tx, principal)),
+      project: principal.project,
       resumed,
       managers: health.managers,
       quorum: health.quorum,
@@ -209,8 +207,4 @@ export class StreamGateway
       }
     }
   }
-}
-
-function visibleTopics(principal: Principal, requested: readonly StreamTopic[]): StreamTopic[] {
-  return requested.filter((topic) => roleHolds(principal.role, TOPIC_PERMISSIONS[topic]));
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { Role, UserName, UserRole } from '@skep/model';
+import { ProjectName, Role, RoleName, UserName, UserRole } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { Ref, Removed, changed, listShape, page } from '../schemas/query.ts';
@@ -14,6 +14,23 @@ export const TokenCreated = z.object({
   token: z.string(),
 });
 export type TokenCreated = z.infer<typeof TokenCreated>;
+
+/** `none`: the user has only the roles that projects bind. Responses show that as `isProjectMember`. */
+const RoleOfUser = z.enum(
+  [...UserRole.options, 'none'],
+  'must be viewer, operator, deployer, admin or none; only API tokens can have the role metrics',
+);
+
+/** The groups of a local user, to which projects can bind roles. */
+const Groups = z
+  .array(
+    z
+      .string()
+      .min(1)
+      .max(256)
+      .regex(/^\P{Cc}*$/u, 'must not contain control characters'),
+  )
+  .max(200);
 
 export const accessEndpoints = {
   listRoles: endpoint({
@@ -45,7 +62,8 @@ export const accessEndpoints = {
     status: 201,
     body: z.strictObject({
       name: UserName,
-      role: UserRole,
+      role: RoleOfUser,
+      groups: Groups.optional(),
       password: Password.optional(),
       locale: z.string().max(35).optional(),
     }),
@@ -72,7 +90,8 @@ export const accessEndpoints = {
     scope: 'cluster',
     params: z.strictObject({ user: Ref }),
     body: z.strictObject({
-      role: UserRole.optional(),
+      role: RoleOfUser.optional(),
+      groups: Groups.optional(),
       password: Password.optional(),
       disabled: z.boolean().optional(),
       locale: z.string().max(35).optional(),
@@ -137,7 +156,12 @@ export const accessEndpoints = {
     status: 201,
     body: z.strictObject({
       name: z.string().min(1).max(128),
-      role: Role,
+      /** A built-in role. With a project, it can also be a custom role. */
+      role: z.union([Role, RoleName]),
+      /** Limits the token to this project. Otherwise its role applies to the cluster and the default project. */
+      project: ProjectName.optional(),
+      /** Limits the token to building, deploying and watching this stack. */
+      stack: Ref.optional(),
       /** Days until the token expires. */
       days: z.int().min(1).max(366),
     }),

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { DockerListener, Role, UserRole } from '@skep/model';
+import { ApiToken, DockerListener, ProjectName, Role, RoleName, UserRole } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { Ref, Removed, changed, listShape, page } from '../schemas/query.ts';
@@ -22,6 +22,8 @@ export const DockerCertificateView = z.object({
   name: z.string(),
   /** The effective role is never higher than the owner's. */
   role: Role,
+  /** Present if the certificate has a role in one project instead. */
+  limit: ApiToken.shape.limit,
   ownerName: z.string(),
   createdAtMs: z.int(),
   expiresAtMs: z.int(),
@@ -88,7 +90,11 @@ export const dockerListenerEndpoints = {
     body: z.strictObject({
       name: z.string().min(1).max(128),
       /** Default: the role of the caller, which it cannot exceed. */
-      role: UserRole.optional(),
+      role: z
+        .union([UserRole, RoleName.refine((name) => name !== 'metrics', 'must not be metrics')])
+        .optional(),
+      /** The project in which the client works. Default: the cluster and the default project. */
+      project: ProjectName.optional(),
       /** Days until the certificate expires. */
       days: z.int().min(1).max(366),
       /** An ECDSA key on P-256 or P-384, or an RSA key of 2048 to 8192 bits. */

@@ -14,7 +14,7 @@ export const rebalanceEndpoints = {
     path: '/rebalance',
     tag: 'nodes',
     summary: 'Get the rebalance settings, and the progress of the current or latest rebalance',
-    access: 'service.read',
+    access: 'cluster.read',
     scope: 'cluster',
     isAtLeader: true,
     response: z.strictObject({
@@ -31,7 +31,7 @@ export const rebalanceEndpoints = {
     path: '/rebalance/plan',
     tag: 'nodes',
     summary: 'Preview a rebalance: the moves, the tasks per node, and why the other tasks stay',
-    access: 'service.read',
+    access: 'cluster.read',
     scope: 'cluster',
     isWrite: false,
     body: z.strictObject({ services }),

@@ -49,6 +49,8 @@ export const PERMISSIONS = [
   'user.write',
   'setup.write',
   'metrics.read',
+  /** Bind roles in a project, and share its objects. */
+  'project.write',
 ] as const;
 
 export type Permission = (typeof PERMISSIONS)[number];

@@ -354,6 +354,10 @@ export const MeView = z.strictObject({
   permissions: z.array(z.enum(PERMISSIONS)),
   /** Every permission of the caller; new versions add names. Absent from managers before 0.3.0. */
   allPermissions: z.array(z.string()).optional(),
+  /** The project to which the permissions apply: the selected one, or else the caller's only one. Absent for `default`. */
+  project: z.string().optional(),
+  /** The caller has roles only in projects, so `role` covers only the cluster's own objects. */
+  isProjectMember: z.boolean().optional(),
   locale: z.string().optional(),
   sessionExpiresAtMs: z.int().optional(),
 });

@@ -1,4 +1,4 @@
-import type { Access } from '../schemas/permission.ts';
+import type { Access, Scope } from '../schemas/permission.ts';
 import { LOGS_PATH } from './logs.ts';
 import { STREAM_PATH } from './stream.ts';
 
@@ -17,14 +17,25 @@ export const SOCKET_CLOSE = {
 
 /** The path and required access of each WebSocket. Paths are relative to `/api/v1`. */
 export const SOCKETS = {
-  stream: { path: STREAM_PATH, access: 'signed-in' },
-  logs: { path: LOGS_PATH, access: 'task.logs' },
+  stream: { path: STREAM_PATH, access: 'signed-in', scope: 'project' },
+  logs: { path: LOGS_PATH, access: 'task.logs', scope: 'project' },
   /** Uses the frames of `logs`, with an empty `select`. */
-  containerLogs: { path: '/nodes/:node/containers/:container/logs/stream', access: 'container.logs' },
-  exec: { path: '/tasks/:task/exec', access: 'task.exec' },
+  containerLogs: {
+    path: '/nodes/:node/containers/:container/logs/stream',
+    access: 'container.logs',
+    scope: 'cluster',
+  },
+  exec: { path: '/tasks/:task/exec', access: 'task.exec', scope: 'project' },
   /** Uses the frames of `exec`. */
-  containerExec: { path: '/nodes/:node/containers/:container/exec', access: 'container.exec' },
+  containerExec: {
+    path: '/nodes/:node/containers/:container/exec',
+    access: 'container.exec',
+    scope: 'cluster',
+  },
   /** Uses the frames of `exec`, with its own `start`. */
-  run: { path: '/services/:service/run', access: 'service.run' },
-  portForward: { path: '/tasks/:task/port-forward', access: 'task.exec' },
-} as const satisfies Record<string, { readonly path: string; readonly access: Access }>;
+  run: { path: '/services/:service/run', access: 'service.run', scope: 'project' },
+  portForward: { path: '/tasks/:task/port-forward', access: 'task.exec', scope: 'project' },
+} as const satisfies Record<
+  string,
+  { readonly path: string; readonly access: Access; readonly scope: Scope }
+>;

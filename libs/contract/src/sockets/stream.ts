@@ -139,6 +139,8 @@ export type StreamServerFrame =
       readonly node: { readonly id: string; readonly name: string; readonly role: 'manager' | 'worker' };
       readonly user: { readonly principal: string; readonly name: string; readonly role: string };
       readonly perms: readonly Permission[];
+      /** The project to which `perms` apply. Absent for the default project. */
+      readonly project?: string | undefined;
       readonly resumed: boolean;
       readonly managers: readonly ManagerView[];
       readonly quorum: boolean;

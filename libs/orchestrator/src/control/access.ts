@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 import { isLoginToken, type ApiToken, type Session, type User, type UserRole } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -6,17 +6,31 @@ import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
 import { notFound, resolveUser } from './resolve.ts';
 
-export type CreateUserInput = Pick<User, 'name' | 'role' | 'passwordHash' | 'locale'>;
+export type CreateUserInput = Pick<
+  User,
+  'name' | 'role' | 'isProjectMember' | 'groups' | 'passwordHash' | 'locale'
+>;
 
 /** @throws SwarmError `name_conflict`. */
 export function createUser(tx: WriteTx, input: CreateUserInput, env: ControlEnv): User {
+  assertMemberSupport(tx, input);
   return tx.create('user', { id: env.newId(), ...input });
+}
+
+/** An older manager would treat the user as a viewer of the default project. */
+function assertMemberSupport(tx: ReadTx, { isProjectMember }: Pick<User, 'isProjectMember'>): void {
+  if (isProjectMember === true) {
+    assertManagersSupport(tx, 'projects', 'users without a cluster role');
+  }
 }
 
 export interface UpdateUserInput {
   /** ID or name. */
   readonly user: string;
   readonly role?: UserRole;
+  /** Read only together with `role`. */
+  readonly isProjectMember?: true;
+  readonly groups?: string[];
   readonly passwordHash?: string;
   readonly disabled?: boolean;
   readonly locale?: string;
@@ -39,7 +53,9 @@ export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
   const { user: _ref, version: _version, keptTokenId, ...changes } = input;
   const { link: _link, ...withoutLink } = user;
   const revokesAccess = input.passwordHash !== undefined || input.disabled === true;
-  const next: User = { ...(revokesAccess ? withoutLink : user), ...changes };
+  const isProjectMember = (input.role === undefined ? user : input).isProjectMember;
+  const next = defined<User>({ ...(revokesAccess ? withoutLink : user), ...changes, isProjectMember });
+  assertMemberSupport(tx, input);
   assertNotLastAdmin(tx, user, next);
   const updated = tx.update('user', next);
   if (revokesAccess || next.role !== user.role || next.disabled === true) {
@@ -140,7 +156,7 @@ export function removeSessionsOf(tx: WriteTx, userId: string, keptId?: string): 
 
 export interface CreateApiTokenInput extends Pick<
   ApiToken,
-  'name' | 'role' | 'tokenSha256' | 'expiresAtMs' | 'certificate'
+  'name' | 'role' | 'tokenSha256' | 'expiresAtMs' | 'certificate' | 'limit'
 > {
   /** The user who creates the token. Absent on a manager host, where the token gets a unique placeholder owner. */
   readonly ownerId?: string;
@@ -158,6 +174,9 @@ export function ownerNameOf(tx: ReadTx, { ownerId }: ApiToken): string {
 export function createApiToken(tx: WriteTx, input: CreateApiTokenInput, env: ControlEnv): ApiToken {
   if (input.expiresAtMs <= tx.nowMs) {
     throw new SwarmError('invalid_argument', 'the expiry of the token must be in the future');
+  }
+  if (input.limit !== undefined) {
+    assertManagersSupport(tx, 'projects', 'tokens that are limited to a project or stack');
   }
   if (input.role === 'metrics') {
     assertManagersSupport(tx, 'masking', 'tokens with the metrics role');

@@ -18,6 +18,7 @@ import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { isActive } from '../tasks/slot.ts';
 import { containersOn } from './attachment.ts';
 import { invalidField, type ControlEnv } from './env.ts';
+import { assertStackInProject, isSameProject } from './project-references.ts';
 import { resolveNetwork } from './resolve.ts';
 import { heldError, holdersOf } from './retained-objects.ts';
 
@@ -50,6 +51,7 @@ export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): 
       throw invalidField('driverOpts', problem);
     }
   }
+  assertStackInProject(tx, spec);
   assertValidIpam(spec);
   if (spec.ipv6 === true) {
     assertManagersSupport(tx, 'storedIpv6', 'overlay networks with IPv6');
@@ -83,6 +85,12 @@ export function removeNetwork(tx: WriteTx, ref: string): Network {
     const user = tx
       .list('service')
       .find((service) => isLive(service) && liveSpecs(service).some(needsIngress));
+    if (user !== undefined && !isSameProject(tx, user.spec.name, network.spec.name)) {
+      throw new SwarmError(
+        'failed_precondition',
+        'ingress network cannot be removed because a service of another project depends on it',
+      );
+    }
     if (user !== undefined) {
       throw new SwarmError(
         'failed_precondition',
@@ -92,6 +100,12 @@ export function removeNetwork(tx: WriteTx, ref: string): Network {
     }
   }
   const user = servicesReferencing(tx, 'network', network.id)[0];
+  if (user !== undefined && !isSameProject(tx, user.spec.name, network.spec.name)) {
+    throw new SwarmError(
+      'failed_precondition',
+      `network ${network.spec.name} is in use by a service of another project`,
+    );
+  }
   if (user !== undefined) {
     throw new SwarmError('failed_precondition', `network ${network.id} is in use by service ${user.id}`, {
       details: { serviceId: user.id, serviceName: user.spec.name },

@@ -66,7 +66,14 @@ const REQUIREMENTS: readonly Requirement[] = [
     feature: 'lostTasks',
     isUsed: (tx) => tx.list('service').some((service) => isWriterWithoutFailover(tx, service)),
   },
-  { subject: 'projects', feature: 'projectClients', isUsed: (tx) => tx.count('project') > 0 },
+  {
+    subject: 'projects',
+    feature: 'projectClients',
+    isUsed: (tx) =>
+      tx.count('project') > 0 ||
+      tx.list('user').some(({ isProjectMember }) => isProjectMember === true) ||
+      tx.list('apiToken').some(({ limit }) => limit !== undefined),
+  },
 ];
 
 /**

@@ -12,6 +12,7 @@ import { servicesReferencing, type WriteTx } from '@skep/store';
 
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';
 import { startingRunUsing, retirePayload, type PayloadKind } from './payload-versions.ts';
+import { assertStackInProject, isSameProject } from './project-references.ts';
 import { resolvePayload } from './resolve.ts';
 import { heldError, holdersOf } from './retained-objects.ts';
 
@@ -33,6 +34,7 @@ export function createPayload(
   if (data.byteLength < 1 || data.byteLength >= limit) {
     throw invalidField('data', `${kind} data must be larger than 0 and less than ${String(limit)} bytes`);
   }
+  assertStackInProject(tx, spec);
   if (spec.templating !== undefined) {
     payloadTemplate(data, `${kind} ${spec.name}`);
   }
@@ -56,6 +58,7 @@ export function updatePayload(tx: WriteTx, kind: PayloadKind, input: UpdatePaylo
   if (input.spec.name !== stored.spec.name || !isSameData) {
     throw new SwarmError('invalid_argument', 'only updates to Labels are allowed');
   }
+  assertStackInProject(tx, input.spec);
   return tx.update(kind, { ...stored, spec: input.spec });
 }
 
@@ -63,7 +66,7 @@ export function updatePayload(tx: WriteTx, kind: PayloadKind, input: UpdatePaylo
 export function removePayload(tx: WriteTx, kind: PayloadKind, ref: string): Secret | Config {
   const payload = resolvePayload(tx, kind, ref);
   const names = servicesReferencing(tx, kind, payload.id)
-    .map(({ spec }) => spec.name)
+    .map(({ spec }) => (isSameProject(tx, spec.name, payload.spec.name) ? spec.name : '(another project)'))
     .sort();
   if (names.length > 0) {
     throw new SwarmError(

@@ -106,12 +106,9 @@ export function updateProject(
   return tx.update('project', tx.patch('project', name, fields));
 }
 
-/**
- * Removes an empty project, with its settings and the shares that it received.
- * @throws SwarmError `not_found`, or `failed_precondition` if it owns objects.
- */
-export function removeProject(tx: WriteTx, name: string): Project {
-  const { id, version, createdAtMs, updatedAtMs } = requireProject(tx, name);
+/** @throws SwarmError `not_found`, or `failed_precondition` if the project owns objects. */
+export function assertRemovable(tx: ReadTx, name: string): void {
+  requireProject(tx, name);
   if (name === DEFAULT_PROJECT) {
     throw new SwarmError('failed_precondition', 'the default project cannot be removed');
   }
@@ -122,6 +119,12 @@ export function removeProject(tx: WriteTx, name: string): Project {
       `project ${name} is not empty; first remove ${summarize(owned)}`,
     );
   }
+}
+
+/** Removes an empty project, with its settings and the shares that it received. */
+export function removeProject(tx: WriteTx, name: string): Project {
+  assertRemovable(tx, name);
+  const { id, version, createdAtMs, updatedAtMs } = requireProject(tx, name);
   for (const { name: owner, shares = [] } of tx.list('project')) {
     if (shares.some(({ projects }) => projects.includes(name))) {
       const kept = shares.map((share) => ({

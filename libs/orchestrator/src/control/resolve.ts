@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import type { ApiToken, Config, Network, Node, Secret, Service, Stack, Task, User } from '@skep/model';
-import { KIND_TITLES, type Kind, type NamedKind, type ObjectOf, type ReadTx } from '@skep/store';
+import { KIND_TITLES, hasProjects, type Kind, type NamedKind, type ObjectOf, type ReadTx } from '@skep/store';
 
 import type { PayloadKind } from './payload-versions.ts';
 
@@ -21,7 +21,11 @@ export function resolvePayload(tx: ReadTx, kind: PayloadKind, ref: string): Secr
   return resolveNamed(tx, kind, ref);
 }
 
+/** With projects, only the API resolves IDs: the name of a new stack must not match the ID of another project's stack. */
 export function resolveStack(tx: ReadTx, ref: string): Stack {
+  if (hasProjects(tx) && tx.byName('stack', ref) === undefined) {
+    throw notFound('stack', ref);
+  }
   return resolveNamed(tx, 'stack', ref);
 }
 

@@ -27,6 +27,7 @@ import { listedRouteOwnersOf, routeOwnersOf, type StoredRouteOwner } from '../ro
 import { filterDomains } from '../routes/served-routes.ts';
 import { specsHoldingPorts } from '../tasks/good-revision.ts';
 import { invalidField } from './env.ts';
+import { assertOwnHosts, isSameProject } from './project-references.ts';
 
 /** With one certificate each, this many still fit into one assignments frame. */
 const DOMAINS_MAX = 2000;
@@ -123,7 +124,11 @@ function assertProxyPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | und
   for (const other of held) {
     const port = proxyPortPublishedBy(other, settings);
     if (port !== undefined) {
-      throw proxyPortConflict('labels', other.name, port);
+      throw proxyPortConflict(
+        'labels',
+        isSameProject(tx, other.name, spec.name) ? other.name : 'of another project',
+        port,
+      );
     }
   }
 }
@@ -165,6 +170,7 @@ export function assertDomainsFree(
   if (routes.length === 0) {
     return;
   }
+  assertOwnHosts(tx, spec, tx.get('service', ownId ?? '')?.spec);
   const isSibling = ({ service }: StoredRouteOwner): boolean =>
     isStackDeploy === true && service !== undefined && stackOf(service.spec) === stackOf(spec);
   const sharing = routeOwnersOf(tx, servicesSharing(tx, routes, ownId));

@@ -17,7 +17,7 @@ import {
   type TaskSpec,
 } from '@skep/model';
 import { volumeLabelError } from '@skep/model/settings';
-import type { ReadTx } from '@skep/store';
+import { projectOf, projectState, type ReadTx } from '@skep/store';
 
 import { hasIpv6HostAddress, hasStaticPort, hostModePorts, needsIngress } from '../allocator/ports.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
@@ -29,6 +29,7 @@ import { invalidField } from './env.ts';
 import { assertNewerRules, type NewerRule } from './newer-rules.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { assertPreStart } from './pre-start-checks.ts';
+import { assertOwnReferences, isSameProject } from './project-references.ts';
 import { assertPortsNotReserved } from './reserved-ports.ts';
 import { resolveNetwork } from './resolve.ts';
 import { assertSchedule } from './schedule-labels.ts';
@@ -50,6 +51,7 @@ export function resolveServiceSpec(
   isRollback?: boolean,
 ): ServiceSpec {
   const stored = ownId === undefined ? undefined : tx.get('service', ownId);
+  assertOwnReferences(tx, spec, stored?.spec);
   assertSidecarSpec(tx, spec, stored);
   assertMounts(spec.task);
   assertContainer(spec.task);
@@ -84,9 +86,10 @@ export function resolveServiceSpec(
       'service needs ingress network, but no ingress network is present',
     );
   }
-  const task = resolveNetworks(tx, spec.task);
+  const visible = projectState(tx, projectOf(tx, spec.name));
+  const task = resolveNetworks(visible, spec.task);
   assertStaticAddresses(tx, { ...spec, task }, ownId);
-  const resolved = { ...spec, task: resolvePayloads(tx, task) };
+  const resolved = { ...spec, task: resolvePayloads(visible, task) };
   assertSecretVariables(tx, resolved.task.container);
   assertRoutes(tx, resolved, ownId);
   assertAutoscale(tx, resolved, stored?.spec);
@@ -237,12 +240,15 @@ function assertPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | undefine
     const owner = tx.ownerOfIngressPort(port.protocol, port.publishedPort ?? 0);
     const holder = owner === undefined || owner.id === ownId ? undefined : tx.get('service', owner.id);
     if (holder !== undefined) {
-      throw portConflictError(port, index, { service: holder, use: 'an ingress' });
+      throw portConflictError(port, index, { service: ownOrHidden(tx, holder, spec), use: 'an ingress' });
     }
     const hostUser =
       port.publishMode === 'host' || owner !== undefined ? undefined : otherHostPortUser(tx, port, ownId);
     if (hostUser !== undefined) {
-      throw portConflictError(port, index, { service: hostUser, use: 'a host-published' });
+      throw portConflictError(port, index, {
+        service: ownOrHidden(tx, hostUser, spec),
+        use: 'a host-published',
+      });
     }
   });
 }
@@ -261,15 +267,23 @@ function otherHostPortUser(
     );
 }
 
+const ownOrHidden = (tx: ReadTx, holder: Service, { name }: ServiceSpec): Service | undefined =>
+  isSameProject(tx, holder.spec.name, name) ? holder : undefined;
+
 function portConflictError(
   port: PortConfig,
   index: number,
-  { service, use }: { readonly service: Service; readonly use: string },
+  { service, use }: { readonly service: Service | undefined; readonly use: string },
 ): SwarmError {
-  const message = `port '${String(port.publishedPort)}' is already in use by service '${service.spec.name}' (${service.id}) as ${use} port`;
+  const holder =
+    service === undefined ? 'a service of another project' : `service '${service.spec.name}' (${service.id})`;
+  const message = `port '${String(port.publishedPort)}' is already in use by ${holder} as ${use} port`;
   return new SwarmError('invalid_argument', message, {
     fields: [{ path: `endpoint.ports[${String(index)}].publishedPort`, code: 'in_use', message }],
-    details: { port: port.publishedPort, serviceId: service.id, serviceName: service.spec.name },
+    details: {
+      port: port.publishedPort,
+      ...(service && { serviceId: service.id, serviceName: service.spec.name }),
+    },
   });
 }
 

@@ -1,6 +1,6 @@
 import type { SwarmError } from '@skep/kernel';
 import { isIpv6Pool, staticAddressProblem, type Network, type ServiceSpec } from '@skep/model';
-import type { Owner, ReadTx } from '@skep/store';
+import { projectOf, projectState, type Owner, type ReadTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { invalidField } from './env.ts';
@@ -39,7 +39,7 @@ export function assertStaticAddresses(tx: ReadTx, spec: ServiceSpec, ownId: stri
     const owner = tx.ownerOfAddress(target, ipv4Address);
     if (owner !== undefined && owner.id !== ownId) {
       throw invalidAddress(
-        `on network ${network.spec.name} is in use by ${describeOwner(tx, owner)}; choose another, preferably outside the network's ip_range, which is used for dynamic allocation`,
+        `on network ${network.spec.name} is in use by ${describeOwner(projectState(tx, projectOf(tx, spec.name)), owner)}; choose another, preferably outside the network's ip_range, which is used for dynamic allocation`,
       );
     }
   });

@@ -5,7 +5,6 @@ import type { MeView, RequestOf, ResponseOf, SetupTokenView } from '@skep/contra
 import type { ControlPlane } from '@skep/controlplane';
 import { defined, isSwarmError } from '@skep/kernel';
 
-import { deployerPermissionsIn } from '../../access/authorization.ts';
 import type { Principal } from '../../access/principal.ts';
 import { FailureAudit } from '../../audit/failure-audit.ts';
 import { signInContext } from '../../audit/writer.ts';
@@ -141,7 +140,7 @@ export class SessionController {
 
   #toView(request: Request, principal: Principal): MeView {
     return withAcceptedRole(
-      toMeView(principal, this.controlPlane.view(deployerPermissionsIn), acceptedPermissions(request)),
+      this.controlPlane.view((tx) => toMeView(tx, principal, acceptedPermissions(request))),
       request,
     );
   }

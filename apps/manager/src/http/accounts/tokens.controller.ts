@@ -1,7 +1,7 @@
 import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
 
-import { ROLE_PERMISSIONS, roleHolds, type RequestOf, type ResponseOf } from '@skep/contract';
+import { roleHolds, type RequestOf, type ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { coded } from '@skep/controlplane/audit';
 import { SwarmError, defined, type RandomBytes } from '@skep/kernel';
@@ -13,9 +13,11 @@ import {
   removeExpiredTokens,
 } from '@skep/orchestrator/control/access';
 import { resolveApiToken } from '@skep/orchestrator/control/resolve';
+import type { ReadTx } from '@skep/store';
 
 import { newCredential } from '../../access/credential.ts';
 import type { Principal } from '../../access/principal.ts';
+import { tokenAccessOf } from '../../access/token-limit.ts';
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';
 import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
@@ -46,7 +48,7 @@ export class TokensController {
     return this.controlPlane.view((tx) => {
       const visible = tx
         .list('apiToken')
-        .filter((token) => token.certificate === undefined && maySee(principal, token));
+        .filter((token) => token.certificate === undefined && maySee(tx, principal, token));
       const page = toPage(visible, query, ({ id, name }) => ({ id, name }));
       const items = page.items.map((token) => withAcceptedRole(toTokenView(tx, token), request));
       return { ...page, items, rev: tx.logIndex };
@@ -68,34 +70,25 @@ export class TokensController {
         'an API token cannot create tokens; sign in to the console, use swarm login, or run the command on a manager',
       );
     }
-    const isEscalation = ROLE_PERMISSIONS[body.role].some(
-      (permission) => !roleHolds(principal.role, permission),
-    );
-    if (isEscalation) {
-      throw new SwarmError(
-        'permission_denied',
-        `the role ${principal.role} cannot create a token with the role ${body.role}`,
-      );
-    }
     const credential = newCredential(TOKEN_PREFIX, this.randomBytes);
     const { value, rev } = await this.writer.write(
       caller,
       {
         action: 'token.create',
         target: targetOf,
-        detail: coded(body.days === 1 ? 'day' : 'days', body.role, String(body.days)),
+        detail: coded(body.days === 1 ? 'day' : 'days', describeAccess(body), String(body.days)),
       },
       (tx) => {
         const ownerId = principal.userId;
         removeExpiredTokens(tx, ownerId, body.name);
         assertTokenCapacity(tx, ownerId);
         const expiresAtMs = tx.nowMs + body.days * DAY_MS;
-        const { name, role } = body;
+        const { name } = body;
         return createApiToken(
           tx,
           defined({
             name,
-            role,
+            ...tokenAccessOf(tx, principal, body, 'token'),
             tokenSha256: credential.sha256,
             expiresAtMs,
             ownerId,
@@ -115,7 +108,7 @@ export class TokensController {
   ): Promise<ResponseOf<'removeToken'>> {
     const { rev } = await this.writer.write(caller, { action: 'token.remove', target: targetOf }, (tx) => {
       const token = resolveApiToken(tx, params.token);
-      if (token.certificate !== undefined || !maySee(caller.principal, token)) {
+      if (token.certificate !== undefined || !maySee(tx, caller.principal, token)) {
         throw new SwarmError('not_found', `API token ${params.token} not found`);
       }
       if (caller.principal.kind === 'token' && token.id !== caller.principal.tokenId) {
@@ -127,7 +120,15 @@ export class TokensController {
   }
 }
 
-function maySee({ role, userId, tokenId }: Principal, token: ApiToken): boolean {
+function describeAccess({ role, project, stack }: RequestOf<'createToken'>['body']): string {
+  return [role, project && `in ${project}`, stack && `for stack ${stack}`].filter(Boolean).join(' ');
+}
+
+/** A limited token sees only itself, because its owner's other tokens name their projects. */
+function maySee(tx: ReadTx, { role, userId, tokenId }: Principal, token: ApiToken): boolean {
+  if (tx.get('apiToken', tokenId ?? '')?.limit !== undefined) {
+    return token.id === tokenId;
+  }
   return (
     roleHolds(role, 'token.all') || token.id === tokenId || (userId !== undefined && token.ownerId === userId)
   );

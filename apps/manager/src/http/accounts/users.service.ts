@@ -27,6 +27,11 @@ import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toTokenView, toUserView } from '../../views/views.ts';
 
+/** Released clients reject an unknown role, so a user without a cluster role is stored as a viewer. */
+function storedRole(role: User['role'] | 'none'): Pick<User, 'role' | 'isProjectMember'> {
+  return role === 'none' ? { role: 'viewer', isProjectMember: true } : { role };
+}
+
 @Injectable()
 export class UsersService {
   constructor(
@@ -82,23 +87,33 @@ export class UsersService {
     const { value, rev } = await this.writer.write(
       caller,
       { action: 'user.create', target: userTarget, detail: coded('role', rest.role) },
-      (tx) => createUser(tx, defined({ ...rest, passwordHash }), this.ids),
+      (tx) => createUser(tx, defined({ ...rest, ...storedRole(rest.role), passwordHash }), this.ids),
     );
     return { rev, item: this.get(value.id) };
   }
 
   async patch(
     ref: string,
-    { password, ...rest }: RequestOf<'patchUser'>['body'],
+    { password, ...changes }: RequestOf<'patchUser'>['body'],
     caller: Caller,
   ): Promise<ResponseOf<'patchUser'>> {
     const passwordHash = password === undefined ? undefined : await this.hasher.hash(password);
-    const changed = [...Object.keys(rest), ...(password === undefined ? [] : ['password'])];
+    const { role, ...rest } = changes;
+    const changed = [...Object.keys(changes), ...(password === undefined ? [] : ['password'])];
     const { value, rev } = await this.writer.write(
       caller,
       { action: 'user.update', target: userTarget, detail: coded('changed', changed.join(', ')) },
       (tx) =>
-        updateUser(tx, defined({ user: ref, ...rest, passwordHash, keptTokenId: caller.principal.tokenId })),
+        updateUser(
+          tx,
+          defined({
+            user: ref,
+            ...rest,
+            ...(role && storedRole(role)),
+            passwordHash,
+            keptTokenId: caller.principal.tokenId,
+          }),
+        ),
     );
     return { rev, item: this.get(value.id) };
   }

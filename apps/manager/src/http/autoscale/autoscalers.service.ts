@@ -7,7 +7,7 @@ import { SwarmError } from '@skep/kernel';
 import { hasAutoscaleLabels, type AutoscaleStatus, type Service } from '@skep/model';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 import { autoscaleReason, explainReason, type Reader } from '@skep/reasons';
-import type { ReadTx } from '@skep/store';
+import { completeState, type ReadTx } from '@skep/store';
 
 import { Duties } from '../../core/duties.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
@@ -51,7 +51,9 @@ export class AutoscalersService {
   /** Returns the status of every autoscaled service. It is empty on a follower. */
   #statuses(): AutoscaleStatus[] {
     return this.controlPlane.view((tx) =>
-      tx.list('service').flatMap((service) => this.#loop.current?.statusOf(tx, service) ?? []),
+      completeState(tx)
+        .list('service')
+        .flatMap((service) => this.#loop.current?.statusOf(completeState(tx), service) ?? []),
     );
   }
 

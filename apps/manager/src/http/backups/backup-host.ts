@@ -4,7 +4,7 @@ import { openStorage } from '@skep/controlplane/backups';
 import type { Clock } from '@skep/kernel';
 
 import type { ManagerConfig } from '../../core/config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
+import { CLOCK, CONFIG, UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { checkHistory } from '../../history/history-copy.ts';
 import { HistorySaver } from '../../history/history-saver.ts';
 
@@ -12,7 +12,7 @@ import { HistorySaver } from '../../history/history-saver.ts';
 @Injectable()
 export class BackupHost implements OnApplicationBootstrap, OnApplicationShutdown {
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CONFIG) private readonly config: ManagerConfig,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(HistorySaver) private readonly history: HistorySaver,

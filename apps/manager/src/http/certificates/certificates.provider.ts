@@ -8,12 +8,12 @@ import {
 } from '@skep/controlplane/certificates';
 
 import { Duties } from '../../core/duties.ts';
-import { CERTIFICATE_NETWORK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { CERTIFICATE_NETWORK, UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 
 /** Runs the certificate controller on the leader. */
 export const certificatesProvider: FactoryProvider<LeaderDuty> = {
   provide: Symbol('CertificateLoop'),
-  inject: [CONTROL_PLANE, Duties, CERTIFICATE_NETWORK],
+  inject: [UNFILTERED_CONTROL_PLANE, Duties, CERTIFICATE_NETWORK],
   useFactory: (controlPlane: ControlPlane, duties: Duties, network: CertificateNetwork) => {
     const ports: CertificatePorts = {
       ...duties.ports,

@@ -16,9 +16,11 @@ import {
 } from '@skep/orchestrator/control/docker-listener';
 import type { ReadTx } from '@skep/store';
 
-import { lesserRole } from '../../access/authorization.ts';
+import { grantsOf } from '../../access/authorization.ts';
 import { CERTIFICATE_DIGEST_PREFIX } from '../../access/credential.ts';
+import { lesserRole, roleIn } from '../../access/grants.ts';
 import type { Principal } from '../../access/principal.ts';
+import { tokenAccessOf } from '../../access/token-limit.ts';
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
@@ -56,13 +58,14 @@ export class DockerCertificatesController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'createDockerCertificate'>> {
     const { principal } = caller;
-    const { name, role = principal.role, publicKeyPem } = body;
-    if (lesserRole(role, principal.role) !== role) {
-      throw new SwarmError(
-        'permission_denied',
-        `the role ${principal.role} cannot create a certificate with the role ${role}`,
-      );
-    }
+    const { name, project, publicKeyPem } = body;
+    const { role, limit } = this.controlPlane.view((tx) => {
+      const ownRole =
+        project === undefined
+          ? principal.role
+          : lesserRole(roleIn(grantsOf(tx, principal), project), 'deployer');
+      return tokenAccessOf(tx, principal, { name: '', role: body.role ?? ownRole, project }, 'certificate');
+    });
     const { ca, caSha256 } = this.controlPlane.view(requireDockerListener);
     const parent = this.controlPlane.view((tx) => tx.get('apiToken', principal.tokenId ?? ''));
     if (parent?.certificate !== undefined) {
@@ -76,13 +79,18 @@ export class DockerCertificatesController {
     const input = defined<Parameters<typeof addClientCertificate>[1]>({
       name,
       role,
+      limit,
       expiresAtMs,
       ownerId: principal.userId,
       tokenSha256: CERTIFICATE_DIGEST_PREFIX + hash('sha256', new X509Certificate(certificatePem).raw),
       certificate: parent === undefined ? { caSha256 } : { caSha256, parentTokenId: parent.id },
     });
     const days = Math.ceil((expiresAtMs - nowMs) / DAY_MS);
-    const detail = coded(days === 1 ? 'day' : 'days', role, String(days));
+    const detail = coded(
+      days === 1 ? 'day' : 'days',
+      limit === undefined ? role : `${limit.role} in ${limit.project}`,
+      String(days),
+    );
     const { value, rev } = await this.writer.write(
       caller,
       { action: 'dockerCertificate.create', target: targetOf, detail },
@@ -119,7 +127,9 @@ function managedBy(tx: ReadTx, principal: Principal): ApiToken[] {
 /** Callers manage the certificates that they requested, and those of their user that do not outrank them. */
 function mayManage(tx: ReadTx, { role, userId, tokenId }: Principal, token: ApiToken): boolean {
   const effectiveRole = lesserRole(token.role, tx.get('user', token.ownerId)?.role);
-  const isOwn = token.ownerId === userId && lesserRole(effectiveRole, role) === effectiveRole;
+  // A limited token manages only the certificates that it requested.
+  const isLimited = tx.get('apiToken', tokenId ?? '')?.limit !== undefined;
+  const isOwn = !isLimited && token.ownerId === userId && lesserRole(effectiveRole, role) === effectiveRole;
   const isRequester = tokenId !== undefined && token.certificate?.parentTokenId === tokenId;
   return isCurrentCertificate(tx, token) && (roleHolds(role, 'token.all') || isOwn || isRequester);
 }
@@ -141,7 +151,16 @@ function toView(tx: ReadTx, token: ApiToken): DockerCertificateView {
   const { id, name, ownerName, createdAtMs, expiresAtMs } = toTokenView(tx, token);
   const role = lesserRole(token.role, tx.get('user', token.ownerId)?.role);
   const fingerprint = `sha256:${token.tokenSha256.slice(CERTIFICATE_DIGEST_PREFIX.length)}`;
-  return { id, name, role, ownerName, createdAtMs, expiresAtMs, fingerprint };
+  return {
+    id,
+    name,
+    role,
+    ownerName,
+    createdAtMs,
+    expiresAtMs,
+    fingerprint,
+    ...(token.limit && { limit: token.limit }),
+  };
 }
 
 function targetOf({ id, name }: ApiToken): { kind: string; id: string; name: string } {

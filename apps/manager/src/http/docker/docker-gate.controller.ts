@@ -5,7 +5,6 @@ import { z } from 'zod';
 import {
   DOCKER_GATE_PATHS,
   DockerAccessRequest,
-  permissionsOf,
   type DockerGrant,
   type DockerServerSettings,
 } from '@skep/contract';
@@ -14,7 +13,8 @@ import { issueDockerServer } from '@skep/controlplane/certificates';
 import { SwarmError, isWithinLast, type Clock } from '@skep/kernel';
 import { activeDockerListener, requireDockerListener } from '@skep/orchestrator/control/docker-listener';
 
-import { assertAccess, authorize, deployerPermissionsIn } from '../../access/authorization.ts';
+import { admit, type Admission } from '../../access/admit.ts';
+import { authorize, permissionsOfPrincipal } from '../../access/authorization.ts';
 import type { Principal } from '../../access/principal.ts';
 import { AuditLog } from '../../audit/audit-log.ts';
 import { FailureAudit } from '../../audit/failure-audit.ts';
@@ -77,15 +77,21 @@ export class DockerGateController {
     const authenticated = this.#principalOf(request, 'token');
     const body = validateValue(DockerAccessRequest, request.body);
     await this.#requireCurrentState(body);
-    const principal = this.controlPlane.view((tx) =>
-      authorize(tx, authenticated, { access: 'signed-in', nowMs: this.clock.nowMs() }),
+    const scopeRequest = {
+      access: 'signed-in',
+      scope: 'project',
+      selected: undefined,
+      isRead: false,
+    } as const;
+    const { principal, scope } = this.controlPlane.view((tx) =>
+      admit(tx, authenticated, scopeRequest, this.clock.nowMs()),
     );
     const caller = { principal, requestId: contextOf(request).requestId };
     const target = { kind: 'node', id: this.controlPlane.nodeId, name: this.config.hostname };
     const note = { action: 'docker.request', target, detail: body.request };
     let grant: DockerGrant;
     try {
-      grant = this.#grant(principal, body);
+      grant = this.#grant({ principal, scope }, body);
     } catch (error: unknown) {
       if (body.audit !== 'none') {
         this.failures.recordDenial(caller, note);
@@ -112,19 +118,21 @@ export class DockerGateController {
     }
   }
 
-  #grant(principal: Principal, { access, request }: DockerAccessRequest): DockerGrant {
+  #grant({ principal, scope }: Admission, { access, request }: DockerAccessRequest): DockerGrant {
     const { name, role } = principal;
-    const deployerPermissions = this.controlPlane.view(deployerPermissionsIn);
     if (access !== 'admin') {
-      assertAccess(principal, access, deployerPermissions);
+      this.controlPlane.view((tx) => authorize(tx, principal, { access, nowMs: this.clock.nowMs() }));
     } else if (role !== 'admin') {
       throw new SwarmError(
         'permission_denied',
         `${name} has the role ${role}, but ${request} acts on the host and requires the role admin`,
       );
     }
-    const isMasked = this.controlPlane.view((tx) => isMaskedFor(tx, role));
-    return { role, permissions: permissionsOf(role, deployerPermissions), isMasked };
+    return this.controlPlane.view((tx) => ({
+      role,
+      permissions: permissionsOfPrincipal(tx, principal),
+      isMasked: isMaskedFor(tx, scope.role),
+    }));
   }
 
   /** These routes do not exist for anyone but swarmd. */

@@ -10,6 +10,7 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { isAny, toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { kindOf, toContainerView } from './host-views.ts';
+import { seesContainer } from './visible-objects.ts';
 
 const TAIL_DEFAULT = 100;
 const LOGS_MS = 10_000;
@@ -26,7 +27,11 @@ export class ContainersController {
   async list(@Input() { query }: RequestOf<'listContainers'>): Promise<ResponseOf<'listContainers'>> {
     const { responses, missing } = await this.hosts.queryAll(query.node, { ask: 'containers' });
     const containers = responses
-      .flatMap(({ at, response }) => response.map((container) => toContainerView(at, container)))
+      .flatMap(({ at, response }) =>
+        this.hosts
+          .view((tx) => response.filter((each) => seesContainer(tx, each)))
+          .map((container) => toContainerView(at, container)),
+      )
       .filter(
         (container) =>
           isAny(query.state, (state) => container.state === state) &&

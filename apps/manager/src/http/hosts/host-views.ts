@@ -7,6 +7,7 @@ import type { HostContainer, HostImage, ContainerReference, HostVolume } from '@
 import type { NodeRef } from '../../agents/hosts.service.ts';
 import { lookupNames, namesOf } from './image-names.ts';
 import { ambiguousTags, type ImagesOfNode } from './image-resolution.ts';
+import { seesContainer } from './visible-objects.ts';
 
 export function toContainerView(at: NodeRef, container: HostContainer): ContainerView {
   const { taskId, error, startedAtMs, finishedAtMs, health, labels, ...rest } = container;
@@ -42,8 +43,8 @@ function toUserView(tx: ReadTx, user: ContainerReference): HostUserView {
 }
 
 export function toVolumeView(tx: ReadTx, at: NodeRef, volume: HostVolume): VolumeView {
-  const usedBy = volume.usedBy.map((user) => toUserView(tx, user));
-  return defined({ ...volume, ...at, usedBy, isUnused: usedBy.length === 0 });
+  const usedBy = volume.usedBy.filter((user) => seesContainer(tx, user)).map((user) => toUserView(tx, user));
+  return defined({ ...volume, ...at, usedBy, isUnused: volume.usedBy.length === 0 });
 }
 
 /** Returns one row per image, with the nodes that have it. */

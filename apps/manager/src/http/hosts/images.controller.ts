@@ -3,6 +3,7 @@ import { Controller, Inject } from '@nestjs/common';
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import { supports } from '@skep/model';
+import { completeState, hideNames } from '@skep/store';
 
 import { HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
@@ -11,6 +12,7 @@ import type { Caller } from '../../request/request-context.ts';
 import { toImageViews } from './host-views.ts';
 import { ANY_NODE, exactImage, type ExactImage } from './image-resolution.ts';
 import { imageNeeds, isDeletedBy } from './prune-needs.ts';
+import { visibleImage } from './visible-objects.ts';
 
 @Controller()
 export class ImagesController {
@@ -20,9 +22,9 @@ export class ImagesController {
   async list(@Input() { query }: RequestOf<'listImages'>): Promise<ResponseOf<'listImages'>> {
     const { responses, missing } = await this.hosts.queryAll(query.node, { ask: 'images' });
     return this.hosts.view((tx) => {
-      const images = toImageViews(tx, responses).filter(
-        ({ isUnused }) => query.unused === undefined || query.unused === isUnused,
-      );
+      const images = toImageViews(completeState(tx), responses)
+        .flatMap((image) => visibleImage(tx, image))
+        .filter(({ isUnused }) => query.unused === undefined || query.unused === isUnused);
       const page = toPage(images, query, ({ id, tags, digests, labels }) => ({
         id,
         name: tags[0] ?? digests[0] ?? id,
@@ -95,7 +97,7 @@ export class ImagesController {
   async #lastCopies(ref: string, targetNodes: readonly NodeRef[]): Promise<ReadonlyMap<string, SwarmError>> {
     const targets = targetNodes.map(({ nodeId }) => nodeId);
     const { responses, missing } = await this.hosts.queryAll(targets, { ask: 'images' });
-    const needOf = this.hosts.view(imageNeeds);
+    const needOf = this.hosts.viewAll(imageNeeds);
     const needed = responses.flatMap(({ at, response }) =>
       response.flatMap((image) => {
         const need = isDeletedBy(image, ref) ? needOf(image) : undefined;
@@ -116,7 +118,7 @@ export class ImagesController {
       errors.set(nodeId, new SwarmError('deadline_exceeded', reason));
     }
     for (const { nodeId, need } of needed.filter(({ id }) => !remaining.has(id))) {
-      const message = `${need} needs ${ref}, and no registry or other node has it (must be forced)`;
+      const message = `${this.hosts.view((tx) => hideNames(tx, need))} needs ${ref}, and no registry or other node has it (must be forced)`;
       errors.set(nodeId, new SwarmError('failed_precondition', message));
     }
     return errors;

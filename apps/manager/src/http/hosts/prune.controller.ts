@@ -5,15 +5,18 @@ import { coded } from '@skep/controlplane/audit';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import { imagesOf, supports, volumeIdOf, liveSpecs } from '@skep/model';
 import { volumeNeeds } from '@skep/orchestrator';
+import { notFound } from '@skep/orchestrator/control/resolve';
+import { canSee, hideNames } from '@skep/store';
 import type { HostResponse, HostRequest } from '@skep/wire';
 
-import { assertAccess, deployerPermissionsIn } from '../../access/authorization.ts';
+import { assertPermission } from '../../access/authorization.ts';
 import { HOST_WORK_MS, HostsService, type NodeRef } from '../../agents/hosts.service.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { diskUsageOf } from './disk-usage.ts';
 import { historyTaskIds, pruneImageNeeds } from './prune-needs.ts';
 import { planPruneOf, type HostContent, type PruneOptions } from './prune-plan.ts';
+import { seesPruneItem } from './visible-objects.ts';
 
 /** Released clients know only these kinds. */
 const DEFAULT_KINDS = ['container', 'image', 'volume'] as const;
@@ -70,7 +73,8 @@ export class PruneController {
       withNamed: query.named === true,
       keepLocalImages: query.keepLocalImages === true,
     };
-    const items = nodes.flatMap(({ at, content }) => planPruneOf(at, content, options));
+    const planned = nodes.flatMap(({ at, content }) => planPruneOf(at, content, options));
+    const items = this.hosts.view((tx) => planned.filter((item) => seesPruneItem(tx, item)));
     return { items, freesBytes: items.reduce((sum, { freesBytes = 0 }) => sum + freesBytes, 0), missing };
   }
 
@@ -109,10 +113,10 @@ export class PruneController {
   /** Returns what the cluster needs, which no prune removes. */
   #protections(): Omit<PruneOptions, 'kinds' | 'withNamed'> {
     return {
-      imageNeed: this.hosts.view(pruneImageNeeds),
-      volumeNeed: this.hosts.view(volumeNeeds),
-      historyTaskIds: this.hosts.view(historyTaskIds),
-      serviceImages: this.hosts.view((tx) =>
+      imageNeed: this.hosts.viewAll(pruneImageNeeds),
+      volumeNeed: this.hosts.viewAll(volumeNeeds),
+      historyTaskIds: this.hosts.viewAll(historyTaskIds),
+      serviceImages: this.hosts.viewAll((tx) =>
         tx
           .list('service')
           .flatMap(liveSpecs)
@@ -127,7 +131,7 @@ export class PruneController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'pruneHosts'>> {
     for (const kind of new Set(body.items.map((item) => item.kind))) {
-      assertAccess(caller.principal, PERMISSIONS[kind], this.hosts.view(deployerPermissionsIn));
+      this.hosts.view((tx) => assertPermission(tx, caller.principal, PERMISSIONS[kind]));
     }
     const endMs = performance.now() + HOST_WORK_MS;
     // An unknown node fails the request before anything is removed on other nodes.
@@ -159,6 +163,9 @@ export class PruneController {
       if (endMs - performance.now() < BEGIN_MS_MIN) {
         throw new SwarmError('deadline_exceeded', 'skipped because the request timed out; try again');
       }
+      if (kind === 'volume' && !this.hosts.view((tx) => canSee(tx, id))) {
+        throw notFound('volume', id);
+      }
       await this.#removeUnused({ nodeId: node.nodeId, endMs }, { kind, id });
       await this.hosts.audit(caller, node, {
         action: `${kind}.remove`,
@@ -168,13 +175,13 @@ export class PruneController {
       return result;
     } catch (error) {
       const { code, message } = toErrorRecord(error);
-      return { ...result, error: { code, message } };
+      return { ...result, error: { code, message: this.hosts.view((tx) => hideNames(tx, message)) } };
     }
   }
 
   /** Never forces, so the node rejects an object that has come into use since the plan. */
   async #removeUnused(work: Work, { kind, id }: Pick<Item, 'kind' | 'id'>): Promise<void> {
-    const node = this.hosts.view((tx) => tx.get('node', work.nodeId));
+    const node = this.hosts.viewAll((tx) => tx.get('node', work.nodeId));
     if ((kind === 'buildCache' || kind === 'logs') && !supports(node, 'diskUsage')) {
       throw new SwarmError('failed_precondition', 'the Skep version of the node is too old; upgrade it');
     }
@@ -189,7 +196,7 @@ export class PruneController {
         await this.#send(work, { ask: 'pruneBuildCache' });
         return;
       case 'logs':
-        if (this.hosts.view(historyTaskIds).has(id)) {
+        if (this.hosts.viewAll(historyTaskIds).has(id)) {
           throw new SwarmError('failed_precondition', 'the task is in the task history');
         }
         await this.#send(work, { ask: 'removeRetainedLogs', taskId: id });
@@ -200,7 +207,7 @@ export class PruneController {
   }
 
   async #removeVolume(work: Work, volume: string): Promise<void> {
-    const need = this.hosts.view((tx) => {
+    const need = this.hosts.viewAll((tx) => {
       const copy = tx.get('volume', volumeIdOf(work.nodeId, volume));
       return volumeNeeds(tx, copy === undefined ? [] : [copy])(work.nodeId, volume);
     });
@@ -220,7 +227,7 @@ export class PruneController {
     if (user !== undefined) {
       throw new SwarmError('failed_precondition', `it is now in use by container ${user.name}`);
     }
-    const need = this.hosts.view(pruneImageNeeds)(image);
+    const need = this.hosts.viewAll(pruneImageNeeds)(image);
     if (need !== undefined) {
       throw new SwarmError('failed_precondition', `${need} needs it`);
     }

@@ -13,6 +13,7 @@ import { receiveUpload, sendDownload } from '../../request/file-transfer.ts';
 import { toPage } from '../../request/list.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { toVolumeView } from './host-views.ts';
+import { seesVolume } from './visible-objects.ts';
 
 @Controller()
 export class VolumesController {
@@ -29,7 +30,9 @@ export class VolumesController {
     );
     return this.hosts.view((tx) => {
       const volumes = responses
-        .flatMap(({ at, response }) => response.map((volume) => toVolumeView(tx, at, volume)))
+        .flatMap(({ at, response }) =>
+          response.filter((each) => seesVolume(tx, each)).map((volume) => toVolumeView(tx, at, volume)),
+        )
         .filter(({ isUnused }) => query.unused === undefined || query.unused === isUnused);
       const page = toPage(volumes, query, ({ name, node, nodeId, labels }) => ({
         id: `${name} ${nodeId}`,
@@ -48,7 +51,7 @@ export class VolumesController {
   ): Promise<ResponseOf<'removeVolume'>> {
     const { volume } = params;
     const host = this.hosts.resolveNode(query.node);
-    const canRemoveTasks = this.hosts.view((tx) => {
+    const canRemoveTasks = this.hosts.viewAll((tx) => {
       assertNotInTransfer(new VolumeIndex(tx), { name: volume, nodeId: host.nodeId });
       const bound = boundVolumes(tx, host.nodeId).find(({ name }) => name === volume);
       if (bound !== undefined && query.force === false) {

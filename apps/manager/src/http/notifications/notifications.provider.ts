@@ -4,7 +4,7 @@ import { notificationDuties, sendMessage, type NotificationLoop } from '@skep/co
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Duties } from '../../core/duties.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { FindingsService } from '../../health/findings.service.ts';
 
 export const NOTIFICATION_LOOP = Symbol('NotificationLoop');
@@ -12,7 +12,7 @@ export const NOTIFICATION_LOOP = Symbol('NotificationLoop');
 /** Runs the notification controller with the real senders and the audit log. */
 export const notificationsProvider: FactoryProvider<NotificationLoop> = {
   provide: NOTIFICATION_LOOP,
-  inject: [CONTROL_PLANE, Duties, AuditLog, FindingsService],
+  inject: [UNFILTERED_CONTROL_PLANE, Duties, AuditLog, FindingsService],
   useFactory: (controlPlane: ControlPlane, duties: Duties, auditLog: AuditLog, findings: FindingsService) => {
     const notifications = notificationDuties({
       ...duties.ports,

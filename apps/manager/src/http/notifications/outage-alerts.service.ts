@@ -12,7 +12,7 @@ import {
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Duties } from '../../core/duties.ts';
 import { LeaderClient } from '../../core/leader-client.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { FindingsService } from '../../health/findings.service.ts';
 
 /** Runs the two ways of reporting a cluster without a leader: the survivors' alert, and the end of the heartbeats. */
@@ -21,7 +21,7 @@ export class OutageAlerts {
   readonly heartbeat: HeartbeatLoop;
 
   constructor(
-    @Inject(CONTROL_PLANE) controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) controlPlane: ControlPlane,
     @Inject(Duties) duties: Duties,
     @Inject(AuditLog) auditLog: AuditLog,
     @Inject(LeaderClient) leader: LeaderClient,

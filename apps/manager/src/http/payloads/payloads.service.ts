@@ -15,7 +15,7 @@ import {
 } from '@skep/orchestrator/control/rotate-payload';
 import type { WriteTx } from '@skep/store';
 
-import { assertAccess } from '../../access/authorization.ts';
+import { assertPermission } from '../../access/authorization.ts';
 import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';
@@ -104,7 +104,7 @@ export class PayloadsService {
   ): Promise<ResponseOf<'rotateSecret'>> {
     const { services = [] } = body;
     if (services.length > 0) {
-      assertAccess(caller.principal, 'service.write');
+      this.controlPlane.view((tx) => assertPermission(tx, caller.principal, 'service.write'));
     }
     const data = decode(body.data);
     const deploymentIds = new Map<string, string | undefined>();

@@ -13,6 +13,8 @@ import {
   startRebalance,
   updateRebalanceSettings,
 } from '@skep/orchestrator/control/rebalance';
+import { resolveService } from '@skep/orchestrator/control/resolve';
+import { canSee, completeState, isFiltered, type ReadTx } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';
 import { Duties } from '../../core/duties.ts';
@@ -21,6 +23,11 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 
 const targetOf = ({ id }: RebalanceRun) => ({ kind: 'rebalance', id });
+
+/** A rebalance covers all projects, but a caller can name only the services that they see. */
+function visibleServiceIds(tx: ReadTx, refs: string[] | undefined): string[] | undefined {
+  return isFiltered(tx) ? refs?.map((ref) => resolveService(tx, ref).id) : refs;
+}
 
 @Controller()
 export class RebalanceApiController {
@@ -51,7 +58,11 @@ export class RebalanceApiController {
 
   @Handles('planRebalance')
   plan(@Input() { body }: RequestOf<'planRebalance'>): ResponseOf<'planRebalance'> {
-    return this.controlPlane.view((tx) => previewRebalance(tx, body.services));
+    return this.controlPlane.view((tx) => {
+      const plan = previewRebalance(completeState(tx), visibleServiceIds(tx, body.services));
+      const isVisible = ({ service }: { readonly service: string }): boolean => canSee(tx, service);
+      return { ...plan, moves: plan.moves.filter(isVisible), staying: plan.staying.filter(isVisible) };
+    });
   }
 
   @Handles('startRebalance')
@@ -59,6 +70,7 @@ export class RebalanceApiController {
     @Input() { body }: RequestOf<'startRebalance'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'startRebalance'>> {
+    const services = this.controlPlane.view((tx) => visibleServiceIds(tx, body.services));
     const { rev, value } = await this.writer.write<RebalanceRun>(
       caller,
       {
@@ -66,16 +78,23 @@ export class RebalanceApiController {
         target: targetOf,
         detail: ({ moves }) => `moves: ${String(moves.length)}`,
       },
-      (tx) => startRebalance(tx, body, this.duties.ports),
+      (tx) => startRebalance(tx, defined({ ...body, services }), this.duties.ports),
     );
-    return { rev, item: value };
+    return { rev, item: this.#visible(value) };
   }
 
   @Handles('cancelRebalance')
   async cancel(@From() caller: Caller): Promise<ResponseOf<'cancelRebalance'>> {
     const audit = { action: 'rebalance.cancel', target: targetOf };
     const { rev, value } = await this.writer.write<RebalanceRun>(caller, audit, cancelRebalance);
-    return { rev, item: value };
+    return { rev, item: this.#visible(value) };
+  }
+
+  #visible(run: RebalanceRun): RebalanceRun {
+    return this.controlPlane.view((tx) => ({
+      ...run,
+      moves: run.moves.filter(({ service }) => canSee(tx, service)),
+    }));
   }
 
   @Handles('patchRebalanceSettings')

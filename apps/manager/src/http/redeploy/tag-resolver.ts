@@ -7,7 +7,7 @@ import { pinnedDigestOf, type Service } from '@skep/model';
 import type { RunningImages } from '@skep/orchestrator/control/redeploy';
 
 import { HostsService, unavailableReason } from '../../agents/hosts.service.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { ImageProvenance } from '../../planning/image-provenance.ts';
 import { isRunByAll } from '../services/image-tag.ts';
 import { RESOLVE_MS, resolverNodeOf } from '../services/image-updater.ts';
@@ -16,7 +16,7 @@ import { RESOLVE_MS, resolverNodeOf } from '../services/image-updater.ts';
 @Injectable()
 export class TagResolver implements RedeployImages {
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(HostsService) private readonly hosts: HostsService,
     @Inject(ImageProvenance) private readonly provenance: ImageProvenance,
   ) {}

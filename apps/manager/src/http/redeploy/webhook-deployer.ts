@@ -12,7 +12,7 @@ import { authorize } from '../../access/authorization.ts';
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';
-import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { CLOCK, UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { RateLimiter } from '../../request/rate-limiter.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { callerFor } from '../stacks/git-authorizer.ts';
@@ -40,7 +40,7 @@ export class WebhookDeployer {
   readonly #limit = new RateLimiter(CALLS_MAX);
 
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(AuditLog) private readonly audit: AuditLog,

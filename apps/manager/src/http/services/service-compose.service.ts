@@ -15,7 +15,9 @@ import {
   type ParsedCompose,
 } from '@skep/controlplane/stacks';
 import { ServiceSpec, type Service } from '@skep/model';
+import { qualifyServiceSpec } from '@skep/orchestrator/control/project-names';
 import { resolveService } from '@skep/orchestrator/control/resolve';
+import { completeState, projectOf } from '@skep/store';
 
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { isMaskedFor } from '../../masking/mask.ts';
@@ -57,7 +59,10 @@ export class ServiceComposeService {
     }
     try {
       const changed = mergeTextEdit(current, { opened: before, written: after });
-      const spec = isDeepStrictEqual(changed, current) ? current : validateValue(ServiceSpec, changed);
+      const edited = isDeepStrictEqual(changed, current) ? current : validateValue(ServiceSpec, changed);
+      const spec = this.controlPlane.view((tx) =>
+        qualifyServiceSpec(completeState(tx), projectOf(tx, current.name), edited),
+      );
       const plan = await this.plans.plan({ kind: 'service', service: id, spec }, caller);
       return { ...plan, warnings: [...warnings, ...plan.warnings], version, spec };
     } catch (error: unknown) {

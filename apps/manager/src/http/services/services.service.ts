@@ -25,6 +25,7 @@ import { isRollbackRollout, ServiceSpec, type RegistryCredentials, type Service 
 import { imageDigestOf } from '@skep/orchestrator';
 import { ignoredReplicasWarnings } from '@skep/orchestrator/control/autoscale';
 import { setServiceCredentials } from '@skep/orchestrator/control/credentials';
+import { qualifyServiceSpec } from '@skep/orchestrator/control/project-names';
 import { resolveService } from '@skep/orchestrator/control/resolve';
 import { pauseRollout, resumeRollout } from '@skep/orchestrator/control/rollout';
 import {
@@ -37,7 +38,7 @@ import {
 } from '@skep/orchestrator/control/service';
 import { assertNoSidecars } from '@skep/orchestrator/control/sidecar-checks';
 import { type Reader } from '@skep/reasons';
-import type { WriteTx } from '@skep/store';
+import { completeState, projectOf, type WriteTx } from '@skep/store';
 
 import { specTarget } from '../../audit/targets.ts';
 import { Writer } from '../../audit/writer.ts';
@@ -170,8 +171,12 @@ export class ServicesService {
   }
 
   patch(change: Target & { readonly patch: unknown }, caller: Caller): Promise<Changed> {
-    const toSpec = (spec: ServiceSpec): ServiceSpec =>
-      validateValue(ServiceSpec, mergePatch(spec, change.patch));
+    const toSpec = (spec: ServiceSpec): ServiceSpec => {
+      const patched = validateValue(ServiceSpec, mergePatch(spec, change.patch));
+      return this.controlPlane.view((tx) =>
+        qualifyServiceSpec(completeState(tx), projectOf(tx, spec.name), patched),
+      );
+    };
     return this.replace({ ref: change.ref, query: change.query, toSpec }, caller);
   }
 

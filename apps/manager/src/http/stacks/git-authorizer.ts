@@ -2,21 +2,22 @@ import type { ControlPlane } from '@skep/controlplane';
 import { isMetadataAddress } from '@skep/controlplane';
 import { invalidField, type AddressCheck } from '@skep/controlplane/gitops';
 import { isLoopbackHost, unwrap } from '@skep/kernel';
-import type { StackGitOwner } from '@skep/model';
+import { DEFAULT_PROJECT, type StackGitOwner } from '@skep/model';
 
-import { authorize } from '../../access/authorization.ts';
+import { authorize, inProject } from '../../access/authorization.ts';
 import { loopbackDeniedError, mayReachLoopback } from '../../access/loopback.ts';
 import { localPrincipal, type Principal } from '../../access/principal.ts';
 import type { Caller } from '../../request/request-context.ts';
 
 /** Returns the owner record of the principal that connects a stack to Git. */
-export function ownerOf({ kind, id, name, userId, tokenId }: Principal): StackGitOwner {
+export function ownerOf({ kind, id, name, userId, tokenId, project }: Principal): StackGitOwner {
   const ownerId = kind === 'token' ? tokenId : userId;
   return {
     kind: kind === 'duty' ? 'user' : kind,
     ...(kind === 'local' || ownerId === undefined ? {} : { id: ownerId }),
     actor: id,
     name,
+    ...(project === undefined ? {} : { project }),
   };
 }
 
@@ -29,7 +30,12 @@ export function callerFor(owner: StackGitOwner, hostname: string, requestId: str
     kind === 'local'
       ? { ...localPrincipal(hostname, undefined), id: actor, name, ...from }
       : { kind: kind === 'user' ? 'duty' : 'token', id: actor, name, role: 'viewer', ...identity, ...from };
-  return { principal, actor: { name: actor, ...from }, requestId, access: 'stack.write' };
+  return {
+    principal: inProject(principal, owner.project ?? DEFAULT_PROJECT),
+    actor: { name: actor, ...from },
+    requestId,
+    access: 'stack.write',
+  };
 }
 
 /** Returns undefined if any address is allowed. @throws SwarmError if the caller may no longer deploy. */

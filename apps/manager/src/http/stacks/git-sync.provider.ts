@@ -14,7 +14,7 @@ import { errorMessage } from '@skep/kernel';
 import { BuildsService } from '../../agents/builds.service.ts';
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Duties } from '../../core/duties.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { RegistryQueries } from '../../planning/registry-queries.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { addressCheck, callerFor } from './git-authorizer.ts';
@@ -44,7 +44,7 @@ function gitPorts(
 
 export const templateCatalogProvider: FactoryProvider<TemplateCatalog<Caller>> = {
   provide: TemplateCatalog,
-  inject: [CONTROL_PLANE, Duties, AuditLog, ComposeReader],
+  inject: [UNFILTERED_CONTROL_PLANE, Duties, AuditLog, ComposeReader],
   useFactory: (controlPlane: ControlPlane, duties: Duties, audit: AuditLog, compose: ComposeReader) =>
     new TemplateCatalog({ ...gitPorts(controlPlane, duties, audit), compose }),
 };
@@ -52,7 +52,7 @@ export const templateCatalogProvider: FactoryProvider<TemplateCatalog<Caller>> =
 /** Runs the Git sync controller with the git program, builds, authorization and the audit log. */
 export const gitSyncProvider: FactoryProvider<GitSync> = {
   provide: GIT_SYNC,
-  inject: [CONTROL_PLANE, Duties, AuditLog, StackDeployer, BuildsService, RegistryQueries],
+  inject: [UNFILTERED_CONTROL_PLANE, Duties, AuditLog, StackDeployer, BuildsService, RegistryQueries],
   useFactory: (...[controlPlane, duties, audit, stacks, builds, registries]: Dependencies) => {
     const { nodeId, hostname, newId, log } = duties.ports;
     const prefix = prefixOf(nodeId);

@@ -10,7 +10,7 @@ import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { STACK_LABEL } from '@skep/orchestrator/control/stacks/stack';
 import type { ReadTx } from '@skep/store';
 
-import { assertAccess } from '../../access/authorization.ts';
+import { assertPermission } from '../../access/authorization.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
@@ -94,7 +94,7 @@ export class StacksController {
     if (body.kind !== 'stack') {
       return this.plans.plan(body, caller);
     }
-    assertAccess(caller.principal, 'stack.write');
+    this.controlPlane.view((tx) => assertPermission(tx, caller.principal, 'stack.write'));
     return this.stacks.plan(body.name, body, caller);
   }
 

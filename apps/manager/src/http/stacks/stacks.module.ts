@@ -4,7 +4,7 @@ import { StackRestoreController } from '@skep/controlplane/stacks';
 
 import { AgentsModule } from '../../agents/agents.module.ts';
 import { Duties } from '../../core/duties.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';
 import { HistoryModule } from '../../history/history.module.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
@@ -30,7 +30,7 @@ import { WebhookController } from './webhook.controller.ts';
   providers: [WebhookReceiver, gitSyncProvider, templateCatalogProvider],
 })
 export class StacksModule {
-  constructor(@Inject(Duties) duties: Duties, @Inject(CONTROL_PLANE) controlPlane: ControlPlane) {
+  constructor(@Inject(Duties) duties: Duties, @Inject(UNFILTERED_CONTROL_PLANE) controlPlane: ControlPlane) {
     const ports = { ...duties.ports, watch: controlPlane.watch.bind(controlPlane) };
     duties.add(new ControllerLoop(ports, (term) => new StackRestoreController(ports, term)));
   }

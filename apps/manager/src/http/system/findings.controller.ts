@@ -4,18 +4,20 @@ import { Controller, HttpCode, Inject, Post, Req } from '@nestjs/common';
 import type { Request } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
 import { decodeCbor, type RandomBytes } from '@skep/kernel';
 import { ManagerReport, type Subject } from '@skep/model';
 import type { Reader } from '@skep/reasons';
 
 import { Localized } from '../../core/localized.decorator.ts';
-import { RANDOM_BYTES } from '../../core/tokens.ts';
+import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toFindingView, hidesProblems, inTimeZone } from '../../health/finding-views.ts';
 import { FindingsService } from '../../health/findings.service.ts';
 import { MANAGER_REPORT_PATH, ManagerReports } from '../../health/manager-reports.ts';
-import { Handles, Input } from '../../request/endpoint.decorator.ts';
+import { visibleReport } from '../../health/visible-findings.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { isAny, toPage } from '../../request/list.ts';
-import { contextOf } from '../../request/request-context.ts';
+import { contextOf, type Caller } from '../../request/request-context.ts';
 import { unknownRoute } from '../../request/unknown-route.ts';
 
 @Controller()
@@ -25,6 +27,7 @@ export class FindingsController {
 
   constructor(
     @Inject(FindingsService) private readonly findings: FindingsService,
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(ManagerReports) private readonly managers: ManagerReports,
     @Inject(RANDOM_BYTES) randomBytes: RandomBytes,
   ) {
@@ -35,8 +38,11 @@ export class FindingsController {
   list(
     @Input() { query }: RequestOf<'listFindings'>,
     @Localized() reader: Reader,
+    @From() { principal }: Caller,
   ): ResponseOf<'listFindings'> {
-    const { findings, checks, isFrozen, rev } = this.findings.report();
+    const { findings, checks, isFrozen, rev } = this.controlPlane.view((tx) =>
+      visibleReport(tx, this.findings.report(), principal),
+    );
     const isSelected = ({ kind, id, name, stack }: Subject): boolean =>
       isAny(query.kind, (each) => each === kind) &&
       isAny(query.subject, (each) => each === id || each === name) &&

@@ -5,11 +5,13 @@ import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client
 
 import type { HealthView } from '@skep/contract';
 import { certificateExpiryMs, type ControlPlane, type ControlPlaneStatus } from '@skep/controlplane';
+import { Mutex } from '@skep/io/concurrency';
 import { ERROR_CODES, isFromFuture, type Clock } from '@skep/kernel';
 import { usedCertificates } from '@skep/orchestrator';
 import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
 import type { ReadTx } from '@skep/store';
 
+import type { Principal } from '../../access/principal.ts';
 import type { ManagerConfig } from '../../core/config.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { HealthService } from '../../health/health.service.ts';
@@ -19,6 +21,7 @@ import { GaugeSet, type Sample } from './gauges.ts';
 import { firstByName } from './series-limit.ts';
 import { FAILURE_REASONS, FailureWatch } from './task-failures.ts';
 import { UsageMetricsService } from './usage-metrics.service.ts';
+import { metricsStateOf, seesSeries } from './visible-metrics.ts';
 
 const DISK_STATES = ['ok', 'slow', 'full'] as const satisfies readonly ControlPlaneStatus['disk'][];
 
@@ -30,6 +33,7 @@ const DISK_STATES = ['ok', 'slow', 'full'] as const satisfies readonly ControlPl
 export class MetricsService implements OnApplicationShutdown {
   readonly #registry = new Registry();
   readonly #gauges: GaugeSet;
+  readonly #scraping = new Mutex();
   readonly #requests: Histogram<'operation' | 'status'>;
   readonly #errors: Counter<'code'>;
   readonly #failures: FailureWatch;
@@ -105,19 +109,30 @@ export class MetricsService implements OnApplicationShutdown {
     this.#errors.inc({ code });
   }
 
-  async text(): Promise<string> {
+  /** Returns the metrics of the cluster, and of the projects that the principal may read. */
+  async text(principal: Principal, selected?: string): Promise<string> {
     const [disk, usage] = await Promise.all([this.#diskSamples(), this.usage.metrics()]);
-    this.#failures.poll();
-    const health = this.health.view();
-    this.#gauges.replace([...this.#managerSamples(health), ...disk, ...this.#clusterSamples(health)], usage);
-    return this.#registry.metrics();
+    // All scrapes fill the same gauges.
+    return this.#scraping.run(() => {
+      this.#failures.poll();
+      const health = this.health.view();
+      this.controlPlane.view((complete) => {
+        const tx = metricsStateOf(complete, principal, selected);
+        const samples = [...this.#managerSamples(health), ...disk, ...this.#clusterSamples(tx, health)];
+        this.#gauges.replace(
+          samples,
+          usage.filter(({ labels }) => seesSeries(tx, labels)),
+        );
+      });
+      return this.#registry.metrics();
+    });
   }
 
-  #clusterSamples({ quorum, managers }: HealthView): Sample[] {
+  #clusterSamples(tx: ReadTx, { quorum, managers }: HealthView): Sample[] {
     if (!quorum) {
       return [];
     }
-    const samples = this.controlPlane.view((tx) => [
+    const samples = [
       ...clusterSamples(tx, this.clock.nowMs()),
       ...certificateSamples(tx, this.clock.nowMs()),
       ...caSamples(tx.cluster()?.ca.certificatePem ?? ''),
@@ -125,7 +140,7 @@ export class MetricsService implements OnApplicationShutdown {
         name: 'skep_ca_rotation_pending_nodes' as const,
         value: caRotationProgress(tx).filter(({ state }) => state !== 'done').length,
       },
-    ]);
+    ];
     return [
       ...samples,
       { name: 'skep_managers_reachable', value: managers.filter(({ reachable }) => reachable).length },

@@ -4,13 +4,14 @@ import type { Request, Response } from 'express';
 import { settingsSchema } from '@skep/compose';
 import { API_PREFIX, toOpenApi, type HealthView } from '@skep/contract';
 
-import { assertAccess } from '../../access/authorization.ts';
+import { assertSignedIn } from '../../access/authorization.ts';
 import type { Principal } from '../../access/principal.ts';
 import { AUDIT_PATH, AuditLog, parseNote } from '../../audit/audit-log.ts';
 import { Authenticator } from '../../auth/authenticator.ts';
 import { HealthService } from '../../health/health.service.ts';
 import { Handles } from '../../request/endpoint.decorator.ts';
 import { contextOf, type RequestContext } from '../../request/request-context.ts';
+import { selectedProject } from '../../request/request-refs.ts';
 import { unknownRoute } from '../../request/unknown-route.ts';
 import { EXEC_AUDIT_PATH, ExecAuditor } from '../../ws/exec-auditor.ts';
 import { MetricsService } from './metrics.service.ts';
@@ -57,8 +58,11 @@ export class SystemController {
   /** Prometheus metrics. Requires an API token with any role, except on the local socket. */
   @Get('metrics')
   async metricsText(@Req() request: Request, @Res() response: Response): Promise<void> {
-    assertAccess(this.authenticator.authenticate(request), 'metrics.read');
-    response.type('text/plain; version=0.0.4').send(await this.metrics.text());
+    const principal = this.authenticator.authenticate(request);
+    assertSignedIn(principal);
+    response
+      .type('text/plain; version=0.0.4')
+      .send(await this.metrics.text(principal, selectedProject(request)));
   }
 
   @Get(`${API_PREFIX.slice(1)}/openapi.json`)

@@ -8,7 +8,7 @@ import { withTimeout } from '@skep/io/timers';
 import { errorMessage } from '@skep/kernel';
 import { FindingSeverity } from '@skep/model';
 
-import { CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 import { FindingsService } from '../../health/findings.service.ts';
 import { usageMetrics, UsageMetrics } from './usage-metrics.ts';
 
@@ -24,7 +24,7 @@ const RESPONSE_TIMEOUT_MS = 3_000;
 @Injectable()
 export class UsageMetricsService {
   constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(UNFILTERED_CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(LOGGER) private readonly logger: Logger,
     @Inject(FindingsService) private readonly findings: FindingsService,
   ) {}

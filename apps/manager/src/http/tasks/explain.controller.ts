@@ -1,6 +1,6 @@
 import { Controller, Inject } from '@nestjs/common';
 
-import { roleHolds, type ExplainView, type RequestOf } from '@skep/contract';
+import { type ExplainView, type RequestOf } from '@skep/contract';
 import { serviceSummary, type ControlPlane } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
 import { failoverSettingsOf, slotOrNodeOf, type Task } from '@skep/model';
@@ -20,8 +20,9 @@ import {
   type NodeFit,
   type Reader,
 } from '@skep/reasons';
-import type { ReadTx } from '@skep/store';
+import { completeState, type ReadTx } from '@skep/store';
 
+import { permissionsOfPrincipal } from '../../access/authorization.ts';
 import { LeaderClient } from '../../core/leader-client.ts';
 import { Localized } from '../../core/localized.decorator.ts';
 import { findNode, nodeName, taskName } from '../../core/lookup.ts';
@@ -102,7 +103,9 @@ export class ExplainController {
 
   /** Adds log lines if the caller may read logs and the task has had a container. */
   async #withLines(view: ExplainView, task: Task | undefined, caller: Caller): Promise<ExplainView> {
-    const mayRead = roleHolds(caller.principal.role, 'task.logs');
+    const mayRead = this.controlPlane
+      .view((tx) => permissionsOfPrincipal(tx, caller.principal))
+      .includes('task.logs');
     if (view.why === undefined || task?.status.container?.containerId === undefined || !mayRead) {
       return view;
     }
@@ -174,7 +177,7 @@ function placementOf(tx: ReadTx, task: Task, reader: Reader): ExplainView['place
     return undefined;
   }
   const nodeOf = nodesOf(tx);
-  const fits = fitsOf(tx, service, task).flatMap((fit): NodeFit[] => {
+  const fits = fitsOf(completeState(tx), service, task).flatMap((fit): NodeFit[] => {
     const node = nodeOf(fit.nodeId);
     // A task of a global service can run only on its own node.
     const isCandidate = task.nodeId === undefined || task.nodeId === fit.nodeId;

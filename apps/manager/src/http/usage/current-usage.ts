@@ -3,7 +3,7 @@ import type { UsageView } from '@skep/controlplane';
 import { hostUsage } from '@skep/controlplane/usage-history';
 import { defined } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
-import type { ReadTx } from '@skep/store';
+import { completeState, type ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../core/lookup.ts';
 
@@ -12,7 +12,7 @@ const NANO = 1e9;
 /** Returns the current usage of a node and its number of running tasks. */
 export function usageOfNode(tx: ReadTx, usage: UsageView, node: Node): NodeUsage {
   const measured = usage.node(node.id);
-  const running = tx.tasksByNode(node.id).filter(isRunning);
+  const running = completeState(tx).tasksByNode(node.id).filter(isRunning);
   return defined({
     id: node.id,
     name: nodeName(node),

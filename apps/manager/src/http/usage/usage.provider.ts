@@ -8,14 +8,14 @@ import {
 } from '@skep/controlplane/usage-history';
 
 import { Duties } from '../../core/duties.ts';
-import { CONTROL_PLANE, USAGE_DIR, USAGE_HISTORY } from '../../core/tokens.ts';
+import { UNFILTERED_CONTROL_PLANE, USAGE_DIR, USAGE_HISTORY } from '../../core/tokens.ts';
 import { UsageHours } from '../../history/usage-hours.ts';
 import { usageLeaderClient } from './usage-leader-client.ts';
 
 /** Runs the usage history controllers with PostgreSQL, the disk and the manager port. */
 export const usageProvider: FactoryProvider<UsageReplica> = {
   provide: UsageReplica,
-  inject: [CONTROL_PLANE, Duties, USAGE_HISTORY, UsageHours, USAGE_DIR],
+  inject: [UNFILTERED_CONTROL_PLANE, Duties, USAGE_HISTORY, UsageHours, USAGE_DIR],
   useFactory: (
     controlPlane: ControlPlane,
     duties: Duties,

@@ -10,7 +10,7 @@ import {
   resolveTransfer,
 } from '@skep/orchestrator/control/volumes/volume-transfer';
 
-import { assertAccess } from '../../access/authorization.ts';
+import { assertPermission } from '../../access/authorization.ts';
 import { Writer } from '../../audit/writer.ts';
 import { Ids } from '../../core/ids.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
@@ -66,7 +66,7 @@ export class TransfersController {
     @From() caller: Caller,
   ): Promise<ResponseOf<'moveNodeVolumes'>> {
     if (body.drain === true) {
-      assertAccess(caller.principal, 'node.operate');
+      this.controlPlane.view((tx) => assertPermission(tx, caller.principal, 'node.operate'));
     }
     const node = params.node === 'self' ? this.controlPlane.nodeId : params.node;
     const { value, rev } = await this.writer.write(

@@ -1,5 +1,7 @@
 import { SwarmError, unwrap } from '@skep/kernel';
-import type { Secret, StackGit, StackGitOwner } from '@skep/model';
+import { DEFAULT_PROJECT, type Secret, type StackGit, type StackGitOwner } from '@skep/model';
+import { qualifyReference } from '@skep/orchestrator/control/project-names';
+import { projectState } from '@skep/store';
 
 import type { Requester } from '../stacks/stack-ports.ts';
 import { parseGitAddress, type GitAddress } from './git-address.ts';
@@ -36,10 +38,10 @@ export async function withGitSource<C extends Requester, T>(
   if (name === undefined) {
     return work(source);
   }
-  const secret = secretOf(ports, name, address);
+  const secret = secretOf(ports, name, address, (owner ?? caller.principal)?.project);
   const credentials = unwrap(readCredentials(name, secret.data, address));
   const use = {
-    target: { kind: 'secret', id: secret.id, name },
+    target: { kind: 'secret', id: secret.id, name: secret.spec.name },
     sentTo: `${address.host} (${address.url}) to ${purpose}`,
   };
   const audit = (result: T | undefined, error?: unknown): Promise<void> =>
@@ -60,8 +62,14 @@ function secretOf(
   ports: Pick<GitAccessPorts<Requester>, 'view'>,
   secret: string,
   address: GitAddress,
+  project = DEFAULT_PROJECT,
 ): Secret {
-  const found = ports.view((tx) => tx.byName('secret', secret));
+  const found = ports.view((tx) =>
+    projectState(tx, project).byName(
+      'secret',
+      qualifyReference(tx, project, { kind: 'secret', ref: secret }),
+    ),
+  );
   if (found === undefined) {
     const message = `secret ${secret} with the credentials for ${address.host} not found; create it with "swarm secret create ${secret} FILE"`;
     const fields = [{ path: 'secret', code: 'not_found', message: 'does not exist' }];

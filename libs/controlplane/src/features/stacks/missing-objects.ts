@@ -2,9 +2,9 @@ import type { StackSpecs } from '@skep/compose';
 import { isSwarmError } from '@skep/kernel';
 import { isNetworkMode, type ServiceSpec } from '@skep/model';
 import { resolveNetwork } from '@skep/orchestrator/control/resolve';
-import type { ReadTx } from '@skep/store';
+import { projectOf, projectState, type ReadTx } from '@skep/store';
 
-import { isManaged } from './stack-sources.ts';
+import { isManaged } from './qualify-stack.ts';
 
 interface Reference {
   readonly kind: 'network' | 'secret' | 'config';
@@ -19,7 +19,8 @@ export interface MissingObject extends Reference {
 }
 
 /** Returns the networks, secrets and configs that a stack's services use, and that neither exist nor are created by it. */
-export function findMissingObjects(tx: ReadTx, stack: StackSpecs): MissingObject[] {
+export function findMissingObjects(state: ReadTx, stack: StackSpecs): MissingObject[] {
+  const tx = projectState(state, projectOf(state, stack.name));
   const created = {
     network: new Set(stack.networks.filter(({ isExternal }) => !isExternal).map(({ spec }) => spec.name)),
     secret: new Set(stack.secrets.filter(isManaged).map(({ name }) => name)),

@@ -30,13 +30,14 @@ import { STEPS_PER_SLICE, dryRunInSteps, dryRunWithReview, inOneStep } from './d
 import { imageWarnings } from './image-warnings.ts';
 import { composeError } from './parse-compose.ts';
 import { assertPlan, toPlan, toPlanAction, releaseCapacity, type PlannedObject } from './plan-builder.ts';
+import { isManaged } from './qualify-stack.ts';
 import { assertCurrentRevision, resolveRevisionRequest } from './rollback-request.ts';
 import { routeWarnings } from './route-warnings.ts';
 import { settingWarnings } from './setting-warnings.ts';
 import { StackBatches, fitsInBatches, withinOneEntry } from './stack-batches.ts';
 import { stackBlockers, stackError } from './stack-errors.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
-import { StackSources, isManaged, type DesiredStack } from './stack-sources.ts';
+import { StackSources, type DesiredStack } from './stack-sources.ts';
 import {
   ignoredNetworkWarnings,
   orderWarnings,

@@ -13,16 +13,18 @@ import type { ServiceUpdate, VolumeProblems } from './volume-problems.ts';
 export interface Requester {
   readonly actor: Actor;
   readonly requestId: string;
+  /** `project` is absent for the default project. */
+  readonly principal?: { readonly project?: string | undefined };
 }
 
 export interface StackAuthorizer<C> {
   /** @throws SwarmError unless the caller has the permission `stack.write` in this state. */
   assertMayDeploy(tx: WriteTx, caller: C): void;
   /** @throws SwarmError if a service has gained host access since `before` that the caller may not grant. */
-  assertHostPermissions(tx: ReadTx, caller: C, before: readonly Service[]): void;
+  assertHostPermissions(tx: WriteTx, caller: C, before: readonly Service[]): void;
   /** Reports the host access that the services in `tx` have gained since `before`. */
   reviewHostAccess(
-    tx: ReadTx,
+    tx: WriteTx,
     caller: C,
     before: readonly Service[],
     positions?: StackSpecs['hostAccessPositions'],

@@ -6,14 +6,16 @@ import {
   type StackSourceView,
 } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
-import type { StackSnapshot } from '@skep/model';
+import { shortName, type StackSnapshot } from '@skep/model';
 import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
-import type { ReadTx } from '@skep/store';
+import { projectOf, type ReadTx } from '@skep/store';
 
+import { toBlockers } from './dry-run.ts';
 import { exportInput } from './export-input.ts';
 import type { ParsedCompose, ComposeText, ExistingPayloads } from './parse-compose.ts';
+import { isManaged, qualifyStack } from './qualify-stack.ts';
 import { deployedDirectories, withCurrentDirectories } from './stack-directories.ts';
 import type { StackPorts } from './stack-ports.ts';
 import { packTexts, unpackTexts } from './stack-snapshot.ts';
@@ -122,13 +124,24 @@ export class StackSources {
     }
   }
 
-  #read(text: ComposeText, payloads: StackSnapshot['payloads'] = {}): Promise<ParsedCompose> {
-    return this.#ports.compose.read(
+  async #read(text: ComposeText, payloads: StackSnapshot['payloads'] = {}): Promise<ParsedCompose> {
+    const parsed = await this.#ports.compose.read(
       { ...text, directories: this.#ports.view((tx) => deployedDirectories(tx, text.name)) },
-      this.#ports.view(
-        (tx) => new Map([...survivingPayloads(tx, payloads), ...currentPayloads(tx, text.name)]),
+      this.#ports.view((tx) =>
+        withShortNames(projectOf(tx, text.name), [
+          ...survivingPayloads(tx, payloads),
+          ...currentPayloads(tx, text.name),
+        ]),
       ),
     );
+    const { stack, ...rest } = parsed;
+    try {
+      return stack === undefined
+        ? parsed
+        : { ...rest, stack: this.#ports.view((tx) => qualifyStack(tx, stack)) };
+    } catch (error: unknown) {
+      return { ...rest, errors: toBlockers(error) };
+    }
   }
 
   /** Returns the snapshot for a rollback to this revision, or undefined if it is too long or the parser is busy. */
@@ -166,11 +179,6 @@ export class StackSources {
   }
 }
 
-type Payload = StackSpecs['secrets'][number];
-
-/** Reports whether the stack manages a secret or config, which is false for an external one. */
-export const isManaged = ({ data, isKept }: Payload): boolean => data !== undefined || isKept === true;
-
 /** Returns the secrets and configs of an earlier revision whose values are no longer stored. */
 function lostPayloads(tx: ReadTx, stack: StackSpecs, payloads: StackSnapshot['payloads']): string[] {
   return (['secret', 'config'] as const).flatMap((kind) =>
@@ -181,6 +189,14 @@ function lostPayloads(tx: ReadTx, stack: StackSpecs, payloads: StackSnapshot['pa
       )
       .map(({ name }) => `${kind} ${name}`),
   );
+}
+
+/** A Compose file can give a secret or config an explicit name, without the prefix of its project. */
+function withShortNames(
+  project: string,
+  payloads: readonly (readonly [string, string | undefined])[],
+): ExistingPayloads {
+  return new Map([...payloads.map(([name, file]) => [shortName(project, name), file] as const), ...payloads]);
 }
 
 function currentPayloads(tx: ReadTx, name: string): ExistingPayloads {

@@ -1,0 +1,131 @@
+import { SwarmError } from '@skep/kernel';
+import { DEFAULT_PROJECT, STACK_LABEL, retainedSpecs, type Service, type ServiceSpec } from '@skep/model';
+import {
+  KIND_TITLES,
+  canSee,
+  canSeeOwner,
+  hasProjects,
+  ownershipOf,
+  projectOf,
+  titleOf,
+  visibleState,
+  type Kind,
+  type ReadTx,
+  type WriteTx,
+} from '@skep/store';
+
+import { grantsOf } from './authorization.ts';
+import type { Principal } from './principal.ts';
+
+/** These follow from the change of a service or stack, which is checked itself. */
+const DERIVED_KINDS: ReadonlySet<Kind> = new Set(['task', 'login', 'deployment']);
+
+/** A new service takes a port that another one has stopped publishing. The other one's spec does not change. */
+function isPortRelease(kind: Kind, before: unknown, after: unknown): boolean {
+  const [old, updated] = [before, after] as (Service | undefined)[];
+  return kind === 'service' && old?.spec === updated?.spec && old?.endpoint !== updated?.endpoint;
+}
+
+/**
+ * Rejects a transaction that changes an object outside the caller's project, or outside the stack of their token. The
+ * API has already resolved the names of the request; this check also covers what a change does indirectly.
+ * @throws SwarmError `permission_denied`.
+ */
+export function assertChangesInScope(tx: WriteTx, principal: Principal): void {
+  const { stack, clusterRole } = grantsOf(tx, principal);
+  if (clusterRole === 'admin' || (stack === undefined && !hasProjects(tx))) {
+    return;
+  }
+  const project = principal.project ?? DEFAULT_PROJECT;
+  const own = visibleState(tx, { projects: new Set([project]), stack });
+  for (const { kind, base: before, next: after } of tx.changes()) {
+    for (const object of DERIVED_KINDS.has(kind) || isPortRelease(kind, before, after)
+      ? []
+      : [before, after]) {
+      const ownership = object && ownershipOf(tx, kind, object);
+      if (object === undefined || ownership === undefined) {
+        continue;
+      }
+      if (projectOf(tx, ownership.name) !== project) {
+        throw new SwarmError(
+          'permission_denied',
+          `the request would change a ${KIND_TITLES[kind]} outside project ${project}`,
+        );
+      }
+      if (!canSeeOwner(own, ownership)) {
+        throw stackLimitError(principal, stack, `change ${KIND_TITLES[kind]} ${titleOf(kind, object)}`);
+      }
+    }
+    if (stack !== undefined && kind === 'service' && after !== undefined) {
+      const added = addedReference(tx, own, before as Service | undefined, (after as Service).spec);
+      if (added !== undefined) {
+        throw stackLimitError(principal, stack, `add ${added} to it`);
+      }
+    }
+  }
+}
+
+function stackLimitError({ name }: Principal, stack: string | undefined, what: string): SwarmError {
+  return new SwarmError(
+    'permission_denied',
+    `the token ${name} is limited to stack ${stack ?? ''}, so it cannot ${what}; ask a deployer of the project to make this change once`,
+  );
+}
+
+/** Describes what a spec uses outside its stack, such as "secret db_password". */
+function outsideReferences(
+  tx: ReadTx,
+  own: ReadTx,
+  { task: { container, networks = [] } }: ServiceSpec,
+): string[] {
+  const { secrets = [], configs = [], mounts = [] } = container;
+  const objects = [
+    ...secrets.map(({ secretId }) => ['secret', secretId] as const),
+    ...configs.map(({ configId }) => ['config', configId] as const),
+    ...networks.map(({ target }) => ['network', target] as const),
+  ].flatMap(([kind, id]) => {
+    const object = own.get(kind, id) === undefined ? tx.get(kind, id) : undefined;
+    return object === undefined ? [] : `${kind} ${ownershipOf(tx, kind, object)?.name ?? id}`;
+  });
+  const isOwnVolume = (name: string): boolean =>
+    canSee(own, name) &&
+    tx
+      .list('volume')
+      .every(
+        (copy) =>
+          copy.name !== name || (copy.users ?? []).every(({ service }) => isOwnOrGone(tx, own, service)),
+      );
+  const volumes = mounts.flatMap(({ type, source = '' }) =>
+    type === 'volume' && source !== '' && !isOwnVolume(source) ? `volume ${source}` : [],
+  );
+  return [...objects, ...volumes];
+}
+
+const isOwnOrGone = (tx: ReadTx, own: ReadTx, service: string): boolean =>
+  tx.byName('service', service) === undefined || own.byName('service', service) !== undefined;
+
+/** A token for one stack keeps what the stack already uses. Otherwise it could read any secret or volume of the project. */
+function addedReference(
+  tx: WriteTx,
+  own: ReadTx,
+  before: Service | undefined,
+  spec: ServiceSpec,
+): string | undefined {
+  const wanted = outsideReferences(tx, own, spec);
+  if (wanted.length === 0) {
+    return undefined;
+  }
+  const earlier = new Map(
+    [...tx.changes()].flatMap(({ kind, base, next }) =>
+      kind === 'service' ? [[(next ?? base)?.id, base as Service | undefined] as const] : [],
+    ),
+  );
+  const siblings = own
+    .list('service')
+    .flatMap((service) => (earlier.has(service.id) ? (earlier.get(service.id) ?? []) : service));
+  const used = [...siblings, ...(before === undefined ? [] : [before])]
+    .filter((service) => service.spec.labels?.[STACK_LABEL] === spec.labels?.[STACK_LABEL])
+    .flatMap(retainedSpecs)
+    .flatMap((each) => outsideReferences(tx, own, each));
+  return wanted.find((reference) => !used.includes(reference));
+}
