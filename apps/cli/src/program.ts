@@ -23,6 +23,8 @@ import { registerRebalance } from './commands/node/rebalance.ts';
 import { registerNotification } from './commands/notification.ts';
 import { registerPayload } from './commands/payload/payload.ts';
 import { registerPortForward } from './commands/port-forward/port-forward.ts';
+import { registerProject } from './commands/project/project.ts';
+import { addAllProjects } from './commands/project/scope.ts';
 import { registerProxy } from './commands/proxy.ts';
 import { registerRegistry } from './commands/registry.ts';
 import { registerSchedule } from './commands/schedule/schedule.ts';
@@ -60,6 +62,7 @@ export function createProgram(): Command {
     .option('--token <token>', 'API token (default: from the context)')
     .option('--ca-file <file>', 'root CA certificate of the cluster (default: from the context)')
     .option('--context <name>', 'context to use (default: the current context)')
+    .option('--project <name>', 'project to use (default: from the context)')
     .version(VERSION, '-v, --version', 'print the client version')
     .enablePositionalOptions()
     .addHelpText('after', GENERAL_HELP);
@@ -97,6 +100,7 @@ export function createProgram(): Command {
   registerSystem(program);
   registerUpgrade(program);
   registerMigrate(program);
+  registerProject(program);
   registerAccess(program);
   registerSso(program);
   registerAudit(program);
@@ -119,6 +123,7 @@ export function createProgram(): Command {
     }
     group.enablePositionalOptions();
   }
+  addAllProjects(program);
   checkValues(program);
   allowBooleanValues(program);
   acceptLegacyNames(program);

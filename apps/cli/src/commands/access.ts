@@ -1,21 +1,25 @@
 import type { RequestOf, TokenView, UserView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
-import type { Role, UserRole } from '@skep/model';
+import type { UserRole } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
+import { ownersOf } from '../connection/project.ts';
 import { ago, note, print, printList, shortId, type ListOptions } from '../terminal/output.ts';
 import { promptSecret } from '../terminal/prompts.ts';
-import type { Command } from './command.ts';
+import { collect, type Command } from './command.ts';
+import { formatLimit, limitOf, roleOf } from './project/limit.ts';
 
-const ROLES = 'viewer|operator|deployer|admin';
+const ROLES = 'viewer|operator|deployer|admin|none';
 const LINK_HELP = 'print a single-use link for the user to set a password (valid for 3 days)';
 const ROLE_HELP =
   'viewer can read, operator can also scale and restart, deployer can also deploy, admin has full access';
+const USER_ROLE_HELP = `role in the cluster and the default project: ${ROLE_HELP}, none has only the roles that projects bind`;
 
 /** Registers `swarm user`, `swarm token` and `swarm setup-link`. */
 export function registerAccess(program: Command): void {
   const user = program.command('user').description('manage users');
   registerUserLists(user);
+  registerUserCreate(user);
   registerUserChanges(user);
   registerTokens(program.command('token').description('manage API tokens'));
   program
@@ -39,14 +43,15 @@ function registerUserLists(user: Command): void {
       printList<UserView>(
         {
           items,
-          header: ['NAME', 'ROLE', 'STATE', 'CREATED', 'SIGNED IN', 'SECOND FACTOR'],
+          header: ['NAME', 'ROLE', 'STATE', 'CREATED', 'SIGNED IN', 'SECOND FACTOR', 'GROUPS'],
           row: (item) => [
             item.name,
-            item.role,
+            item.isProjectMember === true ? 'none' : item.role,
             item.disabled === true ? 'disabled' : item.ssoError === undefined ? 'enabled' : 'suspended',
             ago(item.createdAtMs, nowMs),
             item.signedInAtMs === undefined ? '' : ago(item.signedInAtMs, nowMs),
             describeSecondFactors(item),
+            (item.groups ?? []).join(', '),
           ],
           id: ({ name }) => name,
         },
@@ -67,26 +72,46 @@ function describeSecondFactors({ secondFactors = [], mustEnroll, sso }: UserView
   return mustEnroll === true ? 'setup required' : secondFactors.join(', ') || 'none';
 }
 
-function registerUserChanges(user: Command): void {
+function registerUserCreate(user: Command): void {
   user
     .command('create <user>')
     .description('create a user (prompts for the password, or reads it from stdin)')
-    .examples('swarm user create --role deployer ada', 'swarm user create --link ada')
-    .option(`--role <${ROLES}>`, `role: ${ROLE_HELP}`, 'viewer')
+    .examples(
+      'swarm user create --role deployer ada',
+      'swarm user create --link ada',
+      'swarm user create --role none --group developers --link grace',
+    )
+    .option(`--role <${ROLES}>`, USER_ROLE_HELP, 'viewer')
+    .option(
+      '--group <name>',
+      'add the user to a group, to which projects can bind roles (repeatable)',
+      collect,
+    )
     .option('--link', LINK_HELP)
-    .handle<{ role: UserRole; link?: boolean }>(async ({ connection, options, args }) => {
-      const [name = ''] = args;
-      const { role, link } = options;
-      const body =
-        link === true ? { name, role } : { name, role, password: await promptSecret(`Password for ${name}`) };
-      await connection.client.call('createUser', { body });
-      print(link === true ? await createPasswordLink(connection, name) : name);
-    });
+    .handle<{ role: UserRole | 'none'; group?: string[]; link?: boolean }>(
+      async ({ connection, options, args }) => {
+        const [name = ''] = args;
+        const { role, group: groups, link } = options;
+        const password = link === true ? undefined : await promptSecret(`Password for ${name}`);
+        const body = defined<RequestOf<'createUser'>['body']>({ name, role, groups, password });
+        await connection.client.call('createUser', { body });
+        print(link === true ? await createPasswordLink(connection, name) : name);
+      },
+    );
+}
+
+function registerUserChanges(user: Command): void {
   user
     .command('update <user>')
-    .description('update the role or password of a user, or disable the user')
+    .description('update the role, groups or password of a user, or disable the user')
     .examples('swarm user update --password ada', 'swarm user update --role operator ada')
-    .option(`--role <${ROLES}>`, `role: ${ROLE_HELP}`)
+    .option(`--role <${ROLES}>`, USER_ROLE_HELP)
+    .option(
+      '--group <name>',
+      'set the groups of the user (repeatable; replaces the previous groups)',
+      collect,
+    )
+    .option('--no-group', 'remove the user from all groups')
     .option('--password', 'set a new password (prompts for it, or reads it from stdin)')
     .option('--link', LINK_HELP)
     .option(
@@ -108,6 +133,7 @@ function registerUserChanges(user: Command): void {
       const isDisabled = disable === true ? true : enable === true ? false : undefined;
       const body = defined<RequestOf<'patchUser'>['body']>({
         role,
+        groups: options.group === false ? [] : options.group,
         disabled: isDisabled,
         password: password === true ? await promptSecret(`New password for ${name}`) : undefined,
       });
@@ -115,7 +141,7 @@ function registerUserChanges(user: Command): void {
       if (!isChanged && ![link, revokeSessions, resetSecondFactor].includes(true)) {
         throw new SwarmError(
           'invalid_argument',
-          'nothing to update; use --role, --password, --link, --revoke-sessions, --reset-second-factor, --disable or --enable',
+          'nothing to update; use --role, --group, --password, --link, --revoke-sessions, --reset-second-factor, --disable or --enable',
         );
       }
       if (isChanged) {
@@ -145,7 +171,7 @@ function remainingTokenNotes(user: string, tokens: readonly TokenView[] | undefi
       'The leader runs an older version, which does not revoke CLI logins. Remove them with "swarm token rm".',
     ];
   }
-  const lines = tokens.map(({ id, name, role }) => `  ${shortId(id)}  ${name} (${role})`);
+  const lines = tokens.map((token) => `  ${shortId(token.id)}  ${token.name} (${roleOf(token)})`);
   return lines.length === 0
     ? []
     : [`These API tokens of ${user} are still valid. Remove one with "swarm token rm ID":`, ...lines];
@@ -157,7 +183,8 @@ async function createPasswordLink({ client }: Connection, user: string): Promise
 }
 
 interface UserUpdateOptions {
-  readonly role?: UserRole;
+  readonly role?: UserRole | 'none';
+  readonly group?: string[] | false;
   readonly password?: boolean;
   readonly link?: boolean;
   readonly revokeSessions?: boolean;
@@ -167,14 +194,34 @@ interface UserUpdateOptions {
 }
 
 function registerTokens(token: Command): void {
-  token
-    .command('create <name>')
+  const create = token.command('create <name>');
+  create
     .description('create an API token and print it once')
-    .examples('swarm token create --role deployer --days 90 ci')
-    .option(`--role <metrics|${ROLES}>`, `role: metrics can read only /metrics, ${ROLE_HELP}`, 'viewer')
+    .examples(
+      'swarm token create --role deployer --days 90 ci',
+      'swarm token create --project staging --stack shop shop-ci',
+    )
+    .option(
+      '--role <name>',
+      `role: metrics can read only /metrics, ${ROLE_HELP}; with --project, also a custom role (default: viewer, or deployer with --stack)`,
+    )
+    .option(
+      '--project <name>',
+      'limit the token to this project; the project of a context or of SKEP_PROJECT does not limit it',
+    )
+    .option('--stack <name>', 'limit the token to building, deploying and watching this stack')
     .option('--days <days>', 'number of days until the token expires', '90')
-    .handle<{ role: Role; days: string }>(async ({ connection, options, args }) => {
-      const body = { name: args[0] ?? '', role: options.role, days: Number(options.days) };
+    .handle<{ role?: string; stack?: string; days: string }>(async ({ connection, options, args }) => {
+      const { stack, role = stack === undefined ? 'viewer' : 'deployer', days } = options;
+      const [owner] = await ownersOf(connection, stack === undefined ? [] : [stack]);
+      const project = limitOf(create, 'token', owner);
+      const body = defined<RequestOf<'createToken'>['body']>({
+        name: args[0] ?? '',
+        role,
+        project,
+        stack,
+        days: Number(days),
+      });
       print((await connection.client.call('createToken', { body })).token);
     });
   token
@@ -187,13 +234,14 @@ function registerTokens(token: Command): void {
       printList<TokenView>(
         {
           items,
-          header: ['ID', 'NAME', 'ROLE', 'OWNER', 'EXPIRES'],
+          header: ['ID', 'NAME', 'ROLE', 'OWNER', 'EXPIRES', 'LIMIT'],
           row: (item) => [
             shortId(item.id),
             item.name,
-            item.role,
+            roleOf(item),
             item.ownerName,
             new Date(item.expiresAtMs).toISOString().slice(0, 10),
+            formatLimit(item),
           ],
           id: ({ id }) => id,
         },

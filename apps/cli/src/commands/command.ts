@@ -1,8 +1,8 @@
 import { Command as BaseCommand, Option, type ParseOptionsResult } from 'commander';
 
-import { connect, resolveTarget, type Connection, type GlobalOptions } from '../connection/connection.ts';
+import type { Connection } from '../connection/connection.ts';
 import { print, printObjects, type ListOptions } from '../terminal/output.ts';
-import { rootOf } from '../usage/tree.ts';
+import { contextOf, type CommandContext } from './project/scope.ts';
 
 /** A commander command with usage examples, and the flags and actions that commands share. Its subcommands are of this class too. */
 export class Command extends BaseCommand {
@@ -77,13 +77,7 @@ export class Command extends BaseCommand {
 
   /** Sets the action of a command that uses the connection that the global flags select. */
   handle<O>(handler: (call: CommandContext<O>) => Promise<void>): this {
-    return this.action(() =>
-      handler({
-        connection: connect(resolveTarget(rootOf(this).opts<GlobalOptions>())),
-        options: this.opts<O & Record<string, unknown>>(),
-        args: this.processedArgs.flat().filter((argument) => typeof argument === 'string'),
-      }),
-    );
+    return this.action(async () => handler((await contextOf(this)) as CommandContext<O>));
   }
 
   /** Sets an action that removes the named objects in order and prints each name. It stops at the first error. */
@@ -104,13 +98,6 @@ export class Command extends BaseCommand {
       printObjects(await Promise.all(args.map((name) => get(connection, name))), options);
     });
   }
-}
-
-/** The argument of a command handler. */
-interface CommandContext<O> {
-  readonly connection: Connection;
-  readonly options: O;
-  readonly args: readonly string[];
 }
 
 /** Option parser for a repeatable flag. */

@@ -36,15 +36,19 @@ export function renderCompletion(program: Command): string {
   );
   return [
     '_swarm() {',
-    '  local current="${COMP_WORDS[COMP_CWORD]}" noun="${COMP_WORDS[1]}" verb="${COMP_WORDS[2]}" words="" flags=""',
-    `  if [ "$COMP_CWORD" -eq 1 ]; then COMPREPLY=($(compgen -W "${groups.join(' ')}" -- "$current")); return; fi`,
+    // Skips the global options with their values. Bash splits `--project=staging` into three words.
+    '  local at=1',
+    '  while [[ "${COMP_WORDS[at]}" == -* && $at -lt $COMP_CWORD ]]; do [ "${COMP_WORDS[at+1]}" = = ] && at=$((at+1)); at=$((at+2)); done',
+    '  local current="${COMP_WORDS[COMP_CWORD]}" noun="${COMP_WORDS[at]}" verb="${COMP_WORDS[at+1]}" words="" flags=""',
+    '  if [ "$COMP_CWORD" -lt "$at" ]; then COMPREPLY=(); return; fi',
+    `  if [ "$COMP_CWORD" -eq "$at" ]; then COMPREPLY=($(compgen -W "${groups.join(' ')}" -- "$current")); return; fi`,
     '  case "$noun" in',
     ...cases,
     '  esac',
     '  case "$noun $verb" in',
     ...flags,
     '  esac',
-    '  if [ "$COMP_CWORD" -eq 2 ] && [ -n "$words" ]; then COMPREPLY=($(compgen -W "$words" -- "$current")); return; fi',
+    '  if [ "$COMP_CWORD" -eq $((at+1)) ] && [ -n "$words" ]; then COMPREPLY=($(compgen -W "$words" -- "$current")); return; fi',
     '  COMPREPLY=($(compgen -W "$flags" -- "$current"))',
     '}',
     'complete -F _swarm swarm',

@@ -39,14 +39,22 @@ export function registerContext(program: Command): void {
     .examples('swarm context ls')
     .listOptions('names')
     .action((options: ListOptions) => {
-      const { current, contexts } = readContexts();
-      const all = { [DEFAULT_CONTEXT]: { host: `unix://${DEFAULT_SOCKET}` }, ...contexts };
+      const { current, contexts, localProject } = readContexts();
+      const all = {
+        [DEFAULT_CONTEXT]: { host: `unix://${DEFAULT_SOCKET}`, project: localProject },
+        ...contexts,
+      };
       printList(
         {
           // Never print the tokens.
-          items: Object.entries(all).map(([name, { host }]) => ({ name, host, current: name === current })),
-          header: ['NAME', 'HOST'],
-          row: (item) => [`${item.name}${item.current ? ' *' : ''}`, item.host],
+          items: Object.entries(all).map(([name, { host, project }]) => ({
+            name,
+            host,
+            project,
+            current: name === current,
+          })),
+          header: ['NAME', 'HOST', 'PROJECT'],
+          row: (item) => [`${item.name}${item.current ? ' *' : ''}`, item.host, item.project ?? ''],
           id: ({ name }) => name,
           fields: ({ name }) => ({ Name: name }),
         },
@@ -75,7 +83,7 @@ export function registerContext(program: Command): void {
       if (removed === undefined) {
         throw new SwarmError('not_found', `context "${name}" does not exist`);
       }
-      writeContexts({ current: file.current === name ? DEFAULT_CONTEXT : file.current, contexts });
+      writeContexts({ ...file, current: file.current === name ? DEFAULT_CONTEXT : file.current, contexts });
       print(name);
     });
   program
@@ -183,11 +191,14 @@ interface Login {
 function saveLogin({ host, caPem, token, user, role }: Login, options: LoginOptions): void {
   const name = options.name ?? new URL(host).hostname;
   const file = readContexts();
+  // The next command must not act on another project than the previous one.
+  const { project } = file.contexts[name] ?? {};
   writeContexts({
+    ...file,
     current: name,
     contexts: {
       ...file.contexts,
-      [name]: defined({ host, token, caPem }),
+      [name]: defined({ host, token, caPem, project }),
     },
   });
   print(

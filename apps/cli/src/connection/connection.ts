@@ -8,6 +8,7 @@ import { WebSocket } from 'ws';
 import {
   API_PREFIX,
   ENDPOINTS,
+  PROJECT_HEADER,
   Problem,
   createClient,
   fromProblem,
@@ -30,6 +31,7 @@ export interface GlobalOptions {
   readonly token?: string;
   readonly caFile?: string;
   readonly context?: string;
+  readonly project?: string;
 }
 
 interface StreamInput {
@@ -42,6 +44,8 @@ interface StreamInput {
 export interface Connection {
   readonly target: Target;
   readonly client: Client;
+  /** Returns a connection whose requests select a project, or `*` for all. */
+  inProject(project: string): Connection;
   /** Opens a WebSocket under `/api/v1`. */
   openSocket(path: string): WebSocket;
   /** Calls an operation whose response has one JSON value per line. `body` is streamed. */
@@ -85,7 +89,7 @@ function tokenOf(options: GlobalOptions, context: Context | undefined): string |
 }
 
 /** Returns the named or current context, or undefined for the default one. */
-function selectedContext(options: GlobalOptions): Context | undefined {
+export function selectedContext(options: GlobalOptions): Context | undefined {
   const { current, contexts } = readContexts();
   const name = options.context ?? process.env['SKEP_CONTEXT'] ?? current;
   if (name === DEFAULT_CONTEXT) {
@@ -101,12 +105,12 @@ function selectedContext(options: GlobalOptions): Context | undefined {
 /** Longer than swarmd waits for a manager during an init or a restore, so that its error reaches the user. */
 const MEMBERSHIP_TIMEOUT_MS = 16 * 60_000;
 
-export function connect(target: Target): Connection {
+export function connect(target: Target, send = senderFor(target)): Connection {
   const headers: Record<string, string> = {
     'x-requested-with': 'swarm-cli',
     ...(target.token === undefined ? {} : { authorization: `Bearer ${target.token}` }),
+    ...(target.project === undefined ? {} : { [PROJECT_HEADER]: target.project }),
   };
-  const send = senderFor(target);
   const sendLocal: typeof send = (path, options) =>
     send(path, options?.method === 'POST' ? { ...options, headersTimeout: MEMBERSHIP_TIMEOUT_MS } : options);
   const staleWarning = new StaleReadWarning(note);
@@ -130,6 +134,7 @@ export function connect(target: Target): Connection {
   };
   return withTokenCheck<Connection>({
     target,
+    inProject: (project) => connect({ ...target, project }, send),
     bytes,
     stream: async (operation, input) => jsonLines(await bytes(operation, input)),
     // A command that only opens a WebSocket does not build the schemas of the endpoints.

@@ -9,11 +9,14 @@ export interface Context {
   readonly token?: string;
   readonly caPem?: string;
   readonly description?: string;
+  readonly project?: string | undefined;
 }
 
 export interface ContextFile {
   readonly current: string;
   readonly contexts: Readonly<Record<string, Context>>;
+  /** The project of the built-in context. */
+  readonly localProject?: string | undefined;
 }
 
 /** The built-in context, which uses the local socket. */

@@ -1,9 +1,14 @@
 import { SwarmError } from '@skep/kernel';
 
 /** The endpoint of a command: the local socket, or a manager over TLS. */
-export type Target =
-  | { readonly kind: 'socket'; readonly socketPath: string; readonly token?: string }
-  | { readonly kind: 'tls'; readonly url: string; readonly token?: string; readonly caPem?: string };
+export type Target = (
+  | { readonly kind: 'socket'; readonly socketPath: string }
+  | { readonly kind: 'tls'; readonly url: string; readonly caPem?: string }
+) & {
+  readonly token?: string;
+  /** The project that requests select, or `*` for all. */
+  readonly project?: string;
+};
 
 export const DEFAULT_SOCKET = '/run/skep/skep.sock';
 

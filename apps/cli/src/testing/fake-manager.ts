@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 
 import { onTestFinished, vi } from 'vitest';
 
-import { API_PREFIX } from '@skep/contract';
+import { API_PREFIX, PROJECT_HEADER } from '@skep/contract';
 import { ERROR_MAPPINGS, SwarmError } from '@skep/kernel';
 
 import { runCommandLine } from '../command-line.ts';
@@ -20,6 +20,8 @@ export type Routes = Record<string, object | Handler>;
 export interface FakeManager {
   /** Every request that is not a GET: `METHOD /path?query body`. */
   readonly writes: string[];
+  /** The project that the latest request to each `METHOD /path` selected. */
+  readonly projects: Record<string, unknown>;
   readonly swarm: (line: string) => Promise<{ exitCode: number; stdout: string; stderr: string }>;
 }
 
@@ -27,8 +29,10 @@ export interface FakeManager {
 export async function fakeManager(routes: Routes): Promise<FakeManager> {
   const directory = mkdtempSync(join(tmpdir(), 'skep-cli-'));
   const writes: string[] = [];
+  const projects: Record<string, unknown> = {};
   const serve = async (request: IncomingMessage, response: ServerResponse, prefix: string): Promise<void> => {
     const line = `${request.method ?? ''} ${prefix}${(request.url ?? '').replace(API_PREFIX, '')}`;
+    projects[line.split('?')[0] ?? ''] = request.headers[PROJECT_HEADER];
     const body = await text(request);
     if (request.method !== 'GET') {
       writes.push(`${line} ${body}`.trim());
@@ -61,6 +65,7 @@ export async function fakeManager(routes: Routes): Promise<FakeManager> {
   await Promise.all(servers.map((server) => once(server, 'listening')));
   return {
     writes,
+    projects,
     swarm: (line) => run(['--host', `unix://${join(directory, 'skep.sock')}`, ...line.split(' ')]),
   };
 }

@@ -5,6 +5,7 @@ export const CONNECTION_VARIABLES: Rows = [
   ['SKEP_TOKEN', 'default for --token'],
   ['SKEP_CA_FILE', 'default for --ca-file'],
   ['SKEP_CONTEXT', 'default for --context'],
+  ['SKEP_PROJECT', 'default for --project'],
 ];
 
 export const EXIT_CODES: Rows = [

@@ -62,6 +62,10 @@ The CLI connects to the first of these that is set:
 2. The context named by \`--context\`, then by \`SKEP_CONTEXT\`.
 3. The current context. The built-in context \`default\` is the local socket, \`/run/skep/skep.sock\`.
 
+The project is that of \`--project\`, then of \`SKEP_PROJECT\`, then the one that \`swarm project use\` has stored in the context. A qualified name, such as
+\`staging--shop\`, selects its own project. Commands for nodes and the cluster, such as \`swarm node ps\`, \`swarm doctor\` and \`swarm backup ls\`, cover all
+projects unless \`--project\` is on the command line. \`swarm migrate\` works only in the default project.
+
 Contexts are stored in \`~/.config/skep/contexts.json\`, which only its owner can read. Commands that act on one host, such as \`swarm init\`,
 \`swarm info\`, \`swarm build\` and \`swarm image pull\`, require the local socket. Plain \`http://\` is accepted only for loopback addresses.`;
 

@@ -4,15 +4,17 @@ import { join } from 'node:path';
 
 import type { DockerCertificateView } from '@skep/contract';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
-import type { UserRole } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { checkDockerContext, hasDocker, writeDockerContext } from '../../machine/docker-context.ts';
 import { note, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
 import type { Command } from '../command.ts';
+import { formatLimit, limitOf, roleOf } from '../project/limit.ts';
 import { CERTIFICATE_FILES, findListener, issueInto, type IssueRequest } from './issue.ts';
 
-const ROLE_FLAG = '--role <viewer|operator|deployer|admin>';
+const ROLE_FLAG = '--role <name>';
+const ROLE_HELP = 'viewer, operator, deployer or admin; with --project, also a custom role';
+const PROJECT_HELP = 'limit the certificate to this project, in which the client then uses short names';
 const DAYS_HELP = 'number of days until the certificate expires, at most until your API token does';
 /** Marks the Docker contexts that this command may overwrite. */
 const DESCRIPTION = 'Skep cluster';
@@ -20,7 +22,8 @@ const DESCRIPTION = 'Skep cluster';
 const CONTEXT_NAME = /^[a-zA-Z0-9][\w.+-]+$/;
 
 interface IssueOptions {
-  readonly role?: UserRole;
+  readonly role?: string;
+  readonly project?: string | undefined;
   readonly days: string;
 }
 
@@ -28,23 +31,29 @@ const dateOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(
 
 /** Registers `swarm docker context` and `swarm docker cert`. */
 export function registerCertificates(docker: Command): void {
-  docker
-    .command('context <name>')
+  const context = docker.command('context <name>');
+  context
     .description('create a Docker context with a new client certificate, or renew its certificate')
-    .examples('swarm docker context production', 'swarm docker context --role viewer production-readonly')
-    .option(ROLE_FLAG, 'role of the certificate (default: your role)')
+    .examples(
+      'swarm docker context production',
+      'swarm docker context --role viewer production-readonly',
+      'swarm docker context --project staging staging',
+    )
+    .option(ROLE_FLAG, `${ROLE_HELP} (default: your role)`)
+    .option('--project <name>', PROJECT_HELP)
     .option('--days <days>', DAYS_HELP, '90')
     .option('--server <name>', 'DNS name or IP address of the manager (default: the first one that responds)')
     .handle<IssueOptions & { server?: string }>(({ connection, options, args: [name = ''] }) =>
-      createContext(connection, name, options),
+      createContext(connection, name, { ...options, project: limitOf(context, 'certificate') }),
     );
   const cert = docker.command('cert').description('manage client certificates for the Docker API');
-  cert
-    .command('create <name>')
+  const create = cert.command('create <name>');
+  create
     .description('create a client certificate, and write ca.pem, cert.pem and key.pem')
     .examples('swarm docker cert create --output ./traefik-tls traefik')
     .requiredOption('-o, --output <path>', 'directory for the files')
-    .option(ROLE_FLAG, 'role of the certificate', 'viewer')
+    .option(ROLE_FLAG, ROLE_HELP, 'viewer')
+    .option('--project <name>', PROJECT_HELP)
     .option('--days <days>', DAYS_HELP, '90')
     .option('--replace', 'revoke your certificate with the same name, and overwrite the files')
     .handle<IssueOptions & { output: string; replace?: boolean }>(async ({ connection, options, args }) => {
@@ -53,6 +62,7 @@ export function registerCertificates(docker: Command): void {
       const request = defined<IssueRequest>({
         name: args[0] ?? '',
         role,
+        project: limitOf(create, 'certificate'),
         days: Number(options.days),
         replace,
       });
@@ -70,8 +80,15 @@ export function registerCertificates(docker: Command): void {
       printList<DockerCertificateView>(
         {
           items: (await client.call('listDockerCertificates')).items,
-          header: ['ID', 'NAME', 'ROLE', 'OWNER', 'EXPIRES'],
-          row: (item) => [shortId(item.id), item.name, item.role, item.ownerName, dateOf(item.expiresAtMs)],
+          header: ['ID', 'NAME', 'ROLE', 'OWNER', 'EXPIRES', 'LIMIT'],
+          row: (item) => [
+            shortId(item.id),
+            item.name,
+            roleOf(item),
+            item.ownerName,
+            dateOf(item.expiresAtMs),
+            formatLimit(item),
+          ],
           id: ({ id }) => id,
         },
         options,
@@ -87,8 +104,9 @@ export function registerCertificates(docker: Command): void {
     );
 }
 
-function describe({ role, expiresAtMs }: DockerCertificateView): string {
-  return `The certificate has the role ${role}, and expires on ${dateOf(expiresAtMs)}.`;
+function describe(certificate: DockerCertificateView): string {
+  const place = certificate.limit === undefined ? '' : ` in ${formatLimit(certificate)}`;
+  return `The certificate has the role ${roleOf(certificate)}${place}, and expires on ${dateOf(certificate.expiresAtMs)}.`;
 }
 
 /** Runs before a certificate is issued or replaced, so that its key is not lost. */
@@ -111,7 +129,7 @@ function prepareDirectory(directory: string, mayOverwrite: boolean): void {
 async function createContext(
   connection: Connection,
   name: string,
-  { role, days, server }: IssueOptions & { readonly server?: string },
+  { role, project, days, server }: IssueOptions & { readonly server?: string },
 ): Promise<void> {
   if (!CONTEXT_NAME.test(name) || name === 'default') {
     throw new SwarmError(
@@ -132,6 +150,7 @@ async function createContext(
     const request = defined<IssueRequest>({
       name: `${name} on ${hostname()}`.slice(0, 128),
       role,
+      project,
       days: Number(days),
       replace: true,
     });

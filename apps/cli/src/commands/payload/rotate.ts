@@ -2,6 +2,7 @@ import type { BodyOf, ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
+import { qualify } from '../../connection/project.ts';
 import { note, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
 import { collect, type Command } from '../command.ts';
@@ -80,11 +81,12 @@ async function updateSequentially(
 
 /** Returns the services that use a previous value. */
 async function findOutdatedServices(
-  { client }: Connection,
+  connection: Connection,
   kind: 'secret' | 'config',
   name: string,
 ): Promise<readonly string[]> {
-  const query = { label: [`skep.former=${name}`] };
+  const { client } = connection;
+  const query = { label: [`skep.former=${qualify(connection, name)}`] };
   const { items } = await client.call(kind === 'secret' ? 'listSecrets' : 'listConfigs', { query });
   const previousIds = new Set(items.map(({ id }) => id));
   const { items: services } = await client.call('listServices');

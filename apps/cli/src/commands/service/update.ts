@@ -9,6 +9,7 @@ import {
 } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
+import { qualify } from '../../connection/project.ts';
 import { parseCount, splitWords } from '../../flags/parse.ts';
 import { noteWarnings, print } from '../../terminal/output.ts';
 import { waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
@@ -55,10 +56,12 @@ export function registerServiceUpdate(service: Command): void {
 }
 
 async function updateService(
-  { client }: Connection,
+  connection: Connection,
   name: string,
-  options: UpdateFlags,
+  given: UpdateFlags,
 ): Promise<ResponseOf<'putService'>> {
+  const { client } = connection;
+  const options = withQualifiedRemovals(connection, given);
   const params = { service: name };
   if (options.rollback === true) {
     return client.call('rollbackService', { params, body: {} });
@@ -73,6 +76,17 @@ async function updateService(
   const isScale = options.replicas !== undefined && hasAutoscaleLabels(before.spec);
   const query = { version: before.version, ...(isScale ? { scale: true } : {}) };
   return client.call('putService', { params, query, body: applyUpdateFlags(before.spec, options, ids) });
+}
+
+/** A spec refers to the objects of its project by their qualified names, and to shared objects by their own. */
+function withQualifiedRemovals(connection: Connection, flags: UpdateFlags): UpdateFlags {
+  const removals = Object.entries(flags)
+    .filter(([key]) => ['networkRm', 'secretRm', 'configRm'].includes(key))
+    .map(
+      ([key, names]) =>
+        [key, (names as string[]).flatMap((name) => [name, qualify(connection, name)])] as const,
+    );
+  return { ...flags, ...Object.fromEntries(removals) };
 }
 
 /** Applies flags to a spec. `networkIds` resolves `--network-rm` names, because the spec stores IDs. */

@@ -4,6 +4,7 @@ import type { Client, NodeUsage } from '@skep/contract';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import { isMissingEndpoint } from '../../connection/errors.ts';
+import { qualify } from '../../connection/project.ts';
 import {
   note,
   print,
@@ -58,7 +59,10 @@ export function registerTop(program: Command): void {
     )
     .option('--no-stream', 'print once instead of refreshing')
     .listOptions('names')
-    .handle<TopOptions>(({ connection: { client }, options, args: [kind = 'nodes', ...names] }) => {
+    .handle<TopOptions>(({ connection, options, args: [kind = 'nodes', ...given] }) => {
+      const { client } = connection;
+      // The name of a route is that of its domain or of its service.
+      const names = kind === 'routes' ? given.flatMap((name) => [name, qualify(connection, name)]) : given;
       const { sort, since } = options;
       return since === undefined
         ? showTop(() => loadUsage(client, kind, { names, sort }), options)

@@ -4,6 +4,7 @@ import { SwarmError, defined, isSwarmError, parseDurationMs } from '@skep/kernel
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound } from '../../connection/errors.ts';
 import { controlOutputFlow } from '../../connection/output-flow.ts';
+import { qualify } from '../../connection/project.ts';
 import { readFrame } from '../../connection/server-frames.ts';
 import { parseCount } from '../../flags/parse.ts';
 import { note, type ListOptions } from '../../terminal/output.ts';
@@ -95,7 +96,9 @@ async function selectAny(connection: Connection, name: string): Promise<StartFra
   }
   const task = await findTask(connection, name, { isRunning: false }).catch(ignoreNotFound);
   if (task !== undefined) {
-    return task.serviceName === name ? { services: [task.serviceId] } : { tasks: [task.id], previous: true };
+    return task.serviceName === qualify(connection, name)
+      ? { services: [task.serviceId] }
+      : { tasks: [task.id], previous: true };
   }
   const [, service = name, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
   const query = { service: [service], limit: slot === undefined ? 1 : ENDED_TASKS_MAX };
@@ -109,7 +112,7 @@ async function selectAny(connection: Connection, name: string): Promise<StartFra
   if (ended !== undefined) {
     return { tasks: [ended.id] };
   }
-  const hint = (await scaleDownHint(client, name)) ?? '"swarm logs --list" lists the ended tasks';
+  const hint = (await scaleDownHint(connection, name)) ?? '"swarm logs --list" lists the ended tasks';
   const nodes = missing.map(({ node }) => node).join(', ');
   const reason =
     nodes === ''

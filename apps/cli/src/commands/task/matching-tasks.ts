@@ -2,17 +2,21 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
+import { qualify } from '../../connection/project.ts';
 
 /**
  * Returns the tasks of a service or slot (`web.1`), newest first in each slot, or the task with an ID or ID prefix. A
  * service's one-off tasks are not included. @throws SwarmError `not_found` for an unknown name.
  */
-export async function matchingTasks({ client }: Connection, name: string): Promise<readonly Task[]> {
-  const [, service = name, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
+export async function matchingTasks(connection: Connection, name: string): Promise<readonly Task[]> {
+  const { client } = connection;
+  const qualified = qualify(connection, name);
+  const [, service = qualified, slot] = /^(.+)\.(\d+)$/.exec(qualified) ?? [];
   const { items } = await client.call('listTasks', { query: { service: [name, service] } });
   const tasks = items.filter(
     (task) =>
-      [task.serviceName, task.serviceId].includes(name) ||
+      task.serviceName === qualified ||
+      task.serviceId === name ||
       (task.serviceName === service && String(task.slot) === slot),
   );
   if (tasks.length > 0) {

@@ -9,6 +9,7 @@ import {
 } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
+import { qualify } from '../../connection/project.ts';
 import { terminalReader } from '../../terminal/locale.ts';
 import { ago, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
 import { lastLogLines } from '../../wait/last-lines.ts';
@@ -58,11 +59,12 @@ export async function printTasks(
     filter: readonly string[] | undefined,
     ...values: readonly (string | undefined)[]
   ): boolean => filter === undefined || filter.some((text) => values.includes(text));
+  const services = ofServices?.flatMap((service) => [service, qualify(connection, service)]);
   const tasks = items
     .filter(
       (task) =>
         matches(onNodes, nodeOf(task), task.nodeId) &&
-        matches(ofServices, task.serviceName, task.serviceId) &&
+        matches(services, task.serviceName, task.serviceId) &&
         (states === undefined || states.some((state) => isInState(task, state))),
     )
     .sort(bySlot);

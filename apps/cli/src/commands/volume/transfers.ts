@@ -2,6 +2,7 @@ import type { BodyOf, Client, VolumeTransferView } from '@skep/contract';
 import { SwarmError, defined, formatBytes } from '@skep/kernel';
 import { isTransferActive } from '@skep/model';
 
+import { qualify } from '../../connection/project.ts';
 import { ago, noteWarnings, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import type { Command } from '../command.ts';
@@ -89,7 +90,7 @@ export function registerVolumeTransfers(volume: Command): void {
     .handle<WaitFlags>(async ({ connection, options, args }) => {
       const { client } = connection;
       const all = await listTransfers(client);
-      const named = new Set(args.map((ref) => findTransfer(all, ref)));
+      const named = new Set(args.map((ref) => findTransfer(all, ref, qualify(connection, ref))));
       // The hint after Ctrl-C names every transfer of a command, including those that have ended since.
       const active = [...named].filter(isTransferActive);
       const requested: VolumeTransferView[] = [];
@@ -113,8 +114,10 @@ async function listTransfers(client: Client): Promise<readonly VolumeTransferVie
 }
 
 /** Finds the active transfer of a volume, or a transfer by ID prefix. */
-function findTransfer(all: readonly VolumeTransferView[], ref: string): VolumeTransferView {
-  const ofVolume = all.filter((each) => isTransferActive(each) && each.volumes.includes(ref));
+function findTransfer(all: readonly VolumeTransferView[], ref: string, volume: string): VolumeTransferView {
+  const ofVolume = all.filter(
+    (each) => isTransferActive(each) && [ref, volume].some((name) => each.volumes.includes(name)),
+  );
   const matches = ofVolume.length > 0 ? ofVolume : all.filter(({ id }) => ref !== '' && id.startsWith(ref));
   const [transfer, other] = matches;
   if (transfer === undefined) {

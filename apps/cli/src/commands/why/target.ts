@@ -6,6 +6,7 @@ import { overlayNodeIds } from '@skep/reasons';
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound, isMissingEndpoint } from '../../connection/errors.ts';
 import type { FindingFilter } from '../../connection/findings.ts';
+import { qualify } from '../../connection/project.ts';
 import { languageHeader } from '../../terminal/locale.ts';
 import { slotName } from '../../wait/slot-problems.ts';
 import { findTask } from '../task/find-task.ts';
@@ -35,18 +36,20 @@ export async function findTarget(
 ): Promise<Target> {
   const { client } = connection;
   const headers = languageHeader();
+  const qualified = qualify(connection, name);
   const service = await client
     .call('getService', { params: { service: name }, headers })
     .catch(ignoreNotFound);
-  if (service?.spec.name === name) {
+  if (service?.spec.name === qualified) {
     return serviceTarget(client, service);
   }
   const node = await nodeTarget(client, name);
   const target =
-    (node?.name === name ? node : await stackTarget(client, name)) ??
+    (node?.name === name ? node : await stackTarget(client, qualified)) ??
     (service === undefined ? node : await serviceTarget(client, service)) ??
     (await taskTarget(connection, name)) ??
-    (await otherTarget(client, name, findings));
+    (await otherTarget(client, name, findings)) ??
+    (qualified === name ? undefined : await otherTarget(client, qualified, findings));
   if (target === undefined) {
     throw new SwarmError(
       'not_found',
