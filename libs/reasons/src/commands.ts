@@ -43,6 +43,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'setting.masking': ['swarm update {flags}'],
   'setting.loopback': ['swarm update {flags}'],
   'setting.secondFactor': ['swarm update {flags}'],
+  'setting.projectHostAccess': ['swarm update {flags}'],
   'setting.ipv6': ['swarm update {flags}'],
   'setting.nodeAddresses': ['swarm update {flags}'],
   'setting.portTakeover': ['swarm update {flags}'],

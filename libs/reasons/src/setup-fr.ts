@@ -21,6 +21,8 @@ export const setupFr = {
     'setting.loopback': 'Le rôle deployer peut utiliser des serveurs Git et des registres en loopback.',
     'setting.ipv6': 'Les ports publiés ne sont ouverts qu’en IPv4.',
     'setting.secondFactor': 'Un administrateur peut se connecter avec un simple mot de passe.',
+    'setting.projectHostAccess':
+      'Les déployeurs du projet par défaut peuvent atteindre tous les projets par les hôtes.',
     'setting.nodeAddresses': 'Les nœuds acceptent les paquets VXLAN de toute adresse.',
     'setting.portTakeover': 'Un service peut prendre le port d’un processus de l’hôte qui redémarre.',
     'setting.systemReserved': 'Les tâches peuvent réserver tout le CPU et toute la mémoire d’un nœud.',
@@ -81,6 +83,7 @@ export const setupFr = {
     'setting.loopback': 'Exigez pour cela la permission host.network.',
     'setting.ipv6': 'Vérifiez vos règles de pare-feu IPv6, puis ouvrez aussi les ports en IPv6.',
     'setting.secondFactor': 'Exigez un second facteur.',
+    'setting.projectHostAccess': 'Retirez leurs permissions sur les hôtes.',
     'setting.nodeAddresses': 'N’acceptez que ceux des nœuds.',
     'setting.portTakeover': 'Retardez la reprise des ports.',
     'setting.systemReserved': 'Réservez-en une partie pour Skep.',

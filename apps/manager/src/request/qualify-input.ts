@@ -132,6 +132,9 @@ function qualifyBody(names: Names, operation: Operation, body: Fields): Fields {
     case 'rotateSecret':
     case 'rotateConfig':
       return Array.isArray(body['services']) ? { ...body, services: body['services'].map(service) } : body;
+    case 'restoreStack':
+      // A copy has the secrets of the original, so it stays in its project.
+      return typeof body['as'] === 'string' ? { ...body, as: nameInProject(tx, project, body['as']) } : body;
     case 'createPlan':
       return body['kind'] === 'stack'
         ? { ...body, name: resolveTarget(names, { kind: 'stack', ref: String(body['name']) }) }

@@ -62,7 +62,7 @@ export class OpenSockets implements OnApplicationShutdown {
       },
     });
     this.#stopTimer = every(processTimers, CLOCK_CHECK_MS, () => {
-      this.#check();
+      this.#check({ hasStateChanged: false });
     });
   }
 
@@ -108,14 +108,14 @@ export class OpenSockets implements OnApplicationShutdown {
         result.entries.some(({ events }) => events.some(({ kind }) => AUTH_KINDS.has(kind)));
     }
     if (hasChanged) {
-      this.#check();
+      this.#check({ hasStateChanged: true });
     }
   }
 
-  #check(): void {
+  #check({ hasStateChanged }: { readonly hasStateChanged: boolean }): void {
     const nowMs = this.clock.nowMs();
     for (const open of this.#sockets) {
-      const error = this.#accessError(open, nowMs);
+      const error = this.#accessError(open, nowMs, hasStateChanged);
       if (error !== undefined) {
         this.logger.info(
           { actor: open.principal.id, reason: error.message },
@@ -127,12 +127,15 @@ export class OpenSockets implements OnApplicationShutdown {
     }
   }
 
-  #accessError(open: OpenSocket, nowMs: number): SwarmError | undefined {
+  #accessError(open: OpenSocket, nowMs: number, hasStateChanged: boolean): SwarmError | undefined {
     const { principal, scope, scopeRequest } = open;
     const { access } = scopeRequest;
     try {
       return this.controlPlane.view((tx) => {
         const { role } = authorize(tx, principal, { access, nowMs });
+        if (!hasStateChanged) {
+          return undefined;
+        }
         // The content of a `signed-in` socket depends on the role.
         const hasChanged =
           access === 'signed-in'

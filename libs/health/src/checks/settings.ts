@@ -1,6 +1,6 @@
 import { ignoredOptions, supports, type Cluster, type Service } from '@skep/model';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
-import type { ReadTx } from '@skep/store';
+import { hasProjects, type ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';
@@ -23,6 +23,7 @@ const RECOMMENDED: readonly (readonly [code: string, flags: string, applies: App
   ['setting.masking', '--mask-sensitive-values=true', (cluster) => cluster.maskSensitiveValues !== true],
   ['setting.loopback', '--restrict-loopback=true', isLoopbackOpen],
   ['setting.secondFactor', '--require-second-factor admins', hasAdminWithoutFactor],
+  ['setting.projectHostAccess', '--deployer-permissions none', hasHostAccessToProjects],
   ['setting.ipv6', '--publish-ipv6=true', isUnset('publishIpv6')],
   ['setting.nodeAddresses', '--strict-node-addresses=true', isUnset('strictNodeAddresses')],
   ['setting.portTakeover', '--port-takeover-delay 2m', isUnset('portTakeoverDelayMs')],
@@ -40,6 +41,11 @@ const RECOMMENDED: readonly (readonly [code: string, flags: string, applies: App
 
 function isLoopbackOpen({ restrictLoopback, deployerRights }: Cluster): boolean {
   return restrictLoopback === undefined && deployerRights?.includes('host.network') === false;
+}
+
+/** A cluster without the setting lets deployers use most host features. */
+function hasHostAccessToProjects({ deployerRights }: Cluster, tx: ReadTx): boolean {
+  return hasProjects(tx) && deployerRights?.length !== 0;
 }
 
 /** Every role can read findings, so the hint names no user. */

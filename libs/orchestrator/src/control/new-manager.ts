@@ -5,6 +5,7 @@ import type { ReadTx } from '@skep/store';
 
 import { hasIpv6HostAddress } from '../allocator/ports.ts';
 import { isWriterWithoutFailover } from '../failover/start-gates.ts';
+import { usesProjects } from './projects.ts';
 import { usesSecondFactors } from './second-factor.ts';
 import { usesSso } from './sso-settings.ts';
 
@@ -69,10 +70,7 @@ const REQUIREMENTS: readonly Requirement[] = [
   {
     subject: 'projects',
     feature: 'projectClients',
-    isUsed: (tx) =>
-      tx.count('project') > 0 ||
-      tx.list('user').some(({ isProjectMember }) => isProjectMember === true) ||
-      tx.list('apiToken').some(({ limit }) => limit !== undefined),
+    isUsed: usesProjects,
   },
 ];
 

@@ -55,6 +55,27 @@ function volumePrefixOf(
   return { text: end === -1 ? known : known.slice(0, end), isOpen: end !== -1 };
 }
 
+/** A template that only prints the ID, slot or node of a task. Its author does not choose the result. */
+const PLAIN_TEMPLATE = /\{\{\s*\.(?:Service\.(?:ID|Name)|(?:Task|Node)\.[\w.]+)\s*\}\}/g;
+
+/** Whether a spec of the default project would refer to the objects of a project that does not exist yet. */
+export function refersToPrefix({ name, labels, task }: ServiceSpec, prefix: string): boolean {
+  const hasPrefix = (text: string | undefined): boolean => text?.toLowerCase().startsWith(prefix) === true;
+  const volumes = (task.container.mounts ?? []).flatMap(({ type, source = '' }) =>
+    type === 'volume' ? source : [],
+  );
+  return (
+    [labels?.[STACK_LABEL], sidecarTargetOf(task), ...imagesOf(task.container)].some(hasPrefix) ||
+    volumes.some((source) => {
+      const { text } = volumePrefixOf(source, name);
+      return (
+        hasPrefix(text) ||
+        (source.replaceAll(PLAIN_TEMPLATE, '').includes('{{') && prefix.startsWith(text.toLowerCase()))
+      );
+    })
+  );
+}
+
 function assertOwnVolumes(tx: ReadTx, spec: ServiceSpec, stored: ServiceSpec | undefined): void {
   spec.task.container.mounts?.forEach(({ type, source = '' }, index) => {
     if (type !== 'volume' || source === '') {

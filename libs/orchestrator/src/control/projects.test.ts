@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { TestStore } from '../testing/test-store.ts';
 import { createNetwork, removeNetwork } from './network.ts';
 import { createProject, listProjects, removeProject, requireProject, updateProject } from './projects.ts';
+import { createService } from './service.ts';
 
 function withStaging(): TestStore {
   const store = new TestStore();
@@ -66,4 +67,21 @@ test('only an empty project can be removed, and it keeps its prefix but no bindi
     [undefined, []],
     [undefined, undefined],
   ]);
+});
+
+test.each([
+  ['blog--data', true],
+  ['blog-{{"-"}}data', true],
+  ['{{index .Service.Labels "volume"}}', true],
+  ['{{.Node.Hostname}}-data', false],
+  ['web_{{index .Service.Labels "volume"}}', false],
+])('a service that already mounts %s blocks the project blog: %s', (source, isBlocked) => {
+  const store = new TestStore();
+  const task = { container: { image: 'a', mounts: [{ type: 'volume', source, target: '/data' } as const] } };
+  store.run((tx) =>
+    createService(tx, { name: 'web', task, mode: { type: 'replicated', replicas: 1 } }, store),
+  );
+  expect(
+    store.errorOf((tx) => createProject(tx, { name: 'blog' })).includes('service web refers to a volume'),
+  ).toBe(isBlocked);
 });

@@ -1,8 +1,9 @@
 import { SwarmError } from '@skep/kernel';
-import { DEFAULT_PROJECT, projectOfName, projectPrefix, type Project } from '@skep/model';
+import { DEFAULT_PROJECT, liveSpecs, projectOfName, projectPrefix, type Project } from '@skep/model';
 import { KIND_TITLES, titleOf, type PatchFields, type ReadTx, type WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { refersToPrefix } from './project-references.ts';
 import { notFound } from './resolve.ts';
 
 const PROJECTS_MAX = 1000;
@@ -85,6 +86,15 @@ export function createProject(tx: WriteTx, input: Pick<Project, 'name' | 'descri
       `the default project has names that start with ${projectPrefix(name)} (${summarize(taken)}); choose another project name`,
     );
   }
+  const user = tx
+    .list('service')
+    .find((service) => liveSpecs(service).some((spec) => refersToPrefix(spec, projectPrefix(name))));
+  if (user !== undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `service ${user.spec.name} refers to a volume, stack, service or image whose name can start with ${projectPrefix(name)}; change it, or choose another project name`,
+    );
+  }
   return tx.create('project', { id: name, ...input });
 }
 
@@ -135,4 +145,13 @@ export function removeProject(tx: WriteTx, name: string): Project {
     }
   }
   return tx.update('project', { id, version, createdAtMs, updatedAtMs, name, isRemoved: true });
+}
+
+/** Whether an older manager would give a user or token access beyond its projects. */
+export function usesProjects(tx: ReadTx): boolean {
+  return (
+    tx.count('project') > 0 ||
+    tx.list('user').some(({ isProjectMember }) => isProjectMember === true) ||
+    tx.list('apiToken').some(({ limit }) => limit !== undefined)
+  );
 }

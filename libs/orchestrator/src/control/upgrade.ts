@@ -11,6 +11,7 @@ import {
   type UpgradePlan,
 } from '../upgrade/plan.ts';
 import type { ControlEnv } from './env.ts';
+import { usesProjects } from './projects.ts';
 import { usesSecondFactors } from './second-factor.ts';
 import { usesSso } from './sso-settings.ts';
 
@@ -50,10 +51,14 @@ export function planClusterUpgrade(tx: ReadTx, packages: readonly UpgradePackage
   });
   const blockers = [
     ...(usesSecondFactors(tx) ? [SECOND_FACTOR_BLOCKER] : []),
+    ...(usesProjects(tx) ? [PROJECTS_BLOCKER] : []),
     ...(usesSso(tx) ? [SSO_BLOCKER] : []),
   ];
   return installsOldManager(tx, plan) ? { ...plan, blockers: [...plan.blockers, ...blockers] } : plan;
 }
+
+const PROJECTS_BLOCKER =
+  'managers before 0.4.0 do not support projects, users with the role none, or limited tokens; a cluster that has had a project cannot be downgraded';
 
 const SSO_BLOCKER =
   'managers before 0.4.0 accept the tokens of users whom the identity provider has disabled; first run "swarm sso rm", and "swarm user rm" for each of its users';

@@ -15,7 +15,9 @@ export function basicAuthSecretIdOf({ task }: ServiceSpec, { basicAuth: name }: 
   const { secrets = [] } = task.container;
   const reference =
     secrets.find(({ file }) => file.name === name || file.name === `/run/secrets/${name}`) ??
-    secrets.find(({ secretName }) => secretName === name);
+    secrets.find(({ secretName }) => secretName === name) ??
+    // In a project, the label can have the short name.
+    secrets.find(({ secretName }) => secretName.endsWith(`--${name}`));
   return reference?.secretId;
 }
 

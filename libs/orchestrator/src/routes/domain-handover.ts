@@ -31,7 +31,9 @@ const orAbsent = (handover: DomainHandover): DomainHandover | undefined =>
 
 export function mayTakeFrom(spec: ServiceSpec | undefined, holder: Service | undefined): boolean {
   const names = settingValue(spec?.labels, TAKEOVER_LABEL) ?? [];
-  return names.some((name) => name === holder?.spec.name || name === holder?.spec.labels?.[STACK_LABEL]);
+  const held = [holder?.spec.name, holder?.spec.labels?.[STACK_LABEL]];
+  // The services of a host are in one project, so a short name is not ambiguous.
+  return names.some((name) => held.some((each) => each === name || each?.endsWith(`--${name}`) === true));
 }
 
 /** Returns the other services that have a host of `routes`. */
