@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { SOCKET_CLOSE, type RequestOf, type UserView } from '@skep/contract';
+import { PROJECT_HEADER, SOCKET_CLOSE, type RequestOf, type UserView } from '@skep/contract';
 import { processTimers } from '@skep/io/timers';
 import type { Timers } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
@@ -391,6 +391,28 @@ describe('CLI login', () => {
       await expect(poll(deviceCode)).rejects.toThrow('start it again');
       expect((await user()).logins).toBe(count);
     }
+  });
+
+  test('has the roles that projects bind to a group, until the user leaves it', async () => {
+    await leader.local().call('createProject', { body: { name: 'staging' } });
+    const params = { project: 'staging', kind: 'group', subject: 'qa' } as const;
+    await leader.local().call('putRoleBinding', { params, body: { role: 'deployer' } });
+    provider.accounts.set('s1', { preferred_username: 'ada', groups: ['qa'] });
+    const { deviceCode, userCode } = await start();
+    await decide(await signIn(), userCode);
+    const login = { authorization: `Bearer ${(await poll(deviceCode)).login!.token}` };
+    const inStaging = { ...login, [PROJECT_HEADER]: 'staging' };
+    const create = async (headers: Credentials, name: string): Promise<number> =>
+      (await follower.request('POST', '/api/v1/secrets', { headers, body: { name, data: 'eA==' } })).status;
+    expect([
+      await create(inStaging, 'a'),
+      await create({ ...login, [PROJECT_HEADER]: 'default' }, 'b'),
+    ]).toEqual([201, 403]);
+    const logs = await follower.socket('/logs/stream', inStaging).open();
+    provider.accounts.set('s1', { groups: [] });
+    await verify();
+    await until('the stream closes', () => logs.closeCode === SOCKET_CLOSE.forbidden);
+    expect(await create(inStaging, 'c')).toBe(403);
   });
 
   test('returns no token after a denial, to an approving token, or after the session has ended', async () => {
