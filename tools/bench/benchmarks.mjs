@@ -207,6 +207,16 @@ const SINGLE = {
       seconds: positive('duration of each round', 2),
     },
   },
+  policies: {
+    entry: 'docker-dev/bench/policy-bench.ts',
+    summary: 'Measure the throughput with 1,000 rules of network policies, and the time to enforce a change',
+    needsRoot: true,
+    options: {
+      json,
+      rounds: integer('rounds of the throughput test', 15),
+      seconds: positive('duration of each round', 1),
+    },
+  },
   ingress: {
     entry: 'docker-dev/bench/ingress-bench.ts',
     summary: 'Compare the ingress proxy with plain HAProxy; measure route changes and memory',
