@@ -52,7 +52,9 @@ test('concurrent Docker clients cannot exceed the quota, and their tasks get the
   const limit = 'cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes; true';
   expect(await fixture.swarmOk('h1', 'exec', created[0]!, 'sh', '-c', limit)).toBe(String(2 ** 25));
   expect(outputOf(await fixture.swarm('h1', 'run', created[0]!, 'true'))).toContain('from 2 to 3');
-  await setQuota({ tasks: 1 });
+  expect(await fixture.swarmOk('h1', 'project', 'quota', 'set', '--tasks', '1', 'default')).toMatch(
+    /^tasks +2 +1$/m,
+  );
   await vi.waitFor(
     async () => expect(JSON.stringify(await api('GET', '/findings'))).toContain('quota.exceeded'),
     WAIT,

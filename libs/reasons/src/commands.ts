@@ -1,6 +1,10 @@
 /** Suggested commands by message key or reason code. The first complete one is shown. The user fills in UPPERCASE. */
 export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'autoscale.atMaximum': ['swarm service autoscale set --max COUNT {service}'],
+  'quota.exceeded': ['swarm project quota show {project}'],
+  'quota.violated': ['swarm project quota show {project}'],
+  'quota.global': ['swarm project quota show {project}'],
+  'sched.project': ['swarm project quota show {project}'],
   'autoscale.pending': ['swarm service ps {service}'],
   'autoscale.metricsMissing': ['swarm node ls'],
   'autoscale.paused': ['swarm service scale {service}={min}'],

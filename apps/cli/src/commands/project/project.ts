@@ -10,6 +10,7 @@ import { rootOf } from '../../usage/tree.ts';
 import type { Command } from '../command.ts';
 import { registerBindings } from './bindings.ts';
 import { explainOldManager } from './legacy-managers.ts';
+import { registerQuota } from './quota.ts';
 import { registerRole } from './role.ts';
 import { registerShares } from './shares.ts';
 
@@ -21,6 +22,7 @@ export function registerProject(program: Command): void {
   registerUse(project);
   registerBindings(project);
   registerShares(project);
+  registerQuota(project);
   registerRole(program);
 }
 
