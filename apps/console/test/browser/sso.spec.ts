@@ -1,4 +1,5 @@
 import { TestProvider } from '../../../manager/test/test-provider.ts';
+import { axeViolations } from './axe.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
 
 test('an administrator sets up single sign-on, and a user approves a CLI login with it', async ({
@@ -26,6 +27,7 @@ test('an administrator sets up single sign-on, and a user approves a CLI login w
     await dialog.getByRole('button', { name: 'Save and test' }).click();
     await expect(page.getByText('The connection test passed')).toBeVisible();
     await expect(page.getByRole('main').getByText('Healthy', { exact: true })).toBeVisible();
+    expect(await axeViolations(page)).toEqual([]);
 
     const signInAs = async (account: string, url: string): Promise<void> => {
       await page.goto('about:blank');
@@ -48,6 +50,7 @@ test('an administrator sets up single sign-on, and a user approves a CLI login w
     await page.getByLabel('Code').fill(userCode);
     await page.getByRole('button', { name: 'Continue' }).click();
     await expect(page.getByText(/laptop .* as ada for 30 days/)).toBeVisible();
+    expect(await axeViolations(page)).toEqual([]);
     await page.getByRole('button', { name: 'Approve' }).click();
     await expect(page.getByText('The login is approved')).toBeVisible();
     const { login } = await manager.admin.call('pollCliLogin', { body: { deviceCode } });
