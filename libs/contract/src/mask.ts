@@ -72,13 +72,28 @@ function maskString(text: string, key: string, parent: string): string {
   if (key === 'optionsDigest' || key === 'specHash' || (/(?:^|\.)cmd$/.test(key) && /\s/.test(text))) {
     return MASKED_VALUE;
   }
-  return MESSAGE_FIELDS.has(key) || parent === 'params' || parent === 'attributes' ? maskMessage(text) : text;
+  const isParameter = parent === 'params' || parent === 'attributes';
+  // A health check or hook runs with the secret variables of its container, and may print them.
+  if (isParameter ? /(?:^|\.)last$/.test(key) : parent === 'probes') {
+    return text === '' ? text : MASKED_VALUE;
+  }
+  return MESSAGE_FIELDS.has(key) || isParameter || text.includes('backup hook "') ? maskMessage(text) : text;
+}
+
+const HOOK = /(\b(?:(?:post_start|pre_stop)\b[^"]*|backup hook )")(.*)/s;
+const HOOK_RESULT =
+  /"((?: in container [\w.-]+)? (?:(?:exited with|s’est terminé avec le) code \d+|timed out after [\w.]*\w|could not be started))/;
+
+/** Drops the command and the output of a hook. Either may contain quotes, so only known phrases are kept. */
+function maskHook(_match: string, start: string, rest: string): string {
+  return `${start}${MASKED_VALUE}"${HOOK_RESULT.exec(rest)?.[1] ?? ''}`;
 }
 
 /** A message may be truncated, so each pattern also matches without its closing delimiter. */
 function maskMessage(text: string): string {
   return text
-    .replace(/(\b(?:post_start|pre_stop)\b[^"]*")(?:.*"|.*)/s, `$1${MASKED_VALUE}"`)
+    .replace(HOOK, maskHook)
+    .replace(/(\b(?:Last output|Dernière sortie\s): ).*/s, `$1${MASKED_VALUE}`)
     .replace(/(\bexec: ")(?:\\.|[^"\s\\])*\s.*/s, `$1${MASKED_VALUE}"`)
     .replace(/(^[^`]*`)[^`\s]*\s.*/s, `$1${MASKED_VALUE}\``)
     .replace(/(\bvolume plugin \S+ returned: ).*/s, `$1${MASKED_VALUE}`)
