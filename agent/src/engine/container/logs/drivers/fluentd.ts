@@ -4,7 +4,7 @@ import { parseBooleanOption } from '@skep/model';
 
 import type { LogOrigin } from '../log-settings.ts';
 import { encodeBytes, type LogMessage } from '../message-splitter.ts';
-import { partialIdOf, perTime, type LogEncoder } from './log-encoder.ts';
+import { partialIdOf, perTime, withAttributes, type LogEncoder } from './log-encoder.ts';
 
 /** The MessagePack types that the forward protocol needs. */
 const FIXMAP = 0x80;
@@ -27,8 +27,10 @@ const pairs = (fields: Readonly<Record<string, string>>): string[] =>
 
 /** Encodes a batch as one request in the Forward mode of Fluentd's protocol, with Docker's fields. */
 export function fluentdEncoder({ id, name, tag, attributes, options }: LogOrigin): LogEncoder {
-  const { log: _log, source: _source, ...extra } = attributes;
-  const fixed = pairs({ container_id: id, container_name: `/${name}`, ...extra });
+  const reserved = /^(?:log|source|partial_(?:message|id|ordinal|last))$/;
+  const fixed = pairs(
+    withAttributes({ container_id: id, container_name: `/${name}` }, Object.entries(attributes), reserved),
+  );
   const [fields, logKey] = [fixed.join(''), string('log')];
   const sources = {
     stdout: pairs({ source: 'stdout' }).join(''),

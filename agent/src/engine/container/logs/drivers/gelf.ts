@@ -3,7 +3,7 @@ import { deflateSync, gzipSync } from 'node:zlib';
 
 import type { LogOrigin } from '../log-settings.ts';
 import { decodeBytes } from '../message-splitter.ts';
-import { perTime, severityOf, type LogEncoder } from './log-encoder.ts';
+import { perTime, severityOf, withAttributes, type LogEncoder } from './log-encoder.ts';
 
 /** The size of Docker's datagrams, which fit a typical MTU. */
 const DATAGRAM_BYTES_MAX = 1420;
@@ -17,18 +17,23 @@ export function gelfEncoder(origin: LogOrigin, isUdp: boolean): LogEncoder {
   const extra = Object.entries(origin.attributes).map(
     ([key, value]) => [key.startsWith('_') ? key : `_${key}`, value] as const,
   );
-  const fields = JSON.stringify({
-    version: '1.1',
-    host: origin.hostname,
-    _container_id: origin.id,
-    _container_name: origin.name,
-    _image_id: origin.imageId,
-    _image_name: origin.imageName,
-    _command: origin.command,
-    _tag: origin.tag,
-    _created: new Date(origin.createdAtMs).toISOString(),
-    ...Object.fromEntries(extra),
-  }).slice(1);
+  const fields = JSON.stringify(
+    withAttributes(
+      {
+        version: '1.1',
+        host: origin.hostname,
+        _container_id: origin.id,
+        _container_name: origin.name,
+        _image_id: origin.imageId,
+        _image_name: origin.imageName,
+        _command: origin.command,
+        _tag: origin.tag,
+        _created: new Date(origin.createdAtMs).toISOString(),
+      },
+      extra,
+      /^_id$/,
+    ),
+  ).slice(1);
   const secondsOf = perTime((time) => String(Date.parse(time) / 1000));
   const compress = compressorOf(origin.options);
   return (messages) => {

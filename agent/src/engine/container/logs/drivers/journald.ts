@@ -2,21 +2,26 @@ import { randomBytes } from 'node:crypto';
 
 import type { LogOrigin } from '../log-settings.ts';
 import { encodeBytes, type LogMessage } from '../message-splitter.ts';
-import { partialIdOf, severityOf, type LogEncoder } from './log-encoder.ts';
+import { partialIdOf, severityOf, withAttributes, type LogEncoder } from './log-encoder.ts';
 
 /** Encodes entries in the journal's native protocol, with Docker's fields. */
 export function journaldEncoder({ id, name, tag, imageName, attributes }: LogOrigin): LogEncoder {
   const extra = Object.entries(attributes).map(([key, value]) => [fieldName(key), value] as const);
-  const fields = Object.entries({
-    CONTAINER_ID: id.slice(0, 12),
-    CONTAINER_ID_FULL: id,
-    CONTAINER_NAME: name,
-    CONTAINER_TAG: tag,
-    IMAGE_NAME: imageName,
-    SYSLOG_IDENTIFIER: tag,
-    CONTAINER_LOG_EPOCH: randomBytes(32).toString('hex'),
-    ...Object.fromEntries(extra.filter(([key]) => !['', 'MESSAGE', 'PRIORITY'].includes(key))),
-  })
+  const fields = Object.entries(
+    withAttributes(
+      {
+        CONTAINER_ID: id.slice(0, 12),
+        CONTAINER_ID_FULL: id,
+        CONTAINER_NAME: name,
+        CONTAINER_TAG: tag,
+        IMAGE_NAME: imageName,
+        SYSLOG_IDENTIFIER: tag,
+        CONTAINER_LOG_EPOCH: randomBytes(32).toString('hex'),
+      },
+      extra,
+      /^(?:|MESSAGE|PRIORITY|SYSLOG_TIMESTAMP|CONTAINER_LOG_ORDINAL|CONTAINER_PARTIAL_\w+)$/,
+    ),
+  )
     .map(([key, value]) => field(key, encodeBytes(value)))
     .join('');
   let ordinal = 0;

@@ -31,3 +31,13 @@ export function perTime(format: (time: string) => string): (time: string) => str
     return last.text;
   };
 }
+
+/** Returns the built-in fields, followed by the attributes that replace none of them and have no `reserved` name. */
+export function withAttributes(
+  builtIn: Readonly<Record<string, string>>,
+  attributes: readonly (readonly [string, string])[],
+  reserved: RegExp,
+): Record<string, string> {
+  const added = attributes.filter(([name]) => !Object.hasOwn(builtIn, name) && !reserved.test(name));
+  return { ...builtIn, ...Object.fromEntries(added) };
+}
