@@ -93,6 +93,7 @@ const OWNERS: { readonly [K in Kind]: (object: ObjectOf[K], tx: Lookup) => Owner
   backupPlan: OF_CLUSTER,
   upgrade: OF_CLUSTER,
   certificateConfig: OF_CLUSTER,
+  auditCursor: OF_CLUSTER,
 };
 
 /** Returns undefined for an object of the cluster itself, such as a node. */
