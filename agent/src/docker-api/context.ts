@@ -5,6 +5,7 @@ import type { RpcClient } from '@skep/wire';
 
 import type { ContainerSummary } from '../engine/api/container-api.ts';
 import type { EngineApi, EngineEvent } from '../engine/api/engine-api.ts';
+import type { VolumeDetails } from '../engine/api/volume-api.ts';
 import type { NetworkApi, NetworkDetails } from '../network/api/network-api.ts';
 import type { NodeControl } from '../supervise/membership/node-control.ts';
 import type { SwarmApi } from './swarm/swarm-api.ts';
@@ -22,9 +23,12 @@ export interface ProductVersions {
 export interface RemoteClient {
   /** Authorizes and audits a request that turns out to act on the host. @throws SwarmError `permission_denied`. */
   requireAdmin(request: string): Promise<void>;
-  /** These two return a copy without the values that the client may not read. */
+  /** Returns a copy without the values that the client may not read. */
   maskContainer(summary: ContainerSummary): ContainerSummary;
-  maskEvent(event: EngineEvent): EngineEvent;
+  /** Returns an event as the client sees it, or undefined if it is about another project. */
+  visibleEvent(event: EngineEvent): Promise<EngineEvent | undefined>;
+  /** Returns a volume with the name that it has in the client's project. */
+  shortVolume(volume: VolumeDetails): VolumeDetails;
 }
 
 /** Dependencies of the route handlers. */

@@ -240,6 +240,7 @@ describe('services', () => {
     });
     expect(await list({ name: ['web', 'api'], id: ['x'] })).toEqual({
       query: { name: ['web', 'api'], id: ['x'] },
+      headers: { 'x-skep-project': '*' },
     });
     const many = Array.from({ length: 200 }, (_, index) => `service-${String(index)}`);
     expect(await list({ name: many })).toEqual({ query: {} });

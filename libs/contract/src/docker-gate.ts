@@ -27,6 +27,9 @@ export const CERTIFICATE_SCHEME = 'Certificate';
 /** The address of the client. swarmd removes this header from the requests that it proxies from `skep.sock`. */
 export const CLIENT_ADDRESS_HEADER = 'x-skep-from';
 
+/** swarmd sends this header if it applies {@link DockerProjects}. An older one would show the objects of all projects. */
+export const FILTERS_PROJECTS_HEADER = 'x-skep-filters-projects';
+
 export const DockerServerSettings = z.object({
   address: z.string(),
   port: z.number(),
@@ -50,10 +53,24 @@ export const DockerAccessRequest = z.strictObject({
 });
 export type DockerAccessRequest = z.infer<typeof DockerAccessRequest>;
 
+/** What swarmd needs to hide the objects of other projects on its own host. */
+const DockerProjects = z.object({
+  /** The project in which the client works. */
+  selected: z.string(),
+  hasRole: z.boolean(),
+  /** The only stack that the client sees. */
+  stack: z.string().optional(),
+  /** The projects whose prefixes decide the owner of a name, including removed ones. */
+  all: z.array(z.string()).readonly(),
+});
+export type DockerProjects = z.infer<typeof DockerProjects>;
+
 /** The current access of a client certificate. */
 export const DockerGrant = z.object({
   role: Role,
   permissions: z.array(z.enum(PERMISSIONS)).readonly(),
   isMasked: z.boolean(),
+  /** Absent if the client sees every object: it is an administrator's, or the cluster has only the default project. */
+  projects: DockerProjects.optional(),
 });
 export type DockerGrant = z.infer<typeof DockerGrant>;

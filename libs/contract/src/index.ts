@@ -195,6 +195,8 @@ export {
   DockerAccessRequest,
   type DockerAccess,
   DockerGrant,
+  type DockerProjects,
+  FILTERS_PROJECTS_HEADER,
   DockerServerSettings,
 } from './docker-gate.ts';
 export { type DockerCertificateView, type DockerListenerView } from './endpoints/docker-listener.ts';

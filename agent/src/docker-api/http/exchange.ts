@@ -36,7 +36,8 @@ export class Exchange {
   readonly request: IncomingMessage;
   readonly version: ApiVersion;
   readonly path: string;
-  readonly params: Readonly<Record<string, string>>;
+  /** For a client of one project, its references are replaced before the route runs. */
+  params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
   /** Aborts when the client disconnects or the response is complete. */
   readonly signal: AbortSignal;

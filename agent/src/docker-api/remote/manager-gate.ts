@@ -5,6 +5,7 @@ import {
   fromProblem,
   DockerGrant,
   DockerServerSettings,
+  FILTERS_PROJECTS_HEADER,
   parseMessage,
   type DockerAccessRequest,
 } from '@skep/contract';
@@ -54,7 +55,8 @@ export class ManagerGate {
 
   /** @throws SwarmError `unauthenticated`, `permission_denied` or `unavailable`. */
   authorize(peer: Peer, request: DockerAccessRequest): Promise<DockerGrant> {
-    return this.#call(DockerGrant, DOCKER_GATE_PATHS.authorize, credentialsOf(peer), request);
+    const headers = { ...credentialsOf(peer), [FILTERS_PROJECTS_HEADER]: '1' };
+    return this.#call(DockerGrant, DOCKER_GATE_PATHS.authorize, headers, request);
   }
 
   /** Returns a REST client with the permissions of the peer. */

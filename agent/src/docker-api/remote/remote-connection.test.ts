@@ -140,7 +140,7 @@ test.each([
     timeNano: 1n,
   } as const;
   const expected = { 'skep.backup.before': hook };
-  expect(connection.maskEvent({ ...event, labels, attributes: labels })).toEqual({
+  expect(await connection.visibleEvent({ ...event, labels, attributes: labels })).toEqual({
     ...event,
     action,
     labels: expected,

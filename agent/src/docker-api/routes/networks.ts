@@ -25,6 +25,7 @@ import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
 import { checkEndpoints, checkNetworkMode } from './endpoint-checks.ts';
 import { withFilterTimeout } from './filter-timeout.ts';
+import { IN_ALL_PROJECTS, listScope } from './other-projects.ts';
 import { pruneCutoff } from './prune.ts';
 import { onManager } from './swarm-access.ts';
 
@@ -57,13 +58,16 @@ export function networkRoutes(context: DockerApiContext): Route[] {
 }
 
 /** Returns the cluster networks, or none if they cannot be listed, so that local networks are still shown. */
-async function swarmNetworks({ node, swarm }: DockerApiContext): Promise<readonly DockerNetwork[]> {
+async function swarmNetworks(
+  { node, swarm }: DockerApiContext,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<readonly DockerNetwork[]> {
   const { state, isManager } = await node.info();
   if (state !== 'active' || !isManager) {
     return [];
   }
   try {
-    return (await swarm.call('listNetworks')).items.map(networkToDocker);
+    return (await swarm.call('listNetworks', { headers })).items.map(networkToDocker);
   } catch (error) {
     if (isSwarmError(error)) {
       return [];
@@ -73,12 +77,16 @@ async function swarmNetworks({ node, swarm }: DockerApiContext): Promise<readonl
 }
 
 /** Merges local and cluster networks by ID. The manager's record wins, except for the local containers and peers. */
-async function allNetworks(context: DockerApiContext, withContainers: boolean): Promise<DockerNetwork[]> {
+async function allNetworks(
+  context: DockerApiContext,
+  withContainers: boolean,
+  headers = IN_ALL_PROJECTS,
+): Promise<DockerNetwork[]> {
   const byId = new Map<string, DockerNetwork>();
   for (const network of context.networks.listNetworks()) {
     byId.set(network.id, localNetworkToDocker(network, withContainers));
   }
-  for (const network of await swarmNetworks(context)) {
+  for (const network of await swarmNetworks(context, headers)) {
     const local = byId.get(network.Id);
     byId.set(
       network.Id,
@@ -105,7 +113,7 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
     }
   }
   const isDangling = booleanFilter(filters, 'dangling');
-  const networks = await allNetworks(context, isDangling !== undefined);
+  const networks = await allNetworks(context, isDangling !== undefined, listScope(filters).headers ?? {});
   exchange.sendJson(
     200,
     withFilterTimeout(filters, () => networks.filter((network) => isListed(network, filters, isDangling))),

@@ -18,13 +18,14 @@ import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
 import type { SwarmApi } from '../swarm/swarm-api.ts';
+import { listScope } from './other-projects.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
 
 /** The manager calls for secrets or configs, which share their route handlers. */
 interface PayloadCalls {
   readonly kind: 'secret' | 'config';
-  readonly list: (swarm: SwarmApi) => Promise<readonly PayloadObject[]>;
+  readonly list: (swarm: SwarmApi, filters: Filters) => Promise<readonly PayloadObject[]>;
   readonly get: (swarm: SwarmApi, ref: string) => Promise<PayloadObject>;
   readonly create: (swarm: SwarmApi, body: BodyOf<'createSecret'>) => Promise<ResponseOf<'createSecret'>>;
   readonly update: (
@@ -37,7 +38,7 @@ interface PayloadCalls {
 
 const SECRETS: PayloadCalls = {
   kind: 'secret',
-  list: (swarm) => swarm.call('listSecrets').then(({ items }) => items),
+  list: (swarm, filters) => swarm.call('listSecrets', listScope(filters)).then(({ items }) => items),
   get: (swarm, secret) => swarm.call('getSecret', { params: { secret } }),
   create: (swarm, body) => swarm.call('createSecret', { body }),
   update: (swarm, secret, { version, ...body }) =>
@@ -47,7 +48,7 @@ const SECRETS: PayloadCalls = {
 
 const CONFIGS: PayloadCalls = {
   kind: 'config',
-  list: (swarm) => swarm.call('listConfigs').then(({ items }) => items),
+  list: (swarm, filters) => swarm.call('listConfigs', listScope(filters)).then(({ items }) => items),
   get: async (swarm, config) => {
     const { data, ...entry } = await swarm.call('getConfig', { params: { config } });
     return { ...entry, data: decodeBase64(data, 'data') };
@@ -94,7 +95,7 @@ function isListed(payload: PayloadObject, filters: Filters): boolean {
 
 async function list(context: DockerApiContext, calls: PayloadCalls, exchange: Exchange): Promise<void> {
   const filters = exchange.filters(['id', 'label', 'name', 'names']);
-  const payloads = await onManager(context, { kind: calls.kind }, (swarm) => calls.list(swarm));
+  const payloads = await onManager(context, { kind: calls.kind }, (swarm) => calls.list(swarm, filters));
   const listed = payloads.filter((payload) => isListed(payload, filters));
   await exchange.sendList(listed, (payload) => payloadToDocker(payload));
 }

@@ -4,6 +4,7 @@ import { familiarReference, parseReferenceParts } from '@skep/oci';
 
 import type { ImageApi, ImageDetails } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
+import { IN_ALL_PROJECTS } from './other-projects.ts';
 
 /**
  * The images that the cluster needs on this node, by id, each with the reason. The leader decides; a manager also lists
@@ -28,7 +29,9 @@ async function explainLastCopies(
   const services = ids.length === 0 ? [] : await listServices(context);
   const needed = new Map<string, string>();
   for (const id of ids) {
-    const user = userOf(await context.engine.images.inspect(id), services);
+    // A client with a certificate may not see the service that needs the image.
+    const fallback = context.remote === undefined ? undefined : 'a service or a rollback needs';
+    const user = userOf(await context.engine.images.inspect(id), services) ?? fallback;
     if (user !== undefined) {
       needed.set(id, `no registry has this image, and ${user} the copy on this node`);
     }
@@ -54,7 +57,7 @@ async function listServices({ node, swarm }: DockerApiContext): Promise<readonly
   if (!(await node.info()).isManager) {
     return undefined;
   }
-  return swarm.call('listServices').then(
+  return swarm.call('listServices', { headers: IN_ALL_PROJECTS }).then(
     ({ items }) => items,
     () => undefined,
   );

@@ -4,6 +4,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { ContainerStats } from '../../engine/api/container-api.ts';
 import type { DockerApiContext } from '../context.ts';
 import { emptyStatsToDocker, statsToDocker, type DockerStats } from '../convert/stats-json.ts';
+import { IN_ALL_PROJECTS } from './other-projects.ts';
 
 const NANO = 1e9;
 const TASK_ID = /^[0-9a-z]{25}$/;
@@ -29,7 +30,7 @@ export async function findRemoteStats(
   }
   const id = name.slice(name.lastIndexOf('.') + 1);
   const fetchUsage = async (query: { id: string[] } | { name: string[] }): Promise<TaskUsage | undefined> =>
-    (await swarm.call('listTaskUsage', { query })).items[0];
+    (await swarm.call('listTaskUsage', { query, headers: IN_ALL_PROJECTS })).items[0];
   const found = await fetchUsage(TASK_ID.test(id) ? { id: [id] } : { name: [`=${name}`] });
   if (found === undefined) {
     return undefined;

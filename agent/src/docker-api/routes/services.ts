@@ -21,6 +21,7 @@ import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
 import type { SwarmApi } from '../swarm/swarm-api.ts';
+import { listScope } from './other-projects.ts';
 import { randomName } from './random-name.ts';
 import { credentialsOf } from './registry-credentials.ts';
 import { onManager } from './swarm-access.ts';
@@ -82,7 +83,9 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
   const filters = exchange.filters(['id', 'label', 'mode', 'name', 'runtime']);
   const withStatus = exchange.flag('status');
   const services = await onManager(context, { kind: 'service' }, (swarm) =>
-    swarm.call('listServices', { query: selectionOf(filters) }).then(({ items }) => items),
+    swarm
+      .call('listServices', { query: selectionOf(filters), ...listScope(filters) })
+      .then(({ items }) => items),
   );
   const isListed = (service: ServiceView): boolean =>
     matchesPrefix(filters, 'id', service.id) &&

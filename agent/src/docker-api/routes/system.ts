@@ -200,15 +200,15 @@ async function events({ engine, remote }: DockerApiContext, exchange: Exchange):
   try {
     while (!isEnded()) {
       for (const published of pending.splice(0)) {
-        const event = remote?.maskEvent(published) ?? published;
-        if (isSelected(event) && !(await writeAll(stream, eventToJsonLine(event)))) {
+        const event = remote === undefined ? published : await remote.visibleEvent(published);
+        if (event !== undefined && isSelected(event) && !(await writeAll(stream, eventToJsonLine(event)))) {
           return;
         }
       }
       if (end.isReached) {
         break;
       }
-      if (pending.length === 0) {
+      if (pending.length === 0 && !isEnded()) {
         await new Promise<void>((resolve) => {
           wake = resolve;
         });

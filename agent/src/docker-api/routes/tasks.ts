@@ -7,6 +7,7 @@ import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { route, type Route } from '../http/router.ts';
 import type { SwarmApi } from '../swarm/swarm-api.ts';
+import { IN_ALL_PROJECTS, listScope } from './other-projects.ts';
 import { onManager } from './swarm-access.ts';
 import { streamSwarmLogs } from './swarm-logs.ts';
 
@@ -43,7 +44,7 @@ async function networkLookup(
   if (tasks.every((task) => task.networks.length === 0)) {
     return () => undefined;
   }
-  const { items: all } = await swarm.call('listNetworks');
+  const { items: all } = await swarm.call('listNetworks', { headers: IN_ALL_PROJECTS });
   const networks = new Map(all.map((network) => [network.id, network]));
   return (id) => networks.get(id);
 }
@@ -55,7 +56,7 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
   const states = desiredStates(filters);
   const { tasks, networkOf } = await onManager(context, { kind: 'task' }, async (swarm) => {
     const selection = await selectionOf(swarm, filters, states);
-    const { items: all } = await swarm.call('listTasks', { query: selection });
+    const { items: all } = await swarm.call('listTasks', { query: selection, ...listScope(filters) });
     const matching = all.filter((task) => isListed(task, filters));
     const listed = await withoutRemovedStackTasks(swarm, matching, filters);
     return { tasks: listed, networkOf: await networkLookup(swarm, listed) };
@@ -78,7 +79,10 @@ async function withoutRemovedStackTasks(
   if (label === undefined || !tasks.some(isStopped)) {
     return tasks;
   }
-  const { items: services } = await swarm.call('listServices', { query: { label } });
+  const { items: services } = await swarm.call('listServices', {
+    query: { label },
+    ...listScope(filters),
+  });
   const serviceIds = new Set(services.map(({ id }) => id));
   return tasks.filter((task) => !isStopped(task) || serviceIds.has(task.serviceId));
 }

@@ -26,16 +26,17 @@ export function volumeRoutes(context: DockerApiContext): Route[] {
     route('POST /volumes/create', (exchange) => create(context, exchange)),
     route('POST /volumes/prune', (exchange) => prune(context, exchange)),
     route('GET /volumes/{name}', async (exchange) => {
-      exchange.sendJson(200, volumeToDocker(await volumes.inspect(exchange.param('name'))));
+      const volume = await volumes.inspect(exchange.param('name'));
+      exchange.sendJson(200, volumeToDocker(context.remote?.shortVolume(volume) ?? volume));
     }),
     route('DELETE /volumes/{name}', (exchange) => remove(context, exchange)),
   ];
 }
 
-async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
+async function list({ engine, remote }: DockerApiContext, exchange: Exchange): Promise<void> {
   const filters = exchange.filters(['dangling', 'driver', 'label', 'name']);
   const isDangling = booleanFilter(filters, 'dangling');
-  const found = await engine.volumes.list();
+  const found = (await engine.volumes.list()).map((volume) => remote?.shortVolume(volume) ?? volume);
   const problems = engine.volumes.pluginProblems();
   exchange.sendJson(200, {
     Volumes: withFilterTimeout(filters, () =>

@@ -8,6 +8,7 @@ import { WebSocket } from 'ws';
 
 import type { EventApi } from '../../engine/api/engine-api.ts';
 import { EVENT_TOPICS } from '../convert/swarm-event.ts';
+import { IN_ALL_PROJECTS } from '../routes/other-projects.ts';
 import { SwarmEventTracker } from './event-tracker.ts';
 
 /** Bounds the delay until a started or restarted manager is detected. */
@@ -56,7 +57,9 @@ function followOnce(
   signal: AbortSignal,
 ): Promise<void> {
   return new Promise((resolve) => {
-    const socket = new WebSocket(`ws+unix://${managerSocket}:${API_PREFIX}${STREAM_PATH}`);
+    const socket = new WebSocket(`ws+unix://${managerSocket}:${API_PREFIX}${STREAM_PATH}`, {
+      headers: IN_ALL_PROJECTS,
+    });
     const end = (): void => {
       socket.terminate();
     };

@@ -5,13 +5,16 @@ import { z } from 'zod';
 import {
   DOCKER_GATE_PATHS,
   DockerAccessRequest,
+  FILTERS_PROJECTS_HEADER,
   type DockerGrant,
+  type DockerProjects,
   type DockerServerSettings,
 } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { issueDockerServer } from '@skep/controlplane/certificates';
 import { SwarmError, isWithinLast, type Clock } from '@skep/kernel';
 import { activeDockerListener, requireDockerListener } from '@skep/orchestrator/control/docker-listener';
+import { completeState, hasProjects, type ReadTx } from '@skep/store';
 
 import { admit, type Admission } from '../../access/admit.ts';
 import { authorize, permissionsOfPrincipal } from '../../access/authorization.ts';
@@ -77,21 +80,23 @@ export class DockerGateController {
     const authenticated = this.#principalOf(request, 'token');
     const body = validateValue(DockerAccessRequest, request.body);
     await this.#requireCurrentState(body);
-    const scopeRequest = {
-      access: 'signed-in',
-      scope: 'project',
-      selected: undefined,
-      isRead: false,
-    } as const;
-    const { principal, scope } = this.controlPlane.view((tx) =>
-      admit(tx, authenticated, scopeRequest, this.clock.nowMs()),
-    );
+    const { principal, scope } = this.controlPlane.view((tx) => {
+      const selected = tx.get('apiToken', authenticated.tokenId ?? '')?.limit?.project;
+      const scopeRequest = { access: 'signed-in', scope: 'project', selected, isRead: false } as const;
+      return admit(tx, authenticated, scopeRequest, this.clock.nowMs());
+    });
     const caller = { principal, requestId: contextOf(request).requestId };
     const target = { kind: 'node', id: this.controlPlane.nodeId, name: this.config.hostname };
     const note = { action: 'docker.request', target, detail: body.request };
     let grant: DockerGrant;
     try {
       grant = this.#grant({ principal, scope }, body);
+      if (grant.projects !== undefined && request.headers[FILTERS_PROJECTS_HEADER] === undefined) {
+        throw new SwarmError(
+          'permission_denied',
+          `swarmd on ${this.config.hostname} is too old to separate projects, so it accepts only administrators; upgrade it, or use another manager`,
+        );
+      }
     } catch (error: unknown) {
       if (body.audit !== 'none') {
         this.failures.recordDenial(caller, note);
@@ -132,6 +137,7 @@ export class DockerGateController {
       role,
       permissions: permissionsOfPrincipal(tx, principal),
       isMasked: isMaskedFor(tx, scope.role),
+      projects: role === 'admin' ? undefined : projectsOf(completeState(tx), scope),
     }));
   }
 
@@ -161,4 +167,13 @@ export class DockerGateController {
     ]);
     return [...names].filter((name) => name !== '0.0.0.0' && name !== '::');
   }
+}
+
+/** Returns undefined if there is nothing to hide. */
+function projectsOf(tx: ReadTx, { project, visibility }: Admission['scope']): DockerProjects | undefined {
+  const hasRole = visibility?.projects.has(project) === true;
+  const stack = visibility?.stack;
+  return hasRole && stack === undefined && !hasProjects(tx)
+    ? undefined
+    : { selected: project, hasRole, stack, all: tx.list('project').map(({ name }) => name) };
 }
