@@ -96,6 +96,11 @@ const SINGLE = {
     summary: 'Measure the CPU usage and the delay of findings with 500 nodes and 20,000 tasks',
     options: { json, seconds: integer('duration of each phase', 60) },
   },
+  projects: {
+    entry: 'apps/manager/test/bench/projects-bench.ts',
+    summary: 'Compare the CPU time of lists and the state stream with and without 200 projects',
+    options: { json, runs: integer('number of runs of each measurement', 15) },
+  },
   schedules: {
     entry: 'libs/controlplane/src/bench/agents/schedules-bench.ts',
     summary: 'Measure the start latency and the idle CPU usage of a leader with 1,000 scheduled jobs',

@@ -9,7 +9,7 @@ import {
 
 import type { Kind, NamedKind, ObjectOf } from './objects.ts';
 import { hasProjects, ownershipOf, projectOf, type Ownership } from './ownership.ts';
-import { redact, type Sight } from './redaction.ts';
+import { hasRedaction, redact, type Sight } from './redaction.ts';
 import type { Owner, ReadTx } from './tx.ts';
 
 /** The part of the cluster that a reader may see, besides the cluster's own objects. */
@@ -25,6 +25,7 @@ export interface Visibility {
 class ProjectView implements ReadTx, Sight {
   readonly complete: ReadTx;
   readonly #visibility: Visibility;
+  readonly #services = new Map<string, boolean>();
 
   constructor(complete: ReadTx, visibility: Visibility) {
     this.complete = complete;
@@ -169,9 +170,8 @@ class ProjectView implements ReadTx, Sight {
   }
 
   #some<K extends Kind>(kind: K, objects: readonly ObjectOf[K][]): ObjectOf[K][] {
-    return objects
-      .filter((object) => this.#isVisible(kind, object))
-      .map((object) => this.#redact(kind, object));
+    const visible = objects.filter((object) => this.#isVisible(kind, object));
+    return hasRedaction(kind) ? visible.map((object) => this.#redact(kind, object)) : visible;
   }
 
   #redact<K extends Kind>(kind: K, object: ObjectOf[K]): ObjectOf[K] {
@@ -179,11 +179,24 @@ class ProjectView implements ReadTx, Sight {
   }
 
   #isVisible<K extends Kind>(kind: K, object: ObjectOf[K]): boolean {
+    if (kind === 'task' && this.#visibility.stack === undefined) {
+      return this.#canSeeTasksOf((object as Task).serviceName);
+    }
     if (kind === 'certificate') {
       return this.#canSeeCertificate(object as Certificate);
     }
     const ownership = ownershipOf(this.complete, kind, object);
     return ownership === undefined || this.canSeeOwner(ownership);
+  }
+
+  /** Tasks far outnumber services, so the result is cached. */
+  #canSeeTasksOf(serviceName: string): boolean {
+    let isVisible = this.#services.get(serviceName);
+    if (isVisible === undefined) {
+      isVisible = this.canSee(serviceName);
+      this.#services.set(serviceName, isVisible);
+    }
+    return isVisible;
   }
 
   /** A wildcard certificate serves every project. */

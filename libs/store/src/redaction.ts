@@ -79,6 +79,8 @@ const REDACTIONS: { readonly [K in Kind]?: (object: ObjectOf[K], sight: Sight) =
   backupPlan: redactPlan,
 };
 
+export const hasRedaction = (kind: Kind): boolean => kind in REDACTIONS;
+
 /** Removes the parts of a cluster object that are about projects that the reader may not see. */
 export function redact<K extends Kind>(kind: K, object: ObjectOf[K], sight: Sight): ObjectOf[K] {
   return REDACTIONS[kind]?.(object, sight) ?? object;

@@ -57,9 +57,11 @@ export function deployerPermissionsIn(tx: ReadTx): readonly HostPermission[] {
 
 /** Returns the permissions of a built-in or custom role, or undefined if there is no such role. */
 export function permissionsOfRole(tx: ReadTx, role: string): readonly Permission[] | undefined {
-  const custom = tx.cluster()?.customRoles?.find(({ name }) => name === role);
+  const builtIn = PROJECT_ROLES.get(role);
+  const custom =
+    builtIn === undefined ? tx.cluster()?.customRoles?.find(({ name }) => name === role) : undefined;
   return custom === undefined
-    ? PROJECT_ROLES.get(role)
+    ? builtIn
     : [...PROJECT_READ_PERMISSIONS, ...ALL.filter((permission) => custom.permissions.includes(permission))];
 }
 
@@ -70,9 +72,15 @@ function boundPermissions(tx: ReadTx, project: string, role: string): readonly P
     : permissions;
 }
 
-function ofBindings(tx: ReadTx, project: string, applies: (binding: RoleBinding) => boolean): Permission[] {
+function ofBindings(
+  tx: ReadTx,
+  project: string,
+  applies: (binding: RoleBinding) => boolean,
+): readonly Permission[] {
   const bindings = tx.get('project', project)?.bindings ?? [];
-  return bindings.filter(applies).flatMap(({ role }) => boundPermissions(tx, project, role));
+  return bindings
+    .filter(applies)
+    .reduce<readonly Permission[]>((all, { role }) => union(all, boundPermissions(tx, project, role)), []);
 }
 
 function ofClusterRole(tx: ReadTx, project: string, role: Role): Permission[] {
@@ -86,7 +94,9 @@ const isBindingOf =
   ({ kind, subject }: RoleBinding): boolean =>
     (kind === 'user' && subject === id) || (kind === 'group' && groups.includes(subject));
 
-const union = (...lists: (readonly Permission[])[]): Permission[] => [...new Set(lists.flat())];
+function union(some: readonly Permission[], others: readonly Permission[]): readonly Permission[] {
+  return some.length === 0 ? others : others.length === 0 ? some : [...new Set([...some, ...others])];
+}
 
 export function userGrants(tx: ReadTx, user: User): Grants {
   const hasDefaultRole = user.isProjectMember !== true;
@@ -137,7 +147,8 @@ export function tokenGrants(tx: ReadTx, token: ApiToken): Grants {
     stack: limit?.stack ?? ceiling.stack,
     permissionsIn: (project) => {
       const allowed = ceiling.permissionsIn(project);
-      return ownPermissions(project).filter((permission) => allowed.includes(permission));
+      const own = ownPermissions(project);
+      return allowed === ALL ? own : own.filter((permission) => allowed.includes(permission));
     },
   };
 }

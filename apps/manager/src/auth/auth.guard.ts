@@ -4,8 +4,7 @@ import type { Request } from 'express';
 import { ENDPOINTS, type Endpoint, type Operation } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 
-import { admit } from '../access/admit.ts';
-import { IGNORE_EXPIRY, assertSignedIn, grantsOf, inProject } from '../access/authorization.ts';
+import { IGNORE_EXPIRY, assertSignedIn, authorize, grantsOf, inProject } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
 import { scopeOf } from '../access/request-scope.ts';
 import { FailureAudit } from '../audit/failure-audit.ts';
@@ -72,12 +71,16 @@ export class AuthGuard implements CanActivate {
     const endpoint: Endpoint = ENDPOINTS[operation];
     try {
       assertSignedIn(principal);
-      const scopeRequest = restScopeRequest(operation, request);
       this.controlPlane.view((tx) => {
-        // A denial is audited in the project of the request.
-        const scope = scopeOf(tx, grantsOf(tx, principal), scopeRequest);
-        Object.assign(contextOf(request), { scope, principal: inProject(principal, scope.project) });
-        Object.assign(contextOf(request), admit(tx, principal, scopeRequest, IGNORE_EXPIRY));
+        const scope = scopeOf(tx, grantsOf(tx, principal), restScopeRequest(operation, request));
+        const context = contextOf(request);
+        // Set first, so that a denial is audited in the project of the request.
+        context.principal = inProject(principal, scope.project);
+        context.scope = scope;
+        context.principal = authorize(tx, context.principal, {
+          access: endpoint.access,
+          nowMs: IGNORE_EXPIRY,
+        });
       });
     } catch (error: unknown) {
       if (endpoint.isWrite || SENSITIVE_READS.has(operation)) {

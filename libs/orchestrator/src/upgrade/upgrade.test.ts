@@ -483,6 +483,12 @@ describe('upgrade preconditions', () => {
     expect(() => assertCanBecomeManager(hosts.view, 'old', 9)).toThrow('does not support second factors');
   });
 
+  test('rejects a version without projects once the cluster has had one', () => {
+    hosts.run((tx) => tx.create('project', { id: 'old', name: 'old', isRemoved: true }));
+    expect(beginError()).toContain('a cluster that has had a project cannot be downgraded');
+    expect(() => assertCanBecomeManager(hosts.view, 'old', 9)).toThrow('does not support projects');
+  });
+
   test('rejects a version without single sign-on while the provider has a user', () => {
     const sso = { issuer: 'https://id.test', subject: 's', verifiedAtMs: 0 };
     hosts.run((tx) => tx.create('user', { id: 'u', name: 'ada', role: 'admin', passwordHash: '', sso }));
