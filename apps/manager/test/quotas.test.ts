@@ -2,24 +2,24 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import type { Client } from '@skep/contract';
 import type { ProjectQuota } from '@skep/model';
-import { createProject } from '@skep/orchestrator/control/projects';
 
-import { FakeCluster } from './fake-cluster.ts';
-import { TestApiServer } from './test-api-server.ts';
+import { ProjectFixture } from './project-fixture.ts';
+import type { TestApiServer } from './test-api-server.ts';
 
-const cluster = new FakeCluster(1);
+const fixture = new ProjectFixture();
+const { cluster } = fixture;
 let server: TestApiServer;
 let api: Client;
 
 beforeAll(async () => {
-  server = await TestApiServer.start(cluster.managers[0]!);
+  server = (await fixture.start([])).leader;
   api = server.local();
 });
 
-afterAll(() => server.stop());
+afterAll(() => fixture.stop());
 
 async function newProject(project: string, quota: ProjectQuota): Promise<{ readonly project: string }> {
-  cluster.commit((tx) => createProject(tx, { name: project }));
+  await api.call('createProject', { body: { name: project } });
   await api.call('setProjectQuota', { params: { project }, body: { quota } });
   return { project };
 }
@@ -52,6 +52,26 @@ test('only an administrator changes a quota, and the audit log has the values', 
       changes: [{ kind: 'project', name: 'audited', path: 'quota.tasks', before: '2', after: '3' }],
     }),
   );
+});
+
+test('a member reads the quota of their project and is bound by it, but cannot change it', async () => {
+  const [own, other] = [await newProject('own', { tasks: 1 }), await newProject('other', { tasks: 1 })];
+  const member = fixture.follower.client(await fixture.signIn('ada', 'none'));
+  await fixture.bind('own', 'ada', 'admin');
+  const deployOwn = (web: number): Promise<unknown> =>
+    member.call('deployStack', { params: { stack: 'shop' }, body: { source: composeOf({ web }) } });
+  await deployOwn(1);
+  await expect(deployOwn(2)).rejects.toThrow('exceeds the quota of project own');
+  expect(await member.call('getProjectQuota', { params: own })).toMatchObject({
+    quota: { tasks: 1 },
+    usage: { tasks: 1 },
+  });
+  await expect(member.call('getProjectQuota', { params: other })).rejects.toMatchObject({
+    code: 'permission_denied',
+  });
+  await expect(member.call('setProjectQuota', { params: own, body: { quota: {} } })).rejects.toMatchObject({
+    code: 'permission_denied',
+  });
 });
 
 test('a plan lists every violation, and the deploy changes nothing', async () => {
