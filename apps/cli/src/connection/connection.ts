@@ -31,7 +31,7 @@ export interface GlobalOptions {
   readonly token?: string;
   readonly caFile?: string;
   readonly context?: string;
-  readonly project?: string;
+  readonly project?: string | undefined;
 }
 
 interface StreamInput {

@@ -43,6 +43,22 @@ test.each([
   expect([writes, projects['GET /services']]).toEqual([[`DELETE /stacks/${stack}`], project]);
 });
 
+test.each([
+  ['volume restore staging--data --as copy', 'staging--copy'],
+  ['volume restore staging--data --as production--copy', 'production--copy'],
+  ['--project default volume restore staging--data --as copy', 'copy'],
+])('%s creates %s', async (line, copy) => {
+  const { swarm, writes } = await fakeManager(ROUTES);
+  await swarm(line);
+  expect(writes[0]).toContain(`"volume":"staging--data","toVolume":"${copy}"`);
+});
+
+test('cp finds the task in the project of its qualified name', async () => {
+  const { swarm, projects } = await fakeManager(ROUTES);
+  await swarm('cp staging--web.1:/etc/hosts hosts');
+  expect(projects['GET /tasks']).toBe('staging');
+});
+
 test('a volume is created under its qualified name, although the engine has no projects', async () => {
   const { swarm, writes } = await fakeManager(ROUTES);
   await swarm('--project staging volume create data');

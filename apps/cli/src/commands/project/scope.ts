@@ -74,20 +74,21 @@ function optionKind(path: string, key: string): Kind {
 /** Returns the arguments and options of a command, with the names of objects replaced. */
 function mapNames(
   command: Command,
-  replace: (name: string, kind: NonNullable<Kind>) => string,
+  replace: (name: string, kind: NonNullable<Kind>, isArgument: boolean) => string,
 ): Omit<CommandContext<Options>, 'connection'> {
   const path = pathOf(command);
-  const map = (value: unknown, kind: Kind): unknown => {
+  const map = (value: unknown, kind: Kind, isArgument = false): unknown => {
     if (kind === undefined || typeof value !== 'string') {
-      return Array.isArray(value) ? value.map((each) => map(each, kind)) : value;
+      return Array.isArray(value) ? value.map((each) => map(each, kind, isArgument)) : value;
     }
     // A volume can be given as NODE/VOLUME. A data directory and an anonymous volume have no prefix.
     const [, node = '', name = value] = (kind === 'name' ? /^([^/]+\/)(.+)$/.exec(value) : null) ?? [];
     const hasNoPrefix = name === '' || name.startsWith('/') || ID.test(name) || isAnonymousVolumeName(name);
-    return hasNoPrefix ? value : node + replace(name, kind);
+    const isLocalPath = path === 'cp' && !/^[^.:][^:]+:/.test(value);
+    return hasNoPrefix || isLocalPath ? value : node + replace(name, kind, isArgument);
   };
   const args = command.registeredArguments.flatMap((argument, index) =>
-    map(command.processedArgs[index], argumentKind(path, argument.name())),
+    map(command.processedArgs[index], argumentKind(path, argument.name()), true),
   );
   const options = Object.entries(command.opts<Options>()).map(
     ([key, value]) => [key, map(value, optionKind(path, key))] as const,
@@ -96,8 +97,8 @@ function mapNames(
 }
 
 /**
- * Connects to the project of a command, and qualifies its names. Names that all have the prefix of one project select
- * it. Otherwise the flags, the environment or the context do.
+ * Connects to the project of a command, and qualifies its names. Arguments that all have the prefix of one project
+ * select it, and so do options if no argument is a name. Otherwise the flags, the environment or the context do.
  * @throws SwarmError if the selected project does not exist, or the manager has no projects.
  */
 export async function contextOf(command: Command): Promise<CommandContext<Options>> {
@@ -105,13 +106,18 @@ export async function contextOf(command: Command): Promise<CommandContext<Option
   const global = rootOf(command).opts<GlobalOptions>();
   const base = connect(resolveTarget(global));
   const names: string[] = [];
-  const given = mapNames(command, (name) => (names.push(name), name));
+  const subjects: string[] = [];
+  const given = mapNames(command, (name, _kind, isArgument) => {
+    names.push(name);
+    subjects.push(...(isArgument ? [name] : []));
+    return name;
+  });
   const flag = projectFlag(command);
   const isWide = given.options['allProjects'] === true || (flag === undefined && isIn(OF_CLUSTER, path));
   if (isWide && names.length === 0) {
     return { ...given, connection: base.inProject(ALL_PROJECTS) };
   }
-  const selected = selectedProject({ ...global, ...(flag === undefined ? {} : { project: flag }) });
+  const selected = selectedProject({ ...global, project: flag });
   // Without a selection, the names stay as they are, so a host without a manager can still handle them.
   const owners = await ownersOf(base, names).catch((error: unknown) => {
     if (selected !== undefined) {
@@ -119,17 +125,18 @@ export async function contextOf(command: Command): Promise<CommandContext<Option
     }
     return [];
   });
-  const [named = DEFAULT_PROJECT, other] = new Set(owners);
+  const ownerOf = (name: string): string | undefined => owners[names.indexOf(name)];
+  const [named = DEFAULT_PROJECT, other] = new Set((subjects.length > 0 ? subjects : names).map(ownerOf));
   const isNamed = named !== DEFAULT_PROJECT && other === undefined;
   const project = isNamed
     ? named
     : (selected ?? (names.length === 0 ? undefined : await implicitProject(base)));
-  if (!isNamed && selected !== undefined) {
+  if (selected !== undefined && (!isNamed || flag !== undefined)) {
     await checkSelection(base, path, selected);
   }
   const qualified = mapNames(command, (name, kind) =>
-    kind === 'name' && owners[names.indexOf(name)] === DEFAULT_PROJECT
-      ? qualifiedName(project ?? DEFAULT_PROJECT, name)
+    kind === 'name' && ownerOf(name) === DEFAULT_PROJECT
+      ? qualifiedName(flag ?? project ?? DEFAULT_PROJECT, name)
       : name,
   );
   const selection = isWide ? ALL_PROJECTS : project;
