@@ -148,6 +148,7 @@ const folderLayers = {
     'cluster',
     'upgrade',
     'overview',
+    'projects',
     'dock',
     'palette',
     'shell',

@@ -10,6 +10,8 @@ export interface CallOptions<O extends Operation> {
   readonly query?: QueryOf<O>;
   readonly body?: BodyOf<O>;
   readonly signal?: AbortSignal;
+  /** Replaces the selected project. An empty string names none. */
+  readonly project?: string;
 }
 
 function fillPath(path: string, params: Readonly<Record<string, unknown>>): string {

@@ -1,4 +1,7 @@
 import type { FieldProblem } from '@skep/contract';
+import { ALL_PROJECTS, DEFAULT_PROJECT } from '@skep/model/project-names';
+
+import { requestProject } from './project.ts';
 
 /** RFC 9457 problem details of an error response. */
 export interface Problem {
@@ -34,6 +37,8 @@ export interface RequestOptions {
   readonly body?: unknown;
   readonly query?: Query;
   readonly signal?: AbortSignal;
+  /** Replaces the selected project. An empty string names none. */
+  readonly project?: string;
 }
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -45,7 +50,8 @@ export function onUnauthenticated(handler: (() => Promise<void>) | undefined): v
   signIn = handler;
 }
 
-export function apiUrl(path: string, query: Query = {}): string {
+/** Returns the URL of a request. Unlike a header, its `project` parameter also works for downloads and WebSockets. */
+export function apiUrl(path: string, query: Query = {}, project = requestProject() ?? ''): string {
   const search = new URLSearchParams();
   for (const [key, value] of Object.entries(query)) {
     for (const each of typeof value === 'object' ? value : [value]) {
@@ -54,8 +60,28 @@ export function apiUrl(path: string, query: Query = {}): string {
       }
     }
   }
+  if (project !== '' && !search.has('project')) {
+    search.set('project', project);
+  }
   const text = search.toString();
   return `/api/v1${path}${text === '' ? '' : `?${text}`}`;
+}
+
+export function socketUrl(path: string, project?: string): string {
+  const url = new URL(apiUrl(path, {}, project), window.location.href);
+  url.protocol = url.protocol === 'https:' ? 'wss:' : 'ws:';
+  return url.href;
+}
+
+/** Adds the selected project to a `swarm` command, which would otherwise act in the default project. */
+export function commandInProject(command: string): string {
+  const project = requestProject() ?? DEFAULT_PROJECT;
+  return project === DEFAULT_PROJECT || project === ALL_PROJECTS
+    ? command
+    : command.replaceAll(
+        /(?<=^|\| |&& )swarm (?!project |role |user |login )/gm,
+        `swarm --project ${project} `,
+      );
 }
 
 async function send(method: Method, path: string, options: RequestOptions): Promise<Response> {
@@ -69,7 +95,7 @@ async function send(method: Method, path: string, options: RequestOptions): Prom
     headers['content-type'] = options.body instanceof Blob ? 'application/octet-stream' : 'application/json';
   }
   try {
-    return await fetch(apiUrl(path, options.query), {
+    return await fetch(apiUrl(path, options.query, options.project), {
       method,
       headers,
       credentials: 'same-origin',
@@ -107,10 +133,12 @@ async function toProblem(response: Response): Promise<Problem> {
  * leaving the page and retries once, so that no input is lost. Throws {@link ApiError}.
  */
 export async function openResponse(method: Method, path: string, options: RequestOptions): Promise<Response> {
-  let response = await send(method, path, options);
+  // A retry stays in the project of the first attempt.
+  const pinned = { project: requestProject() ?? '', ...options };
+  let response = await send(method, path, pinned);
   if (response.status === 401 && signIn !== undefined && !path.startsWith('/session')) {
     await signIn();
-    response = await send(method, path, options);
+    response = await send(method, path, pinned);
   }
   if (!response.ok) {
     throw new ApiError(await toProblem(response));

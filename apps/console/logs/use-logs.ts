@@ -4,6 +4,7 @@ import { startTransition, useCallback, useEffect, useRef, useState } from 'react
 
 import type { LogsSelect, LogsTask } from '@skep/contract';
 
+import { socketUrl } from '../api/http.ts';
 import type { Histogram } from './histogram.ts';
 import { NO_FILTER, usesRegex, type LogFilter } from './matcher.ts';
 import type { FromWorker, LogRange, StreamError, SourceStatus, ToWorker } from './messages.ts';
@@ -82,12 +83,6 @@ function reduce(state: LogsState, message: FromWorker): LogsState {
   }
 }
 
-function socketUrl(path: string): string {
-  const url = new URL(`/api/v1${path}`, window.location.href);
-  url.protocol = url.protocol === 'https:' ? 'wss:' : 'ws:';
-  return url.href;
-}
-
 type Update = (change: (old: LogsState) => LogsState, isUrgent: boolean) => void;
 
 /**
@@ -117,7 +112,12 @@ function useLogsState(): readonly [LogsState, Update] {
  * Streams the logs of `select`. A web worker holds the lines, and this hook returns counters and the visible rows. The
  * selection may change over time. To show unrelated logs, remount the component with a new key.
  */
-export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/stream'): LogsHandle {
+export function useLogs(
+  select: LogsSelect,
+  range: LogRange,
+  path = '/logs/stream',
+  project?: string,
+): LogsHandle {
   const [state, update] = useLogsState();
   const worker = useRef<Worker>(undefined);
   const watchdog = useRef<ReturnType<typeof setTimeout>>(undefined);
@@ -179,7 +179,7 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
       };
       const open: ToWorker = {
         t: 'open',
-        url: socketUrl(path),
+        url: socketUrl(path, project),
         select: JSON.parse(selection.current) as LogsSelect,
         range: JSON.parse(key) as LogRange,
       };
@@ -205,7 +205,7 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
       worker.current = undefined;
       update(() => INITIAL_STATE, false);
     };
-  }, [key, path, resetWatchdog, update]);
+  }, [key, path, project, resetWatchdog, update]);
 
   const setFilter = useCallback(
     (next: LogFilter) => {

@@ -8,6 +8,7 @@ import {
   DatabaseBackup,
   Disc3,
   FileLock2,
+  FolderKanban,
   Globe,
   HardDrive,
   HeartPulse,
@@ -40,7 +41,7 @@ interface SectionDefinition {
   readonly fallback?: string;
 }
 
-/** A section shows its pages as tabs and has one sidebar entry, after those of the pages. */
+/** A section shows its pages as tabs and has one sidebar entry, after those of the pages. They need no project. */
 export const SECTIONS = {
   access: {
     label: 'shell.entries.access',
@@ -76,6 +77,13 @@ interface PageDefinition {
   /** Hides the page from the sidebar and the palette for users without this permission. */
   readonly permission?: Permission;
   readonly shortcut?: string;
+  /**
+   * By default, a page shows the selected project. `all`: it is about nodes, so it shows all of the user's projects.
+   * `none`: it works without a project.
+   */
+  readonly projects?: 'all' | 'none';
+  /** The query parameters that have the qualified name of an object. The page opens in the project of that object. */
+  readonly names?: readonly string[];
   /** The page is for users who are not signed in. */
   readonly isPublic?: true;
 }
@@ -118,6 +126,7 @@ export const PAGES = {
   },
   map: {
     path: '/map',
+    projects: 'all',
     query: FILTER,
     label: 'shell.entries.map',
     sidebar: { group: 'run', icon: LayoutGrid },
@@ -130,8 +139,8 @@ export const PAGES = {
     sidebar: { group: 'run', icon: Layers },
     shortcut: 'g t',
   },
-  stack: { path: '/stack', query: BY_NAME, parent: 'stacks' },
-  newStack: { path: '/stacks/new', query: query<NewStackQuery>(), parent: 'stacks' },
+  stack: { path: '/stack', names: ['name'], query: BY_NAME, parent: 'stacks' },
+  newStack: { path: '/stacks/new', names: ['from'], query: query<NewStackQuery>(), parent: 'stacks' },
   services: {
     path: '/services',
     query: FILTER,
@@ -139,13 +148,14 @@ export const PAGES = {
     sidebar: { group: 'run', icon: Boxes },
     shortcut: 'g s',
   },
-  service: { path: '/service', query: BY_NAME, parent: 'services' },
+  service: { path: '/service', names: ['name'], query: BY_NAME, parent: 'services' },
   task: {
     path: '/task',
+    names: ['service'],
     query: query<{ id: string; service?: string; slot?: string; node?: string; tab?: string }>(),
     parent: 'services',
   },
-  deploy: { path: '/deploy', query: query<DeployQuery>(), parent: 'services' },
+  deploy: { path: '/deploy', names: ['service'], query: query<DeployQuery>(), parent: 'services' },
   domains: {
     path: '/domains',
     query: query<{ q?: string; tab?: string }>(),
@@ -162,6 +172,7 @@ export const PAGES = {
   },
   logs: {
     path: '/logs',
+    names: ['services', 'stacks'],
     // Comma-separated names.
     query: query<{ services?: string; stacks?: string; nodes?: string }>(),
     label: 'shell.entries.logs',
@@ -172,20 +183,28 @@ export const PAGES = {
   // `task` shows the logs of one task, and `view=logs` those of the service or stack.
   endedTasks: {
     path: '/logs/ended',
+    names: ['service', 'stack'],
     query: query<{ service?: string; stack?: string; task?: string; view?: string }>(),
     parent: 'logs',
   },
   nodes: {
     path: '/nodes',
+    projects: 'all',
     label: 'shell.entries.nodes',
     sidebar: { group: 'cluster', icon: Cpu },
     shortcut: 'g n',
   },
   // A host that left and joined again is two nodes with one name, so the id is required.
-  node: { path: '/node', query: query<{ name: string; id: string; tab?: string }>(), parent: 'nodes' },
-  addNode: { path: '/nodes/add', parent: 'nodes' },
+  node: {
+    path: '/node',
+    projects: 'all',
+    query: query<{ name: string; id: string; tab?: string }>(),
+    parent: 'nodes',
+  },
+  addNode: { path: '/nodes/add', projects: 'none', parent: 'nodes' },
   containers: {
     path: '/containers',
+    projects: 'all',
     query: FILTER,
     label: 'shell.entries.containers',
     sidebar: { group: 'cluster', icon: Box },
@@ -194,6 +213,7 @@ export const PAGES = {
   // `node` is an id or a name.
   container: {
     path: '/container',
+    projects: 'all',
     query: query<{ id: string; node: string; tab?: string }>(),
     parent: 'containers',
   },
@@ -202,7 +222,7 @@ export const PAGES = {
     label: 'shell.entries.networks',
     sidebar: { group: 'cluster', icon: Network },
   },
-  network: { path: '/network', query: query<{ name: string }>(), parent: 'networks' },
+  network: { path: '/network', names: ['name'], query: query<{ name: string }>(), parent: 'networks' },
   volumes: {
     path: '/volumes',
     query: FILTER,
@@ -213,12 +233,19 @@ export const PAGES = {
   // Without `node`, the page shows all copies of the volume.
   volume: {
     path: '/volume',
+    names: ['name'],
     query: query<{ name: string; node?: string; path?: string }>(),
     parent: 'volumes',
   },
-  recovery: { path: '/volumes/recovery', query: query<{ node?: string | undefined }>(), parent: 'volumes' },
+  recovery: {
+    path: '/volumes/recovery',
+    projects: 'all',
+    query: query<{ node?: string | undefined }>(),
+    parent: 'volumes',
+  },
   images: {
     path: '/images',
+    projects: 'all',
     query: FILTER,
     label: 'shell.entries.images',
     sidebar: { group: 'cluster', icon: Disc3 },
@@ -226,6 +253,7 @@ export const PAGES = {
   },
   registries: {
     path: '/settings/registries',
+    projects: 'none',
     // Opens the login dialog for that registry.
     query: query<{ login?: string }>(),
     label: 'shell.entries.registries',
@@ -261,6 +289,7 @@ export const PAGES = {
   },
   notifications: {
     path: '/settings/notifications',
+    projects: 'none',
     label: 'shell.entries.notifications',
     sidebar: { group: 'monitoring', icon: BellRing },
     permission: 'cluster.read',
@@ -271,6 +300,13 @@ export const PAGES = {
     sidebar: { group: 'control', icon: ShieldCheck },
     permission: 'audit.read',
   },
+  projects: {
+    path: '/projects',
+    label: 'projects.title',
+    sidebar: { group: 'control', icon: FolderKanban },
+    projects: 'none',
+  },
+  project: { path: '/project', query: query<{ name: string }>(), parent: 'projects', projects: 'none' },
   users: { path: '/access/users', label: 'access.parts.users', section: 'access', permission: 'user.read' },
   roles: { path: '/access/roles', label: 'access.parts.roles', section: 'access' },
   tokens: { path: '/access/tokens', label: 'access.parts.tokens', section: 'access' },
@@ -279,7 +315,7 @@ export const PAGES = {
   cluster: { path: '/settings/cluster', label: 'settings.parts.cluster', section: 'settings' },
   managers: { path: '/settings/managers', label: 'settings.parts.managers', section: 'settings' },
   upgrade: { path: '/settings/upgrade', label: 'settings.parts.upgrade', section: 'settings' },
-  me: { path: '/me', label: 'shell.settings', shortcut: 'g ,' },
+  me: { path: '/me', projects: 'none', label: 'shell.settings', shortcut: 'g ,' },
   login: { path: '/login', query: query<{ next?: string }>(), isPublic: true },
   ssoCallback: { path: '/login/sso', isPublic: true },
   cliLogin: { path: '/login/cli', isPublic: true },
@@ -304,6 +340,7 @@ export interface PageEntry extends PageDefinition {
 
 export const PAGE_LIST: readonly PageEntry[] = (Object.keys(PAGES) as PageName[]).map((name) => ({
   name,
+  ...('section' in PAGES[name] ? { projects: 'none' } : {}),
   ...PAGES[name],
 }));
 

@@ -16,6 +16,7 @@ test('an entry is highlighted on its own page and on its children', () => {
     '/access/roles',
     '/access/tokens',
     '/access/docker',
+    '/access/sso',
   ]);
 });
 

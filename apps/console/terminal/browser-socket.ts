@@ -1,3 +1,4 @@
+import { socketUrl } from '../api/http.ts';
 import type { ExecSocket, ExecSocketHandlers } from './exec-session.ts';
 
 /** Where a shell runs: in a task, in any container of a node, or in a new one-off task of a service. */
@@ -17,9 +18,7 @@ function pathOf(target: ShellTarget): string {
 
 /** Opens the WebSocket of a target on the manager that served this page. */
 export function connectExec(target: ShellTarget, handlers: ExecSocketHandlers): ExecSocket {
-  const url = new URL(`/api/v1/${pathOf(target)}`, window.location.href);
-  url.protocol = url.protocol === 'https:' ? 'wss:' : 'ws:';
-  const socket = new WebSocket(url);
+  const socket = new WebSocket(socketUrl(`/${pathOf(target)}`));
   socket.binaryType = 'arraybuffer';
   socket.addEventListener('open', handlers.onOpen);
   socket.addEventListener('close', handlers.onClose);

@@ -8,6 +8,8 @@ import type { ShellTarget } from '../../terminal/browser-socket.ts';
 export interface PinnedView {
   /** The WebSocket path for a standalone container. */
   readonly path?: string;
+  /** The tab stays in this project after a switch. */
+  readonly project?: string;
   /** A stable key for a selection whose members change dynamically. */
   readonly chosen?: string;
   readonly range: LogRange;

@@ -7,6 +7,7 @@ import { useTranslations } from 'use-intl';
 import type { LogsSelect } from '@skep/contract';
 import { isEnded } from '@skep/reasons';
 
+import { useProjectSelection } from '../../api/project.ts';
 import { useLive } from '../../live/live.tsx';
 import type { LogRange } from '../../logs/messages.ts';
 import { longerTail } from '../../logs/range.ts';
@@ -39,6 +40,8 @@ interface LogViewerProps {
   readonly chosen?: string;
   /** An alternative WebSocket path with the same protocol. */
   readonly path?: string;
+  /** Replaces the selected project. */
+  readonly project?: string;
   /** The prefix of the downloaded file's name. */
   readonly name: string;
   readonly emptyHint?: string;
@@ -62,10 +65,10 @@ export function LogViewer(props: LogViewerProps) {
 }
 
 /** Returns the logs, and a function that reads them again with a longer tail if that can add lines. */
-function useGrowingLogs({ select, range: initial = LAST_LINES, path }: LogViewerProps) {
+function useGrowingLogs({ select, range: initial = LAST_LINES, path, project }: LogViewerProps) {
   const [range, setRange] = useState(initial);
   const [isFollowing, setFollowing] = useState(true);
-  const logs = useLogs(select, range, path);
+  const logs = useLogs(select, range, path, project);
   const tail = longerTail(range.tail);
   const { cutoff } = logs;
   const loadOlder =
@@ -108,12 +111,15 @@ function Viewer(props: LogViewerProps) {
   const emptyText = useEmptyText(logs, gaps.all.length > 0, props.emptyHint);
 
   const { store } = useLive();
-  const ended = isCurrentOnly
-    ? logs.tasks.flatMap(([index, id]) => {
-        const task = store.get('tasks', id);
-        return task === undefined || isEnded(task) ? [index] : [];
-      })
-    : [];
+  const { scope } = useProjectSelection();
+  // The store does not have the tasks of another project.
+  const ended =
+    isCurrentOnly && (props.project ?? scope) === scope
+      ? logs.tasks.flatMap(([index, id]) => {
+          const task = store.get('tasks', id);
+          return task === undefined || isEnded(task) ? [index] : [];
+        })
+      : [];
   // Serialized, so that new tasks retrigger the effect only if the filter really changes.
   const filter = JSON.stringify(toLogFilter(settings, names, new Set(ended)));
   const { setFilter } = logs;
@@ -142,6 +148,7 @@ function Viewer(props: LogViewerProps) {
       range,
       isCurrentOnly,
       first: settings,
+      project: scope,
       ...(path === undefined ? {} : { path }),
       ...(chosen === undefined ? {} : { chosen }),
     };

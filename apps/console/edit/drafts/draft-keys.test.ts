@@ -20,3 +20,10 @@ test.each([
 ])('maps the draft key %s to %j', (key, target) => {
   expect(parseDraftKey(draftKeyPrefix('c1', 'ann'), key)).toEqual(target);
 });
+
+test('a draft belongs to one project', () => {
+  const [inDefault, inProd] = [draftKeyPrefix('c', 'ada'), draftKeyPrefix('c', 'ada', 'prod')];
+  expect(parseDraftKey(inProd, `${inProd}deploy`)).toEqual({ kind: 'deploy' });
+  expect(parseDraftKey(inDefault, `${inProd}deploy`)).toBeUndefined();
+  expect(parseDraftKey(inProd, `${inDefault}deploy`)).toBeUndefined();
+});

@@ -1,3 +1,5 @@
+import { DEFAULT_PROJECT } from '@skep/model/project-names';
+
 /** The editor that resumes a draft. */
 export type DraftTarget =
   | { readonly kind: 'deploy' }
@@ -10,8 +12,9 @@ export type DraftTarget =
   /** An empty name means a new stack. */
   | { readonly kind: 'stack'; readonly name: string };
 
-export function draftKeyPrefix(clusterId: string, user: string): string {
-  return `${clusterId}/${user}/`;
+/** Each project has its own drafts. Those of the default project keep the keys of earlier versions. */
+export function draftKeyPrefix(clusterId: string, user: string, project = DEFAULT_PROJECT): string {
+  return `${clusterId}/${user}/${project === DEFAULT_PROJECT ? '' : `@${project}/`}`;
 }
 
 /** Parses a draft key. Returns `undefined` for a draft without a fixed URL, such as a recommendation's draft. */

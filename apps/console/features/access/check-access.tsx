@@ -29,8 +29,12 @@ function useUsers(): readonly UserSummary[] {
   const me = useMe();
   const canSee = useCan('user.read');
   const query = useQuery(canSee ? 'users' : undefined, (signal) => call('listUsers', { signal }));
-  const self = me === undefined ? [] : [{ id: me.userId ?? '', name: me.name, role: me.role }];
-  return query.data?.items ?? self;
+  const self =
+    me === undefined
+      ? []
+      : [{ id: me.userId ?? '', name: me.name, role: me.role, isProjectMember: me.isProjectMember }];
+  // The check covers cluster roles only.
+  return (query.data?.items ?? self).filter(({ isProjectMember }) => isProjectMember !== true);
 }
 
 /** Panel that shows whether a chosen user holds a chosen permission. */

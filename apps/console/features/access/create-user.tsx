@@ -15,15 +15,16 @@ import {
   usePasswordSetup,
   type PasswordLink,
 } from './password-setup.tsx';
-import type { UserRole } from './permissions.ts';
-import { RoleField } from './role-field.tsx';
+import { GroupsField, RoleField } from './role-field.tsx';
+import { parseGroups, type ClusterRole } from './users.ts';
 
 /** Dialog that creates a user with a role and a password or an invitation link. */
 export function CreateUser({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('access');
   const c = useTranslations('common');
   const [typedName, setName] = useState('');
-  const [role, setRole] = useState<UserRole>('viewer');
+  const [role, setRole] = useState<ClusterRole>('viewer');
+  const [groupsText, setGroupsText] = useState('');
   const [link, setLink] = useState<PasswordLink>();
   const passwordSetup = usePasswordSetup();
   const name = typedName.trim();
@@ -32,7 +33,15 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
   const action = useMutation(async () => {
     if (createdName.current !== name) {
       const { password } = passwordSetup;
-      await call('createUser', { body: { name, role, ...(password === undefined ? {} : { password }) } });
+      const groups = parseGroups(groupsText);
+      await call('createUser', {
+        body: {
+          name,
+          role,
+          ...(groups.length === 0 ? {} : { groups }),
+          ...(password === undefined ? {} : { password }),
+        },
+      });
       createdName.current = name;
     }
     if (passwordSetup.password === undefined) {
@@ -76,6 +85,7 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
         onChange={setName}
       />
       <RoleField value={role} onChange={setRole} />
+      <GroupsField value={groupsText} onChange={setGroupsText} />
       {passwordSetup.fields}
     </ActionDialog>
   );

@@ -4,12 +4,24 @@ import { useMemo, type ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import type { TokenView } from '@skep/contract';
+import { shortName } from '@skep/model/project-names';
 
 import { MutedTime } from '../../ui/format/quantity.tsx';
 import type { Column } from '../../ui/table/data-table.tsx';
+import { useRoleName } from '../session/use-projects.ts';
 
 /** An API token or a client certificate. */
-type Credential = Pick<TokenView, 'name' | 'role' | 'ownerName' | 'createdAtMs' | 'expiresAtMs'>;
+type Credential = Pick<TokenView, 'name' | 'role' | 'limit' | 'ownerName' | 'createdAtMs' | 'expiresAtMs'>;
+
+/** Returns the project of a limited credential, and its stack. */
+function limitText({ limit }: Credential): string | undefined {
+  if (limit?.stack === undefined) {
+    return limit?.project;
+  }
+  return `${limit.project} / ${shortName(limit.project, limit.stack)}`;
+}
+
+const roleOf = ({ role, limit }: Credential): string => limit?.role ?? role;
 
 /** The row of a credential on a narrow screen. `children` are its actions. */
 export function CredentialCard({
@@ -21,14 +33,16 @@ export function CredentialCard({
 }) {
   const t = useTranslations('tokens');
   const format = useFormatter();
-  const shell = useTranslations('shell');
+  const roleName = useRoleName();
   return (
     <div className="flex items-center gap-2">
       <div className="min-w-0 flex-1">
         <p className="text-base font-medium">{credential.name}</p>
         <p className="text-xs text-muted">
-          {shell(`roles.${credential.role}`)} · {credential.ownerName} ·{' '}
-          {t('expiresOn', { date: format.dateTime(credential.expiresAtMs, { dateStyle: 'medium' }) })}
+          {[roleName(roleOf(credential)), limitText(credential) ?? [], credential.ownerName]
+            .flat()
+            .join(' · ')}{' '}
+          · {t('expiresOn', { date: format.dateTime(credential.expiresAtMs, { dateStyle: 'medium' }) })}
         </p>
       </div>
       {children}
@@ -39,7 +53,7 @@ export function CredentialCard({
 export function useCredentialColumns<T extends Credential>(nameHeader: string): readonly Column<T>[] {
   const t = useTranslations('tokens');
   const format = useFormatter();
-  const shell = useTranslations('shell');
+  const roleName = useRoleName();
   return useMemo(
     () => [
       {
@@ -52,8 +66,15 @@ export function useCredentialColumns<T extends Credential>(nameHeader: string): 
         key: 'role',
         header: t('role'),
         width: '140px',
-        cell: (token) => shell(`roles.${token.role}`),
-        sort: (token) => token.role,
+        cell: (token) => roleName(roleOf(token)),
+        sort: roleOf,
+      },
+      {
+        key: 'limit',
+        header: t('limit'),
+        width: '180px',
+        cell: (token) => limitText(token) ?? '–',
+        sort: (token) => limitText(token) ?? '',
       },
       {
         key: 'owner',
@@ -78,6 +99,6 @@ export function useCredentialColumns<T extends Credential>(nameHeader: string): 
         sort: (token) => token.expiresAtMs,
       },
     ],
-    [t, format, shell, nameHeader],
+    [t, format, roleName, nameHeader],
   );
 }

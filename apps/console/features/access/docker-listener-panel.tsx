@@ -7,6 +7,7 @@ import type { DockerListenerView } from '@skep/contract';
 import { formatHostPort } from '@skep/kernel/host-port';
 
 import { call } from '../../api/call.ts';
+import { commandInProject } from '../../api/http.ts';
 import { useMutation, useQuery } from '../../api/use-request.ts';
 import { Button } from '../../ui/controls/button.tsx';
 import { CopyField } from '../../ui/controls/copy.tsx';
@@ -104,12 +105,14 @@ function Instructions({ listener: { endpoints, port } }: { readonly listener: Do
       <CopyField
         hasVisibleLabel
         label={t('forContext')}
-        text={`swarm login --user ${user} ${window.location.origin} && swarm docker context skep`}
+        text={commandInProject(
+          `swarm login --user ${user} ${window.location.origin} && swarm docker context skep`,
+        )}
       />
       <CopyField
         hasVisibleLabel
         label={t('forTools')}
-        text="swarm docker cert create --output ./tls traefik"
+        text={commandInProject('swarm docker cert create --output ./tls traefik')}
       />
     </>
   );

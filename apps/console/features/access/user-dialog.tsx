@@ -20,7 +20,8 @@ import {
   usePasswordSetup,
   type PasswordLink,
 } from './password-setup.tsx';
-import { RoleField } from './role-field.tsx';
+import { GroupsField, RoleField } from './role-field.tsx';
+import { clusterRoleOf, parseGroups } from './users.ts';
 
 interface UserDialogProps {
   readonly verb: 'role' | 'password' | 'secondFactor' | 'sessions' | 'disable' | 'remove';
@@ -45,9 +46,16 @@ type Props = Omit<UserDialogProps, 'verb'>;
 
 function RoleDialog({ user, onClose }: Props) {
   const t = useTranslations('access');
-  const [role, setRole] = useState(user.role);
+  const [role, setRole] = useState(clusterRoleOf(user));
+  const savedGroups = user.groups?.join('\n') ?? '';
+  const [groupsText, setGroupsText] = useState(savedGroups);
+  const groups = parseGroups(groupsText);
+  const body = {
+    ...(role === clusterRoleOf(user) ? {} : { role }),
+    ...(groups.join('\n') === savedGroups ? {} : { groups }),
+  };
   const action = useMutation(async () => {
-    await call('patchUser', { params: { user: user.id }, body: { role } });
+    await call('patchUser', { params: { user: user.id }, body });
     onClose();
   });
   return (
@@ -55,11 +63,12 @@ function RoleDialog({ user, onClose }: Props) {
       title={t('roleTitle', { name: user.name })}
       description={t('roleText')}
       confirm={t('verbs.role')}
-      blocked={role === user.role ? t('sameRole') : undefined}
+      blocked={Object.keys(body).length === 0 ? t('sameRole') : undefined}
       action={action}
       onClose={onClose}
     >
       <RoleField value={role} onChange={setRole} />
+      <GroupsField value={groupsText} onChange={setGroupsText} />
     </ActionDialog>
   );
 }

@@ -20,7 +20,7 @@ import { Allowed } from '../session/allowed.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useMe } from '../session/session.tsx';
 import { UserMenu, type UserAction } from './user-menu.tsx';
-import { isLastAdministrator, userState } from './users.ts';
+import { clusterRoleOf, isLastAdministrator, userState } from './users.ts';
 
 const CreateUser = lazyDialog(async () => (await import('./create-user.tsx')).CreateUser);
 const UserDialog = lazyDialog(async () => (await import('./user-dialog.tsx')).UserDialog);
@@ -150,7 +150,7 @@ function UserCard({ user, menu }: { readonly user: UserView; readonly menu: Reac
           <StateBadge state={userState(user)} />
         </p>
         <p className="text-xs text-muted">
-          {shell(`roles.${user.role}`)} ·{' '}
+          {shell(`roles.${clusterRoleOf(user)}`)} ·{' '}
           {t('openSessions', { count: (user.sessions ?? 0) + (user.logins ?? 0) })}
           {user.signedInAtMs === undefined ? null : (
             <>
@@ -194,8 +194,14 @@ function useColumns(): readonly Column<UserView>[] {
         key: 'role',
         header: t('role'),
         width: '140px',
-        cell: ({ role }) => shell(`roles.${role}`),
-        sort: ({ role }) => role,
+        cell: (user) => shell(`roles.${clusterRoleOf(user)}`),
+        sort: clusterRoleOf,
+      },
+      {
+        key: 'groups',
+        header: t('groups'),
+        hideBelow: 'xl',
+        cell: ({ groups = [] }) => groups.join(', ') || '–',
       },
       {
         key: 'state',

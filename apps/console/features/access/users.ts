@@ -3,6 +3,18 @@ import type { ViewState } from '@skep/reasons';
 
 import { routes } from '../../navigation/routes.ts';
 
+/** `none`: the user has only the roles that projects bind. */
+export type ClusterRole = UserView['role'] | 'none';
+
+export function clusterRoleOf({ role, isProjectMember }: UserView): ClusterRole {
+  return isProjectMember === true ? 'none' : role;
+}
+
+/** Parses a list with one group per line. */
+export function parseGroups(text: string): string[] {
+  return [...new Set(text.split('\n').map((line) => line.trim()))].filter((group) => group !== '');
+}
+
 const isAdministrator = ({ role, disabled, sso }: UserView): boolean =>
   role === 'admin' && disabled !== true && sso?.suspension === undefined;
 

@@ -110,8 +110,8 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
     PLAN_DEBOUNCE_MS,
   );
   const action = useMutation(async () => {
-    await syncedCall('createService', { body: spec });
-    return true;
+    const { item } = await syncedCall('createService', { body: spec });
+    return item.spec.name;
   });
   const shownErrors = errors.filter((error) => isSubmitted || error.code !== 'missing');
   const fieldErrors = useFieldErrors(form, shownErrors, planQuery, action.error);
@@ -122,10 +122,11 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
       focusFirstError(formRef.current);
       return;
     }
-    if ((await action.run()) === true) {
-      onDeployed(spec.name);
-    } else {
+    const name = await action.run();
+    if (name === undefined) {
       focusFirstError(formRef.current);
+    } else {
+      onDeployed(name);
     }
   };
   useEffect(() => {

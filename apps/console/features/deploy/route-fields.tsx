@@ -14,12 +14,15 @@ import {
   type RouteRow,
 } from '../../edit/service/route-rows.ts';
 import { type ServiceForm } from '../../edit/service/service-form.ts';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { TextInput } from '../../ui/controls/field.tsx';
 import type { FieldErrors } from './field-errors.ts';
 import { ErrorLine, replaceAt, without } from './field-rows.tsx';
 import type { ChangeMark } from './option-fields.tsx';
-import { RouteOptions, type OptionsProps } from './route-options.tsx';
+import type { OptionsProps } from './route-options.tsx';
+
+const RouteOptions = lazyNamed(async () => (await import('./route-options.tsx')).RouteOptions);
 
 interface RouteRowsProps {
   readonly form: ServiceForm;
@@ -143,7 +146,9 @@ function RouteFields({ number, defaultPort, onRemove, ...props }: RouteFieldsPro
             {t('options', { count })}
             <span className="sr-only"> {t('ofRoute', { index: number })}</span>
           </summary>
-          <RouteOptions {...props} />
+          <LazyBoundary>
+            <RouteOptions {...props} />
+          </LazyBoundary>
         </details>
       )}
     </div>

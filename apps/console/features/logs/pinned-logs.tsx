@@ -2,6 +2,7 @@
 
 import type { LogsSelect } from '@skep/contract';
 
+import { useProjectSelection } from '../../api/project.ts';
 import type { PinnedView } from '../../components/dock/dock-requests.ts';
 import { LogViewer } from '../../components/logs/log-viewer.tsx';
 import { parseQuery } from './sources.ts';
@@ -15,7 +16,9 @@ interface PinnedLogsProps {
 
 /** Shows logs in the dock with the options they had when they were pinned. */
 export function PinnedLogs({ select, name, view }: PinnedLogsProps) {
-  return view?.chosen === undefined ? (
+  const { scope } = useProjectSelection();
+  // The live store does not have the sources of another project.
+  return view?.chosen === undefined || (view.project ?? scope) !== scope ? (
     <LogViewer select={select} name={name} {...view} isPinned />
   ) : (
     <SourceLogs select={select} name={name} view={view} chosen={view.chosen} />

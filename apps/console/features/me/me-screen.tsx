@@ -85,7 +85,9 @@ export function MeScreen() {
         <div className="space-y-4">
           <FactsPanel title={t('account')}>
             <Fact name={t('name')}>{me?.name ?? ''}</Fact>
-            <Fact name={t('role')}>{me === undefined ? '' : shell(`roles.${me.role}`)}</Fact>
+            <Fact name={t('role')}>
+              {me === undefined ? '' : shell(`roles.${me.isProjectMember === true ? 'none' : me.role}`)}
+            </Fact>
           </FactsPanel>
           {me?.via === 'session' && me.isSsoUser !== true ? <Password /> : null}
           {me?.via === 'session' && me.isSsoUser !== true ? <SecondFactorPanel /> : null}

@@ -9,6 +9,7 @@ import { drainImpact, type DrainedService } from '../../live/drain.ts';
 import { useRows } from '../../live/live.tsx';
 import type { NodeRow } from '../../live/rows.ts';
 import { Banner } from '../../ui/layout/panel.tsx';
+import { usePartialTasks } from '../session/partial-tasks.tsx';
 
 interface DrainImpactProps {
   readonly node: NodeRow;
@@ -25,11 +26,19 @@ export function DrainImpact({ node, volumes: { items: placements, isFailoverEnab
     () => drainImpact(node, { tasks, services, nodes, placements, isFailoverEnabled }),
     [node, tasks, services, nodes, placements, isFailoverEnabled],
   );
+  const partial = usePartialTasks();
+  const warning =
+    partial === undefined ? null : (
+      <Banner tone="warn">
+        {partial} {t('allProjects')}
+      </Banner>
+    );
   if (impact.services.length === 0) {
-    return <p className="text-muted">{t('nothing')}</p>;
+    return warning ?? <p className="text-muted">{t('nothing')}</p>;
   }
   return (
     <div className="space-y-3">
+      {warning}
       <p className="figures">
         {t('sum', { moving: impact.moving, stopping: impact.stopping, targets: impact.targets })}
       </p>

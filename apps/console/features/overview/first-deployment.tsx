@@ -3,6 +3,7 @@
 import Link from 'next/link';
 import { useTranslations } from 'use-intl';
 
+import { commandInProject } from '../../api/http.ts';
 import { useIsPhone } from '../../ui/browser/media.ts';
 import { CopyField } from '../../ui/controls/copy.tsx';
 import { useDeploySources } from '../deploy/deploy-menu.tsx';
@@ -47,8 +48,8 @@ export function FirstDeployment() {
       </ul>
       <CopyField
         label={t('emptyCommand')}
-        text={COMMAND.join(' ')}
-        shown={COMMAND.join(separator)}
+        text={commandInProject(COMMAND.join(' '))}
+        shown={commandInProject(COMMAND.join(separator))}
         hasVisibleLabel
       />
     </section>

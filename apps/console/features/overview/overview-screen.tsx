@@ -5,8 +5,10 @@ import { useRouter, useSearchParams } from 'next/navigation';
 import { useEffect } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { ALL_PROJECTS } from '@skep/model/project-names';
 import { faultTolerance } from '@skep/reasons';
 
+import { useProjectSelection } from '../../api/project.ts';
 import { useUpgrade } from '../../api/use-upgrade.ts';
 import { MoreFindings } from '../../components/cluster/findings.tsx';
 import { EventLines } from '../../components/events/event-line.tsx';
@@ -24,6 +26,7 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { DeployMenu } from '../deploy/deploy-menu.tsx';
 import { FindingList } from '../health/finding-list.tsx';
 import { HealthHeadline, HealthNotice } from '../health/health-summary.tsx';
+import { PartialTasks } from '../session/partial-tasks.tsx';
 import { useCan } from '../session/session.tsx';
 import { isUpgradeActive } from '../upgrade/upgrade-state.ts';
 import { ClusterGauges } from './cluster-gauges.tsx';
@@ -153,16 +156,17 @@ export function OverviewScreen() {
   const canSeeUsage = useCan('cluster.read');
   const canSeeVolumes = useCan('node.read');
   const { tolerance, managers } = faultTolerance(nodes);
+  const { scope, hasProjects } = useProjectSelection();
+  const healthyText =
+    hasProjects && scope !== ALL_PROJECTS
+      ? t('projectHealthy', { services: services.length, name: scope })
+      : t('allHealthy', { services: services.length, nodes: nodes.length });
   useRangeRedirect();
   usePreload(PANELS);
   return (
     <Page
       title={t('title')}
-      heading={
-        isLoaded ? (
-          <HealthHeadline healthyText={t('allHealthy', { services: services.length, nodes: nodes.length })} />
-        ) : undefined
-      }
+      heading={isLoaded ? <HealthHeadline healthyText={healthyText} /> : undefined}
       actions={
         <>
           {canJoin ? (
@@ -185,6 +189,7 @@ export function OverviewScreen() {
           ) : null}
           {services.length === 0 ? <FirstDeployment /> : null}
           <ClusterGauges nodes={nodes} services={services} tolerance={tolerance} managers={managers} />
+          <PartialTasks className="-my-2" />
           <Activity services={services} />
           <div className="grid grid-cols-1 gap-4 lg:min-h-68 lg:grid-cols-3">
             {canSeeUsage ? (

@@ -4,9 +4,11 @@ import { usePathname, useRouter, useSearchParams } from 'next/navigation';
 import { useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { ALL_PROJECTS } from '@skep/model/project-names';
 import { rollbackTarget } from '@skep/model/service-revisions';
 import type { ViewState } from '@skep/reasons';
 
+import { useProjectSelection } from '../../api/project.ts';
 import { useNodeState } from '../../components/cluster/node-badge.tsx';
 import { useRows, useSummaries } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
@@ -14,7 +16,8 @@ import { routes } from '../../navigation/routes.ts';
 import { visiblePages } from '../../navigation/sidebar.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
-import { useMe } from '../session/session.tsx';
+import { useMe, useProjects } from '../session/session.tsx';
+import { useSwitchProject } from '../session/use-projects.ts';
 import type { PaletteCommand } from './command-dialog.tsx';
 import type { Category } from './palette-query.ts';
 import { recentChoices, recentFirst } from './recent-choices.ts';
@@ -194,6 +197,27 @@ function useNodeActions(onCommand: CommandHandler): readonly PaletteItem[] {
   );
 }
 
+/** Returns the actions that select another project. */
+function useProjectActions(): readonly PaletteItem[] {
+  const t = useTranslations('projects');
+  const projects = useProjects();
+  const { selected } = useProjectSelection();
+  const switchTo = useSwitchProject();
+  return useMemo(
+    () =>
+      [...projects.map(({ name }) => name), ...(projects.length > 1 ? [ALL_PROJECTS] : [])]
+        .filter((name) => name !== selected)
+        .map((name) => ({
+          key: `project ${name}`,
+          label: name === ALL_PROJECTS ? t('showAll') : t('switchTo', { name }),
+          category: 'action',
+          isPage: true,
+          run: () => switchTo(name),
+        })),
+    [t, projects, selected, switchTo],
+  );
+}
+
 /** Returns the actions that concern the console itself. */
 function useConsoleActions(onCommand: CommandHandler): readonly PaletteItem[] {
   const shell = useTranslations('shell');
@@ -229,13 +253,17 @@ export function usePaletteItems(onCommand: CommandHandler): readonly PaletteItem
   const forServices = useServiceActions(onCommand);
   const forNodes = useNodeActions(onCommand);
   const consoleActions = useConsoleActions(onCommand);
+  const projects = useProjectActions();
   const [recent] = useState(recentChoices);
   return useMemo(() => {
     const actions = [...forServices, ...forNodes];
     const elsewhere = actions.filter(({ isHere }) => isHere !== true);
     return [
       ...actions.filter(({ isHere }) => isHere === true),
-      ...recentFirst([...createActions, ...pages, ...consoleActions, ...resources, ...elsewhere], recent),
+      ...recentFirst(
+        [...createActions, ...pages, ...consoleActions, ...projects, ...resources, ...elsewhere],
+        recent,
+      ),
     ];
-  }, [pages, createActions, resources, forServices, forNodes, consoleActions, recent]);
+  }, [pages, createActions, resources, forServices, forNodes, consoleActions, projects, recent]);
 }

@@ -2,6 +2,7 @@
 
 import { useMemo } from 'react';
 
+import { useProjectSelection } from '../../api/project.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { draftKeyPrefix, parseDraftKey } from '../../edit/drafts/draft-keys.ts';
 import { draftKeys } from '../../edit/drafts/draft-store.ts';
@@ -22,7 +23,8 @@ export function useDrafts(): readonly OpenDraft[] {
   const me = useMe()?.name ?? '';
   const cluster = useRows('cluster')[0]?.id;
   const services = useRows('services');
-  const owner = cluster === undefined ? undefined : draftKeyPrefix(cluster, me);
+  const { selected } = useProjectSelection();
+  const owner = cluster === undefined ? undefined : draftKeyPrefix(cluster, me, selected);
   const { data: keys } = useQuery(owner, () => draftKeys(owner ?? ''));
   return useMemo(
     () =>

@@ -30,7 +30,7 @@ export function CreatePayload({ kind, initialName = '', onClose, onCreated }: Cr
     const { item } = await (kind === 'secret'
       ? syncedCall('createSecret', { body })
       : syncedCall('createConfig', { body }));
-    onCreated?.({ id: item.id, name: body.name });
+    onCreated?.({ id: item.id, name: item.spec.name });
     onClose();
   });
 

@@ -4,30 +4,42 @@ import { useTranslations } from 'use-intl';
 
 import type { Permission } from '@skep/contract';
 
+import { useProjectSelection } from '../../api/project.ts';
 import { useConnection } from '../../live/live.tsx';
-import { useMe } from './session.tsx';
+import { useMe, useProjects } from './session.tsx';
 
 /** Returns a message if the user lacks the permission, otherwise undefined. */
 export function useForbidden(permission: Permission): string | undefined {
   const t = useTranslations('shell');
   const me = useMe();
-  return me === undefined || me.permissions.includes(permission)
-    ? undefined
-    : t('blocked.permission', { permission, role: t(`roles.${me.role}`) });
+  const projects = useProjects();
+  const { selected, hasProjects, isReadOnly } = useProjectSelection();
+  if (me === undefined || me.permissions.includes(permission)) {
+    return undefined;
+  }
+  if (!hasProjects && me.isProjectMember !== true) {
+    return t('blocked.permission', { permission, role: t(`roles.${me.role}`) });
+  }
+  if (!projects.some(({ permissions }) => permissions.includes(permission))) {
+    return t('blocked.inNoProject', { permission });
+  }
+  return isReadOnly ? t('blocked.allProjects') : t('blocked.inProject', { permission, project: selected });
+}
+
+/** Returns the reason why the cluster accepts no changes (no quorum or disconnected), otherwise undefined. */
+export function useUnavailable(): string | undefined {
+  const t = useTranslations('shell.blocked');
+  const { freshness, quorum } = useConnection();
+  if (!quorum) {
+    return t('quorum');
+  }
+  return freshness === 'reconnecting' || freshness === 'offline' ? t('disconnected') : undefined;
 }
 
 /**
  * Returns the reason why a change is not possible (no quorum, disconnected or missing permission), otherwise undefined.
  */
 export function useBlocked(permission: Permission): string | undefined {
-  const t = useTranslations('shell.blocked');
   const forbidden = useForbidden(permission);
-  const { freshness, quorum } = useConnection();
-  if (!quorum) {
-    return t('quorum');
-  }
-  if (freshness === 'reconnecting' || freshness === 'offline') {
-    return t('disconnected');
-  }
-  return forbidden;
+  return useUnavailable() ?? forbidden;
 }

@@ -1,14 +1,32 @@
 'use client';
 
-import { createContext, useCallback, useContext, useEffect, useMemo, useState, type ReactNode } from 'react';
+import {
+  createContext,
+  useCallback,
+  useContext,
+  useEffect,
+  useMemo,
+  useRef,
+  useState,
+  type ReactNode,
+} from 'react';
 
-import type { MeView, Permission, ResponseOf } from '@skep/contract';
+import type { MeView, Permission, ProjectView, ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { ApiError, onUnauthenticated } from '../../api/http.ts';
+import { setProjectSelection, useProjectSelection } from '../../api/project.ts';
 import { useLive } from '../../live/live.tsx';
+import { selectionAt } from '../../navigation/project-selection.ts';
+import { ACCESS_CHANGED, rememberedProject, withProjectPermissions } from './project-access.ts';
 
 type Bootstrap = ResponseOf<'getBootstrap'>;
+
+interface Access {
+  readonly me: MeView;
+  /** The projects in which the user has a role. */
+  readonly projects: readonly ProjectView[];
+}
 
 /** Authentication state at this manager. `unreachable` means that it does not respond. */
 export type SessionState =
@@ -16,12 +34,14 @@ export type SessionState =
   | { readonly kind: 'setup' }
   | { readonly kind: 'signed-out' }
   | { readonly kind: 'unreachable' }
-  | { readonly kind: 'signed-in'; readonly me: MeView };
+  | ({ readonly kind: 'signed-in' } & Access);
 
 interface Session extends SessionResult {
   readonly isSignInOpen: boolean;
   readonly signedIn: () => Promise<void>;
   readonly signedOut: () => void;
+  /** Reloads the user's projects and permissions. After a failure, the previous ones stay. */
+  readonly reloadAccess: () => Promise<void>;
 }
 
 const SessionContext = createContext<Session | undefined>(undefined);
@@ -33,21 +53,60 @@ interface SessionResult {
   readonly bootstrap: Bootstrap | undefined;
 }
 
+const NO_PROJECTS: readonly ProjectView[] = [];
+
+/** The requests name no project, because the selected one may be gone. */
+async function fetchAccess(): Promise<Access> {
+  const [me, { items }] = await Promise.all([
+    call('getMe', { project: '' }),
+    call('listProjects', { project: '' }),
+  ]);
+  return { me, projects: items };
+}
+
 async function fetchSession(): Promise<SessionResult> {
   let bootstrap: Bootstrap | undefined;
-  // Both requests run concurrently. An error of `getMe` is ignored unless its response is needed.
-  const me = call('getMe');
-  me.catch(() => undefined);
+  // The requests run concurrently. An error of `fetchAccess` is ignored unless its response is needed.
+  const access = fetchAccess();
+  access.catch(() => undefined);
   try {
-    bootstrap = await call('getBootstrap');
+    bootstrap = await call('getBootstrap', { project: '' });
     if (bootstrap.state === 'setup') {
       return { state: { kind: 'setup' }, bootstrap };
     }
-    return { state: { kind: 'signed-in', me: await me }, bootstrap };
+    return { state: { kind: 'signed-in', ...(await access) }, bootstrap };
   } catch (error: unknown) {
     const code = error instanceof ApiError ? error.problem.code : 'internal';
     return { state: { kind: code === 'unauthenticated' ? 'signed-out' : 'unreachable' }, bootstrap };
   }
+}
+
+/** Keeps the projects and permissions current. A 401 from its requests opens the sign-in dialog. */
+function useAccessReload(
+  isSignedIn: boolean,
+  setState: (update: (old: SessionState) => SessionState) => void,
+): () => Promise<void> {
+  const started = useRef(0);
+  const applied = useRef(0);
+  const reload = useCallback(async () => {
+    const attempt = (started.current += 1);
+    const access = await fetchAccess().catch(() => undefined);
+    if (access !== undefined && attempt > applied.current) {
+      applied.current = attempt;
+      const next: SessionState = { kind: 'signed-in', ...access };
+      setState((old) =>
+        old.kind !== 'signed-in' || JSON.stringify(old) === JSON.stringify(next) ? old : next,
+      );
+    }
+  }, [setState]);
+  useEffect(() => {
+    const listening = new AbortController();
+    for (const event of isSignedIn ? [ACCESS_CHANGED, 'focus'] : []) {
+      window.addEventListener(event, () => void reload(), listening);
+    }
+    return () => listening.abort();
+  }, [isSignedIn, reload]);
+  return reload;
 }
 
 /**
@@ -56,26 +115,32 @@ async function fetchSession(): Promise<SessionResult> {
  */
 export function SessionProvider({ children }: { readonly children: ReactNode }) {
   const { client } = useLive();
+  const { selected, isReadOnly } = useProjectSelection();
   const [state, setState] = useState<SessionState>({ kind: 'loading' });
   const [bootstrap, setBootstrap] = useState<Bootstrap>();
   const [isSignInOpen, setSignInOpen] = useState(false);
 
-  const accept = useCallback(
-    (result: SessionResult) => {
-      setBootstrap(result.bootstrap);
-      setState(result.state);
-      if (result.state.kind === 'signed-in') {
-        setSignInOpen(false);
-        const resolve = signInWaiters;
-        signInWaiters = [];
-        for (const each of resolve) {
-          each();
-        }
-        client.start();
+  const hasSelection = useRef(false);
+
+  const accept = useCallback((result: SessionResult) => {
+    setBootstrap(result.bootstrap);
+    setState(result.state);
+    if (result.state.kind === 'signed-in') {
+      // The socket needs the project before `ProjectGate` renders, which then takes over.
+      if (!hasSelection.current) {
+        hasSelection.current = true;
+        const { me, projects } = result.state;
+        const names = projects.map(({ name }) => name);
+        setProjectSelection(selectionAt(window.location, names, rememberedProject(me.name)));
       }
-    },
-    [client],
-  );
+      setSignInOpen(false);
+      const resolve = signInWaiters;
+      signInWaiters = [];
+      for (const each of resolve) {
+        each();
+      }
+    }
+  }, []);
   const refresh = useCallback(async () => {
     accept(await fetchSession());
   }, [accept]);
@@ -83,6 +148,16 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
   useEffect(() => {
     void fetchSession().then(accept);
   }, [accept]);
+
+  const reloadAccess = useAccessReload(state.kind === 'signed-in', setState);
+
+  useEffect(() => {
+    if (state.kind !== 'signed-in') {
+      return undefined;
+    }
+    client.start();
+    return () => client.stop();
+  }, [state.kind, client]);
 
   useEffect(() => {
     if (state.kind !== 'signed-in') {
@@ -102,11 +177,11 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
       // dialog.
       const isLost = client.connection.freshness === 'reconnecting';
       if (isLost && !wasLost) {
-        void call('getMe').catch(() => undefined);
+        void reloadAccess();
       }
       wasLost = isLost;
     });
-  }, [state.kind, client]);
+  }, [state.kind, client, reloadAccess]);
 
   useEffect(() => {
     if (state.kind !== 'unreachable') {
@@ -119,13 +194,21 @@ export function SessionProvider({ children }: { readonly children: ReactNode }) 
   }, [state.kind, refresh]);
 
   const signedOut = useCallback(() => {
-    client.stop();
     setState({ kind: 'signed-out' });
-  }, [client]);
+    hasSelection.current = false;
+    setProjectSelection();
+  }, []);
 
+  const inProject = useMemo(
+    () =>
+      state.kind === 'signed-in'
+        ? { ...state, me: withProjectPermissions(state.me, state.projects, { selected, isReadOnly }) }
+        : state,
+    [state, selected, isReadOnly],
+  );
   const session = useMemo(
-    () => ({ state, bootstrap, isSignInOpen, signedIn: refresh, signedOut }),
-    [state, bootstrap, isSignInOpen, refresh, signedOut],
+    () => ({ state: inProject, bootstrap, isSignInOpen, signedIn: refresh, signedOut, reloadAccess }),
+    [inProject, bootstrap, isSignInOpen, refresh, signedOut, reloadAccess],
   );
   return <SessionContext value={session}>{children}</SessionContext>;
 }
@@ -138,6 +221,12 @@ export function useSession(): Session {
   return session;
 }
 
+export function useProjects(): readonly ProjectView[] {
+  const { state } = useSession();
+  return state.kind === 'signed-in' ? state.projects : NO_PROJECTS;
+}
+
+/** Returns the user, with the permissions in the selected project. */
 export function useMe(): MeView | undefined {
   const { state } = useSession();
   return state.kind === 'signed-in' ? state.me : undefined;

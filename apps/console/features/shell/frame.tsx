@@ -4,6 +4,7 @@ import { usePathname, useRouter } from 'next/navigation';
 import { useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { useProjectSelection } from '../../api/project.ts';
 import { DOCK_KEY, sendDockRequest, onDockRequest } from '../../components/dock/dock-requests.ts';
 import { useConnection } from '../../live/live.tsx';
 import { PAGE_LIST } from '../../navigation/pages.ts';
@@ -21,6 +22,7 @@ import { Boot } from './boot.tsx';
 import { Header } from './header.tsx';
 import { Navigation } from './navigation.tsx';
 import { BottomBar } from './phone-bar.tsx';
+import { ProjectGate } from './project-gate.tsx';
 import { SystemBars } from './system-bars.tsx';
 
 const Dock = lazyNamed(async () => (await import('../dock/dock.tsx')).Dock);
@@ -87,6 +89,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
   const t = useTranslations('shell');
   const { freshness, managers } = useConnection();
   const { navigation } = usePreferences();
+  const { scope } = useProjectSelection();
   const [isShowingKeys, setShowingKeys] = useState(false);
   usePreloadPopups();
 
@@ -129,7 +132,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
       >
         {t('skip')}
       </a>
-      <HealthFeed />
+      <HealthFeed key={`health ${scope}`} />
       <Navigation />
       <div className="flex min-h-0 min-w-0 flex-1 flex-col">
         <Header />
@@ -140,12 +143,12 @@ export function Frame({ children }: { readonly children: ReactNode }) {
           data-stale={isStale || undefined}
           className="relative min-h-0 flex-1 overflow-x-hidden overflow-y-auto scroll-pt-10 pb-8 outline-none data-stale:saturate-[0.7]"
         >
-          {children}
+          <ProjectGate>{children}</ProjectGate>
         </main>
         <UndoBar />
         <LazyDock />
       </div>
-      <BottomBar />
+      <BottomBar key={`bar ${scope}`} />
       {isSignInOpen ? <SignInDialog /> : null}
       {isShowingKeys ? <ShortcutsDialog onClose={() => setShowingKeys(false)} /> : null}
     </div>

@@ -6,8 +6,10 @@ import { useRouter } from 'next/navigation';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
+import { useProjectSelection } from '../../api/project.ts';
 import { useConnection, useRows } from '../../live/live.tsx';
 import { routes } from '../../navigation/routes.ts';
+import { LazyBoundary, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { useIsPhone } from '../../ui/browser/media.ts';
 import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { Button } from '../../ui/controls/button.tsx';
@@ -18,6 +20,10 @@ import { Logo } from '../../ui/status/slot-bar.tsx';
 import { PaletteButton } from '../palette/palette-button.tsx';
 import { useMe, useSession } from '../session/session.tsx';
 import { ActivityBell } from './activity-bell.tsx';
+
+const ProjectSwitcher = lazyNamed(
+  async () => (await import('../projects/project-switcher.tsx')).ProjectSwitcher,
+);
 
 const DOTS = {
   connecting: 'bg-wait animate-pulse-soft',
@@ -55,17 +61,23 @@ function FreshnessPill() {
   );
 }
 
-/** Shows the cluster name, the serving manager, the connection state and the user menu. */
+/** Shows the project, the cluster name, the serving manager, the connection state and the user menu. */
 export function Header() {
   const t = useTranslations('shell');
   const cluster = useRows('cluster')[0];
   const { welcome } = useConnection();
   const isPhone = useIsPhone();
+  const { scope, hasProjects } = useProjectSelection();
   return (
     <header className="flex h-12 shrink-0 items-center gap-3 border-b border-line bg-surface px-4 sm:px-6">
       <span className="sm:hidden">
         <Logo size={20} />
       </span>
+      {hasProjects ? (
+        <LazyBoundary>
+          <ProjectSwitcher />
+        </LazyBoundary>
+      ) : null}
       <div className="min-w-0 flex-1 truncate text-muted">
         <span className="max-sm:hidden">{t('clusterLabel')} </span>
         <span className="font-medium text-text">{cluster?.spec.name ?? '\u00a0'}</span>
@@ -81,7 +93,7 @@ export function Header() {
       </div>
       <PaletteButton />
       <FreshnessPill />
-      {isPhone ? null : <ActivityBell />}
+      {isPhone ? null : <ActivityBell key={scope} />}
       <UserMenu />
       <Overlays />
     </header>
@@ -102,7 +114,9 @@ function UserMenu() {
           <span className="max-w-32 truncate max-sm:sr-only">{me?.name ?? ''}</span>
         </Button>
       }
-      heading={me === undefined ? undefined : `${me.name} · ${t(`roles.${me.role}`)}`}
+      heading={
+        me === undefined || me.isProjectMember === true ? me?.name : `${me.name} · ${t(`roles.${me.role}`)}`
+      }
       entries={[
         {
           key: 'theme',
@@ -127,7 +141,7 @@ function UserMenu() {
           label: t('signOut'),
           icon: <LogOut size={16} strokeWidth={1.75} />,
           onSelect: () => {
-            void call('signOut')
+            void call('signOut', { project: '' })
               .catch(() => undefined)
               .then(() => {
                 signedOut();

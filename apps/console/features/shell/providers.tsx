@@ -1,8 +1,11 @@
 'use client';
 
-import { useEffect, useState, type ReactNode } from 'react';
+import { useEffect, useMemo, type ReactNode } from 'react';
 
-import { call } from '../../api/call.ts';
+import { DEFAULT_PROJECT } from '@skep/model/project-names';
+
+import { socketUrl } from '../../api/http.ts';
+import { useProjectSelection } from '../../api/project.ts';
 import { Localised } from '../../i18n/provider.tsx';
 import { setClockSkew } from '../../live/clock.ts';
 import { INDEXES, LiveProvider, type Live } from '../../live/live.tsx';
@@ -12,11 +15,14 @@ import { useClickCapture } from '../../ui/browser/click-capture.ts';
 import { NavigateProvider } from '../../ui/browser/navigate.tsx';
 import { applyPreferences, preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { isFilterFocused } from '../../ui/keyboard/filter-focus.ts';
+import { ACCESS_CHANGED } from '../session/project-access.ts';
 import { SessionProvider } from '../session/session.tsx';
 import { Boot } from './boot.tsx';
 
 /** WebSocket close code for an expired session. It equals the one in `SOCKET_CLOSE` of the contract. */
 const SIGNED_OUT = 4401;
+/** Close code for a changed role or a removed project. */
+const FORBIDDEN = 4403;
 const HIDDEN_COMMIT_MS = 1_000;
 const FILTERING_COMMIT_MS = 400;
 const IDLE_AFTER_MS = 5 * 60_000;
@@ -35,15 +41,9 @@ function scheduleCommit(commit: () => void): void {
   }
 }
 
-function socketAddress(path: string): string {
-  const url = new URL(path, window.location.href);
-  url.protocol = url.protocol === 'https:' ? 'wss:' : 'ws:';
-  return url.href;
-}
-
 /** Opens a WebSocket whose handlers are not called after a local close. */
-function openSocket(subprotocol: string, handlers: SocketHandlers): Socket {
-  const socket = new WebSocket(socketAddress('/api/v1/stream'), subprotocol);
+function openSocket(scope: string, subprotocol: string, handlers: SocketHandlers): Socket {
+  const socket = new WebSocket(socketUrl('/stream', scope === DEFAULT_PROJECT ? '' : scope), subprotocol);
   let isDropped = false;
   socket.addEventListener('open', () => {
     if (!isDropped) {
@@ -58,9 +58,8 @@ function openSocket(subprotocol: string, handlers: SocketHandlers): Socket {
   socket.addEventListener('close', ({ code }) => {
     if (!isDropped) {
       isDropped = true;
-      if (code === SIGNED_OUT) {
-        // A 401 from this request opens the sign-in dialog.
-        void call('getMe').catch(() => undefined);
+      if (code === SIGNED_OUT || code === FORBIDDEN) {
+        window.dispatchEvent(new Event(ACCESS_CHANGED));
       }
       handlers.onClose();
     }
@@ -78,14 +77,14 @@ function openSocket(subprotocol: string, handlers: SocketHandlers): Socket {
   };
 }
 
-function createLive(): Live {
+function createLive(scope: string): Live {
   const store = new LiveStore({ indexes: INDEXES, schedule: scheduleCommit });
   const client = new StreamClient({
     store,
     build: process.env['CONSOLE_BUILD'] ?? 'dev',
     locale: () => resolveLocale(preferences().locale, navigator.languages),
     environment: {
-      connect: openSocket,
+      connect: (subprotocol, handlers) => openSocket(scope, subprotocol, handlers),
       now: () => Date.now(),
       random: () => Math.random(),
       setTimer: (run, delayMs) => window.setTimeout(run, delayMs),
@@ -127,9 +126,10 @@ function useTabVisibility({ client }: Live): void {
   }, [client]);
 }
 
-/** Provides the state that lives as long as the tab: the live store, the socket, the session and the locale. */
+/** Provides the session and the locale of the tab, and the live store and the socket of the selected project. */
 export function Providers({ children }: { readonly children: ReactNode }) {
-  const [live] = useState(createLive);
+  const { scope } = useProjectSelection();
+  const live = useMemo(() => createLive(scope), [scope]);
   useTabVisibility(live);
   useClickCapture();
   useEffect(() => {

@@ -34,6 +34,7 @@ const QUERIES: Partial<Record<PageName, readonly string[]>> = {
   ],
   node: ['?name={node}', '?name={node}&tab=tasks', '?name={node}&tab=metrics', '?name={node}&tab=events'],
   container: ['?id={container}&node={host}', '?id={container}&node={host}&tab=logs'],
+  project: ['?name=default'],
   network: ['?name={network}'],
   volume: ['?name={volume}&node={host}'],
 };

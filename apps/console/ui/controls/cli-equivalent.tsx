@@ -2,6 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
+import { commandInProject } from '../../api/http.ts';
 import { CopyField } from './copy.tsx';
 
 /** Shows the CLI command or API request for a form or dialog, collapsed by default. */
@@ -13,7 +14,7 @@ export function CliEquivalent({ command, label }: { readonly command: string; re
         {label ?? t('cli')}
       </summary>
       <div className="mt-2">
-        <CopyField label={label ?? t('cli')} text={command} />
+        <CopyField label={label ?? t('cli')} text={commandInProject(command)} />
       </div>
     </details>
   );

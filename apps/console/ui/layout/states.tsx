@@ -4,6 +4,7 @@ import clsx from 'clsx';
 import { useEffect, useState, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import { commandInProject } from '../../api/http.ts';
 import { Button } from '../controls/button.tsx';
 import { CopyButton, CopyField } from '../controls/copy.tsx';
 import { toProblem, useProblemText } from '../status/problem.tsx';
@@ -32,7 +33,7 @@ export function Empty({ title, children, action, command }: EmptyProps) {
       {action}
       {command === undefined ? null : (
         <div className="w-full">
-          <CopyField label={t('copyCommand')} text={command} />
+          <CopyField label={t('copyCommand')} text={commandInProject(command)} />
         </div>
       )}
     </div>

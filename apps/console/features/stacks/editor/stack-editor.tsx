@@ -45,12 +45,12 @@ interface StackEditorProps {
 
 const NONE: readonly never[] = [];
 
-/** Returns the mutation that deploys the planned stack. It resolves to `true` once the change is in the live store. */
+/** Returns the mutation that deploys the planned stack. It resolves to the stack's qualified name once the live store has it. */
 function useDeploy(value: StackDraft, plan: StackPlan) {
   const syncedCall = useSyncedCall();
   return useMutation(async () => {
     const message = value.message?.trim() ?? '';
-    await syncedCall('deployStack', {
+    const { item } = await syncedCall('deployStack', {
       params: { stack: value.name.trim() },
       body: {
         ...plan.toBody(),
@@ -61,7 +61,7 @@ function useDeploy(value: StackDraft, plan: StackPlan) {
       plan.recordError(error);
       throw error;
     });
-    return true;
+    return item.name;
   });
 }
 
@@ -109,8 +109,9 @@ export function StackEditor(props: StackEditorProps) {
       goTo(first.line ?? 1, first.column ?? 1);
       return;
     }
-    if ((await action.run()) === true) {
-      onDeployed(value.name.trim());
+    const deployed = await action.run();
+    if (deployed !== undefined) {
+      onDeployed(deployed);
     }
   };
   const onDrop = (event: DragEvent) => {

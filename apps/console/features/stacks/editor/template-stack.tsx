@@ -4,6 +4,7 @@ import { useRouter } from 'next/navigation';
 import { useCallback, useEffect, useState } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
+import { qualifiedName } from '@skep/model/project-names';
 import {
   DOMAIN_VARIABLE,
   UNCHANGED_SECRET,
@@ -16,6 +17,7 @@ import {
   type Template,
 } from '@skep/templates';
 
+import { useProjectSelection } from '../../../api/project.ts';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
 import type { Draft } from '../../../edit/drafts/use-draft.ts';
 import { carryEdits } from '../../../edit/files/carry-edits.ts';
@@ -90,7 +92,8 @@ interface TemplateFormProps {
 /** Returns the values of a template's variables, and the passwords among them that a deploy would set. */
 function useTemplateVariables({ template, draft: { set }, value }: TemplateFormProps) {
   const dataNode = defaultDataNode(useRows('nodes'));
-  const exists = useRows('stacks').some(({ name }) => name === value.name.trim());
+  const stack = qualifiedName(useProjectSelection().selected, value.name.trim());
+  const exists = useRows('stacks').some(({ name }) => name === stack);
   const generated = template.questions.filter(isGenerated);
   const passwords = generated.filter(({ kind }) => kind === 'password');
   // The restored passwords count as defaults, so that discarding the draft does not replace them.
