@@ -21,6 +21,7 @@ import { Empty } from '../../ui/layout/states.tsx';
 import { useBlocked, useUnavailable } from '../session/blocked.ts';
 import { useProjects, useSession } from '../session/session.tsx';
 import { useRoleName } from '../session/use-projects.ts';
+import { QuotaPanel } from './quota-panel.tsx';
 import { RoleBindings } from './role-bindings.tsx';
 import { Shares } from './shares.tsx';
 
@@ -110,6 +111,7 @@ function Details({ project }: { readonly project: ProjectView }) {
         <Fact name={shell('entries.stacks')}>{project.stacks}</Fact>
         <Fact name={shell('entries.services')}>{project.services}</Fact>
       </FactsPanel>
+      <QuotaPanel project={project.name} />
       {canManage ? (
         <>
           <RoleBindings project={project.name} />
