@@ -245,6 +245,7 @@ const folderLayers = {
     'proxy',
     'worker',
     'supervise',
+    'audit',
     'local-api',
     'docker-api',
   ],

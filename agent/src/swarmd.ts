@@ -9,6 +9,7 @@ import { defined, errorMessage } from '@skep/kernel';
 import { UPGRADE_LABEL } from '@skep/model';
 
 import { newAgentWatchdog } from './agent-watchdog.ts';
+import { AuditSpool } from './audit/audit-spool.ts';
 import { IdentityStore } from './cluster/identity-store.ts';
 import { managerClient } from './cluster/manager-client.ts';
 import { PRODUCT_VERSION, agentPaths, engineSettings, type AgentConfig } from './config/agent-config.ts';
@@ -77,6 +78,7 @@ export class Swarmd {
   #membership: SwarmMembership | undefined;
   #store: WorkerStore | undefined;
   #swarm: ReturnType<typeof connectSwarm> | undefined;
+  #audit: AuditSpool | undefined;
   #docker: DockerApiServer | undefined;
   #stopEvents: (() => void) | undefined;
   #local: LocalApiServer | undefined;
@@ -130,13 +132,16 @@ export class Swarmd {
     const proxy = this.#newProxy();
     const membership = this.#newMembership({ engine, networks, store: this.#store, proxy }, identity);
     this.#membership = membership;
-    this.#swarm = connectSwarm(paths.managerSocket);
+    const swarm = connectSwarm(paths.managerSocket);
+    this.#swarm = swarm;
+    const audit = this.#newAuditSpool(identity);
     this.#docker = new DockerApiServer({
       engine,
       networks,
       findClusterNetwork: (reference) => attachments.find(reference),
       managerClient: () => this.#client,
-      swarm: this.#swarm,
+      swarm,
+      audit: { spool: audit, swarm },
       node: membership,
       log: this.#log.child({ component: 'docker-api' }),
       buildHistoryDirectory: join(dataRoot, 'build-history'),
@@ -152,6 +157,7 @@ export class Swarmd {
       hostname: this.#config.hostname,
       networkProblems: () => networks.stats().problems,
       conditions: () => this.#conditions.list(),
+      audit,
       purge: () => purgeHost({ engine, networks, proxy }),
       log: this.#log.child({ component: 'local-api' }),
     });
@@ -199,6 +205,19 @@ export class Swarmd {
       log: this.#log.child({ component: 'attachments' }),
     });
     return this.#attachments;
+  }
+
+  #newAuditSpool(identity: IdentityStore): AuditSpool {
+    this.#audit = new AuditSpool({
+      path: agentPaths(this.#config).auditSpool,
+      nodeId: () => identity.lastState?.nodeId,
+      send: (requests) =>
+        this.#client?.call('auditSocketRequests', { requests }) ??
+        Promise.reject(new Error('the node has not connected yet')),
+      timers: processTimers,
+      log: this.#log.child({ component: 'audit' }),
+    });
+    return this.#audit;
   }
 
   #newProxy(): NodeProxy {
@@ -338,6 +357,7 @@ export class Swarmd {
       }
     }
     this.#store?.close();
+    this.#audit?.close();
   }
 
   #socketGroup(): number {

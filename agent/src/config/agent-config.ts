@@ -159,6 +159,7 @@ export function agentPaths(config: Pick<AgentConfig, 'dataRoot' | 'runRoot'>) {
   return {
     nodeDir: join(dataRoot, 'node'),
     raftDir: join(dataRoot, 'raft'),
+    auditSpool: join(dataRoot, 'worker', 'audit.db'),
     workerDatabase: join(dataRoot, 'worker', 'worker.db'),
     logDir: join(dataRoot, 'log'),
     pidFile: join(runRoot, 'swarmd.pid'),

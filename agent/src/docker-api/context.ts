@@ -3,12 +3,13 @@ import type { Logger } from 'pino';
 import type { ProxySettings } from '@skep/io/proxy';
 import type { RpcClient } from '@skep/wire';
 
+import type { AuditSpool } from '../audit/audit-spool.ts';
 import type { ContainerSummary } from '../engine/api/container-api.ts';
 import type { EngineApi, EngineEvent } from '../engine/api/engine-api.ts';
 import type { VolumeDetails } from '../engine/api/volume-api.ts';
 import type { NetworkApi, NetworkDetails } from '../network/api/network-api.ts';
 import type { NodeControl } from '../supervise/membership/node-control.ts';
-import type { SwarmApi } from './swarm/swarm-api.ts';
+import type { LocalManager, SwarmApi } from './swarm/swarm-api.ts';
 
 /** Version information reported by `/version` and `/info`. */
 export interface ProductVersions {
@@ -31,6 +32,12 @@ export interface RemoteClient {
   shortVolume(volume: VolumeDetails): VolumeDetails;
 }
 
+/** Attributes the requests on the Unix socket to their Unix user. */
+export interface SocketAudit {
+  readonly spool: Pick<AuditSpool, 'record'>;
+  readonly swarm: Pick<LocalManager, 'withCredentials'>;
+}
+
 /** Dependencies of the route handlers. */
 export interface DockerApiContext {
   readonly engine: EngineApi;
@@ -42,6 +49,7 @@ export interface DockerApiContext {
   readonly swarm: SwarmApi;
   /** Absent on the Unix socket, whose clients are root. */
   readonly remote?: RemoteClient;
+  readonly audit?: SocketAudit;
   readonly node: NodeControl;
   readonly log: Logger;
   /** Stores the records of `docker buildx history`. */

@@ -9,6 +9,7 @@ import { API_VERSION_MAX, toErrorResponse, formatApiVersion, parseVersionedPath 
 import { isErrno } from '@skep/io/fs';
 import { SwarmError, defined, errorMessage, unwrap } from '@skep/kernel';
 
+import { peerHeaders, peerOf } from '../audit/unix-peer.ts';
 import { ActiveBuilds } from './buildkit/active-builds.ts';
 import { buildkitRoutes } from './buildkit/gateway.ts';
 import type { DockerApiContext } from './context.ts';
@@ -31,6 +32,7 @@ import { swarmRoutes } from './routes/swarm.ts';
 import { systemRoutes } from './routes/system.ts';
 import { taskRoutes } from './routes/tasks.ts';
 import { volumeRoutes } from './routes/volumes.ts';
+import { withSocketAudit } from './socket-audit.ts';
 import { unservedRoutes, withRejections } from './support/enforce.ts';
 
 /** Group, mode and origin of the listening socket. */
@@ -43,6 +45,7 @@ export interface SocketOptions {
 
 const DRAIN_BYTES_MAX = 256 * 1024;
 const DRAIN_TIMEOUT_MS = 2000;
+const PEER_ROUTERS_MAX = 64;
 const DEFAULT_SOCKET_MODE = 0o660;
 
 /** Returns all routes in matching order. */
@@ -75,6 +78,8 @@ export class DockerApiServer {
   readonly #router: Router;
   /** The routes of each TLS connection, which are bound to its client certificate. */
   readonly #remoteRouters = new WeakMap<Socket, Router>();
+  /** The routes of each Unix user. They are kept, because most connections last for one command. */
+  readonly #peerRouters = new Map<string, Router>();
   readonly #requests = new RequestQueue();
   readonly #server: Server;
   /** All open connections, including hijacked ones, which the HTTP server does not track. */
@@ -151,6 +156,28 @@ export class DockerApiServer {
     await this.#builds.history.flush();
   }
 
+  #routerOf(socket: Socket): Router | undefined {
+    const { audit } = this.#context;
+    if ('encrypted' in socket) {
+      return this.#remoteRouters.get(socket);
+    }
+    if (audit === undefined) {
+      return this.#router;
+    }
+    const peer = peerOf(socket);
+    const key = JSON.stringify([peer]);
+    let router = this.#peerRouters.get(key);
+    if (router === undefined) {
+      const context = { ...this.#context, swarm: audit.swarm.withCredentials(peerHeaders(peer)) };
+      router = new Router(withSocketAudit(apiRoutes(context, this.#builds), context, { ...audit, peer }));
+      if (this.#peerRouters.size >= PEER_ROUTERS_MAX) {
+        this.#peerRouters.clear();
+      }
+      this.#peerRouters.set(key, router);
+    }
+    return router;
+  }
+
   #isHijackRoute(method: string, url: string): boolean {
     const versioned = parseVersionedPath(pathOnly(url));
     return versioned.ok && this.#router.find(method, versioned.value.path)?.hijacks === true;
@@ -192,7 +219,7 @@ export class DockerApiServer {
     try {
       const url = parseUrl(request.url ?? '/');
       const { version, path } = unwrap(parseVersionedPath(url.pathname));
-      const router = 'encrypted' in request.socket ? this.#remoteRouters.get(request.socket) : this.#router;
+      const router = this.#routerOf(request.socket);
       const match = router?.find(request.method ?? 'GET', path);
       if (match === undefined) {
         throw new SwarmError('not_found', 'page not found');

@@ -47,11 +47,17 @@ test.each([
     'x-skep-from': '10.0.0.1',
     'x-skep-secure': '1',
     'x-skep-forward-key': 'guess',
+    'x-skep-peer': Buffer.from('{"uid":12345}').toString('base64url'),
     'x-skep-via': 'cli',
     ...more,
   };
   const outgoing = request({ socketPath: join(dir, 'door'), path: '/api/v1/me', headers }).end();
   const [reply] = (await once(outgoing, 'response')) as [{ resume: () => void }];
   reply.resume();
-  expect(Object.keys(seen).filter((name) => name.startsWith('x-skep-'))).toEqual(['x-skep-via']);
+  expect(Object.keys(seen).filter((name) => name.startsWith('x-skep-'))).toEqual([
+    'x-skep-via',
+    'x-skep-peer',
+  ]);
+  const peer: unknown = JSON.parse(Buffer.from(String(seen['x-skep-peer']), 'base64url').toString());
+  expect(peer).toMatchObject({ uid: process.getuid?.() });
 });

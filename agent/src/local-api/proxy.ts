@@ -6,6 +6,7 @@ import { pipeTracked } from '@skep/io/buffer-gc';
 import { openRequest } from '@skep/io/http';
 import { errorMessage } from '@skep/kernel';
 
+import { peerHeaders, peerOf } from '../audit/unix-peer.ts';
 import { sendProblem } from './problem.ts';
 
 /** Hop-by-hop headers, which a proxy must not forward (RFC 9110 section 7.6.1). */
@@ -20,7 +21,7 @@ const HOP_BY_HOP = new Set([
 ]);
 
 /** Headers that identify the caller of a request that one manager forwards to another. Users of this socket cannot set them. */
-const BETWEEN_MANAGERS = /^x-skep-(?:principal|from|secure|forward-key)$/i;
+const BETWEEN_MANAGERS = /^x-skep-(?:principal|from|secure|forward-key|peer)$/i;
 
 /** Proxies a request to the manager's socket, streaming both bodies. */
 export function proxyRequest(
@@ -35,7 +36,11 @@ export function proxyRequest(
   );
   const upstream = openRequest(
     { socketPath: managerSocket, path: incoming.url ?? '/' },
-    { method: incoming.method, headers, keepAlive: true },
+    {
+      method: incoming.method,
+      headers: { ...headers, ...peerHeaders(peerOf(incoming.socket)) },
+      keepAlive: true,
+    },
   );
   upstream.once('response', (response) => {
     outgoing.writeHead(response.statusCode ?? 502, response.headers);
@@ -74,6 +79,7 @@ export function proxyUpgrade(
         lines.push(`${name}: ${incoming.rawHeaders[i + 1] ?? ''}`);
       }
     }
+    lines.push(...Object.entries(peerHeaders(peerOf(incoming.socket))).map((header) => header.join(': ')));
     upstream.write(`${lines.join('\r\n')}\r\n\r\n`);
     upstream.write(head);
     pipeTracked(upstream, client);

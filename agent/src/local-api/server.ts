@@ -4,10 +4,13 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 
-import { SwarmError } from '@skep/kernel';
+import { resolvesWithin } from '@skep/io/timers';
+import { SwarmError, defined } from '@skep/kernel';
 import type { ObservedCondition } from '@skep/model';
 import type { Logger } from 'pino';
 
+import type { AuditSpool, AuditedRequest } from '../audit/audit-spool.ts';
+import { peerOf } from '../audit/unix-peer.ts';
 import type { NodeControl } from '../supervise/membership/node-control.ts';
 import { sendError, sendProblem } from './problem.ts';
 import { proxyRequest, proxyUpgrade, rejectUpgrade } from './proxy.ts';
@@ -42,8 +45,12 @@ export interface LocalApiOptions {
   readonly conditions?: () => readonly ObservedCondition[];
   /** Removes every container, network and volume of this host. Rejected while the host is in a cluster. */
   readonly purge: () => Promise<void>;
+  readonly audit?: Pick<AuditSpool, 'record' | 'flush'>;
   readonly log: Logger;
 }
+
+/** How long a host that leaves waits for the leader to take its audit entries. */
+const AUDIT_FLUSH_MS = 2000;
 
 const NOT_MANAGER =
   'This node is not a swarm manager. Use "swarm init" or "swarm join" to connect this node to a cluster, or run the command on a manager.';
@@ -116,7 +123,7 @@ export class LocalApiServer {
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = (request.url ?? '').split('?')[0] ?? '';
     if (path.startsWith('/local/v1/')) {
-      const body = await this.#handleLocal(
+      const body = await this.#handleAudited(
         `${request.method ?? ''} ${path.slice('/local/v1'.length)}`,
         request,
       );
@@ -138,6 +145,32 @@ export class LocalApiServer {
       proxyUpgrade(request, socket, head, this.#options.managerSocket);
     } else {
       rejectUpgrade(socket, 503, NOT_MANAGER);
+    }
+  }
+
+  async #handleAudited(route: string, request: IncomingMessage): Promise<unknown> {
+    const { audit } = this.#options;
+    if (audit === undefined || request.method !== 'POST') {
+      return this.#handleLocal(route, request);
+    }
+    const entry = defined<AuditedRequest>({
+      action: 'host.request',
+      peer: peerOf(request.socket),
+      detail: route,
+    });
+    const isLeaving = route === 'POST /leave';
+    if (isLeaving) {
+      audit.record(entry);
+      await resolvesWithin(audit.flush(), AUDIT_FLUSH_MS);
+    }
+    try {
+      const body = await this.#handleLocal(route, request);
+      // A host has no cluster before it joins, and none after it has left.
+      audit.record(entry);
+      return body;
+    } catch (error) {
+      audit.record({ ...entry, isFailed: true });
+      throw error;
     }
   }
 

@@ -185,6 +185,9 @@ const NOUNS: Readonly<Record<string, Localized>> = {
 /** Complete phrases for actions that a verb and a noun would describe poorly. */
 const PHRASES: Readonly<Record<string, Localized>> = {
   'atStackGit.look': text('Poll the repository of a stack', 'Interroger le dépôt d’une stack'),
+  'audit.drop': text('Drop audit entries', 'Abandonner des entrées d’audit'),
+  'container.exec': text('Run a command in a container', 'Exécuter une commande dans un conteneur'),
+  'host.request': text('Change the membership of a host', 'Modifier l’appartenance d’un hôte au cluster'),
   'audit.startChain': text('Start the hash chain', 'Démarrer la chaîne de hachage'),
   'audit.verify': text('Verify the audit log', 'Vérifier le journal d’audit'),
   'auditDestination.use': text(

@@ -140,3 +140,4 @@ export {
   type WireDenial,
   type WirePorts,
 } from './isolation.ts';
+export { PEER_HEADER, SOCKET_AUDIT_BATCH_MAX, SOCKET_AUDIT_TEXT_MAX, SocketRequest } from './socket-audit.ts';

@@ -69,7 +69,7 @@ export class RemoteConnection implements RemoteClient {
     return routesOf(ofClient).map((route, index) => ({
       ...route,
       handle: async (exchange) => {
-        await this.#authorize(accessOf(`${route.method} ${route.path}`), describe(exchange));
+        await this.#authorize(accessOf(`${route.method} ${route.path}`), describeRequest(exchange));
         const isFiltered = this.#filter() !== undefined;
         if (isFiltered) {
           filtered ??= routesOf(host.context());
@@ -152,7 +152,8 @@ function accessOf(endpoint: string): RouteAccess {
   return access ?? { access: 'signed-in', audit: 'none' };
 }
 
-function describe({ request, path, query }: Exchange): string {
+/** Describes a request for the audit log, without parameters that may be secret. */
+export function describeRequest({ request, path, query }: Exchange): string {
   const named = [...query].filter(([key, value]) => AUDITED_PARAMETERS.includes(key) && value !== '');
   const search = new URLSearchParams(named).toString().replaceAll('%2F', '/').replaceAll('%3A', ':');
   return `${request.method ?? ''} ${path}${search === '' ? '' : `?${search}`}`;

@@ -141,6 +141,11 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
   const created = await containers.create(
     await addVolumesFrom(context.engine, config, body.HostConfig?.VolumesFrom ?? []),
   );
+  const privileged = body.HostConfig?.Privileged === true ? ', privileged' : '';
+  exchange.audited = {
+    container: config.name ?? created.id,
+    detail: `image ${config.image}, ID ${created.id}${privileged}`,
+  };
   exchange.sendJson(201, {
     Id: created.id,
     Warnings: [...created.warnings, ...portWarnings(body), ...discardWarnings(body.HostConfig)],

@@ -10,6 +10,11 @@ import { actionOf } from './failure-audit.ts';
 
 /** Audit actions whose names differ from those of their operations. */
 const RECORDED = [
+  'audit.drop',
+  'audit.startChain',
+  'auditDestination.use',
+  'container.exec',
+  'host.request',
   'backupSchedule.set',
   'cluster.backup',
   'cluster.force-new',

@@ -4,10 +4,12 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import { CERTIFICATE_SCHEME } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { SwarmError, defined, type Clock } from '@skep/kernel';
-import { Actor } from '@skep/model';
+import { SwarmError, defined, tryParseJson, type Clock } from '@skep/kernel';
+import { Actor, UnixPeer } from '@skep/model';
+import { canExtendAudit } from '@skep/orchestrator/control/audit';
 import { requireDockerListener } from '@skep/orchestrator/control/docker-listener';
 import type { ReadTx } from '@skep/store';
+import { PEER_HEADER } from '@skep/wire';
 
 import { CERTIFICATE_REVOKED, authorize } from '../access/authorization.ts';
 import { CERTIFICATE_DIGEST_PREFIX, sha256Of } from '../access/credential.ts';
@@ -60,7 +62,7 @@ export class Authenticator {
       if (forwarded === NO_PRINCIPAL) {
         return undefined;
       }
-      return forwarded === undefined ? localPrincipal(this.config.hostname, via) : parsePrincipal(forwarded);
+      return forwarded === undefined ? this.#local(request, via) : parsePrincipal(forwarded);
     }
     if (authorization?.startsWith(`${CERTIFICATE_SCHEME} `) === true && isFromAgent(request)) {
       return this.#byCertificate(authorization.slice(CERTIFICATE_SCHEME.length + 1), context);
@@ -74,6 +76,17 @@ export class Authenticator {
     }
     const cookie = readCookie(headerText(request, 'cookie'), sessionCookieName(context.isSecure));
     return cookie === undefined ? undefined : this.#bySession(cookie, context);
+  }
+
+  /** swarmd names the process that uses its socket. An older leader would reject a principal with that field. */
+  #local(request: IncomingMessage, via: string | undefined): Principal {
+    const principal = localPrincipal(this.config.hostname, via);
+    const header = headerText(request, PEER_HEADER);
+    const peer =
+      header === undefined
+        ? undefined
+        : UnixPeer.safeParse(tryParseJson(Buffer.from(header, 'base64url').toString())).data;
+    return peer !== undefined && this.controlPlane.view(canExtendAudit) ? { ...principal, peer } : principal;
   }
 
   #byToken(text: string, context: RequestContext, via: string | undefined): Principal {

@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 import { processTimers } from '@skep/io/timers';
 import { boundVolumes, neededVolumeNames } from '@skep/orchestrator';
 
+import { recordSocketRequests } from '../cluster/audit/socket-requests.ts';
 import { notLeader } from '../transport/leader-errors.ts';
 import { serveRpc, type RpcHandlers } from '../transport/rpc-server.ts';
 import type { ManagerComponents } from './manager-components.ts';
@@ -31,6 +32,16 @@ export function serveChannels(components: ManagerComponents, log: Logger): void 
       names: components.view((tx) => neededVolumeNames(tx, nodeId)),
       bound: components.view((tx) => boundVolumes(tx, nodeId)),
     }),
+    auditSocketRequests: async ({ requests }, { nodeId }) => {
+      const { replica } = components;
+      const actor = { name: `node:${nodeId}`, from: nodeId, via: 'node' } as const;
+      await replica.update({ actor, requestId: requests[0]?.id ?? '' }, (tx) =>
+        recordSocketRequests(tx, { nodeId, requests }, (logIndex) =>
+          replica.store.historyAfter(logIndex, Infinity),
+        ),
+      );
+      return { t: 'recorded' };
+    },
     reportUpgrade: (request, { nodeId }) => upgrades.server.report(request, nodeId),
     readPackage: (request, { nodeId }) => upgrades.server.readPackage(request, nodeId),
   };

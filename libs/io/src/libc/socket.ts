@@ -6,6 +6,9 @@ export const bind = bindFunction('int bind(int fd, const void *address, unsigned
 export const listen = bindFunction('int listen(int fd, int backlog)');
 export const connect = bindFunction('int connect(int fd, const void *address, unsigned int length)');
 export const getsockname = bindFunction('int getsockname(int fd, void *address, void *length)');
+export const getsockopt = bindFunction(
+  'int getsockopt(int fd, int level, int name, void *value, void *length)',
+);
 export const setsockopt = bindFunction(
   'int setsockopt(int fd, int level, int name, const void *value, unsigned int length)',
 );

@@ -76,6 +76,12 @@ export const RPC_ENDPOINTS = {
     reconnects: true,
     failureLog: { component: 'images', level: 'debug', message: 'rejected an image request' },
   },
+  audit: {
+    ...ONE_REQUEST,
+    path: '/audit',
+    frameBytesMax: 1024 * 1024,
+    connectionsPerNode: { max: 4, reason: 'a node may send at most 4 audit batches at a time' },
+  },
   volumes: { ...ONE_REQUEST, path: '/volumes' },
   upgrade: { ...DEFAULTS, path: '/upgrade' },
   /** Served by the Raft thread. */

@@ -25,6 +25,7 @@ import {
 } from '../join.ts';
 import { PullCredentialsRequest, PullCredentialsResponse } from '../pull-credentials.ts';
 import { LeaderRequest, LeaderResponse } from '../session.ts';
+import { SocketAuditRequest, SocketAuditResponse } from '../socket-audit.ts';
 import {
   PackageReadRequest,
   PackageReadResponse,
@@ -152,6 +153,12 @@ export const RPC_TABLE = {
     timeoutMs: 5_000,
     // Older managers bind no volumes.
     ifTooOld: { response: { t: 'volumeNames', names: [] } },
+  }),
+  auditSocketRequests: call({
+    endpoint: RPC_ENDPOINTS.audit,
+    request: SocketAuditRequest,
+    response: SocketAuditResponse,
+    timeoutMs: 15_000,
   }),
   reportUpgrade: call({ ...UPGRADE, request: UpgradeReportRequest, response: UpgradeReportResponse }),
   /** Managers read from any manager. The handler restricts other nodes to the leader. */

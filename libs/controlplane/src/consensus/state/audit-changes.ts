@@ -15,7 +15,7 @@ const RECORDED: Partial<Record<Kind, string>> = {
   cluster: `sso.issuer sso.clientId sso.displayName sso.consoleUrls sso.scopes sso.usernameClaim sso.groupsClaims
     sso.allowedGroups sso.allowedDomains sso.roleMappings
     spec addressPools deployerRights failover reservedPorts logDriver logRetention alertThresholds systemReserved
-    proxy dockerListener silences heartbeat.host heartbeat.intervalMs audit.retentionDays`,
+    proxy dockerListener silences heartbeat.host heartbeat.intervalMs audit.retentionDays requireSecondFactor`,
   node: 'spec',
   service: 'spec',
   network: 'spec',
