@@ -56,10 +56,14 @@ test('every audit action has a description in both languages', () => {
 const WITHOUT_LITERAL_NAME = /^(?:container|upgrade)\.|\.(?:plan|rotate|pause|resume)$/;
 const NOT_AUDITED = [
   'backup.check',
+  'cliLogin.find',
+  'cliLogin.poll',
+  'cliLogin.start',
   'hosts.prune',
   'leadership.transfer',
   'plan.create',
   'session.extend',
+  'ssoSignIn.start',
   'stackGit.poll',
   'upgradePackage.upload',
 ];

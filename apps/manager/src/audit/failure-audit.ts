@@ -128,6 +128,7 @@ const ACTIONS: Partial<Record<Operation, string>> = {
   putNotificationChannel: 'notificationChannel.set',
   backupCluster: 'cluster.backup',
   choosePassword: 'user.update',
+  decideCliLogin: 'token.create',
   completeEnrollment: 'secondFactor.create',
   createPasskeyChallenge: 'session.create',
   startEnrollment: 'secondFactor.create',
