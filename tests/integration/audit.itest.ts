@@ -9,14 +9,16 @@ import { mustCall, run } from '@skep/lab';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 const fixture = new LabFixture({ hosts: 2, managers: 1 });
-const WAIT = { timeout: 90_000, interval: 250 };
+const WAIT = { timeout: 60_000, interval: 250 };
 /** The account `daemon` exists on every host. */
 const BY_DAEMON = { user: { name: 'daemon' }, credential: { type: 'unix', id: '0', name: 'root' } };
 
-/** Runs a command as root, as after a login and `sudo`. */
-async function afterLogin(command: string): Promise<void> {
+/** Runs a command on a host as root, as after a login and `sudo`. */
+async function afterLogin(host: string, command: string): Promise<void> {
   const script = `echo 1 > /proc/self/loginuid; ${command}`;
-  const { exitCode, stderr } = await run(['sh', '-ec', script], { timeoutMs: 60_000 });
+  const { exitCode, stderr } = await run(fixture.lab.host(host).enter(['sh', '-ec', script]), {
+    timeoutMs: 60_000,
+  });
   expect(exitCode, stderr).toBe(0);
 }
 
@@ -29,15 +31,22 @@ async function entries(action: string): Promise<AuditView[]> {
 }
 
 test('cluster changes on both sockets name the login user', async () => {
-  await afterLogin(`echo x | ${docker('h1')} config create first -`);
-  await afterLogin(`${process.execPath} ${SWARM_CLI} --host unix://${paths('h1').apiSocket} config rm first`);
+  await afterLogin('h1', `echo x | ${docker('h1')} config create first -`);
+  await afterLogin(
+    'h1',
+    `${process.execPath} ${SWARM_CLI} --host unix://${paths('h1').apiSocket} config rm first`,
+  );
   await vi.waitFor(async () => expect(await entries('config.')).toMatchObject([BY_DAEMON, BY_DAEMON]), WAIT);
 });
 
 test('a worker records containers and exec while the cluster has no leader', async () => {
   await fixture.lab.crash('h1');
-  await afterLogin(`${docker('h2')} run -d --name box -e KEY=PLANTED ${fixture.image} sleep 1000`);
-  await afterLogin(`${docker('h2')} exec box echo PLANTED`);
+  await afterLogin('h2', `${docker('h2')} run -d --name box -e KEY=PLANTED ${fixture.image} sleep 1000`);
+  await afterLogin('h2', `${docker('h2')} exec box echo PLANTED`);
+  await afterLogin(
+    'h2',
+    `curl -s --unix-socket ${paths('h2').apiSocket} --json '{}' http://host/local/v1/unlock`,
+  );
   await fixture.lab.start('h1');
   const onBox = { ...BY_DAEMON, actor: { from: 'h2' }, target: { name: 'box' } };
   await vi.waitFor(async () => {
@@ -49,10 +58,9 @@ test('a worker records containers and exec while the cluster has no leader', asy
   expect(
     requests.find(({ outcome, detail }) => outcome === 'ok' && detail?.includes('/containers/create')),
   ).toMatchObject(onBox);
-  expect(await entries('host.request')).toMatchObject([
-    { detail: expect.stringMatching(/join/) },
-    { detail: expect.stringMatching(/init/) },
-  ]);
+  expect(await entries('host.request')).toContainEqual(
+    expect.objectContaining({ ...BY_DAEMON, detail: expect.stringMatching(/^POST \/unlock/) }),
+  );
 });
 
 test('the log and its export pass verification, and a changed export does not', async () => {
