@@ -49,6 +49,8 @@ import {
 
 import { filterRetainedTasks, type RetainedLogsFilter } from '@skep/wire';
 import { MANAGER_REPORT_PATH } from '../src/health/manager-reports.ts';
+import { historyCipherOf } from '../src/history/encryption-policy.ts';
+import type { HistoryCipher } from '../src/history/history-cipher.ts';
 
 const newId = (): string => newObjectId((count) => randomBytes(count));
 
@@ -268,6 +270,10 @@ export class FakeManager implements ControlPlane {
 
   watch(options?: WatchOptions): Subscription {
     return this.store.watch(options);
+  }
+
+  historyCipher(): HistoryCipher {
+    return historyCipherOf(this);
   }
 
   auditHead(): AuditHead | undefined {

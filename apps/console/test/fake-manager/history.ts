@@ -2,11 +2,10 @@ import type { UsageKind } from '@skep/controlplane/usage-history';
 import { SwarmError } from '@skep/kernel';
 import type { Actor, AuditRecord, HistoryEntry } from '@skep/model';
 
-import { historyCipherOf } from '../../../manager/src/history/encryption-policy.ts';
-import type { HistoryCipher } from '../../../manager/src/history/history-cipher.ts';
 import type { FakeManager } from '../../../manager/test/fake-cluster.ts';
 import type { TestApiServerOptions } from '../../../manager/test/test-api-server.ts';
 
+type HistoryCipher = ReturnType<FakeManager['historyCipher']>;
 type Database = NonNullable<TestApiServerOptions['database']>;
 type Client = Parameters<Parameters<Database['query']>[0]>[0];
 type Statement = Parameters<Database['rows']>[0];
@@ -48,7 +47,7 @@ export class FakeHistory {
   constructor(manager: FakeManager) {
     this.#clusterId = manager.cluster.clusterId;
     this.#read = () => manager.historyAfter(0, Number.POSITIVE_INFINITY);
-    this.#cipher = () => historyCipherOf(manager);
+    this.#cipher = () => manager.historyCipher();
   }
 
   get state(): Database['state'] {
