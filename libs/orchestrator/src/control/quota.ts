@@ -4,7 +4,7 @@ import type { WriteTx } from '@skep/store';
 import { updateProject } from './projects.ts';
 
 export { QUOTA_REASON, admit, admitBatches, reviewAdmission } from '../quota/admission.ts';
-export { admissionNotes, type BatchAllowance } from '../quota/notes.ts';
+export { admissionNotes } from '../quota/notes.ts';
 export { isProjectNode, quotaOfName } from '../quota/project-nodes.ts';
 export { isFromRegistries, type ImageFacts } from '../quota/spec-rules.ts';
 export { quotaStatusOf, quotaStatuses } from '../quota/status.ts';

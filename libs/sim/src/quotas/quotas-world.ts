@@ -1,4 +1,4 @@
-import type { ServiceSpec } from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type NodeDescription, type ServiceSpec } from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import {
   createService,
@@ -36,6 +36,10 @@ class QuotasExtension implements WorldExtension {
 
   constructor(context: ExtensionContext) {
     this.#context = context;
+  }
+
+  engineOf(): Partial<NodeDescription['engine']> {
+    return { labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } };
   }
 
   setUp(tx: WriteTx): void {
