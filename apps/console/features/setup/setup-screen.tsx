@@ -25,18 +25,19 @@ import { useLinkParameters } from './url-fragment.ts';
 
 const NEW_LINK_COMMAND = 'sudo swarm setup-link';
 
-/** Page that creates the first administrator with a setup token. */
+/** Page that creates the first administrator with a setup token, or another one if none can sign in. */
 export function SetupScreen() {
   const t = useTranslations('session');
   const { state } = useSession();
   const token = useLinkParameters().get('token') ?? '';
+  const [isRecovery, setIsRecovery] = useState(false);
   useEffect(() => {
     setTabTitle(t('setupTitle'));
   }, [t]);
   if (state.kind === 'unreachable') {
     return <Unreachable />;
   }
-  if (state.kind === 'signed-out' || state.kind === 'signed-in') {
+  if (!isRecovery && (state.kind === 'signed-out' || state.kind === 'signed-in')) {
     return (
       <AuthLayout title={t('setupComplete')} description={t('alreadySetUp')}>
         <LinkButton
@@ -46,6 +47,11 @@ export function SetupScreen() {
         >
           {state.kind === 'signed-in' ? t('openConsole') : t('signIn')}
         </LinkButton>
+        {token === '' ? null : (
+          <Button className="mt-2 h-9! w-full" onClick={() => setIsRecovery(true)}>
+            {t('createAnotherAdministrator')}
+          </Button>
+        )}
       </AuthLayout>
     );
   }

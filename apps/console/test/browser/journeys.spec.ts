@@ -32,6 +32,20 @@ test('the setup link creates the administrator only once @signed-out', async ({ 
   await fresh.stop();
 });
 
+test('a new setup link creates another administrator when none can sign in @signed-out', async ({ page }) => {
+  const root = join(import.meta.dirname, '../../out');
+  const fresh = await startFakeManager({ scenario: 'empty', root, isSetUp: false });
+  fresh.world.cluster.commit((tx) =>
+    tx.create('user', { id: 'lost', name: 'lost', role: 'admin', passwordHash: '' }),
+  );
+  await page.goto(`${fresh.url}/setup#token=SKEPSET-1`);
+  await page.getByRole('button', { name: 'Create another administrator' }).click();
+  await page.getByLabel('Password', { exact: true }).fill('correct horse battery');
+  await page.getByRole('button', { name: 'Create and sign in' }).click();
+  await expect(page.getByRole('heading', { level: 1 })).toContainText('No services yet');
+  await fresh.stop();
+});
+
 test('shows a port conflict at the port field', async ({ page }) => {
   await openLive(page, '/deploy');
   await page.getByLabel('Image', { exact: true }).fill('nginx:alpine');
