@@ -241,7 +241,7 @@ function useColumns(): readonly Column<UserView>[] {
         key: 'language',
         header: t('language'),
         width: '120px',
-        hideBelow: 'lg',
+        hideBelow: '2xl',
         cell: ({ locale }) => (locale === undefined ? '–' : languageName(locale)),
         sort: ({ locale }) => locale ?? '',
       },
