@@ -1,0 +1,200 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+
+import { run, type CommandResult } from '@skep/lab';
+
+import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
+
+/** Tests projects with the swarm CLI and the Docker CLI. Every name in the project `vault` contains "planted". */
+const fixture = new LabFixture({ hosts: 1, managers: 1, readsHistory: false });
+const home = fixture.folder;
+const children: ChildProcess[] = [];
+const WAIT = { timeout: 60_000, interval: 200 };
+const MANAGER = '10.88.0.1';
+const PASSWORD = 'correct horse battery';
+const env = {
+  HOME: home,
+  NO_COLOR: '1',
+  PATH: `${home}/bin:${dirname(process.execPath)}:${process.env['PATH'] ?? ''}`,
+};
+
+const sh = (script: string): Promise<CommandResult> =>
+  run(fixture.lab.client(['sh', '-ec', script]), { env, cwd: home, timeoutMs: 150_000 });
+
+async function ok(script: string): Promise<string> {
+  const { exitCode, stdout, stderr } = await sh(script);
+  expect(exitCode, `${script}\n${stdout}${stderr}`).toBe(0);
+  return stdout.trim();
+}
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(home, path)), { recursive: true });
+  writeFileSync(join(home, path), text, { mode: 0o755 });
+}
+
+/** Starts a program on the client machine, and stops it after the last test. */
+function start(command: string): { readonly child: ChildProcess; readonly output: () => string } {
+  const [program = '', ...args] = fixture.lab.client(['sh', '-c', `exec ${command}`]);
+  const child = spawn(program, args, { env, cwd: home });
+  let output = '';
+  child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
+  children.push(child);
+  return { child, output: () => output };
+}
+
+/** Requests paths of the Docker API with the certificate in a directory. */
+const get = (directory: string, ...paths: string[]): Promise<string> =>
+  ok(
+    `curl -sS --cacert ${directory}/ca.pem --cert ${directory}/cert.pem --key ${directory}/key.pem ` +
+      paths.map((path) => `'https://${MANAGER}:2376${path}'`).join(' '),
+  );
+
+const compose = (image: string): string => `services:
+  web:
+    ${image}
+    command: [sh, -c, 'echo hello from $$HOSTNAME; exec sleep 1000']
+    stop_signal: SIGKILL
+    volumes: [data:/data]
+    secrets: [key]
+    configs: [site]
+volumes: { data: {} }
+secrets: { key: { file: ./value } }
+configs: { site: { file: ./value } }
+`;
+
+beforeAll(async () => {
+  const { apiSocket, dockerSocket } = fixture.lab.host('h1').paths;
+  write('bin/swarm', `#!/bin/sh\nexec node ${SWARM_CLI} "$@"\n`);
+  write('bin/root', `#!/bin/sh\nexec swarm -H unix://${apiSocket} "$@"\n`);
+  write('bin/root-docker', `#!/bin/sh\nexec docker -H unix://${dockerSocket} "$@"\n`);
+  write('value', 'value');
+  write('app/Dockerfile', `FROM ${fixture.image}\nLABEL built=planted\n`);
+  write('built.yaml', compose('build: ./app'));
+  write('compose.yaml', compose(`image: ${fixture.image}`));
+  await ok(`root project create staging; root project create vault; root docker enable
+    echo '${PASSWORD}' | root user create --role none --group developers ada
+    root project bind --role admin --group developers staging
+    root docker cert create --role deployer --output default default
+    echo '${PASSWORD}' | swarm login --user ada --password-stdin --ca-fingerprint $(root ca --fingerprint) https://${MANAGER}:8377
+    swarm docker cert create --project staging --role admin --output staging staging
+    swarm docker context --project staging staging`);
+}, 180_000);
+
+afterAll(() => children.forEach((child) => child.kill('SIGKILL')));
+
+test('the swarm CLI builds and deploys in a project, by short and by qualified names', async () => {
+  await ok('root --project vault stack deploy -c built.yaml planted');
+  expect(await ok(`root service ls --all-projects --format '{{.Name}} {{.Replicas}} {{.Image}}'`)).toMatch(
+    /^vault--planted_web 1\/1 vault--planted/,
+  );
+  expect(await ok('root service ls -q')).toBe('');
+  for (const command of [
+    '--project vault exec planted_web',
+    'exec vault--planted_web.1',
+    '--project vault run planted_web',
+  ]) {
+    expect(await ok(`root ${command} cat /run/secrets/key`)).toContain('value');
+  }
+  expect(await ok('SKEP_PROJECT=vault root logs planted_web.1')).toContain('hello from');
+  expect(await ok('root --project vault why planted')).toContain('vault--planted');
+  expect(await ok('SKEP_PROJECT=staging root node ps h1')).toContain('vault--planted_web.1');
+}, 180_000);
+
+test('docker stack deploy works twice with short names', async () => {
+  await ok('root-docker stack deploy --detach=false --resolve-image never -c compose.yaml shop');
+  const deploy = 'docker -c staging stack deploy --detach=false --resolve-image never -c compose.yaml shop';
+  const tasks = `docker -c staging service ps --format '{{.ID}} {{.Name}}' shop_web`;
+  await ok(deploy);
+  const before = await ok(tasks);
+  expect(await ok(deploy)).toContain('Updating service shop_web');
+  expect([await ok(tasks), before]).toEqual([before, expect.stringMatching(/^\w+ shop_web\.1$/)]);
+  expect(await ok(`docker -c staging service ls --format '{{.Name}} {{.Replicas}}'`)).toBe('shop_web 1/1');
+  expect(await ok('docker -c staging service logs shop_web')).toMatch(/^shop_web\.1\S+ +\| hello from \w+$/);
+  const listed = await get('staging', '/services', '/tasks', '/networks', '/secrets', '/configs');
+  expect(listed).not.toContain('staging--');
+  expect(await ok(`docker -c staging ps --format '{{.Names}} {{.Mounts}}'`)).toMatch(
+    /^shop_web\.1\.\w+ .*shop_data/,
+  );
+  expect(await get('staging', '/volumes/shop_data')).toContain('"Name":"shop_data"');
+  expect(await ok(`swarm service ls --format '{{.Name}}'`)).toBe('staging--shop_web');
+}, 180_000);
+
+test('root sees the default project on docker.sock, and the others by qualified names', async () => {
+  expect(await ok(`root-docker service ls --format '{{.Name}}'`)).toBe('shop_web');
+  expect(await ok(`root-docker node ps --format '{{.Name}}' h1`)).toContain('vault--planted_web.1');
+  expect(await ok('root-docker service ps staging--shop_web')).toContain('staging--shop_web.1');
+  expect(await ok('root-docker service logs staging--shop_web')).toContain('hello from');
+  expect(await ok('root-docker stack services staging--shop')).toContain('staging--shop_web');
+  expect(await ok('root-docker network inspect staging--shop_default')).toContain('overlay');
+});
+
+test.each(['staging', 'default'])(
+  'a certificate of the project %s finds nothing of another project',
+  async (project) => {
+    const container = await ok('root-docker ps -q --filter name=planted');
+    const until = String(Math.ceil(Date.now() / 1000));
+    const lists = [
+      '/containers/json?all=1',
+      '/images/json',
+      '/volumes',
+      '/networks',
+      '/services',
+      '/tasks',
+      '/secrets',
+    ];
+    const others = [
+      '/configs',
+      '/info',
+      '/networks/ingress?verbose=true',
+      '/networks/bridge',
+      '/networks/docker_gwbridge',
+    ];
+    const output = await get(project, ...lists, ...others, `/events?since=1&until=${until}`);
+    expect(output).toMatch(/"Type":"container".*"name":"shop_web\.1/);
+    expect(output).toMatch(/"Type":"service".*"name":"shop_web"/);
+    expect(output).not.toMatch(
+      new RegExp(`planted|vault|${container}${project === 'default' ? '|staging--' : ''}`),
+    );
+    const named = [
+      `/containers/${container}/stats?stream=0`,
+      '/volumes/vault--planted_data',
+      '/networks/vault--planted_default',
+      '/services/vault--planted_web',
+      '/services/vault--planted_web/logs?stdout=1',
+    ];
+    const responses = (await get(project, ...named)).split('\n');
+    expect(responses).toEqual(named.map((): unknown => expect.stringMatching(/^\{"message":/)));
+  },
+);
+
+test('docker stack rm removes only the stack of its project', async () => {
+  await ok('docker -c staging stack rm --detach=false shop');
+  expect(await ok(`root service ls --all-projects --format '{{.Name}}' | sort`)).toBe(
+    'shop_web\nvault--planted_web',
+  );
+}, 90_000);
+
+test('a token with a custom role changes a service by short names, and uses a shared secret', async () => {
+  await ok(`root role set --permission service.write editor
+    root secret create common value
+    root project share --secret common --with vault default
+    export SKEP_TOKEN=$(root token create --project vault --role editor ci)
+    root service update --secret-rm planted_key --secret-add common planted_web`);
+  expect(await ok('root exec vault--planted_web ls /run/secrets')).toBe('common');
+  expect(await ok('root token ls')).toMatch(/ci +editor .* project vault/);
+  expect(await ok('root user ls')).toMatch(/ada +none .* developers/);
+}, 90_000);
+
+test('project use selects the project of a context, and connections end with the role binding', async () => {
+  expect((await sh('swarm project use vault')).stderr).toContain('no role in project vault');
+  expect(await ok('swarm project use staging >/dev/null; swarm context ls')).toMatch(/8377 +staging/);
+  const events = start('docker -c staging events --since 1');
+  await vi.waitFor(() => expect(events.output()).toContain('shop_web'), WAIT);
+  expect(events.child.exitCode).toBeNull();
+  await ok('root project unbind --group developers staging');
+  await vi.waitFor(() => expect(events.child.exitCode).not.toBeNull(), WAIT);
+  expect((await sh('docker -c staging ps')).exitCode).toBe(1);
+}, 90_000);
