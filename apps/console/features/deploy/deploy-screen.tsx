@@ -22,13 +22,13 @@ import { Empty, Loading } from '../../ui/layout/states.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked, useForbidden } from '../session/blocked.ts';
 import { useUserDraft } from '../session/use-user-draft.ts';
-import { DeployFields } from './deploy-fields.tsx';
 import { focusFirstError, useFieldErrors } from './field-errors.ts';
 
 const CliCommand = lazyNamed(async () => (await import('./cli-command.tsx')).CliCommand);
+const DeployFields = lazyPanel(async () => (await import('./deploy-fields.tsx')).DeployFields);
 const EditScreen = lazyNamed(async () => (await import('./edit-screen.tsx')).EditScreen);
 const PlanPanel = lazyPanel(async () => (await import('../../components/changes/plan-panel.tsx')).PlanPanel);
-const PANELS = [PlanPanel];
+const PANELS = [DeployFields, PlanPanel];
 const Rollout = lazyNamed(async () => (await import('./rollout.tsx')).Rollout);
 
 const PLAN_DEBOUNCE_MS = 400;
@@ -60,6 +60,7 @@ function NewServiceScreen() {
   const s = useTranslations('services');
   const draft = useUserDraft<ServiceForm>('deploy', EMPTY_FORM);
   const [deployed, setDeployed] = useState<string>();
+  usePreload(PANELS);
   return (
     <Page title={t('title')} crumbs={[{ label: s('title'), href: routes.services() }]} width="reading">
       {draft.restoredAtMs === undefined ? null : (
@@ -70,19 +71,21 @@ function NewServiceScreen() {
       {draft.value === undefined ? (
         <Loading />
       ) : (
-        <Form
-          form={completeForm(draft.value)}
-          onChange={draft.set}
-          deployed={deployed}
-          onDeployed={(name) => {
-            draft.done();
-            setDeployed(name);
-          }}
-          onAnother={() => {
-            setDeployed(undefined);
-            draft.discard();
-          }}
-        />
+        <LazyBoundary fallback={<Loading />}>
+          <Form
+            form={completeForm(draft.value)}
+            onChange={draft.set}
+            deployed={deployed}
+            onDeployed={(name) => {
+              draft.done();
+              setDeployed(name);
+            }}
+            onAnother={() => {
+              setDeployed(undefined);
+              draft.discard();
+            }}
+          />
+        </LazyBoundary>
       )}
     </Page>
   );
@@ -103,7 +106,6 @@ function Form({ form, onChange, deployed, onDeployed, onAnother }: FormProps) {
   const formRef = useRef<HTMLFormElement>(null);
   const [isSubmitted, setSubmitted] = useState(false);
   const { spec, errors } = useMemo(() => toSpec(form), [form]);
-  usePreload(PANELS);
   const planQuery = usePlanQuery<Plan>(
     errors.length > 0 ? undefined : JSON.stringify(spec),
     (signal) => call('createPlan', { body: { kind: 'service', spec }, signal }),
