@@ -19,6 +19,7 @@ import { DockerApiServer } from './docker-api/server.ts';
 import { connectSwarm } from './docker-api/swarm/swarm-api.ts';
 import { Engine } from './engine/engine.ts';
 import { EnginePaths } from './engine/state/engine-paths.ts';
+import { fetchCluster } from './fetch-cluster.ts';
 import { LocalApiServer, type RunningManager } from './local-api/server.ts';
 import { ClusterAttachments } from './network/attachable/cluster-attachments.ts';
 import { connectInNamespace } from './network/kernel/namespace-connect.ts';
@@ -37,7 +38,7 @@ import { readUserRemapping } from './supervise/host/user-remapping.ts';
 import { formatNodeVersion } from './supervise/manager/manager-build.ts';
 import { DetachedLauncher, UnitLauncher } from './supervise/manager/manager-launcher.ts';
 import { ManagerProcess } from './supervise/manager/manager-process.ts';
-import { ManagerUpgrade, isOrdered } from './supervise/manager/manager-upgrade.ts';
+import { ManagerUpgrade } from './supervise/manager/manager-upgrade.ts';
 import type { WorkerCallbacks } from './supervise/membership/membership-options.ts';
 import { newNodeData } from './supervise/membership/node-data.ts';
 import { SwarmMembership } from './supervise/membership/swarm-membership.ts';
@@ -283,27 +284,7 @@ export class Swarmd {
     }
     const upgrade = new ManagerUpgrade({
       isOutdated: () => manager.isOutdated,
-      cluster: async () => {
-        const [nodes, cluster, upgrade, { nodeId }] = await Promise.all([
-          swarm.call('listNodes').then(({ items }) => items),
-          swarm.call('getCluster'),
-          // Older managers do not have this operation.
-          swarm.call('getUpgrade').catch(() => ({ rev: 0 })),
-          membership.info(),
-        ]);
-        return {
-          self: nodeId,
-          isLocked: cluster.spec.autoLockManagers,
-          isOrdered: isOrdered(upgrade, nodeId),
-          managers: nodes
-            .filter((node) => node.manager !== undefined)
-            .map((node) => ({
-              nodeId: node.id,
-              hostname: node.description?.hostname ?? node.id,
-              isReachable: node.manager?.reachability === 'reachable',
-            })),
-        };
-      },
+      cluster: () => fetchCluster(swarm, membership),
       replace: async () => {
         await manager.replace(MANAGER_START_MS);
         // A new session reports the new version to the leader.

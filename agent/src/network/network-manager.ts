@@ -45,11 +45,11 @@ import {
   parseHostIpv6Addresses,
 } from './kernel/parse-ip.ts';
 import { releaseParents, withParent } from './macvlan/parent-links.ts';
+import type { NetworkManagerOptions } from './network-options.ts';
 import { parseDeniedFlows } from './nft/parse-denials.ts';
 import { ourTables } from './nft/render-nft.ts';
 import { planNetworks } from './plan/plan.ts';
 import { PublishedPorts } from './ports/published-ports.ts';
-import type { ReservedPortsOptions } from './ports/reserved-ports.ts';
 import { KernelReconciler } from './reconciler/kernel-reconciler.ts';
 import { overlayPools } from './state/ipv6-overlays.ts';
 import { projectOfContainer } from './state/isolation.ts';
@@ -58,23 +58,6 @@ import { DEFAULT_NAMING, type Naming } from './state/naming.ts';
 import { ClusterFile, toClusterFile, StateFile } from './state/state-file.ts';
 import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from './state/state.ts';
 import { writeDelayMs } from './state/write-delay.ts';
-
-export interface NetworkManagerOptions extends Pick<ReservedPortsOptions, 'nodePorts' | 'proxyRunDir'> {
-  /** Directory for persistent state: `<data-root>/network`. */
-  readonly stateDir: string;
-  /** Directory that is cleared at boot. Namespace files are in `<run-dir>/netns`. */
-  readonly runDir: string;
-  readonly logger: Logger;
-  /** DNS servers for containers that set none. If absent or empty, containers use those of the host. */
-  readonly nameservers?: readonly string[];
-  readonly naming?: Naming;
-  /** Without a port, this host cannot join encrypted networks. */
-  readonly wireguard?: { readonly port: number; readonly adopt?: (pid: number) => void };
-  /** Defaults to the running kernel's. Some features require a minimum release. */
-  readonly kernelRelease?: string;
-  /** Output of `nft --version`. Tests set it to get the rules for an older nft. */
-  readonly nftVersion?: string;
-}
 
 /** Manages all networks of one host. Open it, pass `provider` to the engine, then set the cluster state. */
 export class NetworkManager implements NetworkApi {

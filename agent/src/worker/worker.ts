@@ -36,7 +36,7 @@ import { followHealth } from './task/follow-health.ts';
 import { observe } from './task/observe-container.ts';
 import type { RunnerPorts } from './task/runner-ports.ts';
 import { Sidecars } from './task/sidecars.ts';
-import { listTaskContainers, removeTaskContainer } from './task/task-containers.ts';
+import { listTaskContainers, removeAllTaskContainers, removeTaskContainer } from './task/task-containers.ts';
 import { taskNodeOf, type TaskNode } from './task/task-files.ts';
 import { TaskRunner } from './task/task-runner.ts';
 import { TrialQueue } from './task/trial-queue.ts';
@@ -50,8 +50,6 @@ import {
 } from './worker-options.ts';
 
 const NO_CONTAINER = { kind: 'none' } as const;
-/** Concurrency for removing task containers when the node leaves. */
-const REMOVAL_CONCURRENCY = 8;
 
 /** Runs the tasks that are assigned to this node, and reports their status to the leader. */
 export class Worker {
@@ -240,9 +238,7 @@ export class Worker {
   async erase(): Promise<void> {
     await this.stop();
     await this.#options.proxy?.remove();
-    const containers = [...(await listTaskContainers(this.#options)).values()];
-    const removals = limitConcurrency(REMOVAL_CONCURRENCY);
-    await Promise.all(containers.map((each) => removals(() => removeTaskContainer(this.#options, each))));
+    await removeAllTaskContainers(this.#options);
     await this.#options.retainedLogs?.erase();
     this.#options.store.clear();
     this.#assignments = emptyAssignmentState();

@@ -1,4 +1,4 @@
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 
 import { SwarmError, defined, unwrap } from '@skep/kernel';
@@ -55,7 +55,7 @@ import { commitConfig } from './commit-config.ts';
 import type { ImageExchange } from './image-exchange.ts';
 import { addImageLayer } from './image-layer.ts';
 import { planRemoval } from './image-removal.ts';
-import { toImageDetails, toImageSummary } from './image-views.ts';
+import { layerBytes, toImageDetails, toImageSummary } from './image-views.ts';
 import { platformsOf, registryVolumes } from './remote-config.ts';
 import { repoDigest } from './repo-digest.ts';
 import { withDownload } from './url-source.ts';
@@ -486,10 +486,6 @@ export class ImageManager implements ImageApi {
   }
 }
 
-function layerBytes(images: EngineContext['images']): number {
-  return images.layers.list().reduce((sum, layer) => sum + layer.sizeBytes, 0);
-}
-
 function choosePlatform(text: string | undefined): Platform {
   return text === undefined || text === '' ? platformFromNodeArch(process.arch) : unwrap(parsePlatform(text));
 }
@@ -497,13 +493,4 @@ function choosePlatform(text: string | undefined): Platform {
 function familiar(name: string): string {
   const parsed = parseReferenceParts(name);
   return parsed.ok ? familiarReference(parsed.value) : name;
-}
-
-/** Creates the scratch directory, and removes the leftovers of interrupted loads and removals. */
-export async function emptyScratch(scratch: string): Promise<void> {
-  // The directory stays, because it could not be created again on a full disk.
-  await mkdir(scratch, { recursive: true, mode: 0o700 });
-  for (const name of await readdir(scratch)) {
-    await rm(`${scratch}/${name}`, { recursive: true, force: true });
-  }
 }

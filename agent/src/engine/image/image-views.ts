@@ -1,4 +1,10 @@
-import { familiarReference, parseReferenceParts, type StoredImage, type UnpackedLayer } from '@skep/oci';
+import {
+  familiarReference,
+  parseReferenceParts,
+  type ImageStore,
+  type StoredImage,
+  type UnpackedLayer,
+} from '@skep/oci';
 
 import type { ImageDetails, ImageSummary } from '../api/image-api.ts';
 
@@ -62,4 +68,9 @@ export function toImageDetails(image: StoredImage, summary: ImageSummary): Image
     manifestDigest: image.manifestDigest,
     lastTaggedAtMs: image.taggedAtMs,
   };
+}
+
+/** Returns the total size of all layers. */
+export function layerBytes(images: ImageStore): number {
+  return images.layers.list().reduce((sum, layer) => sum + layer.sizeBytes, 0);
 }

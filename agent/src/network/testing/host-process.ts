@@ -7,7 +7,7 @@ import { pino } from 'pino';
 import type { LiveNetwork, NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
 import type { LocalNetworkSpec } from '../api/network-api.ts';
 import { NetworkManager } from '../network-manager.ts';
-import type { NetworkManagerOptions } from '../network-manager.ts';
+import type { NetworkManagerOptions } from '../network-options.ts';
 import type { ClusterNetworkState } from '../state/state.ts';
 
 // Node writes this cache when it exits, but the tests kill this process.

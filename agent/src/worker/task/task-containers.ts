@@ -1,3 +1,4 @@
+import { limitConcurrency } from '@skep/io/concurrency';
 import { errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
@@ -5,6 +6,8 @@ import type { ContainerApi, ContainerSummary } from '../../engine/api/container-
 import { TASK_ID_LABEL } from '../../engine/api/task-label.ts';
 import type { RetainedLogs } from '../retained-logs/retained-logs.ts';
 import { STEP_LABEL, STEP_LABEL_VALUE } from './replica-step-config.ts';
+
+const REMOVAL_CONCURRENCY = 8;
 
 interface Ports {
   readonly engine: { readonly containers: ContainerApi };
@@ -41,4 +44,10 @@ export async function removeTaskContainer(
   } catch (error) {
     log.warn({ containerId: id, err: errorMessage(error) }, 'failed to remove the container of a task');
   }
+}
+
+export async function removeAllTaskContainers(ports: Ports): Promise<void> {
+  const containers = [...(await listTaskContainers(ports)).values()];
+  const removals = limitConcurrency(REMOVAL_CONCURRENCY);
+  await Promise.all(containers.map((each) => removals(() => removeTaskContainer(ports, each))));
 }

@@ -1,7 +1,6 @@
 import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@skep/contract';
 import { defined, isSwarmError, runSteps, type Steps } from '@skep/kernel';
-import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
-import { originalNameOf } from '@skep/orchestrator/control/payload-versions';
+import type { Service, Stack, StackGit } from '@skep/model';
 import { admissionNotes } from '@skep/orchestrator/control/quota';
 import { assertNotBeingRestored } from '@skep/orchestrator/control/stack-restore/hold';
 import {
@@ -9,7 +8,6 @@ import {
   deployStackInSteps,
   objectsOfStack,
   type DeployStackInput,
-  type StackPayload,
   removeStack,
   removeStackBatch,
 } from '@skep/orchestrator/control/stacks/stack';
@@ -29,13 +27,13 @@ import {
 import { STEPS_PER_SLICE, dryRunInSteps, dryRunWithReview, inOneStep } from './dry-run.ts';
 import { imageWarnings } from './image-warnings.ts';
 import { composeError } from './parse-compose.ts';
-import { assertPlan, toPlan, toPlanAction, releaseCapacity, type PlannedObject } from './plan-builder.ts';
-import { isManaged } from './qualify-stack.ts';
+import { assertPlan, toPlan, toPlanAction, releaseCapacity } from './plan-builder.ts';
 import { assertCurrentRevision, resolveRevisionRequest } from './rollback-request.ts';
 import { routeWarnings } from './route-warnings.ts';
 import { settingWarnings } from './setting-warnings.ts';
 import { StackBatches, fitsInBatches, withinOneEntry } from './stack-batches.ts';
 import { stackBlockers, stackError } from './stack-errors.ts';
+import { isOldVersion, managedPayloads, snapshotOf } from './stack-objects.ts';
 import type { Requester, StackPorts } from './stack-ports.ts';
 import { StackSources, type DesiredStack } from './stack-sources.ts';
 import {
@@ -473,33 +471,6 @@ function deployedServices(tx: WriteTx, changes: readonly StackChange[]): Deploye
     .map(({ id, specVersion, updateStatus }) =>
       defined({ id, specVersion, updateState: updateStatus?.state }),
     );
-}
-
-/** Returns the objects of the stack before the deploy, by ID. Objects that it adopts are found by name. */
-function snapshotOf(tx: WriteTx, name: string): ReadonlyMap<string, PlannedObject> {
-  const { services, networks, secrets, configs } = objectsOfStack(tx, name);
-  const objects: PlannedObject[] = [...services, ...networks, ...secrets, ...configs];
-  return new Map(objects.map((object) => [object.id, object]));
-}
-
-/**
- * Reports whether a secret or config has a newer version. Its removal, once it is unused, is not a change of the stack.
- */
-function isOldVersion(object: PlannedObject | undefined): boolean {
-  return object !== undefined && 'data' in object && originalNameOf(object) !== undefined;
-}
-
-function managedPayloads(
-  kind: 'secret' | 'config',
-  { former, ...stack }: DesiredStack,
-): StackPayload<ConfigSpec>[] {
-  return stack[`${kind}s`].filter(isManaged).map(({ name, labels, data, templating }) =>
-    defined({
-      spec: defined({ name, labels: { ...labels }, templating }),
-      data,
-      from: former?.payloads[`${kind}/${name}`],
-    }),
-  );
 }
 
 function formatProblem({ line, column, message }: FieldProblem): string {

@@ -2,14 +2,11 @@ import { defined } from '@skep/kernel';
 import {
   CONSOLE_ROUTE_ID,
   isEncryptedNetwork,
-  isStatusStale,
   logSettingsOf,
-  stopSettingsOf,
   sessionSupports,
   type Attachment,
   type Task,
 } from '@skep/model';
-import { needsIsolation } from '@skep/orchestrator';
 import {
   ISOLATION_ID,
   LOG_SETTINGS_ID,
@@ -19,7 +16,6 @@ import {
   type AssignmentKind,
   type WireNetwork,
   type WirePayload,
-  type WireTask,
 } from '@skep/wire';
 
 import { Keys } from './assignment-keys.ts';
@@ -34,6 +30,7 @@ import {
   withoutMesh,
   type IsolationKind,
 } from './isolation-assignments.ts';
+import { scopeOf, type NodeScope } from './node-scope.ts';
 import { portSettingsOf } from './port-settings.ts';
 import {
   PROXY_KINDS,
@@ -43,21 +40,16 @@ import {
   type ProxyKind,
 } from './proxy-assignments.ts';
 import { SentPeers, withPeersFor } from './sent-peers.ts';
-import { withRevisionDigest } from './task-image.ts';
-import { withPreflight } from './task-preflight.ts';
-import { portCheckOf } from './task-traffic.ts';
+import { desiredTask } from './task-assignments.ts';
 import {
   EVERYWHERE,
   RESTRICTED,
   basicAuthSecretIdsOf,
   endpointId,
-  isAssigned,
-  isLive,
   networkIdsOf,
   toAttachedEndpoint,
   toWireNetwork,
   toWireService,
-  toWireTask,
 } from './wire-objects.ts';
 import { desiredWireGuardPeer, hasEncryptedNetwork } from './wireguard-assignments.ts';
 
@@ -77,46 +69,7 @@ const PUT_ORDER: readonly AssignmentKind[] = [
   'task',
 ];
 
-/** The networks, secrets and configs that a node's tasks and standalone containers use. */
-interface NodeScope {
-  readonly networkIds: ReadonlySet<string>;
-  readonly secretIds: ReadonlySet<string>;
-  readonly configIds: ReadonlySet<string>;
-}
-
 type Put = Extract<AssignmentChange, { op: 'put' }>;
-
-function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
-  const networkIds = new Set<string>();
-  const secretIds = new Set<string>();
-  const configIds = new Set<string>();
-  for (const network of view.tx.list('network')) {
-    if (network.spec.ingress === true) {
-      networkIds.add(network.id);
-    }
-  }
-  for (const task of view.tx.tasksByNode(nodeId)) {
-    if (!isLive(task)) {
-      continue;
-    }
-    networkIdsOf(task).forEach((id) => networkIds.add(id));
-    task.spec.container.secrets?.forEach(({ secretId }) => secretIds.add(secretId));
-    task.spec.container.configs?.forEach(({ configId }) => configIds.add(configId));
-  }
-  for (const attachment of view.tx.list('attachment')) {
-    if (attachment.nodeId === nodeId) {
-      networkIdsOf(attachment).forEach((id) => networkIds.add(id));
-    }
-  }
-  return { networkIds, secretIds, configIds };
-}
-
-/** Excludes `status`, which the agent reports itself. Only control plane decisions, and a stale status, cause a resend. */
-function taskFingerprint(task: WireTask): string {
-  const networks = task.networks.map(({ networkId, addresses }) => `${networkId}=${addresses.join(',')}`);
-  const ending = JSON.stringify(stopSettingsOf(task.spec.container));
-  return `${task.desiredState}|${isStatusStale(task.status) ? '?' : ''}|${String(task.specVersion)}|${String(task.startAfterMs ?? 0)}|${ending}|${String(task.digestRequest?.mustWait ?? task.spec.container.image)}|${networks.join(';')}|${task.awaitedSidecars?.join(',') ?? ''}`;
-}
 
 /**
  * Tracks the assignments sent to one node, and computes their difference from the desired set. It does no I/O.
@@ -142,10 +95,6 @@ export class AssignmentSet {
   /** The node's networks, as of the last computed changes. */
   get networkIds(): ReadonlySet<string> {
     return this.#scope.networkIds;
-  }
-
-  get #isEnforcing(): boolean {
-    return sessionSupports(this.#sessionLevel, 'isolation');
   }
 
   /** Returns all assignments of the node, as puts. */
@@ -407,7 +356,7 @@ export class AssignmentSet {
   #desired(view: AssignmentView, kind: AssignmentKind, id: string): DesiredObject | undefined {
     switch (kind) {
       case 'task':
-        return this.#desiredTask(view, id);
+        return desiredTask(view, id, { nodeId: this.nodeId, sessionLevel: this.#sessionLevel });
       case 'secret':
       case 'config':
         return this.#desiredPayload(view, kind, id);
@@ -439,7 +388,9 @@ export class AssignmentSet {
     id: string,
   ): DesiredObject | undefined {
     if (kind === 'isolation' || kind === 'policy' || kind === 'hostPorts') {
-      return this.#isEnforcing ? desiredIsolationObject(view, kind, id) : undefined;
+      return sessionSupports(this.#sessionLevel, 'isolation')
+        ? desiredIsolationObject(view, kind, id)
+        : undefined;
     }
     return this.#runsProxy
       ? desiredProxyObject(view, kind, id, { nodeId: this.nodeId, sessionLevel: this.#sessionLevel })
@@ -482,37 +433,6 @@ export class AssignmentSet {
     const wire = network === undefined ? undefined : toWireNetwork(network);
     const value = wire === undefined || isKnown ? wire : defined<WireNetwork>({ ...wire, ipv6: undefined });
     return value === undefined ? undefined : withFingerprint({ op: 'put', kind: 'network', id, value });
-  }
-
-  #desiredTask(view: AssignmentView, id: string): DesiredObject | undefined {
-    const task = view.tx.get('task', id);
-    if (task?.nodeId !== this.nodeId || !isAssigned(task)) {
-      return undefined;
-    }
-    // A node that was downgraded would start a sidecar on the default bridge.
-    if (task.targetTaskId !== undefined && !sessionSupports(this.#sessionLevel, 'sidecars')) {
-      return undefined;
-    }
-    const service = view.tx.get('service', task.serviceId);
-    // It would also run an isolated task without its rules.
-    if (!this.#isEnforcing && service !== undefined && needsIsolation(view.tx, service)) {
-      return undefined;
-    }
-    const pinned = withRevisionDigest(view, task, this.#sessionLevel);
-    const value = toWireTask(withPreflight(pinned, service, this.#sessionLevel), {
-      service,
-      sessionLevel: this.#sessionLevel,
-    });
-    const portCheck = sessionSupports(this.#sessionLevel, 'portReadiness')
-      ? portCheckOf(task, service, view.tx.cluster())
-      : undefined;
-    const change = {
-      op: 'put',
-      kind: 'task',
-      id,
-      value: portCheck ? { ...value, portCheck } : value,
-    } as const;
-    return { change, fingerprint: taskFingerprint(value) + JSON.stringify(portCheck ?? '') };
   }
 
   #desiredPayload(view: AssignmentView, kind: 'secret' | 'config', id: string): DesiredObject | undefined {
