@@ -6,7 +6,11 @@ import { routesOf, type Node, type Service, type Task } from '@skep/model';
 import { terminalReader } from '../terminal/locale.ts';
 
 const { connect } = vi.hoisted(() => ({ connect: vi.fn() }));
-vi.mock('../connection/connection.ts', () => ({ connect, resolveTarget: () => ({}) }));
+vi.mock('../connection/connection.ts', () => ({
+  connect,
+  resolveTarget: () => ({}),
+  selectedContext: () => undefined,
+}));
 
 const { createProgram } = await import('../program.ts');
 const { createClient, API_PREFIX } = await import('@skep/contract');
@@ -233,6 +237,7 @@ async function swarm(...args: string[]): Promise<string> {
   printed = '';
   connect.mockReturnValue({
     target: { kind: 'socket' },
+    inProject: connect,
     local: () => Promise.resolve({ state: 'active', role: 'manager', ...host }),
     client: createClient(({ path, headers }) => {
       requestedLanguage = headers['accept-language'] ?? requestedLanguage;

@@ -1,12 +1,10 @@
-import { benchOptions, until, type BenchFigure } from '@skep/kernel/testing';
+import { until, type BenchFigure } from '@skep/kernel/testing';
 import { DEFAULT_PROJECT, STACK_LABEL, qualifiedName } from '@skep/model';
 import { createProject, updateProject } from '@skep/orchestrator/control/projects';
 import type { WriteTx } from '@skep/store';
 
 import { FakeCluster } from '../fake-cluster.ts';
 import { TestApiServer } from '../test-api-server.ts';
-
-const { json, runs } = benchOptions() as { json?: boolean; runs: number };
 
 const PROJECTS = 200;
 const SERVICES_PER_PROJECT = 5;
@@ -129,31 +127,32 @@ const WORKS: Readonly<Record<string, Work>> = {
   'stream: 1,000 changes to 10 clients': deltas,
 };
 
-const readers = [await readerOf(false), await readerOf(true)];
-const table: BenchFigure[] = [];
-for (const [name, work] of Object.entries(WORKS)) {
-  const times: number[][] = [[], []];
-  for (let run = 0; run < runs; run += 1) {
-    for (const [index, reader] of readers.entries()) {
-      await work(reader, async (measured) => {
-        globalThis.gc?.();
-        const start = process.cpuUsage();
-        await measured();
-        const { user, system } = process.cpuUsage(start);
-        times[index]?.push((user + system) / 1000);
-      });
+/** Returns the median CPU time of each kind of read, with and without projects. */
+export async function measureReads(runs: number): Promise<BenchFigure[]> {
+  const readers = [await readerOf(false), await readerOf(true)];
+  const table: BenchFigure[] = [];
+  for (const [name, work] of Object.entries(WORKS)) {
+    const times: number[][] = [[], []];
+    for (let run = 0; run < runs; run += 1) {
+      for (const [index, reader] of readers.entries()) {
+        await work(reader, async (measured) => {
+          globalThis.gc?.();
+          const start = process.cpuUsage();
+          await measured();
+          const { user, system } = process.cpuUsage(start);
+          times[index]?.push((user + system) / 1000);
+        });
+      }
     }
+    const [plainMs = 0, projectsMs = 0] = times.map(
+      (each) => each.sort((a, b) => a - b)[Math.floor(runs / 2)],
+    );
+    table.push(
+      { work: `${name}, without projects`, unit: 'ms', value: plainMs },
+      { work: `${name}, with 200 projects`, unit: 'ms', value: projectsMs },
+      { work: `${name}, ratio`, unit: 'x', value: projectsMs / plainMs },
+    );
   }
-  const [plainMs = 0, projectsMs = 0] = times.map((each) => each.sort((a, b) => a - b)[Math.floor(runs / 2)]);
-  table.push(
-    { work: `${name}, without projects`, unit: 'ms', value: plainMs },
-    { work: `${name}, with 200 projects`, unit: 'ms', value: projectsMs },
-    { work: `${name}, ratio`, unit: 'x', value: projectsMs / plainMs },
-  );
+  await Promise.all(readers.map(({ server }) => server.stop()));
+  return table;
 }
-await Promise.all(readers.map(({ server }) => server.stop()));
-process.stdout.write(
-  json === true
-    ? `${JSON.stringify({ table })}\n`
-    : table.map(({ work, value, unit }) => `${work}: ${value.toFixed(2)} ${unit}\n`).join(''),
-);

@@ -199,7 +199,8 @@ export class GitOpsExtension implements WorldExtension {
   /** Only a leader with a quorum commits an entry. Planted fault: a deposed leader acknowledges webhooks. */
   async #confirmLeadership({ ports }: ManagerParts): Promise<void> {
     if (this.#context.plant !== 'deposedLeaderAcksWebhook') {
-      await ports.update({ ...CALLER, events: [BARRIER] }, () => undefined);
+      const { actor, requestId } = CALLER;
+      await ports.update({ actor, requestId, events: [BARRIER] }, () => undefined);
     }
   }
 

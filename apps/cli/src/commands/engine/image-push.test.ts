@@ -10,6 +10,9 @@ const requests: unknown[] = [];
 vi.mock('../../connection/connection.ts', async (original) => ({
   ...(await original<object>()),
   connect: () => ({
+    inProject(): unknown {
+      return this;
+    },
     client: {
       call: (_operation: string, { body }: { body: unknown }) => {
         requests.push(body);

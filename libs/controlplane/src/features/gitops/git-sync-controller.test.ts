@@ -87,6 +87,7 @@ class Fixture {
       list: (kind: string) => (kind === 'stack' ? [...this.stacks.values()] : []),
       byName: (_: string, name: string) => this.stacks.get(name),
       get: () => undefined,
+      count: () => 0,
       logIndex: 0,
       deploymentsByTarget: () => [...this.deployments.values()],
       create: (_: string, deployment: Deployment) => this.deployments.set(deployment.id, deployment),
