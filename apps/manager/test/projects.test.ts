@@ -220,7 +220,13 @@ describe('roles', () => {
   });
 
   test('are refused while a manager would ignore them', async () => {
-    const manager = { raftId: 9, addr: '10.0.0.9:2377', level: 7, reachability: 'reachable' } as const;
+    const manager = {
+      raftId: 9,
+      addr: '10.0.0.9:2377',
+      level: 7,
+      reachability: 'reachable',
+      isLeader: false,
+    } as const;
     const node = {
       id: 'old',
       spec: { name: 'old', role: 'manager', availability: 'active' },

@@ -150,7 +150,7 @@ export async function measureReads(runs: number): Promise<BenchFigure[]> {
     table.push(
       { work: `${name}, without projects`, unit: 'ms', value: plainMs },
       { work: `${name}, with 200 projects`, unit: 'ms', value: projectsMs },
-      { work: `${name}, ratio`, unit: 'x', value: projectsMs / plainMs },
+      { work: `${name}, overhead`, unit: '%', value: (projectsMs / plainMs - 1) * 100 },
     );
   }
   await Promise.all(readers.map(({ server }) => server.stop()));
