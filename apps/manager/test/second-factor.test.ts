@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { type BodyOf, type Client } from '@skep/contract';
 import { until } from '@skep/kernel/testing';
-import type { SecondFactorPolicy } from '@skep/model';
+import type { SecondFactorPolicy } from '@skep/model/second-factor';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { FakePasskey } from './fake-passkey.ts';

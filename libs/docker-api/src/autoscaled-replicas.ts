@@ -1,4 +1,5 @@
-import { hasAutoscaleLabels, type ServiceSpec } from '@skep/model';
+import type { ServiceSpec } from '@skep/model';
+import { hasAutoscaleLabels } from '@skep/model/autoscale-labels';
 
 /**
  * A label that exists only in the Docker API, on autoscaled services: the replica count at the time of the response.

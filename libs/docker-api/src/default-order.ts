@@ -1,11 +1,6 @@
 import { defined } from '@skep/kernel';
-import {
-  defaultOrderOf,
-  type OrderSource,
-  type RolloutPhase,
-  type ServiceSpec,
-  type UpdateConfig,
-} from '@skep/model';
+import type { ServiceSpec, UpdateConfig } from '@skep/model';
+import { defaultOrderOf, type OrderSource, type RolloutPhase } from '@skep/model/update-order';
 
 /** Sets the order of each existing config for which `service` is `start-first` only by default. */
 function mapDefaultOrder(

@@ -1,15 +1,6 @@
 export { Attachment } from './attachment.ts';
 export { AutoscaleDecision, AutoscaleMetricStatus, AutoscaleStatus } from './autoscale.ts';
 export {
-  autoscaleLabelOf,
-  hasAutoscaleLabels,
-  isAutoscaleLabel,
-  parseAutoscale,
-  type AutoscalePolicy,
-  type AutoscaleTarget,
-  type ParsedAutoscale,
-} from './autoscale-labels.ts';
-export {
   BackupBucket,
   BackupFolder,
   BackupRetention,
@@ -30,12 +21,6 @@ export {
   type SkippedVolume,
 } from './backup.ts';
 export { formatBackupDestination } from './backup-origin.ts';
-export {
-  parseBackupCheck,
-  type BackupCheck,
-  parseBackupHooks,
-  type BackupHookSettings,
-} from './backup-hooks.ts';
 export { BIND_PROPAGATIONS, isBindPropagation, type BindPropagation } from './bind-propagation.ts';
 export { BIND_RECURSIVE, bindRecursion } from './bind-recursive.ts';
 export {
@@ -111,13 +96,6 @@ export {
   resolveImplicitPort,
 } from './port-readiness.ts';
 export { nonHttpProtocolOf } from './non-http-ports.ts';
-export {
-  defaultOrderOf,
-  hasSlotIdentity,
-  updateOrderOf,
-  type OrderSource,
-  type RolloutPhase,
-} from './update-order.ts';
 export { authServicesOf, domainClaimsOf, type DomainClaim, type RouteOwner } from './route-table.ts';
 export { Cluster, ClusterSpec } from './cluster.ts';
 export { Config, ConfigSpec, CONFIG_BYTES_MAX } from './config.ts';
@@ -410,13 +388,6 @@ export {
   UserRole,
   isLoginToken,
 } from './user.ts';
-export type {
-  Factor,
-  PasskeyFactor,
-  SecondFactorPolicy,
-  SecondFactorState,
-  TotpFactor,
-} from './second-factor.ts';
 export { canonicalSpec, canonicalTaskSpec, isSameSpec } from './canonical-spec.ts';
 export { advanceLineage, commitLineage, markLineage, newLineage } from './copy-lineage.ts';
 export { compareVersions, generationOf, mergeClocks, newestData } from './data-versions.ts';
@@ -491,14 +462,6 @@ export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel } from './at-most-once.ts';
 export { FailoverOverrides, FailoverSettings, failoverSettingsOf } from './failover.ts';
 export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './peer-discovery.ts';
 export {
-  VARIABLE_TARGET_PREFIX,
-  hasSecretVariables,
-  secretVariableOf,
-  variableNameProblem,
-  variableValueOf,
-  variableValueProblem,
-} from './secret-variables.ts';
-export {
   PlannedMove,
   REBALANCE_DEFAULTS,
   REBALANCE_MOVES_MAX,
@@ -513,24 +476,8 @@ export { STARTED_WITH_ANONYMOUS_VOLUMES, hasAnonymousVolumes } from './legacy-st
 export { IPV6_DISABLED_LABEL, IPV6_MTU_MIN, dualStackOf, isIpv6Pool, type DualStack } from './dual-stack.ts';
 export { CaRotation, CaRotationResult, ClusterCa, ExternalCaUrls } from './cluster-ca.ts';
 export { PORT_RANGE_FORMAT, coversPort, parsePortRange, type PortRange } from './port-range.ts';
-export {
-  NODE_PORTS_LABEL,
-  clusterReservedPorts,
-  describeReservedPort,
-  formatNodePorts,
-  parseNodePorts,
-  reservedPort,
-  type PortPurpose,
-  type ReservedPort,
-} from './reserved-ports.ts';
 export { DOCKER_TLS_PORT, DockerListener, dockerPortOf } from './docker-listener.ts';
 export { parseEndpointOptions } from './endpoint-options.ts';
-export {
-  ignoredEndpointOptions,
-  ignoredLogOptions,
-  ignoredOptions,
-  withoutOptions,
-} from './ignored-options.ts';
 export { StackDefinition, StackRestore, StackRestorePhase } from './stack-restore.ts';
 export {
   FindingSeverity,

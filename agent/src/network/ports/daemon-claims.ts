@@ -1,5 +1,5 @@
 /** Decides which ports stay reserved for the host's daemons, so that a daemon gets its port back after a restart. */
-import { reservedPort, type ReservedPort } from '@skep/model';
+import { reservedPort, type ReservedPort } from '@skep/model/reserved-ports';
 
 import type { HostListener, ListenAddress } from './host-listeners.ts';
 

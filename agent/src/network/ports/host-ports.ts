@@ -1,6 +1,7 @@
 import { ERRNO } from '@skep/io/libc/errno';
 import { SwarmError, formatHost, isSwarmError, parseIp, requireIp } from '@skep/kernel';
-import { coversPort, describeReservedPort, type PortPurpose, type ReservedPort } from '@skep/model';
+import { coversPort } from '@skep/model';
+import { describeReservedPort, type PortPurpose, type ReservedPort } from '@skep/model/reserved-ports';
 
 import type { TransportProtocol } from '../../engine/api/network-provider.ts';
 import { hasDockerBridge } from '../kernel/docker-engine.ts';

@@ -1,5 +1,5 @@
 import { resolvesWithin } from '@skep/io/timers';
-import { clusterReservedPorts, type ReservedPort } from '@skep/model';
+import { clusterReservedPorts, type ReservedPort } from '@skep/model/reserved-ports';
 import { WirePortSettings } from '@skep/wire';
 import type { Logger } from 'pino';
 import { z } from 'zod';

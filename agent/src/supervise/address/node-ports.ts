@@ -1,11 +1,11 @@
 import { hostOf, parseListenAddress } from '@skep/kernel';
+import { specificAddress } from '@skep/model';
 import {
   NODE_PORTS_LABEL,
   formatNodePorts,
   reservedPort,
-  specificAddress,
   type ReservedPort,
-} from '@skep/model';
+} from '@skep/model/reserved-ports';
 
 import {
   imagePortLabel,

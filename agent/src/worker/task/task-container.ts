@@ -2,11 +2,9 @@ import { SwarmError, defined } from '@skep/kernel';
 import {
   effectiveStopGraceNs,
   expandTemplate,
-  ignoredEndpointOptions,
   isBindPropagation,
   isPredefinedNetwork,
   taskNameOf,
-  withoutOptions,
   isClientRun,
   sidecarTargetOf,
   type BindPropagation,
@@ -15,6 +13,7 @@ import {
   type Task,
   type TemplateContext,
 } from '@skep/model';
+import { ignoredEndpointOptions, withoutOptions } from '@skep/model/ignored-options';
 import { LOG_SETTINGS_ID } from '@skep/wire';
 
 import type {

@@ -2,17 +2,15 @@ import { SwarmError } from '@skep/kernel';
 import {
   expandTemplate,
   payloadTemplate,
-  secretVariableOf,
   slotOrNodeOf,
   taskNameOf,
-  variableValueOf,
-  variableValueProblem,
   type FileTarget,
   type NodeDescription,
   type Task,
   type TemplateContext,
   type LogSettings,
 } from '@skep/model';
+import { secretVariableOf, variableValueOf, variableValueProblem } from '@skep/model/secret-variables';
 import type { WirePayload } from '@skep/wire';
 
 import type { InjectedFile } from '../../engine/api/container-config.ts';

@@ -2,7 +2,8 @@ import type { Logger } from 'pino';
 
 import type { Limiter } from '@skep/io/concurrency';
 import { SwarmError, assertNever, defined, errorMessage, isSwarmError } from '@skep/kernel';
-import { ignoredOptions, isTerminalState, type Task, type TaskStatus } from '@skep/model';
+import { isTerminalState, type Task, type TaskStatus } from '@skep/model';
+import { ignoredOptions } from '@skep/model/ignored-options';
 import type { WireTask } from '@skep/wire';
 
 import type { HealthState } from '../../engine/api/container-api.ts';

@@ -17,13 +17,12 @@ import {
   BIND_RECURSIVE,
   Mount,
   PortConfig,
-  VARIABLE_TARGET_PREFIX,
-  variableNameProblem,
   type ContainerSpec,
   type FileTarget,
   type NetworkAttachmentConfig,
   type ServiceMode,
 } from '@skep/model';
+import { VARIABLE_TARGET_PREFIX, variableNameProblem } from '@skep/model/secret-variables';
 
 function throwInvalid(message: string): never {
   throw new SwarmError('invalid_argument', message);

@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { SecondFactorPolicy } from '@skep/model';
+import type { SecondFactorPolicy } from '@skep/model/second-factor';
 
 import { call } from '../../api/call.ts';
 import { useMutation } from '../../api/use-request.ts';

@@ -3,7 +3,6 @@ import {
   FILE_DIGEST_LABEL,
   STACK_LABEL,
   START_AFTER_LABEL,
-  secretVariableOf,
   formatStartAfter,
   startAfterOf,
   parseSidecarNetwork,
@@ -14,6 +13,7 @@ import {
   type ServiceSpec,
   type TaskSpec,
 } from '@skep/model';
+import { secretVariableOf } from '@skep/model/secret-variables';
 
 import { STACK_IMAGE_LABEL, keyInStack } from '../specs/names.ts';
 import { CONDITIONS } from '../specs/service.ts';

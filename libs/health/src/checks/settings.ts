@@ -1,4 +1,5 @@
-import { ignoredOptions, supports, type Cluster, type Service } from '@skep/model';
+import { supports, type Cluster, type Service } from '@skep/model';
+import { ignoredOptions } from '@skep/model/ignored-options';
 import { DEFAULT_SYSTEM_RESERVED } from '@skep/model/system-reserved';
 import { hasProjects, type ReadTx } from '@skep/store';
 

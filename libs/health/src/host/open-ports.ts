@@ -1,13 +1,7 @@
 import { hostOf } from '@skep/kernel';
-import {
-  NODE_PORTS_LABEL,
-  isEncryptedNetwork,
-  parseNodePorts,
-  type Cluster,
-  type Network,
-  type Node,
-} from '@skep/model';
+import { isEncryptedNetwork, type Cluster, type Network, type Node } from '@skep/model';
 import { dataPathAddressOf, interfaceAddressesOf, isPublicAddress } from '@skep/model/node-addresses';
+import { NODE_PORTS_LABEL, parseNodePorts } from '@skep/model/reserved-ports';
 import type { Reason } from '@skep/reasons';
 
 export interface PortSettings {

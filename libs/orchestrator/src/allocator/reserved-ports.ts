@@ -1,14 +1,12 @@
 import { parseHostPort } from '@skep/kernel';
+import { IMAGE_PORT_LABEL, dockerPortOf, type Node } from '@skep/model';
 import {
-  IMAGE_PORT_LABEL,
   NODE_PORTS_LABEL,
   clusterReservedPorts,
-  dockerPortOf,
   parseNodePorts,
   reservedPort,
-  type Node,
   type ReservedPort,
-} from '@skep/model';
+} from '@skep/model/reserved-ports';
 import type { ReadTx } from '@skep/store';
 
 export interface KnownReservation extends ReservedPort {

@@ -4,11 +4,10 @@ import {
   isUpdating,
   type AutoscaleDecision,
   type AutoscaleMetricStatus,
-  type AutoscalePolicy,
   type AutoscaleStatus,
-  type AutoscaleTarget,
   type Service,
 } from '@skep/model';
+import type { AutoscalePolicy, AutoscaleTarget } from '@skep/model/autoscale-labels';
 import type { ReadTx } from '@skep/store';
 
 import { canAutoscale } from '../nodes/manager-level.ts';

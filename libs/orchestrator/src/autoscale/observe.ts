@@ -6,11 +6,11 @@ import {
   routeIdOf,
   routesOf,
   supports,
-  type AutoscaleTarget,
   type Node,
   type Service,
   type Task,
 } from '@skep/model';
+import type { AutoscaleTarget } from '@skep/model/autoscale-labels';
 import type { ReadTx } from '@skep/store';
 
 import { replicasIn } from '../tasks/autoscale-policy.ts';

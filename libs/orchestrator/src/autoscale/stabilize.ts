@@ -1,4 +1,4 @@
-import type { AutoscalePolicy } from '@skep/model';
+import type { AutoscalePolicy } from '@skep/model/autoscale-labels';
 
 /** Without a recommendation for this long, the load in between is unknown. */
 const GAP_MS_MAX = 30_000;

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 
-import { NODE_PORTS_LABEL, type PortConfig, type Service, type ServiceSpec } from '@skep/model';
+import type { PortConfig, Service, ServiceSpec } from '@skep/model';
+import { NODE_PORTS_LABEL } from '@skep/model/reserved-ports';
 
 import { choosePorts } from '../allocator/ports.ts';
 import { TestStore } from '../testing/test-store.ts';

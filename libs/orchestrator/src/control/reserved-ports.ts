@@ -4,7 +4,6 @@ import {
   constraintSubject,
   constraintsOf,
   coversPort,
-  describeReservedPort,
   matchesConstraint,
   parsePortRange,
   type Cluster,
@@ -12,6 +11,7 @@ import {
   type PortRange,
   type ServiceSpec,
 } from '@skep/model';
+import { describeReservedPort } from '@skep/model/reserved-ports';
 import type { ReadTx } from '@skep/store';
 
 import { hasStaticPort } from '../allocator/ports.ts';

@@ -1,13 +1,6 @@
 import { SwarmError, backoffMs, isWithinLast } from '@skep/kernel';
-import {
-  isLoginToken,
-  type ApiToken,
-  type Factor,
-  type PasskeyFactor,
-  type SecondFactorState,
-  type TotpFactor,
-  type User,
-} from '@skep/model';
+import { isLoginToken, type ApiToken, type User } from '@skep/model';
+import type { Factor, PasskeyFactor, SecondFactorState, TotpFactor } from '@skep/model/second-factor';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';

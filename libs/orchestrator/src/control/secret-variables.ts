@@ -1,10 +1,5 @@
-import {
-  secretVariableOf,
-  variableNameProblem,
-  variableValueProblem,
-  type ContainerSpec,
-  type Secret,
-} from '@skep/model';
+import type { ContainerSpec, Secret } from '@skep/model';
+import { secretVariableOf, variableNameProblem, variableValueProblem } from '@skep/model/secret-variables';
 import { servicesReferencing, type ReadTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';

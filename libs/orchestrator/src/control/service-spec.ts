@@ -5,7 +5,6 @@ import {
   addressesOverlap,
   describeLogDriverProblem,
   isNetworkMode,
-  ignoredEndpointOptions,
   logDriverProblem,
   parseConstraints,
   retainedSpecs,
@@ -16,6 +15,7 @@ import {
   type ServiceSpec,
   type TaskSpec,
 } from '@skep/model';
+import { ignoredEndpointOptions } from '@skep/model/ignored-options';
 import { volumeLabelError } from '@skep/model/settings';
 import { projectOf, projectState, type ReadTx } from '@skep/store';
 

@@ -1,11 +1,6 @@
 import { defined } from '@skep/kernel';
-import {
-  secretVariableOf,
-  type ContainerSpec,
-  type OneOffOptions,
-  type Service,
-  type TaskSpec,
-} from '@skep/model';
+import type { ContainerSpec, OneOffOptions, Service, TaskSpec } from '@skep/model';
+import { secretVariableOf } from '@skep/model/secret-variables';
 
 /** The container label that names the service of a one-off task. */
 export const ONE_OFF_LABEL = 'skep.one-off';

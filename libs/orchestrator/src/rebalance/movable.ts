@@ -1,13 +1,13 @@
 import {
   hasAnonymousVolumes,
   hasAtMostOnceLabel,
-  hasSlotIdentity,
   rebalanceChoiceOf,
   supports,
   isSidecar,
   type Service,
   type Task,
 } from '@skep/model';
+import { hasSlotIdentity } from '@skep/model/update-order';
 import type { ReadTx } from '@skep/store';
 
 import { hostModePorts } from '../allocator/ports.ts';

@@ -1,4 +1,5 @@
-import { effectiveUpdateConfig, updateOrderOf, type Service } from '@skep/model';
+import { effectiveUpdateConfig, type Service } from '@skep/model';
+import { updateOrderOf } from '@skep/model/update-order';
 
 export type RolloutPolicy = ReturnType<typeof effectiveUpdateConfig>;
 

@@ -1,13 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
-import {
-  STACK_LABEL,
-  domainClaimsOf,
-  onlyTcpPort,
-  updateOrderOf,
-  type PortConfig,
-  type ServiceSpec,
-} from '@skep/model';
+import { STACK_LABEL, domainClaimsOf, onlyTcpPort, type PortConfig, type ServiceSpec } from '@skep/model';
+import { updateOrderOf } from '@skep/model/update-order';
 
 import { allocateNetwork, allocateService, allocateTask } from '../allocator/allocate.ts';
 import { AddressAllocator } from '../allocator/ipam.ts';

@@ -1,7 +1,6 @@
 import {
   hasCustomConfinement,
   hasPeerDiscovery,
-  hasSecretVariables,
   hasTmpfsOptions,
   constraintsOf,
   isEncryptedNetwork,
@@ -16,6 +15,7 @@ import {
   type Task,
   type TaskReason,
 } from '@skep/model';
+import { hasSecretVariables } from '@skep/model/secret-variables';
 import type { ReadTx } from '@skep/store';
 
 import {

@@ -1,14 +1,16 @@
 import {
   CONCURRENT_WRITES_LABEL,
-  autoscaleLabelOf,
   isLabelSet,
   isNodeLocal,
-  parseAutoscale,
   volumeClaimsOf,
-  type AutoscalePolicy,
-  type ParsedAutoscale,
   type ServiceSpec,
 } from '@skep/model';
+import {
+  autoscaleLabelOf,
+  parseAutoscale,
+  type AutoscalePolicy,
+  type ParsedAutoscale,
+} from '@skep/model/autoscale-labels';
 
 const settings = new WeakMap<ServiceSpec, ParsedAutoscale>();
 

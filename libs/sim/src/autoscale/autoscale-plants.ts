@@ -1,7 +1,8 @@
 import type { UsageView } from '@skep/controlplane';
 import type { AutoscalePorts } from '@skep/controlplane/autoscale';
 import { defined } from '@skep/kernel';
-import { autoscaleLabelOf, type Service } from '@skep/model';
+import type { Service } from '@skep/model';
+import { autoscaleLabelOf } from '@skep/model/autoscale-labels';
 import type { WriteTx } from '@skep/store';
 
 import type { Plant } from '../core/plants.ts';

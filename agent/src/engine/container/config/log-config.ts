@@ -1,12 +1,11 @@
 import { SwarmError, errorMessage } from '@skep/kernel';
 import {
   describeLogDriverProblem,
-  ignoredLogOptions,
   logDriverProblem,
-  withoutOptions,
   effectiveLogDriver,
   type LogSettings,
 } from '@skep/model';
+import { ignoredLogOptions, withoutOptions } from '@skep/model/ignored-options';
 
 import type { ContainerConfig, LoggingConfig } from '../../api/container-config.ts';
 import { logAttributes, logTag, type LoggedContainer } from '../../api/log-attributes.ts';

@@ -1,6 +1,7 @@
 import type { Client, ResponseOf } from '@skep/contract';
 import { SwarmError, formatDurationMs } from '@skep/kernel';
-import { isAutoscaleLabel, type AutoscaleDecision, type AutoscaleMetricStatus } from '@skep/model';
+import type { AutoscaleDecision, AutoscaleMetricStatus } from '@skep/model';
+import { isAutoscaleLabel } from '@skep/model/autoscale-labels';
 import {
   autoscaleReason,
   autoscaleUnitOf,

@@ -1,12 +1,7 @@
 import type { ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import {
-  hasAutoscaleLabels,
-  isNetworkMode,
-  nextCount,
-  type ServiceMode,
-  type ServiceSpec,
-} from '@skep/model';
+import { isNetworkMode, nextCount, type ServiceMode, type ServiceSpec } from '@skep/model';
+import { hasAutoscaleLabels } from '@skep/model/autoscale-labels';
 
 import type { Connection } from '../../connection/connection.ts';
 import { qualify } from '../../connection/project.ts';

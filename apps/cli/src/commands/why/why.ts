@@ -1,6 +1,7 @@
 import type { FindingView, WhyView, Client } from '@skep/contract';
 import { defined, isSwarmError } from '@skep/kernel';
-import { hasAutoscaleLabels, type AutoscaleStatus, type Service } from '@skep/model';
+import type { AutoscaleStatus, Service } from '@skep/model';
+import { hasAutoscaleLabels } from '@skep/model/autoscale-labels';
 import { autoscaleReason, explainReason, type Reader } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';

@@ -2,7 +2,8 @@ import { isIP } from 'node:net';
 
 import type { PasskeyAssertion, PasskeyAttestation } from '@skep/contract';
 import { SwarmError, errorMessage, stringAt, tryParseJson } from '@skep/kernel';
-import type { PasskeyFactor, User } from '@skep/model';
+import type { User } from '@skep/model';
+import type { PasskeyFactor } from '@skep/model/second-factor';
 import { invalidField } from '@skep/orchestrator/control/env';
 import { passkeysOf } from '@skep/orchestrator/control/second-factor';
 

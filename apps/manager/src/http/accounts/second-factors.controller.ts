@@ -4,7 +4,8 @@ import type { Request } from 'express';
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, isSwarmError, type RandomBytes } from '@skep/kernel';
-import type { Factor, User } from '@skep/model';
+import type { User } from '@skep/model';
+import type { Factor } from '@skep/model/second-factor';
 import { resolveUser } from '@skep/orchestrator/control/resolve';
 import {
   isSecondFactorRequired,

@@ -1,4 +1,5 @@
-import { defaultOrderOf, type AuditDetailPart, type Service } from '@skep/model';
+import type { AuditDetailPart, Service } from '@skep/model';
+import { defaultOrderOf } from '@skep/model/update-order';
 
 import { coded } from './audit-detail.ts';
 

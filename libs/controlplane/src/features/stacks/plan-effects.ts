@@ -1,16 +1,10 @@
 import { MASKED_VALUE, type PlanAction } from '@skep/contract';
 import { isDeepEqual } from '@skep/kernel';
-import {
-  declaredPortOf,
-  routesOf,
-  updateOrderOf,
-  type Route,
-  type Service,
-  type ServiceSpec,
-} from '@skep/model';
+import { declaredPortOf, routesOf, type Route, type Service, type ServiceSpec } from '@skep/model';
 import { parseAutoscale } from '@skep/model/autoscale-labels';
 import { MANUAL_SCHEDULE, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { findSetting, settingGroupOf, settingNameOf, targetsOf } from '@skep/model/settings';
+import { updateOrderOf } from '@skep/model/update-order';
 import { scheduleSettingsOf } from '@skep/orchestrator';
 import { fill } from '@skep/reasons';
 import { en } from '@skep/reasons/en';

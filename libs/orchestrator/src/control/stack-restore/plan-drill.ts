@@ -3,15 +3,14 @@ import { defined, isDeepEqual } from '@skep/kernel';
 import {
   DISPOSABLE_LABEL,
   normalizeHostPath,
-  parseBackupCheck,
   pinnedDigestOf,
   supports,
-  type BackupCheck,
   type Mount,
   type Service,
   type TaskSpec,
   type Volume,
 } from '@skep/model';
+import { parseBackupCheck, type BackupCheck } from '@skep/model/backup-hooks';
 import type { ReadTx } from '@skep/store';
 
 import { matchesPlacement } from '../../nodes/node-fitness.ts';

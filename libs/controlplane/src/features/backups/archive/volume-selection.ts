@@ -4,13 +4,12 @@ import {
   STACK_LABEL,
   isDataDirectory,
   isLabelSet,
-  parseBackupHooks,
   volumeIdOf,
-  type BackupHookSettings,
   type BackupVolumes,
   type Labels,
   type Volume,
 } from '@skep/model';
+import { parseBackupHooks, type BackupHookSettings } from '@skep/model/backup-hooks';
 import { settingValue } from '@skep/model/settings';
 import { canTransfer, nodeTitle, writingRevision } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
