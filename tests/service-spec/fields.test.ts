@@ -18,7 +18,9 @@ import { fieldSamples, valuesAt, type FieldSample } from './field-samples.ts';
 import ADDED_TASK_FIELDS from './released-task-fields.json' with { type: 'json' };
 
 const SAMPLES = fieldSamples();
-const NO_NETWORKS = { get: () => undefined, ingressNetwork: () => undefined };
+const EMPTY_STATE = { get: () => undefined, ingressNetwork: () => undefined } as unknown as Parameters<
+  typeof demandOf
+>[0];
 
 /** Whether `spec` has the sample's value. A map may have gained entries, such as the labels of a stack. */
 function contains(spec: unknown, { field, value }: FieldSample): boolean {
@@ -123,7 +125,7 @@ describe.each([
   const assigned = SAMPLES.filter(({ field }) => field.startsWith('task.')).flatMap((sample) => {
     const service = { id: 's', spec: sample.spec } as Service;
     const task = { spec: sample.spec.task } as Task;
-    const isScheduled = demandOf(NO_NETWORKS, service, task).sessionLevel <= sessionLevel;
+    const isScheduled = demandOf(EMPTY_STATE, service, task).sessionLevel <= sessionLevel;
     const { spec } = toWireTask(task, { service, sessionLevel });
     return isScheduled ? [{ ...sample, isSent: contains({ task: spec }, sample) }] : [];
   });

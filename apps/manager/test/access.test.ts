@@ -263,7 +263,8 @@ describe('roles', () => {
       if (endpoint.access === 'public' || operation === 'createSetupToken') {
         continue;
       }
-      const path = `/api/v1${endpoint.path.replace(/:\w+/g, 'none')}`;
+      // An unknown project is denied like one in which the caller has no role.
+      const path = `/api/v1${endpoint.path.replace(':project', 'default').replace(/:\w+/g, 'none')}`;
       const body = endpoint.method === 'GET' ? {} : { raw: '"no"' };
       const response = await server.request(endpoint.method, path, { headers, ...body });
       const isAllowed = endpoint.access === 'signed-in' || granted.includes(endpoint.access);
