@@ -116,18 +116,14 @@ const PREFIXED_TARGETS: ReadonlySet<string> = new Set([
   'deployment',
 ]);
 
-/** Adds the project of its subject to an audit entry or event that has none. */
-export function withProject(tx: ReadTx, record: HistoryRecord): HistoryRecord {
-  if (
-    (record.type !== 'audit' && record.type !== 'event') ||
-    record.project !== undefined ||
-    !hasProjects(tx)
-  ) {
-    return record;
-  }
+/** Returns the names that can show the project of an audit entry or event. */
+function subjectsOf(
+  tx: ReadTx,
+  record: Extract<HistoryRecord, { type: 'audit' | 'event' }>,
+): (string | undefined)[] {
   const { kind, name = '' } = record.target;
   const attributes = record.type === 'event' ? record.attributes : undefined;
-  const subjects = [
+  return [
     PREFIXED_TARGETS.has(kind) ? name : undefined,
     kind === 'project' ? qualifiedName(name, '') : undefined,
     kind === 'certificate' || kind === 'domain'
@@ -137,7 +133,18 @@ export function withProject(tx: ReadTx, record: HistoryRecord): HistoryRecord {
     attributes?.['stack'],
     attributes?.['volume'],
   ];
-  const project = subjects
+}
+
+/** Adds the project of its subject to an audit entry or event that has none. */
+export function withProject(tx: ReadTx, record: HistoryRecord): HistoryRecord {
+  if (
+    (record.type !== 'audit' && record.type !== 'event') ||
+    record.project !== undefined ||
+    !hasProjects(tx)
+  ) {
+    return record;
+  }
+  const project = subjectsOf(tx, record)
     .map((subject) => projectOf(tx, subject ?? ''))
     .find((each) => each !== DEFAULT_PROJECT);
   if (project !== undefined) {
@@ -145,7 +152,9 @@ export function withProject(tx: ReadTx, record: HistoryRecord): HistoryRecord {
   }
   // An event about the cluster, such as a failed backup, can name the objects of several projects.
   const words =
-    record.type === 'event' && !PREFIXED_TARGETS.has(kind) ? JSON.stringify(record).match(/[\w.-]+/g) : null;
+    record.type === 'event' && !PREFIXED_TARGETS.has(record.target.kind)
+      ? JSON.stringify(record).match(/[\w.-]+/g)
+      : null;
   return words?.some((word) => projectOf(tx, word) !== DEFAULT_PROJECT) === true
     ? { ...record, project: ALL_PROJECTS }
     : record;

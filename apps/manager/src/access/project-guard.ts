@@ -39,9 +39,7 @@ export function assertChangesInScope(tx: WriteTx, principal: Principal): void {
   const project = principal.project ?? DEFAULT_PROJECT;
   const own = visibleState(tx, { projects: new Set([project]), stack });
   for (const { kind, base: before, next: after } of tx.changes()) {
-    for (const object of DERIVED_KINDS.has(kind) || isPortRelease(kind, before, after)
-      ? []
-      : [before, after]) {
+    for (const object of guardedVersions(kind, before, after)) {
       const ownership = object && ownershipOf(tx, kind, object);
       if (object === undefined || ownership === undefined) {
         continue;
@@ -128,4 +126,9 @@ function addedReference(
     .flatMap(retainedSpecs)
     .flatMap((each) => outsideReferences(tx, own, each));
   return wanted.find((reference) => !used.includes(reference));
+}
+
+/** Returns the versions of a changed object that must be in the caller's scope. */
+function guardedVersions<T>(kind: Kind, before: T, after: T): readonly T[] {
+  return DERIVED_KINDS.has(kind) || isPortRelease(kind, before, after) ? [] : [before, after];
 }

@@ -91,6 +91,12 @@ function scopeOver(grants: Grants, project: string, projects: readonly string[] 
   };
 }
 
+function readsAllProjects({ target, isRead, selected, isWide }: ScopeRequest): boolean {
+  return (
+    target === undefined && isRead && (selected === undefined ? isWide === true : selected === ALL_PROJECTS)
+  );
+}
+
 /**
  * Decides the project of a request and the projects that it sees. It does not check the permission.
  * @throws SwarmError {@link unknownProject} for a selected project in which the caller has no role.
@@ -110,11 +116,7 @@ export function scopeOf(tx: ReadTx, grants: Grants, request: ScopeRequest): Requ
     );
   }
   const permission = isProjectPermission(access) ? (access as Permission) : undefined;
-  if (
-    target === undefined &&
-    isRead &&
-    (selected === undefined ? request.isWide === true : selected === ALL_PROJECTS)
-  ) {
+  if (readsAllProjects(request)) {
     const projects = all(permission);
     return scopeOver(
       grants,

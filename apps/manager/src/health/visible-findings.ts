@@ -6,22 +6,29 @@ import { canSee, canSeeHost, canSeeUnowned, hideNames, isFiltered, type ReadTx }
 
 import type { Principal } from '../access/principal.ts';
 
+const seesNetwork = (tx: ReadTx, name: string): boolean =>
+  tx.byName('network', name) !== undefined || canSee(tx, name);
+
+const seesCertificate = (tx: ReadTx, name: string): boolean =>
+  canSeeUnowned(tx) || tx.list('certificate').some((certificate) => certificate.name === name);
+
 /** Whether a view shows the subject of a finding. Undefined for the cluster's own objects, which every reader sees. */
 export function seesSubject(tx: ReadTx, { kind, name, stack }: Omit<Subject, 'id'>): boolean | undefined {
+  const owner = stack === '' ? undefined : stack;
   switch (kind) {
     case 'service':
     case 'stack':
       return canSee(tx, name);
     case 'network':
-      return tx.byName('network', name) !== undefined || canSee(tx, name);
+      return seesNetwork(tx, name);
     case 'volume':
-      return canSee(tx, stack === undefined || stack === '' ? name : stack);
+      return canSee(tx, owner ?? name);
     case 'domain':
       return canSeeHost(tx, name.split('/')[0] ?? '');
     case 'certificate':
-      return canSeeUnowned(tx) || tx.list('certificate').some((certificate) => certificate.name === name);
+      return seesCertificate(tx, name);
     case 'backup':
-      return stack === undefined || stack === '' ? undefined : canSee(tx, stack);
+      return owner === undefined ? undefined : canSee(tx, owner);
     case 'cluster':
     case 'host':
     case 'node':

@@ -59,21 +59,7 @@ export function resolveServiceSpec(
   assertMode(spec);
   assertSchedule(tx, spec, stored);
   assertPorts(spec);
-  if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
-    assertManagersSupport(tx, 'staticAddresses', 'ports published on a specific host IP');
-  }
-  if (hasIpv6HostAddress(spec)) {
-    assertManagersSupport(tx, 'storedIpv6', 'ports published on an IPv6 address');
-  }
-  if (hasTmpfsOptions(spec.task.container)) {
-    assertManagersSupport(tx, 'storedContainerOptions', 'tmpfs options');
-  }
-  if (hasCustomConfinement(spec.task.container)) {
-    assertManagersSupport(tx, 'storedContainerOptions', 'AppArmor profiles and unconfined system paths');
-  }
-  if (spec.task.container.imageMounts !== undefined) {
-    assertManagersSupport(tx, 'storedContainerOptions', 'image mounts');
-  }
+  assertManagersCanStore(tx, spec);
   const retained = stored === undefined ? [] : retainedSpecs(stored);
   const accepted = isRollback === true ? [spec] : retained;
   assertSettings(spec, accepted);
@@ -94,6 +80,24 @@ export function resolveServiceSpec(
   assertRoutes(tx, resolved, ownId);
   assertAutoscale(tx, resolved, stored?.spec);
   return withTargetReplicas(tx, resolved);
+}
+
+function assertManagersCanStore(tx: ReadTx, spec: ServiceSpec): void {
+  if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
+    assertManagersSupport(tx, 'staticAddresses', 'ports published on a specific host IP');
+  }
+  if (hasIpv6HostAddress(spec)) {
+    assertManagersSupport(tx, 'storedIpv6', 'ports published on an IPv6 address');
+  }
+  if (hasTmpfsOptions(spec.task.container)) {
+    assertManagersSupport(tx, 'storedContainerOptions', 'tmpfs options');
+  }
+  if (hasCustomConfinement(spec.task.container)) {
+    assertManagersSupport(tx, 'storedContainerOptions', 'AppArmor profiles and unconfined system paths');
+  }
+  if (spec.task.container.imageMounts !== undefined) {
+    assertManagersSupport(tx, 'storedContainerOptions', 'image mounts');
+  }
 }
 
 function newerRules(tx: ReadTx, stored: ServiceSpec | undefined): NewerRule[] {
