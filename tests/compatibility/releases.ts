@@ -108,6 +108,11 @@ export const RELEASES: readonly Release[] = [
         pattern: /^(start|get)BackupJob response\.item\.type: enum$/,
         reason: 'only the client that starts a drill learns the ID of its job',
       },
+      {
+        pattern:
+          /^(setUp|signIn|choosePassword|getMe|extendSession|updateMe|listRoles) response(\.items\[\])?\.permissions\[\]: enum$/,
+        reason: 'the 0.3.0 client accepts unknown permissions',
+      },
     ],
   },
 ];
