@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { SwarmError, defined, errorMessage, toErrorRecord } from '@skep/kernel';
-import type { BuildOptions, BuildRecord } from '@skep/model';
+import { DEFAULT_PROJECT, type BuildOptions, type BuildRecord } from '@skep/model';
 import { tooManyBuilds, type BuildHostRequest, type BuildJob, type BuildStreamOpen } from '@skep/wire';
 
 import { BuildStore } from './build-store.ts';
@@ -108,8 +108,10 @@ export class NodeBuilds {
     const { store } = this.#state;
     const warn = (error: unknown): void =>
       log.warn({ build: id, err: errorMessage(error) }, 'failed to write the files of a build');
+    const project = restrictions.imageScope?.project;
     const started = defined<BuildRecord>({
       ...{ id, requestedBy, stack, commit },
+      project: project === DEFAULT_PROJECT ? undefined : project,
       quotaProject: restrictions.limits?.project,
       kind: options === undefined ? 'upload' : 'build',
       state: 'running',

@@ -3,7 +3,13 @@ import { addAbortSignal, type Readable } from 'node:stream';
 
 import { withTimeout } from '@skep/io/timers';
 import { SwarmError, defined, formatDurationMs, isLoopbackHost } from '@skep/kernel';
-import type { BuildOptions, BuiltImage } from '@skep/model';
+import {
+  DEFAULT_PROJECT,
+  isForeignImage,
+  qualifiedImage,
+  type BuildOptions,
+  type BuiltImage,
+} from '@skep/model';
 import { formatReference, repositoryName, type ImageReference } from '@skep/oci';
 import type { BuildJob, BuildMessage } from '@skep/wire';
 
@@ -111,13 +117,24 @@ export class RunningBuild {
     }
   };
 
-  #load(): Promise<readonly TaggedImage[]> {
-    return this.#ports.engine.images.load(this.#channel.input, { skipsTags: true });
+  /** The tags in the archive get the prefix of the project, as those of a build get it from the manager. */
+  async #load(): Promise<readonly TaggedImage[]> {
+    const images = await this.#ports.engine.images.load(this.#channel.input, { skipsTags: true });
+    const { imageScope = { project: DEFAULT_PROJECT, others: [] } } = this.#job.restrictions;
+    const qualify = (tag: string): string => {
+      const qualified = qualifiedImage(imageScope.project, tag);
+      if (isForeignImage(imageScope, qualified)) {
+        const message = `the tag ${tag} has the prefix of another project; save the image with another tag`;
+        throw new SwarmError('invalid_argument', message);
+      }
+      return qualified;
+    };
+    return images.map(({ imageId, tags }) => ({ imageId, tags: tags.map(qualify) }));
   }
 
   async #build(options: BuildOptions, scratch: string): Promise<TaggedImage> {
     const { engine, tagger, containerSubnets } = this.#ports;
-    const { cacheScope, nodeAddresses, limits } = this.#job.restrictions;
+    const { cacheScope, imageScope, nodeAddresses, limits } = this.#job.restrictions;
     const { tags = [] } = options;
     if (this.#job.stack === undefined) {
       await tagger.check(tags, this.#tagRequest());
@@ -126,6 +143,7 @@ export class RunningBuild {
       ...(await toEngineRequest(options, this.#channel.input, scratch, limits)),
       ...defined<Partial<BuildRequest>>({
         cacheScope,
+        imageScope,
         deployedImages: this.#job.deployedImages,
         rejectsLfsPointers: this.#job.commit !== undefined,
         blockedNetworks: nodeAddresses && [...nodeAddresses, ...containerSubnets()],
@@ -163,6 +181,10 @@ export class RunningBuild {
 
   /** False also if the registry does not respond, because a cluster may have no access to the internet. */
   async #isInRegistry(reference: ImageReference): Promise<boolean> {
+    // No registry has the names of a project.
+    if ((this.#job.restrictions.imageScope?.project ?? DEFAULT_PROJECT) !== DEFAULT_PROJECT) {
+      return false;
+    }
     try {
       const credentials = await this.#credentialsFor(reference.domain, repositoryName(reference));
       const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(REGISTRY_CHECK_MS)]);

@@ -65,6 +65,8 @@ export const BuildRecord = z.object({
   /** `user:ada` or `token:ci`, as in the audit log. */
   requestedBy: z.string(),
   stack: z.string().optional(),
+  /** Absent for the default project. */
+  project: z.string().optional(),
   /** The project whose limit of concurrent builds this one counts toward. */
   quotaProject: z.string().optional(),
   /** The commit ID, for a build by Git sync. */

@@ -240,6 +240,15 @@ export {
   shortName,
 } from './project-names.ts';
 export {
+  hasRegistryHost,
+  imageIdPrefixOf,
+  isForeignImage,
+  localImageNameOf,
+  mapImages,
+  qualifiedImage,
+  type ImageScope,
+} from './project-images.ts';
+export {
   DEFAULT_NETWORK_KEY_INTERVAL_MS,
   ENCRYPTED_OPTION,
   WIREGUARD_LABEL,

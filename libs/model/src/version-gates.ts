@@ -93,6 +93,8 @@ export const VERSION_GATES = {
   sidecars: { session: 10 },
   /** `BuildRestrictions.limits`. */
   buildLimits: { session: 10 },
+  /** `BuildRestrictions.imageScope`. */
+  projectImages: { session: 10 },
   /** The host request `imageSignatures`. */
   imageSignatures: { session: 10 },
   /** The assignments `isolation`, `policy` and `hostPorts`, `WireRoutes.access` and `UsageReport.denials`. */

@@ -2,7 +2,7 @@ export type { AppliedEntry, StoreEvent } from './apply.ts';
 export { ENTRY_BYTES_MAX, ENTRY_CHANGES_MAX, decodeEntry, encodeEntry, type Entry } from './entry.ts';
 export { addressOf } from './index-keys.ts';
 export { KINDS, KIND_TITLES, titleOf, type Kind, type NamedKind, type ObjectOf } from './objects.ts';
-export { hasProjects, ownershipOf, projectOf, type Ownership } from './ownership.ts';
+export { hasProjects, imageScopeOf, ownershipOf, projectOf, type Ownership } from './ownership.ts';
 export {
   canSee,
   canSeeHost,

@@ -7,6 +7,7 @@ import {
   qualifiedName,
   volumeIdOf,
   type HistoryRecord,
+  type ImageScope,
   type Volume,
 } from '@skep/model';
 
@@ -23,6 +24,13 @@ export function projectOf(tx: Lookup, name: string): string {
 /** Whether the cluster has ever had a project other than the default project. */
 export function hasProjects(tx: Pick<ReadTx, 'get' | 'count'>): boolean {
   return tx.count('project') > (tx.get('project', DEFAULT_PROJECT) === undefined ? 0 : 1);
+}
+
+/** Returns what decides which images a project can use. In the default project, a name such as `a--b` stays valid. */
+export function imageScopeOf(tx: Pick<ReadTx, 'list'>, project: string): ImageScope {
+  return project === DEFAULT_PROJECT
+    ? { project, others: tx.list('project').map(({ name }) => name) }
+    : { project };
 }
 
 /** What decides who may see an object. */

@@ -1,5 +1,7 @@
 import type { Duplex, Readable } from 'node:stream';
 
+import type { ImageScope } from '@skep/model';
+
 import type { BuildCall, BuildReport, CheckWarning } from './build-report.ts';
 import type { RegistryCredentials, TransferProgress } from './image-api.ts';
 
@@ -89,6 +91,8 @@ export interface BuildRequest {
   readonly isSerial?: boolean;
   /** Builds share cached steps and cache mounts only within one scope. The default is that of the host's users. */
   readonly cacheScope?: string;
+  /** Short names select the images of this project first, and those of other projects cannot be used. */
+  readonly imageScope?: ImageScope;
   /**
    * Isolates the build from the host. It cannot reach these addresses and subnets, nor any address of the host. The
    * caller must not allow another network than `bridge` or `none`.

@@ -1,8 +1,8 @@
 import { roleHolds } from '@skep/contract';
 import type { BuildPermissions } from '@skep/controlplane/builds';
-import { DEFAULT_PROJECT, qualifiedName } from '@skep/model';
+import { DEFAULT_PROJECT, isForeignImage, localImageNameOf, projectPrefix } from '@skep/model';
 import { invalidField } from '@skep/orchestrator/control/env';
-import { projectOf, type ReadTx } from '@skep/store';
+import { imageScopeOf, projectOf, type ReadTx } from '@skep/store';
 
 import { authorize, grantsOf, hostPermissionsOf } from './authorization.ts';
 import type { Principal } from './principal.ts';
@@ -22,11 +22,13 @@ export function buildPermissionsOf(tx: ReadTx, principal: Principal, nowMs: numb
 
 interface BuildNames {
   readonly stack?: string | undefined;
+  readonly project?: string | undefined;
   readonly tags: readonly string[];
 }
 
 /** Returns the name whose prefix is the project of a build. */
-export const ownerOfBuild = ({ stack, tags }: BuildNames): string => stack ?? tags[0] ?? '';
+export const ownerOfBuild = ({ stack, project, tags }: BuildNames): string =>
+  stack ?? (project === undefined ? localImageNameOf(tags[0] ?? '') : projectPrefix(project));
 
 /**
  * Returns the project of a new build. An administrator who selects no project can build for any.
@@ -39,16 +41,13 @@ export function projectOfBuild(tx: ReadTx, principal: Principal, build: BuildNam
   if (stack !== undefined && build.stack !== stack) {
     throw invalidField('stack', `the token ${principal.name} can build only for stack ${stack}`);
   }
-  const foreign = build.tags.find((tag) => ![DEFAULT_PROJECT, project].includes(projectOf(tx, tag)));
+  if (build.stack !== undefined && owner !== project) {
+    throw invalidField('stack', `stack ${build.stack} is outside project ${project}; select its project`);
+  }
+  const scope = imageScopeOf(tx, project);
+  const foreign = build.tags.find((tag) => isForeignImage(scope, tag));
   if (foreign !== undefined) {
     throw invalidField('tags', `the tag ${foreign} has the prefix of another project; use another tag`);
-  }
-  if (owner !== project) {
-    const example = qualifiedName(project, 'app:1');
-    throw invalidField(
-      'tags',
-      `an image of project ${project} needs a stack, or a first tag with its prefix, such as ${example}`,
-    );
   }
   return project;
 }

@@ -7,10 +7,17 @@ import { coded, detailFields } from '@skep/controlplane/audit';
 import { admitBuild, assertCanBuild, readBuildMessages, restrictionsOf } from '@skep/controlplane/builds';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, every, toErrorRecord, type Clock } from '@skep/kernel';
-import { supports, type BuildOptions, type RegistryCredentials } from '@skep/model';
+import {
+  DEFAULT_PROJECT,
+  qualifiedImage,
+  qualifiedName,
+  supports,
+  type BuildOptions,
+  type RegistryCredentials,
+} from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
-import { canSee } from '@skep/store';
+import { canSee, hasProjects, imageScopeOf } from '@skep/store';
 import { tooManyBuilds, type BuildJob } from '@skep/wire';
 
 import { buildPermissionsOf, ownerOfBuild, projectOfBuild } from '../access/build-permissions.ts';
@@ -36,6 +43,13 @@ export interface BuildRequest {
   readonly signal: AbortSignal;
 }
 
+interface PreparedBuild {
+  readonly node: NodeRef;
+  readonly job: BuildJob;
+  /** The tags have the prefix of the project. */
+  readonly options: BuildOptions | undefined;
+}
+
 /** Runs builds and image uploads on nodes, with the permissions of their user. It works on every manager. */
 @Injectable()
 export class BuildsService {
@@ -51,8 +65,8 @@ export class BuildsService {
    * loss of the node.
    */
   async *run(request: BuildRequest, caller: Caller): AsyncGenerator<BuildEvent> {
-    const { options, input } = request;
-    const { node, job } = this.#prepare(request, caller);
+    const { input } = request;
+    const { node, job, options } = this.#prepare(request, caller);
     const revoked = new AbortController();
     const signal = AbortSignal.any([request.signal, revoked.signal]);
     const stopAuthorizing = every(processTimers, AUTHORIZE_INTERVAL_MS, () => {
@@ -185,18 +199,24 @@ export class BuildsService {
     }
   }
 
-  #prepare(request: BuildRequest, { principal }: Caller): { readonly node: NodeRef; readonly job: BuildJob } {
-    const { options, stack, commit } = request;
+  #prepare(request: BuildRequest, { principal }: Caller): PreparedBuild {
+    const { stack, commit } = request;
     const requestedId = request.node === undefined ? undefined : this.hosts.resolveNode(request.node).nodeId;
     return this.hosts.viewAll((tx) => {
       const permissions = buildPermissionsOf(tx, principal, this.clock.nowMs());
       const nodes = tx.list('node');
+      const tags = request.options?.tags ?? [];
+      const project = projectOfBuild(tx, principal, { stack, tags });
+      const options = request.options && {
+        ...request.options,
+        tags: [...new Set(tags.map((tag) => qualifiedImage(project, tag)))],
+      };
+      const imageScope = hasProjects(tx) ? imageScopeOf(tx, project) : undefined;
       const restrictions = restrictionsOf(
         permissions,
         { network: options?.network, stack },
-        { nodes, services: tx.list('service') },
+        { nodes, services: tx.list('service'), imageScope },
       );
-      const project = projectOfBuild(tx, principal, { stack, tags: options?.tags ?? [] });
       const { node, timeoutMs, limits } = admitBuild({
         project,
         quota: tx.get('project', project)?.quota,
@@ -206,9 +226,16 @@ export class BuildsService {
         timeoutMs: request.timeoutMs,
       });
       assertCanBuild(node);
+      if (restrictions.imageScope !== undefined && !supports(node, 'projectImages')) {
+        throw new SwarmError(
+          'failed_precondition',
+          `Skep on ${nodeName(node)} is too old to separate the images of projects; upgrade that node, or select another`,
+        );
+      }
       const tagOwner = stack === undefined ? `user:${permissions.userId}` : `stack:${stack}`;
       return {
         node: { nodeId: node.id, node: nodeName(node) },
+        options,
         job: defined({
           id: this.ids.newId(),
           requestedBy: principal.id,
@@ -254,13 +281,16 @@ export class BuildsService {
   }
 
   /** A build that is still running here was left by its client. */
-  #audit(caller: Caller, { id, kind, node, state, tags, images, error }: BuildView): Promise<void> {
+  #audit(
+    caller: Caller,
+    { id, kind, node, project = DEFAULT_PROJECT, state, tags, images, error }: BuildView,
+  ): Promise<void> {
     const result =
       error?.message ?? (images.map(({ digest }) => digest).join(', ') || 'the client disconnected');
     const failure = error?.code === 'permission_denied' ? 'denied' : 'failed';
     return this.auditLog.record(caller, {
       action: `image.${kind}`,
-      target: { kind: 'image', name: (tags[0] ?? id).slice(0, 256) },
+      target: { kind: 'image', name: (tags[0] ?? qualifiedName(project, id)).slice(0, 256) },
       outcome: state === 'complete' ? 'ok' : failure,
       ...detailFields([...coded('onNode', node), ...coded('text', `build ${id}: ${result}`)]),
     });

@@ -4,9 +4,9 @@ import { roleHolds, type FieldProblem } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { ImageProblems } from '@skep/controlplane/stacks';
 import type { Clock } from '@skep/kernel';
-import { taggedNameOf, type Service, type ServiceSpec } from '@skep/model';
+import { imagesOf, qualifiedImage, taggedNameOf, type Service, type ServiceSpec } from '@skep/model';
 import { withImage } from '@skep/orchestrator/control/service';
-import type { ReadTx, WriteTx } from '@skep/store';
+import { hasProjects, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import {
   addedRegistries,
@@ -47,10 +47,30 @@ export class ImagePins {
   }
 
   /**
+   * Returns the specs with the qualified names of the images that their project has built or uploaded.
+   * @throws SwarmError `invalid_argument` for an image of another project.
+   */
+  async qualify(specs: readonly ServiceSpec[]): Promise<readonly ServiceSpec[]> {
+    const { controlPlane } = this;
+    if (!controlPlane.view(hasProjects)) {
+      return specs;
+    }
+    await controlPlane.images.settle(
+      controlPlane.view((tx) =>
+        specs.flatMap(({ name, task }) =>
+          imagesOf(task.container).map((image) => qualifiedImage(projectOf(tx, name), image)),
+        ),
+      ),
+    );
+    return controlPlane.view((tx) => specs.map((spec) => controlPlane.images.qualified(tx, spec)));
+  }
+
+  /**
    * Await this before the change: a new leader must first learn which images the nodes have.
    * @throws SwarmError `permission_denied` for a registry that the caller may not use, before any node contacts it.
    */
-  async settle(specs: readonly ServiceSpec[], caller: Caller): Promise<void> {
+  async settle(given: readonly ServiceSpec[], caller: Caller): Promise<void> {
+    const specs = await this.qualify(given);
     await this.#checkAddedRegistries(specs, caller);
     await Promise.all([
       this.controlPlane.images.settle(specs.map(imageOf)).then(() => this.#compareBuilds(specs)),
@@ -64,11 +84,12 @@ export class ImagePins {
    * @throws as `settle` does.
    */
   async review(
-    specs: readonly ServiceSpec[],
+    given: readonly ServiceSpec[],
     caller: Caller,
     built: readonly string[] = [],
     resolveImage: 'changed' | 'never' = 'changed',
   ): Promise<ImageProblems> {
+    const specs = await this.qualify(given);
     const isLocalOnly = resolveImage === 'never';
     await this.#checkAddedRegistries(specs, caller);
     // Viewers may request plans, but must not browse private repositories with the stored credentials.
@@ -101,7 +122,8 @@ export class ImagePins {
    * build.
    * @throws SwarmError `failed_precondition` for an ambiguous name.
    */
-  pinned(tx: WriteTx, spec: ServiceSpec, before?: ServiceSpec): ServiceSpec {
+  pinned(tx: WriteTx, given: ServiceSpec, before?: ServiceSpec): ServiceSpec {
+    const spec = this.controlPlane.images.qualified(tx, given);
     const isUnchanged = before !== undefined && imageOf(before) === imageOf(spec);
     if (isUnchanged) {
       this.provenance.attest(tx, spec);

@@ -1,9 +1,11 @@
+import type { SwarmError } from '@skep/kernel';
 import {
   DEFAULT_PROJECT,
   STACK_LABEL,
   claimedDomainsOf,
-  imageRepositoryOf,
   imagesOf,
+  isForeignImage,
+  localImageNameOf,
   projectPrefix,
   routeLabelOf,
   routesOf,
@@ -13,7 +15,7 @@ import {
   type Labels,
   type ServiceSpec,
 } from '@skep/model';
-import { hasProjects, projectOf, type ReadTx } from '@skep/store';
+import { hasProjects, imageScopeOf, projectOf, type ReadTx } from '@skep/store';
 
 import { invalidField } from './env.ts';
 
@@ -22,16 +24,20 @@ export function isSameProject(tx: ReadTx, a: string, b: string): boolean {
   return projectOf(tx, a) === projectOf(tx, b);
 }
 
+function outsideProject(project: string, [path, what, name]: readonly [string, string, string]): SwarmError {
+  return invalidField(
+    path,
+    `${what} ${name} is outside project ${project}; only networks, secrets and configs can be shared`,
+  );
+}
+
 function assertOwn(
   tx: ReadTx,
   owner: string,
   [path, what, name]: readonly [string, string, string | undefined],
 ): void {
   if (name !== undefined && !isSameProject(tx, name, owner)) {
-    throw invalidField(
-      path,
-      `${what} ${name} is outside project ${projectOf(tx, owner)}; only networks, secrets and configs can be shared`,
-    );
+    throw outsideProject(projectOf(tx, owner), [path, what, name]);
   }
 }
 
@@ -65,7 +71,9 @@ export function refersToPrefix({ name, labels, task }: ServiceSpec, prefix: stri
     type === 'volume' ? source : [],
   );
   return (
-    [labels?.[STACK_LABEL], sidecarTargetOf(task), ...imagesOf(task.container)].some(hasPrefix) ||
+    [labels?.[STACK_LABEL], sidecarTargetOf(task), ...imagesOf(task.container).map(localImageNameOf)].some(
+      hasPrefix,
+    ) ||
     volumes.some((source) => {
       const { text } = volumePrefixOf(source, name);
       return (
@@ -106,12 +114,10 @@ function assertOwnVolumes(tx: ReadTx, spec: ServiceSpec, stored: ServiceSpec | u
 
 /** An image that was built for a project has its prefix. Other projects could read its files. */
 function assertOwnImages(tx: ReadTx, { name, task }: ServiceSpec): void {
-  for (const image of imagesOf(task.container)) {
-    const { registry, repository } = imageRepositoryOf(image);
-    const local = registry === 'docker.io' ? repository.replace(/^library\//, '') : '';
-    if (projectOf(tx, local) !== DEFAULT_PROJECT) {
-      assertOwn(tx, name, ['task.container.image', 'image', local]);
-    }
+  const scope = imageScopeOf(tx, projectOf(tx, name));
+  const foreign = imagesOf(task.container).find((image) => isForeignImage(scope, image));
+  if (foreign !== undefined) {
+    throw outsideProject(scope.project, ['task.container.image', 'image', localImageNameOf(foreign)]);
   }
 }
 

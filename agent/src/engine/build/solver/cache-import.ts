@@ -14,6 +14,7 @@ import { readInlineCache } from '../cache/inline-cache.ts';
 import type { Layer, StepResult } from '../cache/step-result.ts';
 import type { Build } from '../session/build.ts';
 import { layersOf } from '../session/snapshot.ts';
+import { findLocalImage, findProjectImage } from '../sources/project-images.ts';
 
 const METADATA_TIMEOUT_MS = 30_000;
 
@@ -39,7 +40,7 @@ export class CacheImport {
     const { context, progress, signal } = this.#build;
     let isUsed = false;
     try {
-      const local = context.images.find(name);
+      const local = (await findProjectImage(this.#build, name)) ?? findLocalImage(this.#build, name);
       if (local !== undefined) {
         isUsed = this.#index({ ...local, configBytes: await context.images.content.readDocument(local.id) });
       }

@@ -70,3 +70,28 @@ test('the error names the platform of a local image that does not fit', async ()
   await build('FROM scratch\nCOPY file /', { tags: [tag], platform: 'linux/s390x' });
   await expect(build(`FROM ${tag}`)).rejects.toThrow('to use the local image, add --platform linux/s390x');
 });
+
+test('the build of a project uses its own images, and none of another project', async () => {
+  for (const tag of ['staging--app:1', 'production--app:1', 'app:1']) {
+    await build(`FROM scratch\nCOPY file /\nLABEL base=${tag}`, { tags: [tag] });
+  }
+  for (const project of ['staging', 'production']) {
+    expect(await build('FROM app:1', { imageScope: { project } })).toMatchObject({
+      base: `${project}--app:1`,
+    });
+  }
+  expect(await build('FROM app:1', { imageScope: { project: 'other' } })).toMatchObject({ base: 'app:1' });
+
+  const { manifestDigest } = await fixture.engine.images.inspect('staging--app:1');
+  const byDigest = `FROM ${registry.domain}/any@${manifestDigest}`;
+  expect(await build(byDigest)).toMatchObject({ base: 'staging--app:1' });
+  for (const imageScope of [{ project: 'production' }, { project: 'default', others: ['staging'] }]) {
+    for (const text of [
+      'FROM staging--app:1',
+      'FROM scratch\nCOPY --from=docker.io/library/staging--app:1 / /',
+    ]) {
+      await expect(build(text, { imageScope })).rejects.toThrow(`is outside project ${imageScope.project}`);
+    }
+    await expect(build(byDigest, { imageScope })).rejects.toThrow('failed to resolve source metadata');
+  }
+});

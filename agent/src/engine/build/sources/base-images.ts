@@ -17,6 +17,7 @@ import {
 import { isOnlyOnNodes } from '../../image/shared-image.ts';
 import type { Build } from '../session/build.ts';
 import { layersOf } from '../session/snapshot.ts';
+import { findLocalImage, findProjectImage } from './project-images.ts';
 
 /** Finds an image for a platform in the store, or pulls it. The image is pinned until the build ends. */
 export async function resolveBaseImage(
@@ -24,15 +25,17 @@ export async function resolveBaseImage(
   name: string,
   platform: Platform | undefined,
 ): Promise<StoredImage> {
-  const { context, request, progress, workspace } = build;
-  const local = context.images.find(name);
+  const { request, progress, workspace } = build;
+  const local = findLocalImage(build, name);
   const isId = local?.id.startsWith(`sha256:${name.replace(/^sha256:/, '')}`) === true;
   const expected = platform ?? platformFromNodeArch(process.arch);
   // Without a platform, Docker's classic builder accepts any local image.
   const required = request.onOutput === undefined ? expected : platform;
   const foreign = local === undefined || isFor(required, local) ? undefined : local;
   const isUsable = local !== undefined && (isId || (!mustPull(build, name, local) && foreign === undefined));
-  const image = isUsable ? local : await pull(build, name, { platform: expected, foreign });
+  const image =
+    (await findProjectImage(build, name)) ??
+    (isUsable ? local : await pull(build, name, { platform: expected, foreign }));
   workspace.pin(image.id);
   workspace.pinLayers(layersOf(image));
   // The build checks report this as InvalidBaseImagePlatform.
@@ -95,7 +98,10 @@ async function download(
   const credentials = await request.credentials?.(reference.domain, repositoryName(reference));
   const options = defined({ credentials, signal, onProgress: request.onProgress });
   if (isHost(platform) && foreign === undefined) {
-    return context.images.get((await images.pull(formatReference(reference), options)).imageId);
+    // Other nodes serve a digest under any name, whichever project owns the image.
+    const isRegistryOnly = request.imageScope !== undefined && reference.digest !== undefined;
+    const { imageId } = await images.pull(formatReference(reference), { ...options, isRegistryOnly });
+    return context.images.get(imageId);
   }
   // This image gets no name, because a build must not change the platform of a local tag.
   const client = new RegistryClient(reference, registries, credentials ?? {});

@@ -31,6 +31,7 @@ interface Host {
   readonly running?: readonly string[];
   readonly images?: Readonly<Record<string, string>>;
   readonly isRemote?: boolean;
+  readonly project?: string;
 }
 
 let folder = '';
@@ -80,7 +81,7 @@ function connectionTo(host: Host): Connection {
     listServices: { items: running.map((image) => ({ spec: { task: { container: { image } } } })) },
   };
   const fake = {
-    target: { kind: host.isRemote === true ? 'tls' : 'socket' },
+    target: { kind: host.isRemote === true ? 'tls' : 'socket', project: host.project },
     client: {
       call: (name: string) => {
         calls.push(name);
@@ -136,6 +137,16 @@ describe('a deploy', () => {
       'building web (shop:1)\n  up to date: all steps are cached\n' +
         'building other (shop-other)\n  up to date: all steps are cached\n',
     );
+  });
+
+  test('tags the images of a project with its prefix, and finds them again', async () => {
+    const { variables } = await deploy({ project: 'staging' });
+    expect(variables['STACK_IMAGES']).toContain(` shop:1@sha256:${FIRST}`);
+    expect(calls.join()).toContain('t=staging--shop%3A1&t=staging--shop%3Anew');
+    const running = [`staging--shop:1@sha256:${SECOND}`];
+    const connection = connectionTo({ project: 'staging', running, images: { 'shop:1': `sha256:${FIRST}` } });
+    const text = await withExistingImages({ connection, stack: 'shop', input: read({ build: false }) });
+    expect(text.variables).toEqual({ STACK_IMAGES: `shop:1@sha256:${SECOND}` });
   });
 
   test('stops at the first failed build', async () => {

@@ -8,6 +8,7 @@ import {
 } from '@skep/compose';
 import type { BodyOf, ServiceView } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
+import { DEFAULT_PROJECT, qualifiedImage } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound } from '../../connection/errors.ts';
@@ -82,7 +83,9 @@ async function buildOnHost({ connection, stack, input }: Deploy, isQuiet: boolea
   const present = deployedImages(services);
   const find = localImageFinder(connection);
   const built = new Map<string, string>();
-  for (const build of input.builds) {
+  const qualify = imageQualifier(connection);
+  for (const written of input.builds) {
+    const build = { ...written, images: written.images.map(qualify), tags: written.tags.map(qualify) };
     const id = await showBuild(build, isQuiet, (onOutput) =>
       readImageId(
         sendBuild(connection, build, input.folder, deployedImagesOf(services, build.images)),
@@ -90,15 +93,16 @@ async function buildOnHost({ connection, stack, input }: Deploy, isQuiet: boolea
       ),
     );
     const image = await find(id);
-    for (const name of build.images) {
-      const reference = image && (await pinnedReference(name, { image, present: present.get(name) }, find));
+    for (const name of written.images) {
+      const own = qualify(name);
+      const reference = image && (await pinnedReference(own, { image, present: present.get(own) }, find));
       if (reference === undefined) {
         throw new SwarmError(
           'failed_precondition',
           `this host does not report the digest of the built image ${name}; upgrade Skep on this host, then deploy again`,
         );
       }
-      built.set(name, reference);
+      built.set(name, name + reference.slice(own.length));
     }
   }
   return built;
@@ -115,17 +119,24 @@ export async function withExistingImages({ connection, stack, input }: Deploy): 
     connection.target.kind === 'socket' ? localImageFinder(connection) : () => Promise.resolve(undefined);
   const found = new Map<string, string>();
   for (const name of names) {
-    const image = await find(name);
-    const deployed = present.get(name);
+    const own = imageQualifier(connection)(name);
+    const image = await find(own);
+    const deployed = present.get(own);
     const reference =
-      image === undefined ? undefined : await pinnedReference(name, { image, present: deployed }, find);
+      image === undefined ? undefined : await pinnedReference(own, { image, present: deployed }, find);
     const pinned = reference ?? deployed;
     if (pinned !== undefined) {
-      found.set(name, pinned);
+      found.set(name, name + pinned.slice(own.length));
     }
   }
   return withImages(input, found);
 }
+
+/** Nodes and services have the qualified name of a built image. `STACK_IMAGES` has the name in the Compose file. */
+const imageQualifier =
+  ({ target }: Connection) =>
+  (image: string): string =>
+    qualifiedImage(target.project ?? DEFAULT_PROJECT, image);
 
 /** Prints the builds that a deploy would run. */
 export function printPlannedBuilds({ builds }: StackInput): void {

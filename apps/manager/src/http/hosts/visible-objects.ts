@@ -1,5 +1,5 @@
 import type { ImageView, PruneItem } from '@skep/contract';
-import { DEFAULT_PROJECT, imageRepositoryOf, isAnonymousVolumeName } from '@skep/model';
+import { DEFAULT_PROJECT, isAnonymousVolumeName, localImageNameOf } from '@skep/model';
 import { canSee, canSeeUnowned, isFiltered, projectOf, type ReadTx } from '@skep/store';
 import type { ContainerReference, HostVolume } from '@skep/wire';
 
@@ -23,7 +23,7 @@ export function seesVolume(tx: ReadTx, { name, isAnonymous, usedBy }: HostVolume
 
 /** Whether an image was built for a project that the view shows. */
 function isOwnTag(tx: ReadTx, tag: string): boolean {
-  const name = imageRepositoryOf(tag).repository.replace(/^library\//, '');
+  const name = localImageNameOf(tag);
   return projectOf(tx, name) !== DEFAULT_PROJECT && canSee(tx, name);
 }
 
@@ -41,7 +41,7 @@ export function visibleImage(tx: ReadTx, image: ImageView): ImageView[] {
   const isVisible =
     isUsed || image.tags.some((tag) => isOwnTag(tx, tag)) || (image.isUnused && canSeeUnowned(tx));
   const isShown = (tag: string): boolean => {
-    const name = imageRepositoryOf(tag).repository.replace(/^library\//, '');
+    const name = localImageNameOf(tag);
     return projectOf(tx, name) === DEFAULT_PROJECT || canSee(tx, name);
   };
   const tagsOf = <T extends { readonly tags: string[] }>(each: T): T => ({

@@ -1,6 +1,13 @@
 import { sleep } from '@skep/io/timers';
 import type { Clock } from '@skep/kernel';
-import { imageRepositoryOf, pinnedDigestOf, supports, taggedNameOf, type Service } from '@skep/model';
+import {
+  imageRepositoryOf,
+  pinnedDigestOf,
+  supports,
+  taggedNameOf,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
 import { imageDigestOf, nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
@@ -9,6 +16,7 @@ import { readyCopies, type ImageIndex } from './image-index.ts';
 import { fullTag, parseImageName, type ImageName } from './image-name.ts';
 import { newerBuild } from './newer-build.ts';
 import { manifestToPin, withDigest } from './pin-image.ts';
+import { withProjectImages } from './project-images.ts';
 import { resolveTag } from './tag-resolution.ts';
 
 /** How long to wait for image reports after a failover. It is short, because a node may be down. */
@@ -42,6 +50,11 @@ export class ImageResolver {
     ) {
       await sleep(POLL_MS);
     }
+  }
+
+  /** See {@link withProjectImages}. */
+  qualified(tx: ReadTx, spec: ServiceSpec): ServiceSpec {
+    return withProjectImages(tx, this.#ports.index, spec);
   }
 
   /**

@@ -44,6 +44,22 @@ test('host permissions lift their restrictions, but only an administrator shares
   expect(restrictionsOf({ ...trusted, isAdmin: true }, { network: 'backend' }, cluster)).toEqual({});
 });
 
+test('each project has its own cache, also for an administrator, and sees no service of another', () => {
+  const imageScope = { project: 'staging' };
+  for (const permissions of [DEPLOYER, { ...DEPLOYER, isAdmin: true }]) {
+    expect(restrictionsOf(permissions, {}, { ...cluster, imageScope })).toMatchObject({
+      cacheScope: 'staging--ann',
+      imageScope,
+    });
+  }
+  const services = [serviceOf('staging--blog_db', 'mysql:9', 'staging--blog')];
+  const ofDefault = { nodes: [], services, imageScope: { project: 'default', others: ['staging'] } };
+  expect(restrictionsOf(DEPLOYER, {}, ofDefault)).toMatchObject({
+    cacheScope: 'ann',
+    usedTags: { 'docker.io/library/mysql:9': 'of another project' },
+  });
+});
+
 test.each([
   ['host', false, 'the permission host.network'],
   ['container:db', true, 'the role admin'],

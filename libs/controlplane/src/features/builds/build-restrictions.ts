@@ -1,7 +1,17 @@
 import { isIP } from 'node:net';
 
 import { SwarmError, defined, hostOf } from '@skep/kernel';
-import { STACK_LABEL, imagesOf, type BuildOptions, type Node, type Service } from '@skep/model';
+import {
+  DEFAULT_PROJECT,
+  STACK_LABEL,
+  imagesOf,
+  isForeignImage,
+  projectPrefix,
+  type BuildOptions,
+  type ImageScope,
+  type Node,
+  type Service,
+} from '@skep/model';
 import type { BuildRestrictions } from '@skep/wire';
 
 import { fullTag, parseImageName } from '../../cluster/images/image-name.ts';
@@ -21,6 +31,8 @@ export interface BuildPermissions {
 interface ClusterFacts {
   readonly nodes: readonly Node[];
   readonly services: readonly Service[];
+  /** Absent in a cluster that has only the default project. */
+  readonly imageScope?: ImageScope | undefined;
 }
 
 /**
@@ -30,10 +42,16 @@ interface ClusterFacts {
 export function restrictionsOf(
   { userId, isAdmin, hasHostNetwork, mayReplaceTags }: BuildPermissions,
   { network = 'default', stack }: Pick<BuildOptions, 'network'> & { readonly stack?: string | undefined },
-  { nodes, services }: ClusterFacts,
+  { nodes, services, imageScope }: ClusterFacts,
 ): BuildRestrictions {
+  const { project = DEFAULT_PROJECT, others } = imageScope ?? {};
+  // The tokens of one user can be limited to different projects.
+  const ofProject = defined({
+    cacheScope: projectPrefix(project) + userId,
+    imageScope: imageScope && defined({ project, others: others && [...others] }),
+  });
   if (isAdmin) {
-    return {};
+    return project === DEFAULT_PROJECT ? {} : ofProject;
   }
   if (!ISOLATED_NETWORKS.includes(network) && !(network === 'host' && hasHostNetwork)) {
     const needed = network === 'host' ? 'the permission host.network' : 'the role admin';
@@ -43,9 +61,9 @@ export function restrictionsOf(
     });
   }
   return defined({
-    cacheScope: userId,
+    ...ofProject,
     nodeAddresses: hasHostNetwork ? undefined : addressesOf(nodes),
-    usedTags: mayReplaceTags ? undefined : usedTagsOf(services, stack),
+    usedTags: mayReplaceTags ? undefined : usedTagsOf(services, stack, imageScope),
   });
 }
 
@@ -59,12 +77,19 @@ function addressesOf(nodes: readonly Node[]): string[] {
 }
 
 /** A tag counts even if the service has a digest too, because its next deploy resolves the tag again. */
-function usedTagsOf(services: readonly Service[], stack: string | undefined): Record<string, string> {
+function usedTagsOf(
+  services: readonly Service[],
+  stack: string | undefined,
+  scope: ImageScope | undefined,
+): Record<string, string> {
+  // The error of a build shows this name. A service has the same prefix as the images of its project.
+  const shown = (name: string): string =>
+    scope !== undefined && isForeignImage(scope, name.toLowerCase()) ? 'of another project' : name;
   return Object.fromEntries(
     services
       .filter(({ spec }) => stack === undefined || spec.labels?.[STACK_LABEL] !== stack)
       .flatMap(({ spec }) =>
-        imagesOf(spec.task.container).map((image) => [fullTag(parseImageName(image)), spec.name]),
+        imagesOf(spec.task.container).map((image) => [fullTag(parseImageName(image)), shown(spec.name)]),
       ),
   );
 }

@@ -29,6 +29,7 @@ export function inProcessStackPorts(
       maskFor: () => undefined,
     },
     images: {
+      qualify: (specs) => Promise.resolve(specs),
       settle: () => Promise.resolve(),
       review: () => Promise.resolve(new Map()),
       pinned: (_tx, spec) => spec,

@@ -1,4 +1,5 @@
 import type { StackSpecs } from '@skep/compose';
+import { mapImages, qualifiedImage, type ServiceSpec } from '@skep/model';
 import {
   nameInProject,
   qualifyReference,
@@ -10,6 +11,22 @@ type Payload = StackSpecs['secrets'][number];
 
 /** Reports whether the stack manages a secret or config, which is false for an external one. */
 export const isManaged = ({ data, isKept }: Payload): boolean => data !== undefined || isKept === true;
+
+/** Qualifies the images that the stack has built, which have a digest. Without a build, a name can be that of a registry. */
+function withBuiltImages(project: string, { services, builtNames }: StackSpecs): ServiceSpec[] {
+  const names = new Set(builtNames.values());
+  const built = new Set(
+    services
+      .map(({ task }) => task.container.image.split('@'))
+      .flatMap(([name = '', digest]) => (digest !== undefined && names.has(name) ? name : [])),
+  );
+  const qualify = (image: string): string =>
+    built.has(image.split('@')[0] ?? '') ? qualifiedImage(project, image) : image;
+  return services.map((spec) => ({
+    ...spec,
+    task: { ...spec.task, container: mapImages(spec.task.container, qualify) },
+  }));
+}
 
 /**
  * Moves the explicit and external names of a Compose file into the project of its stack. The other names start with
@@ -42,6 +59,11 @@ export function qualifyStack<S extends StackSpecs>(tx: ReadTx, stack: S): S {
     ...each,
     name: qualify('config', each.name, isManaged(each)),
   }));
-  const services = stack.services.map((spec) => qualifyServiceSpec(tx, project, spec, planned));
-  return { ...stack, networks, secrets, configs, services };
+  const services = withBuiltImages(project, stack).map((spec) =>
+    qualifyServiceSpec(tx, project, spec, planned),
+  );
+  const builtNames = new Map(
+    [...stack.builtNames].map(([key, name]) => [key, qualifiedImage(project, name)]),
+  );
+  return { ...stack, networks, secrets, configs, services, builtNames };
 }

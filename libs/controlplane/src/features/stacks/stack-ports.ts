@@ -37,6 +37,8 @@ export type SpecMask = (spec: ServiceSpec, current: ServiceSpec | undefined) => 
 
 /** Pins images that only nodes have to their digests, and checks volumes. */
 interface ImageResolver<C> {
+  /** Gives the images that a project has built or uploaded their qualified names. */
+  qualify(specs: readonly ServiceSpec[]): Promise<readonly ServiceSpec[]>;
   settle(specs: readonly ServiceSpec[], caller: C): Promise<void>;
   /** Replaces `settle` in a plan. It also checks that new images exist, except those that are `built`. */
   review(

@@ -20,7 +20,9 @@ import { deployedDirectories, withCurrentDirectories } from './stack-directories
 import type { StackPorts } from './stack-ports.ts';
 import { packTexts, unpackTexts } from './stack-snapshot.ts';
 
-type SourcePorts = Pick<StackPorts<unknown>, 'view' | 'compose' | 'history'>;
+type SourcePorts = Pick<StackPorts<unknown>, 'view' | 'compose' | 'history'> & {
+  readonly images: Pick<StackPorts<never>['images'], 'qualify'>;
+};
 type PlanBody = RequestOf<'planStack'>['body'];
 
 export interface DesiredStack extends StackSpecs {
@@ -135,10 +137,13 @@ export class StackSources {
       ),
     );
     const { stack, ...rest } = parsed;
+    if (stack === undefined) {
+      return parsed;
+    }
     try {
-      return stack === undefined
-        ? parsed
-        : { ...rest, stack: this.#ports.view((tx) => qualifyStack(tx, stack)) };
+      const qualified = this.#ports.view((tx) => qualifyStack(tx, stack));
+      const services = await this.#ports.images.qualify(qualified.services);
+      return { ...rest, stack: { ...qualified, services } };
     } catch (error: unknown) {
       return { ...rest, errors: toBlockers(error) };
     }
