@@ -1,4 +1,4 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 
 import { parseProcStat } from '@skep/kernel';
 
@@ -10,13 +10,17 @@ export interface ProcessRecord {
   readonly startTicks: string;
 }
 
-function startTicksOf(pid: number): string | undefined {
+function statOf(pid: number): ReturnType<typeof parseProcStat> | undefined {
   try {
-    const { hasEnded, startTicks } = parseProcStat(readFileSync(`/proc/${String(pid)}/stat`, 'utf8'));
-    return hasEnded ? undefined : startTicks;
+    return parseProcStat(readFileSync(`/proc/${String(pid)}/stat`, 'utf8'));
   } catch {
     return undefined;
   }
+}
+
+function startTicksOf(pid: number): string | undefined {
+  const stat = statOf(pid);
+  return stat?.hasEnded === false ? stat.startTicks : undefined;
 }
 
 export function recordProcess(pid: number): ProcessRecord {
@@ -25,6 +29,12 @@ export function recordProcess(pid: number): ProcessRecord {
 
 export function isProcessAlive({ pid, startTicks }: ProcessRecord): boolean {
   return startTicks !== '' && startTicksOf(pid) === startTicks;
+}
+
+export function recordChildren(parent: number): ProcessRecord[] {
+  return readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name) && statOf(Number(name))?.parent === parent)
+    .map((name) => recordProcess(Number(name)));
 }
 
 /** Formats a PID file: `<pid> <start ticks>`. */

@@ -21,6 +21,7 @@ import { reservePort } from '@skep/kernel/testing';
 import { percentilesOf } from '@skep/wire';
 
 import { readTcpActivity } from '../network/kernel/tcp-activity.ts';
+import { isProcessAlive, recordProcess } from '../process/process-record.ts';
 import { findHaproxy } from './haproxy/haproxy-process.ts';
 import { LOST_SERVER_GRACE_MS } from './haproxy/lost-servers.ts';
 import type { ProxyAssignment } from './plan/proxy-input.ts';
@@ -80,6 +81,22 @@ test('runs without root, and leaves nothing when it is no longer assigned', asyn
   await fixture.apply(undefined);
   expect(existsSync(fixture.runDir)).toBe(false);
   await expect(get()).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+});
+
+test('frees its ports when it stops, also if the master ends before a worker', async () => {
+  await apply();
+  const [master, worker] = [fixture.masterPid!, recordProcess((await fixture.api.workerPid())!)];
+  process.kill(worker.pid, 'SIGSTOP');
+  onTestFinished(() => void (isProcessAlive(worker) && process.kill(worker.pid, 'SIGKILL')));
+  const stopped = fixture.apply(undefined);
+  const pendingSignals = () =>
+    /^ShdPnd:\t(\w+)$/m.exec(readFileSync(`/proc/${worker.pid}/status`, 'utf8'))?.[1];
+  await expect.poll(pendingSignals).toMatch(/[1-9a-f]/);
+  process.kill(master, 'SIGKILL');
+  await stopped;
+  expect(isProcessAlive(worker)).toBe(false);
+  await apply();
+  expect((await get()).status).toBe(200);
 });
 
 test('changes tasks, routes and certificates without a reload or a failed request', async () => {

@@ -9,7 +9,13 @@ import { SwarmError } from '@skep/kernel';
 import { withoutCoreDumps } from '../../process/core-dumps.ts';
 import { readFileOrEmpty } from '../../process/optional-files.ts';
 import { findOnPath } from '../../process/posix-spawn.ts';
-import { isProcessAlive, readPidFile, recordProcess, writePidFile } from '../../process/process-record.ts';
+import {
+  isProcessAlive,
+  readPidFile,
+  recordChildren,
+  recordProcess,
+  writePidFile,
+} from '../../process/process-record.ts';
 import type { ServiceUser } from '../../process/service-user.ts';
 import { SOCKET_DIRECTORY } from '../plan/haproxy-config.ts';
 import { CONFIG_FILE } from './proxy-files.ts';
@@ -133,12 +139,15 @@ export class HaproxyProcess {
     if (record === undefined) {
       return;
     }
+    // The workers hold the ports, and can outlive a master that gets the signal during a reload.
+    const processes = [record, ...recordChildren(record.pid)];
+    const waitForExit = (): Promise<boolean> =>
+      pollUntil(() => !processes.some(isProcessAlive), { timeoutMs: SIGNAL_TIMEOUT_MS, intervalMs: POLL_MS });
     // The process group includes the workers.
     process.kill(-record.pid, 'SIGTERM');
-    if (
-      !(await pollUntil(() => !isProcessAlive(record), { timeoutMs: SIGNAL_TIMEOUT_MS, intervalMs: POLL_MS }))
-    ) {
+    if (!(await waitForExit())) {
       process.kill(-record.pid, 'SIGKILL');
+      await waitForExit();
     }
   }
 
