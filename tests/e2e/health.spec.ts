@@ -3,6 +3,7 @@ import { setTimeout } from 'node:timers/promises';
 import { expect as baseExpect, test, type Page } from '@playwright/test';
 
 import type { FindingView } from '@skep/contract';
+import { projectOfName } from '@skep/model/project-names';
 
 import { Cluster } from './health/cluster.ts';
 import type { Fault } from './health/fault.ts';
@@ -57,6 +58,9 @@ test.afterEach(async () => {
 /** A measured value in a headline changes with each sample. */
 const withoutNumbers = (text: string): string => text.replace(/\b\d[\d.]*/g, 'N');
 
+/** A list shows the objects of one project. */
+const projectOf = ({ subject }: FindingView): string => projectOfName(subject.name, () => true);
+
 /** Returns whether each place shows the finding, and the output of the commands. */
 async function placesOf(page: Page, finding: FindingView) {
   const { id, code, severity, subject, headline } = finding;
@@ -73,7 +77,9 @@ async function placesOf(page: Page, finding: FindingView) {
   }
   const metrics = await page.request.get(`${FOLLOWER}/metrics`, { failOnStatusCode: true });
   const labels = `code="${code}",severity="${severity}",kind="${subject.kind}",name="${subject.name}"`;
-  const list = CLI_LISTS.has(subject.kind) && (await cluster.trySwarm(`${subject.kind} ls`));
+  const list =
+    CLI_LISTS.has(subject.kind) &&
+    (await cluster.trySwarm(`--project ${projectOf(finding)} ${subject.kind} ls`));
   const listed = list ? list.stdout + list.stderr : '';
   return {
     places: {
@@ -106,8 +112,8 @@ async function expectShown(page: Page, finding: FindingView, isShown: boolean): 
     finding.check !== 'CA' &&
     finding.check !== 'Docker API'
   ) {
-    const list = subject.kind === 'certificate' ? 'domains?tab=certificates' : `${subject.kind}s`;
-    await page.goto(`${FOLLOWER}/${list}`);
+    const list = subject.kind === 'certificate' ? 'domains?tab=certificates&' : `${subject.kind}s?`;
+    await page.goto(`${FOLLOWER}/${list}project=${projectOf(finding)}`);
     await expect(page.locator(`tr [data-finding="${code}"]`).first()).toBeVisible();
   }
   await page.goto('about:blank');

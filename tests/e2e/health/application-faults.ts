@@ -117,6 +117,7 @@ export const APPLICATION_FAULTS: readonly Fault[] = [
     subject: 'limited--web',
     inject: async (cluster) => {
       await cluster.swarm('project create limited');
+      cluster.defer(() => cluster.trySwarm('project rm limited'));
       await cluster.service('limited--web', '--replicas 2');
       await cluster.swarm('project quota set --tasks 1 limited');
       return () => cluster.swarm('project quota rm limited');

@@ -30,6 +30,8 @@ async function fetchFindings(
     // oxlint-disable-next-line skep/no-partial-list -- The response reports the truncation as `isPartial`.
     query: { limit: FINDINGS_MAX, timeZone, unless: last?.digest },
     signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
+    // Like `swarm doctor`, the health of the cluster covers all of the user's projects.
+    project: '',
   });
   return last !== undefined && response.digest === last.digest ? last : response;
 }
