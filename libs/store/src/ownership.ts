@@ -124,6 +124,14 @@ const PREFIXED_TARGETS: ReadonlySet<string> = new Set([
   'deployment',
 ]);
 
+/** Returns the name that decides the project of a container. A request can also select a container by a prefix of its ID. */
+function ownerOfContainer(tx: ReadTx, ref: string): string {
+  const task = /^[0-9a-f]+$/.test(ref)
+    ? tx.list('task').find(({ status }) => status.container?.containerId?.startsWith(ref) === true)
+    : undefined;
+  return task?.serviceName ?? ref.replace(/^\//, '');
+}
+
 /** Returns the names that can show the project of an audit entry or event. */
 function subjectsOf(
   tx: ReadTx,
@@ -133,6 +141,7 @@ function subjectsOf(
   const attributes = record.type === 'event' ? record.attributes : undefined;
   return [
     PREFIXED_TARGETS.has(kind) ? name : undefined,
+    kind === 'container' ? ownerOfContainer(tx, name) : undefined,
     kind === 'project' ? qualifiedName(name, '') : undefined,
     kind === 'certificate' || kind === 'domain'
       ? tx.servicesByDomain(name.split('/')[0] ?? '')[0]?.spec.name
@@ -159,8 +168,10 @@ export function withProject(tx: ReadTx, record: HistoryRecord): HistoryRecord {
     return { ...record, project };
   }
   // An event about the cluster, such as a failed backup, can name the objects of several projects.
+  // So can a request on a local socket.
   const words =
-    record.type === 'event' && !PREFIXED_TARGETS.has(record.target.kind)
+    (record.type === 'event' && !PREFIXED_TARGETS.has(record.target.kind)) ||
+    record.action === 'docker.request'
       ? JSON.stringify(record).match(/[\w.-]+/g)
       : null;
   return words?.some((word) => projectOf(tx, word) !== DEFAULT_PROJECT) === true

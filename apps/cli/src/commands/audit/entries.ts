@@ -39,8 +39,13 @@ export function registerEntries(group: Command): void {
     .description('print all matching entries as JSON lines, newest first')
     .examples('swarm audit export --since 2027-01-01 > audit.ndjson')
     .handle<Filters>(async ({ connection, options }) => {
-      const count = await exportEntries(connection.client, toQuery(options, Date.now()));
+      const { count, hasGaps } = await exportEntries(connection.client, toQuery(options, Date.now()));
       note(`Exported entries: ${String(count)}`);
+      if (hasGaps) {
+        note(
+          'The export lacks entries of the hash chain, such as those of other projects, so "swarm audit verify --file" cannot verify it.',
+        );
+      }
     });
 }
 
@@ -81,19 +86,29 @@ function toTime(flag: string, text: string | undefined, nowMs: number): number |
   return Math.max(0, Math.round(timeMs));
 }
 
-async function exportEntries(client: Client, query: QueryOf<'listAudit'>): Promise<number> {
+async function exportEntries(
+  client: Client,
+  query: QueryOf<'listAudit'>,
+): Promise<{ readonly count: number; readonly hasGaps: boolean }> {
   let count = 0;
+  let hasGaps = false;
+  let newer: number | undefined;
   let cursor: string | undefined;
   do {
     const page = await client.call('listAudit', { query: defined({ ...query, limit: PAGE_MAX, cursor }) });
-    page.items.forEach((entry) => printJson(entry, 0));
+    for (const entry of page.items) {
+      printJson(entry, 0);
+      const { number = newer } = entry.chain ?? {};
+      hasGaps ||= (newer ?? 0) - (number ?? 0) > 1;
+      newer = number;
+    }
     if (process.stdout.writableNeedDrain) {
       await once(process.stdout, 'drain');
     }
     count += page.items.length;
     cursor = page.next;
   } while (cursor !== undefined);
-  return count;
+  return { count, hasGaps };
 }
 
 function toRow({

@@ -73,8 +73,12 @@ function describeReport(report: Report, hasHash: boolean): string[] {
   const { verified, unchained, branches, problems, problemCount } = report;
   const isFile = !('manager' in report);
   const subject = 'manager' in report ? `The audit log on ${report.manager}` : 'The file';
+  const failure =
+    isFile && problems.every(({ type }) => type === 'missing')
+      ? 'cannot be verified, because it lacks entries of the hash chain'
+      : 'failed verification';
   const lines = [
-    problemCount === 0 ? `${subject} is intact.` : `${subject} failed verification.`,
+    problemCount === 0 ? `${subject} is intact.` : `${subject} ${failure}.`,
     ...problems.map((problem) => `  ${describeProblem(problem)}`),
     problemCount > problems.length && `  and ${String(problemCount - problems.length)} more`,
     `Verified entries: ${String(verified)}`,
@@ -88,7 +92,7 @@ function describeReport(report: Report, hasHash: boolean): string[] {
       'Anyone can recompute the hashes of a file. Pass --hash with the hash of its newest entry from a trusted source.',
     problems.some(({ type }) => type === 'missing') &&
       (isFile
-        ? 'An export with a filter other than --since and --until lacks the other entries.'
+        ? 'Either entries were removed, or the export was filtered. One chain covers all projects, so a cluster administrator must export without --project, and filter only with --since and --until.'
         : 'A manager also lacks entries if it joined later, or after a long outage. Compare with another manager, or skip them with --from.'),
   ];
   return lines.filter((line) => line !== false);
