@@ -264,6 +264,24 @@ describe.each(Object.entries(OBSERVERS))('%s', (_title, observer) => {
     expect(differing).toEqual([]);
   });
 
+  test('gets the same response for a hidden project as for one that does not exist', async () => {
+    const endpoints = Object.entries<Endpoint>(ENDPOINTS).filter(([, { path }]) => path.includes(':project'));
+    expect(endpoints.length).toBeGreaterThanOrEqual(10);
+    const responses = async (project: string): Promise<string[]> => {
+      const texts = [];
+      for (const [name, endpoint] of endpoints) {
+        const refs = { project, name: 'x', ...(endpoint.path.includes('/shares/') && { kind: 'secret' }) };
+        for (const query of [{}, { project: '*' }, { project: 'team' }, { project }]) {
+          texts.push(`${name} ${(await call(endpoint, headers, refs, query)).replaceAll(project, 'REF')}`);
+        }
+      }
+      return texts;
+    };
+    const hidden = await responses('vault');
+    expect(hidden).toEqual(await responses('absent'));
+    expect(hidden.filter((text) => !/^\w+ 40[034] /.test(text))).toEqual([]);
+  });
+
   test('cannot use a hidden object in a stack, and learns nothing from the plan', async () => {
     for (const hidden of observer.hidden.filter(([project]) => project === 'vault')) {
       const [{ secret, config, network, volume, service, stack }] = refsOf(hidden);

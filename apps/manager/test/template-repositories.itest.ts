@@ -79,3 +79,26 @@ test('removing the last repository removes the field from the cluster object', a
   await admin.call('removeTemplateRepository', { params });
   expect(cluster.first.view((tx) => tx.cluster())).not.toHaveProperty('templateRepositories');
 });
+
+test('a member of a project sees the templates, but not the name of their secret', async () => {
+  await admin.call('createSecret', {
+    body: { name: 'hidden-login', data: Buffer.from(LOGIN).toString('base64') },
+  });
+  server.commit({ 'apps/web.yaml': WEB });
+  await add({ name: 'private', path: 'apps', secret: 'hidden-login' });
+  await admin.call('createProject', { body: { name: 'staging' } });
+  const body = { name: 'ci', role: 'deployer', project: 'staging', days: 1 };
+  const member = leader.client({
+    authorization: `Bearer ${(await leader.local().call('createToken', { body })).token}`,
+  });
+  const read = async (client: Client): Promise<string> =>
+    JSON.stringify([
+      await client.call('refreshTemplateRepository', { params: { repository: 'private' } }),
+      await client.call('listTemplateRepositories'),
+    ]);
+  expect(await read(member)).toContain('private/web');
+  expect(await read(member)).not.toContain('hidden-login');
+  cluster.commit((tx) => tx.remove('secret', tx.byName('secret', 'hidden-login')!.id));
+  expect(await read(admin)).toMatch(/"error":"[^}]*hidden-login/);
+  expect(await read(member)).not.toContain('hidden-login');
+});

@@ -38,33 +38,67 @@ import { grantsOf, permissionsOfPrincipal } from '../access/authorization.ts';
 import type { Principal } from '../access/principal.ts';
 import { toGitSummary } from './git-view.ts';
 
+// These views list their fields, so that a newly stored one stays private until it is added here.
+const CLUSTER_FIELDS = [
+  'id',
+  'version',
+  'createdAtMs',
+  'updatedAtMs',
+  'spec',
+  'addressPools',
+  'subnetPrefixLength',
+  'dataPathPort',
+  'volumeFailover',
+  'restrictLoopback',
+  'publishIpv6',
+  'reservedPorts',
+  'portTakeoverDelayMs',
+  'strictNodeAddresses',
+  'portReadiness',
+  'startFirst',
+  'pinDigests',
+  'maskSensitiveValues',
+  'requireSecondFactor',
+  'encryptNetworks',
+  'networkKeyIntervalMs',
+  'networkKeyGeneration',
+  'logDriver',
+  'logRetention',
+  'alertThresholds',
+  'systemReserved',
+  'caForceRotate',
+  'recovery',
+] as const;
+const USER_FIELDS = [
+  'id',
+  'version',
+  'createdAtMs',
+  'updatedAtMs',
+  'name',
+  'role',
+  'isProjectMember',
+  'groups',
+  'disabled',
+  'locale',
+  'signedInAtMs',
+] as const;
+const SSO_FIELDS = ['issuer', 'subject', 'email', 'domain', 'verifiedAtMs', 'suspension'] as const;
+
+function pick<T, K extends keyof T>(object: T, keys: readonly K[]): Pick<T, K> {
+  return Object.fromEntries(
+    keys.flatMap((key) => (object[key] === undefined ? [] : [[key, object[key]]])),
+  ) as Pick<T, K>;
+}
+
 /**
  * Returns the cluster without its secrets. The functions in this file are the only place that removes secrets from
  * stored objects.
  */
 export function toClusterView(cluster: Cluster): ClusterView {
-  const {
-    ca,
-    caRotation: _caRotation,
-    joinTokens: _joinTokens,
-    unlockKey: _unlockKey,
-    setup: _setup,
-    dockerListener: _dockerListener,
-    notificationChannels: _channels,
-    notified: _notified,
-    heartbeat: _heartbeat,
-    sso: _sso,
-    audit: _audit,
-    silences: _silences,
-    templateRepositories: _templateRepositories,
-    changedFrom: _changedFrom,
-    deployerRights: deployerPermissions,
-    failover: failoverOverrides,
-    ...rest
-  } = cluster;
+  const { ca, deployerRights: deployerPermissions, failover: failoverOverrides } = cluster;
   const caRotation = toCaRotationView(cluster);
   return {
-    ...rest,
+    ...pick(cluster, CLUSTER_FIELDS),
     ...(deployerPermissions === undefined ? {} : { deployerPermissions }),
     ...(caRotation === undefined ? {} : { caRotation }),
     ...(failoverOverrides === undefined ? {} : { failoverOverrides }),
@@ -108,18 +142,11 @@ export function toPayloadView(payload: Secret | Config): SecretView & ConfigView
 
 /** `sessions` is the number of open sessions. */
 export function toUserView(user: User, sessions: number, nowMs: number): UserView {
-  const { passwordHash: _passwordHash, secondFactor, link, ...rest } = withoutRefreshToken(user);
+  const { secondFactor, link } = user;
+  const sso = user.sso && pick(user.sso, SSO_FIELDS);
   const linkExpiresAtMs = link !== undefined && link.expiresAtMs > nowMs ? link.expiresAtMs : undefined;
   const secondFactors = [...new Set(secondFactor?.factors.map(({ type }) => type))].sort();
-  return defined({ ...rest, secondFactors, sessions, linkExpiresAtMs });
-}
-
-function withoutRefreshToken(user: User): User {
-  if (user.sso === undefined) {
-    return user;
-  }
-  const { encryptedRefreshToken: _token, ...sso } = user.sso;
-  return { ...user, sso };
+  return defined({ ...pick(user, USER_FIELDS), sso, secondFactors, sessions, linkExpiresAtMs });
 }
 
 /** A token that was created on a manager host has the owner `local:<id>`, which is not a user. */

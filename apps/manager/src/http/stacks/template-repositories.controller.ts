@@ -1,6 +1,6 @@
 import { Controller, Inject, type OnApplicationShutdown } from '@nestjs/common';
 
-import type { RequestOf, ResponseOf } from '@skep/contract';
+import type { RequestOf, ResponseOf, TemplateRepositoryView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { TemplateCatalog, parseGitAddress } from '@skep/controlplane/gitops';
 import { SwarmError, defined, isSwarmError, unwrap } from '@skep/kernel';
@@ -12,6 +12,7 @@ import {
   requireTemplateRepository,
   templateRepositoriesOf,
 } from '@skep/orchestrator/control/template-repositories';
+import { canSee } from '@skep/store';
 
 import { Writer } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
@@ -42,7 +43,16 @@ export class TemplateRepositoriesController implements OnApplicationShutdown {
     @From() caller: Caller,
   ): Promise<ResponseOf<'listTemplateRepositories'>> {
     const repositories = this.controlPlane.view(templateRepositoriesOf);
-    return { items: await Promise.all(repositories.map((each) => this.catalog.get(each, caller))) };
+    const items = await Promise.all(repositories.map((each) => this.catalog.get(each, caller)));
+    return { items: items.map((item) => this.#visible(item)) };
+  }
+
+  /** A repository belongs to the cluster, but its secret to one project. */
+  #visible(view: TemplateRepositoryView): TemplateRepositoryView {
+    const { secret, ...rest } = view;
+    return secret === undefined || this.controlPlane.view((tx) => canSee(tx, secret))
+      ? view
+      : defined({ ...rest, error: rest.error?.replaceAll(secret, '(hidden)') });
   }
 
   @Handles('createTemplateRepository')
@@ -78,7 +88,7 @@ export class TemplateRepositoriesController implements OnApplicationShutdown {
     @From() caller: Caller,
   ): Promise<ResponseOf<'refreshTemplateRepository'>> {
     const repository = this.controlPlane.view((tx) => requireTemplateRepository(tx, params.repository));
-    return { item: await this.catalog.refresh(repository, caller) };
+    return { item: this.#visible(await this.catalog.refresh(repository, caller)) };
   }
 
   @Handles('removeTemplateRepository')

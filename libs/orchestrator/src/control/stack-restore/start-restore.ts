@@ -1,5 +1,6 @@
 import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
 import {
+  DEFAULT_PROJECT,
   FILE_DIGEST_LABEL,
   IMAGE_WATCH_LABEL,
   StackDefinition,
@@ -8,7 +9,7 @@ import {
   type ServiceSpec,
   type StackRestore,
 } from '@skep/model';
-import { ENTRY_CHANGES_MAX, type ReadTx, type WriteTx } from '@skep/store';
+import { ENTRY_CHANGES_MAX, projectOf, type ReadTx, type WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { matchesPlacement } from '../../nodes/node-fitness.ts';
@@ -18,6 +19,7 @@ import { volumeSourcesOf } from '../../volumes/needed-volumes.ts';
 import { precondition, repinned } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { invalidField, type ControlEnv } from '../env.ts';
+import { findProject } from '../projects.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';
 import { restoreVolumes } from '../volumes/volume-restore.ts';
 import { assertNewest } from './choose-backup.ts';
@@ -64,6 +66,7 @@ export function startStackRestore(
   const stack = as ?? sourceStack;
   assertManagersSupport(tx, 'stackRestores', 'restores of stacks');
   assertNotBeingRestored(tx, stack);
+  assertSameProject(tx, request);
   const source = savedDefinition(
     saved,
     sourceStack,
@@ -225,6 +228,16 @@ function outsideUsers(index: VolumeIndex, stack: string, volume: string): string
     ...index.copies(volume).flatMap((copy) => index.boundServices(copy)),
   ]);
   return [...users].filter(({ spec }) => !belongsTo(stack, spec)).map(({ spec }) => spec.name);
+}
+
+/** Without its project, a stack would be restored in the default project, whose members could read its secrets. */
+function assertSameProject(tx: ReadTx, { stack, saved }: StackRestoreRequest): void {
+  const project = projectOf(saved, stack);
+  if (project !== DEFAULT_PROJECT && findProject(tx, project) === undefined) {
+    throw precondition(
+      `stack ${stack} belongs to project ${project}, which does not exist in this cluster; run "swarm project create ${project}" first`,
+    );
+  }
 }
 
 function startTransfers(
