@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
 import { ObjectName } from './name.ts';
+import { QuotaUsage } from './quota.ts';
 import { StackGit } from './stack-git.ts';
 
 /**
@@ -35,6 +36,8 @@ const GoodStackRevision = z.strictObject({
       digest: z.string().optional(),
       /** A job or a one-shot service, which a rollback does not run. */
       isOneShot: z.boolean(),
+      /** In a project with a quota: what stays reserved for it until the next revision is good. */
+      usage: QuotaUsage.optional(),
     }),
   ),
   /** The IDs of its networks, and of the versions of its secrets and configs. */

@@ -5,8 +5,8 @@ import { defined, errorMessage } from '@skep/kernel';
 import {
   LOCAL_IMAGES,
   imagesOf,
+  liveSpecs,
   pinnedDigestOf,
-  retainedSpecs,
   taggedNameOf,
   type ServiceSpec,
 } from '@skep/model';
@@ -61,7 +61,7 @@ export class ImageProvenance {
         return undefined;
       }
       const service = tx.byName('service', serviceName);
-      const known = (service ? retainedSpecs(service) : []).flatMap(({ task }) => imagesOf(task.container));
+      const known = (service ? liveSpecs(service) : []).flatMap(({ task }) => imagesOf(task.container));
       const isKnown = pinnedDigestOf(image) !== undefined && known.includes(image);
       return isKnown || (registries !== undefined && !isFromRegistries(image, registries))
         ? undefined

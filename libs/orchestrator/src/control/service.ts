@@ -18,6 +18,7 @@ import { matchesPlacement } from '../nodes/node-fitness.ts';
 import { newRun, runAfterChange, keepMigratedImage, specForRetry } from '../pre-start/request-run.ts';
 import { withDefaultLimits } from '../quota/default-limits.ts';
 import { admissionNotes } from '../quota/notes.ts';
+import { reservedSpecOf } from '../quota/usage.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { hasSamePlacement, revisionFields, servingRevision } from '../tasks/good-revision.ts';
 import { digestsForRelease } from '../tasks/image-digests.ts';
@@ -121,7 +122,7 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   const isRollback = input.isRollback === true;
   const record = isRollback && input.isStackDeploy !== true ? rollbackRecord(tx, service, spec) : {};
   if (isRollback) {
-    admissionNotes(tx).isExempt = true;
+    admissionNotes(tx).isRollback = true;
   } else {
     assertTargetsListen(tx, service, spec);
   }
@@ -248,7 +249,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
       `service ${input.service} does not have a previous spec${remedy}`,
     );
   }
-  admissionNotes(tx).isExempt = true;
+  Object.assign(admissionNotes(tx), { isRollback: true, isExempt: target.spec === reservedSpecOf(service) });
   const before = withAutoscaledReplicas(target.spec, service.spec);
   // The rollback of a migration is not kept as drift: deploying its release again must run it.
   const isSkipped = isMigration(tx, service);

@@ -11,7 +11,9 @@ import {
   updateService,
   withImage,
 } from '../control/service.ts';
+import { currentReleases } from '../control/stacks/stack-releases.ts';
 import { startStack, stopStack } from '../control/stacks/stack-stop.ts';
+import { deployStack } from '../control/stacks/stack.ts';
 import { newTask } from '../reconciler/apply-task-plan.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { admit, reviewAdmission } from './admission.ts';
@@ -127,7 +129,7 @@ test('a quota counts and binds only its own project', () => {
   ]).toEqual([[], [], []]);
 });
 
-test('a project over its quota can restart, update, shrink and roll back, but not grow', () => {
+test('a project over its quota can restart, update and shrink, but not grow', () => {
   const team = new Team();
   team.create({ ...replicated(5), ...image('old.test/app:1'), ...ports(80) });
   team.setQuota({ tasks: 2, memoryBytes: MIB, portRanges: [], registries: ['new.test'] });
@@ -142,8 +144,63 @@ test('a project over its quota can restart, update, shrink and roll back, but no
   expect(team.update(image('new.test/app:2'))).toEqual([]);
   expect(team.scale(6)).toEqual(['memoryBytes', 'tasks']);
   expect(team.scale(3)).toEqual([]);
-  expect(team.try((tx) => rollbackService(tx, { ...WEB, to: 'previous' }))).toEqual([]);
-  expect(team.web.spec.mode).toEqual({ type: 'replicated', replicas: 5 });
+});
+
+test('a rollback cannot take back quota that a successful change has released', () => {
+  const team = new Team({ tasks: 5 });
+  team.create(replicated(5));
+  team.scale(1);
+  team.create(replicated(4), 'team--other');
+  const rollBack = (tx: WriteTx): unknown => rollbackService(tx, { ...WEB, to: 'previous' });
+  expect(team.try(rollBack)).toEqual(['tasks']);
+  const spec = team.web.previousSpec!;
+  expect(team.try((tx) => updateService(tx, { ...WEB, spec, isRollback: true }))).toEqual(['tasks']);
+  expect(() => team.run((tx) => [rollBack(tx), admit(tx)])).toThrow(/rollback .* raise the quota/s);
+});
+
+test('an unfinished release keeps its quota reserved, and can roll back to what the quota now forbids', () => {
+  const team = new Team({ tasks: 5 });
+  const old = `old.test/app@${DIGEST}`;
+  team.create({ ...replicated(5), ...image(old) });
+  team.update({ ...replicated(1), ...image('new.test/app') });
+  expect(team.create({}, 'team--other')).toEqual(['tasks']);
+  team.setQuota({ tasks: 1, registries: ['new.test'] });
+  expect(team.try((tx) => rollbackService(tx, WEB))).toEqual([]);
+
+  team.update({ ...replicated(1), ...image('new.test/app') });
+  const updateStatus = { state: 'completed', startedAtMs: 1, message: '' } as const;
+  team.run((tx) => tx.patch('service', team.web.id, { updateStatus }));
+  expect(team.try((tx) => rollbackService(tx, WEB))).toEqual(['registries', 'tasks']);
+  expect(team.update(image(old))).toEqual(['registries']);
+});
+
+test('a stack keeps the quota of its last good revision until the next one is good', () => {
+  const team = new Team({ tasks: 4 });
+  const deploy = (replicas: Record<string, number>, toRevision?: number): string[] => {
+    const services = Object.entries(replicas).map(([name, count]) =>
+      aSpec(`team--s_${name}`, { ...replicated(count), labels: { [STACK_LABEL]: 'team--s' } }),
+    );
+    const input = { name: 'team--s', networks: [], secrets: [], configs: [], deployedBy: 'ada', prune: true };
+    return team.try((tx) => deployStack(tx, { ...input, services, toRevision }, team));
+  };
+  const prove = (): void =>
+    team.run((tx) => {
+      const stack = tx.byName('stack', 'team--s')!;
+      // Without a record of its releases, a stack whose services are not updating counts as good.
+      tx.patch('stack', stack.id, { releases: currentReleases(tx, { ...stack, releases: undefined }) });
+    });
+  deploy({ a: 3, b: 1 });
+  prove();
+  expect(deploy({ a: 1, b: 3 })).toEqual(['tasks']);
+  expect(deploy({ a: 1 })).toEqual([]);
+  expect(team.create({})).toEqual(['tasks']);
+  team.setQuota({ tasks: 3 });
+  expect(deploy({ a: 3, b: 1 }, 1)).toEqual([]);
+
+  deploy({ a: 1 });
+  prove();
+  expect(team.create(replicated(2))).toEqual([]);
+  expect(deploy({ a: 3, b: 1 }, 1)).toEqual(['tasks']);
 });
 
 test('of two concurrent changes, the second is not applied', () => {
@@ -238,6 +295,7 @@ test('a tag of an earlier revision is a new image, because it may have moved', (
   const team = new Team();
   team.create(image('app:1'));
   team.update(image(`app:1@${DIGEST}`));
+  team.run((tx) => tx.patch('service', team.web.id, { updateStatus: undefined }));
   team.setQuota({ signingKeys: ['key'] });
   expect(team.update(image('app:1'))).toEqual(['signingKeys']);
 });

@@ -2,10 +2,9 @@ import { SwarmError, formatBytes } from '@skep/kernel';
 import {
   imagesOf,
   isClientRun,
-  pinnedDigestOf,
-  retainedSpecs,
   type ProjectQuota,
   type QuotaResource,
+  type QuotaUsage,
   type QuotaViolation,
   type Service,
 } from '@skep/model';
@@ -20,6 +19,7 @@ import {
   excessUsage,
   limitsUsage,
   projectStates,
+  reservedSpecOf,
   sumUsage,
   type ProjectState,
   type Workload,
@@ -27,6 +27,8 @@ import {
 
 const FIELDS_MAX = 100;
 const MESSAGES_MAX = 10;
+const ROLLBACK_REMEDY =
+  'a rollback is exempt from the quota only until the release has succeeded; deploy a revision that complies, or ask an administrator to change or raise the quota';
 
 export const RESOURCE_TITLES: Readonly<Record<QuotaResource, string>> = {
   tasks: 'tasks',
@@ -91,7 +93,16 @@ function projectChanges(tx: WriteTx): ProjectChange[] {
     .flatMap(({ definition }) => definition?.services ?? [])
     .map(({ spec }) => ({ before: tx.byName('service', spec.name), after: { id: '', spec } }));
   const specs = [...raised, ...restored];
-  const names = [...specs.map(({ after }) => after.spec.name), ...runs.map(({ serviceName }) => serviceName)];
+  const stacks = changedOf(tx, 'stack');
+  // A deploy reserves the usage of the last good revision, even if it only removes services.
+  const deployed = stacks.flatMap(({ before, after }) =>
+    after?.releases?.good[0] !== undefined && after.revision !== before?.revision ? after.name : [],
+  );
+  const names = [
+    ...specs.map(({ after }) => after.spec.name),
+    ...runs.map(({ serviceName }) => serviceName),
+    ...deployed,
+  ];
   let stateOf: ReturnType<typeof projectStates> | undefined;
   return [...new Set(names.map((name) => projectOf(tx, name)))].flatMap((project) => {
     const quota = tx.get('project', project)?.quota;
@@ -110,13 +121,15 @@ function projectChanges(tx: WriteTx): ProjectChange[] {
           .filter(isLive)
           .filter(isOwn),
       ],
+      stacks: state.stacks.flatMap((stack) => {
+        const change = stacks.find(({ after }) => after?.id === stack.id);
+        return change === undefined ? stack : (change.before ?? []);
+      }),
       restores: state.restores.filter(({ id }) => !restores.some((each) => each.id === id)),
       oneOffs: state.oneOffs.filter(({ id }) => !runs.some((each) => each.id === id)),
     };
-    // The revision that this change replaces does not count, so a deploy can move resources between services.
     const desired = state.services.map((service) => ({
       ...service,
-      lastGood: changed.has(service.id) && !changed.get(service.id)?.lastGood ? undefined : service.lastGood,
       stopped: starting?.has(service.id) === true ? undefined : service.stopped,
     }));
     const after = { ...state, services: desired };
@@ -130,14 +143,25 @@ function usageViolations(tx: WriteTx, { project, quota, before, after }: Project
   const current = shrinking.size === 0 ? undefined : meter.byService(after.services);
   const credit = [...shrinking].map(([name, final]) => excessUsage(current?.get(name) ?? NO_USAGE, final));
   const [used, needed] = [meter.total(before), excessUsage(meter.total(after), sumUsage(credit))];
+  const unreserved = (): QuotaUsage =>
+    meter.total({
+      ...after,
+      stacks: [],
+      services: after.services.map(({ id, spec, stopped }) => ({ id, spec, stopped })),
+    });
   return QUOTA_RESOURCES.filter(
     (rule) => needed[rule] > Math.max(quota[rule] ?? Infinity, used[rule], baseline[rule]),
   ).map((rule) => {
     const [need, use, limit] = [needed, used, quota].map((each) => formatAmount(rule, each[rule] ?? 0));
+    const reserved = needed[rule] - unreserved()[rule];
+    const note =
+      reserved > 0
+        ? ` (${formatAmount(rule, reserved)} reserved for the rollback of unfinished releases)`
+        : '';
     return {
       rule,
       path: RESOURCE_PATHS[rule],
-      message: `the change exceeds the quota of project ${project} (${RESOURCE_TITLES[rule]}): it raises the usage from ${use ?? ''} to ${need ?? ''}, and the limit is ${limit ?? ''}; reduce the usage, or ask an administrator to raise the quota`,
+      message: `the change exceeds the quota of project ${project} (${RESOURCE_TITLES[rule]}): it raises the usage from ${use ?? ''} to ${need ?? ''}${note}, and the limit is ${limit ?? ''}; reduce the usage, or ask an administrator to raise the quota`,
     };
   });
 }
@@ -157,17 +181,18 @@ function addedViolations(tx: WriteTx, { project, quota, specs }: ProjectChange):
     if (before === undefined || violations.length === 0) {
       return violations;
     }
-    const known = new Set(specViolations(before.spec, context).map(({ rule, value }) => `${rule} ${value}`));
-    const knownImages = retainedSpecs(before).flatMap((spec) =>
-      imagesOf(spec.task.container).filter(
-        (image) => spec === before.spec || pinnedDigestOf(image) !== undefined,
-      ),
-    );
-    const hasGrown = meter.taskCount({ ...before, spec: after.spec }) > meter.taskCount(before);
+    // What runs, or is reserved for a rollback, was admitted. An earlier revision is new again.
+    const admitted = [before.spec, reservedSpecOf(before) ?? []].flat().map((spec) => ({
+      images: imagesOf(spec.task.container),
+      known: new Set(specViolations(spec, context).map(({ rule, value }) => `${rule} ${value}`)),
+      hasGrown: meter.taskCount({ ...before, spec: after.spec }) > meter.taskCount({ ...before, spec }),
+    }));
     return violations.filter(({ rule, value }) =>
-      rule === 'registries' || rule === 'signingKeys'
-        ? !knownImages.includes(value)
-        : !known.has(`${rule} ${value}`) || (hasGrown && (rule === 'nanoCpus' || rule === 'memoryBytes')),
+      admitted.every(({ images: knownImages, known, hasGrown }) =>
+        rule === 'registries' || rule === 'signingKeys'
+          ? !knownImages.includes(value)
+          : !known.has(`${rule} ${value}`) || (hasGrown && (rule === 'nanoCpus' || rule === 'memoryBytes')),
+      ),
     );
   });
 }
@@ -205,9 +230,10 @@ export function admit(tx: WriteTx): void {
   if (violations.length > 0) {
     const messages = violations.slice(0, MESSAGES_MAX).map(({ message }) => message);
     const more = violations.length - messages.length;
+    const remedy = admissionNotes(tx).isRollback === true ? `\n${ROLLBACK_REMEDY}` : '';
     throw new SwarmError(
       'failed_precondition',
-      messages.join('\n') + (more > 0 ? `\n(and ${String(more)} more)` : ''),
+      messages.join('\n') + (more > 0 ? `\n(and ${String(more)} more)` : '') + remedy,
       {
         fields: violations
           .slice(0, FIELDS_MAX)

@@ -13,8 +13,10 @@ export interface BatchAllowance {
 
 /** What the commands of a transaction report to its admission. */
 export interface AdmissionNotes {
-  /** The transaction is a rollback, or continues a restore that was admitted. */
+  /** The transaction rolls back a release that is not good, or continues a restore. Its usage was reserved. */
   isExempt?: boolean;
+  /** An error explains why the quota applies to this rollback. */
+  isRollback?: boolean;
   /** The IDs of the stopped services that later entries of the same request start. */
   starting?: ReadonlySet<string>;
   allowance?: BatchAllowance | undefined;

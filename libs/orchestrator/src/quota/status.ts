@@ -31,7 +31,7 @@ export interface QuotaStatus {
   readonly exceeded: readonly Excess[];
   /** The global services that lack tasks because of the quota. */
   readonly held: readonly { readonly service: string; readonly title: string; readonly nodes: string }[];
-  /** What exceeds the quota now, because the quota was lowered, nodes have joined, or a rollback restored it. */
+  /** What exceeds the quota now, because the quota was lowered or nodes have joined. */
   readonly violations: readonly QuotaViolation[];
 }
 

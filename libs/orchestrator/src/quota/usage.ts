@@ -1,15 +1,21 @@
 // Usage is computed from the desired state, not from tasks. A restart, a failover or the overlap of an update therefore
 // never changes it, and its cost does not depend on the number of tasks.
 import {
+  FILE_DIGEST_LABEL,
   STACK_LABEL,
+  isRollbackRollout,
   isTerminalState,
+  isUpdateUnfinished,
   releaseStepsOf,
+  rollbackTarget,
   sidecarTargetOf,
+  type GoodStackRevision,
   type ProjectQuota,
   type QuotaResource,
   type QuotaUsage,
   type Service,
   type ServiceSpec,
+  type Stack,
   type StackRestore,
   type Task,
   type TaskSpec,
@@ -39,7 +45,8 @@ export function mapUsage(amountOf: (resource: QuotaResource) => number): QuotaUs
 export const sumUsage = (all: readonly QuotaUsage[]): QuotaUsage =>
   mapUsage((resource) => all.reduce((sum, usage) => sum + usage[resource], 0));
 
-const maxUsage = (a: QuotaUsage, b: QuotaUsage): QuotaUsage => mapUsage((each) => Math.max(a[each], b[each]));
+export const maxUsage = (a: QuotaUsage, b: QuotaUsage): QuotaUsage =>
+  mapUsage((each) => Math.max(a[each], b[each]));
 
 /** Returns by how much `a` exceeds `b`. */
 export const excessUsage = (a: QuotaUsage, b: QuotaUsage): QuotaUsage =>
@@ -50,11 +57,30 @@ export const limitsUsage = (quota: ProjectQuota): boolean =>
   QUOTA_RESOURCES.some((resource) => quota[resource] !== undefined);
 
 /** A service, or one that a restore will create. */
-export type Workload = Pick<Service, 'id' | 'spec' | 'stopped' | 'lastGood'>;
+export type Workload = Pick<Service, 'id' | 'spec' | 'stopped'> & Partial<Service>;
+
+/** Returns the spec that a failed release of a service would restore. Undefined once the release is good. */
+export function reservedSpecOf(service: Workload): ServiceSpec | undefined {
+  const { lastGood, specVersion = 0 } = service;
+  return lastGood === undefined && isUpdateUnfinished(service) && !isRollbackRollout(service)
+    ? rollbackTarget({ ...service, specVersion })?.spec
+    : lastGood?.spec;
+}
+
+/** Returns the revision that a failed release of a stack would restore. Undefined once the release is good. */
+export function reservedRevisionOf({
+  releases,
+  revision,
+  incompleteDeploy,
+}: Stack): GoodStackRevision | undefined {
+  const [good] = releases?.good ?? [];
+  return good?.revision !== revision || incompleteDeploy !== undefined ? good : undefined;
+}
 
 /** The objects of one project that count toward its quota. */
 export interface ProjectState {
   readonly services: readonly Workload[];
+  readonly stacks: readonly Stack[];
   readonly restores: readonly StackRestore[];
   readonly oneOffs: readonly Task[];
 }
@@ -65,10 +91,12 @@ export const isRunningOneOff = (task: Task): boolean => isActive(task) && !isTer
 export function projectStates(tx: ReadTx): (project: string) => ProjectState {
   const live = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
   const servicesOf = Map.groupBy(live, ({ spec }) => projectOf(tx, spec.name));
+  const stacksOf = Map.groupBy(tx.list('stack'), ({ name }) => projectOf(tx, name));
   return (project) => {
     const services = servicesOf.get(project) ?? [];
     return {
       services,
+      stacks: stacksOf.get(project) ?? [],
       restores: tx.list('stackRestore').filter(({ stack }) => projectOf(tx, stack) === project),
       oneOffs: services.flatMap(({ id }) => tx.oneOffTasksOf(id)).filter(isRunningOneOff),
     };
@@ -80,6 +108,24 @@ export function taskUsage({ resources }: TaskSpec): QuotaUsage {
   const amountOf = (resource: 'nanoCpus' | 'memoryBytes'): number =>
     Math.max(resources?.limits?.[resource] ?? 0, resources?.reservations?.[resource] ?? 0);
   return { ...NO_USAGE, tasks: 1, nanoCpus: amountOf('nanoCpus'), memoryBytes: amountOf('memoryBytes') };
+}
+
+/** Returns what the rollback of a stack needs in addition, for each service that its release has changed or removed. */
+function reservedForRollback(
+  stack: Stack,
+  services: readonly Workload[],
+  usage: ReadonlyMap<string, QuotaUsage>,
+): QuotaUsage[] {
+  const good = reservedRevisionOf(stack);
+  const own =
+    good === undefined ? [] : services.filter(({ spec }) => spec.labels?.[STACK_LABEL] === stack.name);
+  if (good === undefined || own.some(({ stopped }) => stopped !== undefined)) {
+    return [];
+  }
+  const digests = new Map(own.map(({ spec }) => [spec.name, spec.labels?.[FILE_DIGEST_LABEL]]));
+  return good.services
+    .filter(({ name, fileDigest }) => !digests.has(name) || digests.get(name) !== fileDigest)
+    .map(({ name, usage: needed = NO_USAGE }) => excessUsage(needed, usage.get(name) ?? NO_USAGE));
 }
 
 /** Computes usage. With `placed`, a global service counts only the nodes that it has used, not all that it selects. */
@@ -94,9 +140,11 @@ export class UsageMeter {
     this.#globals = globals;
   }
 
-  total({ services, restores, oneOffs }: ProjectState): QuotaUsage {
+  total({ services, stacks, restores, oneOffs }: ProjectState): QuotaUsage {
+    const usage = this.byService(services);
     return sumUsage([
-      ...this.byService(services).values(),
+      ...usage.values(),
+      ...stacks.flatMap((stack) => reservedForRollback(stack, services, usage)),
       ...restores.map((restore) => this.#reservedBy(restore, services)),
       ...oneOffs.map(({ spec }) => taskUsage(spec)),
     ]);
@@ -113,7 +161,8 @@ export class UsageMeter {
     };
     return new Map(
       services.map((service) => {
-        const good = service.lastGood === undefined ? NO_USAGE : usageOf(service, service.lastGood.spec);
+        const reserved = reservedSpecOf(service);
+        const good = reserved === undefined ? NO_USAGE : usageOf(service, reserved);
         return [service.spec.name, maxUsage(usageOf(service, service.spec), good)];
       }),
     );

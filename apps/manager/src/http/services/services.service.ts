@@ -21,7 +21,13 @@ import {
   settingWarnings,
 } from '@skep/controlplane/stacks';
 import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
-import { isRollbackRollout, ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
+import {
+  isRollbackRollout,
+  ServiceSpec,
+  rollbackTarget,
+  type RegistryCredentials,
+  type Service,
+} from '@skep/model';
 import { imageDigestOf } from '@skep/orchestrator';
 import { ignoredReplicasWarnings } from '@skep/orchestrator/control/autoscale';
 import { setServiceCredentials } from '@skep/orchestrator/control/credentials';
@@ -150,6 +156,7 @@ export class ServicesService {
       const written = change.toSpec(before.spec);
       const hasDigest = change.isRollback === true && imageDigestOf(before, written) !== undefined;
       const spec = hasDigest ? written : this.pins.pinned(tx, written, before.spec);
+      this.pins.provenance.attest(tx, spec);
       const after = updateService(tx, {
         service: before.id,
         spec,
@@ -192,11 +199,15 @@ export class ServicesService {
     });
   }
 
-  rollback(target: Target & { readonly to: 'good' | 'previous' }, caller: Caller): Promise<Changed> {
+  async rollback(target: Target & { readonly to: 'good' | 'previous' }, caller: Caller): Promise<Changed> {
+    const earlier = this.controlPlane.view((tx) => rollbackTarget(resolveService(tx, target.ref), target.to));
+    await this.pins.provenance.prepare(earlier === undefined ? [] : [earlier.spec]);
     return this.#change(ROLLBACK, caller, (tx) => {
       const before = resolveService(tx, target.ref);
       const input = { service: before.id, to: target.to, version: target.query.version };
-      return { before, after: rollbackService(tx, input) };
+      const after = rollbackService(tx, input);
+      this.pins.provenance.attest(tx, after.spec);
+      return { before, after };
     });
   }
 

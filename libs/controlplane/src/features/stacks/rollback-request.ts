@@ -1,5 +1,8 @@
 import { SwarmError } from '@skep/kernel';
+import type { ServiceSpec } from '@skep/model';
+import { quotaOfName } from '@skep/orchestrator/control/quota';
 import { resolveStack } from '@skep/orchestrator/control/resolve';
+import { withImage } from '@skep/orchestrator/control/service';
 import { isUnprovenRevision, stackRollbackTarget } from '@skep/orchestrator/control/stacks/stack-releases';
 import type { ReadTx } from '@skep/store';
 
@@ -39,4 +42,19 @@ export function assertCurrentRevision(tx: ReadTx, name: string, revision: number
   if (revision !== undefined && tx.byName('stack', name)?.revision !== revision) {
     throw new SwarmError('version_conflict', `stack ${name} is no longer at revision ${String(revision)}`);
   }
+}
+
+/** Returns the specs with the digests that a rollback restores, if the project's quota must check where those come from. */
+export function servedSpecs(
+  tx: ReadTx,
+  { name, services }: { readonly name: string; readonly services: readonly ServiceSpec[] },
+  toRevision: number | undefined,
+): ServiceSpec[] {
+  const { registries, signingKeys } = quotaOfName(tx, name) ?? {};
+  const good = tx.byName('stack', name)?.releases?.good.find(({ revision }) => revision === toRevision);
+  const images = new Map(good?.services.map((each) => [each.name, each.image]));
+  return ((registries ?? signingKeys) === undefined ? [] : services).flatMap((spec) => {
+    const image = images.get(spec.name);
+    return image?.includes('@') === true ? withImage(spec, image) : [];
+  });
 }

@@ -28,7 +28,7 @@ import { STEPS_PER_SLICE, dryRunInSteps, dryRunWithReview, inOneStep } from './d
 import { imageWarnings } from './image-warnings.ts';
 import { composeError } from './parse-compose.ts';
 import { assertPlan, toPlan, toPlanAction, releaseCapacity } from './plan-builder.ts';
-import { assertCurrentRevision, resolveRevisionRequest } from './rollback-request.ts';
+import { assertCurrentRevision, resolveRevisionRequest, servedSpecs } from './rollback-request.ts';
 import { routeWarnings } from './route-warnings.ts';
 import { settingWarnings } from './setting-warnings.ts';
 import { StackBatches, fitsInBatches, withinOneEntry } from './stack-batches.ts';
@@ -120,7 +120,13 @@ export class StackDeployer<C extends Requester> {
     }
     try {
       const built = [...stack.builtNames.values()];
-      const imageProblems = await this.#ports.images.review(stack.services, caller, built, body.resolveImage);
+      const served = this.#ports.view((tx) => servedSpecs(tx, stack, toRevision));
+      const imageProblems = await this.#ports.images.review(
+        [...served, ...stack.services],
+        caller,
+        built,
+        body.resolveImage,
+      );
       await this.#ports.yieldToEventLoop();
       const { value, ...review } = await dryRunWithReview(
         this.#ports,
@@ -173,7 +179,8 @@ export class StackDeployer<C extends Requester> {
     }
     const baseRev = this.#ports.appliedRev();
     const packed = await this.sources.pack(stack);
-    await this.#ports.images.settle(stack.services, caller);
+    const served = this.#ports.view((tx) => servedSpecs(tx, stack, toRevision));
+    await this.#ports.images.settle([...served, ...stack.services], caller);
     await this.#ports.yieldToEventLoop();
     const allWarnings =
       follow === undefined
@@ -382,7 +389,10 @@ export class StackDeployer<C extends Requester> {
       secrets: managedPayloads('secret', stack),
       configs: managedPayloads('config', stack),
       services: stack.services,
-      images: this.#ports.images.ofStack(tx, stack.services),
+      images: this.#ports.images.ofStack(tx, [
+        ...servedSpecs(tx, stack, options.toRevision),
+        ...stack.services,
+      ]),
       oneShotCandidates: stack.oneShotCandidates,
       failureAction: stack.failureAction,
       hasNestedSettings: stack.hasNestedSettings,

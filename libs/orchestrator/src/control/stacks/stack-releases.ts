@@ -4,13 +4,18 @@ import {
   STACK_LABEL,
   type Deployment,
   type GoodStackRevision,
+  type QuotaUsage,
   type Service,
+  type ServiceSpec,
   type Stack,
   type StackReleases,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { canRecordDeployments } from '../../nodes/manager-level.ts';
+import { quotaOfName } from '../../quota/project-nodes.ts';
+import { NO_USAGE, UsageMeter, limitsUsage, maxUsage } from '../../quota/usage.ts';
+import { autoscalePolicyOf } from '../../tasks/autoscale-policy.ts';
 import { runsOnce } from '../../tasks/good-revision.ts';
 import { imageDigestOf } from '../../tasks/image-digests.ts';
 import { volumeSourcesOf } from '../../volumes/needed-volumes.ts';
@@ -86,8 +91,13 @@ export function currentReleases(tx: ReadTx, stack: Stack): StackReleases | undef
     return releases;
   }
   const current = describeRevision(tx, stack);
+  const contentOf = (good: GoodStackRevision): object => ({
+    ...good,
+    revision: 0,
+    services: good.services.map(({ usage: _usage, ...service }) => service),
+  });
   const isSame = (other: GoodStackRevision): boolean =>
-    other.revision === current.revision || isDeepEqual({ ...other, revision: current.revision }, current);
+    other.revision === current.revision || isDeepEqual(contentOf(other), contentOf(current));
   const isNewRelease = releases.unproven.includes(stack.revision) && !releases.good.some(isSame);
   return {
     ...releases,
@@ -129,6 +139,32 @@ export function nextReleases(
   };
 }
 
+/**
+ * Returns what a rollback needs for each service, if the project has a quota. It never shrinks while the definition is
+ * the same, because a rollback undoes a manual scale-down. An autoscaled service keeps its replica count.
+ */
+function reservationsOf(
+  tx: ReadTx,
+  { name, releases }: Stack,
+  served: readonly { readonly service: Service; readonly spec: ServiceSpec }[],
+): (spec: ServiceSpec) => QuotaUsage | undefined {
+  const quota = quotaOfName(tx, name);
+  if (quota === undefined || !limitsUsage(quota)) {
+    return () => undefined;
+  }
+  const usage = new UsageMeter(tx, quota).byService(
+    served.map(({ service, spec }) => ({ id: service.id, spec })),
+  );
+  const earlier = new Map(releases?.good[0]?.services.map((each) => [each.name, each]));
+  return (spec) => {
+    const before = earlier.get(spec.name);
+    const floor = before?.fileDigest === spec.labels?.[FILE_DIGEST_LABEL] ? before?.usage : undefined;
+    return autoscalePolicyOf(spec) === undefined
+      ? maxUsage(usage.get(spec.name) ?? NO_USAGE, floor ?? NO_USAGE)
+      : undefined;
+  };
+}
+
 function describeRevision(tx: ReadTx, stack: Stack): GoodStackRevision {
   const isKnown = stack.releases?.good[0]?.revision === stack.revision;
   // Once the revision is good, an update in progress is a later change that has not proved itself.
@@ -137,6 +173,7 @@ function describeRevision(tx: ReadTx, stack: Stack): GoodStackRevision {
     spec: ((isKnown ? service.lastGood : undefined) ?? service).spec,
   }));
   const { payloads = {} } = stack.copies?.find(({ revision }) => revision === stack.revision) ?? {};
+  const usageOf = reservationsOf(tx, stack, served);
   const unique = (values: string[]): string[] => [...new Set(values)].sort();
   return {
     revision: stack.revision,
@@ -147,6 +184,7 @@ function describeRevision(tx: ReadTx, stack: Stack): GoodStackRevision {
         image: spec.task.container.image,
         digest: imageDigestOf(service, spec),
         isOneShot: runsOnce(tx, service),
+        usage: usageOf(spec),
       }),
     ),
     objectIds: unique([...Object.values(payloads), ...served.flatMap(({ spec }) => objectIdsOf(spec))]),

@@ -12,7 +12,6 @@ import {
 import type { WriteTx } from '@skep/store';
 
 import { withDefaultLimits } from '../../quota/default-limits.ts';
-import { admissionNotes } from '../../quota/notes.ts';
 import { withAutoscaledReplicas } from '../../tasks/autoscale-policy.ts';
 import { runsOnce } from '../../tasks/good-revision.ts';
 import { restoreImageDigest } from '../../tasks/image-digests.ts';
@@ -112,9 +111,6 @@ function applyDefinition(
   spec: ServiceSpec,
   { image: resolved, isReset, rollback, mayRunOnce, replaced, env }: ServiceDeploy,
 ): StackChange {
-  if (rollback !== undefined) {
-    admissionNotes(tx).isExempt = true;
-  }
   const image = servedImage(spec, rollback) ?? resolved;
   const existing = tx.byName('service', spec.name);
   const stamped = withDigest(mayRunOnce ? withDefaultRestart(spec, existing) : spec, fileDigest(spec));

@@ -18,6 +18,8 @@ import {
 import { ENTRY_CHANGES_MAX, type ReadTx, type WriteTx } from '@skep/store';
 
 import { assertManagersSupport, canRecordDeployments } from '../../nodes/manager-level.ts';
+import { admissionNotes } from '../../quota/notes.ts';
+import { reservedRevisionOf } from '../../quota/usage.ts';
 import { assertAccessEntries, countAccessEntries } from '../../routes/access-entries.ts';
 import type { ControlEnv } from '../env.ts';
 import { createNetwork } from '../network.ts';
@@ -161,6 +163,7 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
   };
   const rollback = rollbackOf(tx, input);
   saveReleases(tx, input.name, (stack) => currentReleases(tx, stack));
+  noteRollback(tx, input);
   const before = new Map(objectsOfStack(tx, input.name).services.map((service) => [service.id, service]));
   for (const spec of input.networks) {
     yield track(deployNetwork(tx, spec, env));
@@ -207,6 +210,16 @@ function saveReleases(tx: WriteTx, name: string, releasesOf: (stack: Stack) => S
       'stack',
       defined({ ...stack, releases, deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs }),
     );
+  }
+}
+
+/** The quota applies to a rollback, unless it restores the revision that is reserved for an unproven release. */
+function noteRollback(tx: WriteTx, { name, toRevision }: DeployStackInput): void {
+  const stack = tx.byName('stack', name);
+  if (stack !== undefined && toRevision !== undefined) {
+    const notes = admissionNotes(tx);
+    notes.isRollback = true;
+    notes.isExempt ||= reservedRevisionOf(stack)?.revision === toRevision;
   }
 }
 
