@@ -94,6 +94,8 @@ export const QuotaViolation = z.object({
   service: z.string().optional(),
   /** The field of the service's spec. */
   path: z.string(),
+  /** The offending image, domain, port or nodes. `*:80/tcp` is a port that is published on a random number. */
+  value: z.string().optional(),
   message: z.string(),
 });
 export type QuotaViolation = z.infer<typeof QuotaViolation>;

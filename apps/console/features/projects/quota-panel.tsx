@@ -15,6 +15,7 @@ import { Banner, Fact, Facts, Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { FIELD_NAMES, QUOTA_FIELDS, valueOf, type QuotaField } from './quota-form.ts';
+import { kindOfViolation } from './quota-violation.ts';
 
 const QuotaDialog = lazyDialog(async () => (await import('./quota-dialog.tsx')).QuotaDialog);
 
@@ -65,6 +66,27 @@ function useValueText(): (field: QuotaField, value: number | readonly string[]) 
   };
 }
 
+function Violation({
+  violation,
+  quota,
+  usage,
+}: Pick<QuotaView, 'quota' | 'usage'> & { readonly violation: QuotaView['violations'][number] }) {
+  const t = useTranslations('quota');
+  const text = useValueText();
+  const { service = '', value = '', message } = violation;
+  const kind = kindOfViolation(violation);
+  if (kind === undefined) {
+    return <li lang="en">{message}</li>;
+  }
+  if (kind.key !== 'exceeded') {
+    return <li>{t(`violation.${kind.key}`, { service, value })}</li>;
+  }
+  const { field } = kind;
+  const used = text(field, valueOf(usage, field) ?? 0);
+  const limit = text(field, valueOf(quota, field) ?? 0);
+  return <li>{t('violation.exceeded', { name: t(`fields.${field}`), used, limit })}</li>;
+}
+
 function QuotaDetails({ view: { quota, usage, violations } }: { readonly view: QuotaView }) {
   const t = useTranslations('quota');
   const text = useValueText();
@@ -89,9 +111,9 @@ function QuotaDetails({ view: { quota, usage, violations } }: { readonly view: Q
       {violations.length === 0 ? null : (
         <Banner tone="warn">
           <p className="font-medium">{t('violations')}</p>
-          <ul className="list-disc pl-5 break-words" lang="en">
-            {violations.map(({ message }) => (
-              <li key={message}>{message}</li>
+          <ul className="list-disc pl-5 break-words">
+            {violations.map((violation) => (
+              <Violation key={violation.message} violation={violation} quota={quota} usage={usage} />
             ))}
           </ul>
         </Banner>

@@ -16,7 +16,7 @@ test('sets a quota, shows its violation, and removes it', async ({ page }) => {
   await expect(dialog.getByText(/must be a port or a range/).first()).toBeVisible();
   await dialog.getByLabel('Allowed ports').fill('1-65535');
   await save.click();
-  await expect(page.getByText(/project default is over its quota \(tasks\)/)).toBeVisible();
+  await expect(page.getByText(/^Tasks: the usage is \d+, and the limit is 1\.$/)).toBeVisible();
   await expect(page.getByRole('img', { name: /^Tasks \d+ of 1$/ })).toBeVisible();
 
   await page.getByRole('button', { name: 'Edit quota' }).click();

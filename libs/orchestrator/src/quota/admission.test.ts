@@ -139,6 +139,10 @@ test('a project over its quota can restart, update and shrink, but not grow', ()
     'portRanges',
     'registries',
   ]);
+  expect(quotaStatusOf(team.view, 'team').violations.slice(2)).toMatchObject([
+    { value: '80/tcp' },
+    { value: 'old.test/app:1' },
+  ]);
   expect(team.try((tx) => restartService(tx, WEB))).toEqual([]);
   expect(team.update(image('old.test/app:2'))).toEqual(['registries']);
   expect(team.update(image('new.test/app:2'))).toEqual([]);
@@ -176,12 +180,12 @@ test('an unfinished release keeps its quota reserved, and can roll back to what 
 
 test('a stack keeps the quota of its last good revision until the next one is good', () => {
   const team = new Team({ tasks: 4 });
-  const deploy = (replicas: Record<string, number>, toRevision?: number): string[] => {
+  const deploy = (replicas: Record<string, number>, toRevision?: number, isReset = false): string[] => {
     const services = Object.entries(replicas).map(([name, count]) =>
       aSpec(`team--s_${name}`, { ...replicated(count), labels: { [STACK_LABEL]: 'team--s' } }),
     );
     const input = { name: 'team--s', networks: [], secrets: [], configs: [], deployedBy: 'ada', prune: true };
-    return team.try((tx) => deployStack(tx, { ...input, services, toRevision }, team));
+    return team.try((tx) => deployStack(tx, { ...input, services, toRevision, isReset }, team));
   };
   const prove = (): void =>
     team.run((tx) => {
@@ -194,9 +198,11 @@ test('a stack keeps the quota of its last good revision until the next one is go
   expect(deploy({ a: 1, b: 3 })).toEqual(['tasks']);
   expect(deploy({ a: 1 })).toEqual([]);
   expect(team.create({})).toEqual(['tasks']);
-  team.setQuota({ tasks: 3 });
+  team.setQuota({ tasks: 3, registries: [] });
+  expect(deploy({ a: 3, b: 1 }, 1, true)).toEqual(['registries']);
   expect(deploy({ a: 3, b: 1 }, 1)).toEqual([]);
 
+  team.setQuota({ tasks: 3 });
   deploy({ a: 1 });
   prove();
   expect(team.create(replicated(2))).toEqual([]);

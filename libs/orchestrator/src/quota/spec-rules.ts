@@ -68,11 +68,9 @@ function foreignPorts({ endpoint }: ServiceSpec, { project, quota: { portRanges 
     ranges.some((range) => coversPort(range, protocol, publishedPort));
   return (endpoint?.ports ?? []).flatMap((port, index) => {
     const { protocol, publishedPort = 0, targetPort } = port;
-    const value =
-      publishedPort === 0
-        ? `its port ${String(targetPort)}/${protocol} on a random port`
-        : `port ${String(publishedPort)}/${protocol}`;
-    const message = `publishes ${value}, which project ${project} may not use; allowed ports: ${allowedList(portRanges)}`;
+    const value = `${publishedPort === 0 ? `*:${String(targetPort)}` : String(publishedPort)}/${protocol}`;
+    const what = publishedPort === 0 ? `its port ${value.slice(2)} on a random port` : `port ${value}`;
+    const message = `publishes ${what}, which project ${project} may not use; allowed ports: ${allowedList(portRanges)}`;
     return isAllowed(port)
       ? []
       : { rule: 'portRanges', value, path: `endpoint.ports[${String(index)}]`, message };

@@ -41,10 +41,11 @@ function tasksOnForeignNodes(tx: ReadTx, { services }: ProjectState, context: Ru
   return (foreign.size === 0 ? [] : services).flatMap(({ id, spec: { name } }) => {
     const tasks = tx.tasksByService(id).filter((task) => isActive(task) && isRunning(task));
     const names = new Set(tasks.flatMap(({ nodeId = '' }) => foreign.get(nodeId) ?? []).map(nameOfNode));
-    const message = `${name} runs on ${[...names].sort().join(', ')}, which project ${project} may not use`;
+    const value = [...names].sort().join(', ');
+    const message = `${name} runs on ${value}, which project ${project} may not use`;
     return names.size === 0
       ? []
-      : { rule: 'nodeConstraints', service: name, path: 'task.placement', message };
+      : { rule: 'nodeConstraints', service: name, path: 'task.placement', value, message };
   });
 }
 
@@ -87,8 +88,7 @@ export function quotaStatusOf(tx: ReadTx, project: string, state = projectStates
   });
   const ofSpecs = state.services
     .toSorted((a, b) => (a.spec.name < b.spec.name ? -1 : 1))
-    .flatMap(({ spec }) => specViolations(spec, context))
-    .map(({ value: _value, ...violation }) => violation);
+    .flatMap(({ spec }) => specViolations(spec, context));
   return {
     quota,
     usage,

@@ -15,6 +15,7 @@ test('a request for the container of a task belongs to its project, by name and 
         serviceId: 's1',
         serviceName: 'staging--web',
         specVersion: 1,
+        slot: 1,
         nodeId: 'n1',
         networks: [],
       },

@@ -214,12 +214,13 @@ function saveReleases(tx: WriteTx, name: string, releasesOf: (stack: Stack) => S
 }
 
 /** The quota applies to a rollback, unless it restores the revision that is reserved for an unproven release. */
-function noteRollback(tx: WriteTx, { name, toRevision }: DeployStackInput): void {
+function noteRollback(tx: WriteTx, { name, toRevision, isReset }: DeployStackInput): void {
   const stack = tx.byName('stack', name);
   if (stack !== undefined && toRevision !== undefined) {
     const notes = admissionNotes(tx);
     notes.isRollback = true;
-    notes.isExempt ||= reservedRevisionOf(stack)?.revision === toRevision;
+    // A reset also undoes the manual changes of other services, for which nothing is reserved.
+    notes.isExempt ||= isReset !== true && reservedRevisionOf(stack)?.revision === toRevision;
   }
 }
 
