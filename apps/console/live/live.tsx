@@ -50,6 +50,14 @@ function useFrozenConnection(isEnabled = true): Connection | undefined {
   return useSyncExternalStore(subscribe, read, read);
 }
 
+/** Whether nodes can run tasks that the live store does not have, because they belong to other projects. */
+export function useIsFiltered(): boolean {
+  const { client } = useLive();
+  const subscribe = useCallback((listener: () => void) => client.subscribe(listener), [client]);
+  const read = () => client.connection.welcome?.isFiltered === true;
+  return useSyncExternalStore(subscribe, read, read);
+}
+
 function useStoreSelector<T>(key: string, read: (store: LiveStore) => T): T {
   const { store } = useLive();
   const subscribe = useCallback((listener: () => void) => store.subscribe(key, listener), [store, key]);

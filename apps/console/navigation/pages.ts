@@ -111,7 +111,10 @@ interface NewStackQuery {
 }
 
 const FILTER = query<{ readonly q?: string }>();
-const BY_NAME = query<{ readonly name: string; readonly tab?: string; readonly deployment?: string }>();
+type NameQuery = Readonly<{ name: string; tab?: string; deployment?: string }>;
+/** A name of the default project has no prefix that would select the project. */
+type StackQuery = NameQuery & { readonly project?: string };
+const BY_NAME = query<NameQuery>();
 
 /**
  * Every page of the console, in display order. The routes, the sidebar, the tabs of the sections, the command palette,
@@ -139,7 +142,7 @@ export const PAGES = {
     sidebar: { group: 'run', icon: Layers },
     shortcut: 'g t',
   },
-  stack: { path: '/stack', names: ['name'], query: BY_NAME, parent: 'stacks' },
+  stack: { path: '/stack', names: ['name'], query: query<StackQuery>(), parent: 'stacks' },
   newStack: { path: '/stacks/new', names: ['from'], query: query<NewStackQuery>(), parent: 'stacks' },
   services: {
     path: '/services',
@@ -198,7 +201,7 @@ export const PAGES = {
   node: {
     path: '/node',
     projects: 'all',
-    query: query<{ name: string; id: string; tab?: string }>(),
+    query: query<{ name: string; id: string; tab?: string; dialog?: 'drain' }>(),
     parent: 'nodes',
   },
   addNode: { path: '/nodes/add', projects: 'none', parent: 'nodes' },

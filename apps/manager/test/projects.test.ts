@@ -206,6 +206,18 @@ describe('roles', () => {
     await fixture.bind('production', 'ada', 'viewer');
   });
 
+  test('a stream reports whether it omits other projects', async () => {
+    const isFiltered = async (query: string, role: 'viewer' | 'admin') => {
+      const { leader } = fixture;
+      const socket = await leader.socket(`/stream${query}`, await leader.bearer(role), 'console.v1').open();
+      socket.send({ t: 'hello', v: 1, topics: [] });
+      return (await socket.frame('welcome'))['isFiltered'];
+    };
+    expect(await isFiltered('?project=*', 'viewer')).toBe(true);
+    expect(await isFiltered('', 'admin')).toBe(true);
+    expect(await isFiltered('?project=*', 'admin')).toBe(false);
+  });
+
   test('a stream closes when its binding is removed', async () => {
     const socket = await fixture.follower
       .socket('/stream?project=production', adaHeaders, 'console.v1')

@@ -12,13 +12,23 @@ import {
   Trash2,
   Waves,
 } from 'lucide-react';
-import { createContext, useCallback, useContext, useState, type ReactNode } from 'react';
+import { useSearchParams } from 'next/navigation';
+import {
+  createContext,
+  useCallback,
+  useContext,
+  useEffect,
+  useEffectEvent,
+  useState,
+  type ReactNode,
+} from 'react';
 import { useTranslations } from 'use-intl';
 
 import { isHeldNode } from '@skep/reasons';
 
 import { nodeName, type NodeRow } from '../../live/rows.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
+import { replaceQuery } from '../../ui/browser/query-state.ts';
 import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { Menu } from '../../ui/popups/menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
@@ -49,6 +59,19 @@ export function NodeActions({ children }: { readonly children: ReactNode }) {
       )}
     </OpenDialogContext>
   );
+}
+
+/** Opens the drain dialog once if the URL asks for it. The command palette links to it. */
+export function useLinkedDrain(node: NodeRow): void {
+  const openDialog = useContext(OpenDialogContext);
+  const isLinked = useSearchParams().get('dialog') === 'drain';
+  const open = useEffectEvent(() => openDialog('drain', node));
+  useEffect(() => {
+    if (isLinked) {
+      replaceQuery({ dialog: '' });
+      open();
+    }
+  }, [isLinked]);
 }
 
 export function RoleName({ node }: { readonly node: NodeRow }) {

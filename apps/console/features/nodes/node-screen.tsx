@@ -22,7 +22,7 @@ import { Bytes, Cpus, RelTime, DateTime } from '../../ui/format/quantity.tsx';
 import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
 import { Fact, FactsPanel } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
-import { NodeActions, NodeMenu, NodeActionButton, RoleName } from './node-actions.tsx';
+import { NodeActions, NodeMenu, NodeActionButton, RoleName, useLinkedDrain } from './node-actions.tsx';
 import { NodeDiskUsage } from './node-disk-usage.tsx';
 import { NodeLabels } from './node-labels.tsx';
 import { NodeUsageGauges } from './node-usage-gauges.tsx';
@@ -85,6 +85,7 @@ function NodePage({ node, isGone, tab }: NodePageProps) {
   const name = nodeName(node);
   const tasks = useTasksOf('node', node.id);
   const running = tasks.filter((task) => !isEnded(task)).length;
+  useLinkedDrain(node);
   return (
     <Page
       title={name}

@@ -180,20 +180,29 @@ function useNodeActions(onCommand: CommandHandler): readonly PaletteItem[] {
   const pathname = usePathname();
   const name = useSearchParams().get('name');
   const currentName = pathname === '/node' ? name : undefined;
+  const router = useRouter();
+  const { scope } = useProjectSelection();
+  const hasOtherProjects = useProjects().length > 1 && scope !== ALL_PROJECTS;
   return useMemo<readonly PaletteItem[]>(
     () =>
       nodes.map((node) => {
         const verb = node.spec.availability === 'active' ? 'drain' : 'active';
+        // The node's page has the tasks of all of the user's projects, which the impact of a drain must cover.
+        const isPage = verb === 'drain' && hasOtherProjects;
         return {
           key: `${verb} ${node.id}`,
           label: t(verb === 'drain' ? 'drain' : 'activate', { name: nodeName(node) }),
           category: 'action',
           blocked,
           isHere: nodeName(node) === currentName,
-          run: () => onCommand({ verb, node }),
+          isPage,
+          run: () =>
+            isPage
+              ? router.push(routes.node({ name: nodeName(node), id: node.id, dialog: verb }))
+              : onCommand({ verb, node }),
         };
       }),
-    [t, nodes, blocked, currentName, onCommand],
+    [t, nodes, blocked, currentName, hasOtherProjects, router, onCommand],
   );
 }
 

@@ -5,19 +5,16 @@ import { useTranslations } from 'use-intl';
 import { ALL_PROJECTS } from '@skep/model/project-names';
 
 import { useProjectSelection } from '../../api/project.ts';
-import { useMe } from './session.tsx';
+import { useIsFiltered } from '../../live/live.tsx';
 
 /** Returns a warning if nodes can run tasks that the live store does not have, otherwise undefined. */
 export function usePartialTasks(): string | undefined {
   const t = useTranslations('projects');
-  const me = useMe();
-  const { scope, hasProjects } = useProjectSelection();
-  if (hasProjects && scope !== ALL_PROJECTS) {
-    return t('tasksOfProject', { name: scope });
+  const { scope } = useProjectSelection();
+  if (!useIsFiltered()) {
+    return undefined;
   }
-  return me?.role !== 'admin' && (hasProjects || me?.isProjectMember === true)
-    ? t('tasksOfYours')
-    : undefined;
+  return scope === ALL_PROJECTS ? t('tasksOfYours') : t('tasksOfProject', { name: scope });
 }
 
 /** Shows the warning of {@link usePartialTasks}. */

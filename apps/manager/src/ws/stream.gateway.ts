@@ -34,6 +34,7 @@ interface Session {
 }
 
 type FrameOf<T extends StreamClientFrame['t']> = Extract<StreamClientFrame, { t: T }>;
+type Welcome = Extract<StreamServerFrame, { t: 'welcome' }>;
 
 const OPTIONS: SocketOptions = {
   ...SOCKETS.stream,
@@ -155,7 +156,7 @@ export class StreamGateway
     );
     const isSameEpoch = frame.resume?.epoch === epoch;
     const canResume = frame.resume !== undefined && isSameEpoch && this.feed.reaches(frame.resume.rev);
-    client.send(this.#welcome(principal, epoch, canResume));
+    client.send(this.#welcome(principal, { epoch, isFiltered: key !== '', resumed: canResume }));
     if (canResume && frame.resume !== undefined && client.resume(frame.resume.rev)) {
       return;
     }
@@ -165,11 +166,11 @@ export class StreamGateway
     void client.sendSnapshot();
   }
 
-  #welcome(principal: Principal, epoch: string, resumed: boolean): StreamServerFrame {
+  #welcome(principal: Principal, session: Pick<Welcome, 'epoch' | 'isFiltered' | 'resumed'>): Welcome {
     const health = this.health.view();
     return {
       t: 'welcome',
-      epoch,
+      ...session,
       rev: this.feed.rev,
       now: this.clock.nowMs(),
       build: this.build,
@@ -177,7 +178,6 @@ export class StreamGateway
       user: { principal: principal.id, name: principal.name, role: principal.role },
       perms: this.controlPlane.view((tx) => permissionsOfPrincipal(tx, principal)),
       project: principal.project,
-      resumed,
       managers: health.managers,
       quorum: health.quorum,
       frozenSinceMs: health.frozenSinceMs,

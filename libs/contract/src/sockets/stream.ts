@@ -141,6 +141,8 @@ export type StreamServerFrame =
       readonly perms: readonly Permission[];
       /** The project to which `perms` apply. Absent for the default project. */
       readonly project?: string | undefined;
+      /** Whether the stream can omit objects of other projects or stacks. Absent before 0.4.0. */
+      readonly isFiltered?: boolean;
       readonly resumed: boolean;
       readonly managers: readonly ManagerView[];
       readonly quorum: boolean;
