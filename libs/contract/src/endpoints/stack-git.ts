@@ -62,6 +62,8 @@ const rebuild = z.boolean().optional();
 
 const StackGitDeployed = z.object({
   ...changed(StackGitView).shape,
+  /** The qualified name of the stack. Absent before 0.4.0. */
+  stack: z.string().optional(),
   /** The changes of the deploy. Absent if there was nothing to deploy. */
   plan: Plan.optional(),
   /** If a sync had nothing to deploy: the objects that were changed (`drift`) or removed (`op` is `create`) by hand. */

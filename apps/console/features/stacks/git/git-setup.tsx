@@ -4,10 +4,8 @@ import { useEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Plan, StackGitView } from '@skep/contract';
-import { qualifiedName } from '@skep/model/project-names';
 
 import { call } from '../../../api/call.ts';
-import { useProjectSelection } from '../../../api/project.ts';
 import { currentData, useMutation, useQuery } from '../../../api/use-request.ts';
 import { PlanPanel } from '../../../components/changes/plan-panel.tsx';
 import { RestoredDraft } from '../../../components/changes/restored-draft.tsx';
@@ -112,7 +110,6 @@ function GitSetupForm({ name: fixedName, view, draft, value, onCancel, onDone }:
   const p = useTranslations('plan');
   const blocked = useBlocked('stack.write');
   const name = fixedName ?? value.name.trim();
-  const { selected } = useProjectSelection();
   const { form } = value;
   // A draft can outlive the Git sync that it changes.
   const base = view === undefined ? undefined : value.base;
@@ -120,13 +117,13 @@ function GitSetupForm({ name: fixedName, view, draft, value, onCancel, onDone }:
   const { status, follow } = useGitSync(name);
   const action = useMutation(async () => {
     const params = { stack: name };
-    await follow(
+    const { stack = name } = await follow(
       base === undefined
         ? call('deployStackGit', { params, body: toDeployBody(form) })
         : call('updateStackGit', { params, body: toPatch(form, base, view) }),
     );
     draft.done();
-    onDone(fixedName ?? qualifiedName(selected, name));
+    onDone(stack);
   });
   const cancel = () => {
     // A running sync can still fail, and its input is then needed again.

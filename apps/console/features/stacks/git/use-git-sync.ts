@@ -15,7 +15,7 @@ interface GitSync {
   /** The last request's sync, if it has builds. It stays after a failure, for the log. */
   readonly status: (SyncStatus & { readonly stack: string }) | undefined;
   /** Waits for the request, for its builds, and until the live store has the deploy. */
-  readonly follow: (response: Promise<StackGitDeployed>) => Promise<void>;
+  readonly follow: (response: Promise<StackGitDeployed>) => Promise<StackGitDeployed>;
 }
 
 /** Follows the sync requests of a stack while the component is mounted. The sync itself continues without it. */
@@ -31,7 +31,7 @@ export function useGitSync(stack: string): GitSync {
   }, []);
   const follow = async (response: Promise<StackGitDeployed>) => {
     setStatus(undefined);
-    const { rev } = await followSync(response, {
+    const deployed = await followSync(response, {
       getSync: (sync) => call('getStackGitSync', { params: { stack, sync } }),
       pause: async () => {
         await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
@@ -40,9 +40,10 @@ export function useGitSync(stack: string): GitSync {
       onProgress: (next) => setStatus({ ...next, stack }),
       lostMessage: t('syncLost'),
     });
-    await waitForRevision(rev);
+    await waitForRevision(deployed.rev);
     // The caller must not navigate after the user has left.
     mounted.current?.throwIfAborted();
+    return deployed;
   };
   return { status, follow };
 }

@@ -251,6 +251,7 @@ export class StackGitController {
     return defined({
       rev: deployed?.rev ?? this.controlPlane.appliedRev(),
       item,
+      stack: name,
       plan: deployed?.plan,
       services: deployed?.services,
       deploymentId: deployed?.deploymentId,
