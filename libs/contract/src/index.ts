@@ -206,6 +206,7 @@ export type { QuotaView } from './endpoints/quotas.ts';
 export { ProjectRoleView, ProjectView, RoleBindingView } from './endpoints/projects.ts';
 export {
   CUSTOM_ROLE_PERMISSIONS,
+  NEVER_BOUND_IN_DEFAULT,
   PROJECT_HEADER,
   PROJECT_READ_PERMISSIONS,
   PROJECT_ROLES,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { PERMISSIONS, ROLE_PERMISSIONS, holdsHostRight, roleHolds } from '@skep/contract';
+import { PERMISSIONS, PROJECT_ROLES, ROLE_PERMISSIONS, holdsHostRight, roleHolds } from '@skep/contract';
 import { HostPermission, Role } from '@skep/model';
 
 import { messages } from '../../i18n/en.ts';
@@ -67,4 +67,37 @@ test('a denial names the lowest sufficient role, and a disabled user has no acce
     needs: 'admin',
   });
   expect(checkAccess({ role: 'admin', disabled: true }, 'node.read', rules)).toEqual({ kind: 'disabled' });
+});
+
+const ada = { id: 'u1', role: 'viewer' as const, isProjectMember: true, groups: ['ops'] };
+
+test.each([
+  [ada, 'node.read', 'staging', 'allowed'],
+  [ada, 'node.write', 'staging', 'denied'],
+  [ada, 'service.read', 'staging', 'bound'],
+  [ada, 'volume.read', 'staging', 'bound'],
+  [ada, 'volume.read', 'default', 'deniedInProject'],
+  [ada, 'host.paths', 'staging', 'deniedOnHost'],
+  [{ ...ada, groups: [] }, 'service.write', 'staging', 'deniedInProject'],
+  [{ ...ada, id: 'u2', groups: ['u1'] }, 'service.read', 'default', 'deniedInProject'],
+  [{ ...ada, ssoError: 'removed' }, 'node.read', 'staging', 'suspended'],
+  [{ role: 'deployer' as const }, 'service.write', 'default', 'allowed'],
+  [{ role: 'deployer' as const }, 'service.read', 'staging', 'deniedInProject'],
+  [{ role: 'deployer' as const }, 'host.paths', 'staging', 'deniedOnHost'],
+  [{ role: 'admin' as const }, 'host.paths', 'staging', 'allowed'],
+] as const)('checks %j for %s in project %s: %s', (user, permission, name, expected) => {
+  const project = {
+    name,
+    roles: [...PROJECT_ROLES].map(([role, held]) => ({
+      name: role,
+      isBuiltIn: true,
+      permissions: [...held],
+    })),
+    bindings: [
+      { kind: 'user' as const, id: 'u1', name: 'ada', role: 'viewer' },
+      { kind: 'group' as const, id: 'ops', name: 'ops', role: 'admin' },
+    ],
+  };
+  const rules = { roles, deployerPermissions: undefined };
+  expect(checkAccess(user, permission, rules, project).kind).toBe(expected);
 });

@@ -1,4 +1,14 @@
-import type { ClusterView, Permission, ResponseOf, RoleView, UserView } from '@skep/contract';
+import type {
+  ClusterView,
+  NEVER_BOUND_IN_DEFAULT,
+  Permission,
+  ProjectRoleView,
+  ResponseOf,
+  RoleBindingView,
+  RoleView,
+  UserView,
+} from '@skep/contract';
+import { DEFAULT_PROJECT } from '@skep/model/project-names';
 
 export type Role = RoleView['role'];
 export type UserRole = UserView['role'];
@@ -16,10 +26,23 @@ export interface AccessRules {
   readonly deployerPermissions: ClusterView['deployerPermissions'];
 }
 
+export interface ProjectRules {
+  readonly name: string;
+  readonly roles: readonly ProjectRoleView[];
+  readonly bindings: readonly RoleBindingView[];
+}
+
+export interface CheckedUser extends Pick<UserView, 'disabled' | 'ssoError'> {
+  readonly groups?: readonly string[] | undefined;
+  readonly id?: string;
+  readonly role: Role;
+  readonly isProjectMember?: boolean | undefined;
+}
+
 /** Result of an access check. A denial names the lowest sufficient role. */
 export type AccessDecision =
-  | { readonly kind: 'disabled' }
-  | { readonly kind: 'allowed' }
+  | { readonly kind: 'allowed' | 'disabled' | 'suspended' | 'deniedInProject' | 'deniedOnHost' }
+  | { readonly kind: 'bound'; readonly binding: RoleBindingView }
   | { readonly kind: 'denied'; readonly needs: Role };
 
 /** Returns the host permissions of deployers. They hold all of them while the setting is absent. */
@@ -47,17 +70,58 @@ export function hasPermission(
   );
 }
 
+/** The type keeps this copy equal to the list in the contract. */
+const UNBOUND_IN_DEFAULT: typeof NEVER_BOUND_IN_DEFAULT = ['volume.read', 'volume.write', 'audit.read'];
+
+function grantingBinding(
+  { id, groups = [] }: CheckedUser,
+  permission: AnyPermission,
+  { name, roles, bindings }: ProjectRules,
+): RoleBindingView | undefined {
+  if (name === DEFAULT_PROJECT && UNBOUND_IN_DEFAULT.some((each) => each === permission)) {
+    return undefined;
+  }
+  return bindings
+    .filter(
+      (each) =>
+        (each.kind === 'user' && each.id === id) || (each.kind === 'group' && groups.includes(each.id)),
+    )
+    .find(({ role }) => roles.find((each) => each.name === role)?.permissions.includes(permission) === true);
+}
+
+/** Whether a permission is held per project. The role `admin` of a project has all of them. */
+function isPerProject(permission: AnyPermission, roles: readonly ProjectRoleView[]): boolean {
+  return roles.find(({ name }) => name === 'admin')?.permissions.includes(permission) === true;
+}
+
 export function checkAccess(
-  user: { readonly role: Role; readonly disabled?: boolean | undefined },
+  user: CheckedUser,
   permission: AnyPermission,
   rules: AccessRules,
+  project: ProjectRules = { name: DEFAULT_PROJECT, roles: [], bindings: [] },
 ): AccessDecision {
   if (user.disabled === true) {
     return { kind: 'disabled' };
   }
-  return hasPermission(user.role, permission, rules)
-    ? { kind: 'allowed' }
-    : { kind: 'denied', needs: ROLES.find((role) => hasPermission(role, permission, rules)) ?? 'admin' };
+  if (user.ssoError !== undefined) {
+    return { kind: 'suspended' };
+  }
+  const isBindable = isPerProject(permission, project.roles);
+  const isMember = user.isProjectMember === true;
+  const isOutsideRole =
+    (isBindable || isHostPermission(permission)) &&
+    (isMember || (project.name !== DEFAULT_PROJECT && user.role !== 'admin'));
+  if (!isOutsideRole && hasPermission(user.role, permission, rules)) {
+    return { kind: 'allowed' };
+  }
+  const binding = isBindable ? grantingBinding(user, permission, project) : undefined;
+  if (binding !== undefined) {
+    return { kind: 'bound', binding };
+  }
+  if (isOutsideRole) {
+    return { kind: isBindable ? 'deniedInProject' : 'deniedOnHost' };
+  }
+  return { kind: 'denied', needs: ROLES.find((role) => hasPermission(role, permission, rules)) ?? 'admin' };
 }
 
 /** Groups permissions by resource in table order, so `node.read` and `node.write` are adjacent. */

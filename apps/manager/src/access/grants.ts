@@ -1,4 +1,5 @@
 import {
+  NEVER_BOUND_IN_DEFAULT,
   PROJECT_READ_PERMISSIONS,
   PROJECT_ROLES,
   ROLE_PERMISSIONS,
@@ -34,13 +35,6 @@ const ALL = PROJECT_ROLES.get('admin') ?? [];
 
 export const ADMIN_GRANTS: Grants = { clusterRole: 'admin', hasDefaultRole: true, permissionsIn: () => ALL };
 
-/** In the default project, these also cover the hosts' own volumes and the cluster's audit entries. */
-const NEVER_BOUND_IN_DEFAULT: ReadonlySet<Permission> = new Set([
-  'volume.read',
-  'volume.write',
-  'audit.read',
-]);
-
 /** A token never has a higher role than its owner currently has. */
 export function lesserRole(role: Role, ownerRole: Role | undefined): Role {
   const order = Role.options;
@@ -68,7 +62,7 @@ export function permissionsOfRole(tx: ReadTx, role: string): readonly Permission
 function boundPermissions(tx: ReadTx, project: string, role: string): readonly Permission[] {
   const permissions = permissionsOfRole(tx, role) ?? [];
   return project === DEFAULT_PROJECT
-    ? permissions.filter((each) => !NEVER_BOUND_IN_DEFAULT.has(each))
+    ? permissions.filter((each) => !NEVER_BOUND_IN_DEFAULT.some((excluded) => excluded === each))
     : permissions;
 }
 

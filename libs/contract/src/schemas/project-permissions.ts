@@ -32,6 +32,13 @@ export const CUSTOM_ROLE_PERMISSIONS = [
   'project.write',
 ] as const satisfies readonly Permission[];
 
+/** No binding gives these in the default project, where they also cover the hosts' volumes and the cluster's audit entries. */
+export const NEVER_BOUND_IN_DEFAULT = [
+  'volume.read',
+  'volume.write',
+  'audit.read',
+] as const satisfies readonly Permission[];
+
 const PROJECT_PERMISSIONS: ReadonlySet<string> = new Set([
   ...PROJECT_READ_PERMISSIONS,
   ...CUSTOM_ROLE_PERMISSIONS,
