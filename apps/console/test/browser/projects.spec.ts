@@ -1,26 +1,13 @@
-import type { Page } from '@playwright/test';
+import { readFile } from 'node:fs/promises';
 
-import { SESSION_LEVEL_LABEL, levelOf } from '@skep/model';
+import type { Locator, Page } from '@playwright/test';
+
+import { GitServer } from '@skep/controlplane/testing';
 
 import { PASSWORD } from '../fake-manager/password.ts';
-import type { FakeManager } from '../fake-manager/server.ts';
 import { axeViolations } from './axe.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
-
-async function createProject({ admin, world }: FakeManager, name: string): Promise<void> {
-  // Only nodes that can isolate a project run its tasks.
-  world.changeInBatches((tx) => {
-    for (const { id, description } of tx.list('node')) {
-      if (description !== undefined) {
-        const labels = { ...description.engine.labels, [SESSION_LEVEL_LABEL]: String(levelOf('isolation')) };
-        tx.patch('node', id, { description: { ...description, engine: { ...description.engine, labels } } });
-      }
-    }
-  });
-  await admin.call('createProject', { body: { name } });
-  const source = 'services:\n  web:\n    image: nginx:1.27\n';
-  await admin.call('deployStack', { params: { stack: `${name}--blog` }, body: { source } });
-}
+import { bindAda, createProject, signInAsAda } from './project-setup.ts';
 
 const switcher = (page: Page) => page.getByRole('button', { name: /^Project: / });
 const link = (page: Page, name: string) => page.getByRole('main').getByRole('link', { name, exact: true });
@@ -161,4 +148,134 @@ test('creates a project and a token for one stack, and removes both', async ({
   await openLive(page, '/services?project=prod');
   await expect(page.getByRole('heading', { name: 'Project prod is not available' })).toBeVisible();
   expect(faults).toEqual([]);
+});
+
+test('a viewer of the default project learns that nodes run hidden tasks', async ({
+  page,
+  manager,
+  faults,
+}) => {
+  await signInAsAda(page, manager, 'viewer');
+  await manager.admin.call('patchNode', { params: { node: 'worker-1' }, body: { availability: 'drain' } });
+  await openLive(page, '/node?name=worker-1');
+  const header = page.locator('main header').first();
+  const warning = page.getByText('Nodes can also run those of other projects');
+  await expect(header).toContainText('Drained');
+  await expect(warning).toHaveCount(0);
+
+  await createProject(manager, 'staging');
+  await expect(warning).toBeVisible();
+  await expect(header).not.toContainText('Drained');
+  expect(faults).toEqual([]);
+});
+
+test('a drain from the palette shows its impact on every project', async ({
+  page,
+  context,
+  manager,
+  faults,
+}) => {
+  await signIn(context, manager);
+  await createProject(manager, 'staging');
+  manager.volumes.addDatabase('staging--db', 'worker-1');
+  await openLive(page, '/services?project=default');
+  await page.keyboard.press('Control+k');
+  await page.getByRole('dialog').getByRole('combobox').fill('drain worker-1');
+  await page.getByRole('option', { name: /Drain worker-1/ }).click();
+  const dialog = page.getByRole('dialog', { name: 'Drain worker-1' });
+  await expect(dialog.getByText('staging--db', { exact: true })).toBeVisible();
+  await expect(dialog.getByText('Nodes can also run')).toHaveCount(0);
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
+  await expect(page).toHaveURL(/\/node\?name=worker-1&id=\w+&project=default$/);
+  expect(faults).toEqual([]);
+});
+
+test('the access check covers the roles in projects', async ({ page, context, manager, faults }) => {
+  await createProject(manager, 'staging');
+  await signInAsAda(page, manager, 'none');
+  await bindAda(manager, 'staging', 'deployer');
+  await openLive(page, '/access/roles');
+  await expect(page.getByText('Allowed: ada has this permission in project staging.')).toBeVisible();
+
+  await page.goto('about:blank');
+  await context.clearCookies();
+  await signIn(context, manager);
+  await openLive(page, '/access/roles?project=default');
+  await page.getByLabel('User', { exact: true }).selectOption({ label: 'ada' });
+  await expect(page.getByText('ada has no role with this permission in project default.')).toBeVisible();
+  await page.getByRole('main').getByLabel('Project', { exact: true }).selectOption('staging');
+  await expect(page.getByText('Allowed: ada has the role deployer in project staging.')).toBeVisible();
+  expect(await axeViolations(page)).toEqual([]);
+  expect(faults).toEqual([]);
+});
+
+test('a member opens shells and downloads files', async ({ page, manager, faults }) => {
+  await createProject(manager, 'staging');
+  await createProject(manager, 'prod');
+  manager.volumes.addDatabase('staging--db', 'worker-1');
+  await signInAsAda(page, manager, 'none');
+  await bindAda(manager, 'staging', 'admin');
+  await bindAda(manager, 'prod', 'viewer');
+  const download = async (control: Locator) => {
+    const [file] = await Promise.all([page.waitForEvent('download'), control.click()]);
+    return readFile(await file.path(), 'utf8');
+  };
+  const dock = page.getByRole('region', { name: 'Dock' });
+  const screen = page.locator('[data-terminal] .xterm-rows').filter({ visible: true });
+
+  await openLive(page, '/volume?name=staging--db_data&node=worker-1');
+  expect(await download(page.getByRole('link', { name: 'notes.txt' }))).toBe('kept');
+  const task = manager.world.view.list('task').find(({ serviceName }) => serviceName === 'staging--db');
+  await openLive(page, `/task?id=${task?.id ?? ''}&tab=access`);
+  await page.getByLabel(/^Path/).fill('/notes.txt');
+  expect(await download(page.getByRole('button', { name: 'Download', exact: true }))).toBe('kept');
+  await openLive(page, '/logs?services=staging--blog_web');
+  await expect(page.getByRole('log')).toContainText('GET /health');
+  expect(await download(page.getByRole('button', { name: 'Download visible lines' }))).toContain(
+    'GET /health',
+  );
+
+  await openLive(page, '/service?name=staging--blog_web&tab=tasks');
+  await page.locator('tr[data-row]').first().focus();
+  await page.keyboard.press('x');
+  await expect(dock.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
+  await page.keyboard.type('first\n');
+  await expect(screen).toContainText('sh: first: not found');
+  // The shell stays in its project, also after a reconnect.
+  await switchTo(page, 'prod');
+  await page.reload();
+  await expect(dock.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
+  await dock.locator('.xterm-screen').click();
+  await page.keyboard.type('second\n');
+  await expect(screen).toContainText('sh: second: not found');
+  expect(faults).toEqual([]);
+});
+
+test('a member deploys stacks from Git, and the page of each opens', async ({ page, manager, faults }) => {
+  const server = await new GitServer().start();
+  try {
+    server.commit({ 'compose.yaml': 'services:\n  web:\n    image: nginx:1.27\n' });
+    await signInAsAda(page, manager, 'none');
+    for (const project of ['staging', 'prod']) {
+      await createProject(manager, project);
+      await bindAda(manager, project, 'deployer');
+    }
+    for (const [name, stack] of [
+      ['wiki', 'staging--wiki'],
+      ['prod--wiki', 'prod--wiki'],
+    ] as const) {
+      await openLive(page, '/stacks/new?way=git&project=staging');
+      await page.getByLabel('Stack name').fill(name);
+      await page.getByLabel('Repository URL').fill(server.address());
+      await page.getByRole('button', { name: 'Show plan' }).click();
+      await expect(page.getByText(`${stack}_web`).first()).toBeVisible();
+      await page.getByRole('button', { name: 'Deploy and auto-sync' }).click();
+      await expect(page.getByRole('heading', { name: stack, level: 1 })).toBeVisible();
+      await link(page, 'Git').click();
+      await expect(page.getByText('Change the shop').first()).toBeVisible();
+    }
+    expect(faults).toEqual([]);
+  } finally {
+    server.stop();
+  }
 });

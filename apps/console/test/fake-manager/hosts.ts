@@ -103,15 +103,24 @@ export class FakeHosts {
       }
       return;
     }
-    if (open.kind !== 'readFile' && open.kind !== 'host') {
+    stream.emit({ type: 'output', channel: 'stdout', data: this.#read(nodeId, open) });
+    stream.end();
+  }
+
+  /** All volumes and containers of a host have the same files. */
+  #read(nodeId: string, open: Open): Buffer {
+    const { files } = this.#host(nodeId);
+    if (open.kind === 'readFile' || open.kind === 'readPath') {
+      return files.read(open.path, open.asTar);
+    }
+    if (open.kind === 'statPath') {
+      const sizeBytes = files.read(open.path, false).byteLength;
+      return Buffer.from(JSON.stringify({ type: 'file', sizeBytes, mode: 0o644, modifiedAtMs: 0 }));
+    }
+    if (open.kind !== 'host') {
       throw new SwarmError('unimplemented', `fake hosts do not serve ${open.kind}`);
     }
-    const data =
-      open.kind === 'readFile'
-        ? this.#host(nodeId).files.read(open.path, open.asTar)
-        : Buffer.from(JSON.stringify(this.#handle(nodeId, open.question)));
-    stream.emit({ type: 'output', channel: 'stdout', data });
-    stream.end();
+    return Buffer.from(JSON.stringify(this.#handle(nodeId, open.question)));
   }
 
   #handle(nodeId: string, request: HostRequest): unknown {
