@@ -105,6 +105,7 @@ const SEEDS = {
   stacks: { from: 5, test: 0, full: 4, soak: 500 },
   sidecars: { from: 21, test: 0, full: 2, soak: 500 },
   prestart: { from: 5, test: 0, full: 2, soak: 500 },
+  moves: { from: 3, test: 0, full: 4, soak: 500 },
   quotas: { from: 3, test: 0, full: 2, soak: 500 },
   sso: { from: 3, test: 0, full: 2, soak: 500 },
   pools: { from: 3, test: 0, full: 2, soak: 500 },
@@ -223,7 +224,7 @@ const SUITES: readonly Suite[] = [
     ...IN_LAB,
     step: 'cluster',
     id: 'cluster-stack-backups',
-    paths: itests('tests/integration', 'stack-backups'),
+    paths: itests('tests/integration', 'stack-backups', 'stack-moves'),
   },
   {
     ...IN_LAB,

@@ -32,6 +32,7 @@ import { sessionEndpoints } from './endpoints/session.ts';
 import { silenceEndpoints } from './endpoints/silences.ts';
 import { ssoEndpoints } from './endpoints/sso.ts';
 import { stackGitEndpoints } from './endpoints/stack-git.ts';
+import { stackMoveEndpoints } from './endpoints/stack-moves.ts';
 import { stackRestoreEndpoints } from './endpoints/stack-restores.ts';
 import { stackEndpoints } from './endpoints/stacks.ts';
 import { systemEndpoints } from './endpoints/system.ts';
@@ -87,6 +88,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof stackEndpoints &
   typeof stackGitEndpoints &
   typeof stackRestoreEndpoints &
+  typeof stackMoveEndpoints &
   typeof templateEndpoints &
   typeof accessEndpoints &
   typeof projectEndpoints &
@@ -137,6 +139,7 @@ export const ENDPOINTS: Endpoints = {
   ...stackEndpoints,
   ...stackGitEndpoints,
   ...stackRestoreEndpoints,
+  ...stackMoveEndpoints,
   ...templateEndpoints,
   ...accessEndpoints,
   ...projectEndpoints,

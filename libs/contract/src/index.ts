@@ -55,6 +55,7 @@ export { RegistryLoginView } from './endpoints/registries.ts';
 export { BootstrapView, PASSWORD_LENGTH_MIN, Password, SetupTokenView } from './endpoints/session.ts';
 export { RedeployQuery, RedeployResult } from './endpoints/redeploy.ts';
 export { WebhookCreated, type StackGitDeployed } from './endpoints/stack-git.ts';
+export type { StackMovePlan, StackMoveView } from './endpoints/stack-moves.ts';
 export type { StackRestorePlan, StackRestoreView } from './endpoints/stack-restores.ts';
 export { StackDeployed } from './endpoints/stacks.ts';
 export type { TemplateRepositoryView } from './endpoints/templates.ts';

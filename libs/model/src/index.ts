@@ -416,6 +416,7 @@ export {
   VolumeUser,
   isAnonymousVolumeName,
   isDataDirectory,
+  isRenaming,
   isTransferActive,
   volumeIdOf,
 } from './volume.ts';
@@ -487,6 +488,7 @@ export { CaRotation, CaRotationResult, ClusterCa, ExternalCaUrls } from './clust
 export { PORT_RANGE_FORMAT, coversPort, parsePortRange, type PortRange } from './port-range.ts';
 export { DOCKER_TLS_PORT, DockerListener, dockerPortOf } from './docker-listener.ts';
 export { parseEndpointOptions } from './endpoint-options.ts';
+export { StackMove } from './stack-move.ts';
 export { StackDefinition, StackRestore, StackRestorePhase } from './stack-restore.ts';
 export {
   FindingSeverity,

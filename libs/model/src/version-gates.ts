@@ -101,6 +101,8 @@ export const VERSION_GATES = {
   isolation: { session: 10 },
   /** The project of a Docker client, and the names that it sees. */
   projectClients: { session: 10 },
+  /** `sourceVolume` in the request `pullVolume`. */
+  volumeRenames: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },

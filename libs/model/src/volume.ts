@@ -137,7 +137,10 @@ export const TransferBackup = z.strictObject({
 });
 export type TransferBackup = z.infer<typeof TransferBackup>;
 
-/** A move of volumes between two nodes, or a restore from a backup. Volumes that share a task are transferred together. */
+/**
+ * A move of volumes between two nodes, a restore from a backup, or a copy to other names on one node. Volumes that share
+ * a task are transferred together.
+ */
 export const VolumeTransfer = z.strictObject({
   ...objectMetaShape,
   volumes: z.array(
@@ -157,7 +160,7 @@ export const VolumeTransfer = z.strictObject({
   replace: z.boolean().optional(),
   /** Drain the source node when all of its moves have completed. */
   drainSource: z.boolean().optional(),
-  /** Restores with the same ID stop their tasks when all are staged, hold them until all have ended, and fail together. */
+  /** Transfers with the same ID stop their tasks when all are staged, hold them until all have ended, and fail together. */
   groupId: z.string().optional(),
   isStaged: z.boolean().optional(),
   phase: TransferPhase,
@@ -174,3 +177,11 @@ export type VolumeTransfer = z.infer<typeof VolumeTransfer>;
 
 export const isTransferActive = ({ phase }: Pick<VolumeTransfer, 'phase'>): boolean =>
   phase !== 'completed' && phase !== 'failed' && phase !== 'cancelled';
+
+/** Whether a transfer copies volumes to other names on their node, for the move of a stack. It never changes the source. */
+export const isRenaming = ({
+  backup,
+  fromNodeId,
+  toNodeId,
+}: Pick<VolumeTransfer, 'backup' | 'fromNodeId'> & { readonly toNodeId?: string }): boolean =>
+  backup === undefined && fromNodeId !== undefined && fromNodeId === toNodeId;

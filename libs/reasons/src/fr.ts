@@ -55,6 +55,8 @@ export const fr: Texts = {
     'start.sidecar': 'La tâche attend le démarrage de son sidecar {service}.',
     'sched.after': 'En attente du service {service}.',
     'sched.afterUnnamed': 'En attente des dépendances.',
+    'stack.moveFailed':
+      'Le déplacement de la stack {self} vers un autre projet a échoué. La stack est inchangée.',
     'stack.restoreFailed': 'La restauration de la stack {self} n’a pas abouti : {why}',
     'image.notfound': 'L’image {ref} est introuvable sur {registry}.',
     'image.auth': '{registry} a refusé les identifiants pour {ref}.',
@@ -214,6 +216,7 @@ export const fr: Texts = {
     'start.sidecar': 'Cherchez pourquoi {service} ne démarre pas.',
     'sched.after':
       'La tâche démarre dès que ses dépendances sont prêtes. Si l’attente se prolonge, vérifiez leur état.',
+    'stack.moveFailed': 'Un administrateur peut en voir la cause avec swarm stack move --status.',
     'stack.restoreFailed': 'Corrigez la cause, puis relancez la restauration.',
     'image.notfound': 'Vérifiez le nom et le tag de l’image.',
     'image.auth': 'Mettez à jour les identifiants du registre.',
@@ -382,6 +385,8 @@ export const fr: Texts = {
       'La surveillance de l’image du service {name} a ignoré {image}, qui a fait l’objet d’un rollback.',
     'stack.deployed': '{by} a déployé la révision {revision} de la stack {name}.',
     'stack.rollbackFailed': 'Le rollback automatique de la stack {name} a échoué : {why}',
+    'stack.moved': '{by} a déplacé la stack {name} d’un projet à un autre.',
+    'stack.moveFailed': 'Le déplacement de la stack {name} n’a pas abouti. La stack est inchangée.',
     'stack.restored': '{by} a restauré la stack {name} depuis {backup}.',
     'stack.restoreFailed': 'La restauration de la stack {name} n’a pas abouti : {why}',
     'stack.removed': '{by} a supprimé la stack {name}.',

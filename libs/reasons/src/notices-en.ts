@@ -20,6 +20,7 @@ export const noticesEn = {
   'volume.failover': '{count} volume failovers: services started without their data',
   'volume.removed': '{count} volumes used by services were removed',
   'volume.move-failed': '{count} volume moves failed',
+  'stack.moveFailed': '{count} stack moves failed',
   'stack.restoreFailed': '{count} stack restores failed',
   'volume.restore-failed': '{count} volume restores failed',
   nodeConditions: '{count} nodes need attention',

@@ -20,6 +20,7 @@ export const noticesFr = {
   'volume.failover': '{count} basculements de volume : des services ont démarré sans leurs données',
   'volume.removed': '{count} volumes utilisés par des services ont été supprimés',
   'volume.move-failed': '{count} déplacements de volume ont échoué',
+  'stack.moveFailed': '{count} déplacements de stack ont échoué',
   'stack.restoreFailed': '{count} restaurations de stack ont échoué',
   'volume.restore-failed': '{count} restaurations de volume ont échoué',
   nodeConditions: '{count} nœuds demandent une intervention',

@@ -27,6 +27,7 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 audit: a cluster that forwards its audit log;
                 releases: a cluster with good and bad releases;
                 pools: an ingress network that grows and changes its subnets;
+                moves: a stack that moves between projects;
                 quotas: concurrent changes in a project with a quota;
                 combined: a random subset of all features, with availability checks
                 (default: all)

@@ -21,6 +21,7 @@ const SEEDS_MAX: Readonly<Record<World, number>> = {
   outages: 12,
   audit: 8,
   pools: 8,
+  moves: 8,
   quotas: 8,
   combined: 12,
 };
@@ -129,6 +130,7 @@ const DETECTIONS: Readonly<Record<Plant, readonly [World, number, string]>> = {
   forgetOutage: ['outages', 5, 'eventually_quorumAlertResolves'],
   ignoreSilences: ['outages', 1, 'anytime_silenceHolds'],
   skipQuorumCheck: ['outages', 1, 'anytime_heartbeatNeedsQuorum'],
+  renameWithoutFinalPass: ['moves', 1, 'anytime_newestCopyIsUsed'],
   skipQuotaFence: ['quotas', 1, 'anytime_quotaIsNotExceeded'],
   releaseUsedSubnet: ['pools', 1, 'anytime_nothingGivenTwice'],
   stopLostTasks: ['combined', 1, 'anytime_healthyTaskStays'],

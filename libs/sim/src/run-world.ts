@@ -21,7 +21,7 @@ import { SIDECAR_EXTENSIONS } from './sidecars/sidecars-world.ts';
 import { SsoExtension } from './sso/sso-extension.ts';
 import { RollbackExtension } from './stacks/rollback-extension.ts';
 import { STACK_EXTENSIONS, drawStacksScenario } from './stacks/stacks-world.ts';
-import { drawStorageScenario } from './storage/storage-scenario.ts';
+import { drawMovesScenario, drawStorageScenario } from './storage/storage-scenario.ts';
 import { storageExtensions } from './storage/storage-world.ts';
 import { drawSwarmScenario, type SwarmScenario } from './swarm/swarm-scenario.ts';
 import { SwarmWorld, type SwarmRun, type Extensions } from './swarm/swarm-world.ts';
@@ -72,6 +72,7 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   rebalance: cluster('rebalance', drawRebalanceScenario, withServices(REBALANCE_EXTENSIONS)),
   ca: cluster('ca', drawCaScenario, withServices(CA_EXTENSIONS)),
   releases: cluster('releases', drawReleasesScenario, () => RELEASE_WORLD_EXTENSIONS),
+  moves: cluster('moves', drawMovesScenario, storageExtensions),
   quotas: cluster('quotas', drawSwarmScenario, () => QUOTA_EXTENSIONS),
   pools: cluster('pools', drawSwarmScenario, () => POOL_EXTENSIONS),
   outages: cluster('outages', drawOutageScenario, () => ({

@@ -23,6 +23,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   audit: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   oneoff: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   releases: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 7),
+  moves: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   quotas: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   pools: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 20),
   combined: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 5),
@@ -62,6 +63,7 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   audit: { leaders: 1, auditEntries: 20, auditRepeats: 1 },
   oneoff: { oneOffTasks: 5, oneOffStarts: 2, oneOffFailovers: 0 },
   releases: { liveReleases: 3, failedReleases: 1, rollbacks: 0, migrations: 1, healthyStops: 5 },
+  moves: { stackMoves: 0, abortedStackMoves: 0 },
   quotas: { admitted: 3, atLimit: 1 },
   pools: { addedSubnets: 3, removedSubnets: 1 },
   combined: {

@@ -101,6 +101,7 @@ test('marks the kinds that older managers do not know as ignorable', () => {
     'deployment',
     'stackRestore',
     'auditCursor',
+    'stackMove',
   ]);
 });
 

@@ -19,6 +19,7 @@ import type {
   ServiceWebhook,
   Session,
   Stack,
+  StackMove,
   StackRestore,
   Task,
   Upgrade,
@@ -55,6 +56,7 @@ export interface ObjectOf {
   stackRestore: StackRestore;
   auditCursor: AuditCursor;
   project: Project;
+  stackMove: StackMove;
 }
 
 export type Kind = keyof ObjectOf;
@@ -87,6 +89,7 @@ export const KINDS = [
   'stackRestore',
   'auditCursor',
   'project',
+  'stackMove',
 ] as const satisfies readonly Kind[];
 
 /**
@@ -115,6 +118,7 @@ const MERGED: ReadonlySet<string> = new Set<Kind>([
   'deployment',
   'stackRestore',
   'auditCursor',
+  'stackMove',
 ]);
 
 export function isIgnorable(kind: string): boolean {
@@ -174,6 +178,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   stackRestore: 'stack restore',
   auditCursor: 'audit forwarding cursor',
   project: 'project',
+  stackMove: 'stack move',
 };
 
 /** Returns an object's name for messages, or its ID if it has none. */

@@ -77,6 +77,7 @@ const OWNERS: { readonly [K in Kind]: (object: ObjectOf[K], tx: Lookup) => Owner
   config: byOriginalName,
   stack: ({ name }) => ({ name, stack: name }),
   stackRestore: ({ stack }) => ({ name: stack, stack }),
+  stackMove: ({ stack }) => ({ name: stack, stack }),
   deployment: ({ name, stack }) => ({ name, stack }),
   volume: byVolume,
   volumeTransfer: ({ volumes: [first], fromNodeId = '' }, tx) => {

@@ -60,6 +60,8 @@ export const VOLUME_REQUESTS = [
   z.strictObject({
     ask: z.literal('pullVolume'),
     ...transferFields,
+    /** The name on the source, if it differs. It requires the gate `volumeRenames`. */
+    sourceVolume: VolumeName.optional(),
     passId: Id,
     from: z.strictObject({ nodeId: z.string(), addr: z.string() }),
   }),

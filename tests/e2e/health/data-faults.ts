@@ -32,7 +32,7 @@ export const DATA_FAULTS: readonly Fault[] = [
   {
     title: 'the target of a move is read-only',
     check: 'transfers',
-    controllers: ['TransferController', 'StackRestoreController'],
+    controllers: ['TransferController', 'StackRestoreController', 'StackMoveController'],
     code: 'volume.move-failed',
     subject: 'files_data',
     event: 'volume.move-failed',

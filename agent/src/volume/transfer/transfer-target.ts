@@ -133,7 +133,11 @@ export class TransferTarget {
       const node = sourceNode(request.from, await this.#ports.identity(), () => Date.now());
       const ended = new AbortController();
       const signal = AbortSignal.any([aborted, ended.signal]);
-      const client = new TransferClient(node, request, signal);
+      const client = new TransferClient(
+        node,
+        { ...request, volume: request.sourceVolume ?? request.volume },
+        signal,
+      );
       try {
         await this.#runPass({ client, paths, progress, signal });
       } finally {

@@ -8,6 +8,7 @@ import {
   ownershipOf,
   type Ownership,
   type ReadTx,
+  type StoreEvent,
   type Subscription,
 } from '@skep/store';
 
@@ -143,7 +144,7 @@ export class StateFeed implements OnApplicationShutdown {
         continue;
       }
       for (const entry of result.entries) {
-        for (const event of entry.events) {
+        for (const event of entry.events.flatMap(splitRename)) {
           // Without readers, only removals need recording.
           const op = this.#readers.size > 0 || event.op === 'remove' ? toOp(event) : undefined;
           if (op !== undefined) {
@@ -217,4 +218,18 @@ export class StateFeed implements OnApplicationShutdown {
     this.#rev = this.controlPlane.appliedRev();
     this.#floor = this.#rev;
   }
+}
+
+/** A network that moves with its stack leaves the view of one project, and enters that of another. */
+function splitRename(event: StoreEvent): StoreEvent[] {
+  if (event.kind !== 'network' || event.old === undefined || event.new === undefined) {
+    return [event];
+  }
+  const { kind, id, old, new: next } = event;
+  return old.spec.name === next.spec.name
+    ? [event]
+    : [
+        { kind, id, op: 'remove', old },
+        { kind, id, op: 'create', new: next },
+      ];
 }

@@ -1,3 +1,4 @@
+import { isRenaming } from '@skep/model';
 import { latestUpgrade } from '@skep/orchestrator/control/upgrade';
 import { nodeName } from '@skep/reasons';
 
@@ -53,6 +54,7 @@ export function checkTransfers({ tx, nowMs, nodeOf }: ClusterState): CheckResult
   const transfers = latestBy(
     tx
       .list('volumeTransfer')
+      .filter((transfer) => !isRenaming(transfer))
       .flatMap((transfer) => transfer.volumes.map(({ name }) => ({ ...transfer, name }))),
     ({ name }) => name,
   );
@@ -64,6 +66,15 @@ export function checkTransfers({ tx, nowMs, nodeOf }: ClusterState): CheckResult
       reason: { code: 'stack.restoreFailed', params: { self: stack, why: error }, sinceMs: endedAtMs },
       alert: false,
     }));
+  const moves = latestBy(tx.list('stackMove'), ({ stack }) => stack);
+  const ofMoves = moves
+    .filter(({ phase }) => phase === 'failed')
+    .map(({ stack, endedAtMs }): Finding => ({
+      subject: stackSubject(stack),
+      severity: 'info',
+      reason: { code: 'stack.moveFailed', params: { self: stack }, sinceMs: endedAtMs },
+      alert: false,
+    }));
   const ofVolumes = transfers
     .filter(({ phase }) => phase === 'failed')
     .map(({ name, backup, toNodeId, error, updatedAtMs }): Finding => {
@@ -73,5 +84,8 @@ export function checkTransfers({ tx, nowMs, nodeOf }: ClusterState): CheckResult
       const reason = { code, params, sinceMs: updatedAtMs };
       return { subject: { kind: 'volume', id: name, name }, severity: 'info', reason };
     });
-  return { checked: restores.length + transfers.length, findings: [...ofStacks, ...ofVolumes] };
+  return {
+    checked: restores.length + moves.length + transfers.length,
+    findings: [...ofStacks, ...ofMoves, ...ofVolumes],
+  };
 }

@@ -24,7 +24,7 @@ import { isActive, isAlive } from '../tasks/slot.ts';
 import { concurrentTasks, exclusiveClaims, isGlobal } from '../volumes/claims.ts';
 import { invalidField } from './env.ts';
 import { resolveNode, resolveService } from './resolve.ts';
-import { assertNotHeld } from './stack-restore/hold.ts';
+import { assertNotHeld } from './stacks/stack-hold.ts';
 
 export interface OneOffRequest {
   /** An ID or name. */

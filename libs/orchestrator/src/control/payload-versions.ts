@@ -13,7 +13,7 @@ import { isActive, isAlive } from '../tasks/slot.ts';
 export type PayloadKind = 'secret' | 'config';
 
 /** Label on a previous version of a secret or config. It holds the original name, which the newest version now has. */
-const ORIGINAL_NAME_LABEL = 'skep.former';
+export const ORIGINAL_NAME_LABEL = 'skep.former';
 const NAME_LENGTH_MAX = 64;
 
 export const originalNameOf = ({ spec }: Secret | Config): string | undefined =>

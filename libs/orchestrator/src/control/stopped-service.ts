@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { STACK_LABEL, type Service, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { holdingRestore } from './stack-restore/hold.ts';
+import { holderOf } from './stacks/stack-hold.ts';
 
 const stackOf = ({ labels }: ServiceSpec): string | undefined => labels?.[STACK_LABEL];
 
@@ -27,9 +27,9 @@ export function assertStaysInStack(service: Service, spec: ServiceSpec): void {
 /** Returns the field `stopped` of a new service, which is stopped if its stack is. */
 export function stoppedField(tx: ReadTx, spec: ServiceSpec): Pick<Service, 'stopped'> {
   const stack = stackOf(spec);
-  const restore = holdingRestore(tx, stack);
-  if (restore !== undefined) {
-    return { stopped: { by: restore.actor.name, sinceMs: restore.updatedAtMs } };
+  const holder = holderOf(tx, stack);
+  if (holder !== undefined) {
+    return { stopped: { by: holder.actor.name, sinceMs: holder.updatedAtMs } };
   }
   const [sibling] = stack === undefined ? [] : tx.stoppedServices(stack);
   return sibling === undefined ? {} : { stopped: sibling.stopped };

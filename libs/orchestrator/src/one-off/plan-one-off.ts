@@ -1,7 +1,7 @@
 import { STACK_LABEL, compareTaskStates, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { holdingRestore } from '../control/stack-restore/hold.ts';
+import { holderOf } from '../control/stacks/stack-hold.ts';
 import { unfitCauseOf } from '../nodes/node-fitness.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isActive, isAlive } from '../tasks/slot.ts';
@@ -72,7 +72,7 @@ function interruptionOf(tx: ReadTx, task: Task, isDrained: boolean): StopReason 
   if (service === undefined || service.pendingDelete === true) {
     return 'serviceRemoved';
   }
-  if (holdingRestore(tx, task.labels?.[STACK_LABEL]) !== undefined) {
+  if (holderOf(tx, task.labels?.[STACK_LABEL]) !== undefined) {
     return 'restore';
   }
   if (isDrained) {

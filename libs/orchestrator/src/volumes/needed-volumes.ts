@@ -2,6 +2,7 @@ import { isAnonymousVolumeName, volumeIdOf, retainedSpecs, type Volume, type Ser
 import type { ReadTx } from '@skep/store';
 
 import { goodStackRevisions } from '../tasks/good-stack-revisions.ts';
+import { overlappingTransfer } from './transfer-plan.ts';
 import { VolumeIndex } from './volume-index.ts';
 
 /** Returns why no prune may remove a volume of a node, or undefined if no service needs it. */
@@ -22,6 +23,10 @@ function needsOf(tx: ReadTx, copies: readonly Volume[], sources: readonly string
     const service = boundTo.get(volumeIdOf(nodeId, name));
     if (service !== undefined) {
       return `service ${service} is bound to this volume`;
+    }
+    const volumes = [{ name, sourceName: name }];
+    if (overlappingTransfer(index.activeTransfers(), { volumes, fromNodeId: nodeId }) !== undefined) {
+      return 'this volume is being moved or restored';
     }
     return sources.some((source) => matches(source, name))
       ? 'a service or its rollback mounts this volume'

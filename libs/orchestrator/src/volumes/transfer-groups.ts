@@ -1,4 +1,4 @@
-// Restores with one group ID switch together, so that no task runs on a mix of restored and other data.
+// Transfers with one group ID switch together, so that no task runs on a mix of old and new data.
 import { isTransferActive, type VolumeTransfer } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
@@ -21,5 +21,5 @@ export function groupFailureOf(tx: ReadTx, transfer: VolumeTransfer): string | u
   const names = ended?.volumes.map(({ name }) => name).join(', ');
   return names === undefined || transfer.phase === 'switching'
     ? undefined
-    : `the restore of ${names} did not complete: ${ended?.error ?? 'cancelled by a user'}`;
+    : `the ${transfer.backup === undefined ? 'copy' : 'restore'} of ${names} did not complete: ${ended?.error ?? 'cancelled by a user'}`;
 }

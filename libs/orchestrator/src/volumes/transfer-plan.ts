@@ -2,6 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import {
   isDataDirectory,
   isNodeLocal,
+  isRenaming,
   parseConstraint,
   volumeIdOf,
   supports,
@@ -257,20 +258,24 @@ export function chooseTarget(
   throw precondition(`no suitable node for volume ${request.names.join(', ')}: ${why}`);
 }
 
+type TransferScope = Pick<VolumeTransfer, 'volumes' | 'fromNodeId' | 'backup'> & {
+  readonly toNodeId?: string;
+};
+
+const namesOnNodes = (transfer: TransferScope): string[] =>
+  transfer.volumes.flatMap(({ name, sourceName }) => (isRenaming(transfer) ? [name, sourceName] : name));
+
 /** The active transfer that involves one of the volumes on one of the nodes. */
 export function overlappingTransfer(
   transfers: readonly VolumeTransfer[],
-  {
-    volumes,
-    fromNodeId,
-    toNodeId,
-  }: Pick<VolumeTransfer, 'volumes' | 'fromNodeId'> & { readonly toNodeId?: string },
+  transfer: TransferScope,
 ): VolumeTransfer | undefined {
-  const nodeIds = [fromNodeId, toNodeId].filter((id) => id !== undefined);
+  const nodeIds = [transfer.fromNodeId, transfer.toNodeId].filter((id) => id !== undefined);
+  const names = namesOnNodes(transfer);
   return transfers.find(
     (other) =>
       nodeIds.some((id) => id === other.fromNodeId || id === other.toNodeId) &&
-      other.volumes.some(({ name }) => volumes.some((each) => each.name === name)),
+      namesOnNodes(other).some((name) => names.includes(name)),
   );
 }
 

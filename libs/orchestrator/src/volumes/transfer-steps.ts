@@ -1,5 +1,6 @@
 import { backoffMs } from '@skep/kernel';
 import {
+  isRenaming,
   isTransferActive,
   volumeIdOf,
   type EventRecord,
@@ -8,7 +9,7 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { awaitsStackStop } from '../control/stack-restore/hold.ts';
+import { awaitsStackStop } from '../control/stacks/stack-hold.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isNodeReachable } from '../tasks/slot.ts';
 import { heldNodeOf, liveTasksOn } from './holds.ts';
@@ -42,8 +43,8 @@ const nodesOf = ({ backup, fromNodeId = '', toNodeId }: VolumeTransfer): string[
  */
 export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): TransferStep {
   const { phase } = transfer;
-  // In `switching` the target may have replaced its volume already.
-  if (transfer.isCancelRequested === true && phase !== 'switching') {
+  // In `switching` the target may have replaced its volume already. A renamed copy is still stale then.
+  if (transfer.isCancelRequested === true && (phase !== 'switching' || isRenaming(transfer))) {
     return { kind: 'enter', phase: 'cancelled' };
   }
   const earlier = tx
@@ -140,13 +141,16 @@ function failureOf(
   if (overlappingTransfer(earlier, transfer) !== undefined) {
     return 'another transfer of the same volume started first';
   }
-  if (transfer.backup !== undefined) {
-    return groupFailureOf(tx, transfer);
-  }
-  for (const { name } of transfer.volumes) {
-    const source = tx.get('volume', volumeIdOf(transfer.fromNodeId ?? '', name));
+  return (
+    groupFailureOf(tx, transfer) ?? (transfer.backup === undefined ? copyFailureOf(tx, transfer) : undefined)
+  );
+}
+
+function copyFailureOf(tx: ReadTx, transfer: VolumeTransfer): string | undefined {
+  for (const { name, sourceName } of transfer.volumes) {
+    const source = tx.get('volume', volumeIdOf(transfer.fromNodeId ?? '', sourceName));
     if (source === undefined || source.stale !== undefined) {
-      return `volume ${name} is no longer current on ${nodeTitle(tx, transfer.fromNodeId ?? '')}`;
+      return `volume ${sourceName} is no longer current on ${nodeTitle(tx, transfer.fromNodeId ?? '')}`;
     }
     const target = tx.get('volume', volumeIdOf(transfer.toNodeId, name));
     if (target !== undefined && new VolumeIndex(tx).boundServices(target).length > 0) {
@@ -184,6 +188,10 @@ function changePhase(tx: WriteTx, transfer: VolumeTransfer, phase: TransferPhase
     beginSwitch(tx, transfer);
   } else if (transfer.phase === 'switching' && phase !== 'completed') {
     abortSwitch(tx, transfer);
+  }
+  // The move of the stack decides which copy is current, and reports the result.
+  if (isRenaming(transfer)) {
+    return;
   }
   if (phase === 'completed') {
     completeSwitch(tx, transfer);

@@ -1,6 +1,6 @@
 // The effects of a transfer on the records of its copies. A move never leaves two copies that are current on their disks:
 // the target starts as stale, the source becomes stale before the move completes, and only then the target becomes current.
-import { volumeIdOf, type Volume, type VolumeTransfer } from '@skep/model';
+import { isRenaming, volumeIdOf, type Volume, type VolumeTransfer } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { ensureCopy, handOver } from './bindings.ts';
@@ -11,11 +11,18 @@ const copiesOn = (tx: ReadTx, { volumes }: VolumeTransfer, nodeId = ''): Volume[
   volumes.flatMap(({ name }) => tx.get('volume', volumeIdOf(nodeId, name)) ?? []);
 
 export const movedCopies = (tx: ReadTx, transfer: VolumeTransfer): Volume[] =>
-  transfer.backup === undefined ? copiesOn(tx, transfer, transfer.fromNodeId) : [];
+  transfer.backup === undefined && !isRenaming(transfer) ? copiesOn(tx, transfer, transfer.fromNodeId) : [];
 
 export function beginSwitch(tx: WriteTx, transfer: VolumeTransfer): void {
-  for (const source of copiesOn(tx, transfer, transfer.fromNodeId)) {
-    const target = ensureCopy(tx, transfer.toNodeId, source.name);
+  for (const { name, sourceName } of transfer.volumes) {
+    const source = tx.get(
+      'volume',
+      volumeIdOf(transfer.fromNodeId ?? '', isRenaming(transfer) ? sourceName : name),
+    );
+    if (source === undefined) {
+      continue;
+    }
+    const target = ensureCopy(tx, transfer.toNodeId, name);
     if (transfer.backup === undefined || !hasUsers(target)) {
       const stale = target.stale ?? { reason: 'incomplete', sinceMs: tx.nowMs };
       const { owner } = source.observed?.lineage ?? {};

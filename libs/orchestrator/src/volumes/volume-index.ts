@@ -11,6 +11,7 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { isAwaitingMove } from '../control/stack-move/find-move.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
 import { isActive } from '../tasks/slot.ts';
 import { claimsOf, serviceClaims, type NodeIdentity, type SlotSpec } from './claims.ts';
@@ -117,7 +118,9 @@ export class VolumeIndex {
   }
 
   activeTransfers(): readonly VolumeTransfer[] {
-    this.#transfers ??= this.tx.list('volumeTransfer').filter(isTransferActive);
+    this.#transfers ??= this.tx
+      .list('volumeTransfer')
+      .filter((transfer) => isTransferActive(transfer) || isAwaitingMove(this.tx, transfer));
     return this.#transfers;
   }
 

@@ -99,6 +99,7 @@ export const PLANTS = {
   outages: ['everySurvivorSends', 'forgetOutage', 'ignoreSilences', 'skipQuorumCheck'],
   audit: ['skipFailedAuditBatch'],
   pools: ['releaseUsedSubnet'],
+  moves: ['renameWithoutFinalPass'],
   quotas: ['skipQuotaFence'],
   combined: [
     'stopLostTasks',

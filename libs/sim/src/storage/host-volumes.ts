@@ -225,8 +225,10 @@ export class HostVolumes {
     const { passes } = this.#volatile;
     const key = keyOf(request);
     const source = reach(request.from.nodeId);
-    const isFinal = source === undefined ? undefined : source.#volatile.offers.get(key);
-    const writes = source?.volumes.get(request.volume)?.writes;
+    const volume = request.sourceVolume ?? request.volume;
+    const isFinal =
+      source === undefined ? undefined : source.#volatile.offers.get(keyOf({ ...request, volume }));
+    const writes = source?.volumes.get(volume)?.writes;
     if (isFinal === undefined || writes === undefined) {
       passes.delete(key);
       throw new SwarmError('unavailable', `${request.from.nodeId} does not serve ${request.volume}`);
@@ -243,7 +245,8 @@ export class HostVolumes {
       passes.set(key, pass);
     }
     const isDone = nowMs >= pass.endsAtMs && plant !== 'stallPull';
-    if (isDone && !(pass.isFinal && plant === 'skipFinalPass')) {
+    const skipPlant = volume === request.volume ? 'skipFinalPass' : 'renameWithoutFinalPass';
+    if (isDone && !(pass.isFinal && plant === skipPlant)) {
       this.stage(request, pass.writes);
     }
     return { isDone, bytes: isDone ? pass.writes.length : 0, totalBytes: pass.writes.length };

@@ -1,14 +1,11 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { StackRestoreController } from '@skep/controlplane/stacks';
 import { STACK_LABEL, type ServiceSpec, type StackRestore } from '@skep/model';
-import {
-  assertNotBeingRestored,
-  isRestoreActive,
-  restoreOf,
-} from '@skep/orchestrator/control/stack-restore/hold';
+import { isRestoreActive, restoreOf } from '@skep/orchestrator/control/stack-restore/hold';
 import { cancelStackRestore } from '@skep/orchestrator/control/stack-restore/restore-steps';
 import { startStackRestore } from '@skep/orchestrator/control/stack-restore/start-restore';
 import { deployStack } from '@skep/orchestrator/control/stacks/stack';
+import { assertNoStackOperation } from '@skep/orchestrator/control/stacks/stack-hold';
 import { startStack } from '@skep/orchestrator/control/stacks/stack-stop';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
@@ -109,7 +106,7 @@ export class StackRestoreExtension implements WorldExtension {
   }
 
   #release(tx: WriteTx): void {
-    assertNotBeingRestored(tx, STACK);
+    assertNoStackOperation(tx, STACK);
     const nodeId = this.#context.world.hosts[1]?.nodeId ?? '';
     const services = STACK_VOLUMES.map((name, at): ServiceSpec => ({
       name,
@@ -143,7 +140,7 @@ export class StackRestoreExtension implements WorldExtension {
         copies.filter(({ name }) => isStackVolume(name)),
         share,
       )?.backup ?? '';
-    assertNotBeingRestored(tx, STACK);
+    assertNoStackOperation(tx, STACK);
     const saved = backups.readState(backup);
     const actor = { name: 'user', from: String(tx.logIndex), via: 'system' } as const;
     // Planted bug: the restore takes the services from the current state.

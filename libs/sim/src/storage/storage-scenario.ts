@@ -13,6 +13,8 @@ export interface StorageScenario extends SwarmScenario {
   readonly stateRestoresPerMinute: number;
   /** Whether users restore a stack and run drills. A simulated state restore would not rewind the stack. */
   readonly restoresStacks: boolean;
+  /** Whether an administrator moves a stack between projects. */
+  readonly movesStacks?: true;
   /** The shares of snapshots, and of operations on the backup destination, that fail. */
   readonly snapshotFailureShare: number;
   readonly destinationFailureShare: number;
@@ -41,4 +43,13 @@ export function drawStorageScenario(random: Prng): StorageScenario {
     stateRestoresPerMinute: optionalRate(0.7, 5),
   };
   return { ...scenario, restoresStacks: scenario.stateRestoresPerMinute === 0 };
+}
+
+export function drawMovesScenario(random: Prng): StorageScenario {
+  return {
+    ...drawStorageScenario(random),
+    stateRestoresPerMinute: 0,
+    restoresStacks: false,
+    movesStacks: true,
+  };
 }

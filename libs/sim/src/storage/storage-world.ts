@@ -34,6 +34,7 @@ import type { WorldExtension } from '../swarm/world-extension.ts';
 import { DrillExtension } from './drill-extension.ts';
 import { SimBackups } from './sim-backups.ts';
 import { SimDisks } from './sim-disks.ts';
+import { StackMoveExtension, isMovingVolume } from './stack-move-extension.ts';
 import { StackRestoreExtension } from './stack-restore-extension.ts';
 import { StateRestores } from './state-restores.ts';
 import type { StorageParts } from './storage-parts.ts';
@@ -53,12 +54,21 @@ export function storageExtensions(scenario: StorageScenario): Extensions {
     drills: (context) => storage(context).drills,
     'stack restores': (context) => new StackRestoreExtension(context, storage(context).parts),
   };
-  return { 'storage world': storage, ...(scenario.restoresStacks && restores) };
+  const moves: Extensions = {
+    'stack moves': (context) => new StackMoveExtension(context, storage(context).parts),
+  };
+  return {
+    'storage world': storage,
+    ...(scenario.restoresStacks && restores),
+    ...(scenario.movesStacks && moves),
+  };
 }
 
-/** Omits plain bind mounts, and the volumes of the stack, whose restores discard writes on purpose. */
+/** Omits plain bind mounts, and the volumes of the stacks, which have their own checkers. */
 const volumesOf = ({ volumes }: SimContainer): string[] =>
-  volumes.filter((name) => (isDataDirectory(name) ? name === DIRECTORY : !isStackVolume(name)));
+  volumes.filter((name) =>
+    isDataDirectory(name) ? name === DIRECTORY : !isStackVolume(name) && !isMovingVolume(name),
+  );
 
 /** Services with volumes. It runs the real scheduler rules and leader controllers on simulated disks. */
 class StorageExtension implements WorldExtension {
@@ -78,6 +88,8 @@ class StorageExtension implements WorldExtension {
   readonly #restores = new StateRestores();
   readonly #dispatchers = new Map<string, ManagerParts['dispatcher']>();
   #copies: readonly Volume[] = [];
+  /** Their copies cannot be removed. */
+  #holding: readonly VolumeTransfer[] = [];
   #restoreCount = 0;
 
   constructor(context: ExtensionContext, scenario: StorageScenario) {
@@ -147,7 +159,7 @@ class StorageExtension implements WorldExtension {
   }
 
   engineOf(): Partial<NodeDescription['engine']> {
-    return { labels: { [SESSION_LEVEL_LABEL]: String(levelOf('copyLineage')) } };
+    return { labels: { [SESSION_LEVEL_LABEL]: String(levelOf('volumeRenames')) } };
   }
 
   setUp(tx: WriteTx): void {
@@ -222,6 +234,9 @@ class StorageExtension implements WorldExtension {
         this.#onStateRestored();
       }
     }
+    if (events.some(({ kind }) => kind === 'volumeTransfer' || kind === 'stackMove')) {
+      this.#holding = new VolumeIndex(tx).activeTransfers();
+    }
     if (events.some(({ kind }) => kind === 'volume')) {
       this.#copies = tx.list('volume');
       this.#restores.save(tx);
@@ -292,7 +307,7 @@ class StorageExtension implements WorldExtension {
   #removeStaleCopy(): void {
     const stale = this.#copies.filter(({ name, nodeId, stale: why }) => {
       const involved = { volumes: [{ name, sourceName: name }], fromNodeId: nodeId };
-      return why !== undefined && overlappingTransfer(this.#activeTransfers(), involved) === undefined;
+      return why !== undefined && overlappingTransfer(this.#holding, involved) === undefined;
     });
     const copy = pickAt(stale, this.#random.nextFloat());
     const isUp = this.#world.hosts.some(({ nodeId, agent }) => nodeId === copy?.nodeId && agent.isConnected);

@@ -2,15 +2,18 @@ import { LINEARIZABLE, type BodyOf, type StackRestorePlan, type StackRestoreView
 import { SwarmError, defined, formatBytes } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { retryWhileNoLeader } from '../../connection/retry.ts';
 import { ago, noteWarnings, print } from '../../terminal/output.ts';
 import { requireConfirmation } from '../../terminal/prompts.ts';
-import { ByteProgress } from '../../wait/byte-progress.ts';
-import { timeoutMs, waitForConvergence, type WaitFlags } from '../../wait/flags.ts';
-import { pollUntilDone } from '../../wait/poll.ts';
-import { servicesOf } from '../../wait/stack-deploy.ts';
+import type { WaitFlags } from '../../wait/flags.ts';
 import type { Command } from '../command.ts';
 import { addPassphraseOption, readPassphraseFile, type PassphraseFlag } from '../volume/backup-jobs.ts';
+import {
+  continuesHint,
+  waitForCancellation,
+  waitForEnd,
+  waitForStart,
+  type StackOperation,
+} from './follow-operation.ts';
 
 interface RestoreOptions extends WaitFlags, PassphraseFlag {
   readonly from?: string;
@@ -89,7 +92,7 @@ async function restore(connection: Connection, stack: string, options: RestoreOp
   const replace = plan.needsReplace || options.yes === true;
   await client.call('restoreStack', { params, body: { ...body, backup: plan.backup, replace } });
   if (options.detach === true) {
-    print(continuesHint(plan.stack));
+    print(continuesHint({ verb: 'restore', stack: plan.stack }));
   } else {
     await follow(connection, plan.stack, options);
   }
@@ -118,21 +121,19 @@ function planLines({
   ];
 }
 
-const continuesHint = (stack: string): string =>
-  `The restore continues.\n  Progress: swarm stack restore ${stack} --status\n  Cancel:   swarm stack restore ${stack} --cancel`;
+const operationOf = ({ client }: Connection, stack: string): StackOperation<StackRestoreView> => ({
+  verb: 'restore',
+  stack,
+  read: (signal) => client.call('getStackRestore', { params: { stack }, headers: LINEARIZABLE, signal }),
+});
 
 async function follow(connection: Connection, stack: string, flags: WaitFlags): Promise<void> {
-  const { phase, backup, error = phase } = await waitForEnd(connection, stack, flags);
+  const { phase, backup, error = phase } = await waitForEnd(operationOf(connection, stack), flags);
   if (phase !== 'completed') {
     throw new SwarmError('failed_precondition', `the restore of stack ${stack} did not complete: ${error}`);
   }
   print(`Stack ${stack} was restored from ${backup}.`);
-  const services = await retryWhileNoLeader(() => servicesOf(connection, stack));
-  if (services.some(({ stopped }) => stopped !== undefined)) {
-    print(`To start it: swarm stack start ${stack}`);
-  } else {
-    await waitForConvergence(connection, services, flags);
-  }
+  await waitForStart(connection, stack, flags);
 }
 
 async function end(connection: Connection, stack: string, options: RestoreOptions): Promise<void> {
@@ -143,49 +144,6 @@ async function end(connection: Connection, stack: string, options: RestoreOption
       `The restore was abandoned. To start the stack with the data that it has: swarm stack start ${stack}`,
     );
   } else if (options.detach !== true) {
-    const { error } = await waitForEnd(connection, stack, options);
-    if (error === undefined) {
-      throw new SwarmError(
-        'failed_precondition',
-        `the restore of stack ${stack} completed before it could be cancelled`,
-      );
-    }
-    print(`The restore of stack ${stack} has ended: ${error}`);
-  }
-}
-
-async function waitForEnd(
-  { client }: Connection,
-  stack: string,
-  flags: WaitFlags,
-): Promise<StackRestoreView> {
-  const progress = new ByteProgress(flags.quiet !== true);
-  try {
-    return await pollUntilDone({
-      limitMs: timeoutMs(flags),
-      detachHint: continuesHint(stack),
-      onOutage: (error) => progress.showOutage(error),
-      check: async (signal) => {
-        const { item } = await client.call('getStackRestore', {
-          params: { stack },
-          headers: LINEARIZABLE,
-          signal,
-        });
-        if (item === undefined) {
-          throw new SwarmError('not_found', `stack ${stack} has no recent restore`);
-        }
-        if (item.endedAtMs !== undefined) {
-          return item;
-        }
-        progress.show({
-          title: `restore of ${stack}: ${item.phase}`,
-          bytes: item.transfers.reduce((sum, { bytes }) => sum + bytes, 0),
-          retryReason: item.transfers.find(({ error }) => error !== undefined)?.error,
-        });
-        return undefined;
-      },
-    });
-  } finally {
-    progress.line.clear();
+    await waitForCancellation(operationOf(connection, stack), options);
   }
 }

@@ -31,6 +31,7 @@ import {
 } from './git.ts';
 import { registerHistory } from './history.ts';
 import { readInput, type FileOptions, type StackInput } from './input.ts';
+import { registerStackMove } from './move.ts';
 import { printDeferred, renderPlan } from './plan.ts';
 import { registerStackRestore } from './restore.ts';
 import { registerStopAndStart } from './stop.ts';
@@ -60,6 +61,7 @@ export function registerStack(program: Command): void {
   registerStopAndStart(stack);
   registerStackBackup(stack);
   registerStackRestore(stack);
+  registerStackMove(stack);
   registerLists(stack);
   registerHistory(stack);
   registerRevisions(stack);

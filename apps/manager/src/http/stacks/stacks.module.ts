@@ -1,16 +1,18 @@
 import { Inject, Module } from '@nestjs/common';
 import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
-import { StackRestoreController } from '@skep/controlplane/stacks';
+import { StackMoveController, StackRestoreController } from '@skep/controlplane/stacks';
 
 import { AgentsModule } from '../../agents/agents.module.ts';
 import { Duties } from '../../core/duties.ts';
 import { UNFILTERED_CONTROL_PLANE } from '../../core/tokens.ts';
 import { WebhookReceiver } from '../../forwarding/webhook-receiver.ts';
 import { HistoryModule } from '../../history/history.module.ts';
+import { ImageProvenance } from '../../planning/image-provenance.ts';
 import { PlanningModule } from '../../planning/planning.module.ts';
 import { ServicesModule } from '../services/services.module.ts';
 import { gitSyncProvider, templateCatalogProvider } from './git-sync.provider.ts';
 import { StackGitController } from './stack-git.controller.ts';
+import { StackMovesController } from './stack-move.controller.ts';
 import { StackRestoresController } from './stack-restore.controller.ts';
 import { StackStopController } from './stack-stop.controller.ts';
 import { StacksController } from './stacks.controller.ts';
@@ -21,6 +23,7 @@ import { WebhookController } from './webhook.controller.ts';
   imports: [AgentsModule, HistoryModule, PlanningModule, ServicesModule],
   controllers: [
     StackGitController,
+    StackMovesController,
     StackRestoresController,
     StackStopController,
     StacksController,
@@ -30,8 +33,13 @@ import { WebhookController } from './webhook.controller.ts';
   providers: [WebhookReceiver, gitSyncProvider, templateCatalogProvider],
 })
 export class StacksModule {
-  constructor(@Inject(Duties) duties: Duties, @Inject(UNFILTERED_CONTROL_PLANE) controlPlane: ControlPlane) {
+  constructor(
+    @Inject(Duties) duties: Duties,
+    @Inject(UNFILTERED_CONTROL_PLANE) controlPlane: ControlPlane,
+    @Inject(ImageProvenance) provenance: ImageProvenance,
+  ) {
     const ports = { ...duties.ports, watch: controlPlane.watch.bind(controlPlane) };
     duties.add(new ControllerLoop(ports, (term) => new StackRestoreController(ports, term)));
+    duties.add(new ControllerLoop(ports, (term) => new StackMoveController({ ...ports, provenance }, term)));
   }
 }

@@ -39,6 +39,7 @@ const DERIVED_KINDS: ReadonlySet<Kind> = new Set<Kind>([
   'deployment',
   'jobRun',
   'stackRestore',
+  'stackMove',
   'volumeTransfer',
 ]);
 const DERIVED_FIELDS: ReadonlySet<string> = new Set(

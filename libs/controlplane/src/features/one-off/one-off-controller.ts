@@ -37,6 +37,7 @@ const WATCHED_KINDS: ReadonlySet<Kind> = new Set([
   'volume',
   'volumeTransfer',
   'stackRestore',
+  'stackMove',
 ]);
 
 /** Starts the tasks of `swarm run`, connects them to their clients, and removes those that have no client. */

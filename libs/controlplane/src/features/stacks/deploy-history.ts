@@ -1,12 +1,13 @@
 import type { PlanAction } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { AuditDetailPart, Stack } from '@skep/model';
-import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
+import { objectsOfStack, type DeployStackResult } from '@skep/orchestrator/control/stacks/stack';
 import type { WriteTx } from '@skep/store';
 
 import { coded, type AuditDetail } from '../../cluster/audit/audit-detail.ts';
 import { changeEvent, recordRevision, type ServiceChange } from '../../cluster/audit/service-change.ts';
 import type { EventDraft } from '../../consensus/state/state-access.ts';
+import { recordStackDeployment, type Origin } from '../deployments/record.ts';
 import type { Requester } from './stack-ports.ts';
 
 /** Unchanged services get no event. */
@@ -92,6 +93,19 @@ export function recordHistory(
       message: stack.message,
     }),
   );
+}
+
+/** Records the history and the deployment of a revision that a restore or a move has written. */
+export function recordReplacedRevision(
+  tx: WriteTx,
+  { stack, changes }: DeployStackResult,
+  origin: Pick<Origin, 'id' | 'actor' | 'trigger'>,
+): void {
+  const actions = changes.flatMap(({ op, ...change }) =>
+    op === 'none' ? [] : { ...change, op, changes: [] },
+  );
+  recordHistory(tx, { stack, actions }, { actor: origin.actor, requestId: origin.id });
+  recordStackDeployment(tx, { stack, actions }, { ...origin, message: stack.message });
 }
 
 export function deployEvent(

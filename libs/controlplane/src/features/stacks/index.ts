@@ -20,6 +20,7 @@ export {
 } from './volume-problems.ts';
 export { ReleaseController } from './release-controller.ts';
 export { inProcessStackPorts } from './in-process-ports.ts';
+export { StackMoveController, checkMove } from './move-controller.ts';
 export { StackRestoreController } from './restore-controller.ts';
 export { routeWarnings } from './route-warnings.ts';
 export { settingWarnings } from './setting-warnings.ts';

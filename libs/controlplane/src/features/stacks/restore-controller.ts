@@ -5,13 +5,11 @@ import {
   advanceRestore,
   nextRestoreStep,
 } from '@skep/orchestrator/control/stack-restore/restore-steps';
-import type { DeployStackResult } from '@skep/orchestrator/control/stacks/stack';
 import type { Subscription, WatchOptions, WriteTx } from '@skep/store';
 
 import type { Controller, ControllerPorts, Term } from '../../consensus/leadership/controller.ts';
 import { leaderContext, type ChangesState } from '../../consensus/state/state-access.ts';
-import { recordStackDeployment } from '../deployments/record.ts';
-import { recordHistory } from './deploy-history.ts';
+import { recordReplacedRevision } from './deploy-history.ts';
 import { dryRun, isRequestError } from './dry-run.ts';
 import type { Requester } from './stack-ports.ts';
 
@@ -65,7 +63,8 @@ export class StackRestoreController implements Controller {
       await this.#update(restore, (tx, stored) => {
         const result = advanceRestore(tx, stored, ports);
         if (result !== undefined) {
-          recordRestoredRevision(tx, stored, result);
+          // A rollback is never rolled back automatically.
+          recordReplacedRevision(tx, result, { id: stored.id, actor: stored.actor, trigger: 'rollback' });
         }
       });
     }
@@ -85,17 +84,3 @@ export class StackRestoreController implements Controller {
 }
 
 const requesterOf = ({ id, actor }: StackRestore): Requester => ({ actor, requestId: id });
-
-/** The deployment counts as a rollback, which is never rolled back automatically. */
-function recordRestoredRevision(
-  tx: WriteTx,
-  restore: StackRestore,
-  { stack, changes }: DeployStackResult,
-): void {
-  const { id, actor } = restore;
-  const actions = changes.flatMap(({ op, ...change }) =>
-    op === 'none' ? [] : { ...change, op, changes: [] },
-  );
-  recordHistory(tx, { stack, actions }, requesterOf(restore));
-  recordStackDeployment(tx, { stack, actions }, { id, actor, trigger: 'rollback', message: stack.message });
-}

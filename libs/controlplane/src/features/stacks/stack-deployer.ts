@@ -2,7 +2,6 @@ import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf } from '@ske
 import { defined, isSwarmError, runSteps, type Steps } from '@skep/kernel';
 import type { Service, Stack, StackGit } from '@skep/model';
 import { admissionNotes } from '@skep/orchestrator/control/quota';
-import { assertNotBeingRestored } from '@skep/orchestrator/control/stack-restore/hold';
 import {
   deployStackBatch,
   deployStackInSteps,
@@ -11,6 +10,7 @@ import {
   removeStack,
   removeStackBatch,
 } from '@skep/orchestrator/control/stacks/stack';
+import { assertNoStackOperation } from '@skep/orchestrator/control/stacks/stack-hold';
 import type { StackChange } from '@skep/orchestrator/control/stacks/stack-service';
 import type { WriteTx } from '@skep/store';
 
@@ -342,7 +342,7 @@ export class StackDeployer<C extends Requester> {
         remove,
       );
     this.#batches.assertUnlocked(name);
-    this.#ports.view((tx) => assertNotBeingRestored(tx, name));
+    this.#ports.view((tx) => assertNoStackOperation(tx, name));
     const { rev } = await write((tx) => removeStack(tx, name)).catch((error: unknown) => {
       if (!isSwarmError(error, 'too_large')) {
         throw error;
@@ -410,7 +410,7 @@ export class StackDeployer<C extends Requester> {
   ): Generator<StackChange | undefined, Outcome, undefined> {
     // The caller may have lost the permission while the file was parsed.
     this.#ports.authorizer.assertMayDeploy(tx, caller);
-    assertNotBeingRestored(tx, stack.name);
+    assertNoStackOperation(tx, stack.name);
     const before = snapshotOf(tx, stack.name);
     const result = yield* deployStackInSteps(tx, this.#input(tx, stack, { options, caller }), this.#ports);
     const actions: PlanAction[] = [];

@@ -1,6 +1,8 @@
 import { SwarmError, defined, formatHostPort, hostOf } from '@skep/kernel';
 import {
+  STACK_LABEL,
   isDataDirectory,
+  isRenaming,
   supports,
   volumeIdOf,
   type CopyMark,
@@ -87,7 +89,7 @@ export class TransferWork {
   async commit(signal: AbortSignal): Promise<void> {
     const { id: transferId, backup, volumes, toNodeId, replace = false } = this.#transfer;
     const hasLineage = this.#ports.view((tx) => supports(tx.get('node', toNodeId), 'copyLineage'));
-    for (const { name: volume, continues } of volumes) {
+    for (const { name: volume, sourceName, continues } of volumes) {
       const staged = this.#staged.get(volume);
       const mark = this.#staleMarkOn(toNodeId, volume);
       const isInPlace = backup === undefined && (await this.#isShared(volume)) ? true : undefined;
@@ -95,7 +97,7 @@ export class TransferWork {
         labels = {},
         dataId,
         clock,
-      } = backup === undefined ? await this.#release(volume, signal) : { ...staged, ...continues };
+      } = backup === undefined ? await this.#release(sourceName, signal) : { ...staged, ...continues };
       signal.throwIfAborted();
       if (staged?.needsCommit !== false) {
         const data = defined({ dataId, ...(hasLineage ? { clock, mark, isInPlace } : {}) });
@@ -111,11 +113,17 @@ export class TransferWork {
     }
   }
 
-  /** Marks the source of a move as stale on its own disk, and returns the version of its data. */
+  /** Returns the labels and the version of the source. Between two nodes, it first marks it as stale on its own disk. */
   async #release(volume: string, signal: AbortSignal): Promise<HostResponse<'offerVolume'>> {
-    const { fromNodeId = '' } = this.#transfer;
+    const { fromNodeId = '', groupId = '' } = this.#transfer;
     const mark = this.#staleMarkOn(fromNodeId, volume);
     signal.throwIfAborted();
+    if (isRenaming(this.#transfer)) {
+      const offer = await this.#offer(volume, true);
+      const stack = this.#ports.view((tx) => tx.get('stackMove', groupId)?.target);
+      const isOwned = stack !== undefined && STACK_LABEL in offer.labels;
+      return isOwned ? { ...offer, labels: { ...offer.labels, [STACK_LABEL]: stack } } : offer;
+    }
     if (mark !== undefined) {
       await this.#ports.request(fromNodeId, { ask: 'markVolume', volume, mark });
     }
@@ -172,17 +180,18 @@ export class TransferWork {
 
   async #pass(isFinal: boolean, signal: AbortSignal): Promise<void> {
     const { id: transferId, volumes, fromNodeId = '', toNodeId } = this.#transfer;
-    for (const { name: volume } of volumes) {
+    for (const { name: volume, sourceName } of volumes) {
       if (await this.#isShared(volume)) {
         continue;
       }
-      const { port } = await this.#offer(volume, isFinal);
+      const { port } = await this.#offer(sourceName, isFinal);
       const source = this.#ports.view((tx) => tx.get('node', fromNodeId));
       if (source === undefined) {
         throw new SwarmError('unavailable', 'the source node was removed');
       }
       const from = { nodeId: fromNodeId, addr: formatHostPort(hostOf(source.status.addr), port) };
-      const request = { ask: 'pullVolume', transferId, volume, passId: this.#ports.newId(), from } as const;
+      const names = sourceName === volume ? { volume } : { volume, sourceVolume: sourceName };
+      const request = { ask: 'pullVolume', transferId, ...names, passId: this.#ports.newId(), from } as const;
       for (let isDone = false, counted = 0; !isDone;) {
         signal.throwIfAborted();
         const response = await this.#ports.request(toNodeId, request);

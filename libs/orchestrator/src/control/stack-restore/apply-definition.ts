@@ -69,7 +69,8 @@ function assertNamesFree(tx: ReadTx, { stack, definition }: Restore): void {
   }
 }
 
-function applyService(
+/** Creates or replaces a service without a rollback target, and without running its migrations again. */
+export function applyService(
   tx: WriteTx,
   { spec, digest, isOneShot }: StackDefinition['services'][number],
   env: ControlEnv,

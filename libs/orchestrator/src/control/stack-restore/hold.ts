@@ -1,4 +1,3 @@
-import { SwarmError } from '@skep/kernel';
 import type { StackRestore, VolumeTransfer } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
@@ -11,11 +10,8 @@ export const restoreOf = (tx: ReadTx, stack: string | undefined): StackRestore |
 
 export const isRestoreActive = ({ endedAtMs }: StackRestore): boolean => endedAtMs === undefined;
 
-const isBeingRestored = (tx: ReadTx, stack: string): boolean => restoresOf(tx, stack).some(isRestoreActive);
-
-/** Only a user may deploy a commit over restored data. */
-export const isGitSyncPaused = (tx: ReadTx, stack: string): boolean =>
-  isBeingRestored(tx, stack) || tx.byName('stack', stack)?.restoredFrom !== undefined;
+export const isBeingRestored = (tx: ReadTx, stack: string): boolean =>
+  restoresOf(tx, stack).some(isRestoreActive);
 
 export const transfersOf = (tx: ReadTx, { id }: StackRestore): VolumeTransfer[] =>
   tx.list('volumeTransfer').filter(({ groupId }) => groupId === id);
@@ -25,30 +21,6 @@ export function holdingRestore(tx: ReadTx, stack: string | undefined): StackRest
   return restoresOf(tx, stack).find(
     ({ phase, isPartial }) => phase === 'stopping' || phase === 'switching' || isPartial === true,
   );
-}
-
-/** Whether a transfer must not replace data yet, because its stack has not stopped. */
-export function awaitsStackStop(tx: ReadTx, { groupId = '' }: VolumeTransfer): boolean {
-  return (tx.get('stackRestore', groupId)?.phase ?? 'switching') !== 'switching';
-}
-
-/** @throws SwarmError `failed_precondition` during a restore into the stack. */
-export function assertNotBeingRestored(tx: ReadTx, stack: string): void {
-  if (isBeingRestored(tx, stack)) {
-    throw new SwarmError(
-      'failed_precondition',
-      `stack ${stack} is being restored from a backup; wait with "swarm stack restore ${stack} --status", or use --cancel`,
-    );
-  }
-}
-
-/** @throws SwarmError `failed_precondition` while a restore holds the stack. */
-export function assertNotHeld(tx: ReadTx, stack: string | undefined): void {
-  const restore = holdingRestore(tx, stack);
-  if (restore !== undefined) {
-    assertNotBeingRestored(tx, restore.stack);
-    throw new SwarmError('failed_precondition', partialRestoreMessage(restore));
-  }
 }
 
 export function partialRestoreMessage({ stack, sourceStack, backup }: StackRestore): string {

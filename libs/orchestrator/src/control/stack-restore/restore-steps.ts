@@ -9,7 +9,7 @@ import { precondition } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex, isSameUser } from '../../volumes/volume-index.ts';
 import type { ControlEnv } from '../env.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';
-import { startStack, stopStack, type StackBatch } from '../stacks/stack-stop.ts';
+import { startAll, stopAll } from '../stacks/stack-stop.ts';
 import type { DeployStackResult } from '../stacks/stack.ts';
 import { applyDefinition, applyObjects } from './apply-definition.ts';
 import { holdingRestore, isRestoreActive, partialRestoreMessage, restoreOf, transfersOf } from './hold.ts';
@@ -92,7 +92,7 @@ export function advanceRestore(
         phase: 'stopping',
         wasStopped: restore.wasStopped ?? tx.stoppedServices(stack).length > 0,
       });
-      changeAll(tx, stack, () => stopStack(tx, stack, actor.name));
+      stopAll(tx, stack, actor.name);
       break;
     case 'resume':
       tx.patch('stackRestore', id, { phase: 'copying', wasStopped: undefined });
@@ -115,16 +115,10 @@ export function advanceRestore(
   return undefined;
 }
 
-function changeAll(tx: ReadTx, stack: string, change: () => StackBatch): void {
-  for (let hasMore = objectsOfStack(tx, stack).services.length > 0; hasMore;) {
-    ({ hasMore } = change());
-  }
-}
-
 function undoStop(tx: WriteTx, { stack, phase, wasStopped }: StackRestore): void {
   if (phase === 'stopping' && wasStopped !== true && holdingRestore(tx, stack) === undefined) {
     admissionNotes(tx).isExempt = true;
-    changeAll(tx, stack, () => startStack(tx, stack));
+    startAll(tx, stack);
   }
 }
 
@@ -146,7 +140,7 @@ function complete(tx: WriteTx, restore: StackRestore, env: ControlEnv): DeploySt
     isPartial: undefined,
   });
   if (restore.start) {
-    changeAll(tx, stack, () => startStack(tx, stack));
+    startAll(tx, stack);
   }
   tx.record({
     type: 'event',

@@ -3,8 +3,9 @@ import type { Service, Volume, VolumeClaim } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { claimsOf } from '../../volumes/claims.ts';
+import type { VolumeIndex } from '../../volumes/volume-index.ts';
 import type { StackVolumeCopy } from './choose-backup.ts';
-import { writingSpecOf } from './saved-stack.ts';
+import { belongsTo, writingSpecOf } from './saved-stack.ts';
 
 /** The use of a volume by one slot. `service.spec` is the revision that wrote the data. */
 export interface SavedUse {
@@ -50,4 +51,13 @@ function usesOf(saved: ReadTx, volume: Volume, copies: readonly StackVolumeCopy[
     const claim = claimsOn(volume, { service, slot }).find((each) => each.name === volume.name);
     return claim === undefined ? [] : { service, slot, claim };
   });
+}
+
+/** Returns the services that use a volume and are not in a stack. */
+export function outsideUsers(index: VolumeIndex, stack: string, volume: string): string[] {
+  const users = new Set([
+    ...index.servicesOf(volume),
+    ...index.copies(volume).flatMap((copy) => index.boundServices(copy)),
+  ]);
+  return [...users].filter(({ spec }) => !belongsTo(stack, spec)).map(({ spec }) => spec.name);
 }

@@ -20,11 +20,13 @@ import { precondition, repinned } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex } from '../../volumes/volume-index.ts';
 import { invalidField, type ControlEnv } from '../env.ts';
 import { findProject } from '../projects.ts';
+import { assertNoStackOperation } from '../stacks/stack-hold.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';
 import { restoreVolumes } from '../volumes/volume-restore.ts';
 import { assertNewest } from './choose-backup.ts';
-import { assertNotBeingRestored, holdingRestore } from './hold.ts';
+import { holdingRestore } from './hold.ts';
 import { planData, type DataRequest, type PlannedData } from './plan-data.ts';
+import { outsideUsers } from './saved-data.ts';
 import { belongsTo, savedDefinition, type Omission } from './saved-stack.ts';
 import { StackCopy } from './stack-copy.ts';
 
@@ -65,7 +67,7 @@ export function startStackRestore(
   const { stack: sourceStack, as, saved, backup, actor, start = true } = request;
   const stack = as ?? sourceStack;
   assertManagersSupport(tx, 'stackRestores', 'restores of stacks');
-  assertNotBeingRestored(tx, stack);
+  assertNoStackOperation(tx, stack);
   assertSameProject(tx, request);
   const source = savedDefinition(
     saved,
@@ -220,14 +222,6 @@ function assertSeparate(
       );
     }
   }
-}
-
-function outsideUsers(index: VolumeIndex, stack: string, volume: string): string[] {
-  const users = new Set([
-    ...index.servicesOf(volume),
-    ...index.copies(volume).flatMap((copy) => index.boundServices(copy)),
-  ]);
-  return [...users].filter(({ spec }) => !belongsTo(stack, spec)).map(({ spec }) => spec.name);
 }
 
 /** Without its project, a stack would be restored in the default project, whose members could read its secrets. */

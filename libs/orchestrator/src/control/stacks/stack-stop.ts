@@ -8,7 +8,7 @@ import { dependencyIdsOf } from '../../reconciler/reconcile-stopped.ts';
 import { cancelRuns } from '../../schedules/advance.ts';
 import { scheduleFacts, writeSchedule } from '../../schedules/run-schedule.ts';
 import { withNextTick } from '../schedule-labels.ts';
-import { assertNotHeld } from '../stack-restore/hold.ts';
+import { assertNotHeld } from './stack-hold.ts';
 import { objectsOfStack } from './stack.ts';
 
 /** The services that one call changes, so that the change fits into one Raft entry. */
@@ -38,7 +38,7 @@ export function stopStack(tx: WriteTx, name: string, by: string): StackBatch {
 
 /**
  * Starts the stopped services of a stack, dependencies first. Schedules continue with their next tick.
- * @throws SwarmError `not_found`, or `failed_precondition` while a restore holds the stack.
+ * @throws SwarmError `not_found`, or `failed_precondition` while a restore or a move holds the stack.
  */
 export function startStack(tx: WriteTx, name: string): StackBatch {
   assertNotHeld(tx, name);
@@ -50,6 +50,18 @@ export function startStack(tx: WriteTx, name: string): StackBatch {
     }
     tx.patch('service', service.id, { stopped: undefined, resumedAtMs: tx.nowMs });
   });
+}
+
+/** Stops all services of a stack, if it has any, in one transaction. */
+export const stopAll = (tx: WriteTx, name: string, by: string): void =>
+  changeAll(tx, name, () => stopStack(tx, name, by));
+
+export const startAll = (tx: WriteTx, name: string): void => changeAll(tx, name, () => startStack(tx, name));
+
+function changeAll(tx: ReadTx, stack: string, change: () => StackBatch): void {
+  for (let hasMore = objectsOfStack(tx, stack).services.length > 0; hasMore;) {
+    ({ hasMore } = change());
+  }
 }
 
 function changeBatch(pending: readonly Service[], change: (service: Service) => void): StackBatch {

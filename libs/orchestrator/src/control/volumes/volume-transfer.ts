@@ -1,5 +1,12 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import { isDataDirectory, isTransferActive, type Node, type Volume, type VolumeTransfer } from '@skep/model';
+import {
+  isDataDirectory,
+  isRenaming,
+  isTransferActive,
+  type Node,
+  type Volume,
+  type VolumeTransfer,
+} from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
@@ -76,7 +83,10 @@ function startMove(tx: WriteTx, source: Volume, options: MoveOptions): VolumeTra
   const volumes = sources.map(({ name }) => ({ name, sourceName: name }));
   const active = overlappingTransfer(index.activeTransfers(), { volumes, fromNodeId: source.nodeId });
   if (active !== undefined) {
-    const isSame = active.backup === undefined && (requested?.id ?? active.toNodeId) === active.toNodeId;
+    const isSame =
+      active.groupId === undefined &&
+      active.backup === undefined &&
+      (requested?.id ?? active.toNodeId) === active.toNodeId;
     if (!isSame) {
       throw transferInProgressError(tx, active);
     }
@@ -118,7 +128,13 @@ function assertCanSend(tx: ReadTx, source: Volume, requested: Node | undefined):
   }
 }
 
-function transferInProgressError(tx: ReadTx, { volumes, toNodeId, backup }: VolumeTransfer): SwarmError {
+function transferInProgressError(tx: ReadTx, transfer: VolumeTransfer): SwarmError {
+  const { volumes, toNodeId, backup } = transfer;
+  if (isRenaming(transfer)) {
+    return precondition(
+      'the stack of the volume is being moved between projects; wait until the move has ended',
+    );
+  }
   const names = volumes.map(({ name }) => name).join(', ');
   const verb = backup === undefined ? 'moved' : 'restored';
   return precondition(
