@@ -17,10 +17,12 @@ import { seekOutputToEnd } from './haproxy/log-position.ts';
 import { LostServers } from './haproxy/lost-servers.ts';
 import { PortSteering } from './haproxy/port-steering.ts';
 import { CONFIG_FILE, ProxyFiles, type AppliedState } from './haproxy/proxy-files.ts';
+import { endRevokedSessions } from './haproxy/revoked-sessions.ts';
 import { BACKEND_STATS_COMMAND, parseRouteStats } from './haproxy/route-stats.ts';
 import { RuntimeApi } from './haproxy/runtime-api.ts';
 import { findListeners } from './listen-ports.ts';
 import { RUNTIME_SOCKET } from './plan/haproxy-config.ts';
+import { revokedAccess } from './plan/project-access.ts';
 import type { Listeners, ProxyAssignment } from './plan/proxy-input.ts';
 import { planProxy, wantsReload, type PlannedProxy, type ProxyPlan } from './plan/proxy-plan.ts';
 import { rotateLog } from './proxy-logs.ts';
@@ -67,6 +69,8 @@ export class NodeProxy {
   #applied: AppliedState | undefined;
   /** The ports of the running process. Unlike {@link #applied}, they stay known after a failed change. */
   #held: Listeners | undefined;
+  /** The last plan whose access rules all open connections meet. After a failure, the next pass ends the others. */
+  #enforced: ProxyPlan | undefined;
   #hasProblem = false;
   #cancelCheck: (() => void) | undefined;
 
@@ -213,7 +217,20 @@ export class NodeProxy {
       await this.#stop();
       return conflict;
     }
-    return (await this.#apply(assignment, listeners)) ?? conflict;
+    this.#enforced ??= this.#applied?.plan;
+    const problem = await this.#apply(assignment, listeners);
+    await this.#endRevokedSessions();
+    return problem ?? conflict;
+  }
+
+  async #endRevokedSessions(): Promise<void> {
+    const plan = this.#applied?.plan;
+    const isRevoked = plan && this.#enforced && revokedAccess(this.#enforced, plan);
+    if (isRevoked !== undefined) {
+      await this.#process.waitForMaster();
+      await endRevokedSessions(this.#process.master, isRevoked);
+    }
+    this.#enforced = plan ?? this.#enforced;
   }
 
   async #apply(assignment: ProxyAssignment, listeners: Listeners): Promise<Problem | undefined> {

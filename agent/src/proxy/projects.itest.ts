@@ -1,7 +1,10 @@
+import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
+import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test, vi } from 'vitest';
 
 import { reservePort } from '@skep/kernel/testing';
 import type { WireProxy, WireRoutes } from '@skep/wire';
@@ -24,6 +27,15 @@ const servers = [
   createServer((req, res) => res.end(req.headers['x-forwarded-for'])).listen(appPort, '127.0.0.1'),
   createTlsServer({ cert, key }, (_req, res) => res.end()).listen(tlsPort, '127.0.0.1'),
 ];
+for (const server of servers) {
+  server.on('upgrade', (_req, socket: Socket) => {
+    socket
+      .on('error', () => undefined)
+      .on('end', () => socket.destroy())
+      .resume();
+    socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: chat\r\n\r\n');
+  });
+}
 const projects = ['red', 'blue'];
 const addressOf = (project: string): string => taggedAddress(projectTags(projects).get(project) ?? 0);
 
@@ -113,3 +125,49 @@ describe.each([
     },
   );
 });
+
+test.each([
+  ['the running worker', {}],
+  ['an earlier worker', { trustedProxies: ['10.0.0.0/8'] }],
+])(
+  'a removed project loses its open connections in %s, and other clients keep theirs',
+  async (_title, settings) => {
+    const owners = (allowProjects: string[]): WireRoutes[] => [
+      site('shared.test', { project: 'red', allowProjects }),
+      site('blue.test', { project: 'blue' }),
+      { ...VAULT, access: { project: 'red', allowProjects } },
+    ];
+    await apply({}, owners(['blue']));
+    const open = new Set<string>();
+    const sockets: Socket[] = [];
+    for (const client of ['red', 'blue', 'outside']) {
+      const targets = [
+        'http shared',
+        'https shared',
+        'https vault',
+        ...(client === 'blue' ? ['http blue'] : []),
+      ];
+      for (const [scheme, name] of targets.map((each) => each.split(' '))) {
+        const [title, host] = [`${client} ${String(scheme)} ${String(name)}`, `${String(name)}.test`];
+        const localAddress = client === 'outside' ? '127.0.4.1' : addressOf(client);
+        const plain = connect({
+          host: '127.0.0.1',
+          port: scheme === 'http' ? httpPort : httpsPort,
+          localAddress,
+        });
+        const socket =
+          scheme === 'http'
+            ? plain
+            : connectTls({ socket: plain, servername: host, rejectUnauthorized: false });
+        socket.write(`GET / HTTP/1.1\r\nHost: ${host}\r\nConnection: upgrade\r\nUpgrade: chat\r\n\r\n`);
+        expect(String(await once(socket, 'data')), title).toContain('101');
+        open.add(title);
+        sockets.push(socket.on('error', () => undefined).on('close', () => open.delete(title)));
+      }
+    }
+    const kept = [...open].filter((title) => !/^blue .* (?:shared|vault)$/.test(title));
+    await apply(settings, owners([]));
+    await vi.waitFor(() => expect([...open]).toEqual(kept), 10_000);
+    sockets.forEach((socket) => socket.destroy());
+  },
+);

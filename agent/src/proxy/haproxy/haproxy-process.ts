@@ -54,10 +54,13 @@ function openFilesLimit(): number {
 
 /** HAProxy's master process. It runs in its own session and outlives swarmd, which finds it again by its PID file. */
 export class HaproxyProcess {
+  /** Reaches all workers, also those that only finish their connections. */
+  readonly master: RuntimeApi;
   readonly #files: ProcessFiles;
   readonly #api: RuntimeApi;
 
   constructor(files: ProcessFiles, api: RuntimeApi) {
+    this.master = new RuntimeApi(join(files.directory, MASTER_SOCKET));
     this.#files = files;
     this.#api = api;
   }
@@ -127,7 +130,7 @@ export class HaproxyProcess {
    * @throws SwarmError `failed_precondition` with HAProxy's own message.
    */
   async reload(): Promise<void> {
-    await this.#waitForMaster();
+    await this.waitForMaster();
     const before = await this.#api.workerPid();
     const logOffset = this.#logSize();
     this.#signal('SIGUSR2');
@@ -152,10 +155,9 @@ export class HaproxyProcess {
   }
 
   /** The master executes itself again after it has started a worker, and a signal in that moment can end it. */
-  async #waitForMaster(): Promise<void> {
-    const master = new RuntimeApi(join(this.#files.directory, MASTER_SOCKET));
+  async waitForMaster(): Promise<void> {
     const responds = async (): Promise<boolean> =>
-      (await master.send('show proc; quit').catch(() => '')).includes('master');
+      (await this.master.send('show proc; quit').catch(() => '')).includes('master');
     await pollUntil(responds, { timeoutMs: SIGNAL_TIMEOUT_MS, intervalMs: POLL_MS });
   }
 

@@ -38,6 +38,10 @@ function accessOf({ id, access }: WireRoutes): NonNullable<WireRoutes['access']>
   return access ?? { project: DEFAULT_PROJECT, allowProjects: id === CONSOLE_ROUTE_ID ? ['*'] : [] };
 }
 
+const ANY_CALLER = '';
+
+const callerKey = (address: string): string => `${requireIp(address).value.toString(16).toUpperCase()}/`;
+
 /** Returns the lines of the route map for {@link callerRules}. */
 export function callerEntries(
   claims: readonly ServedClaim[],
@@ -47,8 +51,7 @@ export function callerEntries(
   const tags = projectTags(projects);
   const keysOf = (name: string): string[] => {
     const tag = tags.get(name);
-    const hex = tag && requireIp(taggedAddress(tag)).value.toString(16).toUpperCase();
-    return name === '*' ? [''] : hex ? [`${hex}/`] : [];
+    return name === '*' ? [ANY_CALLER] : tag === undefined ? [] : [callerKey(taggedAddress(tag))];
   };
   const lines = (projects.length === 0 ? [] : claims).flatMap(({ owner, route }) => {
     const backend = slots[routeIdOf(owner.id, route.name)]?.backend ?? '';
@@ -56,6 +59,41 @@ export function callerEntries(
     return [project, ...allowProjects].flatMap(keysOf).map((key) => `/caller/${backend}/${key} yes`);
   });
   return [...new Set(lines)];
+}
+
+interface CallerPlan {
+  readonly map: readonly string[];
+  readonly servers: Readonly<Record<string, object>>;
+}
+
+/** Whether the container with this address may no longer use a server. */
+export type RevokedCheck = (server: string, address: string) => boolean;
+
+/** Returns the keys of the projects that may use each server. Unlike a backend, a server keeps its name in a reload. */
+function callersByServer({ map, servers }: CallerPlan): Map<string, Set<string>> {
+  const callers = new Map<string, Set<string>>();
+  for (const line of map.filter((each) => each.startsWith('/caller/'))) {
+    const [, backend = '', key = ''] = /^\/caller\/([^/]*)\/(\S*)/.exec(line) ?? [];
+    for (const server of Object.keys(servers[backend] ?? {})) {
+      callers.set(server, (callers.get(server) ?? new Set<string>()).add(key));
+    }
+  }
+  return callers;
+}
+
+/** Returns undefined if no project loses access to a server. */
+export function revokedAccess(before: CallerPlan, after: CallerPlan): RevokedCheck | undefined {
+  const had = callersByServer(before);
+  const narrowed = new Map(
+    [...callersByServer(after)].filter(
+      ([server, keys]) => !keys.has(ANY_CALLER) && [...(had.get(server) ?? [])].some((key) => !keys.has(key)),
+    ),
+  );
+  const prefix = taggedAddress(0).replace(/0\.0$/, '');
+  return narrowed.size === 0
+    ? undefined
+    : (server, address) =>
+        address.startsWith(prefix) && narrowed.get(server)?.has(callerKey(address)) === false;
 }
 
 /** Closes each route whose `forward-auth` names a domain that its project may not use. Its clients would reach that domain. */
