@@ -159,7 +159,11 @@ test('a rollback cannot take back quota that a successful change has released', 
   expect(team.try(rollBack)).toEqual(['tasks']);
   const spec = team.web.previousSpec!;
   expect(team.try((tx) => updateService(tx, { ...WEB, spec, isRollback: true }))).toEqual(['tasks']);
-  expect(() => team.run((tx) => [rollBack(tx), admit(tx)])).toThrow(/rollback .* raise the quota/s);
+  const admitted = (tx: WriteTx): void => {
+    rollBack(tx);
+    admit(tx);
+  };
+  expect(() => team.run(admitted)).toThrow(/rollback .* raise the quota/s);
 });
 
 test('an unfinished release keeps its quota reserved, and can roll back to what the quota now forbids', () => {

@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises';
 
 import { AuditView, type AuditVerification } from '@skep/contract';
-import { SwarmError, defined, errorMessage, tryParseJson } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, isSwarmError, tryParseJson } from '@skep/kernel';
 import { ChainVerifier, type ChainExpectations, type ChainReport } from '@skep/model/audit-chain';
 
 import { print, printJson } from '../../terminal/output.ts';
@@ -32,7 +32,7 @@ export function registerVerify(group: Command): void {
       const query = defined({ from: from === undefined ? undefined : Number(from), hash });
       const report =
         file === undefined
-          ? await connection.client.call('verifyAudit', { query })
+          ? await connection.client.call('verifyAudit', { query }).catch(explainDenial)
           : await verifyFile(file, query);
       if (format === 'json') {
         printJson(report);
@@ -41,6 +41,15 @@ export function registerVerify(group: Command): void {
       }
       process.exitCode = report.problemCount === 0 ? 0 : 1;
     });
+}
+
+/** The manager's message suggests selecting another project, which does not help here. */
+function explainDenial(cause: unknown): never {
+  const message =
+    'the hash chain covers all projects, so verifying it requires the permission audit.read in the default project; ask a cluster administrator';
+  throw isSwarmError(cause, 'permission_denied')
+    ? new SwarmError('permission_denied', message, { cause })
+    : cause;
 }
 
 async function verifyFile(path: string, expected: ChainExpectations): Promise<ChainReport> {
