@@ -124,6 +124,7 @@ const ACTIONS: Partial<Record<Operation, string>> = {
   writeVolumeImport: 'volume.write',
   commitVolumeImport: 'volume.write',
   discardVolumeImport: 'volume.write',
+  cancelStackMove: 'stack.cancelMove',
   cancelStackRestore: 'stack.cancelRestore',
   putNotificationChannel: 'notificationChannel.set',
   backupCluster: 'cluster.backup',

@@ -33,7 +33,7 @@ export function registerStackMove(parent: Command): void {
       'swarm stack move shop --to production --dry-run',
       'swarm stack move staging--shop --to default',
     )
-    .option('--to <project>', 'project that gets the stack')
+    .option('--to <name>', 'project that gets the stack')
     .option('--dry-run', 'show the plan, and change nothing')
     .option('-y, --yes', 'restart the stack without a prompt')
     .option('--status', 'wait for the latest move, and show its result')
