@@ -85,16 +85,6 @@ export {
   routesOf,
 } from './route-labels.ts';
 export { RATE_PERIODS } from './route-basics.ts';
-export {
-  EXPOSE_LABEL,
-  LISTENING_PORTS_MAX,
-  PORT_READINESS_LABEL,
-  declaredPortOf,
-  exposedPortOf,
-  isAwaitingPort,
-  onlyTcpPort,
-  resolveImplicitPort,
-} from './port-readiness.ts';
 export { nonHttpProtocolOf } from './non-http-ports.ts';
 export { authServicesOf, domainClaimsOf, type DomainClaim, type RouteOwner } from './route-table.ts';
 export { Cluster, ClusterSpec } from './cluster.ts';
@@ -471,16 +461,6 @@ export { BUILD_TIMEOUT_MS, BuildOptions, BuildRecord, BuildTimeoutMs, type Built
 export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel } from './at-most-once.ts';
 export { FailoverOverrides, FailoverSettings, failoverSettingsOf } from './failover.ts';
 export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './peer-discovery.ts';
-export {
-  PlannedMove,
-  REBALANCE_DEFAULTS,
-  REBALANCE_MOVES_MAX,
-  RebalancePlan,
-  RebalanceRun,
-  RebalanceSettings,
-  RebalanceState,
-  TaskMove,
-} from './rebalance.ts';
 export { rebalanceChoiceOf } from './rebalance-label.ts';
 export { STARTED_WITH_ANONYMOUS_VOLUMES, hasAnonymousVolumes } from './legacy-status.ts';
 export { IPV6_DISABLED_LABEL, IPV6_MTU_MIN, dualStackOf, isIpv6Pool, type DualStack } from './dual-stack.ts';

@@ -3,7 +3,8 @@ import { createServer, type AddressInfo } from 'node:net';
 
 import { expect, onTestFinished, test } from 'vitest';
 
-import { LISTENING_PORTS_MAX, type Task } from '@skep/model';
+import type { Task } from '@skep/model';
+import { LISTENING_PORTS_MAX } from '@skep/model/port-readiness';
 import type { PortCheck } from '@skep/wire';
 
 import { readTcpListeners } from '../../network/kernel/tcp-activity.ts';

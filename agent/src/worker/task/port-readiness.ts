@@ -1,10 +1,5 @@
-import {
-  LISTENING_PORTS_MAX,
-  onlyTcpPort,
-  resolveImplicitPort,
-  type Task,
-  type TaskStatus,
-} from '@skep/model';
+import type { Task, TaskStatus } from '@skep/model';
+import { LISTENING_PORTS_MAX, onlyTcpPort, resolveImplicitPort } from '@skep/model/port-readiness';
 import type { PortCheck } from '@skep/wire';
 
 import type { TcpListener } from '../../network/kernel/tcp-activity.ts';

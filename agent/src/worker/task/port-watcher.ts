@@ -1,5 +1,5 @@
 import { defined, type Timers } from '@skep/kernel';
-import { onlyTcpPort } from '@skep/model';
+import { onlyTcpPort } from '@skep/model/port-readiness';
 import type { PortCheck, WireTask } from '@skep/wire';
 
 import type { ContainerApi } from '../../engine/api/container-api.ts';

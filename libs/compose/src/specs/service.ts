@@ -1,8 +1,6 @@
 import { defined } from '@skep/kernel';
 import {
-  EXPOSE_LABEL,
   LOG_DRIVER_NAMES,
-  onlyTcpPort,
   routesOf,
   describeLogDriverProblem,
   isRemoteLogDriver,
@@ -17,6 +15,7 @@ import {
   type StartAfter,
   type TaskSpec,
 } from '@skep/model';
+import { EXPOSE_LABEL, onlyTcpPort } from '@skep/model/port-readiness';
 
 import { runImageOf } from '../builds/built-images.ts';
 import type { DocumentPath } from '../diagnostics/diagnostics.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { REBALANCE_MOVES_MAX, RebalancePlan, RebalanceRun, RebalanceSettings } from '@skep/model';
+import { REBALANCE_MOVES_MAX, RebalancePlan, RebalanceRun, RebalanceSettings } from '@skep/model/rebalance';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { Ref, changed } from '../schemas/query.ts';

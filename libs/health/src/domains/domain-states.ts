@@ -2,7 +2,6 @@ import {
   certificateChooser,
   domainClaimsOf,
   formatDomain,
-  isAwaitingPort,
   isServingTask,
   routeIdOf,
   terminatesTls,
@@ -11,6 +10,7 @@ import {
   type Subject,
   type Task,
 } from '@skep/model';
+import { isAwaitingPort } from '@skep/model/port-readiness';
 import { routeOwnersOf, routeTargetOf, trafficSpecOf, type StoredRouteOwner } from '@skep/orchestrator';
 import { stackOf, type Reason } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';

@@ -1,13 +1,13 @@
 import { SwarmError, defined } from '@skep/kernel';
+import type { EventRecord } from '@skep/model';
 import type {
-  EventRecord,
   PlannedMove,
   RebalancePlan,
   RebalanceRun,
   RebalanceSettings,
   RebalanceState,
   TaskMove,
-} from '@skep/model';
+} from '@skep/model/rebalance';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';

@@ -1,7 +1,5 @@
 import { defined } from '@skep/kernel';
 import {
-  LISTENING_PORTS_MAX,
-  PORT_READINESS_LABEL,
   isServingTask,
   routeLabelOf,
   routesOf,
@@ -9,6 +7,7 @@ import {
   type ServiceSpec,
   type Task,
 } from '@skep/model';
+import { LISTENING_PORTS_MAX, PORT_READINESS_LABEL } from '@skep/model/port-readiness';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { isAllocationOf } from '../allocator/ports.ts';

@@ -1,13 +1,6 @@
 import { defined } from '@skep/kernel';
-import {
-  effectiveStopGraceNs,
-  effectiveUpdateConfig,
-  hasAnonymousVolumes,
-  type RebalanceRun,
-  type RebalanceState,
-  type Task,
-  type TaskMove,
-} from '@skep/model';
+import { effectiveStopGraceNs, effectiveUpdateConfig, hasAnonymousVolumes, type Task } from '@skep/model';
+import type { RebalanceRun, RebalanceState, TaskMove } from '@skep/model/rebalance';
 import type { ReadTx } from '@skep/store';
 
 import { handoverDeadlineMs } from '../reconciler/drain-handover.ts';

@@ -1,11 +1,10 @@
+import type { Node, Service } from '@skep/model';
 import {
   REBALANCE_DEFAULTS,
   REBALANCE_MOVES_MAX,
-  type Node,
   type PlannedMove,
   type RebalanceState,
-  type Service,
-} from '@skep/model';
+} from '@skep/model/rebalance';
 import type { ReadTx } from '@skep/store';
 
 import { canRebalance } from '../nodes/manager-level.ts';

@@ -1,4 +1,5 @@
-import { REBALANCE_MOVES_MAX, type Node, type RebalancePlan, type Service, type Task } from '@skep/model';
+import type { Node, Service, Task } from '@skep/model';
+import { REBALANCE_MOVES_MAX, type RebalancePlan } from '@skep/model/rebalance';
 import type { ReadTx } from '@skep/store';
 
 import { nameOfNode, nodeTitle } from '../nodes/node-name.ts';

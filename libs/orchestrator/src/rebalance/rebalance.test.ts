@@ -1,13 +1,8 @@
 import { describe, expect, test } from 'vitest';
 
 import { Prng } from '@skep/kernel';
-import {
-  STARTED_WITH_ANONYMOUS_VOLUMES,
-  type ServiceSpec,
-  type Task,
-  type TaskMove,
-  type TaskStatus,
-} from '@skep/model';
+import { STARTED_WITH_ANONYMOUS_VOLUMES, type ServiceSpec, type Task, type TaskStatus } from '@skep/model';
+import type { TaskMove } from '@skep/model/rebalance';
 
 import {
   advanceRebalance,

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
-import { STACK_LABEL, domainClaimsOf, onlyTcpPort, type PortConfig, type ServiceSpec } from '@skep/model';
+import { STACK_LABEL, domainClaimsOf, type PortConfig, type ServiceSpec } from '@skep/model';
+import { onlyTcpPort } from '@skep/model/port-readiness';
 import { updateOrderOf } from '@skep/model/update-order';
 
 import { allocateNetwork, allocateService, allocateTask } from '../allocator/allocate.ts';

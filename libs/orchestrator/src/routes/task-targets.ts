@@ -1,7 +1,5 @@
 import {
-  exposedPortOf,
   hasImplicitPort,
-  resolveImplicitPort,
   routesOf,
   standardPortOf,
   type PortConfig,
@@ -10,6 +8,7 @@ import {
   type ServiceSpec,
   type Task,
 } from '@skep/model';
+import { exposedPortOf, resolveImplicitPort } from '@skep/model/port-readiness';
 
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { counterpartOf, isSameMode, labelNameOf } from './served-routes.ts';

@@ -1,15 +1,8 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { RebalanceController } from '@skep/controlplane/rebalance';
 import type { Prng } from '@skep/kernel';
-import {
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  type Mount,
-  type NodeDescription,
-  type RebalanceRun,
-  type RebalanceSettings,
-  type Task,
-} from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Mount, type NodeDescription, type Task } from '@skep/model';
+import type { RebalanceRun, RebalanceSettings } from '@skep/model/rebalance';
 import { rebalanceStateOf } from '@skep/orchestrator';
 import { Violation } from '@skep/orchestrator/checkers';
 import { updateNode } from '@skep/orchestrator/control/node';

@@ -1,6 +1,6 @@
 import type { Client, ResponseOf } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/kernel';
-import type { RebalancePlan, RebalanceRun, RebalanceSettings, TaskMove } from '@skep/model';
+import type { RebalancePlan, RebalanceRun, RebalanceSettings, TaskMove } from '@skep/model/rebalance';
 import { describeStayReason } from '@skep/reasons';
 
 import { terminalLanguage } from '../../terminal/locale.ts';

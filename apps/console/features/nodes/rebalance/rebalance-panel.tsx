@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { RebalanceRun, TaskMove } from '@skep/model';
+import type { RebalanceRun, TaskMove } from '@skep/model/rebalance';
 
 import { call } from '../../../api/call.ts';
 import { usePolling } from '../../../api/use-polling.ts';

@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { RebalanceSettings } from '@skep/model';
+import type { RebalanceSettings } from '@skep/model/rebalance';
 
 import { call } from '../../../api/call.ts';
 import { useMutation } from '../../../api/use-request.ts';

@@ -5,7 +5,7 @@ import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { fieldChanges, summarize } from '@skep/controlplane/audit';
 import { RebalanceController } from '@skep/controlplane/rebalance';
 import { defined } from '@skep/kernel';
-import type { RebalanceRun, RebalanceSettings } from '@skep/model';
+import type { RebalanceRun, RebalanceSettings } from '@skep/model/rebalance';
 import { blockingFailures, rebalanceStateOf, recentStarts } from '@skep/orchestrator';
 import {
   cancelRebalance,

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
-import { SESSION_LEVEL_LABEL, STACK_LABEL, isTerminalState, type TaskMove } from '@skep/model';
+import { SESSION_LEVEL_LABEL, STACK_LABEL, isTerminalState } from '@skep/model';
+import type { TaskMove } from '@skep/model/rebalance';
 import { rebalanceStateOf } from '@skep/orchestrator';
 import { applyAutoscale } from '@skep/orchestrator/control/autoscale';
 import { advanceRebalance, cancelRebalance, startRebalance } from '@skep/orchestrator/control/rebalance';

@@ -1,7 +1,8 @@
 import { MASKED_VALUE, type PlanAction } from '@skep/contract';
 import { isDeepEqual } from '@skep/kernel';
-import { declaredPortOf, routesOf, type Route, type Service, type ServiceSpec } from '@skep/model';
+import { routesOf, type Route, type Service, type ServiceSpec } from '@skep/model';
 import { parseAutoscale } from '@skep/model/autoscale-labels';
+import { declaredPortOf } from '@skep/model/port-readiness';
 import { MANUAL_SCHEDULE, SCHEDULE_LABELS } from '@skep/model/schedule-labels';
 import { findSetting, settingGroupOf, settingNameOf, targetsOf } from '@skep/model/settings';
 import { updateOrderOf } from '@skep/model/update-order';

@@ -1,7 +1,6 @@
 import { listNames } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
 import {
-  declaredPortOf,
   formatDomain,
   hasImplicitPort,
   isWildcardHost,
@@ -13,6 +12,7 @@ import {
   type Route,
   type ServiceSpec,
 } from '@skep/model';
+import { declaredPortOf } from '@skep/model/port-readiness';
 import type { ReadTx } from '@skep/store';
 
 type Domain = Route['domains'][number];

@@ -1,6 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
-  isAwaitingPort,
   logSettingsOf,
   sessionLevelOf,
   stopSettingsOf,
@@ -10,6 +9,7 @@ import {
   type Task,
 } from '@skep/model';
 import { otherAddressesOf } from '@skep/model/node-addresses';
+import { isAwaitingPort } from '@skep/model/port-readiness';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { extraAddressesOf, hasProjects, haveSameHostPorts } from './isolation-assignments.ts';

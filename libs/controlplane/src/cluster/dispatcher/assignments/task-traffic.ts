@@ -1,16 +1,14 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
   isRollbackRollout,
-  PORT_READINESS_LABEL,
-  exposedPortOf,
   hasImplicitPort,
-  isAwaitingPort,
   routesOf,
   standardPortOf,
   type Cluster,
   type Service,
   type Task,
 } from '@skep/model';
+import { PORT_READINESS_LABEL, exposedPortOf, isAwaitingPort } from '@skep/model/port-readiness';
 import { portTargetOf, routeTargetOf, servedRoutesOf, tcpPortsOf, trafficSpecOf } from '@skep/orchestrator';
 import type { ReadTx, StoreEvent } from '@skep/store';
 import { targetKeyOf, type PortCheck, type WireEndpoint, type WireTarget } from '@skep/wire';
