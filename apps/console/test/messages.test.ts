@@ -126,6 +126,7 @@ const COMPUTED = [
   'backups.problems.',
   'stackBackups.ops.',
   'stackBackups.phases.',
+  'stackMove.phases.',
   'storage.problems.',
   'states.',
   'storage.nodeStates.',

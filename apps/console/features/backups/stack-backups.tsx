@@ -6,6 +6,7 @@ import { useTranslations } from 'use-intl';
 import type { BackupProblem } from '@skep/model';
 
 import { useBackupJob } from '../../api/use-backup-job.ts';
+import { useStackOperation } from '../../api/use-stack-operation.ts';
 import { routes } from '../../navigation/routes.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button, LinkButton } from '../../ui/controls/button.tsx';
@@ -15,7 +16,7 @@ import { BackupJobStatus } from './backup-job-status.tsx';
 import { BackupProblems } from './backup-problems.tsx';
 import { stacksOf } from './backup-state.ts';
 import { BackupsTable } from './backups-table.tsx';
-import { StackRestoreStatus, useStackRestore } from './stack-restore-status.tsx';
+import { StackRestoreStatus } from './stack-restore-status.tsx';
 import { StackSchedulePanel } from './stack-schedule.tsx';
 import { useBackups, useJobBlocked } from './use-backups.ts';
 
@@ -37,7 +38,7 @@ export function StackBackups({ stack, exists }: StackBackupsProps) {
   const { schedule, items = [], problems = [] } = query.data ?? {};
   const job = useBackupJob(query.reload);
   const blocked = useJobBlocked(schedule, job);
-  const restore = useStackRestore(stack);
+  const restore = useStackOperation('getStackRestore', stack);
   // An empty name opens the dialog with the latest backup.
   const [restored, setRestored] = useState<string>();
   const backups = items.filter((backup) => backup.stack === stack || stacksOf(backup).includes(stack));

@@ -17,7 +17,7 @@ import { ActionDialog } from '../../ui/dialogs/action-dialog.tsx';
 import { Bytes, DateTime } from '../../ui/format/quantity.tsx';
 import { Banner, Fact, FactsPanel, Warnings } from '../../ui/layout/panel.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
-import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { InlineProblem, notFoundDetail } from '../../ui/status/problem.tsx';
 import { useBackupLabel } from './backup-notes.tsx';
 import { bestByName, stacksOf, type Backup } from './backup-state.ts';
 
@@ -123,12 +123,6 @@ export function StackRestoreDialog({ stack, backups, initialBackup = '', onClose
       </div>
     </ActionDialog>
   );
-}
-
-/** The general message for this code would not name the missing backup or volume. */
-function notFoundDetail(error: unknown): Record<string, string> {
-  const { detail } = toProblem(error);
-  return detail === undefined ? {} : { not_found: detail };
 }
 
 function RestorePlan({ plan }: { readonly plan: StackRestorePlan }) {

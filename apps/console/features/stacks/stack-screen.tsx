@@ -16,14 +16,18 @@ import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
 import { Loading } from '../../ui/layout/states.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { OpenLink } from '../domains/open-link.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { DriftBadge } from './drift-badge.tsx';
+import { MoveButton } from './move/move-button.tsx';
+import { useStackMove, type StackMove } from './move/use-stack-move.ts';
 import { StackStopButton } from './stack-stop-button.tsx';
 import { useStacks, type StackSummary } from './stacks-screen.tsx';
 import { useStackDrift } from './use-stack-drift.ts';
 
+const MoveStatus = lazyNamed(async () => (await import('./move/move-status.tsx')).MoveStatus);
 const StackBackups = lazyNamed(async () => (await import('../backups/stack-backups.tsx')).StackBackups);
 const StackDeployments = lazyNamed(async () => (await import('./stack-deployments.tsx')).StackDeployments);
 const StackGit = lazyNamed(async () => (await import('./git/stack-git.tsx')).StackGit);
@@ -37,12 +41,23 @@ type TabKey = (typeof TABS)[number];
 
 export function StackScreen() {
   const t = useTranslations('stacks');
+  const m = useTranslations('stackMove');
   const search = useSearchParams();
   const name = search.get('name') ?? '';
   const isLoaded = useIsLoaded();
   usePreload(PANELS);
   const summary = useStacks().find((each) => each.name === name);
+  const move = useStackMove(name);
   const crumbs = [{ label: t('title'), href: routes.stacks() }];
+  // The live store loses the stack before the next poll reports that the move has completed.
+  if (summary === undefined && move.isFollowed && move.item?.error === undefined) {
+    return (
+      <Page title={name} crumbs={crumbs}>
+        <InlineProblem error={move.error} padding="px-4 sm:px-6" />
+        <Loading />
+      </Page>
+    );
+  }
   if (isLoaded && summary === undefined && name !== '' && search.get('tab') === 'backups') {
     return (
       <Page title={name} crumbs={crumbs} aside={<span className="text-muted">{t('notDeployed')}</span>}>
@@ -50,6 +65,18 @@ export function StackScreen() {
           <StackBackups key={name} stack={name} exists={false} />
         </LazyBoundary>
       </Page>
+    );
+  }
+  if (summary === undefined && move.item?.phase === 'completed') {
+    return (
+      <AbsentPage
+        title={name}
+        crumbs={crumbs}
+        message={m('moved', { stack: name, project: move.destination.project })}
+        hint={m('movedText', { target: move.item.target })}
+        back={{ label: m('openTarget'), href: move.destination.href }}
+        logsHref={routes.endedTasks({ stack: name })}
+      />
     );
   }
   if (!isLoaded || summary === undefined) {
@@ -64,10 +91,32 @@ export function StackScreen() {
       />
     );
   }
-  return <StackPage summary={summary} tab={TABS.find((key) => key === search.get('tab')) ?? 'overview'} />;
+  return (
+    <StackPage
+      summary={summary}
+      move={move}
+      tab={TABS.find((key) => key === search.get('tab')) ?? 'overview'}
+    />
+  );
 }
 
-function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly tab: TabKey }) {
+/** A failed move stays visible. A completed one concerns an earlier stack with this name. */
+function VisibleMove({ move }: { readonly move: StackMove }) {
+  const { item, isFollowed } = move;
+  return item !== undefined && (isFollowed || item.phase === 'failed') ? (
+    <LazyBoundary>
+      <MoveStatus item={item} move={move} />
+    </LazyBoundary>
+  ) : null;
+}
+
+interface StackPageProps {
+  readonly summary: StackSummary;
+  readonly move: StackMove;
+  readonly tab: TabKey;
+}
+
+function StackPage({ summary, move, tab }: StackPageProps) {
   const t = useTranslations('stacks');
   const c = useTranslations('common');
   const shell = useTranslations('shell');
@@ -111,6 +160,7 @@ function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly 
           <LinkButton href={routes.newStack({ from: name })} icon={<FilePen size={14} strokeWidth={1.75} />}>
             {t('edit')}
           </LinkButton>
+          {move.isOffered ? <MoveButton stack={name} move={move} /> : null}
           <StackStopButton summary={summary} />
           <Button
             tone="danger"
@@ -126,15 +176,18 @@ function StackPage({ summary, tab }: { readonly summary: StackSummary; readonly 
         </>
       }
       tabs={
-        <Tabs
-          label={t('tabsLabel')}
-          current={tab}
-          tabs={TABS.map((key) => ({
-            key,
-            label: t(`tabs.${key}`),
-            href: routes.stack(key === 'overview' ? { name } : { name, tab: key }),
-          }))}
-        />
+        <>
+          <VisibleMove move={move} />
+          <Tabs
+            label={t('tabsLabel')}
+            current={tab}
+            tabs={TABS.map((key) => ({
+              key,
+              label: t(`tabs.${key}`),
+              href: routes.stack(key === 'overview' ? { name } : { name, tab: key }),
+            }))}
+          />
+        </>
       }
     >
       <LazyBoundary fallback={<Loading />}>

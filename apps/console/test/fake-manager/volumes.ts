@@ -43,13 +43,25 @@ export class Volumes {
     Object.assign(manager, { transferProgress: () => ({ bytes: 300 * MIB, totalBytes: 734 * MIB }) });
   }
 
+  addVolume(name: string, node: string): void {
+    this.#world.changeInBatches((tx) => {
+      report(tx, this.#world.node(node).id, [name]);
+    });
+  }
+
+  failTransfers(error: string): void {
+    this.#world.changeInBatches((tx) => {
+      for (const transfer of tx.list('volumeTransfer').filter(isTransferActive)) {
+        enterPhase(tx, transfer, 'failed', error);
+      }
+    });
+  }
+
   /** Runs a service that has data in the volume `<name>_data` on a node. */
   addDatabase(name: string, node: string): void {
     const world = this.#world;
     const source = `${name}_data`;
-    world.changeInBatches((tx) => {
-      report(tx, world.node(node).id, [source]);
-    });
+    this.addVolume(source, node);
     world.createService({
       name,
       task: { container: { image: 'postgres:17', mounts: [{ type: 'volume', source, target: '/data' }] } },

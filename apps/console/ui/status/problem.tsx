@@ -45,6 +45,12 @@ export function useProblemText(): (problem: Problem) => string {
   };
 }
 
+/** Returns `messages` for a request that names several objects, where the general message would not say which is missing. */
+export function notFoundDetail(error: unknown): Record<string, string> {
+  const { detail } = toProblem(error);
+  return detail === undefined ? {} : { not_found: detail };
+}
+
 interface InlineProblemProps {
   readonly error: unknown;
   /** The class of a wrapper for spacing, which is absent without an error. */
