@@ -145,7 +145,7 @@ describe('texts', () => {
     const exists = (page: string): boolean =>
       tracked.some((path) => `/${path}`.endsWith(`/${page.replace(/^(\.\.?\/)+/, '')}`));
     const named = sources.flatMap((path) =>
-      [...read(path).matchAll(/[\w./-]+\.md\b/g)].map(([page]) => ({ path, page })),
+      [...read(path).matchAll(/(?<![\w./-])[\w./-]+\.md\b/g)].map(([page]) => ({ path, page })),
     );
     expect(named.length).toBeGreaterThan(3);
     expect(named.filter(({ page }) => !exists(page))).toEqual([]);
