@@ -2,14 +2,16 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 
+import { GitServer } from '@skep/controlplane/testing';
 import { mustCall, type CommandResult } from '@skep/lab';
 import type { ProjectQuota } from '@skep/model';
 
 import { LabFixture } from './lab-fixture.ts';
+import { listenInLab } from './lab-servers.ts';
 
-/** Tests the quota of the default project, on a manager and a worker. */
+/** Tests quotas on a manager and a worker. */
 const fixture = new LabFixture({ hosts: 2, managers: 1, readsHistory: false });
 
 const WAIT = { timeout: 30_000, interval: 300 };
@@ -40,6 +42,30 @@ function build(step: string, node = 'h2'): Promise<CommandResult> {
 }
 
 const outputOf = ({ stdout, stderr }: CommandResult): string => stdout + stderr;
+
+/** Pushes the sample image under a tag. Each manifest format has its own digest. */
+async function push(tag: string, format: string): Promise<string> {
+  const { folder } = fixture;
+  const flags = [
+    '--src-tls-verify=false',
+    '--dest-tls-verify=false',
+    `--format=${format}`,
+    `--digestfile=${folder}/digest`,
+  ];
+  await fixture.client('skopeo', 'copy', ...flags, `docker://${fixture.image}`, `docker://${tag}`);
+  return `${tag}@${readFileSync(join(folder, 'digest'), 'utf8')}`;
+}
+
+const imageOfTask = (service: string): Promise<string> =>
+  fixture.dockerOk(
+    'h1',
+    'service',
+    'ps',
+    '--no-trunc',
+    '--filter=desired-state=running',
+    '--format={{.Image}}',
+    service,
+  );
 
 test('concurrent Docker clients cannot exceed the quota, and their tasks get the default limit', async () => {
   await setQuota({ tasks: 2, defaultLimits: { memoryBytes: 2 ** 25 } });
@@ -101,6 +127,55 @@ test('the node enforces the limits of a build, and the limit of concurrent build
   await fixture.dockerOk('h1', 'service', 'rm', 'built');
 });
 
+test('Git sync builds and runs a pre_start step in a full project', async () => {
+  const git = await new GitServer().start(await listenInLab(fixture.lab, fixture.report.client.ip));
+  onTestFinished(() => git.stop());
+  const team = (line: string): Promise<CommandResult> =>
+    fixture.swarm('h1', '--project', 'team', ...line.split(' '));
+  const composeOf = (replicas: number): Record<string, string> => ({
+    'compose.yaml': `services:
+  web: { build: ., image: 'shop:1', init: true, command: sleep 1000, pre_start: [{ command: cat /base }], deploy: { replicas: ${String(replicas)} } }`,
+  });
+  await api('POST', '/projects', { name: 'team' });
+  const quota = {
+    tasks: 2,
+    memoryBytes: 2 ** 26,
+    defaultLimits: { memoryBytes: 2 ** 25 },
+    registries: ['local'],
+  };
+  await api('PUT', '/projects/team/quota', { quota });
+  const context = mkdtempSync(join(fixture.folder, 'context-'));
+  writeFileSync(join(context, 'Dockerfile'), `FROM ${fixture.image}\nRUN echo private > /base\n`);
+  expect(outputOf(await team(`build --node h2 --tag base:1 ${context}`))).toContain('tagged team--base:1');
+  git.commit({ ...composeOf(2), Dockerfile: 'FROM base:1\n' });
+  expect(await team(`stack deploy --detach --git ${git.address()} --build-node h1 site`)).toMatchObject({
+    exitCode: 0,
+  });
+  const services = async (): Promise<string> => JSON.stringify(await api('GET', '/services?project=team'));
+  await vi.waitFor(async () => expect(await services()).toContain('"running":2'), {
+    ...WAIT,
+    timeout: 90_000,
+  });
+  expect(await services()).toMatch(/"image":"team--shop:1@sha256:.*"state":"succeeded"/);
+  await api('DELETE', '/stacks/team--site');
+}, 300_000);
+
+test('the image watch updates a service of a full project', async () => {
+  const tag = `${fixture.report.registry}/team/watched:1`;
+  await setQuota({ tasks: 1, registries: [`${fixture.report.registry}/team`] });
+  await push(tag, 'oci');
+  expect(
+    await create('watched', tag, '--label=skep.image.watch=1m', '--update-order=start-first'),
+  ).toMatchObject({ exitCode: 0 });
+  await fixture.waitReplicas('h1', 'watched', '1/1');
+  const next = await push(tag, 'v2s2');
+  await vi.waitFor(async () => expect(await imageOfTask('watched')).toBe(next), {
+    timeout: 120_000,
+    interval: 2000,
+  });
+  await fixture.dockerOk('h1', 'service', 'rm', 'watched');
+}, 200_000);
+
 test.runIf(hasCosign)('only a signed digest runs, also through a webhook', async () => {
   const { folder, report } = fixture;
   const cosign = async (...args: string[]): Promise<void> => {
@@ -126,39 +201,17 @@ test.runIf(hasCosign)('only a signed digest runs, also through a webhook', async
       image,
     );
   const tag = `${report.registry}/team/signed:1`;
-  // Each manifest format has its own digest.
-  const push = async (format: string): Promise<string> => {
-    const flags = [
-      '--src-tls-verify=false',
-      '--dest-tls-verify=false',
-      `--format=${format}`,
-      `--digestfile=${folder}/digest`,
-    ];
-    await fixture.client('skopeo', 'copy', ...flags, `docker://${fixture.image}`, `docker://${tag}`);
-    return `${tag}@${readFileSync(join(folder, 'digest'), 'utf8')}`;
-  };
-  const imageOfTask = (): Promise<string> =>
-    fixture.dockerOk(
-      'h1',
-      'service',
-      'ps',
-      '--no-trunc',
-      '--filter=desired-state=running',
-      '--format={{.Image}}',
-      'signed',
-    );
-
   await cosign('generate-key-pair');
   await setQuota({ signingKeys: [readFileSync(join(folder, 'cosign.pub'), 'utf8')] });
-  const first = await push('oci');
+  const first = await push(tag, 'oci');
   expect(outputOf(await create('signed', tag))).toContain('has no signature');
   await sign(first);
   expect(await create('signed', tag)).toMatchObject({ exitCode: 0 });
   await fixture.waitReplicas('h1', 'signed', '1/1');
 
-  const second = await push('v2s2');
+  const second = await push(tag, 'v2s2');
   expect(second).not.toBe(first);
-  expect(await imageOfTask()).toBe(first);
+  expect(await imageOfTask('signed')).toBe(first);
   const created = await fixture.swarmOk('h1', 'service', 'webhook', 'create', '--json', 'signed');
   const { url, secret } = JSON.parse(created) as { url: string; secret: string };
   writeFileSync(join(folder, 'ca.pem'), await fixture.swarmOk('h1', 'ca'));
@@ -167,5 +220,18 @@ test.runIf(hasCosign)('only a signed digest runs, also through a webhook', async
   expect(await redeploy()).toContain('has no signature');
   await sign(second, '--new-bundle-format=false');
   expect(await redeploy()).toContain('"updated"');
-  await vi.waitFor(async () => expect(await imageOfTask()).toBe(second), WAIT);
+  await vi.waitFor(async () => expect(await imageOfTask('signed')).toBe(second), WAIT);
+
+  await vi.waitFor(
+    async () => expect(JSON.stringify(await api('GET', '/services/signed'))).toContain('"priorGood"'),
+    WAIT,
+  );
+  const quota = { signingKeys: [readFileSync(join(folder, 'cosign.pub'), 'utf8')] };
+  await cosign('generate-key-pair', '--output-key-prefix=other');
+  await setQuota({ signingKeys: [readFileSync(join(folder, 'other.pub'), 'utf8')] });
+  const rollBack = (): Promise<CommandResult> =>
+    fixture.docker('h1', 'service', 'rollback', '--detach', 'signed');
+  expect(outputOf(await rollBack())).toMatch(/not signed with a key of the project.*a rollback is exempt/s);
+  await setQuota(quota);
+  expect(await rollBack()).toMatchObject({ exitCode: 0 });
 });
