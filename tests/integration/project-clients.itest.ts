@@ -9,7 +9,7 @@ import { run, type CommandResult } from '@skep/lab';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** Tests projects with the swarm CLI and the Docker CLI. Every name in the project `vault` contains "planted". */
-const fixture = new LabFixture({ hosts: 1, managers: 1, readsHistory: false });
+const fixture = new LabFixture({ hosts: 1, managers: 1 });
 const home = fixture.folder;
 const children: ChildProcess[] = [];
 const WAIT = { timeout: 60_000, interval: 200 };
@@ -187,6 +187,23 @@ test('a token with a custom role changes a service by short names, and uses a sh
   expect(await ok('root token ls')).toMatch(/ci +editor .* project vault/);
   expect(await ok('root user ls')).toMatch(/ada +none .* developers/);
 }, 90_000);
+
+test('only the complete audit log can be verified', async () => {
+  await ok(`swarm secret create first value; root --project vault secret create planted-next value
+    swarm secret create second value`);
+  expect(
+    await ok('root audit verify; root audit export > all.ndjson; root audit verify --file all.ndjson'),
+  ).toMatch(/audit log on h1 is intact.*The file is intact/s);
+  for (const exporter of ['swarm', 'root --project staging']) {
+    const { exitCode, stdout, stderr } = await sh(
+      `${exporter} audit export > own.ndjson; swarm audit verify --file own.ndjson`,
+    );
+    expect(stderr).toContain('The export lacks entries of the hash chain');
+    expect(stdout).toMatch(/^The file cannot be verified.*must export without --project/s);
+    expect(exitCode).toBe(1);
+  }
+  expect((await sh('swarm audit verify')).stderr).toContain('audit.read');
+}, 180_000);
 
 test('project use selects the project of a context, and connections end with the role binding', async () => {
   expect((await sh('swarm project use vault')).stderr).toContain('no role in project vault');
