@@ -155,12 +155,14 @@ test("a move continues after a leader change, with the project's private image",
   await swarm('stack', 'move', 'staging--shop', '--status');
   await expectServing('production--shop', 3);
   expect(await swarm('service', 'inspect', 'production--shop_web')).not.toContain('staging');
+  await swarm('service', 'update', '--env-add', 'MOVED=yes', 'production--shop_web');
 });
 
-test('moves back over its stale copies, after which the other projects can be removed', async () => {
+test('moves back over its stale copies, after which an empty project can be removed', async () => {
   await sql('production--shop', 'insert into orders values (4)');
   await swarm('stack', 'move', 'production--shop', '--to', 'default', '--yes');
   await expectServing('shop', 7);
-  await swarm('volume', 'rm', 'h3/staging--shop_data', 'h2/staging--shop_cache');
+  await swarm('volume', 'rm', '--node', 'h3', 'staging--shop_data');
+  await swarm('volume', 'rm', '--node', 'h2', 'staging--shop_cache');
   await vi.waitFor(() => swarm('project', 'rm', 'staging'), EVENTUALLY);
 });

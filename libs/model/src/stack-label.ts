@@ -1,2 +1,5 @@
 /** The label that holds the name of an object's stack. It has its own file so that the console can load it without the schemas. */
 export const STACK_LABEL = 'com.docker.stack.namespace';
+
+/** The service label with the image as its Compose file names it. */
+export const STACK_IMAGE_LABEL = 'com.docker.stack.image';

@@ -1,12 +1,13 @@
 import { defined } from '@skep/kernel';
 import {
   FILE_DIGEST_LABEL,
+  STACK_IMAGE_LABEL,
   STACK_LABEL,
   START_AFTER_LABEL,
   formatStartAfter,
-  startAfterOf,
   parseSidecarNetwork,
   sidecarNetwork,
+  startAfterOf,
   type ContainerSpec,
   type FileTarget,
   type Mount,
@@ -15,7 +16,7 @@ import {
 } from '@skep/model';
 import { secretVariableOf } from '@skep/model/secret-variables';
 
-import { STACK_IMAGE_LABEL, keyInStack } from '../specs/names.ts';
+import { keyInStack } from '../specs/names.ts';
 import { CONDITIONS } from '../specs/service.ts';
 import { exportDeploy } from './export-deploy.ts';
 import { exportRuntime } from './export-runtime.ts';

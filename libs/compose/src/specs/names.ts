@@ -1,5 +1,3 @@
-export const STACK_IMAGE_LABEL = 'com.docker.stack.image';
-
 /** Returns an object's name in the cluster: `<stack>_<key>`, unless it has an explicit name. */
 export function scopedName(stackName: string, key: string, explicitName?: string): string {
   return explicitName ?? `${stackName}_${key}`;

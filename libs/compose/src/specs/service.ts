@@ -5,6 +5,7 @@ import {
   describeLogDriverProblem,
   isRemoteLogDriver,
   logDriverProblem,
+  STACK_IMAGE_LABEL,
   STACK_LABEL,
   START_AFTER_LABEL,
   formatStartAfter,
@@ -23,7 +24,7 @@ import { noEffect } from '../diagnostics/warnings.ts';
 import type { ComposeDeploy, ComposeService } from '../shape/compose-file.ts';
 import { toRecord } from '../shape/scalars.ts';
 import { toContainer } from './container.ts';
-import { STACK_IMAGE_LABEL, scopedName } from './names.ts';
+import { scopedName } from './names.ts';
 import { toAttachments } from './networks.ts';
 import { toPorts } from './ports.ts';
 import { toResources } from './resources.ts';

@@ -1,6 +1,5 @@
-import { STACK_IMAGE_LABEL } from '@skep/compose';
 import { SwarmError, defined } from '@skep/kernel';
-import { STACK_LABEL, type Labels, type ServiceSpec } from '@skep/model';
+import { STACK_IMAGE_LABEL, STACK_LABEL, type Labels, type ServiceSpec } from '@skep/model';
 
 import type { SourceState } from '../docker/objects.ts';
 import { demandsOf, type Demand } from './capacity.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { STACK_IMAGE_LABEL, exportStack, parseStack, stackOfOne } from '@skep/compose';
-import { STACK_LABEL, type ServiceSpec } from '@skep/model';
+import { exportStack, parseStack, stackOfOne } from '@skep/compose';
+import { STACK_IMAGE_LABEL, STACK_LABEL, type ServiceSpec } from '@skep/model';
 
 import { mergeTextEdit } from './spec-merge.ts';
 

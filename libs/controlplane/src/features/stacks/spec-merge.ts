@@ -1,8 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import { STACK_IMAGE_LABEL } from '@skep/compose';
 import { isRecord } from '@skep/kernel';
-import { STACK_LABEL, type ServiceSpec } from '@skep/model';
+import { STACK_IMAGE_LABEL, STACK_LABEL, type ServiceSpec } from '@skep/model';
 
 /** The specs that a Compose file yields before and after an edit. */
 interface TextEdit {

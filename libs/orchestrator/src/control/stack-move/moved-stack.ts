@@ -2,6 +2,7 @@ import { defined } from '@skep/kernel';
 import {
   DEFAULT_PROJECT,
   FILE_DIGEST_LABEL,
+  STACK_IMAGE_LABEL,
   STACK_LABEL,
   START_AFTER_LABEL,
   formatStartAfter,
@@ -143,8 +144,14 @@ export class MovedStack {
     const { [FILE_DIGEST_LABEL]: _digest, ...labels } = spec.labels ?? {};
     const after = startAfterOf(labels).map((each) => ({ ...each, service: this.nameOf(each.service) }));
     const order = after.length === 0 ? {} : { [START_AFTER_LABEL]: formatStartAfter(after) };
+    const written = labels[STACK_IMAGE_LABEL];
+    const image = written === undefined ? {} : { [STACK_IMAGE_LABEL]: this.#imageName(written) };
     const container = this.#container(spec.task.container, imageDigestOf(service));
-    return this.#adopt({ ...spec, labels: { ...labels, ...order }, task: { ...spec.task, container } });
+    return this.#adopt({
+      ...spec,
+      labels: { ...labels, ...order, ...image },
+      task: { ...spec.task, container },
+    });
   }
 
   #container(container: TaskSpec['container'], digest: string | undefined): TaskSpec['container'] {
@@ -156,19 +163,24 @@ export class MovedStack {
     });
   }
 
+  #imageName(image: string): string {
+    const isPrivate =
+      this.from !== DEFAULT_PROJECT && projectOf(this.#tx, localImageNameOf(image)) === this.from;
+    return isPrivate ? image.replace(projectPrefix(this.from), projectPrefix(this.to)) : image;
+  }
+
   /** Nodes find an image by its digest, so a build of the old project needs only a new name. */
   #image(image: string, digest: string | undefined): string {
-    const tx = this.#tx;
-    const isPrivate = this.from !== DEFAULT_PROJECT && projectOf(tx, localImageNameOf(image)) === this.from;
-    const needsDigest = isPrivate || tx.get('project', this.to)?.quota?.signingKeys !== undefined;
+    const renamed = this.#imageName(image);
+    const isPrivate = renamed !== image;
+    const needsDigest = isPrivate || this.#tx.get('project', this.to)?.quota?.signingKeys !== undefined;
     const isPinned = pinnedDigestOf(image) !== undefined;
     if (isPrivate && !isPinned && digest === undefined) {
       throw precondition(
         `image ${image} belongs to project ${this.from}, and has no digest; add the digest to the reference, and deploy the stack again`,
       );
     }
-    const pinned = needsDigest && !isPinned && digest !== undefined ? `${image}@${digest}` : image;
-    return isPrivate ? pinned.replace(projectPrefix(this.from), projectPrefix(this.to)) : pinned;
+    return needsDigest && !isPinned && digest !== undefined ? `${renamed}@${digest}` : renamed;
   }
 
   #mount(mount: Mount): Mount {
