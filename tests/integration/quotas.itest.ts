@@ -127,7 +127,7 @@ test('the node enforces the limits of a build, and the limit of concurrent build
   await fixture.dockerOk('h1', 'service', 'rm', 'built');
 });
 
-test('Git sync builds and runs a pre_start step in a full project', async () => {
+test('Git sync builds and runs a pre_start step in a full project, and a commit beyond the quota changes nothing', async () => {
   const git = await new GitServer().start(await listenInLab(fixture.lab, fixture.report.client.ip));
   onTestFinished(() => git.stop());
   const team = (line: string): Promise<CommandResult> =>
@@ -157,6 +157,15 @@ test('Git sync builds and runs a pre_start step in a full project', async () => 
     timeout: 90_000,
   });
   expect(await services()).toMatch(/"image":"team--shop:1@sha256:.*"state":"succeeded"/);
+
+  git.commit(composeOf(3));
+  expect(outputOf(await team('stack git --sync site'))).toContain(
+    'exceeds the quota of project team (tasks)',
+  );
+  expect(await services()).not.toContain('"replicas":3');
+  await api('PUT', '/projects/team/quota', { quota: { ...quota, tasks: 3, memoryBytes: 2 ** 27 } });
+  expect(await team('stack git --sync site')).toMatchObject({ exitCode: 0 });
+  expect(await services()).toContain('"replicas":3');
   await api('DELETE', '/stacks/team--site');
 }, 300_000);
 
