@@ -1,8 +1,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 
 import { run, type CommandResult } from '@skep/lab';
 
@@ -187,6 +188,124 @@ test('a token with a custom role changes a service by short names, and uses a sh
   expect(await ok('root token ls')).toMatch(/ci +editor .* project vault/);
   expect(await ok('root user ls')).toMatch(/ada +none .* developers/);
 }, 90_000);
+
+const FAILING = `services:
+  web:
+    build: ./failing
+    image: planted-image:1
+    command: [sh, -c, 'echo planted-output; echo planted > /data/file; exec sleep 1000']
+    stop_signal: SIGKILL
+    volumes: [planted:/data]
+    deploy: { labels: { skep.domain: planted.example.com, skep.domain.port: '80' } }
+  crash:
+    image: planted-image:1
+    command: [sh, -c, 'echo planted-crash; exit 3']
+  pending:
+    image: planted-image:1
+    deploy: { placement: { constraints: [node.labels.planted==true] } }
+volumes: { planted: {} }
+`;
+
+/** Returns the output of each command, whether it succeeds or not. */
+async function outputsOf(commands: readonly string[]): Promise<Record<string, string>> {
+  const outputs: Record<string, string> = {};
+  for (const command of commands) {
+    const { stdout, stderr } = await sh(command);
+    outputs[command] = stdout + stderr;
+  }
+  return outputs;
+}
+
+test('members of other projects find no trace of a failing stack, its build and its backup', async () => {
+  write('failing/Dockerfile', `FROM ${fixture.image}\nRUN echo planted-step\n`);
+  write('failing.yaml', FAILING);
+  write('passphrase', PASSWORD);
+  // The managers run as another user.
+  const backups = mkdtempSync(join(tmpdir(), 'skep-backups-'));
+  chmodSync(backups, 0o777);
+  onTestFinished(() => rmSync(backups, { recursive: true, force: true }));
+  await ok(`root --project vault stack deploy --detach --build-node h1 -c failing.yaml planted2
+    root ca > ca.pem
+    root token create --project staging --role admin member > staging.token
+    root token create --project default --role admin member2 > default.token
+    root token create --role admin all > all.token`);
+  const rest = (who: string, path: string): Promise<string> =>
+    ok(
+      `curl -sS --cacert ca.pem -H "Authorization: Bearer $(cat ${who}.token)" 'https://${MANAGER}:8377${path}'`,
+    );
+  await vi.waitFor(
+    async () => {
+      expect(await ok('root-docker ps --format "{{.Names}}"')).toContain('vault--planted2_web');
+      expect(await rest('all', '/api/v1/findings')).toContain('vault--planted2_crash');
+    },
+    { timeout: 90_000, interval: 2000 },
+  );
+  await ok(`root-docker exec $(root-docker ps -q --filter name=planted2_web) true
+    root-docker top $(root-docker ps -q --filter name=planted2_web)
+    root-docker volume rm vault--planted2_planted || true
+    root backup schedule --interval 24h --directory ${backups} --volumes --images --passphrase-file passphrase
+    root backup run`);
+
+  const lists =
+    'events audit findings services tasks stacks deployments domains certificates volumes images builds cluster/backups containers';
+  const paths = [
+    ...lists.split(' ').map((list) => `/api/v1/${list}?project=*`),
+    '/api/v1/tasks?node=h1',
+    '/metrics',
+  ];
+  const others = [
+    '/api/v1/nodes',
+    '/api/v1/nodes/h1',
+    '/api/v1/cluster',
+    '/api/v1/health',
+    '/api/v1/projects',
+  ];
+  const commands = ['doctor', 'why', 'why h1', 'node ps h1', 'node inspect h1', 'system df', 'audit export'];
+  const seenBy = async (who: string, cli: readonly string[]): Promise<Record<string, string>> => {
+    const swarm = `SKEP_HOST=https://${MANAGER}:8377 SKEP_CA_FILE=ca.pem SKEP_TOKEN=$(cat ${who}.token) swarm`;
+    const outputs = await outputsOf(cli.map((command) => `${swarm} ${command}`));
+    for (const path of [...paths, ...others]) {
+      outputs[path] = await rest(who, path);
+    }
+    return outputs;
+  };
+  const complete = await seenBy('all', []);
+  expect(others.filter((path) => complete[path]?.includes('unknown_route'))).toEqual([]);
+  expect(paths.filter((path) => !complete[path]?.includes('planted'))).toEqual([]);
+  expect(await ok('root --project vault audit ls --action container.exec')).toContain('vault--planted2_web');
+  const leaks: string[] = [];
+  for (const project of ['staging', 'default']) {
+    const until = String(Math.ceil(Date.now() / 1000));
+    const outputs = await seenBy(project, commands);
+    outputs['docker'] = await get(
+      project,
+      '/containers/json?all=1',
+      '/images/json',
+      '/volumes',
+      '/tasks',
+      '/nodes',
+      '/system/df',
+      `/events?since=1&until=${until}`,
+    );
+    for (const [name, text] of Object.entries(outputs)) {
+      const found = text.match(/.{0,300}(?:planted|vault--).{0,100}/gi) ?? [];
+      leaks.push(...found.slice(0, 5).map((leak) => `${project}: ${name}: ${leak}`));
+    }
+  }
+  expect(leaks).toEqual([]);
+  const servicesCheck = async (who: string): Promise<unknown> =>
+    (
+      JSON.parse(await rest(who, '/api/v1/findings')) as { checks: { name: string; status: string }[] }
+    ).checks.find(({ name }) => name === 'services')?.status;
+  expect([await servicesCheck('all'), await servicesCheck('staging')]).toEqual(['error', 'ok']);
+  const errorsFor = async (project: string): Promise<string[]> => {
+    const outputs = await outputsOf(
+      ['logs', 'why'].map((command) => `swarm ${command} ${project}--planted2_crash`),
+    );
+    return Object.values(outputs).map((text) => text.replaceAll(project, 'PROJECT'));
+  };
+  expect(await errorsFor('vault')).toEqual(await errorsFor('absent'));
+}, 400_000);
 
 test('only the complete audit log can be verified', async () => {
   await ok(`swarm secret create first value; root --project vault secret create planted-next value

@@ -27,6 +27,8 @@ export interface HealthReport {
   /** Peaks of usage that have not lasted long enough to be shown. */
   readonly pending: readonly ReportedFinding[];
   readonly checks: readonly CheckStatus[];
+  /** The checks that may have missed a problem. */
+  readonly incomplete: ReadonlySet<string>;
   readonly unsettled: ReadonlySet<string>;
   readonly isFrozen: boolean;
   readonly rev: number;
@@ -54,21 +56,40 @@ export function evaluate(
     alert && alert.isContinuous === true && nowMs - sinceMs < alert.holdMs && !openAlert(tx, key);
   const findings = all.filter((each) => !isPending(each)).sort(compareFindings);
   const isFrozen = state.quorumLoss !== undefined;
+  const incomplete = new Set(
+    results.filter((each) => isFrozen || each.isIncomplete === true).map(({ name }) => name),
+  );
   return {
     findings,
     pending: all.filter(isPending),
-    checks: results.map(({ name, checked, isIncomplete = false }) => {
-      const worst = findings.find(({ check }) => check === name)?.severity ?? 'info';
-      return {
-        name,
-        checked,
-        status: worst !== 'info' ? worst : isFrozen || isIncomplete ? 'unknown' : 'ok',
-      };
-    }),
+    checks: results.map(({ name, checked }) => ({
+      name,
+      checked,
+      status: statusOf(name, findings, incomplete),
+    })),
+    incomplete,
     unsettled: new Set(results.flatMap(({ unsettled = [] }) => unsettled)),
     isFrozen,
     rev: tx.logIndex,
   };
+}
+
+function statusOf(
+  name: string,
+  findings: readonly ReportedFinding[],
+  incomplete: ReadonlySet<string>,
+): CheckStatus['status'] {
+  const worst = findings.find(({ check }) => check === name)?.severity ?? 'info';
+  return worst !== 'info' ? worst : incomplete.has(name) ? 'unknown' : 'ok';
+}
+
+/** Returns a report with only some of its findings, in their order. The status of each check follows them. */
+export function withFindings(report: HealthReport, findings: readonly ReportedFinding[]): HealthReport {
+  const checks = report.checks.map((check) => ({
+    ...check,
+    status: statusOf(check.name, findings, report.incomplete),
+  }));
+  return { ...report, findings, checks };
 }
 
 /** A bug in one check must not hide the findings of the others, or resolve an alert. */

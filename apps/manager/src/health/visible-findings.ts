@@ -1,4 +1,4 @@
-import type { HealthReport, ReportedFinding } from '@skep/health';
+import { withFindings, type HealthReport, type ReportedFinding } from '@skep/health';
 import { defined } from '@skep/kernel';
 import type { Subject } from '@skep/model';
 import type { Reason } from '@skep/reasons';
@@ -81,5 +81,5 @@ export function visibleReport(
     }
     return isFiltered(tx) ? visibleFinding(tx, finding) : [finding];
   });
-  return { ...report, findings };
+  return withFindings(report, findings);
 }

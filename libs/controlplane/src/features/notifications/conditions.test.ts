@@ -380,6 +380,7 @@ test('a silence applies at once, although the report is older', () => {
     findings: [finding],
     pending: [],
     checks: [],
+    incomplete: new Set<string>(),
     unsettled: new Set<string>(),
     isFrozen: false,
     rev: 1,

@@ -60,7 +60,15 @@ function setUp(outcome: 'committed' | 'rejected' | 'inDoubt') {
         : Promise.reject(new Error('no quorum'));
     },
     watch: vi.fn(),
-    health: () => ({ findings: [], pending: [], checks: [], unsettled: new Set(), isFrozen: false, rev: 0 }),
+    health: () => ({
+      findings: [],
+      pending: [],
+      checks: [],
+      incomplete: new Set(),
+      unsettled: new Set(),
+      isFrozen: false,
+      rev: 0,
+    }),
     send: (_to, _credentials, { id }) => new Promise((complete) => requests.push({ id, complete })),
     auditCredentialUse: vi.fn(),
   };
