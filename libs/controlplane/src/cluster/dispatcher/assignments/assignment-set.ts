@@ -24,7 +24,7 @@ import type { DesiredObject } from './change-cache.ts';
 import {
   ISOLATION_KINDS,
   desiredIsolationObject,
-  hasProjects,
+  hasActiveProjects,
   hostPortTaskIds,
   isHiddenFrom,
   withoutMesh,
@@ -211,7 +211,7 @@ export class AssignmentSet {
   /** Adds the host-mode ports of all tasks if the cluster gets its first project or loses its last. */
   #updateProjects(view: AssignmentView, keys: Keys): void {
     keys.add('isolation', ISOLATION_ID);
-    if (hasProjects(view.tx) !== this.#hasProjects) {
+    if (hasActiveProjects(view.tx) !== this.#hasProjects) {
       this.#hasProjects = !this.#hasProjects;
       for (const id of this.#hasProjects ? hostPortTaskIds(view) : this.#sent('hostPorts').keys()) {
         keys.add('hostPorts', id);

@@ -5,6 +5,7 @@ import {
   sessionSupports,
   supports,
   type Node,
+  type Project,
   type Service,
   type Task,
 } from '@skep/model';
@@ -26,16 +27,18 @@ import { RESTRICTED, ROUTED, isLive } from './wire-objects.ts';
 export const ISOLATION_KINDS = ['isolation', 'policy', 'hostPorts'] as const;
 export type IsolationKind = (typeof ISOLATION_KINDS)[number];
 
+const isActive = ({ name, isRemoved }: Project): boolean => name !== DEFAULT_PROJECT && isRemoved !== true;
+
 function projectsOf(tx: Pick<ReadTx, 'list'>): string[] {
   return tx
     .list('project')
-    .filter(({ name, isRemoved }) => name !== DEFAULT_PROJECT && isRemoved !== true)
+    .filter(isActive)
     .sort((a, b) => a.createdAtMs - b.createdAtMs || (a.name < b.name ? -1 : 1))
     .map(({ name }) => name);
 }
 
-export const hasProjects = (tx: Pick<ReadTx, 'list'>): boolean =>
-  tx.list('project').some(({ name, isRemoved }) => name !== DEFAULT_PROJECT && isRemoved !== true);
+/** Whether a project other than the default project exists. Removed projects do not count. */
+export const hasActiveProjects = (tx: Pick<ReadTx, 'list'>): boolean => tx.list('project').some(isActive);
 
 /**
  * Whether an agent must not offer a way to a service, because it would let its own containers in. It gets neither the
@@ -125,7 +128,7 @@ function changeOf(
     case 'hostPorts': {
       const task = tx.get('task', id);
       const ports = hostPortsOf(task);
-      if (task?.nodeId === undefined || ports.length === 0 || !hasProjects(tx)) {
+      if (task?.nodeId === undefined || ports.length === 0 || !hasActiveProjects(tx)) {
         return undefined;
       }
       const { serviceId, serviceName, nodeId } = task;

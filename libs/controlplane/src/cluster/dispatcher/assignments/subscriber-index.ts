@@ -12,7 +12,7 @@ import { otherAddressesOf } from '@skep/model/node-addresses';
 import { isAwaitingPort } from '@skep/model/port-readiness';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
-import { extraAddressesOf, hasProjects, haveSameHostPorts } from './isolation-assignments.ts';
+import { extraAddressesOf, hasActiveProjects, haveSameHostPorts } from './isolation-assignments.ts';
 import { portSettingsOf } from './port-settings.ts';
 import { defaultHostnameOf } from './task-hostnames.ts';
 import {
@@ -111,7 +111,7 @@ export class SubscriberIndex<L extends Subscriber> {
     event: { readonly old?: Task; readonly new?: Task },
     networkIds: Iterable<string>,
   ): Iterable<L> {
-    if (!haveSameHostPorts(event.old, event.new) && hasProjects(tx)) {
+    if (!haveSameHostPorts(event.old, event.new) && hasActiveProjects(tx)) {
       return this.#byNode.values();
     }
     return affectsAssignments(event.old, event.new) ? this.#ofMember(event, networkIds) : [];
