@@ -18,7 +18,7 @@ import {
   type ControllerPorts,
   type Term,
 } from '../../consensus/leadership/controller.ts';
-import type { ChangesState } from '../../consensus/state/state-access.ts';
+import { leaderContext, type ChangesState } from '../../consensus/state/state-access.ts';
 import { identityOf, type Claims } from './claims.ts';
 import { auditOfSsoChange } from './sso-audit.ts';
 import { decryptSsoSecret, encryptSsoSecret } from './sso-secrets.ts';
@@ -247,8 +247,7 @@ class SsoController implements Controller {
   async #update(id: string, update: UserUpdate): Promise<void> {
     await this.#ports.update<SsoUserChange | undefined>(
       {
-        actor: { name: 'system', from: 'leader', via: 'system' },
-        requestId: this.#ports.newId(),
+        ...leaderContext(this.#ports),
         audit: (change) => (change === undefined ? undefined : auditOfSsoChange(change)),
       },
       (tx) => {
