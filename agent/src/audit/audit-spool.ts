@@ -135,5 +135,5 @@ export class AuditSpool {
 
 /** Also replaces invalid Unicode, which the RPC cannot encode. */
 function shorten(text: string): string {
-  return Buffer.from(text.slice(0, SOCKET_AUDIT_TEXT_MAX)).toString();
+  return text.slice(0, SOCKET_AUDIT_TEXT_MAX).toWellFormed();
 }

@@ -202,5 +202,5 @@ function toText(value: unknown): string {
 
 /** A cut can split a surrogate pair, which CBOR cannot encode. */
 function shorten(text: string): string {
-  return Buffer.from(text.length > VALUE_CHARS_MAX ? `${text.slice(0, VALUE_CHARS_MAX)}…` : text).toString();
+  return (text.length > VALUE_CHARS_MAX ? `${text.slice(0, VALUE_CHARS_MAX)}…` : text).toWellFormed();
 }
