@@ -181,7 +181,7 @@ export class RunningBuild {
 
   /** False also if the registry does not respond, because a cluster may have no access to the internet. */
   async #isInRegistry(reference: ImageReference): Promise<boolean> {
-    // No registry has the names of a project.
+    // Image names with a project prefix do not exist in a registry.
     if ((this.#job.restrictions.imageScope?.project ?? DEFAULT_PROJECT) !== DEFAULT_PROJECT) {
       return false;
     }

@@ -217,7 +217,7 @@ describe('projects', () => {
     expect(await connect('bare')).toBe(`host ${other}`);
   });
 
-  test('names in the own project need no prefix', async () => {
+  test('names in the same project need no prefix', async () => {
     const lookUp = (from: Name, name: string) => inside(from, `busybox nslookup -type=a ${name}. 127.0.0.11`);
     expect(await lookUp('red--web', 'db')).toContain('10.0.1.2');
     expect(await lookUp('red--web', 'tasks.db.net')).toContain('10.0.1.11');

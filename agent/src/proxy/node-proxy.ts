@@ -69,7 +69,7 @@ export class NodeProxy {
   #applied: AppliedState | undefined;
   /** The ports of the running process. Unlike {@link #applied}, they stay known after a failed change. */
   #held: Listeners | undefined;
-  /** The last plan whose access rules all open connections meet. After a failure, the next pass ends the others. */
+  /** The last plan that was enforced on open connections. If closing revoked connections fails, the next pass retries. */
   #enforced: ProxyPlan | undefined;
   #hasProblem = false;
   #cancelCheck: (() => void) | undefined;

@@ -16,7 +16,7 @@ export const BuildRestrictions = z.strictObject({
   nodeAddresses: z.array(z.string()).optional(),
   /** The full tags that services use, with a service for each. If present, the tags of others cannot be replaced. */
   usedTags: z.record(z.string(), z.string()).optional(),
-  /** The project that owns the new images, and the images of which the build can use. Only for agents with the gate `projectImages`. */
+  /** The project that owns the new images. The build can use the images of this project. Only for agents with the gate `projectImages`. */
   imageScope: z.strictObject({ project: z.string(), others: z.array(z.string()).optional() }).optional(),
   /** The quota of the build's project, which also binds administrators. Only for agents with the gate `buildLimits`. */
   limits: z.strictObject({ project: z.string(), ...BuildQuota.omit({ timeoutMs: true }).shape }).optional(),

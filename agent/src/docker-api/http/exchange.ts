@@ -43,7 +43,7 @@ export class Exchange {
   readonly signal: AbortSignal;
   /** Receives the JSON body before the route does, and throws to reject it. */
   checkJson: ((json: unknown) => void) | undefined;
-  /** What the audit entry cannot take from the URL. A handler sets it. */
+  /** Details for the audit entry that are not in the URL. A handler sets them. */
   audited: { readonly container: string; readonly detail: string } | undefined;
   readonly #response: ServerResponse;
   readonly #upgrade: ExchangeInit['upgrade'];

@@ -8,7 +8,7 @@ import type { ClusterNetworkState, LocalContainer } from '../state/state.ts';
 
 /** A denial is reported until it has not recurred for this long, or the policy of its service changes. */
 const RECENT_MS = 5 * 60_000;
-/** A port scan of one service must leave room for the others. */
+/** A port scan of one service must not displace the denials of other services. */
 const PER_SERVICE_MAX = 20;
 
 interface Host {

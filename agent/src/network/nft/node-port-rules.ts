@@ -24,7 +24,7 @@ export interface Caller {
 
 const keyOf = (protocol: string, port: number): string => `${protocol} . ${String(port)}`;
 
-/** Decides which ports of the nodes a container may connect to. Its node masquerades it, so no other node could. */
+/** Decides which ports of the nodes a container may connect to. Only its own node can check this, because of masquerading. */
 export class NodePortRules {
   /** All known addresses, by node ID. */
   readonly addresses: ReadonlyMap<string, readonly string[]>;

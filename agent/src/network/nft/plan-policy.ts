@@ -172,7 +172,7 @@ class PolicyPlanner {
       const project = this.#projectOf(container.name);
       const service = shortName(project, serviceNameOf(container.name)).toLowerCase();
       return [
-        // A client of a host-mode port. The other table lets nothing else in from outside the network.
+        // A client of a host-mode port. The main table drops all other traffic from outside the network.
         `meta ${direction.side}group != ${String(overlay.group)} accept`,
         ...acceptRules(direction, direction.client, grantsOf([{ project, service }, ...allowFrom], sources)),
         deny(direction, 'allow-from'),

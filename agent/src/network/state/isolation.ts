@@ -56,7 +56,7 @@ export function projectTags(projects: readonly string[]): ReadonlyMap<string, nu
 /** The proxy sees a container's connection come from this range, which no other host can send from. */
 export const TAGGED_CLIENTS = '127.83.0.0/16';
 
-/** Returns the address in {@link TAGGED_CLIENTS} for a tag. That of 0 belongs to no project. */
+/** Returns the address in {@link TAGGED_CLIENTS} for a tag. Tag 0 belongs to no project. */
 export function taggedAddress(tag: number): string {
   return `127.83.${String(tag >> 8)}.${String(tag & 0xff)}`;
 }

@@ -62,7 +62,7 @@ export function toClusterFile(
       services: [...cluster.services],
       endpoints: [...cluster.endpoints],
       publishIpv6: cluster.publishIpv6,
-      // An earlier version discards the file, and with it the ways to the tasks that it cannot isolate.
+      // An earlier version discards a file with this field, so it restores no routes to tasks that it cannot isolate.
       isolation: cluster.isolation,
     },
   };

@@ -8,7 +8,7 @@ import { HAS_TAGGED_SOURCE } from './project-access.ts';
 /** The first five bytes of versions 1 and 2 of the PROXY header. */
 const SIGNATURES = '50524f5859 0d0a0d0a00';
 
-/** A container is no load balancer, although its tagged address can be in their networks. */
+/** A container is never a load balancer, even if its tagged address is in a load balancer network. */
 const isBalancer = (hasProjects: boolean): string =>
   hasProjects ? `balancer !${HAS_TAGGED_SOURCE}` : 'balancer';
 

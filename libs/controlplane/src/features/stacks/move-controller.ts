@@ -15,7 +15,7 @@ import type { Requester } from './stack-ports.ts';
 const DEBOUNCE_MS = 20;
 const EXPIRY_CHECK_MS = 3_600_000;
 
-/** What the quota of the new project needs to know about images. */
+/** Provides the image sources and signatures that the quota of the new project checks. */
 interface Provenance {
   prepare(specs: readonly ServiceSpec[]): Promise<void>;
   attest(tx: WriteTx, spec: ServiceSpec): void;

@@ -39,7 +39,7 @@ test('a cluster without projects and policies sends nothing about isolation', ()
   }
 });
 
-test("an older agent gets no way to a project's service, and not its task", () => {
+test("an older agent receives neither access to a project's service nor its task", () => {
   const cluster = clusterWith('red--web');
   expect(sentTo(cluster, SESSION_LEVEL)).toEqual(['isolation', 'mesh', 'endpoint', 'routes', 'task']);
   expect(sentTo(cluster, 9)).toEqual([]);

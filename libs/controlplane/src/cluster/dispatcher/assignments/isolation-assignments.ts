@@ -41,8 +41,8 @@ function projectsOf(tx: Pick<ReadTx, 'list'>): string[] {
 export const hasActiveProjects = (tx: Pick<ReadTx, 'list'>): boolean => tx.list('project').some(isActive);
 
 /**
- * Whether an agent must not offer a way to a service, because it would let its own containers in. It gets neither the
- * service's published ports, nor its routes, nor its tasks on the ingress network.
+ * Whether a service is hidden from an agent that cannot enforce isolation. The agent does not receive the service's
+ * published ports, its routes, or its tasks on the ingress network.
  */
 export function isHiddenFrom(tx: ReadTx, serviceName: string, sessionLevel: number): boolean {
   return !sessionSupports(sessionLevel, 'isolation') && projectOf(tx, serviceName) !== DEFAULT_PROJECT;
