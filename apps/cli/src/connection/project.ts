@@ -48,6 +48,11 @@ export async function implicitProject({ client, target }: Connection): Promise<s
   return isRoot ? undefined : (await client.call('getMe', {}).catch(ignoreMissingEndpoint))?.project;
 }
 
+/** Returns the selected project, or else the one that the manager uses without a selection. */
+export async function currentProject(connection: Connection, options: GlobalOptions): Promise<string> {
+  return selectedProject(options) ?? (await implicitProject(connection)) ?? DEFAULT_PROJECT;
+}
+
 /** Returns the project whose prefix each name has. That is the default project for a short name. */
 export async function ownersOf({ client }: Connection, names: readonly string[]): Promise<string[]> {
   const isQualified = names.some((name) => projectOfName(name, () => true) !== DEFAULT_PROJECT);

@@ -4,7 +4,7 @@ import { DEFAULT_PROJECT } from '@skep/model';
 
 import type { GlobalOptions } from '../../connection/connection.ts';
 import { DEFAULT_CONTEXT, readContexts, writeContexts } from '../../connection/contexts.ts';
-import { assertProject, implicitProject, selectedProject } from '../../connection/project.ts';
+import { assertProject, currentProject } from '../../connection/project.ts';
 import { note, print, printList, type ListOptions } from '../../terminal/output.ts';
 import { rootOf } from '../../usage/tree.ts';
 import type { Command } from '../command.ts';
@@ -34,10 +34,7 @@ function registerLists(project: Command): void {
     .listOptions('names')
     .handle<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listProjects', {}).catch(explainOldManager);
-      const current =
-        selectedProject(rootOf(project).opts<GlobalOptions>()) ??
-        (await implicitProject(connection)) ??
-        DEFAULT_PROJECT;
+      const current = await currentProject(connection, rootOf(project).opts<GlobalOptions>());
       printList<ProjectView>(
         {
           items,

@@ -1,8 +1,7 @@
 import type { QuotaView } from '@skep/contract';
-import { DEFAULT_PROJECT } from '@skep/model';
 
 import type { GlobalOptions } from '../../connection/connection.ts';
-import { implicitProject, selectedProject } from '../../connection/project.ts';
+import { currentProject } from '../../connection/project.ts';
 import { noteWarnings, print, printObject, renderTable } from '../../terminal/output.ts';
 import { rootOf } from '../../usage/tree.ts';
 import { collect, type Command } from '../command.ts';
@@ -30,11 +29,7 @@ export function registerQuota(project: Command): void {
     )
     .handle<{ readonly format: string }>(async ({ connection, options, args }) => {
       const params = {
-        project:
-          args[0] ??
-          selectedProject(rootOf(project).opts<GlobalOptions>()) ??
-          (await implicitProject(connection)) ??
-          DEFAULT_PROJECT,
+        project: args[0] ?? (await currentProject(connection, rootOf(project).opts<GlobalOptions>())),
       };
       const view = await connection.client.call('getProjectQuota', { params }).catch(explainOldManager);
       if (options.format === 'text') {
