@@ -6,6 +6,7 @@ import { spawn } from '@skep/io/process';
 import { sleep } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 
+import { isMissingEndpoint } from '../connection/errors.ts';
 import { note } from '../terminal/output.ts';
 import { isInteractive } from '../terminal/prompts.ts';
 
@@ -74,7 +75,7 @@ export async function logInWithBrowser(
 }
 
 function explainOldManager(error: unknown): never {
-  if (isSwarmError(error, 'not_found') || isSwarmError(error, 'unimplemented')) {
+  if (isMissingEndpoint(error)) {
     throw new SwarmError(
       'unimplemented',
       'this cluster is too old for a login through a browser; use --user',

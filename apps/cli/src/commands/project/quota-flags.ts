@@ -68,9 +68,7 @@ export function valueOf(quota: ProjectQuota, { path }: QuotaFlag): Value | undef
 
 function withValue(quota: ProjectQuota, { path }: QuotaFlag, value: Value | undefined): ProjectQuota {
   const field = path.length === 1 ? value : compact({ ...quota[path[0]], [path[1]]: value });
-  return Object.fromEntries(
-    Object.entries({ ...quota, [path[0]]: field }).filter(([, each]) => each !== undefined),
-  );
+  return compact({ ...quota, [path[0]]: field }) ?? {};
 }
 
 function parseValue(each: QuotaFlag, given: string | readonly string[]): Value | undefined {
