@@ -53,7 +53,7 @@ export async function logInWithBrowser(
     openBrowser(pending.url);
   }
   note('Waiting for approval...');
-  // Ends before the code does, so that an unknown code means a failover.
+  // Polling stops before the code expires, so an unknown code indicates a failover.
   const deadlineMs = performance.now() + pending.expiresInMs - 2 * POLL_MS;
   while (performance.now() < deadlineMs) {
     await wait(POLL_MS);

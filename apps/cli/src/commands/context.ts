@@ -191,7 +191,7 @@ interface Login {
 function saveLogin({ host, caPem, token, user, role }: Login, options: LoginOptions): void {
   const name = options.name ?? new URL(host).hostname;
   const file = readContexts();
-  // The next command must not act on another project than the previous one.
+  // A new login keeps the selected project of the context.
   const { project } = file.contexts[name] ?? {};
   writeContexts({
     ...file,

@@ -1,7 +1,7 @@
 import { ENDPOINTS, SecondFactorPrompt, fromProblem, Problem } from '@skep/contract';
 import { SwarmError, isSwarmError, stringAt, tryParseJson } from '@skep/kernel';
 
-/** How often a user can enter a code before the command fails. */
+/** The number of attempts to enter a code before the command fails. */
 const CODE_ATTEMPTS = 3;
 
 interface Reply {
@@ -19,7 +19,7 @@ export interface Terminal {
 }
 
 export interface PasswordSignIn {
-  /** Undefined if nobody can respond to a prompt. */
+  /** Undefined if the command is not interactive. */
   readonly terminal: Terminal | undefined;
   readonly username: string;
   readonly password: string;

@@ -26,7 +26,7 @@ test('changes only the limits that are given', () => {
   });
 });
 
-test('rejects an unknown limit, and no limit', () => {
+test('rejects an unknown limit, and a change without limits', () => {
   expect(() => quotaChangeOf({ unset: ['disk'] })).toThrow('disk is not a limit; use cpus, memory');
   expect(() => quotaChangeOf({})).toThrow('no limit given');
 });
