@@ -1,6 +1,5 @@
 'use client';
 
-import { Pencil } from 'lucide-react';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -9,7 +8,6 @@ import type { ProjectRoleView } from '@skep/contract';
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { ListPanel } from './list-panel.tsx';
@@ -40,7 +38,8 @@ export function CustomRoles() {
         query={query}
         errorTitle={t('failed')}
         emptyText={t('empty')}
-        add={{ label: t('add'), blocked, run: () => setEditing({}) }}
+        blocked={blocked}
+        add={{ label: t('add'), run: () => setEditing({}) }}
         items={all
           .filter(({ isBuiltIn }) => !isBuiltIn)
           .map((role) => ({
@@ -49,22 +48,8 @@ export function CustomRoles() {
             detail: [role.description ?? [], addedPermissions(role).join(', ') || t('readOnly')]
               .flat()
               .join(' · '),
-            actions: (
-              <>
-                <IconButton
-                  label={t('editOf', { name: role.name })}
-                  blocked={blocked}
-                  onClick={() => setEditing({ role })}
-                >
-                  <Pencil size={14} />
-                </IconButton>
-                <RemoveButton
-                  label={t('removeOf', { name: role.name })}
-                  blocked={blocked}
-                  onClick={() => removal.open(role.name)}
-                />
-              </>
-            ),
+            edit: { label: t('editOf', { name: role.name }), run: () => setEditing({ role }) },
+            remove: { label: t('removeOf', { name: role.name }), run: () => removal.open(role.name) },
           }))}
       />
       {editing === undefined ? null : (

@@ -1,18 +1,23 @@
 'use client';
 
-import { Plus } from 'lucide-react';
-import type { ReactNode } from 'react';
+import { Pencil, Plus } from 'lucide-react';
 
 import type { QueryResult } from '../../api/use-request.ts';
-import { Button } from '../../ui/controls/button.tsx';
+import { Button, IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { Panel } from '../../ui/layout/panel.tsx';
 import { QueryFrame } from '../../ui/layout/states.tsx';
+
+interface Action {
+  readonly label: string;
+  readonly run: () => void;
+}
 
 interface ListItem {
   readonly key: string;
   readonly name: string;
   readonly detail: string;
-  readonly actions: ReactNode;
+  readonly edit: Action;
+  readonly remove: Action;
 }
 
 interface ListPanelProps {
@@ -21,17 +26,19 @@ interface ListPanelProps {
   readonly errorTitle: string;
   readonly emptyText: string;
   readonly items: readonly ListItem[];
-  readonly add: { readonly label: string; readonly blocked: string | undefined; readonly run: () => void };
+  readonly add: Action;
+  /** The reason why the list cannot be changed. */
+  readonly blocked: string | undefined;
 }
 
 /** A panel with a short list that users can edit. */
-export function ListPanel({ title, query, errorTitle, emptyText, items, add }: ListPanelProps) {
+export function ListPanel({ title, query, errorTitle, emptyText, items, add, blocked }: ListPanelProps) {
   return (
     <Panel
       isFlush
       title={title}
       actions={
-        <Button icon={<Plus size={14} />} blocked={add.blocked} onClick={add.run}>
+        <Button icon={<Plus size={14} />} blocked={blocked} onClick={add.run}>
           {add.label}
         </Button>
       }
@@ -44,13 +51,16 @@ export function ListPanel({ title, query, errorTitle, emptyText, items, add }: L
         empty={<p className="px-4 py-3 text-muted">{emptyText}</p>}
       >
         <ul aria-label={title} className="divide-y divide-line/60">
-          {items.map(({ key, name, detail, actions }) => (
+          {items.map(({ key, name, detail, edit, remove }) => (
             <li key={key} className="flex items-center gap-1 py-1.5 pr-2 pl-4">
               <div className="min-w-0 flex-1 break-words">
                 <p className="font-medium">{name}</p>
                 <p className="text-xs text-muted">{detail}</p>
               </div>
-              {actions}
+              <IconButton label={edit.label} blocked={blocked} onClick={edit.run}>
+                <Pencil size={14} />
+              </IconButton>
+              <RemoveButton label={remove.label} blocked={blocked} onClick={remove.run} />
             </li>
           ))}
         </ul>

@@ -1,6 +1,5 @@
 'use client';
 
-import { Pencil } from 'lucide-react';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -10,7 +9,6 @@ import { shellQuoteIfNeeded } from '@skep/kernel/shell-quote';
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { useUnavailable } from '../session/blocked.ts';
 import { useSession } from '../session/session.tsx';
@@ -48,27 +46,14 @@ export function RoleBindings({ project }: { readonly project: string }) {
         query={query}
         errorTitle={t('failed')}
         emptyText={t('empty')}
-        add={{ label: t('add'), blocked, run: () => setEditing({}) }}
+        blocked={blocked}
+        add={{ label: t('add'), run: () => setEditing({}) }}
         items={(query.data?.items ?? []).map((binding) => ({
           key: `${binding.kind} ${binding.id}`,
           name: binding.name,
           detail: `${t(`kinds.${binding.kind}`)} · ${roleName(binding.role)}`,
-          actions: (
-            <>
-              <IconButton
-                label={t('editOf', { name: binding.name })}
-                blocked={blocked}
-                onClick={() => setEditing({ binding })}
-              >
-                <Pencil size={14} />
-              </IconButton>
-              <RemoveButton
-                label={t('removeOf', { name: binding.name })}
-                blocked={blocked}
-                onClick={() => removal.open(binding)}
-              />
-            </>
-          ),
+          edit: { label: t('editOf', { name: binding.name }), run: () => setEditing({ binding }) },
+          remove: { label: t('removeOf', { name: binding.name }), run: () => removal.open(binding) },
         }))}
       />
       {editing === undefined ? null : (

@@ -1,6 +1,5 @@
 'use client';
 
-import { Pencil } from 'lucide-react';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -9,7 +8,6 @@ import type { Share } from '@skep/model';
 import { call } from '../../api/call.ts';
 import { useQuery } from '../../api/use-request.ts';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
-import { IconButton, RemoveButton } from '../../ui/controls/button.tsx';
 import { useConfirmation } from '../../ui/dialogs/use-confirmation.tsx';
 import { useUnavailable } from '../session/blocked.ts';
 import { ListPanel } from './list-panel.tsx';
@@ -39,27 +37,14 @@ export function Shares({ project }: { readonly project: string }) {
         query={query}
         errorTitle={t('failed')}
         emptyText={t('empty')}
-        add={{ label: t('add'), blocked, run: () => setEditing({}) }}
+        blocked={blocked}
+        add={{ label: t('add'), run: () => setEditing({}) }}
         items={(query.data?.items ?? []).map((share) => ({
           key: `${share.kind} ${share.name}`,
           name: share.name,
           detail: t('detail', { kind: t(`kinds.${share.kind}`), projects: share.projects.join(', ') }),
-          actions: (
-            <>
-              <IconButton
-                label={t('editOf', { name: share.name })}
-                blocked={blocked}
-                onClick={() => setEditing({ share })}
-              >
-                <Pencil size={14} />
-              </IconButton>
-              <RemoveButton
-                label={t('removeOf', { name: share.name })}
-                blocked={blocked}
-                onClick={() => removal.open(share)}
-              />
-            </>
-          ),
+          edit: { label: t('editOf', { name: share.name }), run: () => setEditing({ share }) },
+          remove: { label: t('removeOf', { name: share.name }), run: () => removal.open(share) },
         }))}
       />
       {editing === undefined ? null : (
