@@ -10,7 +10,7 @@ import { Button } from '../../ui/controls/button.tsx';
 import { RelTime } from '../../ui/format/quantity.tsx';
 import { Banner, Panel } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
-import { passkeyObstacle } from '../session/second-factor/passkeys.ts';
+import { usePasskeyBlocked } from '../session/second-factor/passkeys.ts';
 import type { FactorChange, FactorView } from './second-factor-dialog.tsx';
 
 const SecondFactorDialog = lazyDialog(
@@ -24,13 +24,12 @@ const CODES_LOW = 3;
 export function SecondFactorPanel() {
   const t = useTranslations('secondFactor');
   const { data, error, reload } = useQuery('factors', (signal) => call('listSecondFactors', { signal }));
+  const passkeyBlocked = usePasskeyBlocked();
   const [change, setChange] = useState<FactorChange>();
   if (data === undefined) {
     return <InlineProblem error={error} />;
   }
   const { factors, recoveryCodesLeft, isRequired } = data;
-  const obstacle = passkeyObstacle();
-  const obstacleText = obstacle === undefined ? undefined : t(`obstacles.${obstacle}`);
   const codesLeft = t('codesLeft', { count: recoveryCodesLeft });
   const removalBlocked = isRequired && factors.length === 1 ? t('lastFactor') : undefined;
   return (
@@ -54,14 +53,14 @@ export function SecondFactorPanel() {
       )}
       <div className="flex flex-wrap gap-2">
         <Button onClick={() => setChange({ kind: 'totp' })}>{t('add.totp')}</Button>
-        <Button blocked={obstacleText} onClick={() => setChange({ kind: 'passkey' })}>
+        <Button blocked={passkeyBlocked} onClick={() => setChange({ kind: 'passkey' })}>
           {t('add.passkey')}
         </Button>
         {factors.length === 0 ? null : (
           <Button onClick={() => setChange({ kind: 'recoveryCodes' })}>{t('replaceCodes')}</Button>
         )}
       </div>
-      {obstacleText === undefined ? null : <p className="text-xs text-muted">{obstacleText}</p>}
+      {passkeyBlocked === undefined ? null : <p className="text-xs text-muted">{passkeyBlocked}</p>}
       {change === undefined ? null : (
         <SecondFactorDialog
           change={change}

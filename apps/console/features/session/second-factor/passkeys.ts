@@ -1,9 +1,11 @@
+import { useTranslations } from 'use-intl';
+
 import type { PasskeyAssertion, PasskeyAttestation } from '@skep/contract';
 
 import { call } from '../../../api/call.ts';
 
 /** Returns why this page cannot use passkeys. A certificate error shows only when the browser rejects a request. */
-export function passkeyObstacle(): 'ipAddress' | 'insecure' | 'unsupported' | undefined {
+function passkeyObstacle(): 'ipAddress' | 'insecure' | 'unsupported' | undefined {
   if (/^(\[.*\]|[\d.]+)$/.test(window.location.hostname)) {
     return 'ipAddress';
   }
@@ -13,6 +15,13 @@ export function passkeyObstacle(): 'ipAddress' | 'insecure' | 'unsupported' | un
   return 'PublicKeyCredential' in window && 'parseCreationOptionsFromJSON' in PublicKeyCredential
     ? undefined
     : 'unsupported';
+}
+
+/** Returns a message if this page cannot use passkeys, otherwise undefined. */
+export function usePasskeyBlocked(): string | undefined {
+  const t = useTranslations('secondFactor');
+  const obstacle = passkeyObstacle();
+  return obstacle === undefined ? undefined : t(`obstacles.${obstacle}`);
 }
 
 function toJson(credential: Credential | null): unknown {

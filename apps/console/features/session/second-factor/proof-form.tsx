@@ -10,7 +10,7 @@ import { Button } from '../../../ui/controls/button.tsx';
 import { TextField } from '../../../ui/controls/field.tsx';
 import { Form } from '../../../ui/controls/form.tsx';
 import { FactorProblem } from './factor-problem.tsx';
-import { passkeyObstacle, signChallenge } from './passkeys.ts';
+import { usePasskeyBlocked, signChallenge } from './passkeys.ts';
 
 export type Proof = BodyOf<'createRecoveryCodes'>;
 
@@ -96,9 +96,7 @@ interface PasskeyButtonProps {
 
 function PasskeyButton({ hasPassword, isBusy, onClick }: PasskeyButtonProps) {
   const t = useTranslations('secondFactor');
-  const obstacle = passkeyObstacle();
-  const blocked =
-    obstacle === undefined ? (hasPassword ? undefined : t('passwordFirst')) : t(`obstacles.${obstacle}`);
+  const blocked = usePasskeyBlocked() ?? (hasPassword ? undefined : t('passwordFirst'));
   return (
     <Button tone="primary" busy={isBusy} blocked={blocked} className="h-9! w-full" onClick={onClick}>
       {t('usePasskey')}

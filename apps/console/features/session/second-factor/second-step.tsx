@@ -10,7 +10,7 @@ import { useMutation } from '../../../api/use-request.ts';
 import { Button } from '../../../ui/controls/button.tsx';
 import { ConfirmFactor, type Enrollment } from './confirm-factor.tsx';
 import { FactorProblem } from './factor-problem.tsx';
-import { passkeyObstacle } from './passkeys.ts';
+import { usePasskeyBlocked } from './passkeys.ts';
 import { ProofForm } from './proof-form.tsx';
 import { RecoveryCodes } from './recovery-codes.tsx';
 
@@ -49,6 +49,7 @@ export function SecondStep(props: SecondStepProps) {
 
 function FirstEnrollment({ prompt: { username }, password, onDone, onBack }: SecondStepProps) {
   const t = useTranslations('secondFactor');
+  const passkeyBlocked = usePasskeyBlocked();
   const [enrollment, setEnrollment] = useState<Enrollment>();
   const [codes, setCodes] = useState<readonly string[]>();
   const start = useMutation(async (type: 'totp' | 'passkey') => {
@@ -71,8 +72,6 @@ function FirstEnrollment({ prompt: { username }, password, onDone, onBack }: Sec
       </div>
     );
   }
-  const obstacle = passkeyObstacle();
-  const obstacleText = obstacle === undefined ? undefined : t(`obstacles.${obstacle}`);
   const choice = { busy: start.isBusy, className: 'h-9! w-full' };
   return (
     <div className="space-y-4">
@@ -80,10 +79,10 @@ function FirstEnrollment({ prompt: { username }, password, onDone, onBack }: Sec
       <Button {...choice} tone="primary" onClick={() => void start.run('totp')}>
         {t('add.totp')}
       </Button>
-      <Button {...choice} blocked={obstacleText} onClick={() => void start.run('passkey')}>
+      <Button {...choice} blocked={passkeyBlocked} onClick={() => void start.run('passkey')}>
         {t('add.passkey')}
       </Button>
-      {obstacleText === undefined ? null : <p className="text-xs text-muted">{obstacleText}</p>}
+      {passkeyBlocked === undefined ? null : <p className="text-xs text-muted">{passkeyBlocked}</p>}
       <FactorProblem error={start.error} />
       <Button onClick={onBack}>{t('back')}</Button>
     </div>
