@@ -24,12 +24,15 @@ const POLL_INTERVAL_MS = 3_000;
 /** Shows the usage of a project against its quota. */
 export function QuotaPanel({ project }: { readonly project: string }) {
   const t = useTranslations('quota');
-  const { data, error, reload } = usePolling(
+  const {
+    data: view,
+    error,
+    reload,
+  } = usePolling(
     `quota/${project}`,
     (signal) => call('getProjectQuota', { params: { project }, signal }),
     POLL_INTERVAL_MS,
   );
-  const view = data?.project === project ? data : undefined;
   const blocked = useBlocked('cluster.write');
   // The dialog keeps the quota that it opened with, so that saving detects a concurrent change.
   const [edited, setEdited] = useState<QuotaView>();
