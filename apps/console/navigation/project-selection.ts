@@ -15,7 +15,7 @@ function pageAt(pathname: string): PageEntry | undefined {
   return PAGE_LIST.find(({ path }) => path === pathname);
 }
 
-/** Whether a page is of no use without a project. */
+/** Whether a page requires a project. */
 export function needsProject(pathname: string): boolean {
   return pageAt(pathname)?.projects === undefined;
 }
@@ -58,7 +58,7 @@ export function selectionAt(address: Address, projects: readonly string[], last:
   };
 }
 
-/** Returns the address that switches to a project. The page of an object gives way to its list. */
+/** Returns the address that switches to a project. The page of an object is replaced by its list page. */
 export function switchHref({ pathname, search }: Address, project: string): string {
   const page = pageAt(pathname);
   const query = new URLSearchParams(search);

@@ -41,7 +41,7 @@ function useUsers(): readonly UserSummary[] {
   return query.data?.items ?? self;
 }
 
-/** The name of a role that stands for all roles of the current user in a project. No real role has it. */
+/** The name of a synthetic role that combines the current user's roles in a project. No real role has this name. */
 const OWN_ROLES = '';
 
 /** Returns the roles and bindings of a project. Users who can check only themselves get their own permissions. */

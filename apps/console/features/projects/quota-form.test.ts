@@ -11,7 +11,7 @@ const QUOTA = {
   builds: { timeoutMs: 90_500 },
 };
 
-test('the text of each field gives its value back', () => {
+test('the text of each field parses to its original value', () => {
   const edits = Object.fromEntries(FIELD_NAMES.map((field) => [field, textOf(QUOTA, field)]));
   expect(withEdits({}, edits)).toStrictEqual(QUOTA);
 });
@@ -21,7 +21,7 @@ test('an empty text removes a limit, and an untouched empty allowlist stays', ()
   expect(withEdits(quota, { builds: ' ', cpus: '0,5' })).toStrictEqual({ portRanges: [], nanoCpus: 5e8 });
 });
 
-test('an invalid amount is not taken for no limit', () => {
+test('an invalid amount is not treated as unlimited', () => {
   expect([parseField('tasks', '1.5'), parseField('memory', 'much'), parseField('cpus', '-1')]).toEqual([
     NaN,
     NaN,

@@ -9,7 +9,7 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useSession } from './session.tsx';
 import { saveSsoRequest } from './sso-request.ts';
 
-/** Leaves for the identity provider, if one is configured. `next` defaults to the current page. */
+/** Redirects to the identity provider, if one is configured. `next` defaults to the current page. */
 export function SsoButton({ next }: { readonly next?: string }) {
   const t = useTranslations('sso');
   const name = useSession().bootstrap?.ssoName;

@@ -1,6 +1,6 @@
 const KEY = 'skep.sso';
 
-/** A sign-in that waits for the provider. Only the tab that started it has it, so no other can complete it. */
+/** A sign-in that waits for the provider. It is stored per tab, so no other tab can complete it. */
 interface SsoRequest {
   readonly request: string;
   /** The path to open afterwards. */
@@ -11,7 +11,7 @@ export function saveSsoRequest(request: SsoRequest): void {
   sessionStorage.setItem(KEY, JSON.stringify(request));
 }
 
-/** Returns the request once. */
+/** Returns the stored request, and removes it. */
 export function takeSsoRequest(): SsoRequest | undefined {
   const text = sessionStorage.getItem(KEY);
   sessionStorage.removeItem(KEY);

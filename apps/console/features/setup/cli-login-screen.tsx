@@ -29,7 +29,7 @@ export function CliLoginScreen() {
     if (state.kind === 'signed-out' || state.kind === 'setup') {
       router.replace(routes.login({ next: routes.cliLogin() }));
     }
-    // This page has no sign-in dialog. After a reload, it leaves for the sign-in page.
+    // This page has no sign-in dialog. After a reload, it redirects to the sign-in page.
     if (isSignInOpen) {
       window.location.reload();
     }

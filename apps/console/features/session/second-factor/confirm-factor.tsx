@@ -67,7 +67,7 @@ export function ConfirmFactor({
   );
 }
 
-/** It is black on white in every theme, because some scanners cannot read an inverted code. */
+/** The QR code is black on white in every theme, because some scanners cannot read an inverted code. */
 function QrCode({ text, label }: { readonly text: string; readonly label: string }) {
   const { data, size } = encode(text, { border: 4 });
   const path = data.flatMap((row, y) =>
