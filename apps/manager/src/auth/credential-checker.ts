@@ -59,21 +59,15 @@ export class CredentialChecker {
   }
 
   /** Verifies a user's password, with throttling. @throws SwarmError `resource_exhausted`. */
-  async verifyPassword(
+  verifyPassword(
     user: User | undefined,
     input: { readonly username: string; readonly password: string; readonly from: string },
   ): Promise<boolean> {
     const attempt = { subject: `account ${input.username.toLowerCase()}`, address: input.from };
-    this.throttle.begin(attempt);
-    try {
-      const isValid = await this.hasher.verify(user?.passwordHash, input.password);
-      if (isValid && user?.disabled !== true) {
-        this.throttle.succeeded(attempt);
-      }
-      return isValid;
-    } catch (error: unknown) {
-      this.throttle.cancel(attempt);
-      throw error;
-    }
+    return this.throttle.run(
+      attempt,
+      () => this.hasher.verify(user?.passwordHash, input.password),
+      (isValid) => isValid && user?.disabled !== true,
+    );
   }
 }

@@ -43,6 +43,24 @@ export class SignInThrottle {
   constructor(@Inject(CLOCK) private readonly clock: Clock) {}
 
   /**
+   * Runs `verify` as one attempt. The attempt does not count if `verify` throws.
+   * @throws SwarmError as {@link begin} does.
+   */
+  async run<T>(attempt: Attempt, verify: () => Promise<T>, isSuccess: (result: T) => boolean): Promise<T> {
+    this.begin(attempt);
+    try {
+      const result = await verify();
+      if (isSuccess(result)) {
+        this.succeeded(attempt);
+      }
+      return result;
+    } catch (error: unknown) {
+      this.cancel(attempt);
+      throw error;
+    }
+  }
+
+  /**
    * Begins an attempt. It counts as failed until it succeeds, so concurrent attempts cannot bypass the limit.
    * @throws SwarmError `resource_exhausted` with `details.retryAfterSeconds` during the backoff.
    */

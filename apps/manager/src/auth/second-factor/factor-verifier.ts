@@ -134,21 +134,13 @@ export class FactorVerifier {
   }
 
   /** Passkeys and recovery codes cannot be guessed, so they are limited by address. Nobody else can block them. */
-  async #throttled(
+  #throttled(
     user: User,
     { from }: Source,
     check: () => Promise<UpdateResult<Outcome>>,
   ): Promise<UpdateResult<Outcome>> {
     const attempt = { subject: `second factor of ${user.name}`, address: from };
-    this.throttle.begin(attempt);
-    const result = await check().catch((error: unknown) => {
-      this.throttle.cancel(attempt);
-      throw error;
-    });
-    if (result.value === 'accepted') {
-      this.throttle.succeeded(attempt);
-    }
-    return result;
+    return this.throttle.run(attempt, check, ({ value }) => value === 'accepted');
   }
 
   #commit(
