@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 
+import { rightThatGives } from '@skep/contract';
 import { isFiltered, type ReadTx } from '@skep/store';
 
 import type { Admission } from '../access/admit.ts';
@@ -27,16 +28,9 @@ export function sightKeyOf(tx: ReadTx, { scope }: Pick<Admission, 'scope'>): str
 /** Changes whenever a client of the state stream must reconnect. */
 export function accessKeyOf(tx: ReadTx, admission: Admission): string {
   const { principal, scope } = admission;
-  const permissions = permissionsOfPrincipal(tx, principal).filter((each) => !HOST_DEPENDENT.has(each));
+  // No topic depends on the permissions that follow from the host permissions of deployers.
+  const permissions = permissionsOfPrincipal(tx, principal).filter(
+    (each) => rightThatGives(each) === undefined,
+  );
   return [principal.role, scope.role, sightKeyOf(tx, admission), ...permissions].join();
 }
-
-/** These follow the host permissions of deployers, on which no topic depends. */
-const HOST_DEPENDENT: ReadonlySet<string> = new Set([
-  'volume.read',
-  'volume.write',
-  'container.logs',
-  'container.exec',
-  'container.write',
-  'image.write',
-]);
