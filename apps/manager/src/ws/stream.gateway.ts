@@ -156,7 +156,7 @@ export class StreamGateway
     );
     const isSameEpoch = frame.resume?.epoch === epoch;
     const canResume = frame.resume !== undefined && isSameEpoch && this.feed.reaches(frame.resume.rev);
-    client.send(this.#welcome(principal, { epoch, isFiltered: key !== '', resumed: canResume }));
+    client.send(this.#welcome(principal, { epoch, perms, isFiltered: key !== '', resumed: canResume }));
     if (canResume && frame.resume !== undefined && client.resume(frame.resume.rev)) {
       return;
     }
@@ -166,7 +166,10 @@ export class StreamGateway
     void client.sendSnapshot();
   }
 
-  #welcome(principal: Principal, session: Pick<Welcome, 'epoch' | 'isFiltered' | 'resumed'>): Welcome {
+  #welcome(
+    principal: Principal,
+    session: Pick<Welcome, 'epoch' | 'perms' | 'isFiltered' | 'resumed'>,
+  ): Welcome {
     const health = this.health.view();
     return {
       t: 'welcome',
@@ -176,7 +179,6 @@ export class StreamGateway
       build: this.build,
       node: health.node,
       user: { principal: principal.id, name: principal.name, role: principal.role },
-      perms: this.controlPlane.view((tx) => permissionsOfPrincipal(tx, principal)),
       project: principal.project,
       managers: health.managers,
       quorum: health.quorum,
