@@ -21,15 +21,16 @@ import { projectTarget } from './projects.controller.ts';
 
 type Subject = Omit<RoleBinding, 'role'>;
 
-function toView(tx: ReadTx, { kind, subject: id, role }: RoleBinding): RoleBindingView {
-  const token = kind === 'token' ? tx.get('apiToken', id) : undefined;
-  const name =
-    token === undefined
-      ? kind === 'user'
-        ? tx.get('user', id)?.name
-        : id
-      : `${ownerNameOf(tx, token)}/${token.name}`;
-  return { kind, id, name: name ?? id, role };
+function nameOf(tx: ReadTx, { kind, subject }: Subject): string {
+  if (kind === 'user') {
+    return tx.get('user', subject)?.name ?? subject;
+  }
+  const token = kind === 'token' ? tx.get('apiToken', subject) : undefined;
+  return token === undefined ? subject : `${ownerNameOf(tx, token)}/${token.name}`;
+}
+
+function toView(tx: ReadTx, { kind, subject, role }: RoleBinding): RoleBindingView {
+  return { kind, id: subject, name: nameOf(tx, { kind, subject }), role };
 }
 
 /** Resolves a name or ID. The administrator of a project can bind only their own tokens. */
