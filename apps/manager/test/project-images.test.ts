@@ -87,7 +87,7 @@ test.each(['production', 'default'])('%s cannot use an image of staging by diges
   expect(await create(project, 'short', { image: 'ab' })).toMatchObject({ image: 'ab:latest' });
 });
 
-test('a member cannot tell from an image name whether a project exists', async () => {
+test('an image name does not reveal to a member whether a project exists', async () => {
   for (const image of ['staging--app:1', 'absent--app:1']) {
     await expect(create('production', 'probe', { image })).rejects.toThrow('is outside project production');
   }

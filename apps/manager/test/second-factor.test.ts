@@ -304,7 +304,7 @@ describe('the cluster setting', () => {
     expectPrompt(await post('/bootstrap/setup', { token, username: 'eve', password: PASSWORD }), 'enroll');
   });
 
-  test('and factors require current managers, but an old one locks nobody out', async () => {
+  test('and factors require current managers, but an old one does not lock users out', async () => {
     const setLevel = (level: number) =>
       cluster.commit((tx) =>
         tx.patch('node', cluster.managers[1]!.nodeId, {

@@ -25,8 +25,8 @@ export function scopedStack(): string | undefined {
 }
 
 /**
- * Returns the control plane that handlers get. Its `view` shows only what the current request may see, so a new
- * endpoint cannot forget the filter. Whatever outlives a request, or serves several, needs `UNFILTERED_CONTROL_PLANE`.
+ * Returns the control plane that handlers get. Its `view` shows only what the current request may see, so every
+ * endpoint is filtered. Code that outlives a request, or serves several, needs `UNFILTERED_CONTROL_PLANE`.
  */
 export function withScopedView(controlPlane: ControlPlane): ControlPlane {
   const view: ControlPlane['view'] = (read) =>

@@ -35,8 +35,10 @@ export class HistoryReader {
     @Inject(DATABASE) private readonly database: Database,
   ) {}
 
-  /** Lists events. `changedBy` restricts them to services that this actor has changed. */
-  /** Returns the events that the current request may see. */
+  /**
+   * Lists the events that the current request may see. `changedBy` restricts them to services that this actor has
+   * changed.
+   */
   async events(query: EventQuery, changedBy?: string): Promise<ResponseOf<'listEvents'>> {
     const page = await this.#events({ projects: historyProjects(), ...query }, changedBy);
     const stack = scopedStack();

@@ -14,7 +14,7 @@ import type { ScopeRequest } from '../access/request-scope.ts';
 import { CLOCK, UNFILTERED_CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { drain } from '../core/watch.ts';
 import { toSwarmError } from '../request/problem.filter.ts';
-import { accessKeyOf } from './stream-sight.ts';
+import { accessKeyOf } from './stream-keys.ts';
 
 /** Maximum number of sockets per manager. The last ones are reserved, so that administrators can always connect. */
 export const SOCKETS_MAX = 1000;

@@ -17,7 +17,7 @@ export interface StreamSocket {
 }
 
 /** What a client may see. */
-export interface StreamSight {
+export interface StreamVisibility {
   readonly isMasked: () => boolean;
   readonly scope?: RequestScope;
   /** Equal for clients that see the same objects. */
@@ -55,7 +55,7 @@ export class StreamClient implements FeedReader {
     socket: StreamSocket,
     feed: StateFeed,
     topics: readonly StreamTopic[],
-    { isMasked, scope, key }: StreamSight,
+    { isMasked, scope, key }: StreamVisibility,
   ) {
     this.#scope = scope;
     this.#isMasked = isMasked;

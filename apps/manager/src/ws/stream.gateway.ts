@@ -21,7 +21,7 @@ import { awaitFirstFrame } from './open-sockets.ts';
 import { StateFeed } from './state-feed.ts';
 import { StatsFeed } from './stats-feed.ts';
 import { StreamClient } from './stream-client.ts';
-import { sightKeyOf } from './stream-sight.ts';
+import { visibilityKeyOf } from './stream-keys.ts';
 
 const MARK_MS = 5000;
 const HEALTH_CHECK_MS = 500;
@@ -146,7 +146,7 @@ export class StreamGateway
     this.feed.flush();
     const perms = this.controlPlane.view((tx) => permissionsOfPrincipal(tx, principal));
     const topics = frame.topics.filter((topic) => perms.includes(TOPIC_PERMISSIONS[topic]));
-    const key = this.controlPlane.view((tx) => sightKeyOf(tx, connection));
+    const key = this.controlPlane.view((tx) => visibilityKeyOf(tx, connection));
     const isMasked = (): boolean => this.controlPlane.view((tx) => isMaskedFor(tx, scope.role));
     const client = new StreamClient(connection.socket, this.feed, topics, { isMasked, scope, key });
     session.client = client;

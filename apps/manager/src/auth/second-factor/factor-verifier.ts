@@ -133,7 +133,7 @@ export class FactorVerifier {
     });
   }
 
-  /** Passkeys and recovery codes cannot be guessed, so they are limited by address. Nobody else can block them. */
+  /** Passkeys and recovery codes cannot be guessed, so the limit is per address. An attacker cannot lock the user out. */
   #throttled(
     user: User,
     { from }: Source,

@@ -66,7 +66,7 @@ function resolveSubject(tx: ReadTx, { kind, subject }: Subject, { role, userId }
 
 const describe = ({ kind, name, role }: RoleBindingView): string => `${kind} ${name}: ${role}`;
 
-/** REST endpoints for who has a role in a project, and for what it shares. */
+/** REST endpoints for the role bindings and shares of a project. */
 @Controller()
 export class ProjectAccessController {
   constructor(

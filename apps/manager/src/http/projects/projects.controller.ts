@@ -104,7 +104,7 @@ export class ProjectsController {
     return { rev, item: this.#view(params.project, caller) };
   }
 
-  /** The tokens go first. Otherwise they would work again in a later project with the same name. */
+  /** Revokes the tokens first. Otherwise they would work again in a later project with the same name. */
   @Handles('removeProject')
   async remove(
     @Input() { params: { project } }: RequestOf<'removeProject'>,

@@ -35,7 +35,7 @@ export class SsoSignInController {
     @Req() request: Request,
     @Res({ passthrough: true }) response: Response,
   ): Promise<ResponseOf<'finishSsoSignIn'>> {
-    // Otherwise another site could sign the browser in to an account of its own.
+    // Otherwise another site could sign the browser in to an attacker's account.
     assertSameOrigin(request, { isChange: true });
     const context = contextOf(request);
     const user = await this.signIn.finish(body, context);

@@ -11,7 +11,7 @@ import { stateOf } from '../access/request-scope.ts';
  * Identifies the objects that a stream shows. Clients with the same key share their deltas, and a client can resume only
  * with the same key. It is empty for the complete state.
  */
-export function sightKeyOf(tx: ReadTx, { scope }: Pick<Admission, 'scope'>): string {
+export function visibilityKeyOf(tx: ReadTx, { scope }: Pick<Admission, 'scope'>): string {
   const { visibility } = scope;
   if (visibility === undefined || !isFiltered(stateOf(tx, scope))) {
     return '';
@@ -32,5 +32,5 @@ export function accessKeyOf(tx: ReadTx, admission: Admission): string {
   const permissions = permissionsOfPrincipal(tx, principal).filter(
     (each) => rightThatGives(each) === undefined,
   );
-  return [principal.role, scope.role, sightKeyOf(tx, admission), ...permissions].join();
+  return [principal.role, scope.role, visibilityKeyOf(tx, admission), ...permissions].join();
 }
