@@ -33,7 +33,7 @@ export const AuditVerification = z.strictObject({
   expiredBeforeMs: z.int().optional(),
   /** The number of entries with a correct hash. */
   verified: z.int(),
-  /** The number of entries that were written while no chain existed. Nothing is proved about them. */
+  /** The number of entries that were written while no chain existed. They cannot be verified. */
   unchained: z.int(),
   /** The number of other ends: of chains before a downgrade, or of entries that a restore left behind. */
   branches: z.int(),

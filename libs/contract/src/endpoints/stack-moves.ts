@@ -55,7 +55,7 @@ export const stackMoveEndpoints = {
     body: z.strictObject({
       /** The project that gets the stack. */
       to: ProjectName,
-      /** That of a plan. The request fails if the stack has changed since. */
+      /** The digest of a plan. The request fails if the stack has changed since. */
       digest: z.string().max(128).optional(),
       /** Return the plan, and change nothing. It fails with the errors of the move. */
       dryRun: z.boolean().optional(),

@@ -69,7 +69,7 @@ export const systemEndpoints = {
     query: z.strictObject({
       ...historyShape,
       actor: z.string().max(256).optional(),
-      /** The name of a person. Selects all of their sessions, tokens and certificates. */
+      /** The name of a user. Selects all of their sessions, tokens and certificates. */
       user: z.string().max(256).optional(),
       /** The ID of a session, token or certificate, or its prefix. */
       credential: z.string().max(256).optional(),

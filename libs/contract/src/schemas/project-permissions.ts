@@ -3,7 +3,7 @@ import { PERMISSIONS, ROLE_PERMISSIONS, type Permission } from './permission.ts'
 /** The request header that selects a project, or `*` for all that the caller may read. So does the query parameter `project`. */
 export const PROJECT_HEADER = 'x-skep-project';
 
-/** Every role in a project has these permissions, so that its user can see what the others act on. */
+/** Every role in a project has these permissions, so that its users can see the objects that they act on. */
 export const PROJECT_READ_PERMISSIONS = [
   'service.read',
   'task.read',
