@@ -191,3 +191,4 @@ export {
 export { targetServiceOf } from './tasks/sidecars.ts';
 export { quotaNodesOf } from './quota/headroom.ts';
 export { needsIsolation } from './nodes/needs-isolation.ts';
+export { transfersOf } from './volumes/transfer-groups.ts';

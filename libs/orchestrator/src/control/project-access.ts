@@ -7,6 +7,7 @@ import { requireCluster } from './cluster.ts';
 import { invalidField } from './env.ts';
 import { requireProject, updateProject } from './projects.ts';
 import { notFound } from './resolve.ts';
+import { objectIdsOf } from './retained-objects.ts';
 
 const BINDINGS_MAX = 1000;
 const SHARES_MAX = 200;
@@ -65,18 +66,7 @@ function usesObject(
     .list('service')
     .filter(({ spec, pendingDelete }) => pendingDelete !== true && projectOf(tx, spec.name) === project)
     .flatMap(liveSpecs)
-    .flatMap(
-      ({
-        task: {
-          networks = [],
-          container: { secrets = [], configs = [] },
-        },
-      }) => [
-        ...networks.map(({ target }) => target),
-        ...secrets.map(({ secretId }) => secretId),
-        ...configs.map(({ configId }) => configId),
-      ],
-    )
+    .flatMap(objectIdsOf)
     .some(isShared);
 }
 

@@ -94,14 +94,17 @@ export function qualifyReference(
   return (visible.byName(kind, ref) ?? visible.get(kind, ref)) === undefined ? own : ref;
 }
 
+/** Whether a volume name starts with a template that already expands to a name with the project's prefix. */
+export const expandsToQualifiedName = (source: string): boolean =>
+  /^\{\{\s*\.(?:Service|Task)\.Name\s*\}\}/.test(source);
+
 function qualifyMount(project: string, mount: Mount): Mount {
   const { type, source = '', volume } = mount;
   if (type !== 'volume') {
     return mount;
   }
-  // These templates already expand to a qualified name. The volume of another project is rejected later.
-  const isQualified =
-    source === '' || looksQualified(source) || /^\{\{\s*\.(?:Service|Task)\.Name\s*\}\}/.test(source);
+  // The volume of another project is rejected later.
+  const isQualified = source === '' || looksQualified(source) || expandsToQualifiedName(source);
   return defined({
     ...mount,
     source: isQualified ? mount.source : qualifiedName(project, source),

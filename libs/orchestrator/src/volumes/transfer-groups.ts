@@ -2,11 +2,13 @@
 import { isTransferActive, type VolumeTransfer } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+/** Returns the transfers of a stack restore or a stack move. */
+export const transfersOf = (tx: ReadTx, { id }: { readonly id: string }): VolumeTransfer[] =>
+  tx.list('volumeTransfer').filter(({ groupId }) => groupId === id);
+
 /** The other transfers of the group. */
 export function siblingsOf(tx: ReadTx, { id, groupId }: VolumeTransfer): VolumeTransfer[] {
-  return groupId === undefined
-    ? []
-    : tx.list('volumeTransfer').filter((other) => other.groupId === groupId && other.id !== id);
+  return groupId === undefined ? [] : transfersOf(tx, { id: groupId }).filter((other) => other.id !== id);
 }
 
 /** Whether the rest of the group has its data on the target nodes. */

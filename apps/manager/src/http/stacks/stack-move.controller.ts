@@ -5,8 +5,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { checkMove, dryRun } from '@skep/controlplane/stacks';
 import { defined } from '@skep/kernel';
 import type { StackMove } from '@skep/model';
-import { VolumeIndex } from '@skep/orchestrator';
-import { moveOf, transfersOfMove } from '@skep/orchestrator/control/stack-move/find-move';
+import { VolumeIndex, transfersOf } from '@skep/orchestrator';
+import { moveOf } from '@skep/orchestrator/control/stack-move/find-move';
 import { cancelStackMove, startStackMove } from '@skep/orchestrator/control/stack-move/move-steps';
 import { moveWarnings } from '@skep/orchestrator/control/stack-move/move-warnings';
 import type { MovePlan } from '@skep/orchestrator/control/stack-move/plan-move';
@@ -79,7 +79,7 @@ export class StackMovesController {
   #toView(tx: ReadTx, move: StackMove): StackMoveView {
     const { id, stack, target, phase, error, createdAtMs, endedAtMs } = move;
     const index = new VolumeIndex(tx);
-    const transfers = transfersOfMove(tx, move).map((each) =>
+    const transfers = transfersOf(tx, move).map((each) =>
       toTransferView(index, each, this.controlPlane.transferProgress(each.id)),
     );
     return defined({ id, stack, target, phase, transfers, error, createdAtMs, endedAtMs });

@@ -5,11 +5,11 @@ import type { ControlPlane } from '@skep/controlplane';
 import { dryRun } from '@skep/controlplane/stacks';
 import { defined } from '@skep/kernel';
 import type { ServiceSpec, StackRestore } from '@skep/model';
-import { VolumeIndex, nodeTitle } from '@skep/orchestrator';
+import { VolumeIndex, nodeTitle, transfersOf } from '@skep/orchestrator';
 import { admit } from '@skep/orchestrator/control/quota';
 import { applyDefinition } from '@skep/orchestrator/control/stack-restore/apply-definition';
 import { newestStackBackup } from '@skep/orchestrator/control/stack-restore/choose-backup';
-import { restoreOf, transfersOf } from '@skep/orchestrator/control/stack-restore/hold';
+import { restoreOf } from '@skep/orchestrator/control/stack-restore/hold';
 import { cancelStackRestore } from '@skep/orchestrator/control/stack-restore/restore-steps';
 import {
   startStackRestore,

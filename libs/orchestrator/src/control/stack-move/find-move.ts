@@ -13,9 +13,6 @@ export function activeMoveOf(tx: ReadTx, stack = ''): StackMove | undefined {
   return tx.list('stackMove').find((move) => isMoveActive(move) && [move.stack, move.target].some(isNamed));
 }
 
-export const transfersOfMove = (tx: ReadTx, { id }: StackMove): VolumeTransfer[] =>
-  tx.list('volumeTransfer').filter(({ groupId }) => groupId === id);
-
 /** Whether a transfer has made a copy that its move has yet to put into use. Nothing else may change that copy. */
 export const isAwaitingMove = (tx: ReadTx, { phase, groupId = '' }: VolumeTransfer): boolean =>
   phase === 'completed' && tx.get('stackMove', groupId)?.phase === 'switching';

@@ -8,6 +8,7 @@ import { nodeTitle } from '../../nodes/node-name.ts';
 import { admissionNotes } from '../../quota/notes.ts';
 import { runsOnce } from '../../tasks/good-revision.ts';
 import { isNodeReachable } from '../../tasks/slot.ts';
+import { transfersOf } from '../../volumes/transfer-groups.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
 import type { ControlEnv } from '../env.ts';
 import { assertNoStackOperation, assertNotHeld } from '../stacks/stack-hold.ts';
@@ -16,7 +17,7 @@ import { startAll, stopAll } from '../stacks/stack-stop.ts';
 import type { DeployStackResult } from '../stacks/stack.ts';
 import { createTransfer } from '../volumes/volume-transfer.ts';
 import { applyMove, confirmedPlan, missingPayloads, stagePayload } from './apply-move.ts';
-import { isMoveActive, moveOf, transfersOfMove } from './find-move.ts';
+import { isMoveActive, moveOf } from './find-move.ts';
 import { assertReleased, liveTasksOf, planMove, type MovePlan } from './plan-move.ts';
 
 const HISTORY_MS = 86_400_000;
@@ -89,7 +90,7 @@ export function nextMoveStep(tx: ReadTx, move: StackMove, nowMs: number): MoveSt
   if (endedAtMs !== undefined) {
     return { kind: nowMs - endedAtMs > HISTORY_MS ? 'expire' : 'wait' };
   }
-  const transfers = transfersOfMove(tx, move);
+  const transfers = transfersOf(tx, move);
   if (move.isCancelRequested === true || transfers.some((each) => each.phase === 'cancelled')) {
     return { kind: 'cancel' };
   }
@@ -174,7 +175,7 @@ export function advanceMove(tx: WriteTx, move: StackMove, env: ControlEnv): Depl
 
 function complete(tx: WriteTx, move: StackMove, env: ControlEnv): DeployStackResult | undefined {
   const { moved, data } = confirmedPlan(tx, move);
-  const copied = transfersOfMove(tx, move).flatMap(({ volumes }) => volumes);
+  const copied = transfersOf(tx, move).flatMap(({ volumes }) => volumes);
   if (copied.length !== data.filter(({ method }) => method === 'copy').length) {
     throw precondition('its volume transfers no longer exist');
   }
@@ -208,7 +209,7 @@ export function abortMove(tx: WriteTx, move: StackMove, cause?: string): void {
     error: cause ?? 'cancelled by a user',
     endedAtMs: tx.nowMs,
   });
-  for (const transfer of transfersOfMove(tx, move).filter(isTransferActive)) {
+  for (const transfer of transfersOf(tx, move).filter(isTransferActive)) {
     tx.patch('volumeTransfer', transfer.id, { isCancelRequested: true });
   }
   if (phase === 'switching') {

@@ -30,7 +30,7 @@ import { runsOnce } from '../../tasks/good-revision.ts';
 import { imageDigestOf } from '../../tasks/image-digests.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
 import { ORIGINAL_NAME_LABEL, originalNameOf, type PayloadKind } from '../payload-versions.ts';
-import { nameInProject } from '../project-names.ts';
+import { expandsToQualifiedName, nameInProject } from '../project-names.ts';
 import { belongsTo, withReferences } from '../stack-restore/saved-stack.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';
 
@@ -42,9 +42,6 @@ export interface MovedPayload extends Pick<Secret, 'spec' | 'data'> {
   readonly originalId: string;
   readonly isExternal: boolean;
 }
-
-/** These templates already expand to a name with the prefix of the service's project. */
-const STARTS_WITH_OWN_NAME = /^\{\{\s*\.(?:Service|Task)\.Name\s*\}\}/;
 
 /** Converts the objects of a stack to their names in another project. */
 export class MovedStack {
@@ -188,7 +185,7 @@ export class MovedStack {
     if (type !== 'volume') {
       return mount;
     }
-    const isKept = source === '' || STARTS_WITH_OWN_NAME.test(source);
+    const isKept = source === '' || expandsToQualifiedName(source);
     return defined<Mount>({
       ...mount,
       source: isKept ? mount.source : projectPrefix(this.to) + shortName(this.from, source),

@@ -1,4 +1,4 @@
-import type { StackRestore, VolumeTransfer } from '@skep/model';
+import type { StackRestore } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 const restoresOf = (tx: ReadTx, stack: string | undefined): StackRestore[] =>
@@ -12,9 +12,6 @@ export const isRestoreActive = ({ endedAtMs }: StackRestore): boolean => endedAt
 
 export const isBeingRestored = (tx: ReadTx, stack: string): boolean =>
   restoresOf(tx, stack).some(isRestoreActive);
-
-export const transfersOf = (tx: ReadTx, { id }: StackRestore): VolumeTransfer[] =>
-  tx.list('volumeTransfer').filter(({ groupId }) => groupId === id);
 
 /** Returns the restore because of which no task of a stack may run. */
 export function holdingRestore(tx: ReadTx, stack: string | undefined): StackRestore | undefined {

@@ -5,6 +5,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { admissionNotes } from '../../quota/notes.ts';
 import { isAlive, isNodeReachable } from '../../tasks/slot.ts';
+import { transfersOf } from '../../volumes/transfer-groups.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex, isSameUser } from '../../volumes/volume-index.ts';
 import type { ControlEnv } from '../env.ts';
@@ -12,7 +13,7 @@ import { objectsOfStack } from '../stacks/stack-prune.ts';
 import { startAll, stopAll } from '../stacks/stack-stop.ts';
 import type { DeployStackResult } from '../stacks/stack.ts';
 import { applyDefinition, applyObjects } from './apply-definition.ts';
-import { holdingRestore, isRestoreActive, partialRestoreMessage, restoreOf, transfersOf } from './hold.ts';
+import { holdingRestore, isRestoreActive, partialRestoreMessage, restoreOf } from './hold.ts';
 
 const HISTORY_MS = 86_400_000;
 /** A new version of a secret or config writes two objects, and both must fit into one Raft entry. */
