@@ -102,7 +102,7 @@ class ProjectView implements ReadTx, Sight {
   }
 
   tasksByService(serviceId: string): Task[] {
-    return this.#some('task', this.complete.tasksByService(serviceId));
+    return this.#ofOneService(this.complete.tasksByService(serviceId));
   }
 
   oneOffTasksOf(serviceId: string): Task[] {
@@ -114,7 +114,7 @@ class ProjectView implements ReadTx, Sight {
   }
 
   tasksBySlot(serviceId: string, slot: number): Task[] {
-    return this.#some('task', this.complete.tasksBySlot(serviceId, slot));
+    return this.#ofOneService(this.complete.tasksBySlot(serviceId, slot));
   }
 
   servicesByHostPort(protocol: string, port: number): Service[] {
@@ -172,6 +172,15 @@ class ProjectView implements ReadTx, Sight {
   #some<K extends Kind>(kind: K, objects: readonly ObjectOf[K][]): ObjectOf[K][] {
     const visible = objects.filter((object) => this.#isVisible(kind, object));
     return hasRedaction(kind) ? visible.map((object) => this.#redact(kind, object)) : visible;
+  }
+
+  /** The tasks of a service are in one project, so the first one decides. Their stack labels can differ. */
+  #ofOneService(tasks: Task[]): Task[] {
+    const [first] = tasks;
+    if (first === undefined || this.#visibility.stack !== undefined) {
+      return this.#some('task', tasks);
+    }
+    return this.#canSeeTasksOf(first.serviceName) ? tasks : [];
   }
 
   #redact<K extends Kind>(kind: K, object: ObjectOf[K]): ObjectOf[K] {
