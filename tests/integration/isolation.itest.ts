@@ -249,7 +249,7 @@ test('allow-projects opens the published ports and domains to one project, witho
   expect(await runningContainers(fixture.lab.hosts)).toEqual(before);
 });
 
-test('a shared network connects two projects, unless a policy says otherwise', async () => {
+test('a shared network connects two projects, unless a policy denies it', async () => {
   await api('PUT', '/projects/red/shares/network/red--net', { projects: ['blue'] });
   await createService('blue--guest', '--network red--net --constraint node.hostname==h2');
   await untilRunning('blue--guest', 1);

@@ -60,7 +60,7 @@ function rules<T>(expected: string, read: (text: string) => T | undefined): Valu
   });
 }
 
-/** An empty label is a mistake, so the word `none` stands for the empty list. */
+/** An empty label is rejected, so `none` represents the empty list. */
 function rulesOrNone<T>(syntax: string, read: (text: string) => T | undefined): ValueType<T[]> {
   const type = rules(`${syntax}, or only "none"`, (text) => (text === 'none' ? undefined : read(text)));
   return { ...type, parse: (text) => (text.trim() === 'none' ? ok([]) : type.parse(text)) };

@@ -8,7 +8,7 @@ import { requireSso } from './sso-settings.ts';
 
 /** Sign-ins create no more users than this. */
 const USERS_MAX = 10_000;
-/** Leaves room for a suffix. */
+/** Below the limit of a user name, so that a suffix fits. */
 const NAME_CHARS_MAX = 56;
 
 /** What the provider states about an account. */

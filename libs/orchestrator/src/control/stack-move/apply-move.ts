@@ -130,7 +130,7 @@ function putMovedStack(tx: WriteTx, { moved, move, before }: Succession, env: Co
   const payloads = moved.payloads
     .filter(({ isExternal }) => !isExternal)
     .map(({ kind, spec }) => [`${kind}/${spec.name}`, tx.byName(kind, spec.name)?.id ?? ''] as const);
-  // The owner keeps their own rights. With the administrator's, everyone who can push would gain them.
+  // The owner stays the same. Otherwise everyone who can push would get the administrator's permissions.
   const owner =
     git &&
     defined<StackGitOwner>({ ...git.owner, project: moved.to === DEFAULT_PROJECT ? undefined : moved.to });

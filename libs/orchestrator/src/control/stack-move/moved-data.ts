@@ -25,7 +25,7 @@ export interface MovedData {
   readonly name: string;
   /** The slots of the moved services that are bound to it. */
   readonly users: VolumeUser[];
-  /** `copy`: the node copies the files to the new name. `keep`: the files stay where the path or the options say. */
+  /** `copy`: the node copies the files to the new name. `keep`: the files stay at their path or device. */
   readonly method: 'copy' | 'keep';
 }
 
