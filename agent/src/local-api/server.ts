@@ -150,7 +150,10 @@ export class LocalApiServer {
 
   async #handleAudited(route: string, request: IncomingMessage): Promise<unknown> {
     const { audit } = this.#options;
+    const authorize = (): Promise<void> =>
+      assertTokenMayUseHost(route, request.headers.authorization, this.#options.managerSocket);
     if (audit === undefined || request.method !== 'POST') {
+      await authorize();
       return this.#handleLocal(route, request);
     }
     const entry = defined<AuditedRequest>({
@@ -158,12 +161,12 @@ export class LocalApiServer {
       peer: peerOf(request.socket),
       detail: route,
     });
-    const isLeaving = route === 'POST /leave';
-    if (isLeaving) {
-      audit.record(entry);
-      await resolvesWithin(audit.flush(), AUDIT_FLUSH_MS);
-    }
     try {
+      await authorize();
+      if (route === 'POST /leave') {
+        audit.record(entry);
+        await resolvesWithin(audit.flush(), AUDIT_FLUSH_MS);
+      }
       const body = await this.#handleLocal(route, request);
       // A host has no cluster before it joins, and none after it has left.
       audit.record(entry);
@@ -176,7 +179,6 @@ export class LocalApiServer {
 
   /** Returns the body of the response. */
   async #handleLocal(route: string, request: IncomingMessage): Promise<unknown> {
-    await assertTokenMayUseHost(route, request.headers.authorization, this.#options.managerSocket);
     const { node, log } = this.#options;
     switch (route) {
       case 'GET /info':
