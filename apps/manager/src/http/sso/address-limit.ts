@@ -1,8 +1,8 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, networkOf } from '@skep/kernel';
 
 import { RateLimiter } from '../../request/rate-limiter.ts';
 
-/** Limits the requests of each sender to an endpoint. */
+/** Limits the requests of each sender to an endpoint. The addresses of one IPv6 network count as one sender. */
 export class AddressLimit {
   readonly #limiter: RateLimiter;
   readonly #subject: string;
@@ -12,13 +12,15 @@ export class AddressLimit {
     this.#subject = subject;
   }
 
-  /** @throws SwarmError `resource_exhausted`. */
-  count(sender: string, nowMs: number): void {
+  /** @throws SwarmError `resource_exhausted` with `details.retryAfterSeconds`. */
+  count(from: string, nowMs: number): void {
+    const sender = networkOf(from);
     const seconds = this.#limiter.waitSeconds(sender, nowMs);
     if (seconds !== undefined) {
       throw new SwarmError(
         'resource_exhausted',
         `too many ${this.#subject}; try again in ${String(seconds)}s`,
+        { details: { retryAfterSeconds: seconds } },
       );
     }
     this.#limiter.record(sender, nowMs);
