@@ -1,12 +1,13 @@
 'use client';
 
-import { useEffect, useState } from 'react';
+import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { SsoView } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
-import { useMutation, useQuery } from '../../api/use-request.ts';
+import { usePolling } from '../../api/use-polling.ts';
+import { useMutation } from '../../api/use-request.ts';
 import { SectionPage } from '../../navigation/section-page.tsx';
 import { lazyDialog } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
@@ -28,7 +29,11 @@ export function SsoScreen() {
   const t = useTranslations('sso');
   const forbidden = useForbidden('user.read');
   const blocked = useBlocked('user.write');
-  const query = useQuery(forbidden === undefined ? 'sso' : undefined, (signal) => call('getSso', { signal }));
+  const query = usePolling(
+    forbidden === undefined ? 'sso' : undefined,
+    (signal) => call('getSso', { signal }),
+    (data) => (data?.item && data.item.checkedAtMs === undefined ? PENDING_RELOAD_MS : RELOAD_MS),
+  );
   const [isEditing, setEditing] = useState(false);
   const test = useMutation(async () => (await call('testSso')).scopes.join(' '));
   const [testedScopes, setTestedScopes] = useState<string>();
@@ -38,11 +43,6 @@ export function SsoScreen() {
   };
   const { reload } = query;
   const sso = query.data?.item ?? undefined;
-  useEffect(() => {
-    const delayMs = sso?.checkedAtMs === undefined ? PENDING_RELOAD_MS : RELOAD_MS;
-    const timer = sso === undefined ? undefined : setTimeout(reload, delayMs);
-    return () => clearTimeout(timer);
-  }, [sso, reload]);
   const removal = useConfirmation(({ issuer }: SsoView) => ({
     title: t('removeTitle'),
     text: t('removeText', { issuer }),

@@ -116,7 +116,9 @@ test('a user adds a passkey, signs in with it, and removes it', async ({
   await press(page, 'Remove Laptop');
   await dialog.getByLabel('Password').fill(PASSWORD);
   await press(page, 'Use passkey');
-  await expect(page.getByText('Your password alone opens this account.', { exact: false })).toBeVisible();
+  await expect(
+    page.getByText('This account is protected only by your password.', { exact: false }),
+  ).toBeVisible();
   await expect(page.getByRole('button', { name: 'Remove Laptop' })).toHaveCount(0);
   expect(faults).toEqual([]);
 });
