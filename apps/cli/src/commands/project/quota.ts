@@ -71,7 +71,9 @@ export function registerQuota(project: Command): void {
     .examples('swarm project quota rm staging')
     .handle(async ({ connection: { client }, args }) => {
       for (const name of args) {
-        await client.call('setProjectQuota', { params: { project: name }, body: { quota: {} } });
+        await client
+          .call('setProjectQuota', { params: { project: name }, body: { quota: {} } })
+          .catch(explainOldManager);
         print(name);
       }
     });
