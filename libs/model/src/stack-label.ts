@@ -3,3 +3,6 @@ export const STACK_LABEL = 'com.docker.stack.namespace';
 
 /** The service label with the image as its Compose file names it. */
 export const STACK_IMAGE_LABEL = 'com.docker.stack.image';
+
+/** The label of an earlier version of a secret or config. It holds the name of the current version. */
+export const ORIGINAL_NAME_LABEL = 'skep.former';

@@ -1,6 +1,7 @@
 import {
   ALL_PROJECTS,
   DEFAULT_PROJECT,
+  ORIGINAL_NAME_LABEL,
   STACK_LABEL,
   isDataDirectory,
   projectOfName,
@@ -51,7 +52,7 @@ const bySpec = ({ spec }: Labelled): Owner => ({ name: spec.name, stack: spec.la
 /** An earlier version has the name of the current one, so that it stays shared. */
 function byOriginalName(payload: Labelled): Owner {
   const { name, stack } = bySpec(payload);
-  const original = payload.spec.labels?.['skep.former'];
+  const original = payload.spec.labels?.[ORIGINAL_NAME_LABEL];
   return { name: original !== undefined && name.replace(/\.\d+$/, '') === original ? original : name, stack };
 }
 

@@ -1,12 +1,10 @@
 import type { Plan, PlanAction } from '@skep/contract';
+import { ORIGINAL_NAME_LABEL } from '@skep/model/stack-label';
 
 import type { ConfigRow, SecretRow, ServiceRow } from '../../live/rows.ts';
 
 export type PayloadKind = 'secret' | 'config';
 export type Payload = SecretRow | ConfigRow;
-
-/** Label on a former version that holds its original name. */
-const FORMER_LABEL = 'skep.former';
 
 export interface PayloadVersion {
   readonly payload: Payload;
@@ -36,7 +34,7 @@ export function groupVersions(
 ): readonly VersionedPayload[] {
   const names = new Set(payloads.map(({ spec }) => spec.name));
   const headOf = ({ spec }: Payload): string => {
-    const name = spec.labels?.[FORMER_LABEL];
+    const name = spec.labels?.[ORIGINAL_NAME_LABEL];
     return name !== undefined && names.has(name) ? name : spec.name;
   };
   const withUsers = (payload: Payload): PayloadVersion => ({

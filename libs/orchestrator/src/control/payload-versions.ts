@@ -1,4 +1,5 @@
 import {
+  ORIGINAL_NAME_LABEL,
   compareTaskStates,
   originServiceIdOf,
   type Config,
@@ -12,8 +13,6 @@ import { isActive, isAlive } from '../tasks/slot.ts';
 
 export type PayloadKind = 'secret' | 'config';
 
-/** Label on a previous version of a secret or config. It holds the original name, which the newest version now has. */
-export const ORIGINAL_NAME_LABEL = 'skep.former';
 const NAME_LENGTH_MAX = 64;
 
 export const originalNameOf = ({ spec }: Secret | Config): string | undefined =>

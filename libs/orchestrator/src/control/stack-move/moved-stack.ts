@@ -2,6 +2,7 @@ import { defined } from '@skep/kernel';
 import {
   DEFAULT_PROJECT,
   FILE_DIGEST_LABEL,
+  ORIGINAL_NAME_LABEL,
   STACK_IMAGE_LABEL,
   STACK_LABEL,
   START_AFTER_LABEL,
@@ -29,7 +30,7 @@ import { projectOf, projectState, type ReadTx } from '@skep/store';
 import { runsOnce } from '../../tasks/good-revision.ts';
 import { imageDigestOf } from '../../tasks/image-digests.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
-import { ORIGINAL_NAME_LABEL, originalNameOf, type PayloadKind } from '../payload-versions.ts';
+import { originalNameOf, type PayloadKind } from '../payload-versions.ts';
 import { expandsToQualifiedName, nameInProject } from '../project-names.ts';
 import { belongsTo, withReferences } from '../stack-restore/saved-stack.ts';
 import { objectsOfStack } from '../stacks/stack-prune.ts';
