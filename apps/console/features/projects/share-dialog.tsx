@@ -37,7 +37,10 @@ export function ShareDialog({ project, share, existing, onSaved, onClose }: Shar
     // Sharing an object again must not take it from the projects that have it.
     const earlier = existing.find((each) => each.kind === kind && each.name === qualifiedName(project, name));
     const projects = [...new Set([...(share === undefined ? (earlier?.projects ?? []) : []), ...typed])];
-    await call('putShare', { params: { project, kind, name }, body: { projects } });
+    await call('putShare', {
+      params: { project, kind, name },
+      body: { projects, expected: (share ?? earlier)?.projects ?? [] },
+    });
     onSaved();
     onClose();
   });

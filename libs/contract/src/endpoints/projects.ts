@@ -155,7 +155,11 @@ export const projectEndpoints = {
     access: 'project.write',
     scope: 'project',
     params: ShareParams,
-    body: z.strictObject({ projects: z.array(ProjectName).max(200) }),
+    body: z.strictObject({
+      projects: z.array(ProjectName).max(200),
+      /** The projects that the client last read. The request fails if they have changed. */
+      expected: z.array(ProjectName).max(200).optional(),
+    }),
     response: changed(Share),
     example: { projects: ['staging'] },
   }),

@@ -72,9 +72,10 @@ function usesObject(
 
 /**
  * Sets the projects that can use an object of `project`. None ends the share.
- * @throws SwarmError `not_found`, or `failed_precondition` if a project that would lose the object still uses it.
+ * @throws SwarmError `not_found`; `version_conflict` unless it is shared with the `expected` projects;
+ * `failed_precondition` if a project that would lose the object still uses it.
  */
-export function setShare(tx: WriteTx, project: string, input: Share): Share {
+export function setShare(tx: WriteTx, project: string, input: Share, expected?: readonly string[]): Share {
   const { kind } = input;
   const { shares = [] } = requireProject(tx, project);
   const object = tx.byName(kind, input.name);
@@ -84,6 +85,12 @@ export function setShare(tx: WriteTx, project: string, input: Share): Share {
     object !== undefined && ownershipOf(tx, kind, object) !== undefined && projectOf(tx, name) === project;
   if (!isOwn && (current === undefined || input.projects.length > 0)) {
     throw notFound(kind, input.name);
+  }
+  if (expected !== undefined && expected.toSorted().join() !== (current?.projects ?? []).toSorted().join()) {
+    throw new SwarmError(
+      'version_conflict',
+      `someone else changed the share of ${kind} ${name}; check it and try again`,
+    );
   }
   const projects = [...new Set(input.projects)].sort();
   if (projects.includes(project)) {

@@ -113,9 +113,9 @@ test('share and unshare keep the other projects of an object', async () => {
   await swarm('project unshare --network proxy staging');
   expect((await swarm('project unshare --network proxi staging')).exitCode).toBe(3);
   expect(writes.map((write) => write.split(' ')[2])).toEqual([
-    '{"projects":["a","b","c"]}',
-    '{"projects":["b"]}',
-    '{"projects":[]}',
+    '{"projects":["a","b","c"],"expected":["a","b"]}',
+    '{"projects":["b"],"expected":["a","b"]}',
+    '{"projects":[],"expected":["a","b"]}',
   ]);
 });
 

@@ -28,15 +28,15 @@ async function changeShares(
   change: (share: Share) => string[],
 ): Promise<void> {
   const objects = SharedKind.options.flatMap((kind) =>
-    (options[kind] ?? []).map((name) => ({ kind, name: qualifiedName(project, name) })),
+    [...new Set(options[kind]?.map((name) => qualifiedName(project, name)))].map((name) => ({ kind, name })),
   );
   if (objects.length === 0) {
     throw new SwarmError('invalid_argument', 'no object is specified; use --network, --secret or --config');
   }
   const shares = await listShares(client, project);
   for (const { kind, name } of objects) {
-    const share = shares.find((each) => each.kind === kind && each.name === name);
-    const body = { projects: change(share ?? { kind, name, projects: [] }) };
+    const expected = shares.find((each) => each.kind === kind && each.name === name)?.projects ?? [];
+    const body = { projects: change({ kind, name, projects: expected }), expected };
     const { item } = await client.call('putShare', { params: { project, kind, name }, body });
     print(`${kind} ${name} is shared with ${item.projects.join(', ') || 'no project'}`);
   }

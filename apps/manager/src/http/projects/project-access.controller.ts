@@ -141,7 +141,7 @@ export class ProjectAccessController {
 
   @Handles('putShare')
   async share(
-    @Input() { params: { project, kind, name }, body: { projects } }: RequestOf<'putShare'>,
+    @Input() { params: { project, kind, name }, body: { projects, expected } }: RequestOf<'putShare'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'putShare'>> {
     const { value: item, rev } = await this.writer.write<Share>(
@@ -151,7 +151,7 @@ export class ProjectAccessController {
         target: (share) => ({ kind, name: share.name }),
         detail: (share) => share.projects.join(', ') || 'no project',
       },
-      (tx) => setShare(tx, project, { kind, name: qualifiedName(project, name), projects }),
+      (tx) => setShare(tx, project, { kind, name: qualifiedName(project, name), projects }, expected),
     );
     return { rev, item };
   }
