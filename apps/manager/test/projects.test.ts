@@ -279,16 +279,56 @@ test('a token for one stack deploys it, and adds nothing from outside of it', as
   expect(names(await ci.call('listServices'))).toEqual(['staging--blog_web']);
 });
 
+test('a token for one stack sees nothing of a stack whose name starts like its own', async () => {
+  const root = fixture.root('production');
+  const source = 'services: {api: {image: a}}';
+  const stacks = ['web', 'web_api', 'web_2'];
+  for (const stack of stacks) {
+    await deploy(root, stack, source);
+  }
+  const targets = [
+    ...stacks.map((name) => ({ kind: 'stack', name })),
+    ...stacks.map((name) => ({ kind: 'service', name: `${name}_api` })),
+    ...stacks.map((name) => ({ kind: 'volume', name: `${name}_data` })),
+  ];
+  fixture.cluster.commit((tx) => {
+    for (const { kind, name } of targets) {
+      const target = { kind, name: `production--${name}` };
+      tx.record({
+        type: 'event',
+        action: 'planted',
+        atMs: tx.nowMs,
+        severity: 'info',
+        message: '',
+        target,
+        project: 'production',
+      });
+    }
+  });
+  const ci = await tokenClient({ role: 'deployer', project: 'production', stack: 'web' });
+  const { items } = await ci.call('listEvents', { query: { action: ['planted'] } });
+  expect(items.map(({ target }) => `${target.kind} ${target.name ?? ''}`)).toEqual([
+    'volume production--web_data',
+    'service production--web_api',
+    'stack production--web',
+  ]);
+  await expect(deploy(ci, 'web_3', source)).rejects.toThrow('not found');
+  for (const stack of stacks) {
+    await root.call('removeStack', { params: { stack } });
+  }
+});
+
 test('a shared secret can be used but not changed, survives a rotation, and stays shared while it is in use', async () => {
-  const share = (projects: string[]) =>
+  const share = (projects: string[], expected?: string[]) =>
     fixture.root().call('putShare', {
       params: { project: 'default', kind: 'secret', name: 'license' },
-      body: { projects },
+      body: { projects, expected },
     });
   const source = 'services: {a: {image: a, secrets: [license]}}\nsecrets: {license: {external: true}}';
   await fixture.root().call('createSecret', { body: { name: 'license', data } });
   await expect(deploy(ada('staging'), 'user', source)).rejects.toThrow('staging--license');
-  await share(['staging']);
+  await share(['staging'], []);
+  await expect(share(['production'], [])).rejects.toMatchObject({ code: 'version_conflict' });
   await deploy(ada('staging'), 'user', source);
   const params = { secret: 'license' };
   await expect(ada('staging').call('patchSecret', { params, body: { labels: { a: 'b' } } })).rejects.toThrow(

@@ -7,6 +7,7 @@ export {
   canSee,
   canSeeHost,
   canSeeOwner,
+  canSeeStack,
   canSeeUnowned,
   completeState,
   hideNames,

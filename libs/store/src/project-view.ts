@@ -1,5 +1,6 @@
 import {
   DEFAULT_PROJECT,
+  STACK_LABEL,
   type Certificate,
   type Cluster,
   type Deployment,
@@ -26,6 +27,7 @@ class ProjectView implements ReadTx, Sight {
   readonly complete: ReadTx;
   readonly #visibility: Visibility;
   readonly #services = new Map<string, boolean>();
+  #longerStacks: readonly string[] | undefined;
 
   constructor(complete: ReadTx, visibility: Visibility) {
     this.complete = complete;
@@ -42,8 +44,14 @@ class ProjectView implements ReadTx, Sight {
 
   canSee(name: string): boolean {
     const { projects, stack } = this.#visibility;
-    const isInStack = stack === undefined || name === stack || name.startsWith(`${stack}_`);
-    return isInStack && projects.has(projectOf(this.complete, name));
+    return (
+      projects.has(projectOf(this.complete, name)) && (stack === undefined || this.#isInStack(name, stack))
+    );
+  }
+
+  canSeeStack(name: string): boolean {
+    const { projects, stack = name } = this.#visibility;
+    return name === stack && projects.has(projectOf(this.complete, name));
   }
 
   canSeeHost(host: string): boolean {
@@ -161,6 +169,20 @@ class ProjectView implements ReadTx, Sight {
     return this.#holder(this.complete.ownerOfVni(vni));
   }
 
+  /** A stack name can contain `_`, so the prefix `web_` also matches the objects of stack `web_api`. */
+  #isInStack(name: string, stack: string): boolean {
+    const service = this.complete.byName('service', name);
+    if (service !== undefined) {
+      return service.spec.labels?.[STACK_LABEL] === stack;
+    }
+    const hasPrefix = (each: string, prefix: string): boolean => each.startsWith(`${prefix}_`);
+    this.#longerStacks ??= [
+      ...this.complete.list('stack').map((each) => each.name),
+      ...this.complete.list('service').map(({ spec }) => spec.labels?.[STACK_LABEL] ?? ''),
+    ].filter((each) => hasPrefix(each, stack));
+    return hasPrefix(name, stack) && !this.#longerStacks.some((each) => hasPrefix(name, each));
+  }
+
   #holder(owner: Owner | undefined): Owner | undefined {
     return owner !== undefined && this.get(owner.kind, owner.id) !== undefined ? owner : undefined;
   }
@@ -252,6 +274,11 @@ export function canSee(tx: ReadTx, name: string): boolean {
   return !(tx instanceof ProjectView) || tx.canSee(name);
 }
 
+/** Like {@link canSee}, for a stack. A service of another stack can have the same name. */
+export function canSeeStack(tx: ReadTx, name: string): boolean {
+  return !(tx instanceof ProjectView) || tx.canSeeStack(name);
+}
+
 /** Like {@link canSee}, for the host name of a domain. */
 export function canSeeHost(tx: ReadTx, host: string): boolean {
   return !(tx instanceof ProjectView) || tx.canSeeHost(host);
@@ -282,6 +309,6 @@ export function hideNames(tx: ReadTx, text: string): string {
   const isHiddenHost = (host: string): boolean =>
     complete.servicesByDomain(host).length > 0 && !tx.canSeeHost(host);
   return text.replaceAll(/[a-z0-9](?:[\w.-]*[a-z0-9])?/gi, (word) =>
-    (!tx.canSee(word) && exists(word)) || isHiddenHost(word) ? '(hidden)' : word,
+    (!tx.canSee(word) && !tx.canSeeStack(word) && exists(word)) || isHiddenHost(word) ? '(hidden)' : word,
   );
 }

@@ -6,14 +6,19 @@ import type { Kind, ObjectOf } from './objects.ts';
 /** What a reader may see. */
 export interface Sight {
   canSee(name: string): boolean;
+  canSeeStack(name: string): boolean;
   canSeeHost(host: string): boolean;
 }
 
 function canSeeMatcher({ kind, subject, stack }: SilenceMatcher, sight: Sight): boolean {
   const isHost = kind === 'domain' || kind === 'certificate';
   const isSubjectVisible = (name: string): boolean =>
-    isHost ? sight.canSeeHost(name.split('/')[0] ?? '') : kind === 'node' || sight.canSee(name);
-  return (stack === undefined || sight.canSee(stack)) && (subject === undefined || isSubjectVisible(subject));
+    isHost
+      ? sight.canSeeHost(name.split('/')[0] ?? '')
+      : kind === 'node' || sight.canSee(name) || sight.canSeeStack(name);
+  return (
+    (stack === undefined || sight.canSeeStack(stack)) && (subject === undefined || isSubjectVisible(subject))
+  );
 }
 
 function redactCluster(cluster: Cluster, sight: Sight): Cluster {
@@ -30,7 +35,7 @@ function redactCluster(cluster: Cluster, sight: Sight): Cluster {
       }),
     silences: silences?.filter(({ match }) => canSeeMatcher(match, sight)),
     notificationChannels: notificationChannels?.flatMap((channel) => {
-      const stacks = channel.stacks?.filter((stack) => sight.canSee(stack));
+      const stacks = channel.stacks?.filter((stack) => sight.canSeeStack(stack));
       return stacks?.length === 0 && channel.stacks?.length !== 0 ? [] : defined({ ...channel, stacks });
     }),
   });
@@ -46,7 +51,10 @@ function redactError(error: string | undefined, hidden: readonly string[]): stri
 function redactBackup(backup: BackupRecord, sight: Sight): BackupRecord {
   const { volumes, skippedVolumes, drill, keptForShrunk } = backup;
   const hidden = [...(volumes ?? []), ...(skippedVolumes ?? [])]
-    .filter((volume) => !sight.canSee(('stack' in volume ? volume.stack : undefined) ?? volume.name))
+    .filter((volume) => {
+      const stack = 'stack' in volume ? volume.stack : undefined;
+      return !(stack === undefined ? sight.canSee(volume.name) : sight.canSeeStack(stack));
+    })
     .map(({ name }) => name);
   const isShown = ({ name }: { readonly name: string }): boolean => !hidden.includes(name);
   return defined({
@@ -67,7 +75,7 @@ function redactPlan(plan: BackupPlan, sight: Sight): BackupPlan {
   const { stacks, lastDrill } = plan;
   return defined({
     ...plan,
-    stacks: stacks?.filter(({ stack }) => sight.canSee(stack)),
+    stacks: stacks?.filter(({ stack }) => sight.canSeeStack(stack)),
     // Its error names the volumes that failed.
     lastDrill: lastDrill && defined({ ...lastDrill, error: undefined }),
   });

@@ -17,7 +17,7 @@ import {
 } from '@skep/model';
 import { credentialsFor } from '@skep/orchestrator/control/credentials';
 import { objectsOfStack } from '@skep/orchestrator/control/stacks/stack';
-import { canSee, hasProjects, imageScopeOf } from '@skep/store';
+import { canSee, canSeeStack, hasProjects, imageScopeOf } from '@skep/store';
 import { tooManyBuilds, type BuildJob } from '@skep/wire';
 
 import { buildPermissionsOf, ownerOfBuild, projectOfBuild } from '../access/build-permissions.ts';
@@ -118,7 +118,11 @@ export class BuildsService {
   async list(refs?: readonly string[]): Promise<{ builds: BuildView[]; missing: MissingNode[] }> {
     const { builds, missing } = await this.#listAll(refs);
     return {
-      builds: this.hosts.view((tx) => builds.filter((build) => canSee(tx, ownerOfBuild(build)))),
+      builds: this.hosts.view((tx) =>
+        builds.filter((build) =>
+          build.stack === undefined ? canSee(tx, ownerOfBuild(build)) : canSeeStack(tx, build.stack),
+        ),
+      ),
       missing,
     };
   }

@@ -2,7 +2,15 @@ import { withFindings, type HealthReport, type ReportedFinding } from '@skep/hea
 import { defined } from '@skep/kernel';
 import type { Subject } from '@skep/model';
 import type { Reason } from '@skep/reasons';
-import { canSee, canSeeHost, canSeeUnowned, hideNames, isFiltered, type ReadTx } from '@skep/store';
+import {
+  canSee,
+  canSeeHost,
+  canSeeStack,
+  canSeeUnowned,
+  hideNames,
+  isFiltered,
+  type ReadTx,
+} from '@skep/store';
 
 import type { Principal } from '../access/principal.ts';
 
@@ -17,18 +25,19 @@ export function seesSubject(tx: ReadTx, { kind, name, stack }: Omit<Subject, 'id
   const owner = stack === '' ? undefined : stack;
   switch (kind) {
     case 'service':
-    case 'stack':
       return canSee(tx, name);
+    case 'stack':
+      return canSeeStack(tx, name);
     case 'network':
       return seesNetwork(tx, name);
     case 'volume':
-      return canSee(tx, owner ?? name);
+      return owner === undefined ? canSee(tx, name) : canSeeStack(tx, owner);
     case 'domain':
       return canSeeHost(tx, name.split('/')[0] ?? '');
     case 'certificate':
       return seesCertificate(tx, name);
     case 'backup':
-      return owner === undefined ? undefined : canSee(tx, owner);
+      return owner === undefined ? undefined : canSeeStack(tx, owner);
     case 'cluster':
     case 'host':
     case 'node':

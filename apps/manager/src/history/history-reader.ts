@@ -4,6 +4,7 @@ import { type EventView, type RequestOf, type ResponseOf, type ServiceRevisionVi
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 import { Actor, DEFAULT_PROJECT, EventRecord, ServiceSpec } from '@skep/model';
+import { canSee, canSeeStack, type ReadTx } from '@skep/store';
 
 import { historyProjects, scopedStack } from '../access/scoped-state.ts';
 import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
@@ -40,11 +41,14 @@ export class HistoryReader {
    * changed.
    */
   async events(query: EventQuery, changedBy?: string): Promise<ResponseOf<'listEvents'>> {
-    const page = await this.#events({ projects: historyProjects(), ...query }, changedBy);
     const stack = scopedStack();
-    const isInStack = ({ target: { name = '' } }: EventView): boolean =>
-      name === stack || name.startsWith(`${stack ?? ''}_`);
-    return stack === undefined ? page : { ...page, items: page.items.filter(isInStack) };
+    const page = await this.#events({ projects: historyProjects(), ...query, namePrefix: stack }, changedBy);
+    return stack === undefined
+      ? page
+      : {
+          ...page,
+          items: this.controlPlane.view((tx) => page.items.filter((event) => isOfStack(tx, event))),
+        };
   }
 
   async #events(query: EventQuery, changedBy?: string): Promise<ResponseOf<'listEvents'>> {
@@ -59,6 +63,7 @@ export class HistoryReader {
           ...this.#where(query),
           ...(query.severity === undefined ? {} : { severity: { in: query.severity } }),
           ...(query.node === undefined ? {} : this.#onNode(query.node)),
+          ...(query.namePrefix === undefined ? {} : { targetName: { startsWith: query.namePrefix } }),
           ...(ids === undefined ? {} : { targetId: { in: ids } }),
         },
         orderBy: [{ logIndex: 'desc' }, { seq: 'desc' }],
@@ -281,6 +286,12 @@ export class HistoryReader {
       logIndex: { gte: BigInt(Math.max(0, this.controlPlane.appliedRev() - NODE_SCAN_MAX)) },
     };
   }
+}
+
+/** Whether the view of a token for one stack shows an event. An event of a task has the name of its service. */
+function isOfStack(tx: ReadTx, { target: { kind, name = '' }, attributes }: EventView): boolean {
+  const stack = kind === 'stack' ? name : attributes?.['stack'];
+  return stack === undefined ? canSee(tx, name) : canSeeStack(tx, stack);
 }
 
 /** PostgreSQL rejects NUL characters, which would surface as an internal error. */

@@ -9,7 +9,11 @@ export interface ProjectFilter {
   readonly projects?: readonly string[] | undefined;
 }
 
-export type EventQuery = Omit<RequestOf<'listEvents'>['query'], 'mine'> & ProjectFilter;
+export type EventQuery = Omit<RequestOf<'listEvents'>['query'], 'mine'> &
+  ProjectFilter & {
+    /** The start of the target's name. */
+    readonly namePrefix?: string | undefined;
+  };
 
 /**
  * Lists the events that the store still retains, as a fallback while the database is down. `changedBy` restricts them
@@ -30,6 +34,7 @@ export function eventsOfStore(
     .map(toEventView)
     .filter((event) => event !== undefined)
     .filter(({ project = DEFAULT_PROJECT }) => query.projects?.includes(project) ?? true)
+    .filter(({ target: { name = '' } }) => name.startsWith(query.namePrefix ?? ''))
     .filter((event) => matchesEvent(event, query) && isBefore(event, position))
     .filter(({ target }) => changedBy === undefined || changedServices.has(target.id ?? ''))
     .reverse();

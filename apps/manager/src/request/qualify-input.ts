@@ -4,7 +4,7 @@ import { DEFAULT_PROJECT, STACK_LABEL, qualifiedName, type ServiceSpec } from '@
 import { resolveCertificate } from '@skep/orchestrator/control/certificate';
 import { nameInProject, qualifyLabels, qualifyServiceSpec } from '@skep/orchestrator/control/project-names';
 import { notFound, resolveById } from '@skep/orchestrator/control/resolve';
-import { canSee, completeState, isFiltered, projectOf, type ReadTx } from '@skep/store';
+import { canSee, canSeeStack, completeState, isFiltered, projectOf, type ReadTx } from '@skep/store';
 
 import type { ObjectRef } from '../access/request-scope.ts';
 import type { RequestInput } from './request-context.ts';
@@ -34,9 +34,12 @@ function idOf(tx: ReadTx, { kind, ref }: ObjectRef): string | undefined {
 const hasName = (tx: ReadTx, { kind, ref }: ObjectRef): boolean =>
   kind !== 'task' && kind !== 'volume' && kind !== 'deployment' && tx.byName(kind, ref) !== undefined;
 
+const canSeeName = (tx: ReadTx, { kind, ref }: ObjectRef): boolean =>
+  kind === 'stack' ? canSeeStack(tx, ref) : canSee(tx, ref);
+
 /** Returns the qualified name or the ID for a reference. A write resolves it again in the complete state. */
 function resolveRef({ tx, project }: Names, { kind, ref }: ObjectRef): string {
-  const isOfOtherProject = projectOf(tx, ref) !== DEFAULT_PROJECT && canSee(tx, ref);
+  const isOfOtherProject = projectOf(tx, ref) !== DEFAULT_PROJECT && canSeeName(tx, { kind, ref });
   const name = isOfOtherProject ? ref : qualifiedName(project, ref);
   if (hasName(tx, { kind, ref: name })) {
     return name;
@@ -74,7 +77,7 @@ export function resolveTarget(names: Names, target: ObjectRef): string {
   }
   const isHidden =
     hasName(complete, { kind, ref }) || (!isNew && complete.byIdPrefix(kind, ref, 1).length > 0);
-  if (isHidden || (isNew && !canSee(tx, ref))) {
+  if (isHidden || (isNew && !canSeeName(tx, { kind, ref }))) {
     throw notFound(kind, ref);
   }
   return ref;
