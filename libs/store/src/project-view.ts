@@ -1,6 +1,7 @@
 import {
   DEFAULT_PROJECT,
   STACK_LABEL,
+  projectPrefix,
   type Certificate,
   type Cluster,
   type Deployment,
@@ -27,6 +28,10 @@ class ProjectView implements ReadTx, Sight {
   readonly complete: ReadTx;
   readonly #visibility: Visibility;
   readonly #services = new Map<string, boolean>();
+  /** The IDs of the services that this view has returned. */
+  readonly #shownServices = new Set<string>();
+  /** The prefix of the last visible service. The services of a stack are listed together. */
+  #shownPrefix = '';
   #longerStacks: readonly string[] | undefined;
 
   constructor(complete: ReadTx, visibility: Visibility) {
@@ -110,7 +115,7 @@ class ProjectView implements ReadTx, Sight {
   }
 
   tasksByService(serviceId: string): Task[] {
-    return this.#ofOneService(this.complete.tasksByService(serviceId));
+    return this.#ofOneService(serviceId, this.complete.tasksByService(serviceId));
   }
 
   oneOffTasksOf(serviceId: string): Task[] {
@@ -122,7 +127,7 @@ class ProjectView implements ReadTx, Sight {
   }
 
   tasksBySlot(serviceId: string, slot: number): Task[] {
-    return this.#ofOneService(this.complete.tasksBySlot(serviceId, slot));
+    return this.#ofOneService(serviceId, this.complete.tasksBySlot(serviceId, slot));
   }
 
   servicesByHostPort(protocol: string, port: number): Service[] {
@@ -196,13 +201,9 @@ class ProjectView implements ReadTx, Sight {
     return hasRedaction(kind) ? visible.map((object) => this.#redact(kind, object)) : visible;
   }
 
-  /** The tasks of a service are in one project, so the first one decides. Their stack labels can differ. */
-  #ofOneService(tasks: Task[]): Task[] {
-    const [first] = tasks;
-    if (first === undefined || this.#visibility.stack !== undefined) {
-      return this.#some('task', tasks);
-    }
-    return this.#canSeeTasksOf(first.serviceName) ? tasks : [];
+  /** The tasks of a service are in its project. */
+  #ofOneService(serviceId: string, tasks: Task[]): Task[] {
+    return this.#shownServices.has(serviceId) ? tasks : this.#some('task', tasks);
   }
 
   #redact<K extends Kind>(kind: K, object: ObjectOf[K]): ObjectOf[K] {
@@ -213,11 +214,26 @@ class ProjectView implements ReadTx, Sight {
     if (kind === 'task' && this.#visibility.stack === undefined) {
       return this.#canSeeTasksOf((object as Task).serviceName);
     }
+    if (kind === 'service' && this.#visibility.stack === undefined) {
+      return this.#canSeeService(object as Service);
+    }
     if (kind === 'certificate') {
       return this.#canSeeCertificate(object as Certificate);
     }
     const ownership = ownershipOf(this.complete, kind, object);
     return ownership === undefined || this.canSeeOwner(ownership);
+  }
+
+  #canSeeService({ id, spec }: Service): boolean {
+    if (this.#shownPrefix === '' || !spec.name.startsWith(this.#shownPrefix)) {
+      const project = projectOf(this.complete, spec.name);
+      if (!this.#visibility.projects.has(project)) {
+        return false;
+      }
+      this.#shownPrefix = projectPrefix(project);
+    }
+    this.#shownServices.add(id);
+    return true;
   }
 
   /** Tasks far outnumber services, so the result is cached. */

@@ -149,6 +149,18 @@ export class StateView extends ReadQueries {
     return this.#state.addressCounts.get(networkId) ?? 0;
   }
 
+  override tasksByService(serviceId: string): Task[] {
+    const cached = this.#state.cachedTasks.get(serviceId);
+    if (cached !== undefined) {
+      return cached.slice();
+    }
+    const tasks = super.tasksByService(serviceId);
+    if (tasks.length > 0) {
+      this.#state.cachedTasks.set(serviceId, tasks.slice());
+    }
+    return tasks;
+  }
+
   protected objectsIn<K extends keyof BucketsOf>(kind: K, bucket: BucketsOf[K], key: string): ObjectOf[K][] {
     const table = this.#state.tables[kind];
     const objects: ObjectOf[K][] = [];

@@ -97,6 +97,8 @@ export class StoreState {
   logIndex = 0;
   readonly tables: ObjectTables = newObjectTables();
   readonly buckets: BucketTable = newBucketTable();
+  /** The tasks of each service that has been read since they last changed. Lists read them for every service. */
+  readonly cachedTasks = new Map<string, readonly Task[]>();
   readonly claims = new Map<string, Owner>();
   readonly addressCounts = new Map<string, number>();
   readonly history = new HistoryLog();
@@ -126,6 +128,10 @@ export class StoreState {
   replace(kind: Kind, id: string, next: AnyObject | undefined): void {
     const table = this.tables[kind] as Map<string, AnyObject>;
     const previous = table.get(id);
+    if (kind === 'task') {
+      this.cachedTasks.delete((previous as Task | undefined)?.serviceId ?? '');
+      this.cachedTasks.delete((next as Task | undefined)?.serviceId ?? '');
+    }
     if (previous !== undefined && next !== undefined && hasSameBuckets(kind, previous, next)) {
       table.set(id, next);
       return;

@@ -125,6 +125,7 @@ function assertIndexesMatch(store: Store): void {
   for (let i = 0; i <= 5; i += 1) {
     const [serviceId, nodeId] = [`s${String(i)}`, i === 0 ? '' : `n${String(i)}`];
     expect(ids(view.tasksByService(serviceId))).toEqual(idsWhere((task) => task.serviceId === serviceId));
+    expect(view.tasksByService(serviceId).filter((task) => task !== view.get('task', task.id))).toEqual([]);
     expect(ids(view.tasksByNode(nodeId))).toEqual(idsWhere((task) => (task.nodeId ?? '') === nodeId));
     expect(ids(view.tasksBySlot(serviceId, i))).toEqual(
       idsWhere((task) => task.serviceId === serviceId && task.slot === i),
