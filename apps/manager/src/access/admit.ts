@@ -18,11 +18,20 @@ export interface Admission {
  */
 export function admit(tx: ReadTx, principal: Principal, request: ScopeRequest, nowMs: number): Admission {
   authorize(tx, principal, { access: 'signed-in', nowMs });
-  const scope = scopeOf(tx, grantsOf(tx, principal), request);
-  return {
-    principal: authorize(tx, inProject(principal, scope.project), { access: request.access, nowMs }),
-    scope,
-  };
+  return admitTo(tx, principal, scopeOf(tx, grantsOf(tx, principal), request), {
+    access: request.access,
+    nowMs,
+  });
+}
+
+/** Like {@link admit}, for a scope that was decided in the same state. */
+export function admitTo(
+  tx: ReadTx,
+  principal: Principal,
+  scope: RequestScope,
+  check: Parameters<typeof authorize>[2],
+): Admission {
+  return { principal: authorize(tx, inProject(principal, scope.project), check), scope };
 }
 
 /** Checks a permission before the project of the request is known. @throws SwarmError `permission_denied`. */

@@ -71,10 +71,13 @@ function ofBindings(
   project: string,
   applies: (binding: RoleBinding) => boolean,
 ): readonly Permission[] {
-  const bindings = tx.get('project', project)?.bindings ?? [];
-  return bindings
-    .filter(applies)
-    .reduce<readonly Permission[]>((all, { role }) => union(all, boundPermissions(tx, project, role)), []);
+  let all: readonly Permission[] = [];
+  for (const binding of tx.get('project', project)?.bindings ?? []) {
+    if (applies(binding)) {
+      all = union(all, boundPermissions(tx, project, binding.role));
+    }
+  }
+  return all;
 }
 
 function ofClusterRole(tx: ReadTx, project: string, role: Role): Permission[] {
@@ -119,20 +122,18 @@ export function tokenGrants(tx: ReadTx, token: ApiToken): Grants {
   if (clusterRole === 'admin' && limit === undefined) {
     return ADMIN_GRANTS;
   }
+  const isOfOwner =
+    owner !== undefined && limit === undefined && isLoginToken(token) ? isBindingOf(owner) : () => false;
+  const applies = (binding: RoleBinding): boolean =>
+    (binding.kind === 'token' && binding.subject === token.id) || isOfOwner(binding);
   const ownPermissions = (project: string): readonly Permission[] => {
     const limited = limit?.project === project ? boundPermissions(tx, project, limit.role) : [];
     if (limit?.stack !== undefined) {
       return limited.filter((permission) => STACK_TOKEN_PERMISSIONS.includes(permission));
     }
-    const isOfOwner =
-      owner !== undefined && limit === undefined && isLoginToken(token) ? isBindingOf(owner) : () => false;
     return union(
       limit === undefined ? ofClusterRole(tx, project, clusterRole) : limited,
-      ofBindings(
-        tx,
-        project,
-        (each) => (each.kind === 'token' && each.subject === token.id) || isOfOwner(each),
-      ),
+      ofBindings(tx, project, applies),
     );
   };
   return {
@@ -145,6 +146,20 @@ export function tokenGrants(tx: ReadTx, token: ApiToken): Grants {
       return allowed === ALL ? own : own.filter((permission) => allowed.includes(permission));
     },
   };
+}
+
+/** Returns grants that compute the permissions in each project once. Use them only while the state is unchanged. */
+export function cachedGrants(grants: Grants): Grants {
+  const cache = new Map<string, readonly Permission[]>();
+  const permissionsIn = (project: string): readonly Permission[] => {
+    let permissions = cache.get(project);
+    if (permissions === undefined) {
+      permissions = grants.permissionsIn(project);
+      cache.set(project, permissions);
+    }
+    return permissions;
+  };
+  return { ...grants, permissionsIn };
 }
 
 /** Returns all permissions of a caller who acts in a project: those in the project, and those for the cluster. */

@@ -5,7 +5,7 @@ import { findProject, listProjects } from '@skep/orchestrator/control/projects';
 import { notFound } from '@skep/orchestrator/control/resolve';
 import { hasProjects, ownershipOf, projectOf, visibleState, type ReadTx, type Visibility } from '@skep/store';
 
-import { lesserRole, roleIn, type Grants } from './grants.ts';
+import { cachedGrants, lesserRole, roleIn, type Grants } from './grants.ts';
 
 /** An object that a request names by its name, ID or ID prefix. */
 export interface ObjectRef {
@@ -101,7 +101,8 @@ function readsAllProjects({ target, isRead, selected, isWide }: ScopeRequest): b
  * Decides the project of a request and the projects that it sees. It does not check the permission.
  * @throws SwarmError {@link unknownProject} for a selected project in which the caller has no role.
  */
-export function scopeOf(tx: ReadTx, grants: Grants, request: ScopeRequest): RequestScope {
+export function scopeOf(tx: ReadTx, ofCaller: Grants, request: ScopeRequest): RequestScope {
+  const grants = cachedGrants(ofCaller);
   const { access, scope, selected, target, filters = [], isRead } = request;
   const home = homeOf(tx, grants, selected);
   const all = (permission?: Permission): string[] | undefined =>

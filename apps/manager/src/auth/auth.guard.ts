@@ -77,6 +77,7 @@ export class AuthGuard implements CanActivate {
         // Set first, so that a denial is audited in the project of the request.
         context.principal = inProject(principal, scope.project);
         context.scope = scope;
+        context.scopeLogIndex = tx.logIndex;
         context.principal = authorize(tx, context.principal, {
           access: endpoint.access,
           nowMs: IGNORE_EXPIRY,

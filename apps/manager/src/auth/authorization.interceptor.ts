@@ -14,7 +14,7 @@ import { processTimers } from '@skep/io/timers';
 import { every, type Clock } from '@skep/kernel';
 import { hasProjects, isFiltered } from '@skep/store';
 
-import { admit } from '../access/admit.ts';
+import { admit, admitTo } from '../access/admit.ts';
 import { assertSignedIn, authorize } from '../access/authorization.ts';
 import { stateOf } from '../access/request-scope.ts';
 import { runInScope } from '../access/scoped-state.ts';
@@ -51,7 +51,13 @@ export class AuthorizationInterceptor implements NestInterceptor {
     const { principal } = request;
     assertSignedIn(principal);
     const scopeRequest = restScopeRequest(operation, http.getRequest<Request>());
-    const admitted = this.controlPlane.view((tx) => admit(tx, principal, scopeRequest, this.clock.nowMs()));
+    const nowMs = this.clock.nowMs();
+    const admitted = this.controlPlane.view((tx) =>
+      // The scope of a read visits every project, and depends only on the state.
+      scopeRequest.isRead && request.scope !== undefined && request.scopeLogIndex === tx.logIndex
+        ? admitTo(tx, principal, request.scope, { access, nowMs })
+        : admit(tx, principal, scopeRequest, nowMs),
+    );
     const { scope } = admitted;
     Object.assign(request, admitted);
     if (endpoint.scope === 'project') {

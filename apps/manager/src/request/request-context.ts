@@ -26,6 +26,8 @@ export interface RequestContext {
   principal?: Principal;
   /** Set when the request is admitted. */
   scope?: RequestScope;
+  /** The log index of the state in which the guard decided `scope`. */
+  scopeLogIndex?: number;
   /** Resolves the short names of the validated request. */
   qualify?: (input: RequestInput) => RequestInput;
   /** The error code of the response. */

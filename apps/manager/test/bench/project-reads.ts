@@ -120,8 +120,11 @@ const all =
   (reader, measure) =>
     measure(() => work(reader));
 
+/** It takes a few milliseconds, so it needs more runs for a stable median. */
+const SHORT_WORK = 'list 1,000 services';
+
 const WORKS: Readonly<Record<string, Work>> = {
-  'list 1,000 services': all(list('/services')),
+  [SHORT_WORK]: all(list('/services')),
   'list 10,000 of 20,000 tasks': all(list('/tasks')),
   'stream: snapshot of 20,000 tasks': all(snapshot),
   'stream: 1,000 changes to 10 clients': deltas,
@@ -133,8 +136,11 @@ export async function measureReads(runs: number): Promise<BenchFigure[]> {
   const table: BenchFigure[] = [];
   for (const [name, work] of Object.entries(WORKS)) {
     const times: number[][] = [[], []];
-    for (let run = 0; run < runs; run += 1) {
-      for (const [index, reader] of readers.entries()) {
+    const count = runs * (name === SHORT_WORK ? 20 : 1);
+    for (let run = 0; run < count; run += 1) {
+      // The second of two runs is slower, so the order alternates.
+      const order = [...readers.entries()];
+      for (const [index, reader] of run % 2 === 0 ? order : order.toReversed()) {
         await work(reader, async (measured) => {
           globalThis.gc?.();
           const start = process.cpuUsage();
@@ -145,7 +151,7 @@ export async function measureReads(runs: number): Promise<BenchFigure[]> {
       }
     }
     const [plainMs = 0, projectsMs = 0] = times.map(
-      (each) => each.sort((a, b) => a - b)[Math.floor(runs / 2)],
+      (each) => each.sort((a, b) => a - b)[Math.floor(count / 2)],
     );
     table.push(
       { work: `${name}, without projects`, unit: 'ms', value: plainMs },
