@@ -69,8 +69,14 @@ test('the screen list covers every built page', () => {
     .filter((name) => name.endsWith('.html') && !/(^|\/)_?(404|not-found)\.html$/.test(name))
     .map((name) => `/${name.replace(/(^index)?\.html$/, '')}`);
   const seen = new Set(SCREENS.map((screen) => screen.replace(/\?.*/, '')));
-  // The last test covers these three public pages.
-  expect(built.filter((path) => !seen.has(path)).sort()).toEqual(['/login', '/setup', '/welcome']);
+  // The last test covers three of these public pages, and sso.spec.ts the two under /login.
+  expect(built.filter((path) => !seen.has(path)).sort()).toEqual([
+    '/login',
+    '/login/cli',
+    '/login/sso',
+    '/setup',
+    '/welcome',
+  ]);
 });
 
 /** Text depends on the language, colours on the theme, and layout on both language and width. */

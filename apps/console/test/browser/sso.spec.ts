@@ -40,6 +40,7 @@ test('an administrator sets up single sign-on, and a user approves a CLI login w
     await signInAs('s2', '/');
     await expect(page.getByText('the account is in none of the allowed groups')).toBeVisible();
     expect(page.url()).not.toContain('code=');
+    expect(await axeViolations(page)).toEqual([]);
 
     const body = { hostname: 'laptop', origin: manager.url, days: 30 };
     const { url, userCode, deviceCode } = await manager.admin.call('startCliLogin', { body });
