@@ -227,7 +227,15 @@ test('prompts for the password after session expiry and retries the request', as
   await openLive(page, '/deploy');
   await page.getByLabel('Image', { exact: true }).fill('nginx:alpine');
   await expect(page.getByText('1 task starts')).toBeVisible();
-  await context.clearCookies();
+  // The session ends with the request. Any earlier, a poll could open the prompt before the click.
+  await page.route(
+    '**/api/v1/services',
+    async (route) => {
+      await context.clearCookies();
+      await route.continue();
+    },
+    { times: 1 },
+  );
   await page.getByRole('button', { name: 'Create and start 1 task' }).click();
   await page.getByRole('dialog').getByLabel('Password').fill(PASSWORD);
   await page.getByRole('dialog').getByRole('button', { name: 'Sign in' }).click();
