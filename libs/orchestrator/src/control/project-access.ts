@@ -86,7 +86,8 @@ export function setShare(tx: WriteTx, project: string, input: Share, expected?: 
   if (!isOwn && (current === undefined || input.projects.length > 0)) {
     throw notFound(kind, input.name);
   }
-  if (expected !== undefined && expected.toSorted().join() !== (current?.projects ?? []).toSorted().join()) {
+  const sharedWith = current?.projects ?? [];
+  if (expected !== undefined && expected.toSorted().join() !== sharedWith.toSorted().join()) {
     throw new SwarmError(
       'version_conflict',
       `someone else changed the share of ${kind} ${name}; check it and try again`,
@@ -97,9 +98,7 @@ export function setShare(tx: WriteTx, project: string, input: Share, expected?: 
     throw invalidField('projects', `project ${project} owns ${kind} ${name}; list only other projects`);
   }
   projects.forEach((each) => requireProject(tx, each));
-  const user = current?.projects.find(
-    (each) => !projects.includes(each) && usesObject(tx, each, { kind, name }),
-  );
+  const user = sharedWith.find((each) => !projects.includes(each) && usesObject(tx, each, { kind, name }));
   if (user !== undefined) {
     throw new SwarmError(
       'failed_precondition',
