@@ -84,6 +84,7 @@ test('a member of a project sees the templates, but not the name of their secret
   await admin.call('createSecret', {
     body: { name: 'hidden-login', data: Buffer.from(LOGIN).toString('base64') },
   });
+  server.login = LOGIN;
   server.commit({ 'apps/web.yaml': WEB });
   await add({ name: 'private', path: 'apps', secret: 'hidden-login' });
   await admin.call('createProject', { body: { name: 'staging' } });
