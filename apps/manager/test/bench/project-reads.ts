@@ -130,7 +130,7 @@ const WORKS: Readonly<Record<string, Work>> = {
   'stream: 1,000 changes to 10 clients': deltas,
 };
 
-/** Returns the median CPU time of each kind of read, with and without projects. */
+/** Returns the median CPU time of the main thread for each kind of read, with and without projects. */
 export async function measureReads(runs: number): Promise<BenchFigure[]> {
   const readers = [await readerOf(false), await readerOf(true)];
   const table: BenchFigure[] = [];
@@ -143,9 +143,9 @@ export async function measureReads(runs: number): Promise<BenchFigure[]> {
       for (const [index, reader] of run % 2 === 0 ? order : order.toReversed()) {
         await work(reader, async (measured) => {
           globalThis.gc?.();
-          const start = process.cpuUsage();
+          const start = process.threadCpuUsage();
           await measured();
-          const { user, system } = process.cpuUsage(start);
+          const { user, system } = process.threadCpuUsage(start);
           times[index]?.push((user + system) / 1000);
         });
       }
