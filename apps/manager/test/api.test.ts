@@ -238,6 +238,33 @@ describe('services', () => {
     await client.call('removeService', { params });
   });
 
+  test('filters tasks by the labels of the container and of the service', async () => {
+    const client = server.client(admin);
+    const { item } = await client.call('createService', { body: { ...WEB, name: 'tagged' } });
+    cluster.commit((tx) => {
+      for (const [slot, tier] of ['front', 'back'].entries()) {
+        tx.create('task', {
+          id: tier,
+          serviceId: item.id,
+          serviceName: 'tagged',
+          slot: slot + 1,
+          labels: { team: 'shop' },
+          spec: { container: { ...WEB.task.container, labels: { tier } } },
+          specVersion: 1,
+          status: { state: 'new', atMs: tx.nowMs, message: '' },
+          desiredState: 'running',
+          networks: [],
+        });
+      }
+    });
+    const found = async (...label: string[]): Promise<string[]> =>
+      (await client.call('listTasks', { query: { label } })).items.map(({ id }) => id);
+    expect(await found('team=shop')).toEqual(['front', 'back']);
+    expect(await found('team', 'tier=back')).toEqual(['back']);
+    expect(await found('team=other', 'tier')).toEqual([]);
+    await client.call('removeService', { params: { service: 'tagged' } });
+  });
+
   test('does not count tasks on a down node as running', async () => {
     const client = server.client(admin);
     const { item } = await client.call('createService', { body: { ...WEB, name: 'lost' } });

@@ -15,7 +15,7 @@ import { findNode, taskName } from '../../core/lookup.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { Handles, Input } from '../../request/endpoint.decorator.ts';
 import { listResponse } from '../../request/list-response.ts';
-import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';
+import { isAny, toPage, type ListFacts } from '../../request/list.ts';
 import { snapshotNodes, problemOfTask, withWhy } from '../../views/findings.ts';
 import { servicesOfStack } from '../../views/views.ts';
 import { EndedTasks } from '../../ws/ended-tasks.ts';
@@ -38,7 +38,8 @@ export class TasksController {
   list(@Input() { query }: RequestOf<'listTasks'>, @Localized() reader: Reader): Promise<StreamableFile> {
     const { page, nodeOf } = this.controlPlane.view((tx) => {
       const tasks = this.#candidates(tx, query).filter((task) => matchesTask(tx, task, query));
-      return { page: { ...toPage(tasks, query, factsOf), rev: tx.logIndex }, nodeOf: snapshotNodes(tx) };
+      const found = toPage(tasks, query, (task) => factsOf(task, query.label !== undefined));
+      return { page: { ...found, rev: tx.logIndex }, nodeOf: snapshotNodes(tx) };
     });
     const nowMs = this.clock.nowMs();
     return listResponse(page, (task) =>
@@ -128,14 +129,13 @@ function orNothing<T>(find: () => T): T[] {
 }
 
 function matchesTask(tx: ReadTx, task: Task, query: RequestOf<'listTasks'>['query']): boolean {
-  const { slot, state, desiredState, upToDate, label, oneOff = false } = query;
+  const { slot, state, desiredState, upToDate, oneOff = false } = query;
   return (
     oneOff === (task.oneOff !== undefined) &&
     (slot === undefined || task.slot === slot) &&
     isAny(state, (value) => task.status.state === value) &&
     isAny(desiredState, (value) => task.desiredState === value) &&
-    (upToDate !== true || isUpToDate(tx, task)) &&
-    (label === undefined || label.every((value) => hasLabel(labelsOf(task), value)))
+    (upToDate !== true || isUpToDate(tx, task))
   );
 }
 
@@ -150,18 +150,10 @@ function labelsOf(task: Task): Record<string, string> {
   return { ...task.spec.container.labels, ...task.labels };
 }
 
-/** Sorts by service and slot, newest first. */
-function factsOf(task: Task): ListFacts {
+/** Sorts by service and slot, newest first. Merging labels allocates for each task, and few lists filter by label. */
+function factsOf(task: Task, needsLabels: boolean): ListFacts {
   const slot = String(task.slot).padStart(7, '0');
   const age = String(Number.MAX_SAFE_INTEGER - task.createdAtMs);
   const sortKey = [task.serviceName, slot, task.slot === 0 ? (task.nodeId ?? '') : '', age].join('\0');
-  return {
-    id: task.id,
-    name: taskName(task),
-    // Lazy, because few lists filter by label and merging allocates for each task.
-    get labels() {
-      return labelsOf(task);
-    },
-    sortKey,
-  };
+  return { id: task.id, name: taskName(task), labels: needsLabels ? labelsOf(task) : undefined, sortKey };
 }
