@@ -99,7 +99,7 @@ const SINGLE = {
   projects: {
     entry: 'apps/manager/test/bench/projects-bench.ts',
     summary: 'Compare the CPU time of lists and the state stream with and without 200 projects',
-    options: { json, runs: integer('number of runs of each measurement', 15) },
+    options: { json, runs: integer('number of runs of each measurement', 41) },
   },
   schedules: {
     entry: 'libs/controlplane/src/bench/agents/schedules-bench.ts',

@@ -1,4 +1,4 @@
-import { until, type BenchFigure } from '@skep/kernel/testing';
+import { until } from '@skep/kernel/testing';
 import { DEFAULT_PROJECT, STACK_LABEL, qualifiedName } from '@skep/model';
 import { createProject, updateProject } from '@skep/orchestrator/control/projects';
 import type { WriteTx } from '@skep/store';
@@ -120,45 +120,26 @@ const all =
   (reader, measure) =>
     measure(() => work(reader));
 
-/** It takes a few milliseconds, so it needs more runs for a stable median. */
-const SHORT_WORK = 'list 1,000 services';
+const WORKS = {
+  services: all(list('/services')),
+  tasks: all(list('/tasks')),
+  snapshot: all(snapshot),
+  deltas,
+} satisfies Record<string, Work>;
 
-const WORKS: Readonly<Record<string, Work>> = {
-  [SHORT_WORK]: all(list('/services')),
-  'list 10,000 of 20,000 tasks': all(list('/tasks')),
-  'stream: snapshot of 20,000 tasks': all(snapshot),
-  'stream: 1,000 changes to 10 clients': deltas,
-};
+export type WorkName = keyof typeof WORKS;
 
-/** Returns the median CPU time of the main thread for each kind of read, with and without projects. */
-export async function measureReads(runs: number): Promise<BenchFigure[]> {
-  const readers = [await readerOf(false), await readerOf(true)];
-  const table: BenchFigure[] = [];
-  for (const [name, work] of Object.entries(WORKS)) {
-    const times: number[][] = [[], []];
-    const count = runs * (name === SHORT_WORK ? 20 : 1);
-    for (let run = 0; run < count; run += 1) {
-      // The second of two runs is slower, so the order alternates.
-      const order = [...readers.entries()];
-      for (const [index, reader] of run % 2 === 0 ? order : order.toReversed()) {
-        await work(reader, async (measured) => {
-          globalThis.gc?.();
-          const start = process.threadCpuUsage();
-          await measured();
-          const { user, system } = process.threadCpuUsage(start);
-          times[index]?.push((user + system) / 1000);
-        });
-      }
-    }
-    const [plainMs = 0, projectsMs = 0] = times.map(
-      (each) => each.sort((a, b) => a - b)[Math.floor(count / 2)],
-    );
-    table.push(
-      { work: `${name}, without projects`, unit: 'ms', value: plainMs },
-      { work: `${name}, with 200 projects`, unit: 'ms', value: projectsMs },
-      { work: `${name}, overhead`, unit: '%', value: (projectsMs / plainMs - 1) * 100 },
-    );
-  }
-  await Promise.all(readers.map(({ server }) => server.stop()));
-  return table;
+/** Starts a cluster. The returned function does one kind of read, and returns the main thread's CPU time in ms. */
+export async function startReader(hasProjects: boolean): Promise<(name: WorkName) => Promise<number>> {
+  const reader = await readerOf(hasProjects);
+  return async (name) => {
+    let cpuMs = 0;
+    await WORKS[name](reader, async (work) => {
+      const start = process.threadCpuUsage();
+      await work();
+      const { user, system } = process.threadCpuUsage(start);
+      cpuMs = (user + system) / 1000;
+    });
+    return cpuMs;
+  };
 }
