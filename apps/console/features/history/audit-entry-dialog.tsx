@@ -43,7 +43,7 @@ export function AuditEntryDialog({
     <Dialog title={formatter.action(entry)} width="wide" onClose={onClose}>
       <Facts>
         <Fact name={history('time')}>
-          <DateTime atMs={entry.atMs} />
+          <DateTime atMs={entry.atMs} hasSeconds />
         </Fact>
         {facts.map(([name, value]) =>
           value === undefined || value === '' ? null : (

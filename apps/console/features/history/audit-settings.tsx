@@ -24,7 +24,7 @@ export function AuditSettings({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('auditLog');
   return (
     <Drawer title={t('settings')} onClose={onClose}>
-      <div className="space-y-4">
+      <div className="space-y-4 p-4">
         <Retention />
         <Forwarding />
       </div>

@@ -44,6 +44,7 @@ export function SsoCallbackScreen() {
       <Banner tone="warn" role="alert">
         {toProblem(error).detail}
       </Banner>
+      <p className="text-muted">{t('signInRemedy')}</p>
       <LinkButton href={routes.login()} className="h-9! w-full">
         {t('backToSignIn')}
       </LinkButton>

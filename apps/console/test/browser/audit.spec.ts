@@ -9,6 +9,7 @@ test('shows the old and new values of an entry', async ({ page, manager }) => {
   await page.getByRole('button', { name: 'Show details' }).first().click();
   const row = page.getByRole('table', { name: 'Changes' }).getByRole('row', { name: /role/ });
   await expect(row.getByRole('cell')).toHaveText(['"deployer"', '"viewer"']);
+  await expect(page.getByRole('dialog').locator('time')).toHaveText(/\d\d:\d\d:\d\d$/);
 });
 
 test('lists the problems that a verification finds', async ({ page }) => {

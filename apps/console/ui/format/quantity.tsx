@@ -139,11 +139,12 @@ export function Clock({ atMs, isTimeOnly = false }: ClockProps) {
   );
 }
 
-export function DateTime({ atMs }: { readonly atMs: number }) {
+export function DateTime({ atMs, hasSeconds }: { readonly atMs: number; readonly hasSeconds?: boolean }) {
   const format = useFormatter();
+  const timeStyle = hasSeconds === true ? 'medium' : 'short';
   return (
     <time dateTime={new Date(atMs).toISOString()} className="figures">
-      {format.dateTime(atMs, { dateStyle: 'medium', timeStyle: 'short', hourCycle: 'h23' })}
+      {format.dateTime(atMs, { dateStyle: 'medium', timeStyle, hourCycle: 'h23' })}
     </time>
   );
 }
