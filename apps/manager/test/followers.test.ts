@@ -40,6 +40,19 @@ test('a follower forwards writes as the same principal and serves reads locally'
   expect(audit?.record).toMatchObject({ actor: { from: '127.0.0.1', via: 'api' } });
 });
 
+test('a write without `rev` in its body also names the log index that the follower must wait for', async () => {
+  const password = 'correct horse battery';
+  await leader.local().call('createUser', { body: { name: 'ada', role: 'admin', password } });
+  const opened = await follower.request('POST', '/api/v1/session', { body: { username: 'ada', password } });
+  expect(opened.json).not.toHaveProperty('rev');
+  expect(opened.headers.get('x-skep-rev')).toBe(String(cluster.logIndex));
+  const cookie = opened.headers.get('set-cookie')?.split(';')[0] ?? '';
+  const headers = { cookie, 'x-requested-with': 'console' };
+  const closed = await follower.request('DELETE', '/api/v1/session', { headers });
+  expect(closed.status).toBeLessThan(300);
+  expect(closed.headers.get('x-skep-rev')).toBe(String(cluster.logIndex));
+});
+
 test.each([
   ['a client without a version', {}, BASE_PERMISSIONS],
   ['the 0.1.0 client with its version', { [CLIENT_VERSION_HEADER]: '0.1.0' }, BASE_PERMISSIONS],

@@ -17,7 +17,7 @@ import {
   type Operation,
 } from '@skep/contract';
 import type { ControlPlane, ForwardedResponse } from '@skep/controlplane';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { SwarmError, defined, isRecord, isSwarmError } from '@skep/kernel';
 
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { LeaderClient } from '../core/leader-client.ts';
@@ -93,7 +93,12 @@ export class LeaderInterceptor implements NestInterceptor {
     const startRev = this.controlPlane.appliedRev();
     return next.handle().pipe(
       tap((body: unknown) => {
-        setRev(response, body);
+        // A follower responds only after it has applied this index. Otherwise it could refuse a session that it just opened.
+        const rev =
+          revOf(body) ?? (ENDPOINTS[operation].isWrite ? this.controlPlane.appliedRev() : undefined);
+        if (rev !== undefined && !response.headersSent) {
+          response.setHeader(REV_HEADER, String(rev));
+        }
       }),
       catchError((error: unknown) => {
         if (ENDPOINTS[operation].isWrite) {
@@ -175,10 +180,8 @@ function pickHeader(request: Request, name: string): Record<string, string> {
   return typeof value === 'string' ? { [name]: value } : {};
 }
 
-function setRev(response: Response, body: unknown): void {
-  if (typeof body === 'object' && body !== null && 'rev' in body && typeof body.rev === 'number') {
-    response.setHeader(REV_HEADER, String(body.rev));
-  }
+function revOf(body: unknown): number | undefined {
+  return isRecord(body) && typeof body['rev'] === 'number' ? body['rev'] : undefined;
 }
 
 function relay(response: Response, reply: ForwardedResponse): Observable<unknown> {
