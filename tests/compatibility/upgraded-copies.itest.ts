@@ -95,7 +95,7 @@ test('the upgrade keeps the current copy and its backup', async () => {
   await swarm('service update --force shop_db');
   expect(await append('h3')).toBe('h2 h3 h2 h3 h3');
   const copies = await swarm('volume ls');
-  expect(copies).toMatch(/^shop_rows +h3 .* bound .* ago/m);
+  expect(copies).toMatch(/^shop_rows +h3 .* bound +\w+_db +(now|\d\w* ago)/m);
   expect(copies).toMatch(/^shop_rows +h2 .* stale /m);
   expect(copies).not.toMatch(/diverged|outdated/);
 });
@@ -105,7 +105,7 @@ test('a data directory stays where it is, and is backed up', async () => {
   expect(await inTask('h2', 'site_db', 'echo $CHECKOUT $(cat /d/page)')).toBe('second kept');
   expect(existsSync(file('second/data'))).toBe(false);
   await swarm('backup run');
-  expect(await swarm('volume ls')).toMatch(/first\/data +h2 .* bound .* ago/);
+  expect(await swarm('volume ls')).toMatch(/first\/data +h2 .* bound +\w+_db +(now|\d\w* ago)/);
 });
 
 test('a state that the release saved before the moves finds the current copy', async () => {

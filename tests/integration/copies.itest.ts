@@ -81,7 +81,7 @@ test('a directory moves back and forth with the volume of its task, and keeps it
     value += host;
     await write(value);
   }
-  expect(await swarm('volume', 'ls')).toMatch(/checkout\/data +h3 .* bound .* ago/);
+  expect(await swarm('volume', 'ls')).toMatch(/checkout\/data +h3 .* bound +\w+_db +(now|\d\w* ago)/);
   await write('moved');
 });
 
