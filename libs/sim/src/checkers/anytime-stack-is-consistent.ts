@@ -21,6 +21,7 @@ const restoreIn = ({ writes }: Copy): number => Math.abs(writes.findLast((write)
  * The checkers for stack restores. They see the disks and the containers.
  *
  * - anytime_stackDataIsNotMixed: a task starts only if the latest restore has replaced every volume, including its own.
+ *   A volume that no task had used until then, and that the backup therefore lacks, needs no replacement.
  * - anytime_revisionMatchesData: restored data runs with a release of its backup that is not older than its last
  *   writer, or with a release that a user deployed after the restore.
  */
@@ -29,9 +30,22 @@ export class AnytimeStackIsConsistent {
   readonly #savedReleases = new Map<number, number>();
   /** The restores of backups that saw no running task of an unfinished update. They can use an older release. */
   readonly #unknownWriters = new Set<number>();
+  /** The volumes in the backup of each restore. */
+  readonly #savedVolumes = new Map<number, readonly string[]>();
+  /** The latest restore at the first use of each volume. */
+  readonly #firstUses = new Map<string, number>();
 
   /** Two requests can see the same log index. */
-  onRequested(restore: number, savedRelease: number, hasRevisions: boolean): void {
+  onRequested(
+    restore: number,
+    savedRelease: number,
+    hasRevisions: boolean,
+    volumes: readonly string[],
+  ): void {
+    this.#savedVolumes.set(
+      restore,
+      volumes.filter((name) => this.#savedVolumes.get(restore)?.includes(name) ?? true),
+    );
     this.#savedReleases.set(restore, Math.max(savedRelease, this.#savedReleases.get(restore) ?? 0));
     if (!hasRevisions) {
       this.#unknownWriters.add(restore);
@@ -42,12 +56,16 @@ export class AnytimeStackIsConsistent {
   onStarted(release: number, copy: Copy, all: readonly Copy[]): void {
     const task = `release ${String(release)} of ${copy.name} starts on ${copy.nodeId}`;
     const restore = Math.max(...all.map(restoreIn));
+    this.#firstUses.set(copy.name, this.#firstUses.get(copy.name) ?? restore);
     if (restore === 0) {
       return;
     }
+    const isNew = (name: string): boolean =>
+      (this.#firstUses.get(name) ?? restore) === restore &&
+      this.#savedVolumes.get(restore)?.includes(name) === false;
     const used = [copy, ...all.filter(({ name }) => name !== copy.name)];
     const other = used.find(
-      ({ name }) => !used.some((each) => each.name === name && restoreIn(each) === restore),
+      ({ name }) => !isNew(name) && !used.some((each) => each.name === name && restoreIn(each) === restore),
     );
     if (other !== undefined) {
       throw new Violation(
@@ -56,7 +74,7 @@ export class AnytimeStackIsConsistent {
       );
     }
     const writer =
-      copy.writes.slice(0, copy.writes.lastIndexOf(-restore)).findLast((write) => write > 0) ?? 0;
+      copy.writes.slice(0, copy.writes.lastIndexOf(-restore) + 1).findLast((write) => write > 0) ?? 0;
     const saved = this.#savedReleases.get(restore) ?? 0;
     if ((release < writer && !this.#unknownWriters.has(restore)) || (release > saved && release < restore)) {
       throw new Violation(

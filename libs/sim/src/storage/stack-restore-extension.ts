@@ -154,9 +154,13 @@ export class StackRestoreExtension implements WorldExtension {
     const releases = STACK_VOLUMES.map((name) =>
       tagOf(saved.byName('service', name)?.spec.task.container.image ?? ''),
     );
-    const hasRevisions = copies
-      .filter((copy) => copy.backup === backup && isStackVolume(copy.name))
-      .every(({ revision }) => revision !== undefined);
-    this.#checker.onRequested(tx.logIndex, Math.max(...releases), hasRevisions);
+    const volumes = copies.filter((copy) => copy.backup === backup && isStackVolume(copy.name));
+    const hasRevisions = volumes.every(({ revision }) => revision !== undefined);
+    this.#checker.onRequested(
+      tx.logIndex,
+      Math.max(...releases),
+      hasRevisions,
+      volumes.map(({ name }) => name),
+    );
   }
 }

@@ -87,6 +87,8 @@ class StorageExtension implements WorldExtension {
   readonly #transfers = new Map<string, VolumeTransfer>();
   readonly #restores = new StateRestores();
   readonly #dispatchers = new Map<string, ManagerParts['dispatcher']>();
+  /** The records whose data ID the last restored state did not know. */
+  #unidentified: ReadonlySet<string> = new Set();
   #copies: readonly Volume[] = [];
   /** Their copies cannot be removed. */
   #holding: readonly VolumeTransfer[] = [];
@@ -231,7 +233,7 @@ class StorageExtension implements WorldExtension {
         event.new?.recovery &&
         event.new.recovery.sinceMs !== event.old?.recovery?.sinceMs
       ) {
-        this.#onStateRestored();
+        this.#onStateRestored(tx);
       }
     }
     if (events.some(({ kind }) => kind === 'volumeTransfer' || kind === 'stackMove')) {
@@ -256,7 +258,13 @@ class StorageExtension implements WorldExtension {
   }
 
   /** The manager of a restored cluster has no reports yet. */
-  #onStateRestored(): void {
+  #onStateRestored(tx: ReadTx): void {
+    this.#unidentified = new Set(
+      tx
+        .list('volume')
+        .filter(({ expectedDataId }) => expectedDataId === '')
+        .map(({ id }) => id),
+    );
     this.#restoreCount += 1;
     this.#dispatchers.forEach(({ volumes }) => volumes.clear());
     this.#world.hosts.forEach(({ nodeId }) => this.#disks.sessions.report(nodeId));
@@ -265,9 +273,8 @@ class StorageExtension implements WorldExtension {
   /** A user selects a copy only where Skep cannot know it: a restore interrupted its move, or predates its first report. */
   #selectCopy(tx: WriteTx): void {
     const index = new VolumeIndex(tx);
-    for (const { name, users = [], expectedDataId } of tx
-      .list('volume')
-      .filter((copy) => problemOf(index, copy) === 'superseded')) {
+    for (const record of tx.list('volume').filter((copy) => problemOf(index, copy) === 'superseded')) {
+      const { name, users = [] } = record;
       // A service also waits for the data of a removed one.
       const mounting = index.servicesOf(name).map(({ spec }) => spec.name);
       const bound = users.filter(({ service }) => tx.byName('service', service) !== undefined);
@@ -276,11 +283,20 @@ class StorageExtension implements WorldExtension {
         const complete = this.#disks.copies(name).filter((copy) => this.#checker.isComplete(writer, copy));
         const current = complete.find(({ lineage }) => lineage.stale === undefined);
         const node = (current ?? complete[0] ?? this.#world.hosts[0])?.nodeId ?? '';
-        if (current === undefined || expectedDataId === '' || expectedDataId === UNIDENTIFIED_DATA) {
+        if (current === undefined || this.#isUntraceable(record, current.lineage.dataId)) {
           useVolume(tx, { ...user, volume: name, node, allowEmpty: complete.length === 0 });
         }
       }
     }
+  }
+
+  /** After the restore, the node can report the placeholder of a later transfer. That does not lead to the data either. */
+  #isUntraceable({ id, expectedDataId, observed }: Volume, dataId: string): boolean {
+    return (
+      expectedDataId === '' ||
+      expectedDataId === UNIDENTIFIED_DATA ||
+      (this.#unidentified.has(id) && observed?.lineage?.dataId !== dataId)
+    );
   }
 
   #activeTransfers(): VolumeTransfer[] {
