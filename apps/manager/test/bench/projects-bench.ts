@@ -1,7 +1,7 @@
 // npm run bench -- projects: the cost of filtering lists and the state stream by project.
 import { fork, type ChildProcess } from 'node:child_process';
 
-import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, figureTable, median, type BenchFigure } from '@skep/kernel/testing';
 import { register } from 'tsx/esm/api';
 
 import type { WorkName } from './project-reads.ts';
@@ -48,9 +48,7 @@ async function compare(runs: number): Promise<BenchFigure[]> {
         times.push(await replyOf(child));
       }
     }
-    const [plainMs = 0, projectsMs = 0] = sides.map(
-      ({ times }) => times.sort((a, b) => a - b)[Math.floor(times.length / 2)],
-    );
+    const [plainMs = 0, projectsMs = 0] = sides.map(({ times }) => median(times));
     table.push(
       { work: `${title}, without projects`, unit: 'ms', value: plainMs },
       { work: `${title}, with 200 projects`, unit: 'ms', value: projectsMs },
@@ -65,11 +63,7 @@ const side = process.argv[2];
 if (side === undefined) {
   const { json, runs } = benchOptions() as { readonly json?: boolean; readonly runs: number };
   const table = await compare(runs);
-  process.stdout.write(
-    json === true
-      ? `${JSON.stringify({ table })}\n`
-      : table.map(({ work, value, unit }) => `${work}: ${value.toFixed(2)} ${unit}\n`).join(''),
-  );
+  process.stdout.write(`${json === true ? JSON.stringify({ table }) : figureTable(table)}\n`);
 } else {
   await serve(side === 'projects');
 }
