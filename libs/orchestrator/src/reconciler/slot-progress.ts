@@ -1,7 +1,7 @@
 import { compareTaskStates, hasExited, type GoodRevision, type Service, type Task } from '@skep/model';
 
 import { hasSucceeded, mayHeal } from '../tasks/restart-policy.ts';
-import { byNewest, isAlive, isRunning, isActive, type SlotFacts } from '../tasks/slot.ts';
+import { byNewest, isAlive, isRunning, isActive, predatesStop, type SlotFacts } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { ATTEMPTS_MAX, ownDeadlineMs } from '../tasks/update-deadline.ts';
 import type { RolloutPolicy } from './rollout-policy.ts';
@@ -99,13 +99,9 @@ export const isPrepared = (task: Task): boolean =>
 
 /** Whether a failed task does not count, because a retry has succeeded or may still succeed. */
 function isForgiven(task: Task, facts: SlotFacts, { service, isRollback, rollbackTo }: RolloutView): boolean {
-  // The stop of a stack hides the result of a retry, so the update makes another attempt.
-  const isRetry = (other: Task): boolean =>
-    hasPassedPrepare(other, task) ||
-    (other.isInterrupted === true &&
-      other.specVersion === task.specVersion &&
-      service.updateStatus?.state === 'updating');
-  if (mayHeal(task) && facts.slot.tasks.some((other) => byNewest(other, task) < 0 && isRetry(other))) {
+  const isRetry = (other: Task): boolean => byNewest(other, task) < 0 && hasPassedPrepare(other, task);
+  // The stop of a stack ends the retries, so the update makes another attempt after the start.
+  if (mayHeal(task) && (predatesStop(service, task) || facts.slot.tasks.some(isRetry))) {
     return true;
   }
   if (facts.current.length === 0 && !facts.hasSuccessor) {

@@ -23,7 +23,7 @@ import { canStoreRolloutState } from '../nodes/manager-level.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
 import { targetServiceOf } from '../tasks/sidecars.ts';
 import { needsUnfinishedRun } from '../tasks/skipped-run.ts';
-import { isAlive, isRunning, isActive, slotsByNode, slotsByNumber } from '../tasks/slot.ts';
+import { isAlive, isRunning, isActive, slotsByNode, slotsByNumber, predatesStop } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { isGlobal } from '../volumes/claims.ts';
 import type { Hold } from './task-plan.ts';
@@ -141,10 +141,6 @@ function conditionsAfterStop(tx: ReadTx, service: Service): StartAfter[] {
 
 export const isOff = ({ spec: { mode }, stopped }: Service): boolean =>
   stopped !== undefined || (mode.type === 'replicated' && mode.replicas === 0);
-
-/** Whether a task is history from before the last start of its stack. */
-const predatesStop = ({ resumedAtMs = 0 }: Service, task: Task): boolean =>
-  task.isInterrupted === true || (!isActive(task) && task.createdAtMs < resumedAtMs);
 
 const hasRollbackSince = ({ updateStatus }: Service, sinceMs = 0): boolean =>
   updateStatus !== undefined && isRollbackRollout({ updateStatus }) && updateStatus.startedAtMs >= sinceMs;

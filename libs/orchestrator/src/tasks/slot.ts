@@ -1,4 +1,4 @@
-import { compareTaskStates, isTerminalState, type Node, type Task } from '@skep/model';
+import { compareTaskStates, isTerminalState, type Node, type Service, type Task } from '@skep/model';
 
 /** The tasks of one replica: a numbered slot of a replicated service, or one node of a global service. */
 export interface Slot {
@@ -26,6 +26,10 @@ export const isRetired = (task: Task): boolean => !isActive(task) && !isAlive(ta
 
 /** Whether the task has terminated and is marked for removal. Clients still see it briefly; the reconciler does not. */
 export const isGone = (task: Task): boolean => task.desiredState === 'remove' && !isAlive(task);
+
+/** Whether a task is history from before the last start of its stack. */
+export const predatesStop = ({ resumedAtMs = 0 }: Service, task: Task): boolean =>
+  task.isInterrupted === true || (!isActive(task) && task.createdAtMs < resumedAtMs);
 
 export const isRunning = (task: Task): boolean => task.status.state === 'running';
 

@@ -451,6 +451,24 @@ describe('a stack that is stopped and started', () => {
     }
   });
 
+  // The waits cover one restart delay, so the stop finds the retry before and after its rejection.
+  test.each(
+    (['continue', 'pause'] as const).flatMap((action) =>
+      ORDERS.flatMap((order) =>
+        [20_000, 21_000, 22_000, 23_000, 24_000].map((waitMs) => [action, order, waitMs] as const),
+      ),
+    ),
+  )('still retries a missing image (%s, %s, after %i ms)', (failureAction, order, waitMs) => {
+    const web = setUp({ labels, update: { failureAction, order } });
+    web.release('missing', {}, waitMs);
+    [stop, start].forEach((each) => each(web));
+    expect(web.images()).toEqual(good(2));
+    web.cluster.check = () => expect(web.ids()).not.toEqual([]);
+    web.cluster.images.delete('missing');
+    web.cluster.pass(MINUTE);
+    expect([web.images(), web.status()?.state]).toEqual([['missing', 'missing'], 'completed']);
+  });
+
   test('in the middle of an update repeats it one task at a time', () => {
     const web = setUp({ labels, mode: { type: 'replicated', replicas: 3 } });
     web.release('good:2', {}, 1000);
