@@ -45,7 +45,7 @@ export const isBinding = (claim: VolumeClaim, copy: Volume | undefined): boolean
 /** A copy that its node has not reported yet may have data. */
 export const mayHaveData = ({ observed }: Volume): boolean => observed?.hasData !== false;
 
-const hadData = (copy: Volume): boolean => mayHaveData(copy) || copy.observed?.missing !== undefined;
+export const hadData = (copy: Volume): boolean => mayHaveData(copy) || copy.observed?.missing !== undefined;
 
 export function meetsConstraints(tx: ReadTx, service: Service, nodeId: string): boolean {
   const node = tx.get('node', nodeId);

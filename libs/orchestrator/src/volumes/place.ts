@@ -5,7 +5,7 @@ import type { Explanation } from '../scheduler/explain.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, schedulePreassigned, type GroupResult } from '../scheduler/schedule.ts';
 import { claimsOf, identityOf, isGlobal, serviceClaims, type SlotSpec } from './claims.ts';
-import { isBinding, locate, meetsConstraints, type Location } from './locate.ts';
+import { hadData, isBinding, locate, meetsConstraints, type Location } from './locate.ts';
 import { isFailoverEnabled, type VolumeIndex } from './volume-index.ts';
 import { WAIT, copyNodeState } from './wait-reasons.ts';
 
@@ -64,6 +64,16 @@ export function bindTask(
         .filter((each) => each.nodeId !== nodeId)
         .forEach((each) => index.unbind(each, { service: service.spec.name, slot }));
       index.bind(service, slot, { name: claim.name, nodeId });
+      releaseEmptyCopies(index, claim.name);
+    }
+  }
+}
+
+/** A removed service that never wrote to its copy must find the data of the other services when it returns. */
+function releaseEmptyCopies(index: VolumeIndex, name: string): void {
+  for (const copy of index.copies(name)) {
+    if (!hadData(copy) && copy.expectedDataId === undefined && index.boundServices(copy).length === 0) {
+      copy.users?.forEach((user) => index.unbind(copy, user));
     }
   }
 }

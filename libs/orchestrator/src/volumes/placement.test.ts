@@ -185,6 +185,17 @@ describe('services that share a volume', () => {
     expect(new Set(nodes).size).toBe(1);
   });
 
+  test('run on one node after one of them was removed before it wrote to another copy', () => {
+    const cluster = new VolumeCluster();
+    cluster.deploy(withMounts('index', [mount('media')], {}, ['node.id == a']));
+    cluster.report('a', { media: { hasData: false } });
+    cluster.change((tx) => removeService(tx, 'index'));
+    cluster.deploy(withMounts('web', [mount('media')], {}, ['node.id == b']));
+    cluster.report('b', { media: {} });
+    cluster.deploy(withMounts('index', [mount('media')]));
+    expect(['web', 'index'].flatMap((name) => cluster.nodesOf(name))).toEqual(['b', 'b']);
+  });
+
   test('wait when their volumes are on different nodes', () => {
     const cluster = new VolumeCluster();
     cluster.report('a', { one: {} });

@@ -7,6 +7,7 @@ import { useVolume } from '../control/volumes/volume.ts';
 import { LineageCluster } from '../testing/lineage-cluster.ts';
 import { mount, withMounts } from '../testing/volume-cluster.ts';
 import { restoreWarnings } from './restore-warnings.ts';
+import { followData } from './succession.ts';
 import { enterPhase } from './transfer-steps.ts';
 import { VolumeIndex } from './volume-index.ts';
 
@@ -182,6 +183,25 @@ describe('replicas that have traded nodes since the restored state', () => {
     cluster.sync();
     expect(cluster.nodesOf('db')).toEqual(['a']);
   });
+});
+
+test('a replica does not follow its data to a copy that a move has just overwritten', () => {
+  const cluster = new LineageCluster();
+  cluster.deploy(withMounts('db', [mount('data')], { mode: { type: 'replicated', replicas: 2 } }));
+  cluster.write('a', 'data');
+  const lineage = cluster.write('b', 'data');
+  // A restore of the cluster state has interrupted the move of slot 2 from b to c.
+  cluster.disks.b['data'] = { lineage: { ...lineage, epoch: 2, stale: 'moved' } };
+  cluster.disks.c['data'] = { lineage: { ...lineage, epoch: 1, stale: 'incomplete' } };
+  cluster.sync();
+  cluster.drive(
+    cluster.run((tx) => moveVolume(tx, { volume: 'data', from: 'a', to: 'c', replace: true }, cluster)),
+  );
+  cluster.run((tx) => followData(tx, new Set(['a', 'b', 'c'])));
+  expect(['b', 'c'].map((node) => cluster.view.get('volume', `${node}/data`)?.users)).toEqual([
+    [{ service: 'db', slot: 2 }],
+    [{ service: 'db', slot: 1 }],
+  ]);
 });
 
 test('a move that fails after it has marked the source returns the data to it', () => {

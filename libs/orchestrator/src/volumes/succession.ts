@@ -55,9 +55,10 @@ function successorOf(index: VolumeIndex, copy: Volume, reporting: ReadonlySet<st
         )
     : [copy, ...rivalsOf(index, copy)];
   const [newest, ...others] = newestCopies(candidates);
-  return newest !== undefined && newest.id !== copy.id && others.length === 0 && reporting.has(newest.nodeId)
-    ? newest
-    : undefined;
+  // With a pending mark, the last report can be about the files that a transfer has replaced.
+  const isConfirmed =
+    newest !== undefined && newest.pendingMark === undefined && reporting.has(newest.nodeId);
+  return isConfirmed && newest.id !== copy.id && others.length === 0 ? newest : undefined;
 }
 
 function succeed(tx: WriteTx, copy: Volume, successor: Volume): void {
