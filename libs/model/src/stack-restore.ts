@@ -56,6 +56,8 @@ export const StackRestore = z.strictObject({
   definition: StackDefinition.optional(),
   /** The restored copies, with the slots that they belong to. */
   bindings: z.array(z.strictObject({ name: z.string(), nodeId: z.string(), users: z.array(VolumeUser) })),
+  /** The volumes that the backup lacks, and that had no data at the start. They must still have none at the switch. */
+  emptyVolumes: z.array(z.string()).optional(),
   /** Whether the stack starts after the restore. */
   start: z.boolean(),
   /** Whether the stack was stopped before the restore stopped it. */

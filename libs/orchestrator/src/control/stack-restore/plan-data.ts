@@ -1,6 +1,13 @@
 // Decides which data of a stack is restored, and under which names.
 import { SwarmError } from '@skep/kernel';
-import { dataDirectoryOf, isDataDirectory, type Service, type Volume, type VolumeUser } from '@skep/model';
+import {
+  dataDirectoryOf,
+  isDataDirectory,
+  type Service,
+  type StackRestore,
+  type Volume,
+  type VolumeUser,
+} from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { isGlobal, serviceClaims } from '../../volumes/claims.ts';
@@ -35,12 +42,13 @@ export interface PlannedData {
   readonly users: VolumeUser[];
 }
 
+interface DataPlan extends Pick<StackRestore, 'emptyVolumes'> {
+  readonly restores: PlannedData[];
+  readonly omitted: Omission[];
+}
+
 /** @throws SwarmError `failed_precondition` for the field `allowMissing` if the backup lacks a volume. */
-export function planData(
-  tx: ReadTx,
-  request: DataRequest,
-  stackCopy: StackCopy | undefined,
-): { readonly restores: PlannedData[]; readonly omitted: Omission[] } {
+export function planData(tx: ReadTx, request: DataRequest, stackCopy: StackCopy | undefined): DataPlan {
   const { stack, saved, backup, copies } = request;
   const index = new VolumeIndex(tx);
   // The mark may come from a wrong check command, and staging verifies the files again.
@@ -71,11 +79,10 @@ export function planData(
     }
   }
   // No task had used these volumes at the time of the backup, so what they hold now is newer.
-  const filledSince = services
+  const unused = services
     .flatMap((service) => serviceClaims(service).map(({ name }) => name))
-    .filter((name) => !skipped.has(name) && !data.some(({ volume }) => volume.name === name))
-    .filter((name) => index.copies(name).some(mayHaveData));
-  missing.push(...filledSince);
+    .filter((name) => !skipped.has(name) && !data.some(({ volume }) => volume.name === name));
+  missing.push(...unused.filter((name) => index.copies(name).some(mayHaveData)));
   if (missing.length > 0 && request.allowMissing !== true) {
     throw missingError(request, missing, restores);
   }
@@ -86,8 +93,10 @@ export function planData(
     name,
     reason: `${reason}; ${effect}`,
   }));
+  const mustStayEmpty = unused.length > 0 && stackCopy === undefined && request.allowMissing !== true;
   return {
     restores,
+    ...(mustStayEmpty && { emptyVolumes: [...new Set(unused)] }),
     omitted: stackCopy === undefined ? [...omitted, ...services.flatMap(hostPathsOf)] : omitted,
   };
 }

@@ -5,6 +5,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { admissionNotes } from '../../quota/notes.ts';
 import { isAlive, isNodeReachable } from '../../tasks/slot.ts';
+import { mayHaveData } from '../../volumes/locate.ts';
 import { transfersOf } from '../../volumes/transfer-groups.ts';
 import { precondition } from '../../volumes/transfer-plan.ts';
 import { VolumeIndex, isSameUser } from '../../volumes/volume-index.ts';
@@ -60,7 +61,18 @@ export function nextRestoreStep(tx: ReadTx, restore: StackRestore, nowMs: number
   if (objectsOfStack(tx, restore.stack).services.some(({ stopped }) => stopped === undefined)) {
     return { kind: 'stop' };
   }
-  return { kind: hasLiveTasks(tx, restore) ? 'wait' : 'switch' };
+  return hasLiveTasks(tx, restore) ? { kind: 'wait' } : switchStep(tx, restore);
+}
+
+/** The stack runs during the copy, so it can fill a volume that the backup lacks. */
+function switchStep(tx: ReadTx, { emptyVolumes = [] }: StackRestore): RestoreStep {
+  const index = new VolumeIndex(tx);
+  const filled = emptyVolumes.filter((name) => index.copies(name).some(mayHaveData));
+  if (filled.length === 0) {
+    return { kind: 'switch' };
+  }
+  const error = `the backup has no copy of ${filled.join(', ')}, which received data during the restore; select another backup with --from, or keep that data with --allow-missing`;
+  return { kind: 'fail', error };
 }
 
 /** A lost node cannot confirm the end of its tasks. It receives no restored data. */

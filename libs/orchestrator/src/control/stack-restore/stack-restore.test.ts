@@ -215,6 +215,23 @@ test('never selects an older or incomplete backup silently', () => {
   expect(shop.start({ copies, allowMissing: true }).omitted[0]?.name).toBe('shop_files');
 });
 
+test('a restore fails if a volume that the backup lacks gets its first data in the meantime', () => {
+  const shop = new Shop();
+  const store = new Store();
+  shop.run((tx) => tx.remove('volume', 'b/shop_files'));
+  store.restore(shop.store.snapshot());
+  const request = { saved: store.view(), copies: shop.copies.filter(({ node }) => node === 'a') };
+  shop.start(request);
+  shop.report('b', { shop_files: {} });
+  const running = shop.running();
+  shop.runControllers();
+  expect(restoreOf(shop.view, 'shop')?.error).toMatch(/shop_files.*--allow-missing; no data was changed/);
+  expect(shop.running()).toEqual(running);
+  shop.start({ ...request, allowMissing: true });
+  shop.runControllers();
+  expect(restoreOf(shop.view, 'shop')?.phase).toBe('completed');
+});
+
 test.each([1, 2])('a backup during an update restores revision %i if that wrote the data', (revision) => {
   const shop = new Shop();
   const { spec, specVersion } = shop.saved.byName('service', 'shop_db')!;

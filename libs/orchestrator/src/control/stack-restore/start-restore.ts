@@ -76,7 +76,7 @@ export function startStackRestore(
   );
   const stackCopy = as === undefined ? undefined : new StackCopy(source, sourceStack, as);
   const unplaced = stackCopy?.definition ?? source;
-  const { restores, omitted } = planData(tx, request, stackCopy);
+  const { restores, omitted, emptyVolumes } = planData(tx, request, stackCopy);
   assertConsistent(request, restores);
   assertTarget(tx, request, unplaced, restores);
   const exists = objectsOfStack(tx, stack).services.length > 0;
@@ -110,6 +110,7 @@ export function startStackRestore(
       phase: 'copying' as const,
       definition,
       bindings,
+      emptyVolumes,
       start,
       isPartial,
     }),
