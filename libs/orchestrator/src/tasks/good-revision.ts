@@ -80,10 +80,14 @@ export function runsOnce(tx: ReadTx, service: Service): boolean {
 
 /** A task that follows an exit must outlast the monitor period, because a crash loop also has running tasks. */
 function hasServed({ spec }: Service, task: Task, nowMs: number): boolean {
-  const ranMs = task.startedAtMs === undefined ? -1 : (task.endedAtMs ?? nowMs) - task.startedAtMs;
+  if (task.startedAtMs === undefined) {
+    return false;
+  }
+  // This is negative if the clock of an earlier leader was ahead.
+  const ranMs = (task.endedAtMs ?? nowMs) - task.startedAtMs;
   return (
     ranMs > effectiveUpdateConfig(spec.update).monitorNs / 1e6 ||
-    (ranMs >= 0 && task.loop === undefined && !hasExited(task))
+    (task.loop === undefined && !hasExited(task))
   );
 }
 

@@ -500,6 +500,14 @@ describe('a stack that is stopped and started', () => {
   });
 });
 
+test("a revision is good even if its tasks started in the future of the leader's clock", () => {
+  const web = setUp();
+  const startedAtMs = web.cluster.nowMs + 20_000;
+  web.act((tx) => web.ids().forEach((id) => tx.patch('task', id, { startedAtMs })), 0);
+  web.release('crash');
+  expect(web.images()).toEqual(good(2));
+});
+
 test('a release of a service without replicas fails with its first tasks', () => {
   const web = setUp();
   web.release('good:2');
