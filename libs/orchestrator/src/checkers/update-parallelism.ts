@@ -25,8 +25,8 @@ const PLAN_ENTRIES_MAX = 20;
 
 /**
  * Invariant: a rolling update never takes more than `parallelism` slots out of service. A slot is out from when its
- * running task is stopped for a newer one until a task runs there again or the newer one exits, which the failure
- * action handles. Slots that an earlier rollout left out of service do not count against the next one.
+ * running task is stopped for a newer one until a task runs there again, or the newer one or its target exits,
+ * which a failure action handles. Slots that an earlier rollout left out of service do not count against the next one.
  */
 export class UpdateParallelismChecker {
   /** By service and spec version. A plan that is in flight when the spec changes belongs to the previous version. */
@@ -48,7 +48,7 @@ export class UpdateParallelismChecker {
       }
       if (event.kind === 'task' && event.new !== undefined) {
         this.#trackLimit(event.new);
-        this.#trackRecovery(event.old, event.new);
+        this.#trackRecovery(tx, event.old, event.new);
       }
     }
     for (const event of events) {
@@ -80,7 +80,7 @@ export class UpdateParallelismChecker {
     }
   }
 
-  #trackRecovery(before: Task | undefined, after: Task): void {
+  #trackRecovery(tx: ReadTx, before: Task | undefined, after: Task): void {
     const isServing = after.status.state === 'running' && after.desiredState === 'running';
     const hasEnded =
       before !== undefined &&
@@ -88,7 +88,10 @@ export class UpdateParallelismChecker {
       isTerminalState(after.status.state) &&
       // A task on an unreachable node may have failed before it was stopped, and is reported late.
       (compareTaskStates(before.desiredState, 'running') <= 0 || hasExited(after));
-    if (isServing || hasEnded || after.desiredState === 'remove') {
+    const target = tx.get('task', after.targetTaskId ?? '');
+    const hasLostTarget =
+      before !== undefined && isActive(before) && target !== undefined && hasExited(target);
+    if (isServing || hasEnded || hasLostTarget || after.desiredState === 'remove') {
       this.#rollouts.get(after.serviceId)?.forEach(({ out }) => out.delete(after.slot));
     }
   }

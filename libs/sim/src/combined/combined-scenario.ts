@@ -37,7 +37,6 @@ export interface CombinedScenario extends StorageScenario {
   /** How many interruptions can overlap. */
   readonly concurrentInterruptions: number;
   readonly failover: FailoverSettings;
-  /** The workers whose agents report a session level without peer pings. */
   readonly olderHosts: readonly number[];
   /** Whether the managers are restored from an older state. */
   readonly hasRestore: boolean;

@@ -33,6 +33,7 @@ export interface HostVolumesPorts {
   readonly random: Prng;
   readonly passMsMax: number;
   readonly plant: Plant | undefined;
+  readonly hasLineage: boolean;
   /** The volumes of another node; undefined while it cannot be reached from this one. */
   readonly reach: (nodeId: string) => HostVolumes | undefined;
   readonly onChanged: () => void;
@@ -161,9 +162,9 @@ export class HostVolumes {
     return this.#memory;
   }
 
-  /** Planted bug: the disk has no lineage, so only the cluster state knows which copy is current. */
+  /** Without a lineage on the disk, only the cluster state knows which copy is current. */
   #lineageOf(name: string): CopyLineage | undefined {
-    return this.#ports.plant === 'forgetLineage' ? undefined : this.volumes.get(name)?.lineage;
+    return this.#ports.hasLineage ? this.volumes.get(name)?.lineage : undefined;
   }
 
   #observe({ name, copyId, storage, writes }: SimVolume): ObservedVolume {

@@ -49,6 +49,8 @@ export class SimDisks {
       random,
       passMsMax: this.#scenario.passMsMax,
       plant: this.#context.plant,
+      hasLineage:
+        this.#context.plant !== 'forgetLineage' && this.#scenario.olderHosts?.includes(host.number) !== true,
       reach: (nodeId) => {
         const other = hosts.find((each) => each.nodeId === nodeId);
         const isReachable =

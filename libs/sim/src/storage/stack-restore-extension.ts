@@ -1,7 +1,7 @@
 import { ControllerLoop } from '@skep/controlplane';
 import { StackRestoreController } from '@skep/controlplane/stacks';
 import { STACK_LABEL, type ServiceSpec, type StackRestore } from '@skep/model';
-import { isRestoreActive, restoreOf } from '@skep/orchestrator/control/stack-restore/hold';
+import { isRestoreActive } from '@skep/orchestrator/control/stack-restore/hold';
 import { cancelStackRestore } from '@skep/orchestrator/control/stack-restore/restore-steps';
 import { startStackRestore } from '@skep/orchestrator/control/stack-restore/start-restore';
 import { deployStack } from '@skep/orchestrator/control/stacks/stack';
@@ -78,10 +78,11 @@ export class StackRestoreExtension implements WorldExtension {
     }
   }
 
-  onApplied(tx: ReadTx, { events }: AppliedEntry): void {
-    const restore = events.some(({ kind }) => kind === 'stackRestore') ? restoreOf(tx, STACK) : undefined;
-    if (restore !== undefined) {
-      this.#restores.set(restore.id, restore);
+  onApplied(_tx: ReadTx, { events }: AppliedEntry): void {
+    for (const event of events) {
+      if (event.kind === 'stackRestore' && event.new?.stack === STACK) {
+        this.#restores.set(event.id, event.new);
+      }
     }
   }
 
