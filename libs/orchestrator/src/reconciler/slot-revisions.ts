@@ -55,10 +55,9 @@ function isSuperseded(task: Task, service: Service): boolean {
   return isUnstarted && service.jobIteration === undefined && !isLastGoodTask(service, task);
 }
 
-/** Whether an unassigned task would start alongside the old one, although the order has changed to stop-first since. */
+/** Whether an unassigned task would start alongside the old one, despite stop-first: the order has changed, or its spec has returned. */
 const isOfOtherOrder = (task: Task, service: Service): boolean =>
   task.desiredState === 'running' &&
-  task.specVersion === service.specVersion &&
   compareTaskStates(task.status.state, 'assigned') < 0 &&
   rolloutPolicy(service).order === 'stop-first';
 
@@ -170,10 +169,13 @@ export function fillsWithLastGood(input: ReconcileInput): boolean {
     (task.endedAtMs ?? nowMs) - (task.startedAtMs ?? Infinity) >= monitorMs;
   const isPartOfUpdate =
     hold === undefined && service.previousSpecVersion !== service.specVersion && hasAddedSlots(service);
+  // The versions are log indexes. Unlike the times, they stay in order after a step back of the clock.
+  const endedAfterRelease = (task: Task): boolean =>
+    task.version > service.specVersion ||
+    (task.endedAtMs ?? nowMs) > (service.updateStatus?.startedAtMs ?? nowMs);
   // A release that was deployed while nothing ran, as in a stopped stack, starts without the old revision.
   const wasServing = (task: Task): boolean =>
-    (isActive(task) || (task.endedAtMs ?? nowMs) > (service.updateStatus?.startedAtMs ?? nowMs)) &&
-    !isUpToDate(task, input);
+    (isActive(task) || endedAfterRelease(task)) && !isUpToDate(task, input);
   const needsOld = isUpdating(service)
     ? !isPartOfUpdate && tasks.some(wasServing)
     : tasks.some((task) => task.specVersion === service.specVersion && hasExited(task));

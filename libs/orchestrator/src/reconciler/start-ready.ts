@@ -25,6 +25,8 @@ export function startReadyTasks(
   }
   const hasOld = facts.outdated.length > 0 || facts.isFallingBack === true;
   const isBehindOld = hasOld && rolloutPolicy(service).order === 'stop-first';
+  const isBehindNew =
+    isBehindOld && facts.current.some((task) => task.desiredState === 'running' && isAlive(task));
   for (const task of [...facts.current, ...facts.outdated].filter(isWaiting)) {
     const startAfterMs = task.startAfterMs ?? 0;
     if (startAfterMs > nowMs) {
@@ -43,7 +45,7 @@ export function startReadyTasks(
     if (reason !== undefined) {
       plan.explain.push({ taskId: task.id, reason });
       wakeAt(plan, nowMs + BLOCKER_POLL_MS);
-    } else if (!isBehindOld || facts.outdated.includes(task)) {
+    } else if (facts.outdated.includes(task) ? !isBehindNew : !isBehindOld) {
       plan.start.push(task.id);
     } else if (isPreparedRetry(task)) {
       wakeAt(plan, nowMs + BLOCKER_POLL_MS);

@@ -480,6 +480,15 @@ describe('a stack that is stopped and started', () => {
     expect(web.images()).toEqual(good(3, 2));
   });
 
+  test('in the middle of an update runs the good revision, also after a step back of the clock', () => {
+    const web = setUp({ labels });
+    web.release('good:2', NOWHERE, 1000);
+    const updateStatus = { ...web.status()!, startedAtMs: web.cluster.nowMs + MINUTE };
+    web.act((tx) => tx.patch('service', web.service().id, { updateStatus }), 0);
+    [stop, start].forEach((each) => each(web));
+    expect(web.images()).toEqual(good(2));
+  });
+
   test('does not wait for a failed job that was rolled back after its service', () => {
     const web = setUp({ labels });
     afterMigration('fail')(web);
@@ -505,6 +514,27 @@ test("a revision is good even if its tasks started in the future of the leader's
   const startedAtMs = web.cluster.nowMs + 20_000;
   web.act((tx) => web.ids().forEach((id) => tx.patch('task', id, { startedAtMs })), 0);
   web.release('crash');
+  expect(web.images()).toEqual(good(2));
+});
+
+test('a pending task whose spec returns does not start next to one of the last good revision', () => {
+  const web = setUp({ update: { parallelism: 0, failureAction: 'continue' } }, 2);
+  const { id } = web.service();
+  web.cluster.patchNode('n1', { availability: 'pause' });
+  web.cluster.patchNode('n2', { availability: 'pause' });
+  web.crashAll();
+  web.release('good:2');
+  // The second revision has served in another slot.
+  const { spec, specVersion } = web.service();
+  web.cluster.run((tx) => updateService(tx, { service: id, spec: withImage(spec, 'good:1') }));
+  web.cluster.run((tx) => tx.patch('service', id, { lastGood: { spec, specVersion } }));
+  web.cluster.check = () => {
+    const wanted = web.cluster.tasks(id).filter(({ desiredState }) => desiredState === 'running');
+    expect(new Set(wanted.map(({ slot }) => slot)).size).toBe(wanted.length);
+  };
+  web.cluster.pass(1000);
+  web.cluster.patchNode('n1', { availability: 'active' });
+  web.cluster.pass(MINUTE);
   expect(web.images()).toEqual(good(2));
 });
 
