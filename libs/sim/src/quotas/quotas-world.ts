@@ -1,4 +1,12 @@
-import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type NodeDescription, type ServiceSpec } from '@skep/model';
+import {
+  SESSION_LEVEL,
+  SESSION_LEVEL_LABEL,
+  isUpdateUnfinished,
+  rollbackTarget,
+  type NodeDescription,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
 import { Violation } from '@skep/orchestrator/checkers';
 import {
   createService,
@@ -21,10 +29,17 @@ const specOf = (name: string, replicas: number): ServiceSpec => ({
   mode: { type: 'replicated', replicas },
 });
 
-const replicasIn = (tx: ReadTx): number =>
-  SERVICES.map((name) => tx.byName('service', name)?.spec.mode).reduce(
-    (sum, mode) => sum + (mode?.type === 'replicated' ? mode.replicas : 0),
-    0,
+const replicasOf = (spec: ServiceSpec | undefined): number =>
+  spec?.mode.type === 'replicated' ? spec.mode.replicas : 0;
+
+const sumOver = (tx: ReadTx, amountOf: (service: Service) => number): number =>
+  SERVICES.flatMap((name) => tx.byName('service', name) ?? []).reduce((sum, each) => sum + amountOf(each), 0);
+
+/** An unfinished update keeps the share of the revision that a rollback would restore. */
+const heldReplicas = (service: Service): number =>
+  Math.max(
+    replicasOf(service.spec),
+    isUpdateUnfinished(service) ? replicasOf(rollbackTarget(service)?.spec) : 0,
   );
 
 /** Users of a project compete for its quota, and an administrator raises and lowers it. */
@@ -32,6 +47,7 @@ class QuotasExtension implements WorldExtension {
   readonly #context: ExtensionContext;
   readonly figures = { admitted: 0, atLimit: 0 };
   #replicas = 0;
+  #held = 0;
   #count = 0;
 
   constructor(context: ExtensionContext) {
@@ -81,10 +97,11 @@ class QuotasExtension implements WorldExtension {
   }
 
   onApplied(tx: ReadTx): void {
-    const [before, after] = [this.#replicas, replicasIn(tx)];
+    const [before, held, after] = [this.#replicas, this.#held, sumOver(tx, ({ spec }) => replicasOf(spec))];
     const { tasks: limit = Infinity } = tx.get('project', PROJECT)?.quota ?? {};
     this.#replicas = after;
-    if (after > Math.max(before, limit)) {
+    this.#held = sumOver(tx, heldReplicas);
+    if (after > Math.max(held, limit)) {
       const text = `a change raised the replicas from ${String(before)} to ${String(after)}, above the limit ${String(limit)}`;
       throw new Violation('anytime_quotaIsNotExceeded', text);
     }
