@@ -19,7 +19,7 @@ import { unfitCauseOf, unfitReason } from '../nodes/node-fitness.ts';
 import { nameOfNode } from '../nodes/node-name.ts';
 import { emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from '../reconciler/task-plan.ts';
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
-import { hasSucceeded } from '../tasks/restart-policy.ts';
+import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
 import { byNewest, isActive, isAlive, isRunning, slotName } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { exclusiveClaims, serviceClaims } from '../volumes/claims.ts';
@@ -137,7 +137,9 @@ function verdictWhileNoneServes({ task, node, rivals }: Contest, service: Servic
   if (!isRunning(task) && rivals.some((other) => isLostTask(other) && isAlive(other))) {
     return hasStarted(task) ? 'wait' : 'stop';
   }
-  return 'adopt';
+  // An unproven task would occupy the slot, and keep the last good revision out of it.
+  const isUnproven = fallbackOf(service) !== undefined && task.specVersion === service.specVersion;
+  return isUnproven && !hasStarted(task) && isReplaceable(service) ? 'stop' : 'adopt';
 }
 
 /** Whether an adoption would last. An update, a drain or a constraint would replace the task again at once. */

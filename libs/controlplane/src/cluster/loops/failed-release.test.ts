@@ -347,6 +347,24 @@ test.each(NEVER_READY)(
   },
 );
 
+test('a node that returns without its old task gets the good revision, not the waiting retry', () => {
+  const web = setUp({
+    mode: { type: 'global' },
+    update: { order: 'start-first', failureAction: 'continue' },
+  });
+  const { cluster } = web;
+  const onNode = () => cluster.tasks(web.service().id).filter(({ nodeId }) => nodeId === 'n1');
+  web.release('crash');
+  cluster.until(() => onNode().some(({ status }) => status.state === 'ready'));
+  const old = onNode().find(({ status }) => status.state === 'running')!;
+  cluster.killNode('n1', 0);
+  cluster.pass(15_000);
+  web.act((tx) => tx.setTaskStatus(old.id, { state: 'failed', atMs: 0, message: '' }), 0);
+  cluster.reviveNode('n1');
+  cluster.pass(MINUTE);
+  expect(web.images().filter((image) => image !== 'crash')).toEqual(good(3));
+});
+
 test('retries continue after an adoption has removed them', () => {
   const web = setUp({}, 2);
   web.release('missing');
