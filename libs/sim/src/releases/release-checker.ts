@@ -181,6 +181,9 @@ export class ReleaseChecker {
     if (!this.#tasks.has(task.id)) {
       this.#onCreated(task, key, nowMs);
     }
+    if (task.endedAtMs !== undefined && hasPassedMonitor(task, task.endedAtMs)) {
+      this.#monitored.add(task.spec.container.image);
+    }
     // An adopted task of an earlier revision keeps its slot until a rollout reaches it.
     if (
       this.#service?.id === task.serviceId &&
