@@ -1,6 +1,8 @@
 import { PassThrough, Transform, Writable, type Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 
 import { trackReceivedBytes, trackStreamedBytes } from '@skep/io/buffer-gc';
+import { SwarmError } from '@skep/kernel';
 
 import { THREAD_CHUNK_BYTES } from './record-output.ts';
 
@@ -33,11 +35,24 @@ export function producedStream(
   return output;
 }
 
+/** Sends a {@link producedStream}, and waits until it has released its files. Does not end `socket`. */
+export async function sendProduced(stream: Readable, socket: Writable, signal: AbortSignal): Promise<void> {
+  const closed = new Promise((resolve) => stream.once('close', resolve));
+  // Without an error, `pipeline` would wait forever for a stream that has ended with unread data.
+  socket.once('close', () => stream.destroy(new SwarmError('unavailable', 'the receiver disconnected')));
+  try {
+    await pipeline(stream, freeingWriter(socket), { signal });
+  } finally {
+    stream.destroy();
+    await closed;
+  }
+}
+
 /**
  * Writes the chunks of a worker thread to `socket`, and frees each as soon as it is sent. Left to V8, they cause a full
  * collection every few megabytes. Does not end `socket`.
  */
-export function freeingWriter(socket: Writable): Writable {
+function freeingWriter(socket: Writable): Writable {
   return new Writable({
     write(chunk: Buffer, _encoding, callback): void {
       socket.write(chunk, (error) => {

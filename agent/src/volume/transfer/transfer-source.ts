@@ -3,7 +3,6 @@ import { open, rename, rm } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { unescape } from 'node:querystring';
 import { buffer } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { HostResponse, VolumeRequest } from '@skep/wire';
@@ -11,7 +10,7 @@ import type { Logger } from 'pino';
 
 import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
 import type { StagingPaths, TransferredVolume } from '../../engine/volume/local/volume-layout.ts';
-import { freeingWriter } from '../sync/streams.ts';
+import { sendProduced } from '../sync/streams.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
 import { openCopy, type CopySource } from './copy-source.ts';
 import {
@@ -122,15 +121,7 @@ export class TransferSource {
         response
           .writeHead(200, { trailer: HEADERS.error, [HEADERS.live]: String(!grant.isFinal) })
           .flushHeaders();
-        const changes = sync.diff({ root, catalogPath: paths.baseCatalog, key });
-        const closed = new Promise((resolve) => changes.once('close', resolve));
-        response.once('close', () => changes.destroy());
-        try {
-          await pipeline(changes, freeingWriter(response), { signal });
-        } finally {
-          changes.destroy();
-          await closed;
-        }
+        await sendProduced(sync.diff({ root, catalogPath: paths.baseCatalog, key }), response, signal);
       };
       await (grant.isFinal ? volumes.gate.block([grant.volume], signal, send) : send());
     });
