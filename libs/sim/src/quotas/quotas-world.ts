@@ -35,12 +35,11 @@ const replicasOf = (spec: ServiceSpec | undefined): number =>
 const sumOver = (tx: ReadTx, amountOf: (service: Service) => number): number =>
   SERVICES.flatMap((name) => tx.byName('service', name) ?? []).reduce((sum, each) => sum + amountOf(each), 0);
 
-/** An unfinished update keeps the share of the revision that a rollback would restore. */
-const heldReplicas = (service: Service): number =>
-  Math.max(
-    replicasOf(service.spec),
-    isUpdateUnfinished(service) ? replicasOf(rollbackTarget(service)?.spec) : 0,
-  );
+/** A release that is unfinished or has not served keeps the share of the revision that a rollback would restore. */
+function heldReplicas(service: Service): number {
+  const held = isUpdateUnfinished(service) ? rollbackTarget(service) : service.lastGood;
+  return Math.max(replicasOf(service.spec), replicasOf(held?.spec));
+}
 
 /** Users of a project compete for its quota, and an administrator raises and lowers it. */
 class QuotasExtension implements WorldExtension {
