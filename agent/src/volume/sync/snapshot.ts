@@ -22,7 +22,7 @@ import {
 import { DiskSpaceGuard, noSpace } from './disk-space.ts';
 import { KnownChunks } from './known-chunks.ts';
 import { RecordOutput, THREAD_CHUNK_BYTES } from './record-output.ts';
-import { producedStream } from './streams.ts';
+import { producedStream, release } from './streams.ts';
 import type { TreeSync } from './tree-sync.ts';
 
 const EXTRA_PASSES_MAX = 3;
@@ -116,13 +116,6 @@ export function snapshotVolumes(
     }
     output.write(encodeTreeRecord({ type: 'end', digest: '' }));
   });
-}
-
-/** Destroys a stream and waits until it has released its files. */
-async function release(stream: Readable): Promise<void> {
-  if (!stream.destroy().closed) {
-    await new Promise((resolve) => stream.once('close', resolve));
-  }
 }
 
 class Snapshot {

@@ -35,16 +35,21 @@ export function producedStream(
   return output;
 }
 
+/** Destroys a stream and waits until it has released its files. */
+export async function release(stream: Readable): Promise<void> {
+  if (!stream.destroy().closed) {
+    await new Promise((resolve) => stream.once('close', resolve));
+  }
+}
+
 /** Sends a {@link producedStream}, and waits until it has released its files. Does not end `socket`. */
 export async function sendProduced(stream: Readable, socket: Writable, signal: AbortSignal): Promise<void> {
-  const closed = new Promise((resolve) => stream.once('close', resolve));
   // Without an error, `pipeline` would wait forever for a stream that has ended with unread data.
   socket.once('close', () => stream.destroy(new SwarmError('unavailable', 'the receiver disconnected')));
   try {
     await pipeline(stream, freeingWriter(socket), { signal });
   } finally {
-    stream.destroy();
-    await closed;
+    await release(stream);
   }
 }
 
