@@ -37,7 +37,7 @@ export function keptTasks(active: readonly Task[], input: ReconcileInput): Pair<
   if (
     current === undefined ||
     isWithdrawn(current, outdated, service) ||
-    (outdated !== undefined && isOfOtherOrder(current, service))
+    (outdated !== undefined && wouldStartAlongside(current, service))
   ) {
     return { current: undefined, outdated };
   }
@@ -56,7 +56,7 @@ function isSuperseded(task: Task, service: Service): boolean {
 }
 
 /** Whether an unassigned task would start alongside the old one, despite stop-first: the order has changed, or its spec has returned. */
-const isOfOtherOrder = (task: Task, service: Service): boolean =>
+const wouldStartAlongside = (task: Task, service: Service): boolean =>
   task.desiredState === 'running' &&
   compareTaskStates(task.status.state, 'assigned') < 0 &&
   rolloutPolicy(service).order === 'stop-first';
