@@ -49,7 +49,7 @@ export function observe(tx: WriteTx, index: VolumeIndex, observation: Observatio
 function expectationAfter(
   index: VolumeIndex,
   known: Volume,
-  { lineage }: ObservedVolume,
+  { lineage, hasData, copyId }: ObservedVolume,
 ): string | undefined {
   const { id, name, expectedDataId } = known;
   if (lineage === undefined || lineage.dataId === expectedDataId) {
@@ -57,6 +57,10 @@ function expectationAfter(
   }
   if (expectedDataId !== '') {
     return expectedDataId;
+  }
+  // The data may have moved away, and left room for this copy.
+  if (!hasData && lineage.stale === undefined && copyId !== known.observed?.copyId) {
+    return UNIDENTIFIED_DATA;
   }
   // A later move may have put the data of another replica here.
   const hasSiblings = index.copies(name).some((other) => other.id !== id && hasUsers(other));

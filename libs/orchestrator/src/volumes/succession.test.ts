@@ -78,6 +78,23 @@ describe('after a restore of the cluster state', () => {
   );
 
   test.each([
+    ['before its first report', undefined],
+    ['from a node without lineage', { copyId: 'old', hasData: true, storage: 'local' }],
+  ] as const)('of a copy %s, the task does not start on a new empty one', (_, observed) => {
+    const { cluster, move, use, outcome } = setUp();
+    cluster.run((tx) => tx.patch('volume', 'a/data', { observed }));
+    const restore = cluster.saveState();
+    cluster.sync();
+    move('b');
+    const lineage = { dataId: 'new', clock: { n: 1 }, epoch: 0 };
+    cluster.disks.a = { data: { copyId: 'new', hasData: false, lineage } };
+    restore();
+    expect(outcome()).toBe('sched.volumeSuperseded');
+    use('b');
+    expect(outcome()).toBe('b');
+  });
+
+  test.each([
     [false, 'b'],
     [true, 'sched.volumeDiverged'],
   ])('a node that missed a recovery and wrote (%s) gives %s', (hasWritten, expected) => {
