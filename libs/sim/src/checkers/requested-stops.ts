@@ -1,4 +1,11 @@
-import { isLostTask, isRunSkipped, isTransferActive, type Service, type Task } from '@skep/model';
+import {
+  isLostTask,
+  isRunSkipped,
+  isServingTask,
+  isTransferActive,
+  type Service,
+  type Task,
+} from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { allowsNode } from './rollout-stops.ts';
@@ -70,10 +77,21 @@ function isStopRequested(tx: ReadTx, task: Task): boolean {
   }
   const isRestored = tx.cluster()?.recovery !== undefined && task.spec.container.mounts !== undefined;
   const isDrained = tx.get('node', task.nodeId ?? '')?.spec.availability === 'drain';
-  // A constraint that excludes only lost tasks applies without a rollout, so they cannot return to service.
-  const isExcluded =
-    isLostTask(task) && task.specVersion === service.specVersion && !allowsNode(service.spec, task.nodeId);
+  const isExcluded = isLostTask(task) && isExcludedForGood(tx, service, task);
   return isDrained || isExcluded || isRunCancelled(service, task) || isVolumeMoving(tx, task) || isRestored;
+}
+
+/** Whether a constraint excludes the node of a lost task, and either needed no rollout or was rolled out without that task. */
+function isExcludedForGood(
+  tx: ReadTx,
+  { id, spec, specVersion, updateStatus }: Service,
+  task: Task,
+): boolean {
+  const isRolledOut = (): boolean =>
+    updateStatus?.completedAtMs !== undefined &&
+    updateStatus.failedSlots === undefined &&
+    tx.tasksByService(id).some((each) => each.specVersion === specVersion && isServingTask(each));
+  return !allowsNode(spec, task.nodeId) && (task.specVersion === specVersion || isRolledOut());
 }
 
 /** Whether a user has cancelled the run of a job, it has reached its timeout, or the next run replaces it. */
