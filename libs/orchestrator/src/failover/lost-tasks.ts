@@ -62,7 +62,13 @@ function planSlot(tx: ReadTx, input: LostInput, plan: TaskPlan): void {
     const rivals = tasks.filter((other) => other !== task && (isActive(other) || isSuccessor(other, task)));
     const verdict = node === undefined ? 'stop' : verdictOf(tx, { task, node, rivals }, input);
     if (verdict === 'adopt' && node !== undefined) {
-      adopt({ task, node, rivals }, plan);
+      // A task that must leave its node does not displace a lost replacement, which may still run.
+      const isLeaving = isAlive(task) && !isFitFor(node, service);
+      const spared = rivals.filter((other) => isLeaving && isLostTask(other) && isAlive(other));
+      adopt({ task, node, rivals: rivals.filter((other) => !spared.includes(other)) }, plan);
+      if (spared.length > 0) {
+        wakeAt(plan, input.nowMs);
+      }
       return;
     }
     if (verdict === 'stop') {
@@ -148,11 +154,11 @@ function canStay({ task, node, rivals }: Contest, service: Service): boolean {
     ({ specVersion }) => specVersion === service.specVersion,
   );
   const revision = (hasReleaseFailed(service) || !isUpdated ? fallbackOf(service) : undefined) ?? service;
-  return (
-    isTaskCurrent(revision, task) &&
-    unfitCauseOf(node, constraintsOf(revision.spec.task.placement)) === undefined
-  );
+  return isTaskCurrent(revision, task) && isFitFor(node, revision);
 }
+
+const isFitFor = (node: Node, { spec }: Service): boolean =>
+  unfitCauseOf(node, constraintsOf(spec.task.placement)) === undefined;
 
 const hasStarted = (task: Task): boolean => compareTaskStates(task.status.state, 'starting') >= 0;
 

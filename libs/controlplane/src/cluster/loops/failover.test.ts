@@ -212,6 +212,23 @@ describe('a node that returns', () => {
     expect(cluster.running(id).map((task) => task.id)).toEqual([replacement.id]);
   });
 
+  test.each(['stop-first', 'start-first'] as const)(
+    'does not trade a lost replacement for a task that a drain would stop (%s)',
+    (order) => {
+      const { cluster, lose, id, nodeId, containers } = start({ update: { order } });
+      lose();
+      const replacement = cluster.running(id)[0]!;
+      ['n1', 'n2', 'n3'].forEach((each) => cluster.killNode(each, 0));
+      cluster.pass(1000);
+      cluster.patchNode(nodeId, { availability: 'drain' });
+      cluster.reviveNode(nodeId);
+      cluster.pass(15_000);
+      cluster.reviveNode(replacement.nodeId!);
+      cluster.pass(5 * MINUTE_MS);
+      expect(containers()).toEqual([replacement.id]);
+    },
+  );
+
   test('does not trade a starting replacement for a task that the update would stop', () => {
     const { cluster, lose, spec, id, nodeId, containers } = start();
     lose();
