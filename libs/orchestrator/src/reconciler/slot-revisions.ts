@@ -128,14 +128,18 @@ function ifPlaceable(
   return node === undefined || matchesPlacement(node, spec.task) ? task : undefined;
 }
 
-/** Whether a new task makes it pointless to restart the old one, or leaves no way to. */
+/**
+ * Whether a new task makes it pointless to restart the old one, or leaves no way to. With start-first, it must have passed
+ * its monitor period, because a crash loop also has running tasks.
+ */
 function takesOver(task: Task | undefined, input: ReconcileInput): boolean {
   if (task === undefined || !isAlive(task)) {
     return false;
   }
-  return rolloutPolicy(input.service).order === 'stop-first'
+  const { order, monitorNs } = rolloutPolicy(input.service);
+  return order === 'stop-first'
     ? task.desiredState === 'running' || isReadyToStart(task, input)
-    : isRunning(task);
+    : isRunning(task) && (task.startedAtMs ?? 0) + monitorNs / 1e6 <= input.nowMs;
 }
 
 /** The last good revision does not inherit the restart delay and the counts of a failed release. */

@@ -365,6 +365,18 @@ test('a node that returns without its old task gets the good revision, not the w
   expect(web.images().filter((image) => image !== 'crash')).toEqual(good(3));
 });
 
+test.each([{ failureAction: 'continue' }, { maxFailurePerMille: 1000 }] as const)(
+  'an old task that exits while a crashing one runs next to it is restarted: %j',
+  (policy) => {
+    const web = setUp({ update: { order: 'start-first', ...policy } });
+    const old = web.ids();
+    web.release('crash');
+    web.cluster.until(() => web.images().includes('crash'));
+    web.act((tx) => old.forEach((id) => tx.setTaskStatus(id, { state: 'failed', atMs: 0, message: '' })));
+    expect(web.images().filter((image) => image !== 'crash')).toEqual(good(2));
+  },
+);
+
 test('retries continue after an adoption has removed them', () => {
   const web = setUp({}, 2);
   web.release('missing');
