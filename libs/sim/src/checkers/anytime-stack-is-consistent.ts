@@ -73,10 +73,13 @@ export class AnytimeStackIsConsistent {
         `${task}, but restore ${String(restore)} has not replaced ${other.name}`,
       );
     }
-    const writer =
-      copy.writes.slice(0, copy.writes.lastIndexOf(-restore) + 1).findLast((write) => write > 0) ?? 0;
+    const restored = copy.writes.slice(0, copy.writes.lastIndexOf(-restore) + 1);
+    const lastWrite = restored.findLastIndex((write) => write > 0);
+    const writer = restored[lastWrite] ?? 0;
+    // A backup of restored data that no task has written to since knows no more than the first backup did.
+    const isWriterKnown = !restored.slice(lastWrite + 1).some((marker) => this.#unknownWriters.has(-marker));
     const saved = this.#savedReleases.get(restore) ?? 0;
-    if ((release < writer && !this.#unknownWriters.has(restore)) || (release > saved && release < restore)) {
+    if ((release < writer && isWriterKnown) || (release > saved && release < restore)) {
       throw new Violation(
         'anytime_revisionMatchesData',
         `${task} after restore ${String(restore)}; its backup has release ${String(saved)} and data of release ${String(writer)}`,
