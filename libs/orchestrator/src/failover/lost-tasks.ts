@@ -91,8 +91,11 @@ function verdictOf(tx: ReadTx, contest: Contest, input: LostInput): Verdict {
     return 'stop';
   }
   if (!isAlive(task)) {
-    // A job that has completed in the meantime need not run again.
-    return hasSucceeded(service, task) && !rivals.some(isServingTask) ? 'adopt' : 'stop';
+    // A job that has completed in the meantime need not run again, unless it was updated.
+    const isUpdate = (other: Task): boolean =>
+      isActive(other) && isTaskCurrent(service, other) && !isTaskCurrent(service, task);
+    const isNeeded = rivals.some((other) => isServingTask(other) || isUpdate(other));
+    return hasSucceeded(service, task) && !isNeeded ? 'adopt' : 'stop';
   }
   const windowEndMs = (task.lostAtMs ?? 0) + failoverSettingsOf(tx.cluster()).adoptionWindowMs;
   if (node.status.state === 'ready') {

@@ -284,6 +284,23 @@ describe('a node that returns', () => {
     expect(cluster.store.view().get('service', id)?.schedule?.runs[0]?.state).toBe('succeeded');
   });
 
+  test('does not interrupt a newer revision for a task that completed in the meantime', () => {
+    const { cluster, lose, revive, spec, id, containers } = start({
+      task: { container, restart: { condition: 'on-failure' } },
+    });
+    lose();
+    cluster.stepMs = 10_000;
+    cluster.run((tx) => updateService(tx, { service: 'app', spec: withImage(spec, 'good:2') }));
+    cluster.until(
+      () => cluster.tasks(id)[0]?.desiredState === 'running' && cluster.running(id).length === 0,
+      MINUTE_MS,
+    );
+    const replacementId = cluster.tasks(id)[0]!.id;
+    revive('complete');
+    cluster.pass(MINUTE_MS);
+    expect(containers()).toEqual([replacementId]);
+  });
+
   test('does not displace the replacement while it flaps', () => {
     const { lose, serving, cluster, nodeId, all } = start();
     lose();
