@@ -1,7 +1,15 @@
 import { compareTaskStates, hasExited, type GoodRevision, type Service, type Task } from '@skep/model';
 
 import { hasSucceeded, mayHeal } from '../tasks/restart-policy.ts';
-import { byNewest, isAlive, isRunning, isActive, predatesStop, type SlotFacts } from '../tasks/slot.ts';
+import {
+  byNewest,
+  isAlive,
+  isRunning,
+  isRunningFor,
+  isActive,
+  predatesStop,
+  type SlotFacts,
+} from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { ATTEMPTS_MAX, ownDeadlineMs } from '../tasks/update-deadline.ts';
 import type { RolloutPolicy } from './rollout-policy.ts';
@@ -191,7 +199,7 @@ function canStopOld(
 
 /** Whether a new task of the slot has run for the monitor period. */
 export function hasPassedMonitor({ current }: SlotFacts, { policy, nowMs }: RolloutView): boolean {
-  return current.some((task) => isRunning(task) && (task.startedAtMs ?? 0) + policy.monitorNs / 1e6 <= nowMs);
+  return current.some((task) => isRunningFor(task, policy.monitorNs / 1e6, nowMs));
 }
 
 /**

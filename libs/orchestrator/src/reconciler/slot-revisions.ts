@@ -11,7 +11,7 @@ import {
 import { matchesPlacement } from '../nodes/node-fitness.ts';
 import { replicasIn } from '../tasks/autoscale-policy.ts';
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
-import { byNewest, isActive, isAlive, isNodeReachable, isRunning } from '../tasks/slot.ts';
+import { byNewest, isActive, isAlive, isNodeReachable, isRunning, isRunningFor } from '../tasks/slot.ts';
 import { isQueuedRetry } from './retry-queue.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
 import { positionOf } from './successor.ts';
@@ -139,7 +139,7 @@ function takesOver(task: Task | undefined, input: ReconcileInput): boolean {
   const { order, monitorNs } = rolloutPolicy(input.service);
   return order === 'stop-first'
     ? task.desiredState === 'running' || isReadyToStart(task, input)
-    : isRunning(task) && (task.startedAtMs ?? 0) + monitorNs / 1e6 <= input.nowMs;
+    : isRunningFor(task, monitorNs / 1e6, input.nowMs);
 }
 
 /** The last good revision does not inherit the restart delay and the counts of a failed release. */

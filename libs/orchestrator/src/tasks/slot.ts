@@ -33,6 +33,9 @@ export const predatesStop = ({ resumedAtMs = 0 }: Service, task: Task): boolean 
 
 export const isRunning = (task: Task): boolean => task.status.state === 'running';
 
+export const isRunningFor = (task: Task, durationMs: number, nowMs: number): boolean =>
+  isRunning(task) && (task.startedAtMs ?? 0) + durationMs <= nowMs;
+
 /** Returns the display name of a task's slot, such as `web.2`. Global services have no slot number. */
 export function slotName({ serviceName, slot }: Task): string {
   return slot === 0 ? serviceName : `${serviceName}.${String(slot)}`;

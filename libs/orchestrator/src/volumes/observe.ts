@@ -58,7 +58,7 @@ function expectationAfter(
   if (expectedDataId !== '') {
     return expectedDataId;
   }
-  // The data may have moved away, and left room for this copy.
+  // This empty copy may have been created after the data was moved to another node.
   if (!hasData && lineage.stale === undefined && copyId !== known.observed?.copyId) {
     return UNIDENTIFIED_DATA;
   }
