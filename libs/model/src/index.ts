@@ -459,6 +459,7 @@ export { ORIGINAL_NAME_LABEL, STACK_IMAGE_LABEL, STACK_LABEL } from './stack-lab
 export { MASKED_PATHS, READONLY_PATHS } from './protected-paths.ts';
 export { BUILD_TIMEOUT_MS, BuildOptions, BuildRecord, BuildTimeoutMs, type BuiltImage } from './build.ts';
 export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel } from './at-most-once.ts';
+export { FAILOVER_LABEL, hasAutomaticFailover } from './task-lease.ts';
 export { FailoverOverrides, FailoverSettings, failoverSettingsOf } from './failover.ts';
 export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './peer-discovery.ts';
 export { rebalanceChoiceOf } from './rebalance-label.ts';

@@ -55,6 +55,7 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.update.deadline': 'durée sans progression avant l’échec d’une mise à jour',
   'skep.after': 'services que les nouvelles tâches attendent',
   'skep.at-most-once': 'ne remplacer une tâche que si son arrêt est certain, même si son nœud est en panne',
+  'skep.failover': 'avec automatic, un nœud isolé arrête les tâches, qui sont remplacées sans confirmation',
   'skep.rebalance': 'false exclut le service du rééquilibrage ; true l’autorise même avec stop-first',
   'skep.peer-discovery': 'résoudre tasks.NAME et les noms de slots avant que les tâches soient saines',
   'skep.port-readiness': 'attendre que les nouvelles tâches écoutent sur leurs ports',

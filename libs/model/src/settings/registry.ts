@@ -111,6 +111,12 @@ export const SETTINGS = {
     ...SWITCH,
     help: 'replace a task only when it is known to have stopped, even if its node is down',
   },
+  'skep.failover': {
+    type: oneOf(['manual', 'automatic']),
+    default: 'manual',
+    help: 'with automatic, a node that is cut off stops the tasks, so they are replaced without confirmation',
+    valueKey: 'mode',
+  },
   'skep.rebalance': {
     type: boolean,
     help: 'false excludes the service from rebalancing; true allows moves even with stop-first or host ports',
