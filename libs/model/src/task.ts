@@ -36,6 +36,8 @@ export const TaskStatus = z.strictObject({
   hostPorts: z.array(PortConfig).optional(),
   /** With port readiness: the TCP ports on which the task has listened, and the image's only exposed one. */
   ports: z.strictObject({ listening: z.array(z.int()).max(2048), exposed: z.int().optional() }).optional(),
+  /** The result of a running task's readiness check. Only a task that is `ready` gets traffic. */
+  readiness: z.enum(['ready', 'failing', 'standby']).optional(),
 });
 export type TaskStatus = z.infer<typeof TaskStatus>;
 

@@ -77,6 +77,8 @@ export const VERSION_GATES = {
   digestReports: { session: 10 },
   /** `WireTask.portCheck`, `WireEndpoint.targets` and `isAwaitingPort`, `WireRoutes.ranks` and `WireProxy.retriesRequests`. */
   portReadiness: { session: 10 },
+  /** The labels `skep.readiness.*` of a task, and `TaskStatus.readiness`. */
+  readinessChecks: { session: 10 },
   /** `GATED_PROXY_SETTINGS` and `WireProxy.isDraining`. */
   loadBalancers: { session: 10 },
   /** `UsageReport.latency`. */
@@ -188,6 +190,8 @@ export const VERSION_GATES = {
   secondFactors: { manager: 8 },
   /** The labels `skep.network.*`. An older leader would not send them to the nodes. */
   networkPolicies: { manager: 8 },
+  /** An older leader would send traffic to tasks that are not ready. */
+  storedReadinessChecks: { manager: 8 },
   /** DNS providers of the type `api`. */
   dnsApis: { manager: 8 },
   /** `Volume.pendingMark` and `Volume.outdatedBy`, and transfers of data directories. */

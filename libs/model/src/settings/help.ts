@@ -59,6 +59,12 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.rebalance': 'false exclut le service du rééquilibrage ; true l’autorise même avec stop-first',
   'skep.peer-discovery': 'résoudre tasks.NAME et les noms de slots avant que les tâches soient saines',
   'skep.port-readiness': 'attendre que les nouvelles tâches écoutent sur leurs ports',
+  'skep.readiness.command': 'commande qui doit réussir pour qu’une tâche reçoive du trafic, sans redémarrage',
+  'skep.readiness.interval': 'intervalle entre deux readiness checks',
+  'skep.readiness.timeout': 'délai maximal d’un readiness check',
+  'skep.readiness.retries': 'nombre d’échecs consécutifs après lequel une tâche n’est plus prête',
+  'skep.readiness.standby':
+    'traiter les tâches non prêtes comme des standbys, sans retarder les mises à jour',
   'skep.mesh.PORT': 'répartition d’un port publié : sur toutes les tâches, ou de préférence en local',
   'skep.expose': 'port par défaut des domaines',
   'skep.takeover': 'stacks ou services dont ce service peut reprendre les domaines',

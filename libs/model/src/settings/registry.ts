@@ -26,6 +26,7 @@ export const CONCURRENCY_POLICIES = ['allow', 'forbid', 'replace'] as const;
 const SWITCH = { type: boolean, default: 'false' } as const;
 const MARKER = { type: marker, default: 'false', tolerates: 'all' } as const;
 const WINDOW = { type: duration('0s', '1h') };
+const READINESS = { replacesTasks: true } as const;
 const BACKUP = { on: ['service', 'container'], tolerates: 'all' } as const;
 const HOOK = { ...BACKUP, type: command, isSensitive: true } as const;
 const HOOK_TIMEOUT = { ...BACKUP, type: duration('1ms', '7d') };
@@ -130,6 +131,35 @@ export const SETTINGS = {
     type: boolean,
     default: 'true',
     help: 'wait until new tasks listen on their ports',
+  },
+  'skep.readiness.command': {
+    ...READINESS,
+    type: command,
+    isSensitive: true,
+    help: 'command that must succeed for a task to get traffic; a failure does not restart the task',
+  },
+  'skep.readiness.interval': {
+    ...READINESS,
+    type: duration('500ms', '1h'),
+    default: '5s',
+    help: 'time between readiness checks',
+  },
+  'skep.readiness.timeout': {
+    ...READINESS,
+    type: duration('100ms', '1h'),
+    default: '5s',
+    help: 'timeout of a readiness check',
+  },
+  'skep.readiness.retries': {
+    ...READINESS,
+    type: replicas,
+    default: '3',
+    help: 'consecutive failures after which a task is not ready',
+  },
+  'skep.readiness.standby': {
+    ...READINESS,
+    ...SWITCH,
+    help: 'treat tasks that are not ready as standbys, which delay no update and are no problem',
   },
   'skep.mesh.PORT': {
     type: oneOf(['even', 'local']),

@@ -19,6 +19,7 @@ import { TAKEOVER_LABEL } from '../routes/domain-handover.ts';
 import { invalidField } from './env.ts';
 import { assertNetworkPolicy } from './network-policy.ts';
 import { skepLabelsOf, type NewerRule } from './newer-rules.ts';
+import { assertReadinessCheck } from './readiness-check.ts';
 import { assertRouteLabels } from './service-routes.ts';
 
 const LABEL_FIELDS = [
@@ -51,6 +52,7 @@ export function settingRules(tx: ReadTx, stored: ServiceSpec | undefined): Newer
   const rules = [
     assertMeshPorts,
     assertPeerDiscovery,
+    assertReadinessCheck,
     assertTakeover,
     assertAtMostOnce,
     assertImageWatch,

@@ -10,6 +10,7 @@ import {
   type Task,
   type TaskSpec,
 } from '@skep/model';
+import { haveSameReadinessCheck } from '@skep/model/readiness-check';
 
 import { hostModePorts, needsIngress } from '../allocator/ports.ts';
 
@@ -45,6 +46,7 @@ export function specChange(before: ServiceSpec, after: ServiceSpec): SpecChange 
   const isSame =
     isDeepEqual(immutablePart(before.task), immutablePart(after.task)) &&
     areSamePorts(hostModePorts(before), hostModePorts(after)) &&
+    haveSameReadinessCheck(before, after) &&
     needsIngress(before) === needsIngress(after);
   return isSame ? 'in-place' : 'replace';
 }
@@ -72,7 +74,7 @@ export function isTaskCurrent(service: Service, task: Task): boolean {
   if (lastComparison === undefined || !isSame) {
     lastComparison = { service, like: task, isCurrent: matchesSpec(service, task) };
   }
-  return lastComparison.isCurrent;
+  return lastComparison.isCurrent && haveSameReadinessCheck(task, service.spec);
 }
 
 function matchesSpec(service: Service, task: Task): boolean {

@@ -1,0 +1,59 @@
+import { settingValue } from './settings/labels.ts';
+import type { Task } from './task.ts';
+
+type Labelled = Pick<Task, 'labels' | 'oneOff'>;
+
+export const READINESS_COMMAND_LABEL = 'skep.readiness.command';
+
+export const READINESS_LABELS = [
+  READINESS_COMMAND_LABEL,
+  'skep.readiness.interval',
+  'skep.readiness.timeout',
+  'skep.readiness.retries',
+  'skep.readiness.standby',
+] as const;
+
+/** The reason of a task that fails its readiness check. `last` is the last line of the output. */
+export const NOT_READY_REASON = 'run.readiness';
+
+/** A command that decides whether a task gets traffic. Unlike a health check, it never stops the task. */
+export interface ReadinessCheck {
+  readonly command: readonly string[];
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+  /** The consecutive failures after which a task is not ready. One success makes it ready. */
+  readonly retries: number;
+  /** A task that fails the check is a standby, which is a normal state. */
+  readonly allowsStandby: boolean;
+}
+
+/** Returns the check of a spec, or of a task, which keeps the labels that it was created with. */
+export function readinessCheckOf({ labels, oneOff }: Labelled): ReadinessCheck | undefined {
+  if (labels?.[READINESS_COMMAND_LABEL] === undefined || oneOff !== undefined) {
+    return undefined;
+  }
+  const command = settingValue(labels, READINESS_COMMAND_LABEL);
+  return (
+    command && {
+      command,
+      intervalMs: settingValue(labels, 'skep.readiness.interval'),
+      timeoutMs: settingValue(labels, 'skep.readiness.timeout'),
+      retries: settingValue(labels, 'skep.readiness.retries'),
+      allowsStandby: settingValue(labels, 'skep.readiness.standby') === 'true',
+    }
+  );
+}
+
+export function haveSameReadinessCheck(a: Labelled, b: Labelled): boolean {
+  return READINESS_LABELS.every((label) => a.labels?.[label] === b.labels?.[label]);
+}
+
+/** Whether a task passes its readiness check, or has none. A task without a result does not pass. */
+export function passesReadiness(task: Labelled & Pick<Task, 'status'>): boolean {
+  return task.status.readiness === 'ready' || readinessCheckOf(task) === undefined;
+}
+
+/** Whether a running task should be ready and is not. A standby is not expected to be. */
+export function isFailingReadiness({ status }: Pick<Task, 'status'>): boolean {
+  return status.readiness === 'failing';
+}
