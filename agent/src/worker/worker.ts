@@ -12,7 +12,6 @@ import {
 } from '@skep/wire';
 
 import type { ContainerSummary } from '../engine/api/container-api.ts';
-import { TASK_ID_LABEL } from '../engine/api/task-label.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
 import { applyTrust } from './apply-trust.ts';
@@ -36,8 +35,10 @@ import { followHealth } from './task/follow-health.ts';
 import { observe } from './task/observe-container.ts';
 import type { RunnerPorts } from './task/runner-ports.ts';
 import { Sidecars } from './task/sidecars.ts';
-import { listTaskContainers, removeAllTaskContainers, removeTaskContainer } from './task/task-containers.ts';
+import { StrayContainers } from './task/stray-containers.ts';
+import { listTaskContainers, removeAllTaskContainers } from './task/task-containers.ts';
 import { taskNodeOf, type TaskNode } from './task/task-files.ts';
+import type { TaskSnapshot } from './task/task-machine.ts';
 import { TaskRunner } from './task/task-runner.ts';
 import { TrialQueue } from './task/trial-queue.ts';
 import { VolumeWriters } from './task/volume-writers.ts';
@@ -65,12 +66,11 @@ export class Worker {
   readonly #proxy: ProxyFollower;
   readonly #runners = new Map<string, TaskRunner>();
   readonly #writers: VolumeWriters;
+  readonly #strays: StrayContainers;
   readonly #oneOffTasks: OneOffTasks;
   readonly #runnerPorts: RunnerPorts;
   #assignments: AssignmentState = emptyAssignmentState();
   #assignmentVersion: string | undefined;
-  /** Task containers found at startup that have no assignment yet. */
-  #strays = new Map<string, ContainerSummary>();
   #description: NodeDescription | undefined;
   #unsubscribe: () => void = () => undefined;
   #onLeft: (() => void) | undefined;
@@ -119,6 +119,7 @@ export class Worker {
       stoppingTasks: () =>
         [...this.#runners.values()].filter((each) => each.isStopping).map(({ task }) => task),
     });
+    this.#strays = new StrayContainers(options, this.#writers);
     this.#usage = new UsageReporter({
       engine: options.engine,
       log: options.log,
@@ -153,22 +154,10 @@ export class Worker {
       if (stored !== undefined && !stored.isAcked) {
         unacknowledged.set(task.id, stored.status);
       }
-      this.#runners.set(
-        task.id,
-        new TaskRunner(this.#runnerPorts, {
-          task: this.#oneOffTasks.restored(task),
-          status: stored?.status ?? task.status,
-          container: container === undefined ? NO_CONTAINER : observe(container),
-          isRestored: true,
-        }),
-      );
+      const status = stored?.status ?? task.status;
+      this.#addRunner({ task: this.#oneOffTasks.restored(task), status, isRestored: true }, container);
     }
-    this.#strays = containers;
-    for (const stray of containers.values()) {
-      if (observe(stray).kind === 'running') {
-        this.#writers.addStray(stray);
-      }
-    }
+    this.#strays.set(containers);
     this.#reporter.restore(unacknowledged);
     this.#unsubscribe = followHealth(this.#options.engine, (id, health) =>
       this.#runners.get(id)?.healthChanged(health),
@@ -443,7 +432,7 @@ export class Worker {
       });
     }
     if (update.mode === 'complete') {
-      this.#removeStrays();
+      this.#strays.removeAll();
     }
   }
 
@@ -463,31 +452,19 @@ export class Worker {
       runner.assign(this.#oneOffTasks.effective(task));
       return;
     }
-    const stray = this.#strays.get(taskId);
-    this.#strays.delete(taskId);
-    const created = new TaskRunner(this.#runnerPorts, {
-      task: this.#oneOffTasks.effective(task),
-      status: adoptedStatus(task.status, stray),
-      container: stray === undefined ? NO_CONTAINER : observe(stray),
+    this.#strays.adopt(taskId, (stray) => {
+      const status = adoptedStatus(task.status, stray);
+      this.#addRunner({ task: this.#oneOffTasks.effective(task), status }, stray);
     });
-    this.#runners.set(taskId, created);
-    if (stray !== undefined) {
-      this.#writers.removeStray(stray.id);
-    }
-    created.reconcile();
+    this.#runners.get(taskId)?.reconcile();
   }
 
-  /** Removes the containers of tasks that are no longer assigned. */
-  #removeStrays(): void {
-    const strays = [...this.#strays.values()];
-    this.#strays.clear();
-    for (const stray of strays) {
-      this.#log.info(
-        { containerId: stray.id, taskId: stray.labels[TASK_ID_LABEL] },
-        'removing the container of an unassigned task',
-      );
-      void removeTaskContainer(this.#options, stray);
-    }
+  #addRunner(
+    state: Pick<TaskSnapshot, 'task' | 'status' | 'isRestored'>,
+    found: ContainerSummary | undefined,
+  ): void {
+    const container = found === undefined ? NO_CONTAINER : observe(found);
+    this.#runners.set(state.task.id, new TaskRunner(this.#runnerPorts, { ...state, container }));
   }
 
   #networkState(): ClusterNetworkState {

@@ -1,12 +1,12 @@
 import type { Logger } from 'pino';
 
 import type { Limiter } from '@skep/io/concurrency';
-import { SwarmError, assertNever, defined, errorMessage, isSwarmError } from '@skep/kernel';
+import { SwarmError, assertNever, defined, errorMessage } from '@skep/kernel';
 import { isTerminalState, type Task, type TaskStatus } from '@skep/model';
-import { ignoredOptions } from '@skep/model/ignored-options';
 import type { WireTask } from '@skep/wire';
 
 import type { HealthState } from '../../engine/api/container-api.ts';
+import { createContainer, removeContainer, stopContainer } from './container-steps.ts';
 import { correctedStatus } from './corrected-status.ts';
 import { readHealth } from './follow-health.ts';
 import { hostPortsOf } from './host-ports.ts';
@@ -17,7 +17,6 @@ import { ReplicaSteps } from './replica-steps.ts';
 import type { RunnerPorts } from './runner-ports.ts';
 import { startSlotsOf } from './start-slots.ts';
 import { StepRetries } from './step-retries.ts';
-import { toContainerConfig } from './task-container.ts';
 import { injectedFilesOf } from './task-files.ts';
 import { TaskHooks } from './task-hooks.ts';
 import { TaskImages } from './task-images.ts';
@@ -303,16 +302,7 @@ export class TaskRunner {
     if (this.#isObsolete()) {
       return undefined;
     }
-    const config = toContainerConfig(this.#task, this.#ports.node(), this.#ports.payloads());
-    // Again, because a pull can take long and the creation makes missing directories.
-    const { id, warnings } = await this.#fenced(() =>
-      this.#starts(() => this.#ports.containers.create(config)),
-    );
-    const ignored = [...ignoredOptions({ task: this.#task.spec }).map(({ problem }) => problem), ...warnings];
-    if (ignored.length > 0) {
-      this.#log.warn({ ignored }, 'ignoring options of a task');
-    }
-    this.#container = { kind: 'created', id };
+    this.#container = { kind: 'created', id: await createContainer(this.#ports, this.#task, this.#log) };
     return undefined;
   }
 
@@ -446,17 +436,8 @@ export class TaskRunner {
     }
     this.#isStopping = true;
     const isUnhealthy = this.#container.kind === 'running' && this.#container.health === 'unhealthy';
-    // Withdraw the endpoints on all nodes before sending the signal.
     this.#recordHealth(isUnhealthy ? id : undefined)
-      .then(() => this.#ports.networkReady())
-      .then(() => this.#ports.withdrawn(this.#ports.sidecars.endpointOwnerOf(this.#task), id))
-      .then(() => this.#ports.sidecars.stopped(this.#task))
-      .then(() => this.#hooks.beforeStop(this.#task, id))
-      .then((remainingMs) => {
-        const { stopSignal: signal } = this.#task.spec.container;
-        const options = { timeoutSeconds: Math.ceil(remainingMs / 1000), ...(signal ? { signal } : {}) };
-        return this.#ports.containers.stop(id, options);
-      })
+      .then(() => stopContainer(this.#ports, id, { task: () => this.#task, hooks: this.#hooks }))
       .catch((error: unknown) => {
         this.#log.warn({ err: errorMessage(error) }, 'failed to stop a container');
         this.#isStopping = false;
@@ -477,14 +458,11 @@ export class TaskRunner {
       return true;
     }
     try {
-      await this.#ports.retainedLogs?.retain(id, this.#task);
-      await this.#ports.containers.remove(id, { force: true, removeVolumes: true });
+      await removeContainer(this.#ports, id, this.#task);
     } catch (error) {
-      if (!isSwarmError(error, 'not_found')) {
-        this.#log.warn({ err: errorMessage(error) }, 'failed to remove a container');
-        this.#retryAfter(REMOVE_RETRY_MS);
-        return false;
-      }
+      this.#log.warn({ err: errorMessage(error) }, 'failed to remove a container');
+      this.#retryAfter(REMOVE_RETRY_MS);
+      return false;
     }
     this.#container = { kind: 'none' };
     return true;
