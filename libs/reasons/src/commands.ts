@@ -96,6 +96,8 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'run.loop': ['swarm service logs --tail 50 {self}'],
   'run.loopNoCode': ['swarm why {self}'],
   'service.down': ['swarm service ps {self}'],
+  'run.readiness': ['swarm service logs --tail 50 {self}'],
+  'service.notReady': ['swarm service logs --tail 50 {self}'],
   'service.degraded': ['swarm service ps {self}'],
   'service.pullFailed': ['swarm service ps {self}'],
   'service.startFailed': ['swarm service ps {self}'],

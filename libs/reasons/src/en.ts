@@ -7,6 +7,7 @@ import { healthEn } from './health-en.ts';
 import { noticesEn } from './notices-en.ts';
 import { POLICIES_EN } from './policies-en.ts';
 import { quotasEn } from './quotas-en.ts';
+import { readinessEn } from './readiness-en.ts';
 import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
 import { setupEn } from './setup-en.ts';
@@ -22,6 +23,7 @@ export const en = {
   effects: effectsEn,
   problems: {
     ...failoverEn.problems,
+    ...readinessEn.problems,
     ...autoscaleEn.problems,
     ...quotasEn.problems,
     ...certificatesEn.problems,
@@ -176,6 +178,7 @@ export const en = {
   },
   next: {
     ...failoverEn.next,
+    ...readinessEn.next,
     ...autoscaleEn.next,
     ...quotasEn.next,
     ...certificatesEn.next,

@@ -43,6 +43,7 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'service.preStartFailed': ['service.preStartExited', 'service.preStartFailed'],
   'run.oom': ['run.oom', 'run.oomNode'],
   'run.health': ['run.health', 'run.healthSilent', 'run.healthUnknown'],
+  'run.readiness': ['run.readiness', 'run.readinessLate', 'run.readinessSilent', 'run.readinessPending'],
   'run.hook': [
     'run.hook',
     'run.hookSilent',

@@ -7,6 +7,7 @@ import { healthFr } from './health-fr.ts';
 import { noticesFr } from './notices-fr.ts';
 import { POLICIES_FR } from './policies-fr.ts';
 import { quotasFr } from './quotas-fr.ts';
+import { readinessFr } from './readiness-fr.ts';
 import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import { setupFr } from './setup-fr.ts';
@@ -18,6 +19,7 @@ export const fr: Texts = {
   effects: effectsFr,
   problems: {
     ...failoverFr.problems,
+    ...readinessFr.problems,
     ...autoscaleFr.problems,
     ...quotasFr.problems,
     ...certificatesFr.problems,
@@ -180,6 +182,7 @@ export const fr: Texts = {
   },
   next: {
     ...failoverFr.next,
+    ...readinessFr.next,
     ...autoscaleFr.next,
     ...quotasFr.next,
     ...certificatesFr.next,
