@@ -105,6 +105,8 @@ export const VERSION_GATES = {
   projectClients: { session: 10 },
   /** `sourceVolume` in the request `pullVolume`. */
   volumeRenames: { session: 10 },
+  /** `VOLUME_SET_REQUESTS`, and the fields of volume sets in reports and transfers. */
+  volumeSets: { session: 10 },
 
   registryCredentials: { manager: 1 },
   scheduledBackups: { manager: 2 },
@@ -196,6 +198,8 @@ export const VERSION_GATES = {
   dnsApis: { manager: 8 },
   /** `Volume.pendingMark` and `Volume.outdatedBy`, and transfers of data directories. */
   copyMarks: { manager: 8 },
+  /** The kind `volumeSet`, and `VolumeTransfer.set`. */
+  replication: { manager: 8 },
   /** The hash chain, `Cluster.audit`, and the Unix user of a forwarded request. */
   auditLog: { manager: 8 },
   /** Projects, role bindings, custom roles and limited tokens. An older manager would grant access to everything. */

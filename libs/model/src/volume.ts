@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { objectMetaShape } from './meta.ts';
+import { SetTransfer, VolumeSetId } from './volume-set.ts';
 
 /**
  * Where the files of a volume are stored. `local`: in the node's data directory. `device`: on a disk or host path of
@@ -62,6 +63,10 @@ export const ObservedVolume = z.strictObject({
   lineage: CopyLineage.optional(),
   /** The copy had data. Now its directory is `empty`, or is `absent`, as when its disk is not mounted. */
   missing: z.enum(['empty', 'absent']).optional(),
+  /** The volume set that stores its files. It requires the gate `volumeSets`, as does the next field. */
+  setId: VolumeSetId.optional(),
+  /** It holds the writes of a former primary that no standby received: the name of the volume that they went to. */
+  divergedFrom: z.string().max(4096).optional(),
 });
 export type ObservedVolume = z.infer<typeof ObservedVolume>;
 
@@ -163,6 +168,7 @@ export const VolumeTransfer = z.strictObject({
   /** Transfers with the same ID stop their tasks when all are staged, hold them until all have ended, and fail together. */
   groupId: z.string().optional(),
   isStaged: z.boolean().optional(),
+  set: SetTransfer.optional(),
   phase: TransferPhase,
   isCancelRequested: z.boolean().optional(),
   /** Why it failed, or why the last attempt is being retried. */
@@ -183,5 +189,6 @@ export const isRenaming = ({
   backup,
   fromNodeId,
   toNodeId,
-}: Pick<VolumeTransfer, 'backup' | 'fromNodeId'> & { readonly toNodeId?: string }): boolean =>
-  backup === undefined && fromNodeId !== undefined && fromNodeId === toNodeId;
+  set,
+}: Pick<VolumeTransfer, 'backup' | 'fromNodeId' | 'set'> & { readonly toNodeId?: string }): boolean =>
+  backup === undefined && set === undefined && fromNodeId !== undefined && fromNodeId === toNodeId;

@@ -25,6 +25,7 @@ import type {
   Upgrade,
   User,
   Volume,
+  VolumeSet,
   VolumeTransfer,
 } from '@skep/model';
 
@@ -57,6 +58,7 @@ export interface ObjectOf {
   auditCursor: AuditCursor;
   project: Project;
   stackMove: StackMove;
+  volumeSet: VolumeSet;
 }
 
 export type Kind = keyof ObjectOf;
@@ -90,6 +92,7 @@ export const KINDS = [
   'auditCursor',
   'project',
   'stackMove',
+  'volumeSet',
 ] as const satisfies readonly Kind[];
 
 /**
@@ -119,6 +122,7 @@ const MERGED: ReadonlySet<string> = new Set<Kind>([
   'stackRestore',
   'auditCursor',
   'stackMove',
+  'volumeSet',
 ]);
 
 export function isIgnorable(kind: string): boolean {
@@ -170,6 +174,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   attachment: 'container',
   volume: 'volume',
   volumeTransfer: 'volume transfer',
+  volumeSet: 'volume set',
   certificate: 'certificate',
   certificateConfig: 'certificate settings',
   serviceWebhook: 'webhook',

@@ -67,6 +67,11 @@ function byVolume({ name, users, observed }: Volume): Owner {
   return { name: isDataDirectory(name) ? (users?.[0]?.service ?? stack ?? name) : name, stack };
 }
 
+function byCopy(tx: Lookup, nodeId = '', name = ''): Owner {
+  const copy = tx.get('volume', volumeIdOf(nodeId, name));
+  return copy === undefined ? { name, stack: undefined } : byVolume(copy);
+}
+
 const OF_CLUSTER = (): undefined => undefined;
 
 /** Every kind has a row, so a new kind does not compile until it declares its owner. */
@@ -81,10 +86,8 @@ const OWNERS: { readonly [K in Kind]: (object: ObjectOf[K], tx: Lookup) => Owner
   stackMove: ({ stack }) => ({ name: stack, stack }),
   deployment: ({ name, stack }) => ({ name, stack }),
   volume: byVolume,
-  volumeTransfer: ({ volumes: [first], fromNodeId = '' }, tx) => {
-    const copy = tx.get('volume', volumeIdOf(fromNodeId, first?.name ?? ''));
-    return copy === undefined ? { name: first?.name ?? '', stack: undefined } : byVolume(copy);
-  },
+  volumeTransfer: ({ volumes: [first], fromNodeId }, tx) => byCopy(tx, fromNodeId, first?.name),
+  volumeSet: ({ volumes: [first], primaryId }, tx) => byCopy(tx, primaryId, first),
   backup: ({ stack }) => (stack === undefined ? undefined : { name: stack, stack }),
   login: ({ serviceId }, tx) => (serviceId === undefined ? undefined : byService(tx, serviceId)),
   // A standalone container belongs to the default project.

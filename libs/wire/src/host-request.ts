@@ -4,6 +4,7 @@ import { RegistryCredentials } from '@skep/model';
 
 import { BUILD_REQUESTS, BUILD_RESPONSES } from './builds.ts';
 import { RetainedLogsFilter, RetainedLogsPage, RetainedTask } from './retained-logs.ts';
+import { VOLUME_SET_REQUESTS, VOLUME_SET_RESPONSES } from './volume-sets.ts';
 import { VOLUME_REQUESTS, VOLUME_RESPONSES } from './volumes.ts';
 
 /** Only for agents with the gate `diskUsage`. */
@@ -107,6 +108,7 @@ export const HostRequest = z.discriminatedUnion('ask', [
     withEndedTasks: z.boolean().optional(),
   }),
   ...VOLUME_REQUESTS,
+  ...VOLUME_SET_REQUESTS,
   ...BUILD_REQUESTS,
   ...DISK_REQUESTS,
   /** A phase of a CA rotation: trust exactly these roots, and use a certificate from the first. */
@@ -257,6 +259,7 @@ export const HOST_RESPONSES = {
   applyTrust: z.null(),
   hasProgram: z.boolean(),
   ...VOLUME_RESPONSES,
+  ...VOLUME_SET_RESPONSES,
   ...BUILD_RESPONSES,
   ...DISK_RESPONSES,
 } as const satisfies Record<HostRequest['ask'], z.ZodType>;

@@ -109,6 +109,13 @@ export {
   type VolumeRequest,
   type VolumeStreamOpen,
 } from './volumes.ts';
+export {
+  SET_VOLUMES_MAX,
+  SetRole,
+  SetStatus,
+  StandbySnapshot,
+  type VolumeSetRequest,
+} from './volume-sets.ts';
 export { CHUNK_BYTES, type SnapshotSummary, type TreeEntry, type TreeRecord } from './tree-records.ts';
 export { TreeRecordReader, decodeTreeEntry, encodeTreeEntry, encodeTreeRecord } from './tree-codec.ts';
 export { type ConditionReport } from './conditions.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { CopyMark, DataClock, Labels, ObservedVolume } from '@skep/model';
+import { CopyMark, DataClock, Labels, ObservedVolume, VolumeSetId } from '@skep/model';
 
 /** Maximum volumes in one report. A report of this length may be incomplete. */
 export const VOLUME_REPORT_MAX = 10_000;
@@ -15,11 +15,11 @@ const DirectoryPath = z
   .max(4096)
   .regex(/^(?:\/(?!\.\.?(?:\/|$))[^/\0]+)+$/);
 /** A path requires the gate `copyLineage`. */
-const Name = z.union([VolumeName, DirectoryPath]);
-const Id = z.string().regex(/^[a-zA-Z0-9-]{1,64}$/);
-const transferFields = { transferId: Id, volume: Name };
+export const CopyName = z.union([VolumeName, DirectoryPath]);
+export const TransferId = z.string().regex(/^[a-zA-Z0-9-]{1,64}$/);
+const transferFields = { transferId: TransferId, volume: CopyName };
 
-export const NodeVolume = ObservedVolume.extend({ name: Name });
+export const NodeVolume = ObservedVolume.extend({ name: CopyName });
 export type NodeVolume = z.infer<typeof NodeVolume>;
 
 /** The named volumes and data directories of a node. The agent sends it when a session opens and after each change. */
@@ -27,7 +27,9 @@ export const VolumeReport = z.strictObject({
   t: z.literal('volumes'),
   volumes: z.array(NodeVolume).max(VOLUME_REPORT_MAX),
   /** The transfers for which the node holds temporary files. */
-  transferIds: z.array(Id).max(1_000),
+  transferIds: z.array(TransferId).max(1_000),
+  /** The volume sets of which the node is the primary or a standby. Absent if there are none. */
+  setIds: z.array(VolumeSetId).max(VOLUME_REPORT_MAX).optional(),
 });
 export type VolumeReport = z.infer<typeof VolumeReport>;
 
@@ -46,7 +48,7 @@ export const VOLUME_REQUESTS = [
   /** Looks for a data directory. */
   z.strictObject({ ask: z.literal('findDirectory'), path: z.string().startsWith('/').max(4096) }),
   /** Records a decision on the copy. The node starts to track a data directory that it does not know. */
-  z.strictObject({ ask: z.literal('markVolume'), volume: Name, mark: CopyMark }),
+  z.strictObject({ ask: z.literal('markVolume'), volume: CopyName, mark: CopyMark }),
   /** Stops tracking a data directory. Its files stay. */
   z.strictObject({ ask: z.literal('forgetDirectory'), path: DirectoryPath }),
   /** To the source: let one node read the volume. With `isFinal`, only while no container runs on it. */
@@ -62,7 +64,9 @@ export const VOLUME_REQUESTS = [
     ...transferFields,
     /** The name on the source, if it differs. It requires the gate `volumeRenames`. */
     sourceVolume: VolumeName.optional(),
-    passId: Id,
+    /** A conversion: the node is its own source, and stages the copy in this volume set, which it creates if needed. */
+    setId: VolumeSetId.optional(),
+    passId: TransferId,
     from: z.strictObject({ nodeId: z.string(), addr: z.string() }),
   }),
   /** To the target: turn the staged copy into the volume. */
@@ -77,9 +81,11 @@ export const VOLUME_REQUESTS = [
     mark: CopyMark.optional(),
     /** Both nodes see the same data directory. Nothing was staged, and only the lineage changes. */
     isInPlace: z.boolean().optional(),
+    /** A conversion: the files move into this volume set. Their lineage does not change. */
+    setId: VolumeSetId.optional(),
   }),
   /** To either node: stop work on a transfer and delete its temporary files. */
-  z.strictObject({ ask: z.literal('discardTransfer'), transferId: Id }),
+  z.strictObject({ ask: z.literal('discardTransfer'), transferId: TransferId }),
 ] as const;
 export type VolumeRequest = z.infer<(typeof VOLUME_REQUESTS)[number]>;
 
@@ -115,16 +121,16 @@ export const VOLUME_STREAMS = [
   /** Input: the SHA-256 of each chunk that the manager has. Output: tree records of the volumes at one instant. */
   z.strictObject({
     kind: z.literal('snapshotVolumes'),
-    volumes: z.array(Name).min(1).max(1_000),
+    volumes: z.array(CopyName).min(1).max(1_000),
     hooks: z.array(BackupHooks).max(1_000),
     freezeTimeoutMs: z.int().positive(),
   }),
   /** Input: tree records, or the tar archive of a backup by 0.2.0. `commitVolume` follows. */
   z.strictObject({ kind: z.literal('stageVolume'), ...transferFields, format: z.enum(['tree', 'tar']) }),
   /** Output: an `entry` record for each path of an import's staged copy. It starts each pass. */
-  z.strictObject({ kind: z.literal('listImport'), transferId: Id, volume: VolumeName }),
+  z.strictObject({ kind: z.literal('listImport'), transferId: TransferId, volume: VolumeName }),
   /** Input: tree records that change that copy. `commitVolume` follows the last pass. */
-  z.strictObject({ kind: z.literal('writeImport'), transferId: Id, volume: VolumeName }),
+  z.strictObject({ kind: z.literal('writeImport'), transferId: TransferId, volume: VolumeName }),
   /** The archive of `docker save`, as output and as input. */
   z.strictObject({ kind: z.literal('saveImage'), image: z.string().min(1).max(1024) }),
   z.strictObject({ kind: z.literal('loadImage') }),

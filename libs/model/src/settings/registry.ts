@@ -17,8 +17,10 @@ import {
   port,
   replicas,
   requestRate,
+  standbys,
   timeZone,
   valueType,
+  volumeSize,
 } from './value-types.ts';
 
 export const CONCURRENCY_POLICIES = ['allow', 'forbid', 'replace'] as const;
@@ -86,6 +88,21 @@ export const SETTINGS = {
     permission: 'host.paths',
     tolerates: 'all',
     composeKey: 'volumes',
+  },
+  'skep.standbys': {
+    type: standbys,
+    default: '0',
+    help: 'number of other nodes that keep a replicated copy of the volumes',
+  },
+  'skep.failover.max-lag': {
+    // A healthy standby lags by a few seconds.
+    type: duration('10s', '7d'),
+    default: '1m',
+    help: 'highest lag of a standby that automatic failover accepts',
+  },
+  'skep.volume-size': {
+    type: volumeSize,
+    help: 'size limit for all volumes of a task together, such as 20g',
   },
   'skep.plugin.storage': {
     type: oneOf(['shared', 'node', 'directory']),
@@ -214,6 +231,7 @@ export const INTERNAL_LABELS: ReadonlySet<string> = new Set([
   'skep.autoscale.current',
   'skep.data-sources',
   'skep.deployed',
+  'skep.diverged-from',
   'skep.file',
   'skep.former',
   'skep.migrate.helper',

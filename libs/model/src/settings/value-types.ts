@@ -66,6 +66,12 @@ export const replicas = valueType('count', 'an integer from 1 to 1000', (text) =
   text.includes('.') ? undefined : decimalIn(text, 1, 1000),
 );
 
+export const standbys = valueType('count', 'an integer from 0 to 4', (text) =>
+  text.includes('.') ? undefined : decimalIn(text, 0, 4),
+);
+
+export const volumeSize = valueType('usage', 'a size of at least 64m', (text) => bytesFrom(text, 2 ** 26));
+
 /** An absolute amount, `N%` of the reservation or else of the limit, or `N%limit`. */
 export type Usage = number | { readonly percent: number; readonly isOfLimit: boolean };
 

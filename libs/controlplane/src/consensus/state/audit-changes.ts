@@ -40,6 +40,7 @@ const DERIVED_KINDS: ReadonlySet<Kind> = new Set<Kind>([
   'jobRun',
   'stackRestore',
   'stackMove',
+  'volumeSet',
   'volumeTransfer',
 ]);
 const DERIVED_FIELDS: ReadonlySet<string> = new Set(
