@@ -10,11 +10,8 @@ export const READINESS_LABELS = [
   'skep.readiness.interval',
   'skep.readiness.timeout',
   'skep.readiness.retries',
-  'skep.readiness.standby',
+  'skep.readiness.standby-exit-code',
 ] as const;
-
-/** The reason of a task that fails its readiness check. `last` is the last line of the output. */
-export const NOT_READY_REASON = 'run.readiness';
 
 /** A command that decides whether a task gets traffic. Unlike a health check, it never stops the task. */
 export interface ReadinessCheck {
@@ -23,8 +20,8 @@ export interface ReadinessCheck {
   readonly timeoutMs: number;
   /** The consecutive failures after which a task is not ready. One success makes it ready. */
   readonly retries: number;
-  /** A task that fails the check is a standby, which is a normal state. */
-  readonly allowsStandby: boolean;
+  /** The exit code of a task that works as intended, and must get no traffic. */
+  readonly standbyExitCode: number | undefined;
 }
 
 /** Returns the check of a spec, or of a task, which keeps the labels that it was created with. */
@@ -39,7 +36,7 @@ export function readinessCheckOf({ labels, oneOff }: Labelled): ReadinessCheck |
       intervalMs: settingValue(labels, 'skep.readiness.interval'),
       timeoutMs: settingValue(labels, 'skep.readiness.timeout'),
       retries: settingValue(labels, 'skep.readiness.retries'),
-      allowsStandby: settingValue(labels, 'skep.readiness.standby') === 'true',
+      standbyExitCode: settingValue(labels, 'skep.readiness.standby-exit-code'),
     }
   );
 }
@@ -53,7 +50,7 @@ export function passesReadiness(task: Labelled & Pick<Task, 'status'>): boolean 
   return task.status.readiness === 'ready' || readinessCheckOf(task) === undefined;
 }
 
-/** Whether a running task should be ready and is not. A standby is not expected to be. */
+/** Whether a running task is neither ready nor a standby. */
 export function isFailingReadiness({ status }: Pick<Task, 'status'>): boolean {
   return status.readiness === 'failing';
 }

@@ -1,5 +1,5 @@
 import { processTimers } from '@skep/io/timers';
-import type { Timers } from '@skep/kernel';
+import { defined, type Timers } from '@skep/kernel';
 import { sessionSupports, type TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
@@ -24,6 +24,20 @@ interface Report extends ReportOptions {
 
 const isUrgent = (report: Report): boolean => report.isUrgent === true || URGENT.has(report.status.state);
 
+/** Omits the fields that an older leader rejects. */
+function toUpdate(
+  { taskId, status, imageDigest }: Report,
+  leaderLevel: number,
+): StatusMessage['updates'][number] {
+  return defined({
+    taskId,
+    status: sessionSupports(leaderLevel, 'readinessChecks')
+      ? status
+      : defined({ ...status, readiness: undefined }),
+    imageDigest: sessionSupports(leaderLevel, 'digestReports') ? imageDigest : undefined,
+  });
+}
+
 /** Persists statuses until they are acknowledged. */
 export type StatusStore = Pick<WorkerStore, 'saveStatuses' | 'markAcked'>;
 
@@ -38,7 +52,7 @@ export class StatusReporter {
   #inFlight: { readonly batch: number; readonly updates: readonly Report[] } | undefined;
   #batch = 0;
   #isConnected = false;
-  #sendsDigests = false;
+  #leaderLevel = 0;
   readonly #timers: Timers;
   #cancelHeld: (() => void) | undefined;
   /** Whether the delay for intermediate states has elapsed. */
@@ -79,7 +93,7 @@ export class StatusReporter {
   }
 
   connected(leaderLevel = 0): void {
-    this.#sendsDigests = sessionSupports(leaderLevel, 'digestReports');
+    this.#leaderLevel = leaderLevel;
     this.#isConnected = true;
     this.#isHeldDue = true;
     this.#flush();
@@ -157,11 +171,7 @@ export class StatusReporter {
     this.#send({
       t: 'status',
       batch: this.#batch,
-      updates: updates.map(({ taskId, status, imageDigest }) =>
-        this.#sendsDigests && imageDigest !== undefined
-          ? { taskId, status, imageDigest }
-          : { taskId, status },
-      ),
+      updates: updates.map((report) => toUpdate(report, this.#leaderLevel)),
     });
   }
 }

@@ -11,7 +11,9 @@ export function correctedStatus(
   { isComplete }: { readonly isComplete: boolean },
 ): TaskStatus | undefined {
   const lead = compareTaskStates(own.state, stored.state);
-  const isOutdated = isComplete && (lead > 0 || !isDeepEqual(own.container, stored.container));
+  const isOutdated =
+    isComplete &&
+    (lead > 0 || own.readiness !== stored.readiness || !isDeepEqual(own.container, stored.container));
   if (lead < 0 || !(isOutdated || isStatusStale(stored))) {
     return undefined;
   }

@@ -7,5 +7,8 @@ import type { TaskStatus } from '@skep/model';
 export const POST_START_DONE = 'post_start has ended, waits for its health check';
 
 export function isPostStartDone({ message, reason }: Pick<TaskStatus, 'message' | 'reason'>): boolean {
-  return message === POST_START_DONE || ['start.listen', 'start.sidecar'].includes(reason?.code ?? '');
+  return (
+    message === POST_START_DONE ||
+    ['start.listen', 'start.sidecar', 'run.readiness'].includes(reason?.code ?? '')
+  );
 }

@@ -15,6 +15,7 @@ import type { WireTask } from '@skep/wire';
 
 import type { HealthState } from '../../engine/api/container-api.ts';
 import { POST_START_DONE, isPostStartDone } from './legacy-status.ts';
+import type { Verdict } from './readiness-status.ts';
 import type { SidecarWait } from './sidecars.ts';
 import type { PostStart } from './task-hooks.ts';
 import {
@@ -66,6 +67,8 @@ export interface TaskSnapshot {
     | 'unknown'
     | { readonly ports: TaskStatus['ports']; readonly awaitedPort: number | undefined }
     | undefined;
+  /** Present if the task has a readiness check. */
+  readonly probe?: Verdict | undefined;
   /** Why the task must stay in its state, because of its target or its sidecars. */
   readonly sidecarWait?: SidecarWait | undefined;
   /** Whether the container has passed the step `check`. */
@@ -148,6 +151,25 @@ function stepPorts(snapshot: TaskSnapshot, health: Health): TaskStep | undefined
     : report(snapshot, { state: 'starting', message, reason: { code: 'start.listen', params: { port } } });
 }
 
+/** Keeps a healthy task from running until it is ready or a standby, and reports later changes. */
+function stepProbe(snapshot: TaskSnapshot, health: Health): TaskStep | undefined {
+  const { probe, status } = snapshot;
+  if (probe === undefined || health === 'unhealthy') {
+    return undefined;
+  }
+  const { readiness, reason } = probe;
+  if (status.state === 'running') {
+    const isReported = readiness === status.readiness && isDeepEqual(reason, status.reason);
+    return isReported ? undefined : report(snapshot, { state: 'running', message: status.message });
+  }
+  if (health === 'starting' || readiness !== 'failing') {
+    return undefined;
+  }
+  return isDeepEqual(reason, status.reason)
+    ? WAIT
+    : report(snapshot, { state: 'starting', message: 'waiting for the readiness check to pass', reason });
+}
+
 function report(
   snapshot: TaskSnapshot,
   parts: Pick<TaskStatus, 'state' | 'message' | 'err' | 'reason'>,
@@ -159,6 +181,7 @@ function report(
     kind: 'report',
     status: {
       ...parts,
+      ...(parts.state === 'running' ? snapshot.probe : {}),
       atMs: snapshot.nowMs,
       ...(container === undefined ? {} : { container }),
       ...(hostPorts === undefined ? {} : { hostPorts }),
@@ -236,6 +259,7 @@ function stepStarting(snapshot: TaskSnapshot): TaskStep {
       return (
         stepPostStart(snapshot, container.health) ??
         stepPorts(snapshot, container.health) ??
+        stepProbe(snapshot, container.health) ??
         runningStep(snapshot, container.health)
       );
     case 'exited':
@@ -372,7 +396,11 @@ function stepRunning(snapshot: TaskSnapshot): TaskStep {
   const { container } = snapshot;
   switch (container.kind) {
     case 'running':
-      return stepPorts(snapshot, container.health) ?? runningStep(snapshot, container.health);
+      return (
+        stepPorts(snapshot, container.health) ??
+        stepProbe(snapshot, container.health) ??
+        runningStep(snapshot, container.health)
+      );
     case 'exited':
       return stepExited(snapshot, container);
     case 'created':

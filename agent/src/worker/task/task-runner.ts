@@ -13,6 +13,7 @@ import { hostPortsOf } from './host-ports.ts';
 import { exited, observe } from './observe-container.ts';
 import { PortWatcher } from './port-watcher.ts';
 import { runPreflight } from './preflight.ts';
+import { ReadinessProbe } from './readiness-probe.ts';
 import { ReplicaSteps } from './replica-steps.ts';
 import type { RunnerPorts } from './runner-ports.ts';
 import { startSlotsOf } from './start-slots.ts';
@@ -54,6 +55,7 @@ export class TaskRunner {
   readonly #hooks: TaskHooks;
   readonly #images: TaskImages;
   readonly #portWatcher: PortWatcher;
+  readonly #probe: ReadinessProbe;
   readonly #steps: ReplicaSteps;
   #isRunning = false;
   #isDirty = false;
@@ -81,6 +83,7 @@ export class TaskRunner {
     this.#hooks = new TaskHooks({ ...ports, nowMs: () => ports.nowMs(), log: this.#log }, options.status);
     this.#images = new TaskImages(ports, { task: () => this.#task, report: () => this.#reportDigest() });
     this.#portWatcher = new PortWatcher(ports, () => this.reconcile());
+    this.#probe = new ReadinessProbe(ports, () => this.reconcile());
     this.#steps = new ReplicaSteps(ports, () => this.#isClosed || this.#isObsolete());
     if (options.container.kind === 'running') {
       this.#watch(options.container.id);
@@ -168,6 +171,7 @@ export class TaskRunner {
     this.#cancelRetry();
     this.#images.close();
     this.#portWatcher.stop();
+    this.#probe.stop();
   }
 
   #snapshot(): TaskSnapshot {
@@ -192,7 +196,8 @@ export class TaskRunner {
     while (!this.#isClosed) {
       this.#isDirty = false;
       const snapshot = this.#snapshot();
-      const step = nextStep({ ...snapshot, readiness: this.#portWatcher.follow(snapshot) });
+      const readiness = this.#portWatcher.follow(snapshot);
+      const step = nextStep({ ...snapshot, readiness, probe: this.#probe.follow(snapshot) });
       if (step.kind === 'wait') {
         return;
       }

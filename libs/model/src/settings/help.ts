@@ -66,8 +66,7 @@ const FRENCH: Readonly<Record<string, string>> = {
   'skep.readiness.interval': 'intervalle entre deux readiness checks',
   'skep.readiness.timeout': 'délai maximal d’un readiness check',
   'skep.readiness.retries': 'nombre d’échecs consécutifs après lequel une tâche n’est plus prête',
-  'skep.readiness.standby':
-    'traiter les tâches non prêtes comme des standbys, sans retarder les mises à jour',
+  'skep.readiness.standby-exit-code': 'code de sortie du readiness check pour une tâche saine en standby',
   'skep.mesh.PORT': 'répartition d’un port publié : sur toutes les tâches, ou de préférence en local',
   'skep.expose': 'port par défaut des domaines',
   'skep.takeover': 'stacks ou services dont ce service peut reprendre les domaines',

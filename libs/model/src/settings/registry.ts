@@ -8,6 +8,7 @@ import {
   command,
   cpuUsage,
   duration,
+  exitCode,
   hostPaths,
   marker,
   memoryUsage,
@@ -173,10 +174,10 @@ export const SETTINGS = {
     default: '3',
     help: 'consecutive failures after which a task is not ready',
   },
-  'skep.readiness.standby': {
+  'skep.readiness.standby-exit-code': {
     ...READINESS,
-    ...SWITCH,
-    help: 'treat tasks that are not ready as standbys, which delay no update and are no problem',
+    type: exitCode,
+    help: 'exit code of the readiness check for a healthy task that must get no traffic',
   },
   'skep.mesh.PORT': {
     type: oneOf(['even', 'local']),

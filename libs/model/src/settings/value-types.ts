@@ -72,6 +72,11 @@ export const standbys = valueType('count', 'an integer from 0 to 4', (text) =>
 
 export const volumeSize = valueType('usage', 'a size of at least 64m', (text) => bytesFrom(text, 2 ** 26));
 
+/** Higher codes come from the shell and from signals. */
+export const exitCode = valueType('count', 'an integer from 1 to 125', (text) =>
+  text.includes('.') ? undefined : decimalIn(text, 1, 125),
+);
+
 /** An absolute amount, `N%` of the reservation or else of the limit, or `N%limit`. */
 export type Usage = number | { readonly percent: number; readonly isOfLimit: boolean };
 

@@ -33,7 +33,7 @@ function problemOf(spec: ServiceSpec): string | undefined {
   if (isSidecar(spec)) {
     return 'a sidecar gets its traffic through its target; set the readiness check on that service';
   }
-  return check.allowsStandby && parseAutoscale(spec).type === 'on'
-    ? 'standbys take no load, so the service cannot be autoscaled; remove skep.readiness.standby or the autoscaling labels'
+  return check.standbyExitCode !== undefined && parseAutoscale(spec).type === 'on'
+    ? 'standbys take no load, so the service cannot be autoscaled; remove skep.readiness.standby-exit-code or the autoscaling labels'
     : undefined;
 }
