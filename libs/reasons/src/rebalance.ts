@@ -24,6 +24,7 @@ const REASONS: Readonly<Record<string, Readonly<Record<Language, string>>>> = {
     'each slot has an identity and cannot run twice',
     'chaque slot a une identité et ne peut pas s’exécuter deux fois',
   ),
+  standby: text('a move could stop its active task', 'un déplacement pourrait arrêter sa tâche active'),
   atMostOnce: text('the service runs at most once', 'le service s’exécute au plus une fois'),
   singleton: text(
     'one replica with stop-first cannot run twice',

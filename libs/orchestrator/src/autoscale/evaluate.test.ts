@@ -112,6 +112,15 @@ describe('the recommendation', () => {
     expect([fixture.run(300), fixture.status.state]).toEqual([decisions, state]);
   });
 
+  test('does not fall while a task is not ready', () => {
+    const fixture = under(0.1);
+    const [task] = fixture.cluster.tasksBySlot('web').values();
+    fixture.cluster.run((tx) => tx.setTaskStatus(task!.id, { ...task!.status, readiness: 'failing' }));
+    expect(fixture.run(300)).toEqual([]);
+    fixture.usage.cpu = 1.5;
+    expect(fixture.run(300)).toEqual(['4>6']);
+  });
+
   test('grows in limited steps up to the maximum', () => {
     const fixture = under(50, 1);
     expect(fixture.run(300)).toEqual(['1>5', '5>10']);

@@ -11,6 +11,7 @@ import {
   type Task,
 } from '@skep/model';
 import type { AutoscaleTarget } from '@skep/model/autoscale-labels';
+import { isFailingReadiness } from '@skep/model/readiness-check';
 import type { ReadTx } from '@skep/store';
 
 import { replicasIn } from '../tasks/autoscale-policy.ts';
@@ -65,7 +66,7 @@ export interface Replicas {
   readonly serving: readonly Task[];
   /** The number of tasks for which no node is available. They use nothing. */
   readonly pending: number;
-  /** Whether each replica is either serving or pending. */
+  /** Whether each replica is either serving or pending. A task that is not ready takes no share of the load. */
   readonly isSettled: boolean;
   /** The slots whose previous task failed as if overloaded, with the time for which it had served. */
   readonly overloaded: ReadonlyMap<number, number>;
@@ -83,7 +84,8 @@ export function replicasOf(tx: ReadTx, service: Service): Replicas {
   return {
     serving,
     pending,
-    isSettled: tasks.length === count && serving.length + pending === count,
+    isSettled:
+      tasks.length === count && serving.length + pending === count && !serving.some(isFailingReadiness),
     overloaded: overloadedSlots(all),
   };
 }

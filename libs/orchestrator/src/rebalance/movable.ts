@@ -7,12 +7,13 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
+import { readinessCheckOf } from '@skep/model/readiness-check';
 import { hasSlotIdentity } from '@skep/model/update-order';
 import type { ReadTx } from '@skep/store';
 
 import { hostModePorts } from '../allocator/ports.ts';
 import { isReplaceable } from '../tasks/restart-policy.ts';
-import { isActive, isRetired, isRunning } from '../tasks/slot.ts';
+import { isActive, isAvailable, isRetired } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { serviceClaims } from '../volumes/claims.ts';
 
@@ -63,6 +64,9 @@ function overlapReason({ spec }: Service, replicas: number): string | undefined 
   ) {
     return 'hostPort';
   }
+  if (readinessCheckOf(spec)?.standbyExitCode !== undefined) {
+    return 'standby';
+  }
   if (order === 'start-first') {
     return undefined;
   }
@@ -82,7 +86,7 @@ function isUpdating(tx: ReadTx, service: Service): boolean {
 }
 
 export const isServing = (task: Task | undefined): task is Task =>
-  task?.desiredState === 'running' && isRunning(task);
+  task?.desiredState === 'running' && isAvailable(task);
 
 /** Returns why a task of a movable service may not move, as a reason code. */
 export function taskStayReason(tx: ReadTx, task: Task): string | undefined {

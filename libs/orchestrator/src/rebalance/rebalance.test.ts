@@ -178,6 +178,10 @@ describe('a task stays', () => {
     ['hostData', withMounts('x', [mount('/srv', { type: 'bind' })])],
     ['optedOut', aSpec('x', { labels: { 'skep.rebalance': 'false' } })],
     ['singleton', aSpec('x', { update: { order: 'stop-first' } })],
+    [
+      'standby',
+      aSpec('x', { labels: { 'skep.readiness.command': 'a', 'skep.readiness.standby-exit-code': '3' } }),
+    ],
     ['identity', aSpec('x', task({ hostname: 'db-{{.Task.Slot}}' }))],
     ['global', aSpec('x', { mode: { type: 'global' } })],
   ])('with the reason %s', (reason, spec) => {

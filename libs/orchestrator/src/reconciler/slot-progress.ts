@@ -1,9 +1,11 @@
 import { compareTaskStates, hasExited, type GoodRevision, type Service, type Task } from '@skep/model';
+import { isFailingReadiness } from '@skep/model/readiness-check';
 
 import { hasSucceeded, mayHeal } from '../tasks/restart-policy.ts';
 import {
   byNewest,
   isAlive,
+  isAvailable,
   isRunning,
   isRunningFor,
   isActive,
@@ -26,7 +28,7 @@ export interface RolloutView {
 export interface SlotProgress {
   readonly facts: SlotFacts;
   /**
-   * `dirty`: not yet replaced. `moving`: the new task is not running yet, or is still monitored next to the old one.
+   * `dirty`: not yet replaced. `moving`: the new task is not running or not ready, or is still monitored next to the old one.
    * `done`: the new task has succeeded or failed.
    */
   readonly phase: 'dirty' | 'moving' | 'done';
@@ -78,7 +80,9 @@ function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: R
   const isDone =
     failedTask !== undefined ||
     (isAddition(facts, service) && failures.length === 0) ||
-    ((doneTimes.length > 0 || needsNoTask(facts, newTasks)) && canStopOld(facts, stopOldAtMs, rollout.nowMs));
+    ((doneTimes.length > 0 || needsNoTask(facts, newTasks)) &&
+      !isUnready(facts, newTasks) &&
+      canStopOld(facts, stopOldAtMs, rollout.nowMs));
   return {
     facts,
     phase: isDone ? 'done' : 'moving',
@@ -88,6 +92,9 @@ function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: R
     stopOldAtMs,
   };
 }
+
+const isUnready = ({ current }: SlotFacts, newTasks: readonly Task[]): boolean =>
+  current.some((task) => isFailingReadiness(task) && newTasks.includes(task));
 
 const failingSince = ({ current }: SlotFacts): number | undefined =>
   current.find((task) => !isPrepared(task))?.loop?.sinceMs;
@@ -138,7 +145,7 @@ function hasOnlyNewTask({ current, outdated }: SlotFacts, newTasks: readonly Tas
     newTasks.length === 1 &&
     current.length === 1 &&
     outdated.length === 0 &&
-    current.every((task) => task === newTasks[0] && isRunning(task))
+    current.every((task) => task === newTasks[0] && isAvailable(task))
   );
 }
 
@@ -180,7 +187,7 @@ function isAddition(
 
 /** With start-first, the old task stays until the new one has run for the monitor period. */
 function takeoverTime({ current, outdated }: SlotFacts, policy: RolloutPolicy): number | undefined {
-  const started = current.filter(isRunning).map(({ startedAtMs }) => startedAtMs ?? 0);
+  const started = current.filter(isAvailable).map(({ startedAtMs }) => startedAtMs ?? 0);
   if (outdated.length === 0 || started.length === 0) {
     return undefined;
   }

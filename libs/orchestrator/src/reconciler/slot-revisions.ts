@@ -11,7 +11,15 @@ import {
 import { matchesPlacement } from '../nodes/node-fitness.ts';
 import { replicasIn } from '../tasks/autoscale-policy.ts';
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
-import { byNewest, isActive, isAlive, isNodeReachable, isRunning, isRunningFor } from '../tasks/slot.ts';
+import {
+  byNewest,
+  isActive,
+  isAlive,
+  isAvailable,
+  isNodeReachable,
+  isRunning,
+  isRunningFor,
+} from '../tasks/slot.ts';
 import { isQueuedRetry } from './retry-queue.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
 import { positionOf } from './successor.ts';
@@ -67,7 +75,7 @@ const isAbandoned = (service: Service): boolean =>
 
 /** A failed release keeps only the tasks that serve in place of an old one. */
 function isWithdrawn(task: Task, outdated: Task | undefined, service: Service): boolean {
-  const hasTakenOver = isRunning(task) && (outdated === undefined || !isRunning(outdated));
+  const hasTakenOver = isAvailable(task) && (outdated === undefined || !isRunning(outdated));
   return isAbandoned(service) && !hasTakenOver && !isLastGoodTask(service, task);
 }
 

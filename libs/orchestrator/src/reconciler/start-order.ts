@@ -17,6 +17,7 @@ import {
   type StartAfter,
   type Task,
 } from '@skep/model';
+import { passesReadiness } from '@skep/model/readiness-check';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { canStoreRolloutState } from '../nodes/manager-level.ts';
@@ -205,7 +206,7 @@ function isMet(service: Service, condition: StartAfter['condition'], slots: read
   const tasks = slots.flat();
   if (condition !== 'completed') {
     // A task with a health check runs once it is healthy.
-    return tasks.some((task) => isRunning(task) || isComplete(task));
+    return tasks.some((task) => (isRunning(task) && passesReadiness(task)) || isComplete(task));
   }
   const { mode } = service.spec;
   const required = mode.type === 'replicated-job' ? mode.totalCompletions : 1;
@@ -217,7 +218,8 @@ function isMet(service: Service, condition: StartAfter['condition'], slots: read
 /** Whether a healthy task lacks only what a sidecar provides, while that sidecar waits for a service that may wait for it. */
 function needsSidecars(tx: ReadTx, { spec }: Service, slots: readonly Attempts[]): boolean {
   const isWaiting = ({ status }: Task): boolean =>
-    status.state === 'starting' && ['start.listen', 'start.sidecar'].includes(status.reason?.code ?? '');
+    status.state === 'starting' &&
+    ['start.listen', 'start.sidecar', 'run.readiness'].includes(status.reason?.code ?? '');
   return (
     tx.sidecarsOf(spec.name).some(({ waitingFor }) => waitingFor !== undefined) &&
     slots.flat().some(isWaiting)

@@ -3,7 +3,7 @@ import { compareTaskStates, type Service, type Task, type UpdateStatus } from '@
 
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { mayHeal } from '../tasks/restart-policy.ts';
-import { isRunning, slotName } from '../tasks/slot.ts';
+import { isAvailable, isRunning, slotName } from '../tasks/slot.ts';
 import { startTimeoutMs, DEFAULT_DEADLINE_MS, ownDeadlineMs } from '../tasks/update-deadline.ts';
 import { eventAttributes, operationOf, revisionRollbackField, type Rollout } from './rollout.ts';
 import { isPrepared, type SlotProgress } from './slot-progress.ts';
@@ -48,15 +48,16 @@ function isTolerated(progress: readonly SlotProgress[], { policy }: Rollout): bo
 function failIfStalled(slot: SlotProgress, progress: readonly SlotProgress[], rollout: Rollout): boolean {
   const { current, stopping } = slot.facts;
   const [task] = current;
-  if (task === undefined || isRunning(task) || (task.status.state === 'ready' && stopping.length > 0)) {
+  if (task === undefined || isAvailable(task) || (task.status.state === 'ready' && stopping.length > 0)) {
     return false;
   }
   const { state, err, message } = task.status;
+  const detail = isRunning(task) ? 'its readiness check fails' : (err ?? message);
   const lastChangeMs = compareTaskStates(state, 'ready') < 0 ? task.createdAtMs : task.updatedAtMs;
   const stall = {
     sinceMs: slot.failingSinceMs ?? lastChangeMs,
     defaultMs: defaultDeadlineMs(task),
-    why: `${slotName(task)} is ${state}${(err ?? message) === state ? '' : `: ${err ?? message}`}`,
+    why: `${slotName(task)} is ${state}${detail === state ? '' : `: ${detail}`}`,
     taskId: task.id,
   };
   return failAtDeadline(stall, progress, rollout);

@@ -3,7 +3,7 @@ import { isUpdatePaused, isUpdateUnfinished, isUpdating, type Service } from '@s
 
 import { fallbackOf } from '../tasks/good-revision.ts';
 import { hasSucceeded } from '../tasks/restart-policy.ts';
-import { isRunning, type Slot, type SlotFacts } from '../tasks/slot.ts';
+import { isAvailable, isRunning, type Slot, type SlotFacts } from '../tasks/slot.ts';
 import { DEFAULT_DEADLINE_MS } from '../tasks/update-deadline.ts';
 import type { RolloutPolicy } from './rollout-policy.ts';
 import { eventAttributes, operationOf, revisionRollbackField, type Rollout } from './rollout.ts';
@@ -121,7 +121,7 @@ function checkProof(progress: readonly SlotProgress[], rollout: Rollout): void {
       return;
     }
     facts.current
-      .filter(isRunning)
+      .filter(isAvailable)
       .forEach(({ startedAtMs = 0 }) => wakeRollout(plan, startedAtMs + policy.monitorNs / 1e6));
   }
 }
@@ -215,13 +215,29 @@ function keepsLastTask(progress: readonly SlotProgress[], rollout: Rollout): boo
   return true;
 }
 
-/** Orders slots without a running task first, and slots that may have to wait for disk space last. */
+/**
+ * Orders slots without an available task first, and slots that may have to wait for disk space last. Standbys precede
+ * the ready tasks, so that the traffic moves only once.
+ */
 function replacementOrder(dirty: readonly SlotProgress[]): SlotFacts[] {
-  const [idle, serving, blocked]: [SlotFacts[], SlotFacts[], SlotFacts[]] = [[], [], []];
-  for (const { facts } of dirty) {
-    (facts.isOnFullDisk === true ? blocked : facts.outdated.some(isRunning) ? serving : idle).push(facts);
+  const ranks = Map.groupBy(
+    dirty.map(({ facts }) => facts),
+    replacementRank,
+  );
+  return (['idle', 'standby', 'serving', 'blocked'] as const).flatMap(
+    (rank) => ranks.get(rank)?.sort((a, b) => compareSlots(a.slot, b.slot)) ?? [],
+  );
+}
+
+function replacementRank({ isOnFullDisk, outdated }: SlotFacts): 'idle' | 'standby' | 'serving' | 'blocked' {
+  const task = outdated.find(isAvailable);
+  if (isOnFullDisk === true) {
+    return 'blocked';
   }
-  return [idle, serving, blocked].flatMap((facts) => facts.sort((a, b) => compareSlots(a.slot, b.slot)));
+  if (task === undefined) {
+    return 'idle';
+  }
+  return task.status.readiness === 'standby' ? 'standby' : 'serving';
 }
 
 function compareSlots(a: Slot, b: Slot): number {

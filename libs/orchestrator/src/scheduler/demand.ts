@@ -15,6 +15,7 @@ import {
   type Task,
   type TaskReason,
 } from '@skep/model';
+import { readinessCheckOf } from '@skep/model/readiness-check';
 import { hasSecretVariables } from '@skep/model/secret-variables';
 import type { ReadTx } from '@skep/store';
 
@@ -130,6 +131,7 @@ export function demandOf(tx: ReadTx, service: Service, task: Pick<Task, 'spec'>)
       ),
       hasSecretVariables(task.spec.container) ? levelOf('secretVariables') : 0,
       hasPeerDiscovery(service.spec) ? levelOf('peerDiscovery') : 0,
+      readinessCheckOf(service.spec) === undefined ? 0 : levelOf('readinessChecks'),
       networks.needsIpv6 ? levelOf('ipv6') : 0,
     ),
     maxReplicasPerNode: placement.maxReplicasPerNode ?? 0,

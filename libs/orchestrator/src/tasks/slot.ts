@@ -1,4 +1,5 @@
 import { compareTaskStates, isTerminalState, type Node, type Service, type Task } from '@skep/model';
+import { isFailingReadiness } from '@skep/model/readiness-check';
 
 /** The tasks of one replica: a numbered slot of a replicated service, or one node of a global service. */
 export interface Slot {
@@ -33,8 +34,11 @@ export const predatesStop = ({ resumedAtMs = 0 }: Service, task: Task): boolean 
 
 export const isRunning = (task: Task): boolean => task.status.state === 'running';
 
+/** Whether a task runs and fills its slot: it is ready, is a standby, or has no readiness check. */
+export const isAvailable = (task: Task): boolean => isRunning(task) && !isFailingReadiness(task);
+
 export const isRunningFor = (task: Task, durationMs: number, nowMs: number): boolean =>
-  isRunning(task) && (task.startedAtMs ?? 0) + durationMs <= nowMs;
+  isAvailable(task) && (task.startedAtMs ?? 0) + durationMs <= nowMs;
 
 /** Returns the display name of a task's slot, such as `web.2`. Global services have no slot number. */
 export function slotName({ serviceName, slot }: Task): string {

@@ -42,6 +42,7 @@ function affectsService(before: Task | undefined, after: Task | undefined): bool
     before.desiredState !== after.desiredState ||
     before.nodeId !== after.nodeId ||
     before.lostAtMs !== undefined ||
+    before.status.readiness !== after.status.readiness ||
     (was !== is && (is === after.desiredState || is === 'running' || isTerminalState(is)))
   );
 }

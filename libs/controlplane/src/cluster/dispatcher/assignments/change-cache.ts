@@ -1,5 +1,6 @@
 import { encodeCbor } from '@skep/kernel';
 import { isLostTask, sessionSupports, type Node, type Service, type Task } from '@skep/model';
+import { passesReadiness } from '@skep/model/readiness-check';
 import type { AssignmentChange } from '@skep/wire';
 
 import { hostnamesOf } from './task-hostnames.ts';
@@ -89,7 +90,10 @@ export class ChangeCache {
   ): DesiredObject | undefined {
     const hasAliases = sessionSupports(sessionLevel, 'endpointAliases');
     const isLost =
-      isLostTask(task) && task.status.state === 'running' && sessionSupports(sessionLevel, 'lostTasks');
+      isLostTask(task) &&
+      task.status.state === 'running' &&
+      passesReadiness(task) &&
+      sessionSupports(sessionLevel, 'lostTasks');
     const cache = isLost ? this.#lostEndpoints : hasAliases ? this.#endpoints : this.#plainEndpoints;
     return memoize(cache, id, [task], () => {
       const endpoint = toWireEndpoint(task, networkId);

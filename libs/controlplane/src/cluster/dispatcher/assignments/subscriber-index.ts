@@ -210,6 +210,7 @@ function isSamePeer(before: Node | undefined, after: Node | undefined): boolean 
 function hasSameSettings(before: Cluster | undefined, after: Cluster | undefined): boolean {
   return (
     isDeepEqual(before?.proxy, after?.proxy) &&
+    isDeepEqual(before?.floatingIp, after?.floatingIp) &&
     before?.portReadiness === after?.portReadiness &&
     before?.acmeThumbprint === after?.acmeThumbprint &&
     before?.ca.consoleProxyKey === after?.ca.consoleProxyKey &&
@@ -246,6 +247,7 @@ function affectsAssignments(before: Task | undefined, after: Task | undefined): 
 function isEndpointChanged(before: Task, after: Task): boolean {
   return (
     isServing(before) !== isServing(after) ||
+    before.status.readiness !== after.status.readiness ||
     isAwaitingPort(before) !== isAwaitingPort(after) ||
     !isDeepEqual(before.status.ports, after.status.ports) ||
     defaultHostnameOf(before) !== defaultHostnameOf(after)

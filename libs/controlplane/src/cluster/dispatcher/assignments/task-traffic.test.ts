@@ -5,6 +5,7 @@ import { SESSION_LEVEL, type Service, type ServiceSpec, type Task } from '@skep/
 import { aCluster } from '../../loops/testing/mini-cluster.ts';
 import { SampleState } from '../testing/sample-state.ts';
 import { AssignmentSet } from './assignment-set.ts';
+import { ChangeCache } from './change-cache.ts';
 import { endpointTrafficOf, portCheckOf } from './task-traffic.ts';
 import { toWireService } from './wire-objects.ts';
 
@@ -82,6 +83,26 @@ test('an older agent receives none of the fields for port readiness', () => {
     return [...fields, 'expectedPorts'].filter((field) => text.includes(`"${field}"`));
   };
   expect([sentTo(SESSION_LEVEL), sentTo(9)]).toEqual([fields, []]);
+});
+
+const RUNNING = { state: 'running', atMs: 0, message: '' } as const;
+const LOST = { desiredState: 'shutdown', lostAtMs: 1 } as const;
+
+test.each<[string, Partial<Task>, string[]]>([
+  ['is ready', { status: { ...RUNNING, readiness: 'ready' } }, ['isServing']],
+  ['fails it', { status: { ...RUNNING, readiness: 'failing' } }, []],
+  ['is a standby', { status: { ...RUNNING, readiness: 'standby' } }, []],
+  ['has no result', { status: RUNNING }, []],
+  ['waits for its port', {}, []],
+  ['was ready when it was lost', { ...LOST, status: { ...RUNNING, readiness: 'ready' } }, ['isLost']],
+  ['was a standby when it was lost', { ...LOST, status: { ...RUNNING, readiness: 'standby' } }, []],
+])('the claims to traffic of a task with a readiness check that %s', (_, change, claims) => {
+  const checked = { ...task, labels: { 'skep.readiness.command': 'ready' }, ...change };
+  const context = { networkId: 'ingress', node: undefined, service, sessionLevel: SESSION_LEVEL };
+  const text = JSON.stringify(new ChangeCache().endpoint('e', checked, context)?.change);
+  expect(
+    ['isServing', 'isLost', 'isAwaitingPort'].filter((field) => text.includes(`"${field}":true`)),
+  ).toEqual(claims);
 });
 
 test.each([true, false])('a task keeps proxy-protocol=%s of its revision during an update', (wasOn) => {

@@ -9,6 +9,7 @@ import {
   type Task,
 } from '@skep/model';
 import { PORT_READINESS_LABEL, exposedPortOf, isAwaitingPort } from '@skep/model/port-readiness';
+import { passesReadiness } from '@skep/model/readiness-check';
 import { portTargetOf, routeTargetOf, servedRoutesOf, tcpPortsOf, trafficSpecOf } from '@skep/orchestrator';
 import type { ReadTx, StoreEvent } from '@skep/store';
 import { targetKeyOf, type PortCheck, type WireEndpoint, type WireTarget } from '@skep/wire';
@@ -89,7 +90,7 @@ export function endpointTrafficOf(
 ): Pick<WireEndpoint, 'targets' | 'isAwaitingPort'> | undefined {
   const isIngress = task.spec.networks?.every(({ target }) => target !== networkId) ?? true;
   const targets = isIngress && service !== undefined ? targetsOf(task, service) : undefined;
-  return isAwaitingPort(task) && task.desiredState === 'running'
+  return isAwaitingPort(task) && passesReadiness(task) && task.desiredState === 'running'
     ? defined({ targets, isAwaitingPort: true })
     : targets && { targets };
 }

@@ -26,6 +26,7 @@ import {
 } from '@skep/model';
 import { hasNetworkPolicy } from '@skep/model/network-policy';
 import { dataPathAddressOf, otherAddressesOf } from '@skep/model/node-addresses';
+import { passesReadiness } from '@skep/model/readiness-check';
 import { servedRoutesOf } from '@skep/orchestrator';
 import { addressOf } from '@skep/store';
 import type { WireEndpoint, WireNetwork, WirePeer, WireService, WireTask } from '@skep/wire';
@@ -196,7 +197,7 @@ export function toWireTask(
       : defined({
           ...stored,
           awaitedSidecars: undefined,
-          status: defined({ ...stored.status, ports: undefined }),
+          status: defined({ ...stored.status, ports: undefined, readiness: undefined }),
         }),
   );
   const { networks } = task.spec;
@@ -251,7 +252,7 @@ export function toWireEndpoint(task: Task, networkId: string): WireEndpoint | un
     nodeId: task.nodeId,
     networkId,
     address: addressOf(address),
-    isServing: task.oneOff === undefined && isServingTask(task),
+    isServing: task.oneOff === undefined && isServingTask(task) && passesReadiness(task),
   };
 }
 
