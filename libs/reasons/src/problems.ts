@@ -105,7 +105,9 @@ export function taskProblem(task: TaskFacts, nodeOf: NodeLookup, nowMs: number):
   const { family } = taskState(task, task.nodeId === undefined ? undefined : nodeOf(task.nodeId));
   const isWaiting =
     family === 'wait' || (family === 'go' && task.status.reason !== undefined) || isAwaitingHealthCheck(task);
-  return family === 'bad' || (isWaiting && isActive(task)) ? taskReason(task, nodeOf) : undefined;
+  return family === 'bad' || family === 'warn' || (isWaiting && isActive(task))
+    ? taskReason(task, nodeOf)
+    : undefined;
 }
 
 /** Reasons that the crash loop message already covers. */

@@ -5,6 +5,7 @@ import { isRunSkipped } from '@skep/model/service-revisions';
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { isWaitingForDownNode, isWaitingForPredecessor } from './failover.ts';
 import { preStartState } from './pre-start.ts';
+import { hasNoReadyTask, unreadyTaskOf } from './readiness.ts';
 import {
   failedRolloutTask,
   isAboutRollout,
@@ -117,12 +118,12 @@ export const TRANSFER_GRACE_MS = 900_000;
 
 const reasonCodeOf = (task: TaskFacts | undefined): string => task?.status.reason?.code ?? '';
 
-/** Whether a task waits on its node: for a host port, until it listens, or for its sidecar or target. */
+/** Whether a task waits on its node: for a host port, until it listens or is ready, or for its sidecar or target. */
 export const isWaitingOnNode = (task: TaskFacts | undefined): boolean =>
   task?.status.state === 'ready'
     ? task.desiredState === 'running' && reasonCodeOf(task) === 'sched.after'
     : ['preparing', 'starting'].includes(task?.status.state ?? '') &&
-      ['start.port', 'start.listen', 'start.sidecar'].includes(reasonCodeOf(task));
+      ['start.port', 'start.listen', 'start.sidecar', 'run.readiness'].includes(reasonCodeOf(task));
 
 /** Whether a task waits for a move or restore that a user has started. */
 export const isWaitingForTransfer = (task: TaskFacts | undefined): boolean =>
@@ -162,6 +163,7 @@ interface SlotCounts {
   readonly unplaced: number;
   readonly held: number;
   readonly isBlocked: boolean;
+  readonly hasNoReadyTask: boolean;
   readonly looping: number;
   /** The label for tasks that crash or are rejected again and again. */
   readonly failingLabel: string | undefined;
@@ -193,7 +195,10 @@ function updateState(service: ServiceFacts, facts: SlotCounts, updated: number):
   if (by !== undefined) {
     return pausedState(service, by, pausedFamily);
   }
-  if (service.updateStatus?.state === 'updating' && (facts.looping > 0 || facts.isBlocked)) {
+  if (
+    service.updateStatus?.state === 'updating' &&
+    (facts.looping > 0 || facts.isBlocked || (facts.hasNoReadyTask && !facts.isInGrace))
+  ) {
     return undefined;
   }
   switch (rolloutState(service)) {
@@ -257,6 +262,13 @@ function waitingState({ healthy, desired, held, isBlocked }: SlotCounts): ViewSt
     : undefined;
 }
 
+function outageLabelOf(facts: SlotCounts): string {
+  if (facts.hasNoReadyTask) {
+    return 'service.notReady';
+  }
+  return facts.unplaced === facts.desired ? 'service.unplaced' : 'service.down';
+}
+
 function healthState(service: ServiceFacts, facts: SlotCounts): ViewState {
   const counts = { healthy: facts.healthy, desired: facts.desired };
   const isShort = facts.healthy < facts.desired;
@@ -267,10 +279,7 @@ function healthState(service: ServiceFacts, facts: SlotCounts): ViewState {
       : view('warn', 'attention', facts.failingLabel, counts);
   }
   if (facts.desired > 0 && facts.healthy === 0 && isLate) {
-    return view('bad', 'failed', facts.unplaced === facts.desired ? 'service.unplaced' : 'service.down', {
-      ...counts,
-      count: facts.unplaced,
-    });
+    return view('bad', 'failed', outageLabelOf(facts), { ...counts, count: facts.unplaced });
   }
   if (facts.unplaced > 0) {
     return view('warn', 'attention', 'service.unplaced', { count: facts.unplaced });
@@ -408,7 +417,9 @@ export function summarise(
   const failing = looping.culprit ?? slots.map(rejectedTaskOf).find((task) => task !== undefined);
   const isServed = ({ key, serving, current }: Slot): boolean =>
     isHealthy(serving, isJob, nodeOfTask(serving)) && (serving !== current || !looping.keys.has(key));
-  const healthy = shown.filter((slot) => completed.has(slot) || isServed(slot)).length;
+  // Standbys alone serve nobody.
+  const isUnready = hasNoReadyTask(tasks, nodeOf);
+  const healthy = isUnready ? 0 : shown.filter((slot) => completed.has(slot) || isServed(slot)).length;
   const failures = slots.flatMap((slot) => failureOf(slot, isOneShot) ?? []);
   const givenUp = all.flatMap((slot) => givenUpTask(slot) ?? []);
   const waiting = slots.filter((slot) => !isHealthy(slot.current, isJob, nodeOfTask(slot.current)));
@@ -421,6 +432,7 @@ export function summarise(
     unplaced: unplacedTasks.length,
     held: held.length,
     isBlocked: blocked.length > 0,
+    hasNoReadyTask: isUnready,
     looping: looping.keys.size,
     failingLabel: failingLabelOf(failing),
     isInGrace: nowMs - youngest < START_GRACE_MS,
@@ -450,6 +462,7 @@ export function summarise(
             ...failures,
             ...unplacedTasks,
             ...held,
+            unreadyTaskOf(tasks),
             waiting.map(latestOf).find((task) => isWaitingOnNode(task) || isWaitingForPredecessor(task)),
             ...(isOneShot ? givenUp : []),
             isAboutRollout(state) ? failedRolloutTask(service, tasks) : undefined,

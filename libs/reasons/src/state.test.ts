@@ -353,3 +353,33 @@ test('a resumed update counts the tasks that it had already replaced as current'
   const versions = [10, 20, 30].map((specVersion) => isOnVersion(resumed, task({ specVersion })));
   expect(versions).toEqual([false, true, true]);
 });
+
+describe('with a readiness check', () => {
+  const checked = (...results: NonNullable<TaskFacts['status']['readiness']>[]) =>
+    results.map((readiness, index) =>
+      task({
+        id: readiness,
+        slot: index + 1,
+        nodeId: `n${String(index + 1)}`,
+        labels: { 'skep.readiness.command': 'ready' },
+        status: { state: 'running', atMs: NOW, message: '', readiness },
+      }),
+    );
+
+  test.each([
+    [['ready', 'standby'], 'service.healthy', undefined],
+    [['ready', 'failing'], 'service.degraded', 'failing'],
+    [['failing', 'failing'], 'service.notReady', 'failing'],
+    [['standby', 'standby'], 'service.notReady', undefined],
+  ] as const)('tasks that are %j make %s', (results, label, culprit) => {
+    const result = summary(service(), checked(...results));
+    expect([result.state.label, result.culprit?.id]).toEqual([label, culprit]);
+  });
+
+  test('neither an update nor a ready task on a lost node hides an outage', () => {
+    const updating = service({ updateStatus: { state: 'updating', startedAtMs: 0, message: '' } });
+    const nodes = [node({ status: { state: 'down', addr: '10.0.0.1' } })];
+    const { state } = summary(updating, checked('ready', 'standby'), nodes);
+    expect(state).toMatchObject({ family: 'bad', label: 'service.notReady' });
+  });
+});

@@ -38,6 +38,11 @@ const HEALTH_STATES: Readonly<Record<string, ViewState>> = {
   unhealthy: view('bad', 'failed', 'task.unhealthy'),
 };
 
+const READINESS_STATES: Readonly<Record<string, ViewState>> = {
+  failing: view('warn', 'attention', 'task.notReady'),
+  standby: view('ok', 'running', 'task.standby'),
+};
+
 const TASK_STATES: Readonly<Record<TaskFacts['status']['state'], ViewState>> = {
   new: view('wait', 'pending', 'task.new'),
   pending: view('wait', 'pending', 'task.pending'),
@@ -74,7 +79,7 @@ export function isActive(task: TaskFacts): boolean {
 }
 
 export function taskState(task: TaskFacts, node?: NodeFacts): ViewState {
-  const { state, container } = task.status;
+  const { state, container, readiness } = task.status;
   const isLost = node?.status.state === 'down' || node?.status.state === 'unknown';
   if (isLost && !isEnded(task) && task.nodeId !== undefined) {
     return view('bad', 'unknown', 'task.unknown');
@@ -83,7 +88,11 @@ export function taskState(task: TaskFacts, node?: NodeFacts): ViewState {
     if (!isActive(task)) {
       return view('off', 'running', 'task.stopping');
     }
-    return HEALTH_STATES[container?.health ?? 'none'] ?? TASK_STATES.running;
+    return (
+      HEALTH_STATES[container?.health ?? 'none'] ??
+      READINESS_STATES[readiness ?? 'ready'] ??
+      TASK_STATES.running
+    );
   }
   return TASK_STATES[state];
 }

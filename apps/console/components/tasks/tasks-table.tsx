@@ -37,7 +37,9 @@ interface Row {
 const CHIP_FIELDS = ['state', 'node'];
 
 function hasReason({ task, state }: Pick<Row, 'task' | 'state'>): boolean {
-  return state.family === 'bad' || (state.family === 'wait' && task.status.reason !== undefined);
+  return (
+    state.family === 'bad' || (['wait', 'warn'].includes(state.family) && task.status.reason !== undefined)
+  );
 }
 
 interface TasksTableProps {

@@ -32,7 +32,8 @@ export function TaskOverview({ task }: { readonly task: TaskRow }) {
   const stateOf = useTaskState();
   const state = taskState(task, node);
   const slot = useSlot(task);
-  const hasProblem = state.family === 'bad' || (state.family === 'wait' && task.status.reason !== undefined);
+  const hasProblem =
+    state.family === 'bad' || (['wait', 'warn'].includes(state.family) && task.status.reason !== undefined);
   const isExplained = hasProblem || task.status.state === 'complete';
   return (
     <div className="space-y-4 px-4 py-4 sm:px-6">

@@ -17,6 +17,7 @@ import { MINUTE_MS } from '../time.ts';
 /** The orchestrator restarts and reschedules tasks. An alert fires only if that does not fix the service in time. */
 const HOLD_MS: Readonly<Record<string, number>> = {
   'service.down': MINUTE_MS,
+  'service.notReady': MINUTE_MS,
   'service.looping': 10_000,
   'service.pullFailed': 30_000,
   'service.startFailed': 30_000,

@@ -85,7 +85,7 @@ export async function printTasks(
         isRaw ? task.spec.container.image : imageTitle(task.spec.container.image),
         nodeOf(task),
         capitalize(task.desiredState),
-        `${capitalize(task.status.state)} ${ago(task.status.atMs, nowMs)}`,
+        `${currentState(task)} ${ago(task.status.atMs, nowMs)}`,
         errorOf(task),
       ],
       id: ({ id }) => (isTruncated ? shortId(id) : id),
@@ -112,6 +112,12 @@ async function printCrashLoops(
       lines.forEach((line) => print(`    ${line}`));
     }
   }
+}
+
+const READINESS_NAMES = { ready: 'Running', failing: 'Not ready', standby: 'Standby' } as const;
+
+function currentState({ status: { state, readiness } }: Task): string {
+  return state === 'running' ? READINESS_NAMES[readiness ?? 'ready'] : capitalize(state);
 }
 
 function taskName(task: Task, node: string): string {
