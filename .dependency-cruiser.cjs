@@ -231,6 +231,7 @@ const folderLayers = {
     'notifications',
     'sso',
     'audit-forwarding',
+    'floating-ip',
   ],
   'agent/src': [
     'process',

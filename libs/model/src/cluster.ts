@@ -5,6 +5,7 @@ import { AuditSettings } from './audit-settings.ts';
 import { CaRotation, SigningCa } from './cluster-ca.ts';
 import { DockerListener } from './docker-listener.ts';
 import { FailoverOverrides } from './failover.ts';
+import { FloatingIp } from './floating-ip.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { HostPermission } from './host-requirement.ts';
 import { LogRetention } from './log-retention.ts';
@@ -136,6 +137,8 @@ export const Cluster = z.strictObject({
   caForceRotate: z.int().min(0).optional(),
   /** Set from a restore of the cluster until its volumes are back. Volume failover and scheduled backups are suspended. */
   recovery: z.strictObject({ sinceMs: z.int() }).optional(),
+  /** Set after a restore or a forced new cluster, until the leases of the former leader have expired. */
+  hasUnknownLeases: z.boolean().optional(),
   /** The one-time setup link for creating the first administrator: the SHA-256 of its token, and its expiry. */
   setup: z.strictObject({ tokenSha256: z.string(), expiresAtMs: z.int() }).optional(),
   /**
@@ -150,6 +153,7 @@ export const Cluster = z.strictObject({
   silences: z.array(Silence).max(SILENCES_MAX).optional(),
   /** Absent until a setting is changed; see `proxySettingsOf`. */
   proxy: ProxySettings.optional(),
+  floatingIp: FloatingIp.optional(),
   /** Absent until the listener is first enabled. */
   dockerListener: DockerListener.optional(),
   /** Absent until the first rebalance or change of its settings. */

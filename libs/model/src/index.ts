@@ -174,6 +174,16 @@ export {
 } from './notification.ts';
 export { GOOGLE_ISSUER, SsoGroup, SsoOptions, SsoSettings, SsoStatus } from './sso.ts';
 export { SsoAccount } from './sso-account.ts';
+export {
+  FLOATING_IP_MEMBERS_MAX,
+  FloatingIp,
+  FloatingIpHook,
+  MemberState,
+  SERVER_ID_LABEL,
+  SERVER_ID_PLACEHOLDER,
+  type FloatingIpHookStatus,
+  type FloatingIpMember,
+} from './floating-ip.ts';
 export { Heartbeat, HeartbeatStatus } from './heartbeat.ts';
 export { SILENCES_MAX, Silence, SilenceMatcher, activeSilences, formatSilenceMatcher } from './silence.ts';
 export { nextCount, toCounter64 } from './counter.ts';
@@ -476,8 +486,15 @@ export { AlertThresholds } from './alert-thresholds.ts';
 export { ORIGINAL_NAME_LABEL, STACK_IMAGE_LABEL, STACK_LABEL } from './stack-label.ts';
 export { MASKED_PATHS, READONLY_PATHS } from './protected-paths.ts';
 export { BUILD_TIMEOUT_MS, BuildOptions, BuildRecord, BuildTimeoutMs, type BuiltImage } from './build.ts';
-export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel } from './at-most-once.ts';
-export { FAILOVER_LABEL, hasAutomaticFailover } from './task-lease.ts';
+export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel, runsOncePerSlot } from './at-most-once.ts';
+export {
+  FAILOVER_LABEL,
+  LEASE_EXPIRED_ERROR,
+  LEASE_EXPIRED_REASON,
+  LEASE_MS,
+  hasAutomaticFailover,
+  hasLeaseExpired,
+} from './task-lease.ts';
 export { FailoverOverrides, FailoverSettings, failoverSettingsOf } from './failover.ts';
 export { PEER_DISCOVERY_LABEL, hasPeerDiscovery } from './peer-discovery.ts';
 export { rebalanceChoiceOf } from './rebalance-label.ts';

@@ -105,6 +105,10 @@ export const VERSION_GATES = {
   projectClients: { session: 10 },
   /** `sourceVolume` in the request `pullVolume`. */
   volumeRenames: { session: 10 },
+  /** `Task.isLeased`, and the messages `renewLeases` and `leases`. */
+  taskLeases: { session: 10 },
+  /** `WireProxy.floatingIp`. */
+  floatingIp: { session: 10 },
   /** `VOLUME_SET_REQUESTS`, and the fields of volume sets in reports and transfers. */
   volumeSets: { session: 10 },
 
@@ -151,7 +155,7 @@ export const VERSION_GATES = {
   /** `StackGit.build`. */
   gitBuilds: { manager: 7 },
   templateRepositories: { manager: 7 },
-  /** `Cluster.failover`, `Task.lostAtMs`, held and powered-off nodes, and tasks that run at most once. */
+  /** `Cluster.failover`, `Task.lostAtMs`, held and powered-off nodes, tasks that run at most once, and leases. */
   failover: { manager: 8 },
   /** The store action `retime`. */
   timeRepair: { manager: 8 },
@@ -204,6 +208,8 @@ export const VERSION_GATES = {
   auditLog: { manager: 8 },
   /** Projects, role bindings, custom roles and limited tokens. An older manager would grant access to everything. */
   projects: { manager: 8 },
+  /** `Cluster.floatingIp`, and the call `reportFloatingIp`. */
+  storedFloatingIp: { manager: 8 },
 } as const satisfies Record<string, { session: number } | { manager: number }>;
 
 export type Feature = keyof typeof VERSION_GATES;

@@ -192,3 +192,15 @@ export { targetServiceOf } from './tasks/sidecars.ts';
 export { quotaNodesOf } from './quota/headroom.ts';
 export { needsIsolation } from './nodes/needs-isolation.ts';
 export { transfersOf } from './volumes/transfer-groups.ts';
+export { decideHook, nextVrrpHolderId, vrrpHoldersOf } from './floating-ip/holder.ts';
+export { exclusionOf, planMembers, proxyNodesOf, serverIdOf } from './floating-ip/members.ts';
+export {
+  LEASE_MANAGERS_MIN,
+  expireLease,
+  expiryDelayMs,
+  extendLeases,
+  hasExtendedLeases,
+  hasUnknownLeases,
+  isLeaseHolder,
+  setUnknownLeases,
+} from './failover/leases.ts';

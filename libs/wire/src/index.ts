@@ -147,4 +147,6 @@ export {
   type WireDenial,
   type WirePorts,
 } from './isolation.ts';
+export { WireFloatingIp } from './floating-ip.ts';
 export { PEER_HEADER, SOCKET_AUDIT_BATCH_MAX, SOCKET_AUDIT_TEXT_MAX, SocketRequest } from './socket-audit.ts';
+export type { LeaseRequest, LeaseResponse } from './leases.ts';

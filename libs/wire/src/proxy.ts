@@ -2,6 +2,8 @@ import { z } from 'zod';
 
 import { CertificateBundle, CertificateSource, ProxySettings, ServedRoute } from '@skep/model';
 
+import { WireFloatingIp } from './floating-ip.ts';
+
 /** The ID of a node's only `proxy` assignment. */
 export const PROXY_ASSIGNMENT_ID = 'proxy';
 
@@ -18,6 +20,8 @@ export const WireProxy = z.strictObject({
   consoleKey: z.string().optional(),
   /** Repeat an idempotent request if a task closes the connection without a response. */
   retriesRequests: z.boolean().optional(),
+  /** Only for the members of the floating IP. */
+  floatingIp: WireFloatingIp.optional(),
 });
 export type WireProxy = z.infer<typeof WireProxy>;
 

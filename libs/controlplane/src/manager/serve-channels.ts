@@ -1,7 +1,10 @@
+import { randomUUID } from 'node:crypto';
+
 import type { Logger } from 'pino';
 
 import { processTimers } from '@skep/io/timers';
 import { boundVolumes, neededVolumeNames } from '@skep/orchestrator';
+import { recordMemberState } from '@skep/orchestrator/control/floating-ip';
 
 import { recordSocketRequests } from '../cluster/audit/socket-requests.ts';
 import { notLeader } from '../transport/leader-errors.ts';
@@ -39,6 +42,13 @@ export function serveChannels(components: ManagerComponents, log: Logger): void 
         recordSocketRequests(tx, { nodeId, requests }, (logIndex) =>
           replica.store.historyAfter(logIndex, Infinity),
         ),
+      );
+      return { t: 'recorded' };
+    },
+    reportFloatingIp: async (report, { nodeId }) => {
+      const actor = { name: `node:${nodeId}`, from: nodeId, via: 'node' } as const;
+      await components.replica.update({ actor, requestId: randomUUID() }, (tx) =>
+        recordMemberState(tx, nodeId, report),
       );
       return { t: 'recorded' };
     },

@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import { hasAtMostOnceLabel, isEncryptedNetwork, sessionSupports, type SessionFeature } from '@skep/model';
+import { runsOncePerSlot, isEncryptedNetwork, sessionSupports, type SessionFeature } from '@skep/model';
 import { hasNetworkPolicy } from '@skep/model/network-policy';
 import type { ReadTx } from '@skep/store';
 
@@ -46,6 +46,7 @@ const REQUIREMENTS: readonly Requirement[] = [
     feature: 'remoteDockerClients',
     isUsed: (tx) => tx.cluster()?.dockerListener?.isEnabled === true,
   },
+  { subject: 'a floating IP', feature: 'floatingIp', isUsed: (tx) => tx.cluster()?.floatingIp !== undefined },
   { subject: 'second factors', feature: 'lostTasks', isUsed: usesSecondFactors },
   {
     subject: 'network policies',
@@ -60,7 +61,7 @@ const REQUIREMENTS: readonly Requirement[] = [
   {
     subject: 'at-most-once services',
     feature: 'lostTasks',
-    isUsed: (tx) => tx.list('service').some(({ spec }) => hasAtMostOnceLabel(spec)),
+    isUsed: (tx) => tx.list('service').some(({ spec }) => runsOncePerSlot(spec)),
   },
   {
     subject: 'network volumes without failover',

@@ -83,6 +83,7 @@ export const RPC_ENDPOINTS = {
     connectionsPerNode: { max: 4, reason: 'a node may send at most 4 audit batches at a time' },
   },
   volumes: { ...ONE_REQUEST, path: '/volumes' },
+  floatingIp: { ...ONE_REQUEST, path: '/floating-ip', frameBytesMax: 1024 },
   upgrade: { ...DEFAULTS, path: '/upgrade' },
   /** Served by the Raft thread. */
   membership: {

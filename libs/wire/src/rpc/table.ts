@@ -6,6 +6,7 @@ import {
   FindNetworkRequest,
   FindNetworkResponse,
 } from '../attachments.ts';
+import { FloatingIpReport, FloatingIpReportResponse } from '../floating-ip.ts';
 import {
   FindImageRequest,
   FindImageResponse,
@@ -159,6 +160,12 @@ export const RPC_TABLE = {
     request: SocketAuditRequest,
     response: SocketAuditResponse,
     timeoutMs: 15_000,
+  }),
+  reportFloatingIp: call({
+    endpoint: RPC_ENDPOINTS.floatingIp,
+    request: FloatingIpReport,
+    response: FloatingIpReportResponse,
+    timeoutMs: 3_000,
   }),
   reportUpgrade: call({ ...UPGRADE, request: UpgradeReportRequest, response: UpgradeReportResponse }),
   /** Managers read from any manager. The handler restricts other nodes to the leader. */

@@ -14,6 +14,8 @@ export const ChannelCredentials = z.strictObject({
   signWith: z.string().optional(),
   /** The SMTP password. */
   password: z.string().optional(),
+  /** The bearer token of the floating IP's hook. */
+  token: z.string().optional(),
 });
 export type ChannelCredentials = z.infer<typeof ChannelCredentials>;
 

@@ -6,3 +6,4 @@ export { sendHeartbeat, sendMessage } from './senders/send-message.ts';
 export { heartbeatLoop, type HeartbeatLoop } from './heartbeat-controller.ts';
 export { OutageFile } from './outage-file.ts';
 export { quorumNotifier } from './quorum-notifier.ts';
+export { callUrl } from './senders/send-webhook.ts';

@@ -16,7 +16,7 @@ import {
   type Service,
 } from '@skep/model';
 import { domainRanksOf, servedRoutesOf, usersOfSecret } from '@skep/orchestrator';
-import { PROXY_ASSIGNMENT_ID, type WireProxy, type WireRoutes } from '@skep/wire';
+import { PROXY_ASSIGNMENT_ID, type WireFloatingIp, type WireProxy, type WireRoutes } from '@skep/wire';
 
 import { consoleProxyKeyOf } from '../../ca/derived-keys.ts';
 import type { AssignmentView } from './assignment-view.ts';
@@ -66,14 +66,7 @@ export function desiredProxyObject(
     case 'certificate':
       return memoize(converted, view.tx.get('certificate', id), desiredCertificate);
     case 'proxy':
-      if (!sessionSupports(sessionLevel, 'loadBalancers')) {
-        return memoize(olderProxies, view.tx.cluster(), (cluster) => desiredProxy(basicSettingsOf(cluster)));
-      }
-      return view.tx.get('node', nodeId)?.spec.availability === 'drain'
-        ? memoize(drainingProxies, view.tx.cluster(), (cluster) =>
-            desiredProxy({ ...settingsOf(cluster), isDraining: true }),
-          )
-        : memoize(converted, view.tx.cluster(), (cluster) => desiredProxy(settingsOf(cluster)));
+      return desiredNodeProxy(view, nodeId, sessionLevel);
     case 'users': {
       const [serviceId] = view.servicesOn(guardedBy(id));
       return hasUserLists && serviceId !== undefined
@@ -97,10 +90,39 @@ export function desiredProxyObject(
   }
 }
 
+function desiredNodeProxy(
+  { tx }: AssignmentView,
+  nodeId: string,
+  sessionLevel: number,
+): DesiredObject | undefined {
+  const cluster = tx.cluster();
+  if (cluster === undefined || !sessionSupports(sessionLevel, 'loadBalancers')) {
+    return memoize(olderProxies, cluster, (each) => desiredProxy(basicSettingsOf(each)));
+  }
+  const isDraining = tx.get('node', nodeId)?.spec.availability === 'drain' || undefined;
+  const floatingIp = sessionSupports(sessionLevel, 'floatingIp') ? floatingIpOf(cluster, nodeId) : undefined;
+  const convert = (): DesiredObject =>
+    desiredProxy(defined<WireProxy>({ ...settingsOf(cluster), isDraining, floatingIp }));
+  return floatingIp === undefined
+    ? memoize(isDraining ? drainingProxies : converted, cluster, convert)
+    : convert();
+}
+
+function floatingIpOf({ floatingIp }: Cluster, nodeId: string): WireFloatingIp | undefined {
+  const member = floatingIp?.members.find((each) => each.nodeId === nodeId);
+  if (floatingIp === undefined || member === undefined) {
+    return undefined;
+  }
+  const { peerAddress: source, state: reportedState } = member;
+  const peers = floatingIp.members.flatMap(({ peerAddress }) => peerAddress ?? []);
+  const vrrp = source === undefined ? undefined : { source, peers };
+  return defined({ address: floatingIp.address, vrrp, reportedState });
+}
+
 /** All proxy nodes get the same objects, so each is converted once and the sessions share its fingerprint. */
 const converted = new WeakMap<object, DesiredObject | undefined>();
 const olderProxies = new WeakMap<object, DesiredObject>();
-const drainingProxies = new WeakMap<object, DesiredObject>();
+const drainingProxies = new WeakMap<object, DesiredObject | undefined>();
 const digests = new WeakMap<object, string[]>();
 
 function memoize<S extends object, T>(

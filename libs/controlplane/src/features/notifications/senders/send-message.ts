@@ -16,5 +16,6 @@ export const sendMessage: DeliveryPorts['send'] = (destination, credentials, mes
 };
 
 /** Calls a heartbeat URL with GET, which all common monitors accept. */
-export const sendHeartbeat: HeartbeatPorts['send'] = ({ host, caPem }, url) =>
-  callUrl({ url, host, ca: caPem, method: 'GET' }, { egress: DEFAULT_EGRESS, timeoutMs: TIMEOUT_MS });
+export const sendHeartbeat: HeartbeatPorts['send'] = async ({ host, caPem }, url) => {
+  await callUrl({ url, host, ca: caPem, method: 'GET' }, { egress: DEFAULT_EGRESS, timeoutMs: TIMEOUT_MS });
+};

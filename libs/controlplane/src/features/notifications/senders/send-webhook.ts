@@ -49,13 +49,16 @@ interface UrlCall {
   readonly body?: string;
   /** By HTTP status. */
   readonly remedies?: Readonly<Record<number, string>>;
+  /** What to remove from an error message. The default is the parts of the URL. */
+  readonly secrets?: readonly string[];
+  readonly responseCharsMax?: number;
 }
 
-/** Sends a request to a secret URL. @throws SwarmError with a message for the user, which never contains the URL. */
+/** Sends a request and returns the response body. @throws SwarmError with a message for the user, without secrets. */
 export async function callUrl(
-  { url, host, headers, remedies = {}, ...request }: UrlCall,
+  { url, host, headers, remedies = {}, secrets, responseCharsMax = RESPONSE_CHARS_MAX, ...request }: UrlCall,
   { egress, timeoutMs }: SendOptions,
-): Promise<void> {
+): Promise<string> {
   const address = new URL(url);
   assertAllowed(address.hostname, egress);
   const signal = AbortSignal.timeout(timeoutMs);
@@ -67,35 +70,39 @@ export async function callUrl(
   };
   let result: WebhookResponse;
   try {
-    result = await readResponse(await sendRequest(address, options));
+    result = await readResponse(await sendRequest(address, options), responseCharsMax);
   } catch (error) {
     const text = signal.aborted
       ? `${host} did not respond within ${String(timeoutMs / 1000)} seconds`
       : `cannot connect to ${host}: ${errorMessage(error)}`;
     throw new SwarmError('unavailable', text);
   }
-  assertDelivered(host, { ...result, text: redactUrl(result.text, address) }, remedies[result.status]);
+  const text = (secrets ?? secretsOf(address)).reduce(
+    (left, part) => left.replaceAll(part, '…'),
+    result.text,
+  );
+  assertDelivered(host, { ...result, text }, remedies[result.status]);
+  return result.text;
 }
 
 /** Servers often echo an unknown path, and the path of a webhook is its secret. */
-function redactUrl(text: string, { pathname, search }: URL): string {
+function secretsOf({ pathname, search }: URL): string[] {
   return `${pathname}${search}`
     .split(/[/?&=]/)
     .flatMap((part) => [part, decoded(part)])
     .filter((part) => part.length >= SECRET_CHARS_MIN)
-    .sort((a, b) => b.length - a.length)
-    .reduce((left, part) => left.replaceAll(part, '…'), text);
+    .sort((a, b) => b.length - a.length);
 }
 
 export function signatureOf(body: string, key: string): string {
   return `sha256=${createHmac('sha256', key).update(body).digest('hex')}`;
 }
 
-async function readResponse(response: IncomingMessage): Promise<WebhookResponse> {
+async function readResponse(response: IncomingMessage, charsMax: number): Promise<WebhookResponse> {
   let text = '';
   for await (const chunk of response as AsyncIterable<Buffer>) {
     text += chunk.toString('utf8');
-    if (text.length > RESPONSE_CHARS_MAX) {
+    if (text.length > charsMax) {
       break;
     }
   }
