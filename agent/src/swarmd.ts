@@ -25,6 +25,7 @@ import { ClusterAttachments } from './network/attachable/cluster-attachments.ts'
 import { connectInNamespace } from './network/kernel/namespace-connect.ts';
 import { NetworkManager } from './network/network-manager.ts';
 import { ensureServiceUser, type ServiceUser } from './process/service-user.ts';
+import { NodeFloatingIp } from './proxy/floating-ip/node-floating-ip.ts';
 import { NodeProxy } from './proxy/node-proxy.ts';
 import { imagePortOf } from './supervise/address/cluster-ports.ts';
 import { nodePortsOf, portLabels } from './supervise/address/node-ports.ts';
@@ -86,6 +87,7 @@ export class Swarmd {
   #manager: ManagerProcess | undefined;
   #worker: Worker | undefined;
   #proxy: NodeProxy | undefined;
+  #floatingIp: NodeFloatingIp | undefined;
   #cgroup: ServiceCgroup | undefined;
   #upgrade: ManagerUpgrade | undefined;
   #client: ReturnType<typeof managerClient> | undefined;
@@ -222,15 +224,24 @@ export class Swarmd {
   }
 
   #newProxy(): NodeProxy {
-    const { proxyRunDir, logDir } = agentPaths(this.#config);
-    this.#proxy = new NodeProxy({
-      runDir: proxyRunDir,
+    const { proxyRunDir, floatingIpRunDir, logDir } = agentPaths(this.#config);
+    const common = {
       logDir,
-      user: () => ensureServiceUser(PROXY_USER, 'for the proxy'),
-      adopt: (pid) => this.#cgroup?.move(pid),
+      adopt: (pid: number) => this.#cgroup?.move(pid),
       conditions: this.#conditions,
       timers: processTimers,
       log: this.#log.child({ component: 'proxy' }),
+    };
+    this.#floatingIp = new NodeFloatingIp({
+      ...common,
+      runDir: floatingIpRunDir,
+      send: async (report) => this.#client?.call('reportFloatingIp', report),
+    });
+    this.#proxy = new NodeProxy({
+      ...common,
+      runDir: proxyRunDir,
+      user: () => ensureServiceUser(PROXY_USER, 'for the proxy'),
+      floatingIp: this.#floatingIp,
     });
     return this.#proxy;
   }
@@ -310,6 +321,7 @@ export class Swarmd {
     this.#attachments?.close();
     this.#stopEvents?.();
     const steps: readonly (readonly [string, () => Promise<void> | undefined])[] = [
+      ['floating IP', () => this.#floatingIp?.close({ isHostShutdown: withContainers })],
       ['local API', () => this.#local?.close()],
       ['Docker API', () => this.#docker?.close()],
       ['Docker API socket', () => this.#releaseSocket()],
@@ -462,6 +474,8 @@ export class Swarmd {
         ...parts,
         ...callbacks,
         dataRoot: this.#config.dataRoot,
+        runRoot: this.#config.runRoot,
+        adopt: (pid) => this.#cgroup?.move(pid),
         conditions: this.#conditions,
         port: imagePortOf(callbacks.state(), this.#config),
         bytesPerSecond: this.#config.imageBytesPerSecond,

@@ -17,6 +17,7 @@ import { readTcpActivity, readTcpListeners } from '../network/kernel/tcp-activit
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeProxy } from '../proxy/node-proxy.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
+import type { LeaseGuard } from './lease/lease-guard.ts';
 import type { ImagePullerOptions } from './pull/image-puller.ts';
 import type { NodeConditions } from './report/node-conditions.ts';
 import type { RetainedLogs } from './retained-logs/retained-logs.ts';
@@ -72,6 +73,7 @@ export interface WorkerOptions {
     'watchPortConflicts' | 'denials' | 'encryption' | 'setClusterState' | 'clearClusterState'
   >;
   readonly store: WorkerStorage;
+  readonly leaseGuard: LeaseGuard;
   /** Defaults to the real process. */
   readonly runtime?: WorkerRuntime;
   readonly log: Logger;

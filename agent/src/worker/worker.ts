@@ -16,6 +16,7 @@ import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
 import { applyTrust } from './apply-trust.ts';
 import { OneOffTasks } from './exec/one-off-tasks.ts';
+import { TaskLeases } from './lease/task-leases.ts';
 import { NetworkFollower, networkStateOf } from './network-follower.ts';
 import { ProxyFollower } from './proxy-follower.ts';
 import { ImagePuller } from './pull/image-puller.ts';
@@ -66,6 +67,7 @@ export class Worker {
   readonly #proxy: ProxyFollower;
   readonly #runners = new Map<string, TaskRunner>();
   readonly #writers: VolumeWriters;
+  readonly #leases: TaskLeases;
   readonly #strays: StrayContainers;
   readonly #oneOffTasks: OneOffTasks;
   readonly #runnerPorts: RunnerPorts;
@@ -130,6 +132,13 @@ export class Worker {
       random: () => this.#runtime.random(),
       timers,
     });
+    this.#leases = new TaskLeases({
+      guard: options.leaseGuard,
+      log: options.log,
+      send: this.#send,
+      granted: (taskId) => this.#runners.get(taskId)?.reconcile(),
+      timers,
+    });
     this.#session = this.#newSession();
     this.#runnerPorts = this.#newRunnerPorts();
   }
@@ -141,6 +150,7 @@ export class Worker {
   /** Restores the stored tasks, adopts their containers, and connects to the leader. */
   async start(): Promise<void> {
     this.#description = await this.#options.describe();
+    this.#leases.start();
     this.#assignments = this.#options.store.load();
     this.#applyLogSettings();
     await this.#options.retainedLogs?.start();
@@ -176,6 +186,7 @@ export class Worker {
 
   /** Stops the worker. Containers keep running. */
   async stop(options: { readonly isRestart?: boolean } = {}): Promise<void> {
+    await this.#leases.stop(options);
     this.#unsubscribe();
     this.#runners.forEach((runner) => runner.close());
     // Before the session closes, so that the ends of exec sessions can be reported.
@@ -228,6 +239,7 @@ export class Worker {
     await this.stop();
     await this.#options.proxy?.remove();
     await removeAllTaskContainers(this.#options);
+    this.#leases.releaseAllExcept(() => false);
     await this.#options.retainedLogs?.erase();
     this.#options.store.clear();
     this.#assignments = emptyAssignmentState();
@@ -257,6 +269,7 @@ export class Worker {
       sidecars: new Sidecars(this.#runners),
       trials: new TrialQueue(parallelStarts, timers),
       writers: this.#writers,
+      leases: this.#leases,
       copies: this.#options.volumes,
       retainedLogs: this.#options.retainedLogs,
       node: () => this.#taskNode(),
@@ -273,9 +286,11 @@ export class Worker {
       report: (taskId, status, options) => {
         this.#reporter.report(taskId, status, options);
         this.#oneOffTasks.changed(taskId);
+        this.#leases.follow(this.#runners.get(taskId));
       },
       onRemoved: (taskId) => {
         this.#runners.delete(taskId);
+        this.#leases.release(taskId);
         this.#reporter.forget(taskId);
         this.#oneOffTasks.removed(taskId);
         this.#options.store.forgetTask(taskId);
@@ -300,6 +315,7 @@ export class Worker {
         await this.#options.volumes?.ready();
         const { advertiseAddr, dataPathAddr, availability } = this.#options.state();
         this.#description = await this.#descriptions.forHello();
+        this.#leases.shorten();
         return defined({
           t: 'hello',
           v: SESSION_PROTOCOL_VERSION,
@@ -320,6 +336,7 @@ export class Worker {
         this.#options.dataPath?.connected(welcome.level ?? 0, this.#send);
         this.#options.retainedLogs?.connected(welcome.level ?? 0, this.#send);
         this.#reporter.connected(welcome.level);
+        this.#leases.connected(welcome.level ?? 0);
         this.#usage.connected(welcome.level ?? 0);
         this.#streams.connected(welcome.level ?? 0);
         this.#options.images?.connected(welcome.level ?? 0);
@@ -385,6 +402,9 @@ export class Worker {
       case 'pingPeers':
         this.#options.dataPath?.pings.ping(message.nodeIds);
         return;
+      case 'leases':
+        this.#leases.receive(message);
+        return;
       case 'measure':
         this.#usage.start(message.everyMs);
         return;
@@ -433,6 +453,7 @@ export class Worker {
     }
     if (update.mode === 'complete') {
       this.#strays.removeAll();
+      this.#leases.releaseAllExcept((taskId) => this.#runners.has(taskId));
     }
   }
 
@@ -465,6 +486,7 @@ export class Worker {
   ): void {
     const container = found === undefined ? NO_CONTAINER : observe(found);
     this.#runners.set(state.task.id, new TaskRunner(this.#runnerPorts, { ...state, container }));
+    this.#leases.follow(state);
   }
 
   #networkState(): ClusterNetworkState {

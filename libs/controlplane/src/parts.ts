@@ -32,3 +32,4 @@ export { assembleLog, type LoadedLog } from './consensus/wal/log-assembly.ts';
 export { segmentName } from './consensus/wal/segment.ts';
 export { encodeRecords, type LogPosition, type WalRecord } from './consensus/wal/wal-record.ts';
 export { splitWrites } from './consensus/wal/write-parts.ts';
+export { LeaseController, type LeasePorts } from './cluster/leases/lease-controller.ts';

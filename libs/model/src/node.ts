@@ -107,5 +107,7 @@ export const Node = z.strictObject({
   caRotation: CaRotationResult.optional(),
   /** A fencing token, incremented for each session. An agent with an older epoch is rejected. */
   sessionEpoch: z.int().nonnegative().optional(),
+  /** The last session in which the node got extended leases for a restart. */
+  extendedLeaseEpoch: z.int().nonnegative().optional(),
 });
 export type Node = z.infer<typeof Node>;

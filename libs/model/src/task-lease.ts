@@ -8,3 +8,24 @@ export function hasAutomaticFailover(spec: {
 }): boolean {
   return spec.labels?.[FAILOVER_LABEL] === 'automatic';
 }
+
+/**
+ * How long a node may run a task after it has sent the request that the leader granted. A new leader relies on these
+ * values for the grants of its predecessor, so they never change.
+ */
+export const LEASE_MS = {
+  normal: 16_000,
+  /** Covers a planned restart of swarmd. */
+  extended: 60_000,
+} as const;
+
+/** The reason code of a task that was stopped because its lease ended. */
+export const LEASE_EXPIRED_REASON = 'run.lease';
+
+export const LEASE_EXPIRED_ERROR = 'task: stopped because its node could not renew the lease';
+
+export function hasLeaseExpired(task: {
+  readonly status: { readonly reason?: { readonly code: string } | undefined };
+}): boolean {
+  return task.status.reason?.code === LEASE_EXPIRED_REASON;
+}

@@ -102,6 +102,8 @@ export const Task = z.strictObject({
    * the node keeps the container, and the task can be adopted again.
    */
   lostAtMs: z.int().optional(),
+  /** The task runs only while its node holds a lease for it. It is set at creation, and never changes. */
+  isLeased: z.boolean().optional(),
   /** The ID of the task that a rebalance replaces with this one. */
   replaces: z.string().optional(),
   /** For a sidecar: the task whose network namespace it joins. Both have the same slot number and node. */

@@ -1,5 +1,5 @@
 // The console imports this module, so it must not load zod.
-import { hasAtMostOnceLabel } from './at-most-once.ts';
+import { runsOncePerSlot } from './at-most-once.ts';
 import type { Mount } from './container-spec.ts';
 import { dataDirectoryOf } from './data-directories.ts';
 import { hasPeerDiscovery } from './peer-discovery.ts';
@@ -68,7 +68,7 @@ export function defaultOrderOf(
 
 /** Whether two tasks of a slot must never run at the same time. */
 export const mustNotOverlap = (spec: ServiceSpec): boolean =>
-  hasAtMostOnceLabel(spec) || hasExclusiveVolume(spec);
+  runsOncePerSlot(spec) || hasExclusiveVolume(spec);
 
 /** Returns the order that is in effect. It is `stop-first`, whatever the spec says, if two tasks must not overlap. */
 export function updateOrderOf(

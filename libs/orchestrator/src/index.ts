@@ -192,7 +192,7 @@ export { targetServiceOf } from './tasks/sidecars.ts';
 export { quotaNodesOf } from './quota/headroom.ts';
 export { needsIsolation } from './nodes/needs-isolation.ts';
 export { transfersOf } from './volumes/transfer-groups.ts';
-export { decideHook, nextVrrpHolderId, vrrpHoldersOf } from './floating-ip/holder.ts';
+export { decideHook, nextVrrpHolderId } from './floating-ip/holder.ts';
 export { exclusionOf, planMembers, proxyNodesOf, serverIdOf } from './floating-ip/members.ts';
 export {
   LEASE_MANAGERS_MIN,

@@ -48,6 +48,10 @@ export const effectsEn = {
   'afterBackup.on': 'A command will run after each backup.',
   'afterBackup.changed': 'The command after each backup will change.',
   'afterBackup.off': 'The command after each backup will no longer run.',
+  'failover.on':
+    'Failover will be automatic. The tasks will stop if their node cannot reach a leader for 16 seconds, including when the managers lose their quorum.',
+  'failover.changed': 'The failover setting will change to "{value}".',
+  'failover.off': 'Failover will no longer be automatic.',
   'setting.on': 'The setting {name} will be "{value}".',
   'setting.changed': 'The setting {name} will change to "{value}".',
   'setting.off': 'The setting {name} will return to its default.',

@@ -19,8 +19,20 @@ export const failoverEn = {
     'task.poweredOff': '{node} is powered off, so the task no longer runs.',
     'sched.atMostOnce': 'Waiting until the previous task on {node} has stopped.',
     'sched.adoption': '{node} has returned, and the previous task may still be running there.',
+    'sched.lease': 'Waiting until the previous task on {node} has stopped, or its lease has expired.',
+    'start.lease': 'The task is waiting for a lease from the leader.',
+    'run.lease': 'The task was stopped, because {node} could not renew its lease with the leader.',
+    'manager.tooFewForLeases':
+      'Automatic failover needs three managers, but the cluster has {count}. If one fails, the tasks of {services} stop.',
   },
   next: {
+    'sched.lease':
+      'No action is needed. A lease expires about 20 seconds after its node has lost the leader.',
+    'start.lease':
+      'No action is needed. After a restore or a forced new cluster, the leader waits 76 seconds until earlier leases have expired.',
+    'run.lease': 'Check that {node} is running and can reach the managers, and that they have a quorum.',
+    'manager.tooFewForLeases':
+      'Promote nodes until there are three managers, or set skep.failover to manual.',
     'node.disconnected':
       'Check the connection from {node} to the managers. To replace its tasks now, fail it over.',
     'node.held': HOLD_STEP,
@@ -45,6 +57,7 @@ export const failoverEn = {
     'node.powered-off': '{by} confirmed that node {name} is powered off.',
     'failover.held': 'Failover is on hold: {silent} of {total} nodes are unreachable.',
     'failover.resumed': 'The failover of node {name} has resumed.',
+    'task.fenced': '{place} was stopped, because {node} could not renew its lease.',
     'task.adopted': '{place} kept running on {node} and was adopted again.',
   },
   notices: {

@@ -20,8 +20,21 @@ export const failoverFr = {
     'task.poweredOff': '{node} est éteint : la tâche ne tourne plus.',
     'sched.atMostOnce': 'En attente de l’arrêt de la tâche précédente sur {node}.',
     'sched.adoption': '{node} est revenu, et la tâche précédente y tourne peut-être encore.',
+    'sched.lease': 'En attente de l’arrêt de la tâche précédente sur {node}, ou de l’expiration de son bail.',
+    'start.lease': 'La tâche attend un bail du leader.',
+    'run.lease': 'La tâche a été arrêtée, car {node} n’a pas pu renouveler son bail auprès du leader.',
+    'manager.tooFewForLeases':
+      'Le basculement automatique nécessite trois managers, mais le cluster en a {count}. Si l’un tombe en panne, les tâches de {services} s’arrêtent.',
   },
   next: {
+    'sched.lease':
+      'Aucune action n’est requise. Un bail expire environ 20 secondes après que son nœud a perdu le leader.',
+    'start.lease':
+      'Aucune action n’est requise. Après une restauration ou un nouveau cluster forcé, le leader attend 76 secondes que les baux précédents expirent.',
+    'run.lease':
+      'Vérifiez que {node} est démarré et peut joindre les managers, et que ceux-ci ont un quorum.',
+    'manager.tooFewForLeases':
+      'Promouvez des nœuds pour avoir trois managers, ou réglez skep.failover sur manual.',
     'node.disconnected':
       'Vérifiez la connexion de {node} aux managers. Pour remplacer ses tâches maintenant, basculez-le.',
     'node.held': HOLD_STEP,
@@ -47,6 +60,7 @@ export const failoverFr = {
     'node.powered-off': '{by} a confirmé que le nœud {name} est éteint.',
     'failover.held': 'Le basculement est suspendu : {silent} nœuds sur {total} sont injoignables.',
     'failover.resumed': 'Le basculement du nœud {name} a repris.',
+    'task.fenced': '{place} a été arrêtée, car {node} n’a pas pu renouveler son bail.',
     'task.adopted': '{place} a continué de tourner sur {node} et a été réadoptée.',
   },
   notices: {

@@ -47,7 +47,7 @@ export function unreachableTaskCode(task: TaskFacts, node: NodeFacts): string {
 
 /** Whether a task waits because the previous task of its slot may still run, and not for lack of a node. */
 export const isWaitingForPredecessor = (task: TaskFacts | undefined): boolean =>
-  ['sched.atMostOnce', 'sched.adoption'].includes(task?.status.reason?.code ?? '');
+  ['sched.atMostOnce', 'sched.lease', 'sched.adoption'].includes(task?.status.reason?.code ?? '');
 
 /** Whether a slot waits for a node that is down: for its failover, or for the stop of an at-most-once task. */
 export function isWaitingForDownNode({ current, history }: Slot, nodeOf: NodeLookup): boolean {

@@ -123,7 +123,9 @@ export const isWaitingOnNode = (task: TaskFacts | undefined): boolean =>
   task?.status.state === 'ready'
     ? task.desiredState === 'running' && reasonCodeOf(task) === 'sched.after'
     : ['preparing', 'starting'].includes(task?.status.state ?? '') &&
-      ['start.port', 'start.listen', 'start.sidecar', 'run.readiness'].includes(reasonCodeOf(task));
+      ['start.port', 'start.listen', 'start.sidecar', 'start.lease', 'run.readiness'].includes(
+        reasonCodeOf(task),
+      );
 
 /** Whether a task waits for a move or restore that a user has started. */
 export const isWaitingForTransfer = (task: TaskFacts | undefined): boolean =>

@@ -8,6 +8,7 @@ import { ConditionReport } from './conditions.ts';
 import { DataPathReport } from './data-path.ts';
 import { HostRequest } from './host-request.ts';
 import { ImageReport } from './images.ts';
+import { LeaseRequest, LeaseResponse } from './leases.ts';
 import { ExecEnded, ExecOffsets, ResumableExecOptions } from './resumable-exec.ts';
 import { RetainedLogsReport } from './retained-logs.ts';
 import { TASK_STREAMS } from './task-streams.ts';
@@ -203,6 +204,7 @@ export const AgentMessage = z.discriminatedUnion('t', [
   DataPathReport,
   /** The nodes of a `pingPeers` that have responded. */
   z.strictObject({ t: z.literal('peersAlive'), nodeIds: PingedPeers }),
+  LeaseRequest,
   ExecEnded,
   StreamPart,
 ]);
@@ -248,6 +250,7 @@ export const ManagerMessage = z.discriminatedUnion('t', [
   z.strictObject({ t: z.literal('upgrade') }),
   /** Asks whether silent nodes respond on the data path. Only for agents with the gate `peerPings`. */
   z.strictObject({ t: z.literal('pingPeers'), nodeIds: PingedPeers }),
+  LeaseResponse,
   StreamPart,
 ]);
 export type ManagerMessage = z.infer<typeof ManagerMessage>;

@@ -263,6 +263,13 @@ export interface FilesystemChange {
   readonly kind: 'modified' | 'added' | 'deleted';
 }
 
+export interface StartOptions {
+  /** Replaces the injected files, which do not survive a reboot. */
+  readonly files?: readonly InjectedFile[];
+  /** Called with the container's cgroup directory, when its process exists but does not run yet. An error fails the start. */
+  readonly guard?: (cgroup: string) => Promise<void>;
+}
+
 export interface StopOptions {
   readonly signal?: string;
   readonly timeoutSeconds?: number;
@@ -296,11 +303,8 @@ export interface ContainerApi {
   check(ref: string, options: CheckOptions): Promise<void>;
   /** Connects to the receiver of a remote log driver. @throws SwarmError `unavailable` */
   checkLogReceiver(ref: string): Promise<void>;
-  /**
-   * Returns false if the container is already running. `files` replaces the injected files, which do not survive a
-   * reboot.
-   */
-  start(ref: string, options?: { readonly files?: readonly InjectedFile[] }): Promise<boolean>;
+  /** Returns false if the container is already running. */
+  start(ref: string, options?: StartOptions): Promise<boolean>;
   /**
    * Sends the stop signal, then SIGKILL after the timeout (-1: never). Returns false if the container was not running.
    */

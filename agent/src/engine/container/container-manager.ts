@@ -19,10 +19,11 @@ import type {
   PathStat,
   ProcessTable,
   RemoveOptions,
+  StartOptions,
   StopOptions,
   WaitCondition,
 } from '../api/container-api.ts';
-import type { ContainerConfig, ContainerUpdate, InjectedFile } from '../api/container-config.ts';
+import type { ContainerConfig, ContainerUpdate } from '../api/container-config.ts';
 import { parseLink } from '../api/link.ts';
 import type {
   AttachedInterface,
@@ -58,6 +59,7 @@ import { canonicalReference, mergeAttachments } from './network/references.ts';
 import { pathsInUse } from './network/shared-namespace.ts';
 import { checkStart } from './process/check-start.ts';
 import { conflict, exitStatusOf } from './process/control.ts';
+import { withGuard } from './process/start-guards.ts';
 import { getArchive, putArchive, statArchivePath } from './rootfs/archive.ts';
 import { listChanges } from './rootfs/diff.ts';
 
@@ -105,8 +107,9 @@ export class ContainerManager implements ContainerApi {
     await checkReceiver(this.#resolve(ref).record, this.#context.logging);
   }
 
-  async start(ref: string, options: { readonly files?: readonly InjectedFile[] } = {}): Promise<boolean> {
-    return this.#lifecycle.start(this.#resolve(ref), options.files);
+  async start(ref: string, { files, guard }: StartOptions = {}): Promise<boolean> {
+    const entry = this.#resolve(ref);
+    return withGuard(entry, guard, () => this.#lifecycle.start(entry, files));
   }
 
   async stop(ref: string, options?: StopOptions): Promise<boolean> {

@@ -13,6 +13,7 @@ import type { NetworkApi } from '../../network/api/network-api.ts';
 import { DataPathProbe } from '../../network/probe/data-path-probe.ts';
 import { ProbeSocket } from '../../network/probe/probe-socket.ts';
 import { NodeVolumes } from '../../volume/node-volumes.ts';
+import { ProcessGuard } from '../../worker/lease/process-guard.ts';
 import type { NodeConditions } from '../../worker/report/node-conditions.ts';
 import { RetainedLogs } from '../../worker/retained-logs/retained-logs.ts';
 import { announcementRoute } from '../address/address-announcer.ts';
@@ -21,6 +22,9 @@ interface NodeDataOptions extends Pick<NodeImagesOptions, 'port' | 'bytesPerSeco
   readonly engine: Engine;
   readonly networks: Pick<NetworkApi, 'listNetworks'>;
   readonly dataRoot: string;
+  readonly runRoot: string;
+  /** Moves a process out of swarmd's service cgroup. */
+  readonly adopt: (pid: number) => void;
   readonly conditions: Pick<NodeConditions, 'list'>;
   readonly state: () => Pick<MembershipState, 'nodeId' | 'advertiseAddr' | 'managers'>;
   /** A manager has announced a new address. Returns whether it is used. */
@@ -35,6 +39,7 @@ export function newNodeData(options: NodeDataOptions): {
   readonly builds: NodeBuilds;
   readonly dataPath: DataPathProbe;
   readonly retainedLogs: RetainedLogs;
+  readonly leaseGuard: ProcessGuard;
   readonly setClusterLogDriver: Engine['setClusterLogDriver'];
 } {
   const { engine, state, identity, log } = options;
@@ -87,6 +92,7 @@ export function newNodeData(options: NodeDataOptions): {
     builds,
     dataPath,
     retainedLogs,
+    leaseGuard: new ProcessGuard({ directory: join(options.runRoot, 'leases'), adopt: options.adopt, log }),
     setClusterLogDriver: engine.setClusterLogDriver.bind(engine),
   };
 }

@@ -6,6 +6,7 @@ import { replicaStepsOf, taskNameOf, type Task } from '@skep/model';
 import type { ContainerApi } from '../../engine/api/container-api.ts';
 import type { ContainerConfig } from '../../engine/api/container-config.ts';
 import type { VolumeApi } from '../../engine/api/volume-api.ts';
+import type { TaskLeases } from '../lease/task-leases.ts';
 import { STEP_LABEL, STEP_LABEL_VALUE, mountsOfReplica, stepTaskOf } from './replica-step-config.ts';
 import { toContainerConfig } from './task-container.ts';
 import type { Payloads, TaskNode } from './task-files.ts';
@@ -14,6 +15,7 @@ export interface ReplicaStepPorts {
   readonly containers: ContainerApi;
   readonly volumes: Pick<VolumeApi, 'acquire'>;
   readonly retainedLogs?: { retain(containerId: string, task: Task): Promise<void> } | undefined;
+  readonly leases: Pick<TaskLeases, 'stateOf' | 'startOptionsOf'>;
   readonly node: () => TaskNode;
   readonly payloads: () => Payloads;
   readonly log: Logger;
@@ -80,10 +82,10 @@ export class ReplicaSteps {
   }
 
   async #runContainer(task: Task, config: ContainerConfig): Promise<number> {
-    const { containers, retainedLogs } = this.#ports;
+    const { containers, leases, retainedLogs } = this.#ports;
     const { id } = await containers.create(config);
     try {
-      await containers.start(id, { files: config.files ?? [] });
+      await containers.start(id, { files: config.files ?? [], ...leases.startOptionsOf(task) });
       this.#runningId = id;
       this.stopIfObsolete();
       const { exitCode } = await containers.wait(id, 'not-running');

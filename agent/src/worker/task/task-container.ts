@@ -266,6 +266,7 @@ export function toContainerConfig(task: Task, node: TaskNode, payloads: Payloads
     logging:
       logDriver === undefined ? undefined : defined({ driver: logDriver.name, options: logDriver.options }),
     hasClusterLogging: task.spec.logDriver === undefined && logDriver !== undefined ? true : undefined,
+    needsGuard: task.isLeased,
     init: container.init,
     readOnlyRootfs: container.readOnly,
   });

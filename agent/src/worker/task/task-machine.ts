@@ -1,6 +1,8 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import type { SwarmError } from '@skep/kernel';
 import {
+  LEASE_EXPIRED_ERROR,
+  LEASE_EXPIRED_REASON,
   STARTED_WITH_ANONYMOUS_VOLUMES,
   compareTaskStates,
   hasAnonymousVolumes,
@@ -14,6 +16,7 @@ import {
 import type { WireTask } from '@skep/wire';
 
 import type { HealthState } from '../../engine/api/container-api.ts';
+import type { LeaseState } from '../lease/task-leases.ts';
 import { POST_START_DONE, isPostStartDone } from './legacy-status.ts';
 import type { Verdict } from './readiness-status.ts';
 import type { SidecarWait } from './sidecars.ts';
@@ -71,6 +74,8 @@ export interface TaskSnapshot {
   readonly probe?: Verdict | undefined;
   /** Why the task must stay in its state, because of its target or its sidecars. */
   readonly sidecarWait?: SidecarWait | undefined;
+  /** Absent if the task needs no lease. */
+  readonly lease?: LeaseState | undefined;
   /** Whether the container has passed the step `check`. */
   readonly isChecked?: boolean;
   /** Whether `makeReady` has been called for the container. */
@@ -101,6 +106,15 @@ export type TaskStep =
   | { readonly kind: 'wait' };
 
 const WAIT: TaskStep = { kind: 'wait' };
+
+const LEASE_WAIT = { message: 'waiting for a lease', reason: { code: 'start.lease' } } as const;
+/** Not `failed`, which would count against the restart policy and the update. */
+const LEASE_LOST = {
+  state: 'shutdown',
+  message: 'lease expired',
+  err: LEASE_EXPIRED_ERROR,
+  reason: { code: LEASE_EXPIRED_REASON },
+} as const;
 
 function containerStatusOf(container: ObservedContainer): ContainerStatus | undefined {
   switch (container.kind) {
@@ -190,15 +204,14 @@ function report(
   };
 }
 
-/** Reports the next state, unless the task waits for another one in its network namespace. */
+/** Reports the next state, unless the task waits for another one in its network namespace, or for a lease to start. */
 function advance(snapshot: TaskSnapshot, next: Pick<TaskStatus, 'state' | 'message'>): TaskStep {
-  const { sidecarWait, status } = snapshot;
-  if (sidecarWait === undefined) {
+  const { sidecarWait, lease, status } = snapshot;
+  const wait = sidecarWait ?? (next.state === 'starting' && lease === 'awaited' ? LEASE_WAIT : undefined);
+  if (wait === undefined) {
     return report(snapshot, next);
   }
-  return status.message === sidecarWait.message
-    ? WAIT
-    : report(snapshot, { state: status.state, ...sidecarWait });
+  return status.message === wait.message ? WAIT : report(snapshot, { state: status.state, ...wait });
 }
 
 /** Returns why an exited container counts as failed, or undefined after a clean exit. */
@@ -254,7 +267,7 @@ function stepStarting(snapshot: TaskSnapshot): TaskStep {
   const { container } = snapshot;
   switch (container.kind) {
     case 'created':
-      return snapshot.isRestored === true ? WAIT : { kind: 'start' };
+      return snapshot.isRestored === true || snapshot.lease === 'awaited' ? WAIT : { kind: 'start' };
     case 'running':
       return (
         stepPostStart(snapshot, container.health) ??
@@ -371,6 +384,9 @@ export function nextStep(snapshot: TaskSnapshot): TaskStep {
   if (isTerminalState(status.state)) {
     return WAIT;
   }
+  if (snapshot.lease === 'lost' && snapshot.container.kind !== 'running') {
+    return report(snapshot, LEASE_LOST);
+  }
   switch (status.state) {
     case 'new':
     case 'pending':
@@ -424,5 +440,6 @@ export function failedStatus(
     err: error.message,
     reason: engineErrorReason(error, step, snapshot.task),
     container,
+    ...(snapshot.lease === 'lost' ? LEASE_LOST : {}),
   });
 }

@@ -130,6 +130,7 @@ class FakeHost {
       volumes: { acquire: () => Promise.resolve('') },
       puller: new ImagePuller(images as ImageApi, { log, nowMs: () => 0 }),
       starts: limitConcurrency(1),
+      leases: { stateOf: () => undefined, startOptionsOf: () => ({}) },
       sidecars: new Sidecars(new Map()),
       trials: new TrialQueue(1, processTimers),
       writers: { busyVolume: () => undefined, changed: () => undefined },

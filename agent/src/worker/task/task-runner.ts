@@ -186,6 +186,7 @@ export class TaskRunner {
       postStart: this.#hooks.postStartOf(this.#task),
       preStopFailure: this.#hooks.preStopFailure,
       sidecarWait: this.#ports.sidecars.waitOf(this.#task, this.#status),
+      lease: this.#ports.leases.stateOf(this.#task),
       isChecked: this.#isChecked,
       isPrepared: this.#earlySetup !== undefined,
       nowMs: this.#ports.nowMs(),
@@ -365,7 +366,8 @@ export class TaskRunner {
     const files = injectedFilesOf(this.#task, this.#ports.node(), this.#ports.payloads());
     await this.#starts(async () => {
       if (!this.#isClosed && !this.#isObsolete()) {
-        await this.#ports.containers.start(container.id, files.length === 0 ? {} : { files });
+        const guard = this.#ports.leases.startOptionsOf(this.#task);
+        await this.#ports.containers.start(container.id, files.length === 0 ? guard : { ...guard, files });
       }
     });
     if (this.#isObsolete()) {

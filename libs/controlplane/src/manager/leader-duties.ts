@@ -14,8 +14,11 @@ import type { LeaderStreamPorts } from '../cluster/broker/stream-ports.ts';
 import { CaRotationController, type CaRotationPorts } from '../cluster/ca-rotation/rotation-controller.ts';
 import { caRotationEnv } from '../cluster/ca-rotation/rotation-env.ts';
 import type { Dispatcher } from '../cluster/dispatcher/dispatcher.ts';
+import { LeaseController, type LeasePorts } from '../cluster/leases/lease-controller.ts';
+import type { RaftHandle } from '../consensus/driver/raft-handle.ts';
 import { ControllerLoop, type LoopLog } from '../consensus/leadership/controller.ts';
 import type { LeaderDuty } from '../consensus/leadership/leadership.ts';
+import { catchUp } from '../consensus/state/catch-up.ts';
 import type { Replica } from '../consensus/state/replica.ts';
 import type { ComponentPorts } from '../consensus/state/state-access.ts';
 import { DrillRunner, type DrillPorts } from '../features/backups/drill/drill-runner.ts';
@@ -56,6 +59,23 @@ function hostClientOf(streams: LeaderStreams): HostClient {
 export function deploymentDuty(base: ComponentPorts, store: Store, log: LoopLog): LeaderDuty {
   const ports = { ...base, log, timers: processTimers, watch: store.watch.bind(store) };
   return new ControllerLoop(ports, (term) => new DeploymentController(ports, term));
+}
+
+/** Connects the leases of tasks to the sessions, the store and Raft. */
+export function leaseDuty(
+  base: ComponentPorts & { readonly log: LoopLog },
+  parts: { readonly dispatcher: Dispatcher; readonly replica: Replica; readonly raft: RaftHandle },
+): LeaderDuty {
+  const { dispatcher, replica, raft } = parts;
+  const ports: LeasePorts = {
+    ...base,
+    timers: processTimers,
+    raftTerm: () => raft.status().term,
+    confirmLeadership: () => catchUp(raft, replica),
+    onRequest: (callback) => dispatcher.leaseRequests.add(callback),
+    onApplied: (callback) => replica.store.onApplied(callback),
+  };
+  return new ControllerLoop(ports, (term) => new LeaseController(ports, term));
 }
 
 /** Covers a renewal, and the wait for the node's manager and proxy. */

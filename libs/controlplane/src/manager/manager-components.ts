@@ -61,6 +61,7 @@ import {
   caRotationDuty,
   deploymentDuty,
   drillDuties,
+  leaseDuty,
   streamDuties,
   volumeDuties,
 } from './leader-duties.ts';
@@ -177,6 +178,7 @@ export class ManagerComponents {
     this.leadership = new Leadership([...this.#leaderDuties(ports), volumes.inventory, volumes.transfers]);
     [oneOffTasks, collector].forEach((duty) => this.leadership.add(duty));
     this.leadership.add(deploymentDuty(ports, this.replica.store, log.child({ component: 'deployments' })));
+    this.leadership.add(leaseDuty({ ...ports, log: log.child({ component: 'leases' }) }, this));
     this.leadership.add(caRotationDuty(caPorts, this));
     this.leadership.add(auditChainDuty(ports, this.replica.store, log.child({ component: 'audit' })));
     this.#guard = this.#newStateGuard();

@@ -1,9 +1,10 @@
-import type { Node } from '@skep/model';
-import { faultTolerance, nodeProblem, quorumLossReason } from '@skep/reasons';
+import { hasAutomaticFailover, type Node } from '@skep/model';
+import { LEASE_MANAGERS_MIN } from '@skep/orchestrator';
+import { faultTolerance, formatNames, nodeProblem, quorumLossReason } from '@skep/reasons';
 
 import type { CheckResult, ClusterState } from '../check.ts';
 import type { Finding } from '../finding.ts';
-import { CLUSTER, nodeSubject } from '../subjects.ts';
+import { CLUSTER, nodeSubject, serviceSubject } from '../subjects.ts';
 import { HOUR_MS, MINUTE_MS } from '../time.ts';
 import { raftFindings } from './manager-reports.ts';
 
@@ -18,6 +19,7 @@ export function checkManagers(state: ClusterState): CheckResult {
       // Without a leader, the stored reachability is outdated.
       ...(state.quorumLoss === undefined ? lostFindings(managers) : []),
       ...sizeFindings(managers.length),
+      ...leaseFindings(managers.length, state),
       ...raftFindings(state),
     ],
   };
@@ -54,4 +56,15 @@ function sizeFindings(count: number): Finding[] {
   const code = count === 2 ? 'manager.two' : count > MANAGERS_MAX ? 'manager.many' : 'manager.even';
   const reason = { code, params: { count: String(count), fewer: String(count - 1) } };
   return [{ subject: CLUSTER, severity: 'warning', reason, alert: { holdMs: HOUR_MS } }];
+}
+
+/** Without a quorum, no lease is renewed. */
+function leaseFindings(count: number, { services }: ClusterState): Finding[] {
+  const leased = services.map(({ service }) => service).filter(({ spec }) => hasAutomaticFailover(spec));
+  if (count >= LEASE_MANAGERS_MIN || leased.length === 0) {
+    return [];
+  }
+  const params = { count: String(count), services: formatNames(leased.map(({ spec }) => spec.name)) };
+  const reason = { code: 'manager.tooFewForLeases', params };
+  return [{ subject: CLUSTER, affects: leased.map(serviceSubject), severity: 'warning', reason }];
 }

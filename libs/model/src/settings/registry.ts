@@ -135,6 +135,8 @@ export const SETTINGS = {
     default: 'manual',
     help: 'with automatic, a node that is cut off stops the tasks, so they are replaced without confirmation',
     valueKey: 'mode',
+    replacesTasks: true,
+    effect: 'failover',
   },
   'skep.rebalance': {
     type: boolean,

@@ -32,7 +32,7 @@ export interface SettingOptions {
   /** For a label that has further labels below it: the key of its value under `x-skep`. */
   readonly valueKey?: string;
   /** Names the plan's messages in `libs/reasons`. If absent, plans use general ones. */
-  readonly effect?: 'imageWatch' | 'beforeBackup' | 'afterBackup';
+  readonly effect?: 'imageWatch' | 'beforeBackup' | 'afterBackup' | 'failover';
   /** The Compose key from which a deploy sets the label. Such a setting has no flag and no message in plans. */
   readonly composeKey?: string;
 }

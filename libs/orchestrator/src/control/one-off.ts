@@ -1,9 +1,10 @@
 import { SwarmError, defined } from '@skep/kernel';
 import {
   STACK_LABEL,
-  supports,
+  hasAutomaticFailover,
   isSidecar,
   sidecarTargetOf,
+  supports,
   type Actor,
   type OneOffOptions,
   type Service,
@@ -86,6 +87,7 @@ export function createOneOff(
       spec,
       specVersion: service.specVersion,
       labels: service.spec.labels,
+      isLeased: (sandbox === undefined && hasAutomaticFailover(service.spec)) || undefined,
       status: { state: 'assigned' as const, atMs: tx.nowMs, message: 'scheduler assigned task to node' },
       desiredState: 'running' as const,
       networks,

@@ -1,8 +1,10 @@
 import {
   AT_MOST_ONCE_LABEL,
+  FAILOVER_LABEL,
   IMAGE_WATCH_LABEL,
   PEER_DISCOVERY_LABEL,
   hasAtMostOnceLabel,
+  hasAutomaticFailover,
   hasPeerDiscovery,
   isNetworkMode,
   isRouteLabel,
@@ -14,6 +16,7 @@ import {
 import { isEnforced, labelProblems, settingValue } from '@skep/model/settings';
 import type { ReadTx } from '@skep/store';
 
+import { LEASE_MANAGERS_MIN } from '../failover/leases.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { TAKEOVER_LABEL } from '../routes/domain-handover.ts';
 import { invalidField } from './env.ts';
@@ -55,6 +58,7 @@ export function settingRules(tx: ReadTx, stored: ServiceSpec | undefined): Newer
     assertReadinessCheck,
     assertTakeover,
     assertAtMostOnce,
+    assertAutomaticFailover,
     assertImageWatch,
     assertRouteLabels,
     assertNetworkPolicy,
@@ -95,23 +99,47 @@ function assertAtMostOnce(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | u
   if (!hasAtMostOnceLabel(spec)) {
     return;
   }
+  assertOnePerSlot(spec, AT_MOST_ONCE_LABEL);
+  // A manager that is still joining must not block changes to a service that already has the label.
+  if (!hasAtMostOnceLabel(stored ?? {})) {
+    assertManagersSupport(tx, 'failover', 'at-most-once services');
+  }
+}
+
+function assertAutomaticFailover(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
+  if (!hasAutomaticFailover(spec)) {
+    return;
+  }
+  assertOnePerSlot(spec, FAILOVER_LABEL);
+  // The loss of a manager must not block changes to a service that already has the label.
+  if (hasAutomaticFailover(stored ?? {})) {
+    return;
+  }
+  const count = tx.list('node').filter(({ manager }) => manager !== undefined).length;
+  if (count < LEASE_MANAGERS_MIN) {
+    throw invalidField(
+      `labels.${FAILOVER_LABEL}`,
+      `automatic failover requires ${String(LEASE_MANAGERS_MIN)} managers, because its tasks stop when the quorum is lost, and the cluster has ${String(count)}; add managers with "swarm node promote", or remove the label ${FAILOVER_LABEL}`,
+    );
+  }
+  assertManagersSupport(tx, 'failover', 'services with automatic failover');
+}
+
+/** Rejects the settings that contradict a label which allows only one task per slot. */
+function assertOnePerSlot(spec: ServiceSpec, label: string): void {
   if (spec.mode.type.startsWith('global')) {
     throw invalidField(
       'labels',
-      `label ${AT_MOST_ONCE_LABEL} has no effect in ${spec.mode.type} mode, where tasks never move to another node; remove the label`,
+      `label ${label} has no effect in ${spec.mode.type} mode, where tasks never move to another node; remove the label`,
     );
   }
   for (const phase of ['update', 'rollback'] as const) {
     if (spec[phase]?.order === 'start-first') {
       throw invalidField(
         `${phase}.order`,
-        `the ${phase} order start-first runs two tasks of a replica at once; use stop-first, or remove the label ${AT_MOST_ONCE_LABEL}`,
+        `the ${phase} order start-first runs two tasks of a replica at once; use stop-first, or remove the label ${label}`,
       );
     }
-  }
-  // A manager that is still joining must not block changes to a service that already has the label.
-  if (!hasAtMostOnceLabel(stored ?? {})) {
-    assertManagersSupport(tx, 'failover', 'at-most-once services');
   }
 }
 

@@ -1,7 +1,7 @@
 import {
   compareTaskStates,
   failoverSettingsOf,
-  hasAtMostOnceLabel,
+  runsOncePerSlot,
   isLostTask,
   type Service,
   type Task,
@@ -22,7 +22,7 @@ export function runsAtMostOnce(tx: ReadTx, service: Service): boolean {
     return false;
   }
   return (
-    hasAtMostOnceLabel(service.spec) ||
+    runsOncePerSlot(service.spec) ||
     (service.schedule !== undefined && scheduleSettingsOf(service.spec.labels).concurrency === 'forbid') ||
     isWriterWithoutFailover(tx, service)
   );
@@ -46,7 +46,13 @@ export function startGate(tx: ReadTx, service: Service): (task: Task) => TaskRea
         id !== task.id &&
         (serviceId !== task.serviceId || slot === task.slot || jobIteration !== task.jobIteration),
     );
-    return blocker && { code: 'sched.atMostOnce', params: { node: nodeTitle(tx, blocker.nodeId ?? '') } };
+    if (blocker === undefined) {
+      return undefined;
+    }
+    const node = nodeTitle(tx, blocker.nodeId ?? '');
+    return blocker.isLeased === true
+      ? { code: 'sched.lease', params: { node } }
+      : { code: 'sched.atMostOnce', params: { node } };
   };
 }
 

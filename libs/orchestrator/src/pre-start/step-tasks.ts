@@ -1,5 +1,6 @@
 import { defined } from '@skep/kernel';
 import {
+  hasAutomaticFailover,
   levelOf,
   stepContainerOf,
   type PreStartStep,
@@ -89,6 +90,7 @@ export function newStepTask(
     },
     specVersion: service.specVersion,
     labels: service.spec.labels,
+    isLeased: hasAutomaticFailover(service.spec) || undefined,
     status: { state: 'assigned', atMs: tx.nowMs, message: 'scheduler assigned task to node' },
     desiredState: 'running',
     networks: oneOffNetworks(tx, service, allocator),

@@ -1,6 +1,7 @@
 import { compareTaskStates, type Service, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
+import { isKnownStopped } from '../reaper/plan-reap.ts';
 import { markOrphaned } from '../reaper/reap-service.ts';
 import { isActive, isAlive } from '../tasks/slot.ts';
 import { evictionOf } from '../volumes/holds.ts';
@@ -27,7 +28,7 @@ function mayContinue(service: Service, task: Task, volumes: VolumeIndex): boolea
 
 /**
  * Stops the step tasks that must not continue, and removes the ended ones of earlier runs, whose logs the nodes retain.
- * A task on a node that is down stays alive until the node returns, is removed or is declared powered off.
+ * A task on a node that is down stays alive until the node returns, is removed or is declared powered off, or its lease expires.
  */
 export function superviseSteps(tx: WriteTx, serviceName: string, volumes: VolumeIndex): void {
   const service = tx.byName('service', serviceName);
@@ -35,7 +36,7 @@ export function superviseSteps(tx: WriteTx, serviceName: string, volumes: Volume
     const node = tx.get('node', task.nodeId ?? '');
     if (!isAlive(task) && !isOfRun(service, task)) {
       tx.remove('task', task.id);
-    } else if (isAlive(task) && (node === undefined || node.status.isPoweredOff === true)) {
+    } else if (isAlive(task) && isKnownStopped(task, node)) {
       tx.patch('task', task.id, { desiredState: 'shutdown' });
       markOrphaned(tx, task);
     } else if (isActive(task) && isOver(service, task, { volumes, nowMs: tx.nowMs })) {

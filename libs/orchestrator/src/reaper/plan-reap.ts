@@ -97,7 +97,9 @@ function isRemovable(task: Task, node: ReapInput['node']): boolean {
     return false;
   }
   const hasReachedNode = TASK_STATE_ORDER[task.status.state] >= TASK_STATE_ORDER.assigned;
-  return !isAlive(task) || !hasReachedNode || (task.nodeId !== undefined && node(task.nodeId) === undefined);
+  const isRemovedWithNode =
+    task.nodeId !== undefined && node(task.nodeId) === undefined && task.isLeased !== true;
+  return !isAlive(task) || !hasReachedNode || isRemovedWithNode;
 }
 
 /** `updatedAtMs` is when the task terminated or was marked for removal, whichever was later. */
@@ -111,15 +113,20 @@ function removeWhenDue(task: Task, nowMs: number, plan: ReapPlan): void {
   }
 }
 
+/** Whether a user has declared that a task no longer runs. The lease of a removed node ends soon, so it is awaited. */
+export const isKnownStopped = (task: Task, node: Node | undefined): boolean =>
+  node === undefined ? task.isLeased !== true : node.status.isPoweredOff === true;
+
 function isOrphan(task: Task, input: ReapInput): boolean {
   if (task.nodeId === undefined || !isAlive(task)) {
     return false;
   }
   const host = input.node(task.nodeId);
-  if (host === undefined || host.status.isPoweredOff === true) {
+  if (isKnownStopped(task, host)) {
     return true;
   }
-  const downSinceMs = failoverStageOf(host) === 'down' ? host.status.sinceMs : undefined;
+  const downSinceMs =
+    host !== undefined && failoverStageOf(host) === 'down' ? host.status.sinceMs : undefined;
   return downSinceMs !== undefined && input.nowMs - downSinceMs >= ORPHAN_AFTER_MS && !isAwaited(task, input);
 }
 

@@ -1,6 +1,6 @@
 import {
   hasAnonymousVolumes,
-  hasAtMostOnceLabel,
+  runsOncePerSlot,
   rebalanceChoiceOf,
   supports,
   isSidecar,
@@ -36,7 +36,7 @@ export function serviceStayReason(tx: ReadTx, service: Service): string | undefi
   return (
     sidecarReason(tx, service) ??
     dataReason(service) ??
-    (hasAtMostOnceLabel(service.spec) ? 'atMostOnce' : undefined) ??
+    (runsOncePerSlot(service.spec) ? 'atMostOnce' : undefined) ??
     (isReplaceable(service) ? undefined : 'noRestart') ??
     (choice === 'true' ? undefined : overlapReason(service, mode.replicas)) ??
     (isUpdating(tx, service) ? 'updating' : undefined)

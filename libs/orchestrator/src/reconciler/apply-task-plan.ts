@@ -1,6 +1,7 @@
 import { defined, isDeepEqual } from '@skep/kernel';
 import {
   compareTaskStates,
+  hasAutomaticFailover,
   isLostTask,
   isStatusStale,
   type Actor,
@@ -17,6 +18,7 @@ import { runAfterChange } from '../pre-start/request-run.ts';
 import { withAutoscaledReplicas } from '../tasks/autoscale-policy.ts';
 import { fallbackOf, following, provenFields, runsOnce } from '../tasks/good-revision.ts';
 import { rollbackRecord } from '../tasks/rolled-back.ts';
+import { targetTaskOf } from '../tasks/sidecars.ts';
 import { skipRun } from '../tasks/skipped-run.ts';
 import { nextSpecVersion } from '../tasks/spec-version.ts';
 import type { NewTask, PlannedEvent, StopTask, TaskPlan } from './task-plan.ts';
@@ -57,6 +59,7 @@ export function newTask(
     networks: [],
     ...(planned.nodeId === undefined ? {} : { nodeId: planned.nodeId }),
     ...(service.spec.labels === undefined ? {} : { labels: service.spec.labels }),
+    ...(hasAutomaticFailover(service.spec) ? { isLeased: true } : {}),
     ...(ports === undefined || ports.length === 0 ? {} : { endpointPorts: ports }),
     ...(service.jobIteration === undefined
       ? {}
@@ -98,7 +101,8 @@ export function applyTaskPlan(tx: WriteTx, service: Service, plan: TaskPlan, new
   return plan.create.map((planned) => {
     const task = newTask(current, planned, { id: newId(), nowMs: tx.nowMs });
     keepSlotOrder(tx, task);
-    return tx.create('task', task);
+    // A sidecar may write to the volumes of its target, so it must stop with it.
+    return tx.create('task', targetTaskOf(tx, task)?.isLeased === true ? { ...task, isLeased: true } : task);
   });
 }
 

@@ -1,10 +1,11 @@
-import { serviceOfTask, type Task } from '@skep/model';
+import { hasLeaseExpired, serviceOfTask, type Task } from '@skep/model';
 
 import { isOnFullDisk } from '../nodes/disk-pressure.ts';
 import { hasReleaseFailed } from '../tasks/good-revision.ts';
 import { decideRestart, isReplaceable, wasInterrupted } from '../tasks/restart-policy.ts';
 import {
   isAlive,
+  isAvailable,
   isNodeReachable,
   isRetired,
   isRunning,
@@ -137,7 +138,7 @@ function isSteady({ tasks }: Slot, input: ReconcileInput): boolean {
     task !== undefined &&
     task.desiredState === 'running' &&
     task.specVersion === input.service.specVersion &&
-    (isRunning(task) || (isAlive(task) && !hasReleaseFailed(input.service))) &&
+    (isAvailable(task) || (isAlive(task) && !hasReleaseFailed(input.service))) &&
     tasks.every((other) => other === task || isRetired(other)) &&
     evictionCauseOf(task, input) === undefined
   );
@@ -200,7 +201,7 @@ function isSlotFinished(slot: Slot, { service, nowMs }: ReconcileInput): boolean
   if (hasReleaseFailed(service) && !isLastGoodTask(service, latest)) {
     return false;
   }
-  if (isAlive(latest)) {
+  if (isAlive(latest) || hasLeaseExpired(latest)) {
     return !isReplaceable(serviceOfTask(service, latest));
   }
   return decideRestart(serviceOfTask(service, latest), latest, nowMs).action !== 'restart';

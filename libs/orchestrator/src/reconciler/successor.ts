@@ -1,6 +1,7 @@
 import { defined, formatDurationMs } from '@skep/kernel';
 import {
   CRASH_LOOP_COUNT_MIN,
+  hasLeaseExpired,
   isUpdating,
   recordExit,
   serviceOfTask,
@@ -10,7 +11,9 @@ import {
   type TaskReason,
 } from '@skep/model';
 
+import { leaseExpiredEvent } from '../failover/leases.ts';
 import { unfitReason } from '../nodes/node-fitness.ts';
+import { nameOfNode } from '../nodes/node-name.ts';
 import { decideRestart, isReplaceable, mayHeal } from '../tasks/restart-policy.ts';
 import { slotName, type Slot } from '../tasks/slot.ts';
 import { retryDelayMs } from '../tasks/update-deadline.ts';
@@ -37,6 +40,9 @@ export function replaceTerminated(
   plan: TaskPlan,
 ): NewTask | undefined {
   const { service, nowMs } = input;
+  if (hasLeaseExpired(task)) {
+    return replaceFenced(slot, task, input, plan);
+  }
   recordFailure(task, plan);
   if (isRetried(service, task)) {
     plan.stop.push({ taskId: task.id, desiredState: 'shutdown' });
@@ -73,6 +79,19 @@ export function replaceTerminated(
       ? { desiredState: 'ready', startAfterMs: nowMs + decision.delayMs }
       : { desiredState: 'running' }),
   };
+}
+
+/** An expired lease is no fault of the application, so the replacement has no delay and does not count as a restart. */
+function replaceFenced(slot: Slot, task: Task, input: ReconcileInput, plan: TaskPlan): NewTask | undefined {
+  plan.stop.push({ taskId: task.id, desiredState: 'shutdown' });
+  const node = input.node(task.nodeId ?? '');
+  // The leader has already recorded the expiries that it decided itself.
+  if (task.status.state !== 'orphaned' && node !== undefined) {
+    plan.events.push(leaseExpiredEvent(task, nameOfNode(node)));
+  }
+  return isReplaceable(serviceOfTask(input.service, task))
+    ? defined({ ...positionOf(slot), desiredState: 'running', restarts: task.restarts, loop: task.loop })
+    : undefined;
 }
 
 /** Recorded once per crash loop, even if every exit code is 0, which no other event reports. */

@@ -1,6 +1,7 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
   canonicalTaskSpec,
+  hasAutomaticFailover,
   isSameSpec,
   routesOf,
   withStopSettings,
@@ -47,6 +48,7 @@ export function specChange(before: ServiceSpec, after: ServiceSpec): SpecChange 
     isDeepEqual(immutablePart(before.task), immutablePart(after.task)) &&
     areSamePorts(hostModePorts(before), hostModePorts(after)) &&
     haveSameReadinessCheck(before, after) &&
+    hasAutomaticFailover(before) === hasAutomaticFailover(after) &&
     needsIngress(before) === needsIngress(after);
   return isSame ? 'in-place' : 'replace';
 }
@@ -69,6 +71,7 @@ export function isTaskCurrent(service: Service, task: Task): boolean {
     lastComparison?.service === service &&
     lastComparison.like.spec === task.spec &&
     lastComparison.like.endpointPorts === task.endpointPorts &&
+    hasAutomaticFailover(lastComparison.like) === hasAutomaticFailover(task) &&
     lastComparison.like.networks.length === task.networks.length &&
     (task.networks.length > 0 || lastComparison.like.labels === task.labels);
   if (lastComparison === undefined || !isSame) {
@@ -81,6 +84,7 @@ function matchesSpec(service: Service, task: Task): boolean {
   return (
     isDeepEqual(immutablePart(task.spec), immutablePart(service.spec.task)) &&
     areSamePorts(portsOfTask(task), hostModePorts(service.spec)) &&
+    hasAutomaticFailover(task) === hasAutomaticFailover(service.spec) &&
     isOnIngress(task) === needsIngress(service.spec)
   );
 }

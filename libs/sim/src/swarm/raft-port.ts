@@ -13,6 +13,7 @@ import type { SimProcess } from '../core/sim-process.ts';
 
 /** Ticks without leadership after which pending proposals are in doubt. Equals two election timeouts. */
 const LOST_TICKS = 20;
+const READ_TIMEOUT_MS = 10_000;
 
 interface Waiter {
   readonly resolve: (result: { readonly logIndex: number }) => void;
@@ -25,7 +26,9 @@ export class RaftPort implements ReplicationPort {
   readonly #pump: () => void;
   readonly #pending = new PendingProposals();
   readonly #waiting = new Map<number, Waiter>();
+  readonly #reads = new Map<number, { readonly resolve: () => void; logIndex: number }>();
   #node: RaftNode | undefined;
+  #appliedIndex = 0;
   #nextId = 1;
   #ticksWithoutLeadership = 0;
   #onCommitted: (batch: CommittedBatch) => void = () => undefined;
@@ -58,6 +61,28 @@ export class RaftPort implements ReplicationPort {
     });
   }
 
+  /** Resolves when all entries that were committed before the call are applied (ReadIndex). A lost read times out. */
+  catchUp(): Promise<void> {
+    const context = this.#nextId;
+    this.#nextId += 1;
+    this.#node?.readIndex(context);
+    this.#process.post(0, this.#pump);
+    return new Promise((resolve, reject) => {
+      this.#reads.set(context, { resolve, logIndex: Infinity });
+      this.#process.after(READ_TIMEOUT_MS, () => {
+        this.#reads.delete(context);
+        reject(new SwarmError('unavailable', 'the cluster has no leader with a quorum'));
+      });
+    });
+  }
+
+  onRead(context: number, logIndex: number): void {
+    const read = this.#reads.get(context);
+    if (read !== undefined) {
+      read.logIndex = logIndex;
+    }
+  }
+
   onCommitted(callback: (batch: CommittedBatch) => void): void {
     this.#onCommitted = callback;
   }
@@ -77,6 +102,7 @@ export class RaftPort implements ReplicationPort {
   /** Applies a committed entry, then notifies its proposer. */
   commit(entry: Entry, data: Uint8Array): void {
     const { logIndex, term } = entry;
+    this.#appliedIndex = logIndex;
     this.#onCommitted({ entries: [{ logIndex, term, data }] });
     const { resolved, lost } = this.#pending.settle([entry]);
     for (let i = 0; i < resolved.length; i += 2) {
@@ -93,6 +119,12 @@ export class RaftPort implements ReplicationPort {
 
   onReady(node: RaftNode): void {
     this.#node = node;
+    for (const [context, { resolve, logIndex }] of this.#reads) {
+      if (logIndex <= this.#appliedIndex) {
+        this.#reads.delete(context);
+        resolve();
+      }
+    }
   }
 
   onTick(node: RaftNode): void {

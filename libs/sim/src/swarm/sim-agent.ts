@@ -14,6 +14,7 @@ import type { Plant } from '../core/plants.ts';
 import type { SimProcess } from '../core/sim-process.ts';
 import { silentLog } from './silent-log.ts';
 import type { SimEngine } from './sim-engine.ts';
+import { SimLeaseGuard } from './sim-lease-guard.ts';
 import { SimWorkerStorage } from './sim-worker-storage.ts';
 
 export interface SimAgentOptions {
@@ -47,6 +48,7 @@ export class SimAgent {
   readonly engine: SimEngine;
   readonly #options: SimAgentOptions;
   readonly #storage: SimWorkerStorage;
+  readonly #guard: SimLeaseGuard;
   #managers: readonly ManagerAddress[];
   #worker: Worker | undefined;
   isPoweredOff = false;
@@ -54,6 +56,7 @@ export class SimAgent {
   constructor(options: SimAgentOptions) {
     this.#options = options;
     this.#storage = new SimWorkerStorage({ forgetsStatuses: options.plant === 'restartEndedTask' });
+    this.#guard = new SimLeaseGuard(options);
     this.host = options.host;
     this.nodeId = options.nodeId;
     this.process = options.process;
@@ -83,6 +86,7 @@ export class SimAgent {
       },
       ...this.#dataPath(),
       store: this.#storage,
+      leaseGuard: this.#guard,
       log: silentLog,
       runtime: { nowMs, random: () => random.nextFloat(), timers: process, dial },
       parallelStarts: 4,
@@ -126,11 +130,18 @@ export class SimAgent {
     this.process.crash();
   }
 
+  /** Stops the agent for a planned restart. Never resolves if it crashes in the meantime. */
+  async stopForRestart(): Promise<void> {
+    await this.#worker?.stop({ isRestart: true });
+    this.process.crash();
+  }
+
   /** Powers off the host. */
   powerLoss(): void {
     this.process.crash();
     this.isPoweredOff = true;
     this.#storage.powerLoss();
+    this.#guard.powerLoss();
     this.engine.powerLoss();
   }
 

@@ -38,6 +38,7 @@ export interface SimContainer {
   /** The start error, if any. */
   error: string;
   isOomKilled: boolean;
+  isKilled?: boolean;
   health: Health | undefined;
   waiting: (() => void)[];
 }
@@ -113,6 +114,22 @@ export class SimEngine {
     }
   }
 
+  /** Kills the process of a container, which may be about to start. Returns false if it has none. */
+  kill(id: string): boolean {
+    const container = this.containers.get(id);
+    if (container === undefined || container.state === 'exited') {
+      return false;
+    }
+    container.isKilled = true;
+    this.#end(container, OOM_EXIT_CODE, false);
+    return true;
+  }
+
+  /** Calls `run` after `delayMs` of simulated time, whatever happens to the agent. */
+  after(delayMs: number, run: () => void): void {
+    this.#options.queue.after(delayMs, run);
+  }
+
   /** Returns the engine API for the current incarnation of a process. Responses are dropped once it crashes. */
   api(process: SimProcess): EngineApi {
     const call = <T>(effect: () => T, delayMs = this.#callMs()): Promise<T> =>
@@ -124,7 +141,10 @@ export class SimEngine {
           this.#find(ref);
         }),
       check: () => Promise.resolve(),
-      start: (ref) => call(() => this.#start(this.#find(ref))),
+      start: (ref, { guard } = {}) => {
+        const start = (): Promise<boolean> => call(() => this.#start(this.#find(ref)));
+        return guard === undefined ? start() : call(() => this.#find(ref)).then(() => guard(ref).then(start));
+      },
       stop: (ref) => call(() => this.#find(ref)).then((found) => this.#stop(process, found)),
       remove: (ref) =>
         call(() => {
@@ -258,7 +278,10 @@ export class SimEngine {
     if (container.state === 'running') {
       return false;
     }
-    const isBroken = container.image.startsWith('nostart:') || container.image.endsWith('-nostart');
+    const isBroken =
+      container.isKilled === true ||
+      container.image.startsWith('nostart:') ||
+      container.image.endsWith('-nostart');
     if (isBroken || container.volumes.some(this.isFenced) || this.#fails(this.#options.startFailureShare)) {
       container.exitCode = START_FAILED_EXIT_CODE;
       container.error = 'the runtime could not start the container';

@@ -1,6 +1,8 @@
+import { ControllerLoop } from '@skep/controlplane';
 import {
   Dispatcher,
   Leadership,
+  LeaseController,
   MembershipController,
   NodeAdmin,
   Replica,
@@ -19,6 +21,7 @@ import { decodeEntry, encodeEntry, type AppliedEntry, type ReadTx, type WriteTx 
 import type { Plant } from '../core/plants.ts';
 import type { SimProcess } from '../core/sim-process.ts';
 import type { MemberApplication } from '../raft/sim-member.ts';
+import { plantedLeasePorts } from './lease-plants.ts';
 import type { ManagerExtension, ManagerParts } from './manager-extension.ts';
 import { RaftPort } from './raft-port.ts';
 import { silentLog } from './silent-log.ts';
@@ -57,6 +60,7 @@ export class SimManager implements MemberApplication {
   readonly #legacyIds = new Set<string>();
   #membership: Membership | undefined;
   #leader: Member | undefined;
+  #term = 0;
 
   constructor(options: SimManagerOptions) {
     this.#options = options;
@@ -178,7 +182,22 @@ export class SimManager implements MemberApplication {
         this.#membershipController.stop();
       },
     };
-    return [dispatcher, loops, membership];
+    return [dispatcher, loops, membership, this.#leaseDuty(ports)];
+  }
+
+  #leaseDuty(base: ManagerParts['ports']): LeaderDuty {
+    const ports = plantedLeasePorts(this.#options.plant, {
+      ...base,
+      managers: () => this.#membership?.members ?? [],
+      raftTerm: () => this.#term,
+      confirmLeadership: () => this.#port.catchUp(),
+      onRequest: (callback) => this.#dispatcher.leaseRequests.add(callback),
+    });
+    return new ControllerLoop(base, (term) => new LeaseController(ports, term));
+  }
+
+  onRead(context: number, logIndex: number): void {
+    this.#port.onRead(context, logIndex);
   }
 
   #announce(nodeId: string): void {
@@ -256,6 +275,7 @@ export class SimManager implements MemberApplication {
     this.#group.onReady(node);
     const { role, leaderId, term, membership } = node.status();
     this.#leader = membership.members.find(({ raftId }) => raftId === leaderId);
+    this.#term = term;
     this.#leadership.observe({ isElected: role === 'leader', term });
     if (membership !== this.#membership) {
       this.#membership = membership;

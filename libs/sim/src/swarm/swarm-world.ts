@@ -259,7 +259,7 @@ export class SwarmWorld implements WorldContext {
         onApplied: (source) => {
           this.#compareState(source);
         },
-        onRead: () => undefined,
+        onRead: ({ application }, context, logIndex) => application.onRead(context, logIndex),
       },
     });
     return member;

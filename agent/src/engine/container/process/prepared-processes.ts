@@ -1,6 +1,7 @@
 import type { EngineContext } from '../../context/engine-context.ts';
 import { processStartTicks } from '../../runtime/oci-runtime.ts';
 import type { ContainerEntry, ContainerRecord } from '../../state/container-record.ts';
+import { armGuard } from './start-guards.ts';
 import { createProcess, type CreatedProcess } from './start.ts';
 import { teardown } from './teardown.ts';
 
@@ -22,8 +23,15 @@ export async function prepareProcess(context: EngineContext, entry: ContainerEnt
   }
 }
 
-/** Returns the prepared process. Creates a new one if there is none, it was killed, or the container has changed. */
+/** Returns the process that is about to start, with its guard armed. */
 export async function takeProcess(context: EngineContext, entry: ContainerEntry): Promise<CreatedProcess> {
+  const created = await preparedOrNew(context, entry);
+  await armGuard(context, entry);
+  return created;
+}
+
+/** Returns the prepared process. Creates a new one if there is none, it was killed, or the container has changed. */
+async function preparedOrNew(context: EngineContext, entry: ContainerEntry): Promise<CreatedProcess> {
   const found = prepared.get(entry);
   prepared.delete(entry);
   if (found !== undefined) {

@@ -1,4 +1,4 @@
-import { hasAtMostOnceLabel, isTerminalState, type ServiceSpec, type Task } from '@skep/model';
+import { runsOncePerSlot, isTerminalState, type ServiceSpec, type Task } from '@skep/model';
 
 import { hasEnded, type SourceState, type SwarmTask } from '../docker/objects.ts';
 import { blocker, type Finding } from './findings.ts';
@@ -16,7 +16,7 @@ function writesData({ container }: ServiceSpec['task']): boolean {
   );
 }
 
-const mustNotRunTwice = (spec: ServiceSpec): boolean => hasAtMostOnceLabel(spec) || writesData(spec.task);
+const mustNotRunTwice = (spec: ServiceSpec): boolean => runsOncePerSlot(spec) || writesData(spec.task);
 
 /** Returns a blocker for each writer on a Docker node that is down, unless Docker itself has replaced it. */
 export function checkDockerWriters({ services, dockerServices }: Workload, source: SourceState): Finding[] {

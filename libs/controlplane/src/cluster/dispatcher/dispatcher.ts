@@ -18,6 +18,7 @@ import type { ChangesStateInBatches } from '../../consensus/state/state-access.t
 import type { Channel } from '../../transport/channel.ts';
 import { effectiveRole } from '../ca/effective-role.ts';
 import { ImageIndex } from '../images/image-index.ts';
+import type { LeaseCall } from '../leases/lease-controller.ts';
 import { readAgentFrame } from './agent-frame.ts';
 import { AssignmentPublisher } from './assignment-publisher.ts';
 import { CloneGuard } from './nodes/clone-guard.ts';
@@ -71,6 +72,7 @@ export class Dispatcher {
   readonly retainedLogs = new RetainedLogIndex();
   readonly clones: CloneGuard;
   readonly contacts: RecentContacts;
+  readonly leaseRequests = new Listeners<LeaseCall>();
   readonly #onSession = new Listeners<string>();
   #isLeading = false;
 
@@ -379,6 +381,9 @@ export class Dispatcher {
         return;
       case 'peersAlive':
         this.#monitor.peersAlive(session.nodeId, message.nodeIds);
+        return;
+      case 'renewLeases':
+        this.leaseRequests.emit({ session, request: message });
         return;
       case 'conditions':
         this.#conditions.record(session, message.conditions);

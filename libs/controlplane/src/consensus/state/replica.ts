@@ -148,7 +148,7 @@ export class Replica {
     }
     const entry = toEntry(planned, { newId: this.#options.newId, requestId: context.requestId });
     // A proposal cannot be withdrawn, so each gets the full timeout. A shorter wait would leave its outcome unknown.
-    const applied = await this.propose(entry, context.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    const applied = await this.propose(entry, context.timeoutMs ?? DEFAULT_TIMEOUT_MS, context.term);
     return applied.error === undefined
       ? { result: { value: planned.value, rev: applied.logIndex } }
       : { result: undefined, error: applied.error };
@@ -188,7 +188,7 @@ export class Replica {
    * Proposes an entry and resolves when it is applied locally, even if the store rejects it.
    * @throws SwarmError `not_leader`, `unavailable` (outcome unknown), `deadline_exceeded`, `too_large`.
    */
-  async propose(entry: Entry, timeoutMs: number): Promise<AppliedEntry> {
+  async propose(entry: Entry, timeoutMs: number, onlyTerm?: number): Promise<AppliedEntry> {
     const bytes = encodeEntry(entry);
     const applied = new Promise<AppliedEntry>((resolve, reject) => {
       this.#pending.set(entry.id, { resolve, reject });
@@ -197,7 +197,7 @@ export class Replica {
     applied.catch(() => undefined);
     try {
       // Once the entry is applied locally its outcome is known, even if leadership is lost.
-      const term = this.#options.termOf?.(entry.requestId ?? '');
+      const term = onlyTerm ?? this.#options.termOf?.(entry.requestId ?? '');
       const proposed = this.#options.raft.propose(bytes, { timeoutMs, term }).then(() => applied);
       return await Promise.race([applied, proposed]);
     } finally {

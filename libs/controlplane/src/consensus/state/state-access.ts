@@ -32,6 +32,8 @@ export interface UpdateContext<T> {
    * different nodes.
    */
   readonly placesTasks?: boolean;
+  /** The only Raft term in which `update` may propose the change. */
+  readonly term?: number;
 }
 
 export interface UpdateResult<T> {

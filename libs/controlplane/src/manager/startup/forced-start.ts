@@ -1,4 +1,5 @@
 import type { Node } from '@skep/model';
+import { setUnknownLeases } from '@skep/orchestrator';
 import { repeatCaRotationPhase } from '@skep/orchestrator/control/ca-rotation';
 import type { WriteTx } from '@skep/store';
 import type { Logger } from 'pino';
@@ -50,5 +51,7 @@ export function demoteLostManagers(tx: WriteTx, survivorId: string): readonly No
   for (const { id, spec } of lost) {
     tx.patch('node', id, { manager: undefined, spec: { ...spec, role: 'worker' } });
   }
+  // Their leader may have granted leases for tasks that this state does not have.
+  setUnknownLeases(tx, true);
   return lost;
 }

@@ -1,4 +1,4 @@
-import { hasAtMostOnceLabel, liveSpecs, routesOf, type Service, type ServiceSpec } from '@skep/model';
+import { runsOncePerSlot, liveSpecs, routesOf, type Service, type ServiceSpec } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { hasStaticPort } from '../../allocator/ports.ts';
@@ -61,7 +61,7 @@ export function servicesToDefer(
     ({ id, spec, jobIteration, stopped }) =>
       jobIteration === undefined &&
       stopped === undefined &&
-      !hasAtMostOnceLabel(spec) &&
+      !runsOncePerSlot(spec) &&
       tx.tasksByService(id).some(({ startedAtMs }) => startedAtMs !== undefined),
   );
   const evicted = evictedForCapacity(tx, serving, rollouts);

@@ -23,6 +23,10 @@ export function desiredTask(
   if (task.targetTaskId !== undefined && !sessionSupports(sessionLevel, 'sidecars')) {
     return undefined;
   }
+  // It would not enforce a lease.
+  if (task.isLeased === true && !sessionSupports(sessionLevel, 'taskLeases')) {
+    return undefined;
+  }
   const service = view.tx.get('service', task.serviceId);
   // It would also run an isolated task without its rules.
   if (
