@@ -183,6 +183,7 @@ const folderLayers = {
     'networks',
     'nodes',
     'notifications',
+    'floating-ip',
     'audit',
     'payloads',
     'registries',

@@ -14,6 +14,7 @@ import { registerDeployment } from './commands/deployment.ts';
 import { registerDocker } from './commands/docker/docker.ts';
 import { registerDomain } from './commands/domain.ts';
 import { registerEngine } from './commands/engine/engine.ts';
+import { registerFloatingIp } from './commands/floating-ip.ts';
 import { registerHeartbeat } from './commands/heartbeat.ts';
 import { registerMachine } from './commands/machine/machine.ts';
 import { registerMigrate } from './commands/migrate.ts';
@@ -81,6 +82,7 @@ export function createProgram(): Command {
   registerPayload(program, 'config');
   registerDomain(program);
   registerProxy(program);
+  registerFloatingIp(program);
   registerNetwork(program);
   registerCertificate(program);
   registerRegistry(program);

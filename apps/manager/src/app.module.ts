@@ -17,6 +17,7 @@ import { ClusterModule } from './http/cluster/cluster.module.ts';
 import { DeploymentsModule } from './http/deployments/deployments.module.ts';
 import { DockerModule } from './http/docker/docker.module.ts';
 import { DomainsModule } from './http/domains/domains.module.ts';
+import { FloatingIpModule } from './http/floating-ip/floating-ip.module.ts';
 import { HostsModule } from './http/hosts/hosts.module.ts';
 import { NetworksModule } from './http/networks/networks.module.ts';
 import { NodesModule } from './http/nodes/nodes.module.ts';
@@ -56,6 +57,7 @@ import { WebSocketModule } from './ws/ws.module.ts';
     DeploymentsModule,
     DockerModule,
     DomainsModule,
+    FloatingIpModule,
     HistoryModule,
     HostsModule,
     NetworksModule,

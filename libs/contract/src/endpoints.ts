@@ -14,6 +14,7 @@ import { deploymentEndpoints } from './endpoints/deployments.ts';
 import { dockerListenerEndpoints } from './endpoints/docker-listener.ts';
 import { domainEndpoints } from './endpoints/domains.ts';
 import { findingEndpoints } from './endpoints/findings.ts';
+import { floatingIpEndpoints } from './endpoints/floating-ip.ts';
 import { heartbeatEndpoints } from './endpoints/heartbeat.ts';
 import { imageEndpoints } from './endpoints/images.ts';
 import { nodeEndpoints } from './endpoints/nodes.ts';
@@ -53,6 +54,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof caEndpoints &
   typeof backupEndpoints &
   typeof notificationEndpoints &
+  typeof floatingIpEndpoints &
   typeof heartbeatEndpoints &
   typeof ssoEndpoints &
   typeof cliLoginEndpoints &
@@ -104,6 +106,7 @@ export const ENDPOINTS: Endpoints = {
   ...caEndpoints,
   ...backupEndpoints,
   ...notificationEndpoints,
+  ...floatingIpEndpoints,
   ...heartbeatEndpoints,
   ...ssoEndpoints,
   ...cliLoginEndpoints,

@@ -48,6 +48,7 @@ export { NodePatch } from './endpoints/nodes.ts';
 export { CliLoginView } from './endpoints/cli-logins.ts';
 export { SsoView } from './endpoints/sso.ts';
 export { AuditDestinationView, AuditVerification } from './endpoints/audit.ts';
+export { FloatingIpView } from './endpoints/floating-ip.ts';
 export { HeartbeatView } from './endpoints/heartbeat.ts';
 export { NotificationChannelView } from './endpoints/notifications.ts';
 export { DiskUsageRow, PruneItem } from './endpoints/prune.ts';

@@ -1,6 +1,7 @@
 import type {
   AuditCursor,
   AutoscaleStatus,
+  FloatingIpHookStatus,
   HeartbeatStatus,
   ManagerReport,
   Node,
@@ -56,6 +57,7 @@ export interface Observations {
   /** Present while this manager has no leader. */
   readonly quorumLoss?: QuorumLoss | undefined;
   readonly heartbeat?: HeartbeatStatus | undefined;
+  readonly floatingIpHook?: FloatingIpHookStatus | undefined;
   readonly sso?: SsoStatus | undefined;
   /** The progress of each audit destination. */
   readonly auditForwarding?:

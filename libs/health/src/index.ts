@@ -2,6 +2,7 @@ export type { Check, CheckResult, ClusterState, Observations, ServiceState } fro
 export { CHECKS } from './checks/index.ts';
 export type { UsageMetric } from './checks/usage.ts';
 export { domainStates } from './domains/domain-states.ts';
+export { floatingIpStateOf } from './domains/floating-ip-state.ts';
 export { proxyReasons, proxyStateOf, type ProxyState } from './domains/proxy-states.ts';
 export { evaluate, withFindings, type HealthReport, type ReportedFinding } from './report.ts';
 export { parseKey } from './finding.ts';

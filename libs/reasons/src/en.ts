@@ -3,6 +3,7 @@ import { certificatesEn } from './certificates-en.ts';
 import { domainsEn } from './domains-en.ts';
 import { effectsEn } from './effects-en.ts';
 import { failoverEn } from './failover-en.ts';
+import { floatingIpEn } from './floating-ip-en.ts';
 import { healthEn } from './health-en.ts';
 import { noticesEn } from './notices-en.ts';
 import { POLICIES_EN } from './policies-en.ts';
@@ -32,6 +33,7 @@ export const en = {
     ...setupEn.problems,
     ...volumesEn.problems,
     ...domainsEn.problems,
+    ...floatingIpEn.problems,
     ...healthEn.problems,
     'sched.constraint': 'No node satisfies the constraint {constraint}.',
     'sched.constraintNode': '{node} does not satisfy the constraint {constraint}.',
@@ -187,6 +189,7 @@ export const en = {
     ...setupEn.next,
     ...volumesEn.next,
     ...domainsEn.next,
+    ...floatingIpEn.next,
     ...healthEn.next,
     'sched.constraint': 'Make a node satisfy the constraint, or change the placement constraints of {self}.',
     'sched.resources': 'Lower the reservations of {self}, or add a node.',

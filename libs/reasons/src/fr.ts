@@ -3,6 +3,7 @@ import { certificatesFr } from './certificates-fr.ts';
 import { domainsFr } from './domains-fr.ts';
 import { effectsFr } from './effects-fr.ts';
 import { failoverFr } from './failover-fr.ts';
+import { floatingIpFr } from './floating-ip-fr.ts';
 import { healthFr } from './health-fr.ts';
 import { noticesFr } from './notices-fr.ts';
 import { POLICIES_FR } from './policies-fr.ts';
@@ -28,6 +29,7 @@ export const fr: Texts = {
     ...setupFr.problems,
     ...volumesFr.problems,
     ...domainsFr.problems,
+    ...floatingIpFr.problems,
     ...healthFr.problems,
     'sched.constraint': 'Aucun nœud ne satisfait la contrainte {constraint}.',
     'sched.constraintNode': '{node} ne satisfait pas la contrainte {constraint}.',
@@ -191,6 +193,7 @@ export const fr: Texts = {
     ...setupFr.next,
     ...volumesFr.next,
     ...domainsFr.next,
+    ...floatingIpFr.next,
     ...healthFr.next,
     'sched.constraint':
       'Adaptez un nœud à la contrainte, ou modifiez les contraintes de placement de {self}.',

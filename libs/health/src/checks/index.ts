@@ -6,6 +6,7 @@ import { checkCertificates, checkClusterCa, checkDockerCertificates } from './ce
 import { checkDomains } from './domains.ts';
 import { checkEncryption } from './encryption.ts';
 import { checkExposure } from './exposure.ts';
+import { checkFloatingIp } from './floating-ip.ts';
 import { checkDnsProgram } from './manager-probes.ts';
 import { checkControllers, checkHistory } from './manager-reports.ts';
 import { checkManagers } from './managers.ts';
@@ -34,6 +35,7 @@ export const CHECKS = {
   images: checkImageWatches,
   stacks: checkStacks,
   domains: checkDomains,
+  'floating IP': checkFloatingIp,
   certificates: checkCertificates,
   'DNS provider': checkDnsProgram,
   CA: checkClusterCa,

@@ -7,14 +7,12 @@ function membersIn(tx: ReadTx, { members }: FloatingIp, wanted: MemberState): No
   return members.flatMap(({ nodeId, state }) => (state === wanted ? (tx.get('node', nodeId) ?? []) : []));
 }
 
-/** Returns the nodes that hold the address by VRRP. The report of a node without a session may be outdated. */
-export function vrrpHoldersOf(tx: ReadTx, floatingIp: FloatingIp): Node[] {
-  return membersIn(tx, floatingIp, 'holding').filter(({ status }) => status.state === 'ready');
-}
-
 /** Returns the holder to record. While none or several nodes report the address, the recorded one stays. */
 export function nextVrrpHolderId(tx: ReadTx, floatingIp: FloatingIp): string | undefined {
-  const [holder, other] = vrrpHoldersOf(tx, floatingIp);
+  // The report of a node without a session may be outdated.
+  const [holder, other] = membersIn(tx, floatingIp, 'holding').filter(
+    ({ status }) => status.state === 'ready',
+  );
   return holder !== undefined && other === undefined ? holder.id : floatingIp.holderId;
 }
 

@@ -12,7 +12,7 @@ const commands = (text: string): ReadonlySet<string> => new Set(text.split(/,\s+
 /** These commands and groups cover all projects, unless `--project` is on the command line. */
 const OF_CLUSTER =
   commands(`init, join, leave, join-token, ca, info, update, unlock-key, unlock, backup, restore, node,
-  rebalance, proxy, registry, notification, silence, heartbeat, container, image ls, image inspect, image rm,
+  rebalance, proxy, floating-ip, registry, notification, silence, heartbeat, container, image ls, image inspect, image rm,
   image pull, image push, recover, system,
   version, doctor, upgrade, user, token, role, setup-link, docker, audit, sso, network rotate-keys, template, project`);
 

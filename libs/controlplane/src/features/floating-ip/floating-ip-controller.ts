@@ -3,7 +3,7 @@ import type { FloatingIp, FloatingIpHook, FloatingIpHookStatus } from '@skep/mod
 import { decideHook, nextVrrpHolderId, planMembers, serverIdOf } from '@skep/orchestrator';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { recordFloatingIp } from '@skep/orchestrator/control/floating-ip';
-import type { ReadTx, Subscription, WatchOptions } from '@skep/store';
+import type { ReadTx, Subscription } from '@skep/store';
 
 import type { CredentialUse } from '../../cluster/credentials/credential-audit.ts';
 import {
@@ -12,7 +12,7 @@ import {
   type ControllerPorts,
   type Term,
 } from '../../consensus/leadership/controller.ts';
-import type { StateAccess } from '../../consensus/state/state-access.ts';
+import type { ChangesState, WatchesState } from '../../consensus/state/state-access.ts';
 import { decryptCredentials } from '../notifications/index.ts';
 import type { HookClient } from './hook-client.ts';
 
@@ -25,10 +25,9 @@ const BACKOFF = { baseMs: 1000, maxMs: 30_000 };
 /** Batches the changes of a busy cluster. */
 const WATCH_DELAY_MS = 100;
 
-export interface FloatingIpPorts extends ControllerPorts, Pick<StateAccess, 'view' | 'update'> {
+export interface FloatingIpPorts extends ControllerPorts, ChangesState, WatchesState {
   readonly nodeId: string;
   readonly newId: () => string;
-  readonly watch: (options: WatchOptions) => Subscription;
   /** Resolves when a majority of the managers has confirmed the leader. */
   readonly confirmQuorum: () => Promise<unknown>;
   readonly provider: HookClient;
@@ -94,7 +93,8 @@ class FloatingIpController implements Controller {
       return undefined;
     }
     const { clock } = this.#ports;
-    const run = (this.#run = this.#currentRun() ?? { address, hook, status: {}, failures: 0, dueAtMs: 0 });
+    const run: HookRun = this.#currentRun() ?? { address, hook, status: {}, failures: 0, dueAtMs: 0 };
+    this.#run = run;
     const isResting = run.failures === 0 && run.move === undefined;
     if (clock.monotonicMs() >= run.dueAtMs || (isResting && this.#targets(run).length > 0)) {
       const delayMs = await this.#attempt(run);
