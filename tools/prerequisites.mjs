@@ -51,6 +51,7 @@ const TESTS = {
   xfs_io: 'xfsprogs',
   fusermount3: 'fuse3',
   pebble: 'pebble',
+  keepalived: 'keepalived',
   knotd: 'knot',
   knsupdate: 'knot-dnsutils',
   // The paths of its programs contain the version.

@@ -186,8 +186,10 @@ stop_everything() {
   # For daemons that run without systemd. Stop swarmd first, or it would restart the manager.
   end_recorded /run/skep/swarmd.pid
   end_recorded /run/skep/manager/manager.pid
+  end_recorded /run/skep/floating-ip/keepalived.pid
+  ip -4 address flush label '*:skep' 2>/dev/null || true
   end_recorded /run/skep/proxy/proxy.pid
-  rm -rf /run/skep/proxy
+  rm -rf /run/skep/floating-ip /run/skep/proxy
   end_containers
   remove_networks
   remove_mounts

@@ -168,6 +168,7 @@ export function agentPaths(config: Pick<AgentConfig, 'dataRoot' | 'runRoot'>) {
     managerRunDir: join(runRoot, 'manager'),
     managerSocket: join(runRoot, 'manager', 'manager.sock'),
     proxyRunDir: join(runRoot, 'proxy'),
+    floatingIpRunDir: join(runRoot, 'floating-ip'),
     upgradeDir: join(dataRoot, 'upgrade'),
   };
 }

@@ -22,7 +22,7 @@ import { percentilesOf } from '@skep/wire';
 
 import { readTcpActivity } from '../network/kernel/tcp-activity.ts';
 import { isProcessAlive, recordProcess } from '../process/process-record.ts';
-import { findHaproxy } from './haproxy/haproxy-process.ts';
+import { findDaemon } from './daemon-process.ts';
 import { LOST_SERVER_GRACE_MS } from './haproxy/lost-servers.ts';
 import type { ProxyAssignment } from './plan/proxy-input.ts';
 import { assignment, endpoint, owner } from './testing/assignments.ts';
@@ -334,7 +334,7 @@ test('restarts after its user was created again with other IDs', async () => {
 });
 
 test('loads an upgraded HAProxy without a failed request, but not one that cannot run', async () => {
-  const [installed, program] = [findHaproxy() ?? '', join(fixture.root, 'haproxy')];
+  const [installed, program] = [findDaemon('haproxy') ?? '', join(fixture.root, 'haproxy')];
   const install = (): void => {
     copyFileSync(installed, `${program}.new`);
     renameSync(`${program}.new`, program);

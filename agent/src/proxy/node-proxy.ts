@@ -8,9 +8,11 @@ import type { LatencyHistogram, RouteMetrics } from '@skep/wire';
 
 import { CoalescingRunner } from '../process/coalescing-runner.ts';
 import type { ServiceUser } from '../process/service-user.ts';
+import { findDaemon } from './daemon-process.ts';
 import { DeferredReload } from './deferred-reload.ts';
 import { withFallbackCertificate } from './fallback-certificate.ts';
-import { HaproxyProcess, findHaproxy } from './haproxy/haproxy-process.ts';
+import type { NodeFloatingIp } from './floating-ip/node-floating-ip.ts';
+import { HaproxyProcess } from './haproxy/haproxy-process.ts';
 import { LatencyCollector } from './haproxy/latency-collector.ts';
 import { deleteServers, disableRemovedServers, updateLive } from './haproxy/live-update.ts';
 import { seekOutputToEnd } from './haproxy/log-position.ts';
@@ -41,6 +43,8 @@ export interface NodeProxyOptions {
   /** Moves a new process out of swarmd's service, so that it outlives it. */
   readonly adopt: (pid: number) => void;
   readonly conditions: { set(kind: string, params: Readonly<Record<string, string>> | undefined): void };
+  /** It follows each assignment first, so the address leaves before the proxy stops. */
+  readonly floatingIp?: Pick<NodeFloatingIp, 'follow'>;
   readonly timers: Timers;
   readonly log: Logger;
 }
@@ -198,6 +202,7 @@ export class NodeProxy {
     if (assignment === undefined) {
       this.#cancelCheck?.();
       this.#cancelCheck = undefined;
+      await this.#options.floatingIp?.follow(undefined);
       await this.#stop();
       return undefined;
     }
@@ -213,6 +218,9 @@ export class NodeProxy {
       this.#process.pid === undefined ? undefined : this.#held,
     );
     const conflict = portConflictOf(assignment, listeners);
+    const { floatingIp, httpPort, isDraining } = assignment.settings;
+    const isEligible = isDraining !== true && conflict === undefined;
+    await this.#options.floatingIp?.follow(floatingIp && { floatingIp, httpPort, isEligible });
     if (listeners.http === undefined && listeners.https === undefined) {
       await this.#stop();
       return conflict;
@@ -299,7 +307,7 @@ export class NodeProxy {
   }
 
   async #start(): Promise<Problem | undefined> {
-    const program = findHaproxy();
+    const program = findDaemon('haproxy');
     if (program === undefined) {
       return { kind: 'proxyMissing', params: {} };
     }

@@ -1,10 +1,12 @@
 import type { ForeignChain, ForeignRule, ForeignTable } from './foreign-table.ts';
 import { ChainTracer } from './openings.ts';
 
-export interface HostPort {
-  readonly protocol: 'tcp' | 'udp';
-  readonly number: number;
-}
+export type HostPort =
+  | { readonly protocol: 'tcp' | 'udp'; readonly number: number }
+  | { readonly protocol: 'vrrp'; readonly number?: undefined };
+
+/** nft prints the number of a protocol that is missing from `/etc/protocols`. */
+const PROTOCOL_NUMBERS = { tcp: 6, udp: 17, vrrp: 112 } as const;
 
 /**
  * Whether an input chain drops new connections from other hosts to a port. If in doubt, returns false: an administrator
@@ -78,8 +80,10 @@ function evaluateMatch(
     );
   }
   if (meta !== undefined) {
-    const expected = { l4proto: port.protocol, iifname: 'lo' }[String(fieldOf(meta, 'key'))];
-    return expected === undefined || includes(right, expected) === (expected !== 'lo') ? 'maybe' : 'no';
+    const key = fieldOf(meta, 'key');
+    const isExcluded =
+      key === 'l4proto' ? !includesProtocol(right, port) : key === 'iifname' && includes(right, 'lo');
+    return isExcluded ? 'no' : 'maybe';
   }
   return tracked === undefined || includes(right, 'new') ? 'maybe' : 'no';
 }
@@ -91,12 +95,16 @@ function evaluatePayload(
   port: HostPort,
 ): 'no' | 'maybe' | 'port' {
   if (protocol === 'ip') {
-    return field === 'protocol' && !includes(right, port.protocol) ? 'no' : 'maybe';
+    return field === 'protocol' && !includesProtocol(right, port) ? 'no' : 'maybe';
   }
   if (protocol !== port.protocol && protocol !== 'th') {
     return 'no';
   }
-  return field === 'dport' && includes(right, port.number) ? 'port' : 'no';
+  return field === 'dport' && port.number !== undefined && includes(right, port.number) ? 'port' : 'no';
+}
+
+function includesProtocol(right: unknown, { protocol }: HostPort): boolean {
+  return includes(right, protocol) || includes(right, PROTOCOL_NUMBERS[protocol]);
 }
 
 /** Whether the right side of a comparison can contain a value: a literal, a set, a range, or any named set. */

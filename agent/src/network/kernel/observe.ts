@@ -117,6 +117,11 @@ export async function observeNftJson(table: string, part: 'table' | 'sets' = 'ta
   return (await tryRun({ command: 'nft', args: ['-j', 'list', ...what, ...table.split(' ')] })) ?? '';
 }
 
+/** Returns the chains of all tables as JSON. */
+export async function observeNftChains(): Promise<string> {
+  return (await tryRun({ command: 'nft', args: ['-j', 'list', 'chains'] })) ?? '';
+}
+
 /** Returns the text of a table (`ip skep`) without counters and handles, or undefined if it does not exist. */
 export function observeNftTable(table: string): Promise<string | undefined> {
   return tryRun({ command: 'nft', args: ['-s', '-n', 'list', 'table', ...table.split(' ')] });

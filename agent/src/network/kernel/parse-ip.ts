@@ -3,6 +3,7 @@ import { z } from 'zod';
 
 import { BRIDGE_GROUP_MASK, BRIDGE_LINK_LOCAL, NODE_INDEX_MAX, bridgeGroup } from '../state/naming.ts';
 import type { Naming } from '../state/naming.ts';
+import { isFloatingLabel } from './floating-label.ts';
 import { MAIN_TABLE } from './kernel-object.ts';
 import type { KernelObject, PolicyRule, Route, VethLink, VxlanLink } from './kernel-object.ts';
 
@@ -42,7 +43,16 @@ const LinkEntry = z.looseObject({
     })
     .optional(),
   addr_info: z
-    .array(z.looseObject({ family: z.string().optional(), local: z.string(), prefixlen: z.int() }).partial())
+    .array(
+      z
+        .looseObject({
+          family: z.string().optional(),
+          local: z.string(),
+          prefixlen: z.int(),
+          label: z.string(),
+        })
+        .partial(),
+    )
     .default([]),
 });
 type LinkEntry = z.infer<typeof LinkEntry>;
@@ -179,7 +189,8 @@ export function parseDefaultRouteMtu({
 export function parseHostAddresses(naming: Naming, addresses: string): string[] {
   return parseArray(LinkEntry, addresses, 'ip address')
     .filter((link) => !isOurLink(naming, link) && !/^(?:docker|br-[0-9a-f]{12}$)/.test(link.ifname))
-    .flatMap((link) => ipv4Of(link).flatMap(({ local }) => local ?? []))
+    .flatMap((link) => ipv4Of(link).filter(({ label }) => !isFloatingLabel(label)))
+    .flatMap(({ local }) => local ?? [])
     .filter((address) => !/^(?:127|169\.254)\./.test(address));
 }
 

@@ -1,5 +1,5 @@
 import { closeSync, openSync, readlinkSync, statSync } from 'node:fs';
-import { isAbsolute, join } from 'node:path';
+import { join } from 'node:path';
 import { seekToEnd } from './log-position.ts';
 
 import { runChecked, spawn } from '@skep/io/process';
@@ -8,22 +8,15 @@ import { SwarmError } from '@skep/kernel';
 
 import { withoutCoreDumps } from '../../process/core-dumps.ts';
 import { readFileOrEmpty } from '../../process/optional-files.ts';
-import { findOnPath } from '../../process/posix-spawn.ts';
-import {
-  isProcessAlive,
-  readPidFile,
-  recordChildren,
-  recordProcess,
-  writePidFile,
-} from '../../process/process-record.ts';
+import { readPidFile, recordProcess, writePidFile } from '../../process/process-record.ts';
 import type { ServiceUser } from '../../process/service-user.ts';
+import { SYSTEM_PATH, stopProcessGroup } from '../daemon-process.ts';
 import { SOCKET_DIRECTORY } from '../plan/haproxy-config.ts';
 import { CONFIG_FILE } from './proxy-files.ts';
 import { RuntimeApi } from './runtime-api.ts';
 
 const PID_FILE = 'proxy.pid';
 const MASTER_SOCKET = `${SOCKET_DIRECTORY}/master.sock`;
-const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 /** Loading thousands of certificates takes several seconds. */
 const START_TIMEOUT_MS = 60_000;
 const SIGNAL_TIMEOUT_MS = 5000;
@@ -39,12 +32,6 @@ export interface ProcessFiles {
   /** HAProxy's standard output and standard error. */
   readonly accessLog: string;
   readonly errorLog: string;
-}
-
-/** Returns the path of HAProxy, or undefined if it is not installed. */
-export function findHaproxy(): string | undefined {
-  // It runs in another working directory.
-  return findOnPath('haproxy', `${process.env['PATH'] ?? ''}:${SYSTEM_PATH}`).find(isAbsolute);
 }
 
 function openFilesLimit(): number {
@@ -137,21 +124,9 @@ export class HaproxyProcess {
     await this.#waitForWorker(before, logOffset);
   }
 
-  async stop(): Promise<void> {
-    const record = readPidFile(join(this.#files.directory, PID_FILE));
-    if (record === undefined) {
-      return;
-    }
-    // The workers hold the ports, and can outlive a master that gets the signal during a reload.
-    const processes = [record, ...recordChildren(record.pid)];
-    const waitForExit = (): Promise<boolean> =>
-      pollUntil(() => !processes.some(isProcessAlive), { timeoutMs: SIGNAL_TIMEOUT_MS, intervalMs: POLL_MS });
-    // The process group includes the workers.
-    process.kill(-record.pid, 'SIGTERM');
-    if (!(await waitForExit())) {
-      process.kill(-record.pid, 'SIGKILL');
-      await waitForExit();
-    }
+  /** The workers hold the ports, and can outlive a master that gets the signal during a reload. */
+  stop(): Promise<void> {
+    return stopProcessGroup(join(this.#files.directory, PID_FILE));
   }
 
   /** The master executes itself again after it has started a worker, and a signal in that moment can end it. */

@@ -2,7 +2,7 @@ import type { WireProxy } from '@skep/wire';
 
 import { MAP_FILE } from './http-rules.ts';
 
-const HEALTH_PATH = '/.well-known/skep/health';
+export const HEALTH_PATH = '/.well-known/skep/health';
 const DRAINING_KEY = '/draining/';
 const IS_DRAINING = `{ str(${DRAINING_KEY}),map_beg(${MAP_FILE}) -m found }`;
 

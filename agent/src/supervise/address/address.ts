@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { isFloatingLabel } from '../../network/kernel/floating-label.ts';
 import { canBindAddress } from '../../network/kernel/local-address.ts';
 
 import { SwarmError, defined, formatHostPort, formatIp, parseHostPort, parseIp, unwrap } from '@skep/kernel';
@@ -18,11 +19,11 @@ export interface HostAddress {
 /** Bridges and tunnels of container engines. Other hosts cannot reach their addresses. */
 export const ENGINE_INTERFACE = /^(docker|br-|veth|skep|vx|sk)/;
 
-/** Returns the host's addresses, without IPv6 link-local ones. */
+/** Returns the host's addresses, without IPv6 link-local ones and the floating IP. */
 export function hostAddresses(): HostAddress[] {
   return Object.entries(networkInterfaces()).flatMap(([iface, addresses]) =>
     (addresses ?? [])
-      .filter((one) => one.family === 'IPv4' || one.scopeid === 0)
+      .filter((one) => (one.family === 'IPv4' ? !isFloatingLabel(iface) : one.scopeid === 0))
       .map(({ address, family, internal, cidr }) =>
         defined({ iface, address, family, internal, cidr: cidr ?? undefined }),
       ),
