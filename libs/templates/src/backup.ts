@@ -31,3 +31,34 @@ export function sqliteHooks(directory: string, file: string): string {
     [dump],
   );
 }
+
+/** The keys of a service that dumps the database `app` of the service `db` every day. They end inside `deploy`. */
+export const DUMP_JOB = `init: true
+    depends_on:
+      db:
+        condition: service_healthy
+    environment:
+      PGHOST: db
+      PGUSER: app
+    # Only a complete dump gets its final name and expires the old ones.
+    command:
+      - sh
+      - -ec
+      - |
+        rm -f /dumps/*.part
+        name="/dumps/$$(date -u +%FT%H%M%SZ).dump"
+        pg_dump -Fc -f "$$name.part" app
+        mv "$$name.part" "$$name"
+        echo "created $$name"
+        find /dumps -name '*.dump' -mtime +7 -exec rm {} +
+    secrets:
+      - source: password
+        target: env:PGPASSWORD
+    volumes:
+      - dumps:/dumps
+    deploy:
+      mode: replicated-job
+      labels:
+        skep.schedule: "0 3 * * *"
+        skep.schedule.deadline: 12h
+        skep.schedule.timeout: 6h`;

@@ -1,4 +1,5 @@
 import { grafana, uptimeKuma } from './applications/monitoring.ts';
+import { postgresHa } from './applications/postgres-ha.ts';
 import { postgres, redis, rustfs } from './applications/storage.ts';
 import { gitea, n8n, nextcloud, vaultwarden } from './applications/teams.ts';
 import { caddy, matomo, website, wordpress } from './applications/web.ts';
@@ -25,6 +26,7 @@ export const TEMPLATES: readonly Template[] = [
   n8n,
   nextcloud,
   postgres,
+  postgresHa,
   redis,
   rustfs,
   uptimeKuma,

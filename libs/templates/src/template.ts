@@ -35,6 +35,8 @@ export interface Template {
   readonly homepage?: string | undefined;
   /** Overrides the version in the image tag; see `templateVersion`. */
   readonly version?: string | undefined;
+  /** The Compose file has an inline Dockerfile, which only the CLI builds. Never set for a template from a repository. */
+  readonly buildsImage?: true;
   /** The parameters. `swarm template ls` prints this field name as JSON. */
   readonly questions: readonly TemplateParameter[];
   readonly source: string;

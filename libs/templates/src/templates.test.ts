@@ -43,6 +43,8 @@ test('periodic work uses a schedule, not a loop or a cron daemon', () => {
 
 const DOMAIN = { HTTPS_DOMAIN: 'app.test' };
 
+const IMPLICIT_VARIABLES = ['COMPOSE_PROJECT_NAME', 'STACK_IMAGES'];
+
 const VARIANTS = TEMPLATES.flatMap((template) => [
   { title: template.name, template, given: {} },
   ...(template.withDomain === undefined
@@ -64,6 +66,11 @@ const DATA: Readonly<Record<string, readonly string[]>> = {
   n8n: ['n8n data:/home/node/.n8n'],
   nextcloud: ['cron files:/var/www/html', 'db db:/var/lib/postgresql/data', 'web files:/var/www/html'],
   postgres: ['db data:/var/lib/postgresql/data', 'dump dumps:/dumps'],
+  'postgres-ha': [
+    'db data-{{.Task.Slot}}:/var/lib/postgresql/data',
+    'dump dumps:/dumps',
+    'etcd etcd-{{.Task.Slot}}:/var/lib/etcd',
+  ],
   redis: ['redis data:/data'],
   rustfs: ['rustfs data:/data'],
   'uptime-kuma': ['kuma data:/app/data'],
@@ -74,6 +81,7 @@ const DATA: Readonly<Record<string, readonly string[]>> = {
 };
 
 const PLAIN_FILES = 'plain files; the service "db" dumps the database';
+const DUMPS = 'the volume holds dumps, and only a complete one has its final name';
 const NO_SQLITE_CLIENT = 'the image has no SQLite client; SQLite recovers from the journal in the same copy';
 
 /** Services with data but no backup command, and why the copy of their frozen volume is enough. */
@@ -86,7 +94,10 @@ const WITHOUT_BACKUP_COMMAND: Readonly<Record<string, string>> = {
   n8n_n8n: NO_SQLITE_CLIENT,
   nextcloud_cron: PLAIN_FILES,
   nextcloud_web: PLAIN_FILES,
-  postgres_dump: 'the volume holds dumps, and only a complete one has its final name',
+  postgres_dump: DUMPS,
+  'postgres-ha_db': 'the service "dump" dumps the primary, whichever task that is',
+  'postgres-ha_dump': DUMPS,
+  'postgres-ha_etcd': 'Patroni creates its state again',
   rustfs_rustfs: 'objects are files, and the image has no dump program',
   wordpress_web: PLAIN_FILES,
 };
@@ -102,13 +113,15 @@ describe.each(VARIANTS)('$title', ({ template, given }) => {
   const variables: Record<string, string> = { ...defaults, ...Object.fromEntries(examples) };
   const result = parseStack({ name: template.name, text: template.source, variables });
 
-  test('parses without diagnostics', () => {
-    expect(result.diagnostics).toEqual([]);
+  test('parses without diagnostics, and declares whether it needs a build', () => {
+    expect(result.diagnostics.map(({ code, message }) => code ?? message)).toEqual(
+      template.buildsImage ? ['not_built'] : [],
+    );
     expect(result.ok).toBe(true);
   });
 
   test('declares exactly the variables that it uses', () => {
-    const used = result.ok ? result.stack.variables : [];
+    const used = result.ok ? result.stack.variables.filter((name) => !IMPLICIT_VARIABLES.includes(name)) : [];
     expect(template.questions.map(({ name }) => name).toSorted()).toEqual([...used]);
   });
 
@@ -131,8 +144,14 @@ describe.each(VARIANTS)('$title', ({ template, given }) => {
     const withVolumes = services.filter(({ task }) =>
       task.container.mounts?.some(({ type }) => type === 'volume'),
     );
-    for (const { update, rollback, mode } of withVolumes) {
+    for (const { update, rollback } of withVolumes) {
       expect([update?.order, rollback?.order]).not.toContain('start-first');
+    }
+    const hasSharedVolume = ({ task }: (typeof services)[number]) =>
+      task.container.mounts?.some(
+        ({ type, source }) => type === 'volume' && !source?.includes('{{.Task.Slot}}'),
+      );
+    for (const { mode } of services.filter(hasSharedVolume)) {
       expect([
         { type: 'replicated', replicas: 1 },
         { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
@@ -147,14 +166,16 @@ describe.each(VARIANTS)('$title', ({ template, given }) => {
   );
   const data = volumes.filter(({ target }) => target !== '/backup');
 
-  test('keeps its data in the same named volumes, on the node in NODE', () => {
+  test('keeps its data in the same named volumes, on the node in NODE if it has one', () => {
     const entries = data.map(({ service, source = '', target }) =>
       `${service.name} ${source}:${target}`.replaceAll(`${template.name}_`, ''),
     );
     expect(entries.toSorted()).toEqual(DATA[template.name]);
     for (const { service, type } of volumes) {
       expect(type).toBe('volume');
-      expect(service.task.placement?.constraints).toEqual(['node.hostname == worker-1']);
+      expect(service.task.placement?.constraints).toEqual(
+        'NODE' in variables ? ['node.hostname == worker-1'] : undefined,
+      );
     }
   });
 
@@ -284,7 +305,7 @@ describe('with a domain', () => {
 
   test('proxies and databases have no such variant', () => {
     const others = TEMPLATES.filter(({ withDomain }) => withDomain === undefined);
-    expect(others.map(({ name }) => name)).toEqual(['caddy', 'postgres', 'redis']);
+    expect(others.map(({ name }) => name)).toEqual(['caddy', 'postgres', 'postgres-ha', 'redis']);
     others.forEach((template) => expect(selectVariant(template, DOMAIN)).toBe(template));
   });
 

@@ -1,4 +1,4 @@
-import { dumpHooks, postgresHooks } from '../backup.ts';
+import { DUMP_JOB, dumpHooks, postgresHooks } from '../backup.ts';
 import { webApplication } from '../domain.ts';
 import { NODE, password, port, type Template } from '../template.ts';
 
@@ -158,39 +158,11 @@ export const postgres: Template = {
 
   dump:
     image: postgres:17.12-alpine
-    init: true
     # The image's stop signal is SIGINT, which the shell defers until pg_dump exits.
     stop_signal: SIGTERM
-    depends_on:
-      db:
-        condition: service_healthy
-    environment:
-      PGHOST: db
-      PGUSER: app
-    # Only a complete dump gets its final name and expires the old ones.
-    command:
-      - sh
-      - -ec
-      - |
-        rm -f /dumps/*.part
-        name="/dumps/$$(date -u +%FT%H%M%SZ).dump"
-        pg_dump -Fc -f "$$name.part" app
-        mv "$$name.part" "$$name"
-        echo "created $$name"
-        find /dumps -name '*.dump' -mtime +7 -exec rm {} +
-    secrets:
-      - source: password
-        target: env:PGPASSWORD
-    volumes:
-      - dumps:/dumps
     # Replaces the anonymous volume of the image, which the job does not use.
     tmpfs: [/var/lib/postgresql/data]
-    deploy:
-      mode: replicated-job
-      labels:
-        skep.schedule: "0 3 * * *"
-        skep.schedule.deadline: 12h
-        skep.schedule.timeout: 6h
+    ${DUMP_JOB}
       placement:
         constraints: [node.hostname == $NODE]
 

@@ -35,7 +35,7 @@ import { registerStackMove } from './move.ts';
 import { printDeferred, renderPlan } from './plan.ts';
 import { registerStackRestore } from './restore.ts';
 import { registerStopAndStart } from './stop.ts';
-import { readTemplate, type TemplateInput, type TemplateOptions } from './template.ts';
+import { readTemplate, type TemplateOptions } from './template.ts';
 
 interface PlanOptions extends FileOptions, GitOptions, TemplateOptions {
   readonly prune?: boolean;
@@ -132,21 +132,6 @@ function planOptions({ prune, reset }: PlanOptions): { prune?: false; reset?: tr
   return { ...(prune === false ? { prune } : {}), ...(reset === true ? { reset } : {}) };
 }
 
-/** Reads the Compose source and its variables from a template or from files. */
-function inputOf(name: string, options: PlanOptions, template: TemplateInput | undefined): StackInput {
-  return template === undefined
-    ? readInput(name, options)
-    : {
-        source: template.source,
-        variables: template.variables,
-        files: {},
-        warnings: [],
-        folder: '.',
-        builds: [],
-        builtNames: new Map(),
-      };
-}
-
 /** The managers without deployments also ignore `x-skep` of a service. */
 async function assertSettingsSupported(client: Client, input: StackInput): Promise<void> {
   const probe = () => client.call('listDeployments', { query: { limit: 1 } }).catch(ignoreMissingEndpoint);
@@ -188,7 +173,7 @@ function registerPlan(stack: Command): void {
         );
         return;
       }
-      const input = inputOf(name, options, template);
+      const input = template ?? readInput(name, options);
       await assertSettingsSupported(connection.client, input);
       printPlannedBuilds(input);
       const text = await withExistingImages({ connection, stack: name, input });
@@ -223,7 +208,7 @@ function registerDeploy(stack: Command): void {
       const wait = { stack: name, flags: options };
       const rebuild = parseRebuild(options);
       if (gitSource === undefined) {
-        const read = inputOf(name, options, template);
+        const read = template ?? readInput(name, options);
         await assertSettingsSupported(connection.client, read);
         const input = rebuild === true ? { ...read, builds: read.builds.map(asRebuild) } : read;
         const timeoutMs = parseBuildTimeout('--build-timeout', options.buildTimeout);

@@ -1,14 +1,28 @@
+import { readdirSync } from 'node:fs';
+
 import { expect, test } from 'vitest';
 
 import { TEMPLATES } from '@skep/templates';
 
 import { findTemplate } from './template-catalog.ts';
-import { domainToPrompt, mergeParameters, variantOf } from './template.ts';
+import { domainToPrompt, mergeParameters, templateBuilds, variantOf } from './template.ts';
 
 test('suggests a similar name for an unknown template', () => {
   expect(findTemplate('gitea').title).toBe('Gitea');
   expect(() => findTemplate('gitee')).toThrow('template "gitee" not found; did you mean gitea?');
   expect(() => findTemplate('something')).toThrow('see "swarm template ls"');
+});
+
+test('only a template that declares it is built, and from an empty context', () => {
+  const { buildsImage: _declared, ...undeclared } = findTemplate('postgres-ha');
+  const stack = {
+    name: 'pg',
+    variables: { PORT: '1', PASSWORD: 'a', CLUSTER_PASSWORD: 'b' },
+    isBuilding: true,
+  };
+  const { builds, folder } = templateBuilds(findTemplate('postgres-ha'), stack);
+  expect([builds.length, readdirSync(folder)]).toEqual([1, []]);
+  expect(templateBuilds(undeclared, stack).builds).toEqual([]);
 });
 
 test('an existing stack keeps its secrets and parameters unless flags override them', () => {

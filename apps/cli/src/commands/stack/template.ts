@@ -1,7 +1,11 @@
 import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 import { isCancel, password as promptPassword, text as promptText } from '@clack/prompts';
 
+import { parseStack } from '@skep/compose';
 import { SwarmError } from '@skep/kernel';
 import {
   DOMAIN_VARIABLE,
@@ -16,7 +20,7 @@ import {
 
 import type { Connection } from '../../connection/connection.ts';
 import { sanitizeLine } from '../../terminal/sanitize.ts';
-import { variablesFromFlags, type FileOptions } from './input.ts';
+import { variablesFromFlags, type FileOptions, type StackInput } from './input.ts';
 import { resolveTemplate } from './template-catalog.ts';
 
 export interface TemplateOptions {
@@ -25,9 +29,7 @@ export interface TemplateOptions {
 
 type Values = Readonly<Record<string, string>>;
 
-export interface TemplateInput {
-  readonly source: string;
-  readonly variables: Record<string, string>;
+export interface TemplateInput extends StackInput {
   /** One line for each password that was generated for this deploy. */
   readonly generatedPasswords: readonly string[];
 }
@@ -65,7 +67,23 @@ export async function readTemplate(
   const generatedPasswords = template.questions
     .filter(({ name, kind }) => kind === 'password' && variables[name] === defaults[name])
     .map(({ name, ask }) => `${ask.en}: ${variables[name] ?? ''}`);
-  return { source: variant.source, variables, generatedPasswords };
+  const builds = templateBuilds(variant, { name: stack, variables, isBuilding: options.build !== false });
+  return { source: variant.source, variables, files: {}, warnings: [], ...builds, generatedPasswords };
+}
+
+/** Returns the builds of a template. Their context is empty, so that no local file is sent to a node. */
+export function templateBuilds(
+  { source, buildsImage }: Template,
+  stack: { readonly name: string; readonly variables: Values; readonly isBuilding: boolean },
+): Pick<StackInput, 'folder' | 'builds' | 'builtNames'> {
+  const result = buildsImage && parseStack({ ...stack, text: source });
+  // The managers report an invalid parameter.
+  if (result?.ok !== true) {
+    return { folder: '.', builds: [], builtNames: new Map() };
+  }
+  const folder = mkdtempSync(join(tmpdir(), 'swarm-template-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  return { folder, builds: result.stack.builds, builtNames: result.stack.builtNames };
 }
 
 const DOMAIN_RULE = 'use one host name, such as app.example.com';

@@ -8,6 +8,7 @@ import { LinkButton } from '../../../ui/controls/button.tsx';
 import { Empty, Pending } from '../../../ui/layout/states.tsx';
 import { splitTemplateName } from '../templates/catalog.ts';
 import { RepositoryList } from '../templates/repository-list.tsx';
+import { TemplateCommand } from '../templates/template-command.tsx';
 import { TemplateGallery } from '../templates/template-gallery.tsx';
 import { REPOSITORIES_HREF, useCatalog } from '../templates/use-catalog.ts';
 import { TemplateStack } from './template-stack.tsx';
@@ -35,6 +36,9 @@ export function NewTemplateStack() {
     return <TemplateGallery {...catalog} />;
   }
   const template = catalog.templates.find(({ name }) => name === selected);
+  if (template?.buildsImage === true) {
+    return <TemplateCommand template={template} />;
+  }
   if (template !== undefined) {
     return <TemplateStack key={template.name} template={template} />;
   }
