@@ -374,6 +374,10 @@ export class FakeManager implements ControlPlane {
     };
   }
 
+  setReports(): ReturnType<ControlPlane['setReports']> {
+    return Promise.resolve(new Map());
+  }
+
   transferProgress(): undefined {
     return undefined;
   }

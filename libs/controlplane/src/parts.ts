@@ -25,6 +25,7 @@ export type { Channel } from './transport/channel.ts';
 export { CLOSE_REMOVED, admit, epochToAdopt } from './transport/raft/admission.ts';
 export { RAFT_WIRE_VERSION } from './transport/raft/raft-wire.ts';
 export { InventoryController } from './features/volumes/inventory-controller.ts';
+export { ReplicationController } from './features/volumes/replication-controller.ts';
 export { TransferController } from './features/volumes/transfer-controller.ts';
 export type { TransferPorts } from './features/volumes/transfer-work.ts';
 export { encodeFrame, type Sealer } from './consensus/wal/frame.ts';

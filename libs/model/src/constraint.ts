@@ -135,7 +135,8 @@ function rangeOf(text: string): IpPrefix | undefined {
   return parsePrefix(text.includes('/') ? text : `${text}/${text.includes(':') ? '128' : '32'}`);
 }
 
-function attributeOf(key: string, subject: ConstraintSubject): string {
+/** Returns the value of a key such as `node.labels.zone`; empty if the node does not have it. */
+export function attributeOf(key: string, subject: ConstraintSubject): string {
   const lower = key.toLowerCase();
   if (lower.startsWith('node.labels.')) {
     return labelOf(subject.labels, key.slice('node.labels.'.length));

@@ -90,6 +90,7 @@ export { authServicesOf, domainClaimsOf, type DomainClaim, type RouteOwner } fro
 export { Cluster, ClusterSpec } from './cluster.ts';
 export { Config, ConfigSpec, CONFIG_BYTES_MAX } from './config.ts';
 export {
+  attributeOf,
   constraintSubject,
   constraintsOf,
   matchesConstraint,

@@ -22,10 +22,29 @@ export const Standby = z.strictObject({
 });
 export type Standby = z.infer<typeof Standby>;
 
-/** Why a volume set lacks the protection that its services ask for. `code` is a reason of `libs/reasons`. */
+/** Why a volume set lacks the protection that its services ask for, or why its failover waits for a user. */
 export const VolumeSetProblem = z.strictObject({
-  code: z.enum(['noStandbyNode', 'notConverted', 'primaryFailed', 'nearlyFull', 'failoverWaits']),
-  detail: z.string(),
+  code: z.enum([
+    /** Fewer nodes are suitable than standbys are wanted. */
+    'noStandbyNode',
+    'notConverted',
+    /** The primary cannot take snapshots. */
+    'primaryFailed',
+    'nearlyFull',
+    /** Only standbys have reported the set. */
+    'noPrimary',
+    /** The primary is unreachable, and no reachable standby has a complete state. */
+    'noStandbyState',
+    /** The primary is unreachable. A service has no automatic failover, or the cluster state was restored. */
+    'failoverManual',
+    /** The primary is unreachable, and every standby lags by more than the maximum. */
+    'failoverLag',
+    'promotionFailed',
+  ]),
+  /** The error message of a node or of the scheduler. */
+  detail: z.string().optional(),
+  /** The time of the newest state that a standby has. */
+  stateAtMs: z.int().optional(),
 });
 export type VolumeSetProblem = z.infer<typeof VolumeSetProblem>;
 
@@ -37,9 +56,9 @@ export const VolumeSet = z.strictObject({
   ...objectMetaShape,
   /** Sorted names. */
   volumes: z.array(z.string()),
-  /** Absent if only a standby has reported the set. */
+  /** Absent if only a standby has reported the set, and while the standbys of removed data are deleted. */
   primaryId: z.string().optional(),
-  /** Rises when the primary changes. A standby never replaces its state with that of a lower term. */
+  /** Rises with each promotion, restore and selection of its data. A standby never replaces its state with that of a lower term. */
   term: z.int().nonnegative(),
   /** Rises when the role of a node changes. A node ignores requests with a lower revision than it has seen. */
   revision: z.int().nonnegative(),

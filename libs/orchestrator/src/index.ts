@@ -118,7 +118,7 @@ export { scheduleSettingsOf } from './schedules/settings.ts';
 export { specChange } from './tasks/spec-change.ts';
 export { demandOf } from './scheduler/demand.ts';
 export { NodeSet } from './scheduler/node-set.ts';
-export { isActive } from './tasks/slot.ts';
+export { isActive, isNodeReachable } from './tasks/slot.ts';
 export { hasReleaseFailed, recoverLastGood } from './tasks/good-revision.ts';
 export { isTaskCurrent } from './tasks/spec-change.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
@@ -204,3 +204,7 @@ export {
   isLeaseHolder,
   setUnknownLeases,
 } from './failover/leases.ts';
+export { planSets, usesVolumeSets } from './replication/plan-sets.ts';
+export { FAILOVER_DELAY_MS } from './replication/promotion.ts';
+export { dueRoles, type RoleAssignment } from './replication/set-roles.ts';
+export { reportOf, servicesOfSet, setOf, type SetReport, type SetReports } from './replication/sets.ts';

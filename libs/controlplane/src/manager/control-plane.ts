@@ -1,4 +1,4 @@
-import { systemClock } from '@skep/io/timers';
+import { resolvesWithin, systemClock } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, formatHostPort, hostOf, withPort, Listeners } from '@skep/kernel';
 import type { AuditHead, HistoryEntry, NodeRole } from '@skep/model';
 import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
@@ -35,6 +35,7 @@ import { readOrCreateIdentity, type Bootstrap, finishBootstrap } from './startup
 import { finishForcedStart } from './startup/forced-start.ts';
 
 const REPLAY_TIMEOUT_MS = 10 * 60_000;
+const SET_POLL_WAIT_MS = 500;
 
 /**
  * Creates the control plane of a manager. Reads its identity from disk, or creates one on bootstrap. Nothing runs
@@ -292,6 +293,12 @@ class Manager implements ControlPlane {
 
   transferProgress(transferId: string): ReturnType<ControlPlane['transferProgress']> {
     return this.#components.transfers.current?.progressOf(transferId);
+  }
+
+  async setReports(): ReturnType<ControlPlane['setReports']> {
+    const controller = this.#components.replication.current;
+    await resolvesWithin(controller?.refresh() ?? Promise.resolve(), SET_POLL_WAIT_MS);
+    return controller?.reports ?? new Map();
   }
 
   serverCertificate(): ServerCertificate {

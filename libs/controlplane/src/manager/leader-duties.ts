@@ -26,6 +26,7 @@ import { ScratchCollector, withoutDrills } from '../features/backups/drill/scrat
 import { DeploymentController } from '../features/deployments/deployment-controller.ts';
 import { OneOffController } from '../features/one-off/one-off-controller.ts';
 import { InventoryController, type InventoryPorts } from '../features/volumes/inventory-controller.ts';
+import { ReplicationController } from '../features/volumes/replication-controller.ts';
 import { TransferController } from '../features/volumes/transfer-controller.ts';
 import type { StageRequest, StagedVolume, TransferPorts } from '../features/volumes/transfer-work.ts';
 import type { ControlPlane } from './api/control-plane-api.ts';
@@ -144,6 +145,7 @@ export function volumeDuties(
 ): {
   readonly inventory: ControllerLoop<InventoryController>;
   readonly transfers: ControllerLoop<TransferController>;
+  readonly replication: ControllerLoop<ReplicationController>;
 } {
   const { replica, dispatcher } = parts;
   const client = hostClientOf(parts.streams);
@@ -166,6 +168,7 @@ export function volumeDuties(
   return {
     inventory: new ControllerLoop(ports, (term) => new InventoryController(ports, term)),
     transfers: new ControllerLoop(ports, (term) => new TransferController(ports, term)),
+    replication: new ControllerLoop(ports, (term) => new ReplicationController(ports, term)),
   };
 }
 

@@ -52,6 +52,7 @@ import type { UpdateContext, ComponentPorts } from '../consensus/state/state-acc
 import { ClusterBackups } from '../features/backups/cluster-backups.ts';
 import { createBackup } from '../features/backups/create-backup.ts';
 import type { DrillRunner } from '../features/backups/drill/drill-runner.ts';
+import type { ReplicationController } from '../features/volumes/replication-controller.ts';
 import type { TransferController } from '../features/volumes/transfer-controller.ts';
 import type { Channel } from '../transport/channel.ts';
 import { dialChannel, peerClient } from '../transport/dial-channel.ts';
@@ -94,6 +95,7 @@ export class ManagerComponents {
   readonly backups: ClusterBackups;
   readonly drills: DrillRunner;
   readonly transfers: ControllerLoop<TransferController>;
+  readonly replication: ControllerLoop<ReplicationController>;
   readonly onStatus = new Listeners<ControlPlaneStatus>();
   readonly #options: ManagerConfig['options'];
   #apiUrl: string | undefined;
@@ -175,7 +177,8 @@ export class ManagerComponents {
     this.drills = drills;
     const volumes = volumeDuties({ ...ports, log: log.child({ component: 'volumes' }) }, this);
     this.transfers = volumes.transfers;
-    this.leadership = new Leadership([...this.#leaderDuties(ports), volumes.inventory, volumes.transfers]);
+    this.replication = volumes.replication;
+    this.leadership = new Leadership([...this.#leaderDuties(ports), ...Object.values(volumes)]);
     [oneOffTasks, collector].forEach((duty) => this.leadership.add(duty));
     this.leadership.add(deploymentDuty(ports, this.replica.store, log.child({ component: 'deployments' })));
     this.leadership.add(leaseDuty({ ...ports, log: log.child({ component: 'leases' }) }, this));

@@ -96,8 +96,8 @@ export const SETTINGS = {
     help: 'number of other nodes that keep a replicated copy of the volumes',
   },
   'skep.failover.max-lag': {
-    // A healthy standby lags by a few seconds.
-    type: duration('10s', '7d'),
+    // A healthy standby lags by a few seconds, and a new leader needs some more to notice that a node is lost.
+    type: duration('15s', '7d'),
     default: '1m',
     help: 'highest lag of a standby that automatic failover accepts',
   },

@@ -23,6 +23,7 @@ import { invalidField } from './env.ts';
 import { assertNetworkPolicy } from './network-policy.ts';
 import { skepLabelsOf, type NewerRule } from './newer-rules.ts';
 import { assertReadinessCheck } from './readiness-check.ts';
+import { assertReplication } from './replication-rules.ts';
 import { assertRouteLabels } from './service-routes.ts';
 
 const LABEL_FIELDS = [
@@ -59,6 +60,7 @@ export function settingRules(tx: ReadTx, stored: ServiceSpec | undefined): Newer
     assertTakeover,
     assertAtMostOnce,
     assertAutomaticFailover,
+    assertReplication,
     assertImageWatch,
     assertRouteLabels,
     assertNetworkPolicy,

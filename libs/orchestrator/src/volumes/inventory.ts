@@ -172,4 +172,5 @@ export function isRecovered(tx: ReadTx, connectedNodeIds: ReadonlySet<string>): 
 export function rewriteVolumeRecords(tx: WriteTx): void {
   tx.list('volume').forEach((copy) => tx.update('volume', copy));
   tx.list('volumeTransfer').forEach((transfer) => tx.update('volumeTransfer', transfer));
+  tx.list('volumeSet').forEach((set) => tx.update('volumeSet', set));
 }

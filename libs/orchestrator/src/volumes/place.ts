@@ -1,5 +1,6 @@
 import { isNodeLocal, type Service, type Task, type Volume, type VolumeClaim } from '@skep/model';
 
+import { hasStandbys } from '../replication/sets.ts';
 import type { Demand } from '../scheduler/demand.ts';
 import type { Explanation } from '../scheduler/explain.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
@@ -104,7 +105,8 @@ function placeUnassigned(context: PlaceContext, task: PlacedTask, located: Locat
   }
   const usable = common.filter((each) => copyNodeState(tx, each) === 'ready');
   const isHeld = common.some(({ nodeId }) => tx.get('node', nodeId)?.status.isHeld === true);
-  const canFailOver = !isHeld && (context.canFailOver ?? isFailoverEnabled(tx));
+  // The standby of a replicated volume takes over instead.
+  const canFailOver = !isHeld && !hasStandbys(tx, copy) && (context.canFailOver ?? isFailoverEnabled(tx));
   if (canFailOver && !usable.some(({ nodeId }) => meetsConstraints(tx, service, nodeId))) {
     const result = placeAmong(context, task, located, () => true);
     // Otherwise the reason names the volume: the remedy for a constraint would start the task without its data.
@@ -149,7 +151,7 @@ function placeAmong(
   const targets = index
     .activeTransfers()
     .filter(({ volumes }) => volumes.some(({ name }) => claims.some((claim) => claim.name === name)))
-    .filter(({ backup }) => backup === undefined)
+    .filter(({ backup, set }) => backup === undefined && set?.kind !== 'convert')
     .map(({ toNodeId }) => toNodeId);
   const attempt = (isPreferred: (nodeId: string) => boolean): GroupResult => {
     const among = (nodeId: string): boolean =>

@@ -28,11 +28,12 @@ export const precondition = (message: string): SwarmError => new SwarmError('fai
 
 export const canTransfer = (node: Node | undefined): boolean => supports(node, 'volumeTransfers');
 
-/** A copy, and the copies on its node that must stay with it because a task uses both. */
+/** A copy, and the copies on its node that must stay with it because a task uses both, or a set has both. */
 export function colocatedCopies(index: VolumeIndex, first: Volume): Volume[] {
   const copies = new Map([[first.name, first]]);
   // Map iteration also visits the entries that are added during it.
   for (const copy of copies.values()) {
+    setMembersBeside(index, copy).forEach((other) => copies.set(other.name, other));
     for (const { service, slot } of boundSlots(index, [copy])) {
       const claims = claimsOf(
         service,
@@ -52,6 +53,14 @@ export function colocatedCopies(index: VolumeIndex, first: Volume): Volume[] {
     }
   }
   return [...copies.values()];
+}
+
+/** One snapshot covers all volumes of a set, so they stay together while the set is replicated. */
+function setMembersBeside({ tx }: VolumeIndex, { nodeId, observed }: Volume): Volume[] {
+  const set = tx.get('volumeSet', observed?.setId ?? '');
+  return (set?.volumes ?? [])
+    .flatMap((name) => tx.get('volume', volumeIdOf(nodeId, name)) ?? [])
+    .filter((other) => other.observed?.setId === set?.id && other.stale === undefined);
 }
 
 interface BoundSlot {
@@ -177,6 +186,12 @@ function conflictOn(request: TargetRequest, node: Node, isRequested: boolean): S
   const title = nodeTitle(index.tx, node.id);
   const isSharedDirectory = ({ name, observed }: Volume): boolean =>
     isMove && isDataDirectory(name) && sources.some((source) => source.observed?.copyId === observed?.copyId);
+  // As a standby, that node keeps the writes that it alone has under another name.
+  const isFormerPrimary = ({ stale, observed }: Volume): boolean =>
+    isMove &&
+    stale !== undefined &&
+    index.tx.get('volumeSet', observed?.setId ?? '')?.standbys.some(({ nodeId }) => nodeId === node.id) ===
+      true;
   for (const copy of names.flatMap((name) => index.tx.get('volume', volumeIdOf(node.id, name)) ?? [])) {
     const [service] = isMove ? index.boundServices(copy) : [];
     if (service !== undefined) {
@@ -185,7 +200,7 @@ function conflictOn(request: TargetRequest, node: Node, isRequested: boolean): S
       );
     }
     // A current copy is only overwritten on a node that the user has named.
-    const mayReplace = replace && (isRequested || copy.stale !== undefined);
+    const mayReplace = (replace && (isRequested || copy.stale !== undefined)) || isFormerPrimary(copy);
     if (copy.observed !== undefined && mayHaveData(copy) && !mayReplace && !isSharedDirectory(copy)) {
       const conflict =
         copy.stale === undefined
@@ -258,7 +273,7 @@ export function chooseTarget(
   throw precondition(`no suitable node for volume ${request.names.join(', ')}: ${why}`);
 }
 
-type TransferScope = Pick<VolumeTransfer, 'volumes' | 'fromNodeId' | 'backup'> & {
+type TransferScope = Pick<VolumeTransfer, 'volumes' | 'fromNodeId' | 'backup' | 'set'> & {
   readonly toNodeId?: string;
 };
 

@@ -11,6 +11,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { awaitsStackStop } from '../control/stacks/stack-hold.ts';
 import { nodeTitle } from '../nodes/node-name.ts';
+import { TRANSFER_NOUNS, completionEvent, endOfSetTransfer, switchSet } from '../replication/set-switch.ts';
 import { isNodeReachable } from '../tasks/slot.ts';
 import { heldNodeOf, liveTasksOn } from './holds.ts';
 import { areSiblingsStaged, groupFailureOf, siblingsOf } from './transfer-groups.ts';
@@ -33,9 +34,13 @@ const WAIT: TransferStep = { kind: 'wait' };
 const byAge = (a: VolumeTransfer, b: VolumeTransfer): number =>
   a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1);
 
-/** The nodes that must be connected. The source of a restore is the backup. */
-const nodesOf = ({ backup, fromNodeId = '', toNodeId }: VolumeTransfer): string[] =>
-  backup === undefined ? [fromNodeId, toNodeId] : [toNodeId];
+/** Whether a transfer reads the copy on another node. A restore reads a backup, and a failover the target's own snapshot. */
+const readsSource = ({ backup, set }: VolumeTransfer): boolean =>
+  backup === undefined && set?.kind !== 'failover';
+
+/** The nodes that must be connected. */
+const nodesOf = (transfer: VolumeTransfer): string[] =>
+  readsSource(transfer) ? [transfer.fromNodeId ?? '', transfer.toNodeId] : [transfer.toNodeId];
 
 /**
  * Decides the next step of an active transfer from the store alone, so that a new leader can resume it. Services never
@@ -53,6 +58,10 @@ export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): Transfer
   const error = failureOf(tx, transfer, earlier);
   if (error !== undefined) {
     return { kind: 'enter', phase: 'failed', error };
+  }
+  const end = endOfSetTransfer(tx, transfer);
+  if (end !== undefined) {
+    return { kind: 'enter', ...end };
   }
   const absent = nodesOf(transfer)
     .flatMap((nodeId) => tx.get('node', nodeId) ?? [])
@@ -84,7 +93,8 @@ function copyStep(tx: ReadTx, transfer: VolumeTransfer, earlier: readonly Volume
   const isQueued = earlier
     .filter(({ error, isStaged }) => error === undefined && isStaged !== true)
     .some((other) => nodesOf(other).some((id) => nodesOf(transfer).includes(id)));
-  return isQueued ? WAIT : { kind: 'copy' };
+  // A standby has almost all data already.
+  return isQueued && transfer.set?.kind !== 'switchover' ? WAIT : { kind: 'copy' };
 }
 
 const hasGroupStopped = (tx: ReadTx, transfer: VolumeTransfer): boolean =>
@@ -149,11 +159,11 @@ function failureOf(
 function copyFailureOf(tx: ReadTx, transfer: VolumeTransfer): string | undefined {
   for (const { name, sourceName } of transfer.volumes) {
     const source = tx.get('volume', volumeIdOf(transfer.fromNodeId ?? '', sourceName));
-    if (source === undefined || source.stale !== undefined) {
+    if (readsSource(transfer) && (source === undefined || source.stale !== undefined)) {
       return `volume ${sourceName} is no longer current on ${nodeTitle(tx, transfer.fromNodeId ?? '')}`;
     }
     const target = tx.get('volume', volumeIdOf(transfer.toNodeId, name));
-    if (target !== undefined && new VolumeIndex(tx).boundServices(target).length > 0) {
+    if (target !== undefined && target !== source && new VolumeIndex(tx).boundServices(target).length > 0) {
       return `a service has started to use volume ${name} on ${nodeTitle(tx, transfer.toNodeId)}`;
     }
   }
@@ -189,6 +199,7 @@ function changePhase(tx: WriteTx, transfer: VolumeTransfer, phase: TransferPhase
   } else if (transfer.phase === 'switching' && phase !== 'completed') {
     abortSwitch(tx, transfer);
   }
+  switchSet(tx, transfer, phase);
   // The move of the stack decides which copy is current, and reports the result.
   if (isRenaming(transfer)) {
     return;
@@ -219,7 +230,11 @@ function drainIfDone(tx: WriteTx, { drainSource, fromNodeId = '', createdAtMs }:
 function endEvent(tx: WriteTx, transfer: VolumeTransfer, phase: TransferPhase, error?: string): EventRecord {
   const name = transfer.volumes.map((volume) => volume.name).join(', ');
   const node = lastNodeName(tx, transfer.toNodeId);
-  const [noun, done] = transfer.backup === undefined ? ['move', 'moved'] : ['restore', 'restored'];
+  const { set } = transfer;
+  const [verb, done] = transfer.backup === undefined ? ['move', 'moved'] : ['restore', 'restored'];
+  if (set !== undefined && phase === 'completed') {
+    return completionEvent(tx, transfer, set);
+  }
   const base = { type: 'event', atMs: tx.nowMs, target: { kind: 'volume', name } } as const;
   if (phase === 'completed') {
     const message = `Volume ${name} was ${done} to ${node}`;
@@ -228,9 +243,9 @@ function endEvent(tx: WriteTx, transfer: VolumeTransfer, phase: TransferPhase, e
   const why = error ?? 'cancelled by a user';
   return {
     ...base,
-    action: `volume.${noun}-failed`,
+    action: `volume.${verb}-failed`,
     severity: phase === 'failed' ? 'error' : 'info',
-    message: `The ${noun} of volume ${name} to ${node} did not complete: ${why}`,
+    message: `The ${set === undefined ? verb : TRANSFER_NOUNS[set.kind]} of volume ${name} to ${node} did not complete: ${why}`,
     attributes: { node, why: why.slice(0, 1_000) },
   };
 }

@@ -2,11 +2,13 @@ import {
   CONCURRENT_WRITES_LABEL,
   isLabelSet,
   isNodeLocal,
+  replicationSettingsOf,
   type Service,
   type VolumeClaim,
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { removedStandbyWarnings, replicationWarnings } from '../replication/warnings.ts';
 import { specChange } from '../tasks/spec-change.ts';
 import { claimsOf, concurrentTasks, exclusiveClaims, isGlobal, serviceClaims } from './claims.ts';
 import { isBinding, locate, mayHaveData, meetsConstraints } from './locate.ts';
@@ -66,6 +68,8 @@ export function volumeWarnings(
     ...anonymous,
     ...[orderWarnings, failoverWarnings, copyWarnings].flatMap(onRollout),
     ...[otherStackWarnings, labelWarnings, replicaWarnings, sharingWarnings].flatMap(introduced),
+    ...introduced(replicationWarnings),
+    ...removedStandbyWarnings(index, before, after),
   ];
 }
 
@@ -119,6 +123,9 @@ function eligibleNodeIds({ tx }: VolumeIndex, service: Service): string[] {
 
 function failoverWarnings(index: VolumeIndex, service: Service): VolumeWarning[] {
   if (!serviceClaims(service).some(isWritableLocal) || !isSingle(service) || !isFailoverEnabled(index.tx)) {
+    return [];
+  }
+  if (replicationSettingsOf(service.spec.labels).standbys > 0) {
     return [];
   }
   const eligible = eligibleNodeIds(index, service);

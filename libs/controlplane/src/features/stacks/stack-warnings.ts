@@ -8,6 +8,7 @@ import type { ReadTx } from '@skep/store';
 
 /** Volume warnings that describe no risk to data. */
 const HARMLESS: ReadonlySet<string> = new Set([
+  'volume_conversion',
   'volume_kept',
   'volume_shared',
   'volume_stop_first',

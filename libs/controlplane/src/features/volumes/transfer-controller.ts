@@ -33,7 +33,7 @@ interface Tracked {
 }
 
 /**
- * Drives volume moves and restores through their phases. `nextTransferStep` and `stepAfterFailure` make the decisions.
+ * Drives volume moves, restores, conversions and promotions through their phases. `nextTransferStep` and `stepAfterFailure` make the decisions.
  */
 export class TransferController implements Controller {
   readonly #ports: TransferPorts;
@@ -174,7 +174,14 @@ export class TransferController implements Controller {
       await this.#ports.update(leaderContext(this.#ports), (tx) => {
         const stored = tx.get('volumeTransfer', transfer.id);
         if (stored?.phase === transfer.phase && nextTransferStep(tx, stored).kind === change.after) {
-          enterPhase(tx, stored, change.phase, change.error);
+          const { stateAtMs } = tracked.work;
+          const set = stateAtMs === undefined ? undefined : stored.set && { ...stored.set, stateAtMs };
+          enterPhase(
+            tx,
+            set ? tx.patch('volumeTransfer', stored.id, { set }) : stored,
+            change.phase,
+            change.error,
+          );
           tx.patch('volumeTransfer', stored.id, { errorCode: change.errorCode });
         }
       });

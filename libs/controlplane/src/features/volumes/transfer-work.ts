@@ -1,4 +1,4 @@
-import { SwarmError, defined, formatHostPort, hostOf } from '@skep/kernel';
+import { SwarmError, defined, formatHostPort, hostOf, isSwarmError } from '@skep/kernel';
 import {
   STACK_LABEL,
   isDataDirectory,
@@ -7,6 +7,7 @@ import {
   volumeIdOf,
   type CopyMark,
   type Labels,
+  type SetTransfer,
   type TransferBackup,
   type VolumeTransfer,
 } from '@skep/model';
@@ -17,6 +18,8 @@ import type { VolumePorts } from './volume-ports.ts';
 /** After a pass this short, the remaining difference is small enough to stop the services for the final pass. */
 const SHORT_PASS_MS = 2_000;
 const LIVE_PASSES_MAX = 4;
+
+type PassProgress = HostResponse<'pullVolume' | 'syncSet'>;
 
 /** A volume in a backup, and its restore target. */
 export interface StageRequest {
@@ -46,6 +49,8 @@ export class TransferWork {
   readonly #totals = new Map<string, number>();
   readonly #shared = new Map<string, boolean>();
   #bytes = 0;
+  /** The time of the state that the target has promoted. */
+  stateAtMs: number | undefined;
 
   constructor(ports: TransferPorts, transfer: VolumeTransfer) {
     this.#ports = ports;
@@ -81,13 +86,18 @@ export class TransferWork {
 
   /** Copies and verifies the difference while no task runs. */
   async sync(signal: AbortSignal): Promise<void> {
-    if (this.#transfer.backup === undefined) {
+    if (this.#transfer.backup === undefined && this.#transfer.set?.kind !== 'failover') {
       await this.#pass(true, signal);
     }
   }
 
   async commit(signal: AbortSignal): Promise<void> {
-    const { id: transferId, backup, volumes, toNodeId, replace = false } = this.#transfer;
+    const { id: transferId, backup, volumes, toNodeId, set } = this.#transfer;
+    if (set !== undefined && set.kind !== 'convert') {
+      await this.#promote(set, signal);
+      return;
+    }
+    const { replace = set !== undefined } = this.#transfer;
     const hasLineage = this.#ports.view((tx) => supports(tx.get('node', toNodeId), 'copyLineage'));
     for (const { name: volume, sourceName, continues } of volumes) {
       const staged = this.#staged.get(volume);
@@ -100,7 +110,7 @@ export class TransferWork {
       } = backup === undefined ? await this.#release(sourceName, signal) : { ...staged, ...continues };
       signal.throwIfAborted();
       if (staged?.needsCommit !== false) {
-        const data = defined({ dataId, ...(hasLineage ? { clock, mark, isInPlace } : {}) });
+        const data = defined({ dataId, setId: set?.id, ...(hasLineage ? { clock, mark, isInPlace } : {}) });
         await this.#ports.request(toNodeId, {
           ask: 'commitVolume',
           transferId,
@@ -111,6 +121,37 @@ export class TransferWork {
         });
       }
     }
+  }
+
+  async #promote({ id: setId, kind }: SetTransfer, signal: AbortSignal): Promise<void> {
+    const { id: transferId, toNodeId, replace = false } = this.#transfer;
+    // Read first: a revision of a later phase would let a late request undo what followed it.
+    const revision = this.#ports.view((tx) => tx.get('volumeSet', setId)?.revision) ?? 0;
+    const volumes = this.#transfer.volumes.map(({ name }) => ({
+      name,
+      ...defined<{ mark?: CopyMark }>({ mark: this.#staleMarkOn(toNodeId, name) }),
+    }));
+    for (const { name } of kind === 'switchover' ? volumes : []) {
+      await this.#release(name, signal);
+    }
+    signal.throwIfAborted();
+    const request = { ask: 'promoteSet', setId, revision, transferId, volumes, replace } as const;
+    ({ stateAtMs: this.stateAtMs } = await this.#ports.request(toNodeId, request));
+  }
+
+  /** Lets the standby catch up. It may not have got its role yet, so those errors are transient. */
+  async #syncStandby(setId: string, isFinal: boolean, signal: AbortSignal): Promise<void> {
+    const { volumes, toNodeId } = this.#transfer;
+    for (const { name } of volumes) {
+      await this.#offer(name, isFinal);
+    }
+    const request = { ask: 'syncSet', setId, passId: this.#ports.newId() } as const;
+    const poll = (): Promise<PassProgress> =>
+      this.#ports.request(toNodeId, request).catch((error: unknown) => {
+        const isEarly = isSwarmError(error) && ['not_found', 'failed_precondition'].includes(error.code);
+        throw isEarly ? new SwarmError('unavailable', error.message, { cause: error }) : error;
+      });
+    await this.#follow(setId, poll, signal);
   }
 
   /** Returns the labels and the version of the source. Between two nodes, it first marks it as stale on its own disk. */
@@ -141,7 +182,7 @@ export class TransferWork {
    * @throws SwarmError `already_exists` if the path has other files on the target. The services still run at that time.
    */
   async #isShared(path: string): Promise<boolean> {
-    if (!isDataDirectory(path) || this.#shared.has(path)) {
+    if (!isDataDirectory(path) || this.#shared.has(path) || this.#transfer.set !== undefined) {
       return this.#shared.get(path) ?? false;
     }
     const { fromNodeId = '', toNodeId, replace } = this.#transfer;
@@ -179,7 +220,11 @@ export class TransferWork {
   }
 
   async #pass(isFinal: boolean, signal: AbortSignal): Promise<void> {
-    const { id: transferId, volumes, fromNodeId = '', toNodeId } = this.#transfer;
+    const { id: transferId, volumes, fromNodeId = '', toNodeId, set } = this.#transfer;
+    if (set?.kind === 'switchover') {
+      await this.#syncStandby(set.id, isFinal, signal);
+      return;
+    }
     for (const { name: volume, sourceName } of volumes) {
       if (await this.#isShared(volume)) {
         continue;
@@ -190,14 +235,22 @@ export class TransferWork {
         throw new SwarmError('unavailable', 'the source node was removed');
       }
       const from = { nodeId: fromNodeId, addr: formatHostPort(hostOf(source.status.addr), port) };
-      const names = sourceName === volume ? { volume } : { volume, sourceVolume: sourceName };
+      const names = {
+        volume,
+        ...(sourceName !== volume && { sourceVolume: sourceName }),
+        ...(set && { setId: set.id }),
+      };
       const request = { ask: 'pullVolume', transferId, ...names, passId: this.#ports.newId(), from } as const;
-      for (let isDone = false, counted = 0; !isDone;) {
-        signal.throwIfAborted();
-        const response = await this.#ports.request(toNodeId, request);
-        this.#addProgress(volume, Math.max(0, response.bytes - counted), response.totalBytes);
-        ({ isDone, bytes: counted } = response);
-      }
+      await this.#follow(volume, () => this.#ports.request(toNodeId, request), signal);
+    }
+  }
+
+  async #follow(name: string, poll: () => Promise<PassProgress>, signal: AbortSignal): Promise<void> {
+    for (let isDone = false, counted = 0; !isDone;) {
+      signal.throwIfAborted();
+      const response = await poll();
+      this.#addProgress(name, Math.max(0, response.bytes - counted), response.totalBytes);
+      ({ isDone, bytes: counted } = response);
     }
   }
 

@@ -1,4 +1,5 @@
 import type { ControllerFailure, AuditHead, HistoryEntry } from '@skep/model';
+import type { SetReports } from '@skep/orchestrator';
 
 import type {
   ForwardedRequest,
@@ -113,6 +114,8 @@ export interface ControlPlane extends ChangesState, WatchesState, ReadsUsage {
 
   /** Returns the progress of a volume move or restore. Undefined on a follower. */
   transferProgress(transferId: string): { readonly bytes: number; readonly totalBytes?: number } | undefined;
+  /** Returns what the nodes report about their volume sets, after a short wait for new reports. Empty on a follower. */
+  setReports(): Promise<SetReports>;
 
   serverCertificate(): ServerCertificate;
   /** Subscribes to renewals of this node's certificate. Returns a function that unsubscribes. */

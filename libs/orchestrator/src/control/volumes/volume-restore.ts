@@ -10,6 +10,7 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
+import { assertNoStandby } from '../../replication/guards.ts';
 import { NodeSet } from '../../scheduler/node-set.ts';
 import { isBackupOf, type BackedUpVolume } from '../../volumes/copy-backups.ts';
 import { hasUsers, problemOf } from '../../volumes/copy-problems.ts';
@@ -127,6 +128,7 @@ function startRestore(
   }
   const origins = parts.flatMap(({ origin }) => origin ?? []);
   const sources = origins.filter((origin) => isCopyLost(tx, origin));
+  sources.forEach((source) => assertNoStandby(tx, source));
   const defaultTarget = defaultTargetOf(tx, origins[0], copy.node);
   const target = chooseTarget(
     { ...env, index, names: parts.map(({ name }) => name), sources, isMove: false, replace },

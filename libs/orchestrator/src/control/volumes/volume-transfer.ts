@@ -3,14 +3,19 @@ import {
   isDataDirectory,
   isRenaming,
   isTransferActive,
+  supports,
   type Node,
+  type SetTransfer,
   type Volume,
+  type VolumeSet,
   type VolumeTransfer,
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { nodeTitle } from '../../nodes/node-name.ts';
+import { enlistStandby } from '../../replication/set-switch.ts';
+import { activeStandbys, hasStandbys, isMember, setOf } from '../../replication/sets.ts';
 import { NodeSet } from '../../scheduler/node-set.ts';
 import { isGlobal } from '../../volumes/claims.ts';
 import {
@@ -86,6 +91,7 @@ function startMove(tx: WriteTx, source: Volume, options: MoveOptions): VolumeTra
     const isSame =
       active.groupId === undefined &&
       active.backup === undefined &&
+      active.set?.kind !== 'convert' &&
       (requested?.id ?? active.toNodeId) === active.toNodeId;
     if (!isSame) {
       throw transferInProgressError(tx, active);
@@ -99,11 +105,14 @@ function startMove(tx: WriteTx, source: Volume, options: MoveOptions): VolumeTra
   assertCanSend(tx, source, requested);
   const replace = options.replace === true;
   const names = sources.map(({ name }) => name);
+  const set = setOfAll(tx, sources);
   const target = chooseTarget(
     { index, nodes: options.nodes, names, sources, isMove: true, replace },
     requested,
+    set && activeStandbys(set).flatMap(({ nodeId }) => tx.get('node', nodeId) ?? []),
   );
   return createTransfer(tx, {
+    ...(set && { set: prepareSwitchover(tx, set, target) }),
     id: options.newId(),
     volumes,
     fromNodeId: source.nodeId,
@@ -113,14 +122,33 @@ function startMove(tx: WriteTx, source: Volume, options: MoveOptions): VolumeTra
   });
 }
 
+/** The volumes of a set move by replication, once all of them are converted. */
+function setOfAll(tx: ReadTx, sources: readonly Volume[]): VolumeSet | undefined {
+  const set = sources[0] && setOf(tx, sources[0]);
+  return set !== undefined && sources.every((copy) => isMember(set, copy)) ? set : undefined;
+}
+
+function prepareSwitchover(tx: WriteTx, set: VolumeSet, target: Node): SetTransfer {
+  if (!supports(target, 'volumeSets')) {
+    throw precondition(
+      `${nodeTitle(tx, target.id)} runs a version of Skep that cannot replicate volumes; upgrade it`,
+    );
+  }
+  enlistStandby(tx, set, target.id);
+  return { id: set.id, kind: 'switchover' };
+}
+
 function assertCanSend(tx: ReadTx, source: Volume, requested: Node | undefined): void {
   const { name, nodeId, nodeName } = source;
   if (requested?.id === nodeId) {
     throw precondition(`volume ${name} is already on ${nodeName}`);
   }
   if (isCopyLost(tx, source)) {
+    const remedy = hasStandbys(tx, source)
+      ? `promote a standby with "swarm volume promote ${name}"`
+      : `restore the volume with "swarm volume restore ${name}"`;
     throw precondition(
-      `${nodeName}, which has volume ${name}, is unavailable; bring it back online, or restore the volume with "swarm volume restore ${name}"`,
+      `${nodeName}, which has volume ${name}, is unavailable; bring it back online, or ${remedy}`,
     );
   }
   if (!canTransfer(tx.get('node', nodeId))) {
@@ -128,7 +156,7 @@ function assertCanSend(tx: ReadTx, source: Volume, requested: Node | undefined):
   }
 }
 
-function transferInProgressError(tx: ReadTx, transfer: VolumeTransfer): SwarmError {
+export function transferInProgressError(tx: ReadTx, transfer: VolumeTransfer): SwarmError {
   const { volumes, toNodeId, backup } = transfer;
   if (isRenaming(transfer)) {
     return precondition(
@@ -136,9 +164,9 @@ function transferInProgressError(tx: ReadTx, transfer: VolumeTransfer): SwarmErr
     );
   }
   const names = volumes.map(({ name }) => name).join(', ');
-  const verb = backup === undefined ? 'moved' : 'restored';
+  const verb = backup === undefined ? 'moved to' : 'restored to';
   return precondition(
-    `volume ${names} is being ${verb} to ${nodeTitle(tx, toNodeId)}; wait for the transfer to finish, or cancel it`,
+    `volume ${names} is being ${transfer.set?.kind === 'convert' ? 'converted on' : verb} ${nodeTitle(tx, toNodeId)}; wait for the transfer to finish, or cancel it`,
   );
 }
 

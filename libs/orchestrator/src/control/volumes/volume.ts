@@ -4,6 +4,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { nodeTitle } from '../../nodes/node-name.ts';
+import { assertNoStandby, assertNotStandby } from '../../replication/guards.ts';
 import { displaceWaitingSlots, ensureCopy, mergeUsers, repinServices } from '../../volumes/bindings.ts';
 import { concurrentTasks, isGlobal } from '../../volumes/claims.ts';
 import { hasOtherData, hasUsers, isSuperseded, problemOf } from '../../volumes/copy-problems.ts';
@@ -52,6 +53,10 @@ export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
   const copies = index.copies(name);
   const services = servicesToBind(index, input);
   const chosen = copies.find(({ nodeId }) => nodeId === node.id);
+  assertNotStandby(index, { name, nodeId: node.id });
+  copies
+    .filter((copy) => copy !== chosen && copy.observed?.setId !== chosen?.observed?.setId)
+    .forEach((copy) => assertNoStandby(tx, copy));
   if (input.allowEmpty !== true) {
     assertHasData({ name, nodeName: title }, chosen, copies);
   }
@@ -212,6 +217,9 @@ export function copyToForget(
     throw precondition(`${name} is in use by service ${task.serviceName}`);
   }
   assertNotInTransfer(index, copy);
+  if (isCopyLost(tx, copy)) {
+    assertNoStandby(tx, copy);
+  }
   const canTrack = !isCopyLost(tx, copy) && supports(tx.get('node', copy.nodeId), 'copyLineage');
   return { copy, isTracked: canTrack && isDataDirectory(name) };
 }

@@ -1,0 +1,61 @@
+import {
+  STANDBYS_LABEL,
+  VOLUME_SIZE_LABEL,
+  isNodeLocal,
+  replicationSettingsOf,
+  volumeClaimsOf,
+  wantsVolumeSet,
+  type ServiceSpec,
+  type VolumeClaim,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { assertManagersSupport } from '../nodes/manager-level.ts';
+import { volumeTitle } from '../volumes/warnings-context.ts';
+import { invalidField } from './env.ts';
+
+/** @throws SwarmError if the labels for standbys and for the size limit cannot have their effect. */
+export function assertReplication(spec: ServiceSpec, tx: ReadTx, stored: ServiceSpec | undefined): void {
+  if (!wantsVolumeSet(spec.labels)) {
+    return;
+  }
+  const label = replicationSettingsOf(spec.labels).standbys > 0 ? STANDBYS_LABEL : VOLUME_SIZE_LABEL;
+  const problem = problemOf(spec);
+  if (problem !== undefined) {
+    throw invalidField(`labels.${label}`, `label ${label}: ${problem}`);
+  }
+  // A manager that is still joining must not block changes to a service that already has the label.
+  if (!wantsVolumeSet(stored?.labels)) {
+    assertManagersSupport(tx, 'replication', 'replicated volumes and size limits');
+  }
+}
+
+function problemOf(spec: ServiceSpec): string | undefined {
+  const { mode } = spec;
+  if (mode.type === 'global' || mode.type === 'global-job') {
+    return 'a global service keeps separate data on each node; use the replicated mode, or remove the label';
+  }
+  const claims = localClaims(spec, 1);
+  if (claims.length === 0) {
+    return 'the service has no named local volume or data directory; mount one, or remove the label';
+  }
+  const foreign = claims.find(({ storage, isPerNode }) => storage !== 'local' || isPerNode);
+  if (foreign !== undefined) {
+    const cause = foreign.isPerNode ? 'has another name on each node' : 'has driver options or a plugin';
+    return `${volumeTitle(foreign)} ${cause}, so it cannot follow its task; use a plain volume, or remove the label`;
+  }
+  const tasks = mode.type === 'replicated' ? mode.replicas : mode.maxConcurrent;
+  const shared = localClaims(spec, 2).find(({ name }) => claims.some((claim) => claim.name === name));
+  return tasks > 1 && shared !== undefined
+    ? `each replica has its own copy of ${volumeTitle(shared)}; run one replica, or add {{.Task.Slot}} to the name`
+    : undefined;
+}
+
+const localClaims = ({ name, labels, task }: ServiceSpec, slot: number): VolumeClaim[] =>
+  volumeClaimsOf({
+    serviceId: name,
+    serviceName: name,
+    serviceLabels: labels,
+    mounts: task.container.mounts,
+    slot,
+  }).filter(isNodeLocal);

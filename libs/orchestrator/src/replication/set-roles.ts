@@ -1,0 +1,70 @@
+// The roles that the nodes of each set should get now.
+import type { Standby, VolumeSet } from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { VolumeIndex } from '../volumes/volume-index.ts';
+import { activeStandbys, copiesOfSet, isMember, isPrimaryHealthy, transferOfSet } from './sets.ts';
+
+export type PlannedRole =
+  | {
+      readonly type: 'primary';
+      readonly term: number;
+      readonly standbyIds: string[];
+      readonly sizeBytes?: number;
+    }
+  /** Without a primary, the node only undoes a promotion that did not complete. */
+  | { readonly type: 'standby'; readonly primaryId?: string }
+  | { readonly type: 'none' };
+
+export interface RoleAssignment {
+  readonly setId: string;
+  readonly revision: number;
+  readonly nodeId: string;
+  readonly role: PlannedRole;
+}
+
+/** A node that is not listed keeps the role that it has. */
+export function dueRoles(tx: ReadTx): RoleAssignment[] {
+  const index = new VolumeIndex(tx);
+  return tx.list('volumeSet').flatMap((set) => {
+    const { id: setId, revision, term, primaryId = '', sizeBytes } = set;
+    const transfer = transferOfSet(index, set);
+    if (transfer?.phase === 'switching' || transfer?.set?.kind === 'failover') {
+      return [];
+    }
+    const isHealthy = isPrimaryHealthy(index, set);
+    const standbyIds = activeStandbys(set).map(({ nodeId }) => nodeId);
+    const role = {
+      type: 'primary',
+      term,
+      standbyIds,
+      ...(sizeBytes !== undefined && { sizeBytes }),
+    } as const;
+    return [
+      ...(isHealthy ? [{ setId, revision, nodeId: primaryId, role }] : []),
+      ...set.standbys.flatMap((standby) => {
+        const standbyRole = roleOf(tx, set, standby, isHealthy);
+        return standbyRole === undefined
+          ? []
+          : { setId, revision, nodeId: standby.nodeId, role: standbyRole };
+      }),
+    ];
+  });
+}
+
+/** A former primary keeps its volumes until the new one is healthy, because a user may have to return to them. */
+function roleOf(tx: ReadTx, set: VolumeSet, standby: Standby, isHealthy: boolean): PlannedRole | undefined {
+  const members = copiesOfSet(tx, set, standby.nodeId).filter((copy) => isMember(set, copy));
+  if (members.some(({ stale, pendingMark }) => stale === undefined || pendingMark !== undefined)) {
+    return undefined;
+  }
+  const isRetired = set.primaryId === undefined && set.standbysWanted === 0;
+  if (standby.state === 'removing') {
+    return isHealthy || isRetired ? { type: 'none' } : undefined;
+  }
+  if (isHealthy) {
+    return { type: 'standby', primaryId: set.primaryId ?? '' };
+  }
+  const isHalfPromoted = members.length > 0 && members.every(({ stale }) => stale?.reason === 'incomplete');
+  return isHalfPromoted ? { type: 'standby' } : undefined;
+}
