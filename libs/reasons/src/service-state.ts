@@ -355,6 +355,13 @@ function familyOf(slot: Slot, nodeOf: NodeLookup): Family {
     : taskState(task, task.nodeId === undefined ? undefined : nodeOf(task.nodeId)).family;
 }
 
+function withMissingSlots(bar: readonly Family[], desired: number): Family[] {
+  return Array.from(
+    { length: Math.max(bar.length, Math.min(desired, 1000)) },
+    (_, index) => bar[index] ?? 'wait',
+  );
+}
+
 /** A service of a stopped stack has no problems. It is stopping until its last task has ended. */
 function stoppedSummary({ spec }: ServiceFacts, tasks: readonly TaskFacts[]): ServiceSummary {
   return {
@@ -446,15 +453,12 @@ export function summarise(
   const bar = shown.map((slot): Family =>
     isServed(slot) ? 'ok' : looping.keys.has(slot.key) ? 'bad' : familyOf(slot, nodeOf),
   );
-  while (bar.length < Math.min(desired, 1000)) {
-    bar.push('wait');
-  }
   return {
     state,
     desired,
     healthy,
     slots: shown,
-    bar,
+    bar: withMissingSlots(bar, desired),
     culprit:
       state.family === 'ok' || state.family === 'off'
         ? undefined
