@@ -177,6 +177,19 @@ describe('a port that the cluster needs', () => {
     ).toBe(true);
   });
 
+  test('VRRP is closed unless a rule accepts its protocol', () => {
+    const dropsVrrp = (...opening: object[]): boolean => {
+      const rules = [...usual, [payload('th', 'dport', '@ports'), accept], [...opening, accept]];
+      const table = parseForeignTable(listing({ INPUT: ['input', 'drop'] }, { INPUT: rules }));
+      return isPortClosed(table, table.get('INPUT')!, { protocol: 'vrrp' });
+    };
+    expect(dropsVrrp(xt('match', 'udp'))).toBe(true);
+    expect([meta('l4proto', 112), payload('ip', 'protocol', 'vrrp')].map((each) => dropsVrrp(each))).toEqual([
+      false,
+      false,
+    ]);
+  });
+
   test('is open if a rule accepts it, or accepts everything from some source', () => {
     expect(isClosed(usual, 'accept')).toBe(false);
     for (const opening of [

@@ -10,6 +10,7 @@ import { readPidFile, recordChildren, recordProcess, writePidFile } from '../../
 import { SYSTEM_PATH, stopProcessGroup } from '../daemon-process.ts';
 import { CHECK_SCRIPT, keepalivedConfig, type VrrpInstance } from './keepalived-config.ts';
 
+export const EXITED = 'keepalived exited shortly after its start';
 const START_TIMEOUT_MS = 5000;
 /** For addresses, raw sockets, its scheduling priority, and the group list of the check script. */
 const CAPABILITIES = '-all,+net_admin,+net_raw,+sys_nice,+setgid,+setuid';
@@ -67,7 +68,7 @@ export class KeepalivedProcess {
     const hasSettled = (): boolean => existsSync(vrrpFile) || this.pid === undefined;
     await pollUntil(hasSettled, { timeoutMs: START_TIMEOUT_MS, intervalMs: 20 });
     if (this.pid === undefined) {
-      throw new SwarmError('failed_precondition', 'keepalived exited');
+      throw new SwarmError('failed_precondition', EXITED);
     }
     // It may have forked before it was adopted.
     recordChildren(child.pid).forEach(({ pid }) => adopt(pid));

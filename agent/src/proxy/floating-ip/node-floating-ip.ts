@@ -15,12 +15,14 @@ import { readFileOrEmpty } from '../../process/optional-files.ts';
 import { findDaemon } from '../daemon-process.ts';
 import { rotateLog } from '../proxy-logs.ts';
 import { addToLoopback, interfaceOf, removeFromHost } from './host-address.ts';
-import { KeepalivedProcess } from './keepalived-process.ts';
+import { EXITED, KeepalivedProcess } from './keepalived-process.ts';
 import { MemberReporter, type SendReport } from './member-reporter.ts';
 
 const CHECK_INTERVAL_MS = 1000;
 const CHECKS_PER_RETRY = 5;
 const CHECKS_PER_INSPECTION = 30;
+/** A keepalived that exits within this many checks of its start has failed. */
+const CHECKS_UNTIL_STABLE = 10;
 const LOG_BYTES_MAX = 1024 * 1024;
 const RECORD_FILE = 'membership.json';
 
@@ -58,7 +60,9 @@ export class NodeFloatingIp {
   #wanted: Membership | undefined;
   /** What may be set up on the host. It is recorded before any change, so that the next swarmd can undo it. */
   #recorded: Membership | undefined;
+  #isFollowing = false;
   #hasProblem = false;
+  #checksSinceStart = Infinity;
   #cancelCheck: (() => void) | undefined;
 
   constructor(options: NodeFloatingIpOptions) {
@@ -73,7 +77,9 @@ export class NodeFloatingIp {
 
   /** Resolves when the host is set up, or has released the address. Never rejects. */
   async follow(membership: Membership | undefined): Promise<void> {
-    if (!isDeepEqual(membership, this.#wanted)) {
+    // The first call also applies the configuration of this version.
+    if (!this.#isFollowing || !isDeepEqual(membership, this.#wanted)) {
+      this.#isFollowing = true;
       this.#wanted = membership;
       await this.#run();
       this.#scheduleCheck(0);
@@ -112,6 +118,7 @@ export class NodeFloatingIp {
   }
 
   async #check(count: number): Promise<void> {
+    this.#checksSinceStart += 1;
     if (this.#hasProblem ? count % CHECKS_PER_RETRY === 0 : !this.#isSetUp()) {
       await this.#run();
     }
@@ -208,12 +215,18 @@ export class NodeFloatingIp {
     if (program === undefined) {
       return { kind: 'keepalivedMissing', params: {} };
     }
+    const isCrashLoop = this.#checksSinceStart < CHECKS_UNTIL_STABLE;
+    this.#checksSinceStart = 0;
     await this.#keepalived.start(program, adopt);
+    if (isCrashLoop) {
+      throw new Error(EXITED);
+    }
     log.info({ pid: this.#keepalived.pid, address }, 'keepalived started');
     return undefined;
   }
 
   async #release(address: string): Promise<void> {
+    this.#checksSinceStart = Infinity;
     await this.#keepalived.stop();
     await removeFromHost(address);
   }
