@@ -75,9 +75,9 @@ function registerSet(group: Command): void {
       'swarm floating-ip set 192.168.1.50',
       `swarm floating-ip set 203.0.113.7 --token-file token.txt --status-url https://api.example.com/ips/7 --status-field ip.server --assign-url https://api.example.com/ips/7/assign --assign-body '{"server": {server-id}}'`,
     )
-    .option('--status-url <url>', 'URL that returns the address as JSON (GET)')
+    .option('--status-url <http-url>', 'URL that returns the address as JSON (GET)')
     .option('--status-field <path>', 'path of the server ID in that JSON, with dots')
-    .option('--assign-url <url>', 'URL that assigns the address to a server (POST)')
+    .option('--assign-url <http-url>', 'URL that assigns the address to a server (POST)')
     .option('--assign-body <json>', "body of that request; {server-id} stands for the node's label server-id")
     .option('--token-file <file>', 'read the bearer token from a file (default: prompt, or stdin)')
     .option('--ca-file <file>', 'CA certificate of the API')

@@ -99,6 +99,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
       .map((domain) => parses(parseDomain)(domain.trim()))
       .find(Boolean),
   'host:port': nonEmpty,
+  'http-url': matches(/^https?:\/\/\S+$/, 'a URL such as https://api.example.com/ips/7'),
   'https-url': matches(/^https:\/\/\S+$/, 'a URL such as https://ca.example.com/acme/directory'),
   'id=source': (text) => void parseSecrets([text], process.env),
   hostname: (text) => (text === '' ? undefined : parses(parseHostName)(text)),
