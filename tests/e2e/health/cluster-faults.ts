@@ -128,6 +128,22 @@ export const CLUSTER_FAULTS: readonly Fault[] = [
     ),
   },
   {
+    title: 'the hook of the floating IP fails',
+    check: 'floating IP',
+    controllers: ['FloatingIpController'],
+    code: 'floatingIp.hookFailed',
+    subject: 'cluster',
+    inject: async (cluster) => {
+      const url = 'http://127.0.0.1:1/ip';
+      await cluster.swarm('node update --label-add server-id=1 h1');
+      cluster.defer(() => cluster.swarm('node update --label-rm server-id h1'));
+      await cluster.swarm(
+        `floating-ip set 203.0.113.7 --token-file ${cluster.file('token', 'token')} --status-url ${url} --status-field server --assign-url ${url} --assign-body {server-id}`,
+      );
+      return () => cluster.swarm('floating-ip rm');
+    },
+  },
+  {
     title: 'the heartbeat URL fails',
     check: 'heartbeat',
     controllers: ['HeartbeatController'],
