@@ -131,9 +131,7 @@ export function demandOf(tx: ReadTx, service: Service, task: Pick<Task, 'spec'>)
         ports.some(({ hostIp }) => hostIp !== undefined),
       ),
       hasSecretVariables(task.spec.container) ? levelOf('secretVariables') : 0,
-      hasPeerDiscovery(service.spec) ? levelOf('peerDiscovery') : 0,
-      readinessCheckOf(service.spec) === undefined ? 0 : levelOf('readinessChecks'),
-      hasAutomaticFailover(service.spec) ? levelOf('taskLeases') : 0,
+      settingsLevelOf(service),
       networks.needsIpv6 ? levelOf('ipv6') : 0,
     ),
     maxReplicasPerNode: placement.maxReplicasPerNode ?? 0,
@@ -141,6 +139,15 @@ export function demandOf(tx: ReadTx, service: Service, task: Pick<Task, 'spec'>)
     logDriver: task.spec.logDriver?.name,
     spread: (placement.preferences ?? []).map((preference) => preference.spread),
   };
+}
+
+/** Returns the session level that the labels of a service need. */
+function settingsLevelOf({ spec }: Service): number {
+  return Math.max(
+    hasPeerDiscovery(spec) ? levelOf('peerDiscovery') : 0,
+    readinessCheckOf(spec) === undefined ? 0 : levelOf('readinessChecks'),
+    hasAutomaticFailover(spec) ? levelOf('taskLeases') : 0,
+  );
 }
 
 function networkDemandOf(
