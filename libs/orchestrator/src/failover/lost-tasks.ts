@@ -20,7 +20,7 @@ import { nameOfNode } from '../nodes/node-name.ts';
 import { emptyPlan, wakeAt, type ReconcileInput, type TaskPlan } from '../reconciler/task-plan.ts';
 import { fallbackOf, hasReleaseFailed } from '../tasks/good-revision.ts';
 import { hasSucceeded, isReplaceable } from '../tasks/restart-policy.ts';
-import { byNewest, isActive, isAlive, isRunning, slotName } from '../tasks/slot.ts';
+import { byNewest, isActive, isAlive, isAvailable, isRunning, slotName } from '../tasks/slot.ts';
 import { isTaskCurrent } from '../tasks/spec-change.ts';
 import { exclusiveClaims, serviceClaims } from '../volumes/claims.ts';
 import { runsAtMostOnce } from './start-gates.ts';
@@ -126,7 +126,7 @@ function verdictAfterReturn(
   }
   const isPreferred =
     sinceMs < windowEndMs &&
-    isRunning(task) &&
+    isAvailable(task) &&
     canStay({ task, node, rivals }, service) &&
     serving.every((other) => isSuccessor(other, task));
   if (!isPreferred) {

@@ -97,6 +97,22 @@ test('a task that is not ready is not replaced, until its check changes', () => 
   expect([kept(), cluster.running(id).length]).toEqual([0, 2]);
 });
 
+test.each([
+  ['ready', true],
+  ['failing', false],
+] as const)('a lost task that returns %s displaces its replacement: %s', (readiness, isKept) => {
+  const { cluster, id, report } = start({ mode: { type: 'replicated', replicas: 1 } });
+  const [lost] = cluster.running(id);
+  report('good:1', readiness);
+  cluster.killNode(lost!.nodeId!, 0);
+  cluster.pass(10_000);
+  cluster.reviveNode(lost!.nodeId!);
+  cluster.run((tx) => tx.setTaskStatus(lost!.id, { ...lost!.status, readiness }));
+  cluster.silent.add(lost!.nodeId!);
+  cluster.pass(10_000);
+  expect(cluster.running(id).map((task) => task.id === lost!.id)).toEqual([isKept]);
+});
+
 test('a dependent service waits for a ready task, not for a standby', () => {
   const { cluster, report } = start({ labels: { ...CHECK, 'skep.readiness.standby-exit-code': '3' } });
   report('good:1', 'standby');
