@@ -491,7 +491,6 @@ export { AT_MOST_ONCE_LABEL, hasAtMostOnceLabel, runsOncePerSlot } from './at-mo
 export {
   FAILOVER_LABEL,
   LEASE_EXPIRED_ERROR,
-  LEASE_EXPIRED_REASON,
   LEASE_MS,
   hasAutomaticFailover,
   hasLeaseExpired,

@@ -19,13 +19,11 @@ export const LEASE_MS = {
   extended: 60_000,
 } as const;
 
-/** The reason code of a task that was stopped because its lease ended. */
-export const LEASE_EXPIRED_REASON = 'run.lease';
-
 export const LEASE_EXPIRED_ERROR = 'task: stopped because its node could not renew the lease';
 
+/** Whether a task was stopped because its lease ended. */
 export function hasLeaseExpired(task: {
   readonly status: { readonly reason?: { readonly code: string } | undefined };
 }): boolean {
-  return task.status.reason?.code === LEASE_EXPIRED_REASON;
+  return task.status.reason?.code === 'run.lease';
 }

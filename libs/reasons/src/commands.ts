@@ -160,6 +160,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'certificate.unavailable': ['swarm certificate settings'],
   'manager.two': ['swarm join-token manager'],
   'manager.even': ['swarm node promote NODE'],
+  'manager.tooFewForLeases': ['swarm node promote NODE'],
   'manager.many': ['swarm node demote NODE'],
   'service.inProgress': ['swarm service ps {self}'],
   'service.jobInProgress': ['swarm service ps {self}'],

@@ -52,7 +52,7 @@ export const effectsFr = {
   'afterBackup.off': 'La commande suivant chaque sauvegarde ne s’exécutera plus.',
   'failover.on':
     'Le basculement sera automatique. Les tâches s’arrêteront si leur nœud ne joint aucun leader pendant 16 secondes, y compris si les managers perdent leur quorum.',
-  'failover.changed': 'Le réglage du basculement passera à « {value} ».',
+  'failover.changed': 'Le réglage du basculement passera à « {value} ».',
   'failover.off': 'Le basculement ne sera plus automatique.',
   'setting.on': 'Le paramètre {name} vaudra « {value} ».',
   'setting.changed': 'Le paramètre {name} passera à « {value} ».',

@@ -186,3 +186,22 @@ test.each(['starting', 'running'] as const)('a %s task reports its anonymous vol
   expect(nextStep(snapshot)).toMatchObject({ kind: 'report', status });
   expect(nextStep({ ...snapshot, status })).toEqual({ kind: 'wait' });
 });
+
+describe('a task with a lease', () => {
+  test('does not start without it', () => {
+    expect(nextStep(situation('ready', 'running', created, { lease: 'awaited' }))).toMatchObject({
+      status: { state: 'ready', reason: { code: 'start.lease' } },
+    });
+    expect(nextStep(situation('starting', 'running', created, { lease: 'awaited' })).kind).toBe('wait');
+    expect(nextStep(situation('starting', 'running', created, { lease: 'held' })).kind).toBe('start');
+  });
+
+  test('has not failed if the guard has killed it, while it ran or while it started', () => {
+    const status = { state: 'shutdown', reason: { code: 'run.lease' } };
+    expect(nextStep(situation('running', 'running', exited(137), { lease: 'lost' }))).toMatchObject({
+      status,
+    });
+    const starting = situation('starting', 'running', created, { lease: 'lost' });
+    expect(failedStatus(starting, 'start', new SwarmError('internal', 'killed'))).toMatchObject(status);
+  });
+});

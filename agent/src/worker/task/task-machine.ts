@@ -2,7 +2,6 @@ import { defined, isDeepEqual } from '@skep/kernel';
 import type { SwarmError } from '@skep/kernel';
 import {
   LEASE_EXPIRED_ERROR,
-  LEASE_EXPIRED_REASON,
   STARTED_WITH_ANONYMOUS_VOLUMES,
   compareTaskStates,
   hasAnonymousVolumes,
@@ -113,7 +112,7 @@ const LEASE_LOST = {
   state: 'shutdown',
   message: 'lease expired',
   err: LEASE_EXPIRED_ERROR,
-  reason: { code: LEASE_EXPIRED_REASON },
+  reason: { code: 'run.lease' },
 } as const;
 
 function containerStatusOf(container: ObservedContainer): ContainerStatus | undefined {

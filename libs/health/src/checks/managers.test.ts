@@ -7,7 +7,12 @@ import type { ClusterState } from '../check.ts';
 import { checkManagers } from './managers.ts';
 
 /** Checks a cluster whose last `lost` managers are unreachable. `report` changes the report of the first. */
-function findingsOf(count: number, lost: number, report: Partial<ManagerReport>): string[] {
+function findingsOf(
+  count: number,
+  lost: number,
+  report: Partial<ManagerReport>,
+  services: ClusterState['services'] = [],
+): string[] {
   const { value } = new Store().plan(
     (tx) => {
       const nodes = Array.from({ length: count }, (_, index) =>
@@ -31,7 +36,7 @@ function findingsOf(count: number, lost: number, report: Partial<ManagerReport>)
         controllers: [],
         ...(index === 0 && report),
       }));
-      const state: Partial<ClusterState> = { tx, nodes, managers, isLeader: true };
+      const state: Partial<ClusterState> = { tx, nodes, managers, services, isLeader: true };
       return checkManagers(state as ClusterState);
     },
     { nowMs: 1 },
@@ -53,4 +58,11 @@ test.each<[number, number, Partial<ManagerReport>, string[]]>([
   [3, 0, { isLeftBehind: true, disk: 'slow' }, ['error manager.leftBehind m0']],
 ])('checks %i managers, %i unreachable, with the report %j', (count, lost, report, findings) => {
   expect(findingsOf(count, lost, report)).toEqual(findings);
+});
+
+test('automatic failover needs three managers', () => {
+  const spec = { name: 'db', labels: { 'skep.failover': 'automatic' } };
+  const services = [{ service: { id: 'db', spec } }] as unknown as ClusterState['services'];
+  expect(findingsOf(1, 0, {}, services)).toEqual(['warning manager.tooFewForLeases cluster']);
+  expect(findingsOf(3, 0, {}, services)).toEqual([]);
 });

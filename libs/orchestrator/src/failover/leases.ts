@@ -1,12 +1,5 @@
 // The leader's rules for the leases of tasks. See docs/internals/adr/0029-leases-fence-tasks.md.
-import {
-  LEASE_EXPIRED_ERROR,
-  LEASE_EXPIRED_REASON,
-  LEASE_MS,
-  compareTaskStates,
-  type Node,
-  type Task,
-} from '@skep/model';
+import { LEASE_EXPIRED_ERROR, LEASE_MS, compareTaskStates, type Node, type Task } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../nodes/node-name.ts';
@@ -64,7 +57,7 @@ export function expireLease(tx: WriteTx, taskId: string): void {
     atMs: tx.nowMs,
     message: 'lease expired',
     err: LEASE_EXPIRED_ERROR,
-    reason: { code: LEASE_EXPIRED_REASON, params: { node } },
+    reason: { code: 'run.lease', params: { node } },
   });
   const { taskId: _taskId, ...event } = leaseExpiredEvent(task, node);
   const target = { kind: 'task', id: taskId, name: task.serviceName } as const;

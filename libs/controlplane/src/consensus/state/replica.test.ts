@@ -12,15 +12,16 @@ let lastId = 0;
 const newId = (): string => String((lastId += 1));
 
 /** A replica whose proposals commit in the next tick of the event loop. */
-function newReplica(monotonicMs = () => 0, timeouts: number[] = []): Replica {
+function newReplica(monotonicMs = () => 0, timeouts: number[] = [], terms: unknown[] = []): Replica {
   let commit: (batch: unknown) => void;
   let logIndex = 0;
   const raft = {
     onCommitted: (callback: typeof commit) => (commit = callback),
     snapshotNeeded: () => undefined,
     applied: () => undefined,
-    propose: async (data: Uint8Array, { timeoutMs }: { timeoutMs: number }) => {
+    propose: async (data: Uint8Array, { timeoutMs, term }: { timeoutMs: number; term?: number }) => {
       timeouts.push(timeoutMs);
+      terms.push(term);
       await setImmediate();
       commit({ entries: [{ logIndex: (logIndex += 1), term: 1, data }] });
     },
@@ -78,4 +79,10 @@ test('slow planning never shortens the wait for a quorum, and an overdue retry i
   const applied = labels.filter((_, index) => results[index]?.status === 'fulfilled');
   expect(applied).toContain('b');
   expect(Object.keys(replica.store.view().get('node', 'n1')?.spec.labels ?? {})).toEqual(applied);
+});
+
+test('an update passes its term to Raft', async () => {
+  const terms: unknown[] = [];
+  await newReplica(undefined, [], terms).update({ ...leaderContext({ newId }), term: 4 }, bindIfNew('n1'));
+  expect(terms).toEqual([4]);
 });

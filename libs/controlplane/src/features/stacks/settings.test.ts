@@ -17,7 +17,8 @@ const specOf = (labels: Labels): ServiceSpec => ({
 });
 
 test.each(settingsOn('service'))('%s behaves as it is declared', (label, setting) => {
-  const text = (setting.type.words ?? SAMPLES).find((each) => setting.type.parse(each).ok);
+  const samples = setting.type.words?.filter((word) => word !== setting.default) ?? SAMPLES;
+  const text = samples.find((each) => setting.type.parse(each).ok);
   expect(text, 'add a valid value to SAMPLES').toBeDefined();
   const spec = specOf({ [label]: text ?? '' });
   expect(specChange(specOf({}), spec)).toBe(setting.replacesTasks === true ? 'replace' : 'in-place');
