@@ -59,8 +59,8 @@ postgresql:
     - local all postgres peer
     - host replication replicator all scram-sha-256
     - host all all all scram-sha-256
-log:
-  deduplicate_heartbeat_logs: true
+watchdog:
+  mode: "off"
 `;
 
 const MEMBER_SCRIPT = String.raw`#!/bin/sh -eu
