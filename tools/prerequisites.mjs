@@ -68,6 +68,7 @@ const TESTS = {
 const FULL = {
   ...TESTS,
   lexicon: 'lexicon',
+  mmdebstrap: 'mmdebstrap',
   '/usr/lib/python3/dist-packages/boto3/__init__.py': 'python3-boto3',
 };
 
