@@ -17,6 +17,8 @@ const RUNTIME = {
   haproxy: 'haproxy',
   wg: 'wireguard-tools',
   'wireguard-go': 'wireguard-go',
+  btrfs: 'btrfs-progs',
+  chattr: 'e2fsprogs',
   socat: 'socat',
   nsenter: 'util-linux',
   mount: 'mount',

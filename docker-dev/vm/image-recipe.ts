@@ -8,7 +8,7 @@ const PACKAGES: readonly string[] = [
   ...['crun', 'runc', 'conmon', 'nftables', 'iproute2', 'busybox-static', 'libseccomp2', 'libatomic1'],
   ...['apparmor', 'tini', 'git', 'socat', 'util-linux', 'mount', 'tar', 'procps'],
   ...['docker-registry', 'docker.io', 'skopeo', 'nfs-kernel-server', 'bzip2', 'xz-utils', 'haproxy'],
-  ...['wireguard-tools', 'wireguard-go', 'tcpdump', 'rclone', 'fuse3'],
+  ...['wireguard-tools', 'wireguard-go', 'tcpdump', 'rclone', 'fuse3', 'btrfs-progs', 'e2fsprogs'],
 ];
 
 /** Path of the project in the guest. */

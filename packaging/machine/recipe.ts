@@ -10,7 +10,7 @@ export type MachineArchitecture = keyof typeof KERNELS;
 /** Includes Skep's recommended packages, so that builds and domains work. Its dependencies are installed with it. */
 const PACKAGES: readonly string[] = [
   ...['systemd-sysv', 'udev', 'kmod', 'e2fsprogs', 'openssh-server', 'ca-certificates', 'zstd'],
-  ...['bzip2', 'xz-utils'],
+  ...['bzip2', 'xz-utils', 'btrfs-progs'],
   ...['crun', 'conmon', 'nftables', 'iproute2', 'procps', 'apparmor', 'git', 'haproxy', 'wireguard-tools'],
 ];
 

@@ -26,6 +26,9 @@ const DEPENDS: readonly string[] = [
 /** Needed only by individual features, such as AppArmor profiles, and stacks and builds from git. */
 const RECOMMENDS: readonly string[] = [
   'apparmor',
+  // Replicated volumes. The purge of the package clears the immutable flag of their mount points with chattr.
+  'btrfs-progs',
+  'e2fsprogs',
   'ca-certificates',
   'git',
   // The ingress proxy. Debian's own service listens on no port, so it is not in the way.
