@@ -28,6 +28,7 @@ import { RoutedNetwork } from './topology/routed-network.ts';
 import { startServers } from './topology/servers.ts';
 import { TOPOLOGIES, type TopologyName } from './topology/topologies.ts';
 import type { Topology } from './topology/topology.ts';
+import { dissolveVolumeSets } from './volume-sets.ts';
 
 const API_PORT = 8377;
 
@@ -370,6 +371,7 @@ export class Lab {
       saveLogs(this.paths);
     }
     await this.switch.remove();
+    await dissolveVolumeSets(join(this.paths.root, '*/data'));
     rmSync(this.paths.root, { recursive: true, force: true });
     this.detach();
   }

@@ -104,7 +104,12 @@ async function removeDirectory(directory: string): Promise<void> {
     // The removal would delete the source of a bind mount.
     throw new SwarmError('failed_precondition', `cannot remove ${directory}: unmount ${mount} first`);
   }
-  await must(['rm', '-rf', directory], { timeoutMs: 600_000 });
+  const remove = (): Promise<unknown> => must(['rm', '-rf', directory], { timeoutMs: 600_000 });
+  await remove().catch(async () => {
+    // The mount points of volume sets are immutable.
+    await run(['chattr', '-Rf', '-i', directory]);
+    await remove();
+  });
 }
 
 function mountsBelow(directory: string): readonly string[] {

@@ -10,6 +10,7 @@ import { callSocket, mustCall } from '../lab/local-api.ts';
 import { isAlive, recordProcess, signalProcess, waitUntil, type ProcessRecord } from '../lab/processes.ts';
 import { CHECKOUT, agentArgv, type AgentPaths } from '../lab/program.ts';
 import { readableProgram } from '../lab/readable-program.ts';
+import { dissolveVolumeSets } from '../lab/volume-sets.ts';
 
 export interface DevClusterConfig extends AgentPaths {
   readonly root: string;
@@ -107,7 +108,15 @@ export class DevCluster {
       await run(['umount', mounted]);
     }
     removeCgroup(this.#config.cgroup);
-    const folders = [this.#config.root, this.#config.runRoot].filter((path) => !tryRemove(path));
+    const isDissolved = await dissolveVolumeSets(this.#config.dataRoot).then(
+      () => true,
+      (error: unknown) => {
+        process.stderr.write(`  failed to save data directories: ${errorMessage(error)}\n`);
+        return false;
+      },
+    );
+    const { root, runRoot } = this.#config;
+    const folders = [root, runRoot].filter((path) => (path === root && !isDissolved) || !tryRemove(path));
     return [...remainingCgroups(this.#config.cgroup), ...folders];
   }
 }

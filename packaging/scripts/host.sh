@@ -164,8 +164,55 @@ remove_networks() {
     nft -f - 2>/dev/null || true
 }
 
+# Unmounts the volume sets below the volume root $1, and their members. The loop devices go with the last mount.
+unmount_volume_sets() {
+  [ -d "$1/.sets" ] || return 0
+  for link in "$1"/.sets/*/directories/*; do
+    [ "$(stat -Lc %d:%i "$link" 2>&1)" != "$(stat -c %d:%i "${link%/directories/*}/fs/live/${link##*/}" 2>&1)" ] ||
+      umount --lazy "$(readlink "$link")" || true
+  done
+  findmnt --raw --noheadings --types btrfs --output TARGET | while read -r escaped; do
+    mount=$(env printf '%b' "$escaped")
+    case $mount in
+      "$1"/*/_data | "$1"/.sets/*/fs) umount --lazy "$mount" || true ;;
+    esac
+  done
+}
+
+# Gives each data directory of the volume set $1 its files back.
+export_data_directories() {
+  for link in "$1"/directories/*; do
+    [ -L "$link" ] || continue
+    [ -d "$1/fs/snapshots" ] || mount -t btrfs -o loop "$1/image" "$1/fs" || return 1
+    target=$(readlink "$link")
+    chattr -f -i "$target" || true
+    [ -z "$(ls -A "$target" 2>/dev/null)" ] || target=$(mktemp -d "$target.skep-XXXXXX") || return 1
+    cp -aT --reflink=auto "$1/fs/live/${link##*/}" "$target" && sync -f "$target" || return 1
+    echo "skep: copied a data directory from its volume set to $target" >&2
+    rm "$link"
+  done
+}
+
+# Makes the volume root $1 removable. Fails if that would delete the only copy of a data directory.
+dissolve_volume_sets() {
+  [ -d "$1/.sets" ] || return 0
+  unmount_volume_sets "$1"
+  result=0
+  for set in "$1"/.sets/*; do
+    export_data_directories "$set" || result=1
+  done
+  unmount_volume_sets "$1"
+  [ "$result" = 0 ] || return 1
+  chattr -f -i "$1"/*/_data || true
+  # These exist only if the sets are on the host's own Btrfs.
+  for subvolume in "$1"/.sets/*/fs/live "$1"/.sets/*/fs/aside-* "$1"/.sets/*/fs/snapshots/*/data; do
+    [ ! -d "$subvolume" ] || btrfs subvolume delete "$subvolume" >/dev/null || true
+  done
+}
+
 # Unmounts containers and volumes. A data disk that the administrator mounted stays mounted.
 remove_mounts() {
+  unmount_volume_sets /var/lib/skep/volumes
   awk '$2 ~ "^/run/skep/" || $2 ~ "^/var/lib/skep/volumes/.+/" ||
       ($2 ~ "^/var/lib/skep/" && $3 ~ "^(overlay|tmpfs|nsfs)$") { print $2 }' /proc/self/mounts |
     sort -r | while read -r mount; do
@@ -204,7 +251,11 @@ purge_data() {
   remove_mounts
   # crun creates this empty directory even when it only prints its version.
   rmdir /run/crun 2>/dev/null || true
-  rm -rf --one-file-system /run/skep /var/lib/skep || echo "skep: could not completely remove /var/lib/skep" >&2
+  if dissolve_volume_sets /var/lib/skep/volumes; then
+    rm -rf --one-file-system /run/skep /var/lib/skep || echo "skep: could not completely remove /var/lib/skep" >&2
+  else
+    echo "skep: kept /var/lib/skep, because a data directory could not be copied out of its volume set" >&2
+  fi
   for user in skep skep-proxy; do
     if getent passwd "$user" >/dev/null; then
       userdel "$user" 2>/dev/null || true

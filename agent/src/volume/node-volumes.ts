@@ -7,6 +7,7 @@ import {
   type AgentMessage,
   type HostResponse,
   type VolumeRequest,
+  type VolumeSetRequest,
   type VolumeStreamOpen,
 } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -17,10 +18,10 @@ import type { VolumeDetails } from '../engine/api/volume-api.ts';
 import type { Engine } from '../engine/engine.ts';
 import { describeCopy, isWithin, sourcesOf } from '../engine/volume/copies/copy-names.ts';
 import { findDirectory, listDirectories } from '../engine/volume/local/directory/directory-views.ts';
-import type { CommitRequest } from '../engine/volume/local/volume-records.ts';
 import type { NodeRoute } from '../images/peer-image-server.ts';
 import { runBackupHook } from './backup-hook.ts';
 import { CopyMonitor } from './copy-monitor.ts';
+import { NodeSets, SETS_PREFIX, type SetClaims } from './replication/node-sets.ts';
 import { snapshotVolumes, type SnapshotPorts } from './sync/snapshot.ts';
 import { TreeSync } from './sync/tree-sync.ts';
 import { openCopy, requireData } from './transfer/copy-source.ts';
@@ -30,6 +31,8 @@ import { TransferStore } from './transfer/transfer-store.ts';
 import { TransferTarget, type StageRequest } from './transfer/transfer-target.ts';
 import { VolumeImports, isImport } from './transfer/volume-imports.ts';
 import { VolumeInventory } from './volume-inventory.ts';
+
+type Request = VolumeRequest | VolumeSetRequest;
 
 export interface NodeVolumesOptions {
   readonly engine: Pick<Engine, 'volumes' | 'containers' | 'execs' | 'events' | 'freezer'>;
@@ -41,7 +44,7 @@ export interface NodeVolumesOptions {
   readonly log: Logger;
 }
 
-/** The volumes of this node as part of a cluster: inventory, moves, snapshots, restores and imports. */
+/** The volumes of this node as part of a cluster: inventory, replication, moves, snapshots, restores and imports. */
 export class NodeVolumes {
   readonly route: NodeRoute;
   readonly imports: Pick<VolumeImports, 'list' | 'write'>;
@@ -52,6 +55,7 @@ export class NodeVolumes {
   readonly #target: TransferTarget;
   readonly #inventory: VolumeInventory;
   readonly #monitor: CopyMonitor;
+  readonly #sets: NodeSets;
   #session: { readonly managerLevel: number } | undefined;
   #tracking: Promise<unknown> = Promise.resolve();
   #send: (message: AgentMessage) => void = () => undefined;
@@ -61,7 +65,7 @@ export class NodeVolumes {
   constructor(options: NodeVolumesOptions) {
     const { engine, identity, nodeId, port, timers, log } = options;
     const { volumes, events } = engine;
-    const { copies, directories } = volumes;
+    const { copies, directories, sets } = volumes;
     const sync = this.#sync;
     const store = new TransferStore(volumes, () => {
       this.report();
@@ -83,19 +87,34 @@ export class NodeVolumes {
       volumes,
       copies,
       directories,
+      sets,
+      setIds: () => this.#sets.ids(),
       nodeId,
       events,
       timers,
       transferIds,
     });
     this.#monitor = new CopyMonitor(volumes, timers, log);
-    this.route = { prefix: PATH_PREFIX, serve: (...request) => this.#source.serve(...request) };
+    this.#sets = new NodeSets({
+      ...options,
+      withholding: (names, work) => this.#inventory.withholding(names, work),
+    });
+    this.route = {
+      prefix: PATH_PREFIX,
+      serve: (peerId, request, response) =>
+        (request.url?.startsWith(SETS_PREFIX) === true ? this.#sets : this.#source).serve(
+          peerId,
+          request,
+          response,
+        ),
+    };
   }
 
   /** `send` delivers a message to the leader. */
   start(send: (message: AgentMessage) => void, onPluginsChanged: () => void = () => undefined): void {
     this.#send = send;
     this.#monitor.start();
+    this.#sets.start();
     this.#unsubscribe = this.#options.engine.volumes.plugins.registry.onChange(onPluginsChanged);
     this.#cleanup = this.#store.removeLeftovers().catch((error: unknown) => {
       this.#options.log.warn({ err: errorMessage(error) }, 'failed to delete temporary volume files');
@@ -107,7 +126,13 @@ export class NodeVolumes {
     this.#unsubscribe();
     this.disconnected();
     this.#source.revoke();
-    await Promise.all([this.#store.stop(), this.#sync.close(), this.#monitor.stop(), this.#tracking]);
+    await Promise.all([
+      this.#store.stop(),
+      this.#sync.close(),
+      this.#monitor.stop(),
+      this.#sets.stop(),
+      this.#tracking,
+    ]);
   }
 
   /** Resolves when {@link connected} can send the first report without delay. */
@@ -151,9 +176,13 @@ export class NodeVolumes {
     await Promise.all(tracked);
   }
 
-  /** Runs a step of a task. @throws SwarmError with the detail `isFenced` if one of its claims is stale or missing. */
-  fence<T>(taskId: string, claims: readonly string[], step: () => Promise<T>): Promise<T> {
-    return this.#options.engine.volumes.writers.fence(taskId, claims, step);
+  /**
+   * Runs a step of a task. The new volumes among `set` join a volume set.
+   * @throws SwarmError with the detail `isFenced` if one of its claims is stale or missing.
+   */
+  fence<T>(taskId: string, claims: readonly string[], step: () => Promise<T>, set?: SetClaims): Promise<T> {
+    const { writers } = this.#options.engine.volumes;
+    return writers.fence(taskId, claims, set === undefined ? step : () => this.#sets.whileJoining(set, step));
   }
 
   async directories(): Promise<VolumeDetails[]> {
@@ -166,8 +195,9 @@ export class NodeVolumes {
     this.#inventory.report();
   }
 
-  /** Deletes the files of all transfers, when the node leaves the swarm. Never rejects. */
+  /** Deletes the files of all transfers and ends replication, when the node leaves the swarm. Never rejects. */
   async discardAll(): Promise<void> {
+    await this.#sets.leaveCluster();
     for (const transferId of this.#store.ids()) {
       await this.#discard(transferId).catch((error: unknown) => {
         this.#options.log.warn({ transferId, err: errorMessage(error) }, 'failed to discard a transfer');
@@ -175,7 +205,7 @@ export class NodeVolumes {
     }
   }
 
-  async handle(request: VolumeRequest): Promise<HostResponse<VolumeRequest['ask']>> {
+  async handle(request: Request): Promise<HostResponse<Request['ask']>> {
     const { copies, directories } = this.#options.engine.volumes;
     switch (request.ask) {
       case 'findDirectory':
@@ -188,8 +218,7 @@ export class NodeVolumes {
       }
       case 'forgetDirectory':
         await this.#checkUnused(request.path, { allowTasks: false });
-        await directories.forget(request.path);
-        this.report();
+        await this.#inventory.withholding([request.path], () => directories.forget(request.path));
         return null;
       case 'offerVolume':
         return this.#source.offer(request);
@@ -201,6 +230,8 @@ export class NodeVolumes {
       case 'discardTransfer':
         await this.#discard(request.transferId);
         return null;
+      default:
+        return this.#sets.handle(request);
     }
   }
 
@@ -215,6 +246,7 @@ export class NodeVolumes {
   ): Promise<Readable> {
     const { engine, log } = this.#options;
     await this.#cleanup;
+    const copyInstantly = this.#sets.instantCopyOf(request.volumes);
     const ports: SnapshotPorts = {
       sync: this.#sync,
       tempDir: await this.#store.snapshotDirectory(),
@@ -224,6 +256,12 @@ export class NodeVolumes {
         await this.#monitor.catchingUp;
         return openCopy(engine.volumes, name, 'snapshot').finally(() => this.report());
       },
+      copyInstantly:
+        copyInstantly &&
+        (async () => {
+          await Promise.all(request.volumes.map((name) => requireData(engine.volumes, name)));
+          return copyInstantly();
+        }),
       runHook: (container, command, timeoutMs) => runBackupHook(engine, { container, command, timeoutMs }),
       whileFrozen: async (names, timeoutMs, work) => {
         const result = await engine.freezer.whileFrozen(names, timeoutMs, work);
@@ -243,10 +281,15 @@ export class NodeVolumes {
       : { storage: found.storage, copyId: found.copyId, hasData: found.hasData };
   }
 
-  async #commit(request: CommitRequest): Promise<void> {
-    const { volume, transferId } = request;
+  async #commit(request: Extract<VolumeRequest, { readonly ask: 'commitVolume' }>): Promise<void> {
+    const { volume, transferId, setId } = request;
+    const { volumes } = this.#options.engine;
     const checkUnused = (): Promise<void> => this.#checkUnused(volume, { allowTasks: false });
-    await this.#store.queueJob(request, () => this.#options.engine.volumes.commit(request, checkUnused));
+    await this.#store.queueJob(request, () =>
+      setId === undefined
+        ? volumes.commit(request, checkUnused)
+        : this.#inventory.withholding([volume], () => volumes.members.convert(setId, request)),
+    );
     this.#options.log.info({ volume, transferId }, 'committed a transferred volume');
     this.#inventory.report(volume);
   }
@@ -255,6 +298,9 @@ export class NodeVolumes {
     this.#source.revoke(transferId);
     this.#target.forget(transferId);
     await this.#store.discard(transferId);
+    const { sets } = this.#options.engine.volumes;
+    // The staged files may have been all that a set had. The maintenance of a set repeats what fails here.
+    await Promise.allSettled(sets.list().map((set) => sets.tidy(set)));
   }
 
   async #checkUnused(volume: string, { allowTasks }: { readonly allowTasks: boolean }): Promise<void> {

@@ -38,10 +38,14 @@ function connect(level: number) {
   mkdirSync(join(root, 'db'));
   const copies = { get: () => undefined, isTracked: () => false, onChange: () => () => undefined };
   const node = { volumes, copies, directories: { names: () => [] }, nodeId: () => 'n1' };
-  new VolumeInventory({ ...node, events, transferIds: () => ['t1'], timers: globalTimers }).connected(
-    level,
-    (report) => reports.push(VolumeReport.parse(report)),
-  );
+  new VolumeInventory({
+    ...node,
+    events,
+    sets: { setIdOf: () => undefined, onChange: () => () => undefined },
+    setIds: () => [],
+    transferIds: () => ['t1'],
+    timers: globalTimers,
+  }).connected(level, (report) => reports.push(VolumeReport.parse(report)));
   return { events, reports };
 }
 

@@ -1,5 +1,5 @@
 import { defined, every, type Timers } from '@skep/kernel';
-import { volumeOptionsDigest, volumeStorageOf, sessionSupports } from '@skep/model';
+import { DIVERGED_FROM_LABEL, volumeOptionsDigest, volumeStorageOf, sessionSupports } from '@skep/model';
 import { NodeVolume, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
 
 import type { EngineEvent, EventApi } from '../engine/api/engine-api.ts';
@@ -10,15 +10,25 @@ import { hasEntries } from '../process/optional-files.ts';
 
 const EMPTY_CHECK_MS = 2_000;
 const TRANSFERS_MAX = 1_000;
+const PATH_CHARS_MAX = 4_096;
 
 export interface InventoryPorts {
   readonly volumes: Pick<LocalVolumes, 'records' | 'mountpoint'>;
   readonly copies: Pick<LocalVolumes['copies'], 'get' | 'isTracked' | 'onChange'>;
   readonly directories: Pick<LocalVolumes['directories'], 'names'>;
+  readonly sets: Pick<LocalVolumes['sets'], 'setIdOf' | 'onChange'>;
+  readonly setIds: () => readonly string[];
   readonly nodeId: () => string;
   readonly events: Pick<EventApi, 'subscribe'>;
   readonly transferIds: () => readonly string[];
   readonly timers: Timers;
+}
+
+/** Volumes in the middle of a change, and their state before it. */
+interface Withheld {
+  readonly names: readonly string[];
+  readonly before: readonly NodeVolume[];
+  readonly format: string;
 }
 
 /** Reports the named volumes and data directories of this node to the leader. */
@@ -29,6 +39,8 @@ export class VolumeInventory {
   #send: ((report: VolumeReport) => void) | undefined;
   #lastSent = '';
   #hasLineage = false;
+  #hasSets = false;
+  readonly #withheld = new Set<Withheld>();
   #cleanups: (() => void)[] = [];
   #cancelReport: (() => void) | undefined;
 
@@ -44,7 +56,9 @@ export class VolumeInventory {
     }
     this.#send = send;
     this.#hasLineage = sessionSupports(managerLevel, 'copyLineage');
+    this.#hasSets = sessionSupports(managerLevel, 'volumeSets');
     this.#cleanups = [
+      this.#ports.sets.onChange(() => this.#reportSoon('')),
       this.#ports.copies.onChange((name) => this.#reportSoon(name)),
       this.#ports.events.subscribe((event) => {
         this.#observe(event);
@@ -67,6 +81,20 @@ export class VolumeInventory {
     this.#hasData.clear();
   }
 
+  /** Runs `work`. Until it ends, reports show the volumes as they were before. */
+  async withholding<T>(names: readonly string[], work: () => Promise<T>): Promise<T> {
+    const before = this.#visible().filter(({ name }) => names.includes(name));
+    const withheld = { names, before, format: this.#format() };
+    this.#withheld.add(withheld);
+    try {
+      return await work();
+    } finally {
+      this.#withheld.delete(withheld);
+      names.forEach((name) => this.#hasData.delete(name));
+      this.report();
+    }
+  }
+
   /** Sends the report now if it has changed. `changed` names a volume whose files must be checked again. */
   report(changed = ''): void {
     this.#cancelReport?.();
@@ -75,18 +103,42 @@ export class VolumeInventory {
     if (this.#send === undefined) {
       return;
     }
+    const setIds = this.#hasSets ? this.#ports.setIds().slice(0, VOLUME_REPORT_MAX) : [];
     const report: VolumeReport = {
       t: 'volumes',
-      volumes: this.#list()
+      volumes: this.#visible()
         .filter(({ name }) => NodeVolume.shape.name.safeParse(name).success)
         .slice(0, VOLUME_REPORT_MAX),
       transferIds: this.#ports.transferIds().slice(0, TRANSFERS_MAX),
+      ...(setIds.length > 0 && { setIds }),
     };
     const text = JSON.stringify(report);
     if (text !== this.#lastSent) {
       this.#lastSent = text;
       this.#send(report);
     }
+  }
+
+  #visible(): NodeVolume[] {
+    let visible = this.#list();
+    for (const { names, before, format } of this.#withheld) {
+      if (format === this.#format()) {
+        visible = [...visible.filter(({ name }) => !names.includes(name)), ...before];
+      }
+    }
+    return visible;
+  }
+
+  /** Changes with the level of the leader, which rejects unknown fields and needs the known ones. */
+  #format(): string {
+    return String([this.#hasLineage, this.#hasSets]);
+  }
+
+  #setFields(name: string, labels: VolumeRecord['labels'] = {}): Pick<NodeVolume, 'setId' | 'divergedFrom'> {
+    const setId = this.#ports.sets.setIdOf(name);
+    const divergedFrom =
+      setId === undefined ? labels[DIVERGED_FROM_LABEL]?.slice(0, PATH_CHARS_MAX) : undefined;
+    return this.#hasSets ? defined({ setId, divergedFrom }) : {};
   }
 
   #list(): NodeVolume[] {
@@ -110,7 +162,9 @@ export class VolumeInventory {
       }),
       ...directories.names().flatMap((name) => {
         const state = copies.get(name);
-        return state === undefined ? [] : { name, ...observedDirectory(state, nodeId()) };
+        return state === undefined
+          ? []
+          : { name, ...observedDirectory(state, nodeId()), ...this.#setFields(name) };
       }),
     ];
   }
@@ -156,6 +210,7 @@ export class VolumeInventory {
       copyId,
       hasData,
       optionsDigest,
+      ...this.#setFields(name, labels),
     });
   }
 }

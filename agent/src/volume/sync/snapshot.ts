@@ -9,7 +9,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Logger } from 'pino';
 
 import { isDiskFull } from '@skep/io/fs';
-import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
+import { SwarmError, errorMessage, isSwarmError, present } from '@skep/kernel';
 import type { DataClock, Labels } from '@skep/model';
 import {
   TreeRecordReader,
@@ -38,6 +38,12 @@ interface SnapshotSource {
   readonly clock?: DataClock | undefined;
 }
 
+/** Read-only copies of volumes, all of the same instant. */
+export interface InstantCopy {
+  readonly rootOf: (name: string) => string;
+  readonly release: () => Promise<void>;
+}
+
 /** What a snapshot needs from the agent. */
 export interface SnapshotPorts {
   readonly sync: TreeSync;
@@ -45,6 +51,8 @@ export interface SnapshotPorts {
   readonly tempDir: string;
   readonly log: Pick<Logger, 'warn'>;
   readonly volume: (name: string) => Promise<SnapshotSource>;
+  /** Copies all volumes of the request. If it is present, nothing is frozen. */
+  readonly copyInstantly?: (() => Promise<InstantCopy>) | undefined;
   /** Runs a command in a container. Rejects if it fails or times out. */
   readonly runHook: (container: string, command: string[], timeoutMs: number) => Promise<void>;
   /** Runs `work` while the containers that use the volumes are frozen. Aborts the signal after `timeoutMs`. */
@@ -145,36 +153,58 @@ class Snapshot {
       const { root, labels, dataId, clock } = await this.#ports.volume(name);
       this.#volumes.push({ root, labels, dataId, clock, name, key: randomBytes(16), ...paths });
     }
-    const frozenMs = await this.#freezeBetweenHooks(await this.#livePass());
-    for (const volume of this.#volumes) {
-      await this.#forward(volume, createReadStream(volume.spoolPath, { highWaterMark: THREAD_CHUNK_BYTES }));
-      await rm(volume.spoolPath);
-      await this.#forward(volume, this.#ports.sync.readClones(volume));
-      this.#records.add({
-        type: 'summary',
-        summary: { labels: volume.labels, dataId: volume.dataId, clock: volume.clock, frozenMs },
-      });
-    }
+    const { copyInstantly } = this.#ports;
+    await (copyInstantly === undefined ? this.#sendWithFreeze() : this.#sendCopy(copyInstantly));
     this.#records.flush();
     await this.#send();
   }
 
-  /** Returns the length of the freeze. Runs every `after` hook whatever fails, and throws the first error. */
-  async #freezeBetweenHooks(wasShort: boolean): Promise<number> {
+  async #sendCopy(copyInstantly: () => Promise<InstantCopy>): Promise<void> {
+    const copies: InstantCopy[] = [];
+    try {
+      await this.#betweenHooks(async () => void copies.push(await copyInstantly()));
+      for (const volume of this.#volumes) {
+        const root = present(copies[0], 'the copy of the volumes').rootOf(volume.name);
+        await this.#forward(volume, this.#ports.sync.diff({ ...volume, root }));
+        this.#summarize(volume, 0);
+      }
+    } finally {
+      await copies[0]?.release();
+    }
+  }
+
+  async #sendWithFreeze(): Promise<void> {
+    let isShort = (await this.#livePass()) && this.#request.hooks.every((hook) => hook.before === undefined);
+    let frozenMs = 0;
+    await this.#betweenHooks(async () => {
+      for (let pass = 0; pass < EXTRA_PASSES_MAX && !isShort; pass += 1) {
+        isShort = await this.#livePass();
+      }
+      frozenMs = await this.#frozenPass();
+    });
+    for (const volume of this.#volumes) {
+      await this.#forward(volume, createReadStream(volume.spoolPath, { highWaterMark: THREAD_CHUNK_BYTES }));
+      await rm(volume.spoolPath);
+      await this.#forward(volume, this.#ports.sync.readClones(volume));
+      this.#summarize(volume, frozenMs);
+    }
+  }
+
+  #summarize({ labels, dataId, clock }: Volume, frozenMs: number): void {
+    this.#records.add({ type: 'summary', summary: { labels, dataId, clock, frozenMs } });
+  }
+
+  /** Runs every `after` hook whatever fails, and throws the first error. */
+  async #betweenHooks(work: () => Promise<void>): Promise<void> {
     const { hooks } = this.#request;
     const errors: unknown[] = [];
-    let frozenMs = 0;
     this.#context.signal.throwIfAborted();
     try {
       for (const hook of hooks) {
         this.#context.signal.throwIfAborted();
         await this.#runHook(hook, hook.before);
       }
-      let isShort = wasShort && hooks.every((hook) => hook.before === undefined);
-      for (let pass = 0; pass < EXTRA_PASSES_MAX && !isShort; pass += 1) {
-        isShort = await this.#livePass();
-      }
-      frozenMs = await this.#frozenPass();
+      await work();
     } catch (error: unknown) {
       errors.push(error);
     }
@@ -193,7 +223,6 @@ class Snapshot {
     if (errors.length > 0) {
       throw errors[0];
     }
-    return frozenMs;
   }
 
   async #runHook(hook: BackupHooks, command: string[] | undefined): Promise<void> {

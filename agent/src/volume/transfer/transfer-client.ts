@@ -13,13 +13,13 @@ const CONNECT_TIMEOUT_MS = 10_000;
 const IDLE_TIMEOUT_MS = 60_000;
 
 interface SourceRequest {
-  readonly method: 'GET' | 'PUT';
-  readonly resource: 'changes' | 'catalog';
+  readonly method: 'GET' | 'PUT' | 'POST';
+  readonly resource: 'changes' | 'catalog' | 'poll';
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: Buffer;
 }
 
-/** HTTP client for the source node of a move. Each request has its own connection, which `signal` closes. */
+/** HTTP client for the source node of a move, or the primary of a volume set. Each request has its own connection, which `signal` closes. */
 export class TransferClient {
   readonly #node: ImagePeer;
   readonly #path: string;

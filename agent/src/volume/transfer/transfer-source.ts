@@ -111,7 +111,7 @@ export class TransferSource {
     if (key.length !== KEY_BYTES) {
       throw new SwarmError('invalid_argument', `header ${HEADERS.key} must have ${String(KEY_BYTES)} bytes`);
     }
-    await store.replaceJob(grant, async (paths, signal) => {
+    await store.replaceJob({ ...grant, isSource: true }, async (paths, signal) => {
       if (!(await this.#hasBase(paths, request.headers[HEADERS.base]))) {
         response.writeHead(STATUS_OTHER_BASE);
         return;
@@ -146,7 +146,7 @@ export class TransferSource {
       throw new SwarmError('invalid_argument', 'the catalog part has an invalid offset or length');
     }
     const part = await buffer(request);
-    await this.#ports.store.replaceJob(id, async ({ baseCatalog }) => {
+    await this.#ports.store.replaceJob({ ...id, isSource: true }, async ({ baseCatalog }) => {
       const file = await open(uploadPath(baseCatalog), offset === 0 ? 'w' : 'a', 0o600);
       try {
         if ((await file.stat()).size !== offset) {

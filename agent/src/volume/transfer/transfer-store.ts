@@ -25,11 +25,18 @@ const SNAPSHOTS = '.snapshots';
 
 type Volumes = Pick<LocalVolumes, 'root' | 'finishCommits'>;
 
-interface Job extends TransferredVolume {
+/** In a conversion, one node has a job as the source and one as the target. They use different files. */
+interface JobId extends TransferredVolume {
+  readonly isSource?: boolean | undefined;
+}
+
+interface Job extends JobId {
   readonly abort: AbortController;
 }
 
 export const keyOf = ({ transferId, volume }: TransferredVolume): string => `${transferId}/${volume}`;
+
+const jobKeyOf = (id: JobId): string => `${id.isSource === true ? 'source' : 'target'}/${keyOf(id)}`;
 
 /** The temporary files of transfers. One job at a time works on the files of a volume. */
 export class TransferStore {
@@ -72,11 +79,8 @@ export class TransferStore {
   }
 
   /** Aborts the current job of the volume, waits for it, and runs `work` on its files. */
-  replaceJob<T>(
-    id: TransferredVolume,
-    work: (paths: StagingPaths, signal: AbortSignal) => Promise<T>,
-  ): Promise<T> {
-    void this.#abort((job) => keyOf(job) === keyOf(id), 'a newer request replaced this one');
+  replaceJob<T>(id: JobId, work: (paths: StagingPaths, signal: AbortSignal) => Promise<T>): Promise<T> {
+    void this.#abort((job) => jobKeyOf(job) === jobKeyOf(id), 'a newer request replaced this one');
     return this.queueJob(id, async (signal) => {
       await this.#volumes.finishCommits(id.transferId);
       return work(await this.prepare(id), signal);
@@ -84,10 +88,15 @@ export class TransferStore {
   }
 
   /** Runs `work` after the current job of the volume. */
-  async queueJob<T>(id: TransferredVolume, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const job = { transferId: id.transferId, volume: id.volume, abort: new AbortController() };
+  async queueJob<T>(id: JobId, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const job = {
+      transferId: id.transferId,
+      volume: id.volume,
+      isSource: id.isSource,
+      abort: new AbortController(),
+    };
     const { signal } = job.abort;
-    const done = this.#mutex.run(keyOf(id), () => {
+    const done = this.#mutex.run(jobKeyOf(id), () => {
       signal.throwIfAborted();
       return work(signal);
     });

@@ -14,6 +14,7 @@ import type { NodeTls } from '../../cluster/identity-store.ts';
 import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
 import {
   isStaged,
+  stagingPaths,
   type StagingPaths,
   type TransferredVolume,
 } from '../../engine/volume/local/volume-layout.ts';
@@ -54,7 +55,7 @@ interface PassContext {
 }
 
 export interface TargetPorts {
-  readonly volumes: Pick<LocalVolumes, 'unpackInto' | 'directories'>;
+  readonly volumes: Pick<LocalVolumes, 'unpackInto' | 'directories' | 'sets' | 'members' | 'root'>;
   readonly store: TransferStore;
   readonly sync: Pick<TreeSync, 'scan' | 'apply' | 'catalogDigest'>;
   readonly identity: () => Promise<NodeTls>;
@@ -116,14 +117,19 @@ export class TransferTarget {
   }
 
   #replaceJob(
-    id: TransferredVolume,
+    id: TransferredVolume & Pick<PullRequest, 'setId'>,
     work: (paths: StagingPaths, signal: AbortSignal) => Promise<void>,
   ): Promise<void> {
-    return this.#ports.store.replaceJob(id, async (paths, signal) => {
-      if (isDataDirectory(id.volume)) {
-        await this.#ports.volumes.directories.prepareStaging(id);
+    const { store, volumes } = this.#ports;
+    return store.replaceJob(id, async (_paths, signal) => {
+      if (id.setId !== undefined) {
+        // A conversion that cannot succeed fails before its tasks stop.
+        await volumes.members.plan(id.volume);
       }
-      await work(paths, signal);
+      if (!(await volumes.sets.prepareStaging(id)) && isDataDirectory(id.volume)) {
+        await volumes.directories.prepareStaging(id);
+      }
+      await work(stagingPaths(volumes.root, id), signal);
     });
   }
 

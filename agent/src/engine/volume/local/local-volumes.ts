@@ -1,7 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import type { Readable } from 'node:stream';
+import { mkdir, readdir } from 'node:fs/promises';
 import { KeyedMutex } from '@skep/io/concurrency';
 import { resolvesWithin } from '@skep/io/timers';
 import { SwarmError, defined, newHexId } from '@skep/kernel';
@@ -12,11 +10,13 @@ import type { EventApi } from '../../api/engine-api.ts';
 import type { VolumeApi, VolumeDetails, VolumeSpec } from '../../api/volume-api.ts';
 import { unmount } from '../../runtime/system-calls.ts';
 import type { StateDb } from '../../state/state-db.ts';
-import { newCopyId, type CopyRecord } from '../copies/copy-state.ts';
+import { newCopyId, type CommittedLineage, type CopyRecord } from '../copies/copy-state.ts';
 import { CopyTracker } from '../copies/copy-tracker.ts';
 import { CopyWriters } from '../copies/copy-writers.ts';
 import type { PluginVolume, VolumePlugin } from '../plugin/plugin-storage.ts';
 import { PluginVolumes, type PluginOptions } from '../plugin/plugin-volumes.ts';
+import { SetMembers } from '../set/set-members.ts';
+import { VolumeSets } from '../set/volume-sets.ts';
 import { volumeDisk } from './copy-disks.ts';
 import { directoryBytes } from './directory-bytes.ts';
 import { DataDirectories } from './directory/data-directories.ts';
@@ -26,7 +26,13 @@ import { SubpathMounts } from './subpath-mounts.ts';
 import { VolumeFiles } from './volume-files.ts';
 import { VolumeGate } from './volume-gate.ts';
 import { isMountPoint, mountVolume } from './volume-mount.ts';
-import { VolumeRecords, type CommitRequest, type VolumeRecord } from './volume-records.ts';
+import { pruneVolumes } from './volume-prune.ts';
+import {
+  VolumeRecords,
+  type CommitRequest,
+  type InstallRequest,
+  type VolumeRecord,
+} from './volume-records.ts';
 import { acceptsAnyDriver, checkVolumeSpec, isVolumeName, reuseVolume } from './volume-spec.ts';
 
 /** How long a stopping container waits for an unmount, which then continues in the background. */
@@ -54,11 +60,14 @@ const isOfPlugin = (record: VolumeRecord): record is VolumeRecord & PluginVolume
  * according to `type`, `device` and `o`, and the storage of a plugin is mounted on it while the volume is held.
  */
 export class LocalVolumes extends VolumeFiles implements VolumeApi {
+  readonly root: string;
   readonly gate = new VolumeGate();
   readonly plugins: PluginVolumes;
   readonly copies: CopyTracker;
   readonly writers: CopyWriters;
   readonly directories: DataDirectories;
+  readonly sets: VolumeSets;
+  readonly members: SetMembers;
   readonly #options: LocalVolumesOptions;
   readonly #records: VolumeRecords;
   readonly #subpaths: SubpathMounts;
@@ -68,8 +77,11 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
 
   private constructor(options: LocalVolumesOptions) {
     super(options.pool);
+    this.root = options.root;
     this.#options = options;
-    this.#records = new VolumeRecords(options.root, options.db);
+    this.sets = new VolumeSets(options.root, options.plugins.log);
+    this.members = new SetMembers(this, options.plugins.log);
+    this.#records = new VolumeRecords(options.root, options.db, this.sets);
     this.#subpaths = new SubpathMounts(options.root);
     this.copies = new CopyTracker({
       db: options.db,
@@ -77,12 +89,13 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       hasWriter: (name) => this.writers.has(name),
       diskOf: (name) => {
         const record = this.#records.get(name);
-        return record === undefined
-          ? this.directories.diskOf(name)
-          : volumeDisk(record, options.root, this.directories.paths);
+        const disk = record
+          ? volumeDisk(record, options.root, this.directories.paths)
+          : this.directories.diskOf(name);
+        return disk && this.sets.diskOf(disk);
       },
     });
-    this.directories = new DataDirectories(options.root, options.db, this.copies);
+    this.directories = new DataDirectories(options.root, options.db, this.copies, this.sets);
     this.writers = new CopyWriters(this.copies, () => this.directories.names());
     this.plugins = new PluginVolumes({
       ...options.plugins,
@@ -103,13 +116,15 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
   static async open(options: LocalVolumesOptions): Promise<LocalVolumes> {
     await mkdir(options.root, { recursive: true, mode: 0o711 });
     const volumes = new LocalVolumes(options);
+    await volumes.sets.load();
     await resolvesWithin(volumes.recover(), RECOVER_WAIT_MS);
     return volumes;
   }
 
   /** Finishes interrupted commits, and adopts the volumes of an attached disk. A failure shows when the volume is used. */
   async recover(): Promise<void> {
-    await Promise.allSettled(this.#interrupted().map(({ name }) => this.#repair(name)));
+    await this.members.recover();
+    await Promise.allSettled(this.interrupted().map(({ name }) => this.#repair(name)));
     const unknown = (await readdir(this.root)).filter((name) => isVolumeName(name) && !this.has(name));
     await Promise.allSettled(unknown.map((name) => this.#mutex.run(name, () => this.#adoptFromDisk(name))));
   }
@@ -121,7 +136,8 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
     }
   }
 
-  #interrupted(): CopyRecord[] {
+  /** The copies whose commit is incomplete. */
+  interrupted(): CopyRecord[] {
     return [...this.records(), ...this.directories.records()].filter(({ swapId }) => swapId !== undefined);
   }
 
@@ -131,12 +147,37 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       : this.#mutex.run(name, () => this.#records.repair(name));
   }
 
-  get root(): string {
-    return this.#options.root;
-  }
-
   records(): readonly VolumeRecord[] {
     return this.#records.list();
+  }
+
+  record(name: string): VolumeRecord | undefined {
+    return this.#records.get(name);
+  }
+
+  /** Whether a container or a file operation uses a volume or data directory now. */
+  isHeld(name: string): boolean {
+    return isDataDirectory(name) ? this.directories.isHeld(name) : this.#heldBy.has(name);
+  }
+
+  /** Records the lineage of files that a volume set has put in place. */
+  async install(request: InstallRequest): Promise<void> {
+    const { volume: name } = request;
+    if (isDataDirectory(name)) {
+      await this.directories.install(request);
+      return;
+    }
+    await mkdir(this.mountpoint(name), { recursive: true, mode: 0o755 });
+    const put = (committed: CommittedLineage): Promise<void> =>
+      this.#records.put(this.#records.committedRecord(request, committed));
+    await this.#mutex.run(name, () => this.#commit(request, put));
+  }
+
+  /** Removes a volume or data directory that has left its set, even if stopped containers refer to it. */
+  drop(name: string): Promise<void> {
+    return isDataDirectory(name)
+      ? this.directories.forget(name)
+      : this.#mutex.run(name, () => (this.has(name) ? this.#delete(this.#get(name)) : undefined));
   }
 
   /** Turns the staged copy of a transfer into the volume. Idempotent. `checkUnused` throws if a container runs on it. */
@@ -155,17 +196,25 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       if (this.#heldBy.has(name)) {
         throw new SwarmError('unavailable', `volume ${name} is still in use on the target node`);
       }
-      const isNew = !this.has(name);
-      await this.copies.commit(request, (committed) => this.#records.commit(request, committed));
-      if (isNew) {
-        this.#publish('create', { name });
-      }
+      await this.#commit(request, (committed) => this.#records.commit(request, committed));
     });
+  }
+
+  async #commit(
+    request: InstallRequest,
+    store: (committed: CommittedLineage) => Promise<void>,
+  ): Promise<void> {
+    const isNew = !this.has(request.volume);
+    await this.copies.commit(request, store);
+    if (isNew) {
+      this.#publish('create', { name: request.volume });
+    }
   }
 
   /** Finishes the interrupted commits of a transfer. Its staging directory must not change before that. */
   async finishCommits(transferId: string): Promise<void> {
-    for (const { name } of this.#interrupted().filter((record) => record.transferId === transferId)) {
+    await this.members.finishTransfer(transferId);
+    for (const { name } of this.interrupted().filter((record) => record.transferId === transferId)) {
       await this.#repair(name);
     }
   }
@@ -197,15 +246,8 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
     return volume;
   }
 
-  /** Versions up to 0.2.0 did not record the origin of a volume. The containers that they left show it. */
-  async recoverOrigins(containers: readonly ContainerConfig[]): Promise<void> {
-    for (const mount of containers.flatMap(({ mounts = [] }) => mounts)) {
-      const isDeclared = mount.type === 'volume' && hasOptions(mount.driverOptions);
-      const record = isDeclared ? this.#records.get(mount.source ?? '') : undefined;
-      if (record !== undefined && record.origin === undefined) {
-        await this.#records.put({ ...record, origin: 'mount' });
-      }
-    }
+  recoverOrigins(containers: readonly ContainerConfig[]): Promise<void> {
+    return this.#records.recoverOrigins(containers);
   }
 
   async #create(
@@ -262,16 +304,8 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
   }
 
   async #delete(record: VolumeRecord): Promise<void> {
-    const directory = join(this.#options.root, record.name);
     await this.copies.remove(record.name, () => this.#records.delete(record.name));
-    if (record.plugin === undefined) {
-      await rm(directory, { recursive: true, force: true });
-    } else {
-      // Never recursive: if the directory were still mounted, that would delete the plugin's data.
-      await rmdir(this.mountpoint(record.name))
-        .then(() => rmdir(directory))
-        .catch(() => undefined);
-    }
+    await this.#records.removeDirectory(record);
     this.#publish('destroy', record);
   }
 
@@ -315,6 +349,7 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       if (isOfPlugin(record)) {
         await this.plugins.remove(record, { force: options.force === true });
       } else {
+        await this.sets.remove(name);
         unmount(this.mountpoint(name));
       }
       await this.#delete(record);
@@ -329,22 +364,8 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
     }
   }
 
-  async prune(
-    options: { readonly all?: boolean; readonly isPrunable?: (volume: VolumeDetails) => boolean } = {},
-  ): Promise<{ readonly names: readonly string[]; readonly reclaimedBytes: number }> {
-    const names: string[] = [];
-    let reclaimedBytes = 0;
-    for (const record of this.records()) {
-      const details = this.#details(record);
-      const isUnused = details.usedBy.length === 0;
-      const isKept = isOfPlugin(record) || (!record.isAnonymous && options.all !== true);
-      if (!isUnused || isKept || options.isPrunable?.(details) === false) {
-        continue;
-      }
-      reclaimedBytes += await this.sizeBytes(record.name);
-      await this.remove(record.name);
-      names.push(record.name);
-    }
+  async prune(options: Parameters<VolumeApi['prune']>[0] = {}): ReturnType<VolumeApi['prune']> {
+    const { names, reclaimedBytes } = await pruneVolumes(this, options);
     this.#options.events.publish({
       kind: 'volume',
       action: 'prune',
@@ -359,22 +380,6 @@ export class LocalVolumes extends VolumeFiles implements VolumeApi {
       return directoryBytes(await this.directories.open(name));
     }
     return isOfPlugin(this.#get(name)) ? 0 : await directoryBytes(this.mountpoint(name));
-  }
-
-  async unpack(name: string, tar: Readable): Promise<void> {
-    // `create` can find the volume in a plugin. Removing that one would delete its data.
-    const isNew = !this.has(name) && (await this.create({ name })).driver === 'local';
-    const holder = newHexId(randomBytes);
-    try {
-      await this.acquire(name, holder, (root) => this.fill(name, root, tar));
-    } catch (error) {
-      if (isNew) {
-        await this.remove(name).catch(() => undefined);
-      }
-      throw error;
-    } finally {
-      await this.release(name, holder);
-    }
   }
 
   /**

@@ -6,6 +6,8 @@ import type { Readable } from 'node:stream';
 import { SwarmError, newHexId } from '@skep/kernel';
 import type { ArchivePool, DirectoryListing } from '@skep/oci';
 
+import type { VolumeDetails, VolumeSpec } from '../../api/volume-api.ts';
+
 /** The file operations of `VolumeApi`. Each holds the volume, so its storage stays mounted. */
 export abstract class VolumeFiles {
   protected readonly pool: ArchivePool;
@@ -14,7 +16,10 @@ export abstract class VolumeFiles {
     this.pool = pool;
   }
 
-  abstract acquire(name: string, holder: string): Promise<string>;
+  abstract has(name: string): boolean;
+  abstract create(spec: VolumeSpec): Promise<VolumeDetails>;
+  abstract remove(name: string): Promise<void>;
+  abstract acquire(name: string, holder: string, prepare?: (root: string) => Promise<void>): Promise<string>;
   abstract release(name: string, holder: string): Promise<boolean>;
 
   pack(name: string): Promise<Readable> {
@@ -57,7 +62,23 @@ export abstract class VolumeFiles {
     await this.pool.unpack({ ...job, ...noLimit }, { input: tar });
   }
 
-  protected async fill(name: string, root: string, tar: Readable): Promise<void> {
+  async unpack(name: string, tar: Readable): Promise<void> {
+    // `create` can find the volume in a plugin. Removing that one would delete its data.
+    const isNew = !this.has(name) && (await this.create({ name })).driver === 'local';
+    const holder = newHexId(randomBytes);
+    try {
+      await this.acquire(name, holder, (root) => this.#fill(name, root, tar));
+    } catch (error) {
+      if (isNew) {
+        await this.remove(name).catch(() => undefined);
+      }
+      throw error;
+    } finally {
+      await this.release(name, holder);
+    }
+  }
+
+  async #fill(name: string, root: string, tar: Readable): Promise<void> {
     if ((await readdir(root)).length > 0) {
       throw new SwarmError(
         'already_exists',

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, lstatSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
@@ -26,26 +26,30 @@ export interface StagingPaths {
   readonly bootId: string;
   /** On the source: the catalog of what the target has. */
   readonly baseCatalog: string;
+  /** Has a link to the plain files that a member of a volume set has replaced. */
+  readonly displaced: string;
 }
 
 /** Transfers are stored beside the volumes, so a commit is a rename. No volume name starts with a dot. */
 export const transfersDirectory = (root: string): string => join(root, '.transfers');
 
-/** In the directory of a transferred data directory: a symbolic link to its staging directory. */
+/** In the directory of a transferred volume: a symbolic link to a staging directory on another file system. */
 export const STAGING_LINK = 'staging';
 
 export function stagingPaths(root: string, { transferId, volume }: TransferredVolume): StagingPaths {
   const isPath = isDataDirectory(volume);
   const name = isPath ? `_${createHash('sha256').update(volume).digest('hex')}` : volume;
   const directory = join(transfersDirectory(root), transferId, name);
+  const hasLink = isPath || lstatSync(join(directory, STAGING_LINK), { throwIfNoEntry: false }) !== undefined;
   return {
     directory,
-    data: join(directory, isPath ? STAGING_LINK : '', 'data'),
+    data: join(directory, hasLink ? STAGING_LINK : '', 'data'),
     complete: join(directory, 'complete'),
     catalog: join(directory, 'catalog'),
     key: join(directory, 'key'),
     bootId: join(directory, 'boot-id'),
     baseCatalog: join(directory, 'base-catalog'),
+    displaced: join(dirname(directory), `.${createHash('sha256').update(volume).digest('hex')}`),
   };
 }
 

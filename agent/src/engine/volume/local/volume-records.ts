@@ -1,15 +1,18 @@
 import { createHash } from 'node:crypto';
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { rm, rmdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
 import { hasEntries } from '../../../process/optional-files.ts';
+import type { ContainerConfig } from '../../api/container-config.ts';
 import type { StateDb } from '../../state/state-db.ts';
 import { newCopyId, type CommittedLineage, type CopyRecord } from '../copies/copy-state.ts';
 import type { LineageCommit } from '../copies/copy-tracker.ts';
 import { lineagePath, readLineageFile } from '../copies/saved-lineage.ts';
 import type { VolumePlugin } from '../plugin/plugin-storage.ts';
+import type { VolumeSets } from '../set/volume-sets.ts';
+import { hasOptions } from './host-volumes.ts';
 import {
   completeSwap,
   isStaged,
@@ -43,6 +46,9 @@ export interface CommitRequest extends LineageCommit {
   readonly isInPlace?: boolean | undefined;
 }
 
+/** Files that a volume set has put in place. */
+export type InstallRequest = LineageCommit & Pick<CommitRequest, 'labels'>;
+
 /** Versions up to 0.2.0 would treat the record of a plugin volume as an empty local volume, so they must not see it. */
 const kindOf = (record: VolumeRecord | undefined): 'volume' | 'plugin-volume' =>
   record?.plugin === undefined ? 'volume' : 'plugin-volume';
@@ -51,9 +57,11 @@ const kindOf = (record: VolumeRecord | undefined): 'volume' | 'plugin-volume' =>
 export class VolumeRecords {
   readonly #root: string;
   readonly #db: StateDb;
+  readonly #sets: VolumeSets;
   readonly #records = new Map<string, VolumeRecord>();
 
-  constructor(root: string, db: StateDb) {
+  constructor(root: string, db: StateDb, sets: VolumeSets) {
+    this.#sets = sets;
     this.#root = root;
     this.#db = db;
     const engineId = db.load('meta').get('engine-id');
@@ -112,6 +120,29 @@ export class VolumeRecords {
     this.#records.delete(name);
   }
 
+  async removeDirectory(record: VolumeRecord): Promise<void> {
+    const directory = join(this.#root, record.name);
+    if (record.plugin === undefined) {
+      await rm(directory, { recursive: true, force: true });
+    } else {
+      // Never recursive: if the directory were still mounted, that would delete the plugin's data.
+      await rmdir(this.mountpoint(record.name))
+        .then(() => rmdir(directory))
+        .catch(() => undefined);
+    }
+  }
+
+  /** Versions up to 0.2.0 did not record the origin of a volume. The containers that they left show it. */
+  async recoverOrigins(containers: readonly ContainerConfig[]): Promise<void> {
+    for (const mount of containers.flatMap(({ mounts = [] }) => mounts)) {
+      const isDeclared = mount.type === 'volume' && hasOptions(mount.driverOptions);
+      const record = isDeclared ? this.get(mount.source ?? '') : undefined;
+      if (record !== undefined && record.origin === undefined) {
+        await this.put({ ...record, origin: 'mount' });
+      }
+    }
+  }
+
   /** Whether the transfer was committed and nothing was staged since. */
   isCommitted(request: TransferredVolume): boolean {
     const record = this.get(request.volume);
@@ -120,19 +151,10 @@ export class VolumeRecords {
 
   /** Turns the staged copy into the volume. The record is written first, so {@link repair} can finish after a crash. */
   async commit(request: CommitRequest, committed: CommittedLineage): Promise<void> {
-    const { volume: name, transferId, labels } = request;
+    const { volume: name } = request;
     const existing = this.get(name);
     this.#checkCommit(request, existing);
-    const record: VolumeRecord = {
-      ...(existing ?? { name, createdAtMs: Date.now(), options: {}, copyId: newCopyId() }),
-      isAnonymous: false,
-      wasUsedByTask: undefined,
-      labels,
-      dataId: committed.lineage.dataId,
-      committed,
-      transferId,
-      swapId: newCopyId(),
-    };
+    const record = { ...this.committedRecord(request, committed), swapId: newCopyId() };
     await this.put(record);
     try {
       await this.repair(name);
@@ -144,19 +166,37 @@ export class VolumeRecords {
     }
   }
 
-  /** Finishes the volume's interrupted commit, if there is one. */
+  committedRecord(
+    { volume: name, transferId, labels }: InstallRequest,
+    committed: CommittedLineage,
+  ): VolumeRecord {
+    return {
+      ...(this.get(name) ?? { name, createdAtMs: Date.now(), options: {}, copyId: newCopyId() }),
+      isAnonymous: false,
+      wasUsedByTask: undefined,
+      labels,
+      dataId: committed.lineage.dataId,
+      committed,
+      transferId,
+    };
+  }
+
+  /** Finishes the volume's interrupted commit, if there is one, and mounts it if it is in a set. */
   async repair(name: string): Promise<void> {
     const record = this.get(name);
     if (record?.swapId !== undefined) {
       await completeSwap(this.#swapOf(record));
+      await this.#sets.attach(name);
       const { swapId: _done, ...rest } = record;
       await this.put(rest);
     }
+    await this.#sets.attach(name);
   }
 
   #swapOf({ name, transferId = '', swapId = '' }: VolumeRecord): Swap {
-    const { directory, data } = stagingPaths(this.#root, { transferId, volume: name });
-    return { staged: data, live: this.mountpoint(name), replaced: join(directory, `replaced-${swapId}`) };
+    const { data } = stagingPaths(this.#root, { transferId, volume: name });
+    const live = this.#sets.filesOf(name) ?? this.mountpoint(name);
+    return { staged: data, live, replaced: join(dirname(data), `replaced-${swapId}`) };
   }
 
   #checkCommit(request: CommitRequest, existing: VolumeRecord | undefined): void {

@@ -8,8 +8,9 @@ import { generationOf, mergeClocks, type CopyMark } from '@skep/model';
 import type { StateDb } from '../../../state/state-db.ts';
 import { isWithin } from '../../copies/copy-names.ts';
 import { newCopyId, type CommittedLineage, type CopyDisk, type CopyRecord } from '../../copies/copy-state.ts';
-import type { CopyTracker } from '../../copies/copy-tracker.ts';
+import type { CopyTracker, LineageCommit } from '../../copies/copy-tracker.ts';
 import { HostPaths, type LocalPath } from '../../disk/host-paths.ts';
+import type { VolumeSets } from '../../set/volume-sets.ts';
 import { directoryDisk } from '../copy-disks.ts';
 import { isStaged, stagingPaths, type TransferredVolume } from '../volume-layout.ts';
 import type { CommitRequest } from '../volume-records.ts';
@@ -34,13 +35,15 @@ export class DataDirectories {
   readonly #root: string;
   readonly #db: StateDb;
   readonly #copies: CopyTracker;
+  readonly #sets: VolumeSets;
   readonly #records: Map<string, DirectoryRecord>;
   readonly #mutex = new KeyedMutex();
   /** The mount sources of the containers that are running or set up to start, by container ID. */
   readonly #held = new Map<string, readonly string[]>();
 
   /** `root` is the directory of the volumes, in the data root. */
-  constructor(root: string, db: StateDb, copies: CopyTracker) {
+  constructor(root: string, db: StateDb, copies: CopyTracker, sets: VolumeSets) {
+    this.#sets = sets;
     this.#root = root;
     this.#db = db;
     this.#copies = copies;
@@ -87,21 +90,35 @@ export class DataDirectories {
 
   /** Stops tracking a path. Its files stay. */
   forget(name: string): Promise<void> {
-    return this.#mutex.run(name, () => {
+    return this.#mutex.run(name, async () => {
       this.#assertNotHeld(name);
-      return this.#copies.remove(name, () => this.#delete(name));
+      await this.#sets.export(name);
+      await this.#copies.remove(name, () => this.#delete(name));
     });
+  }
+
+  /** Records the lineage of files that a volume set has put in place. */
+  install(request: LineageCommit): Promise<void> {
+    const { volume: name, transferId } = request;
+    return this.#mutex.run(name, () => {
+      const record = { ...(this.#records.get(name) ?? newRecord(name)), transferId, livePath: undefined };
+      return this.#copies.commit(request, (committed) => this.#put({ ...record, committed }));
+    });
+  }
+
+  isHeld(path: string): boolean {
+    return [...this.#held.values()].some((sources) => sources.some((source) => isWithin(source, path)));
   }
 
   /** Tracks a directory that a move or snapshot is about to read, and returns its canonical path. */
   async open(name: string): Promise<string> {
-    const { real } = await this.#locate(name, 'read');
+    const { real } = await this.locate(name, 'read');
     await this.track(name);
     return real;
   }
 
   async prepareStaging(id: TransferredVolume): Promise<void> {
-    await createStaging(stagingPaths(this.#root, id).directory, await this.#locate(id.volume, 'replace'));
+    await createStaging(stagingPaths(this.#root, id).directory, await this.locate(id.volume, 'replace'));
   }
 
   /** Turns the staged copy into the directory. Idempotent. The caller blocks container starts. */
@@ -115,7 +132,7 @@ export class DataDirectories {
       }
       const record = { ...(existing ?? newRecord(name)), transferId, livePath: undefined };
       if (request.isInPlace === true) {
-        await this.#locate(name, 'read');
+        await this.locate(name, 'read');
         await this.#copies.commit(request, (committed) => this.#put({ ...record, committed }));
         return;
       }
@@ -146,6 +163,7 @@ export class DataDirectories {
       const { swapId, ...rest } = record;
       const { directory } = stagingPaths(this.#root, { transferId: rest.transferId ?? '', volume: name });
       await completeDirectorySwap(await directorySwap(directory, rest.livePath ?? name, swapId));
+      await this.#sets.attach(name);
       await this.#put(rest);
     }
   }
@@ -162,7 +180,7 @@ export class DataDirectories {
   /** Returns the canonical path to replace. */
   async #checkCommit(request: CommitRequest, existing: DirectoryRecord | undefined): Promise<string> {
     const { volume: name, transferId, replace } = request;
-    const { real, hasData } = await this.#locate(name, 'replace');
+    const { real, hasData } = await this.locate(name, 'replace');
     this.#assertNotHeld(name);
     this.#assertNotHeld(real);
     if (!isStaged(stagingPaths(this.#root, request))) {
@@ -171,21 +189,19 @@ export class DataDirectories {
         `the target node has no complete copy of directory ${name}; start the move or restore again`,
       );
     }
-    const hasOwnFiles = existing?.transferId === transferId && existing.livePath === real;
+    const livePath = this.#sets.filesOf(name) ?? real;
+    const hasOwnFiles = existing?.transferId === transferId && existing.livePath === livePath;
     if (hasData && !replace && !hasOwnFiles) {
       throw new SwarmError(
         'already_exists',
         `directory ${name} already has data on the target node; use --replace to overwrite it`,
       );
     }
-    return real;
+    return livePath;
   }
 
   /** @throws SwarmError `failed_precondition` for a path that cannot be the source or the target of a transfer. */
-  async #locate(
-    name: string,
-    access: 'read' | 'replace',
-  ): Promise<LocalPath & { readonly hasData: boolean }> {
+  async locate(name: string, access: 'read' | 'replace'): Promise<LocalPath & { readonly hasData: boolean }> {
     const action = access === 'read' ? 'move or back up' : 'replace';
     const refusal = (problem: string): SwarmError =>
       new SwarmError('failed_precondition', `cannot ${action} ${name}: it ${problem}`);
@@ -216,7 +232,7 @@ export class DataDirectories {
   }
 
   #assertNotHeld(path: string): void {
-    if ([...this.#held.values()].some((sources) => sources.some((source) => isWithin(source, path)))) {
+    if (this.isHeld(path)) {
       throw new SwarmError('unavailable', `directory ${path} is still in use by a container`);
     }
   }

@@ -42,22 +42,26 @@ export async function createStaging(
   transferDirectory: string,
   { real, existing, mounts }: LocalPath,
 ): Promise<void> {
-  if ((await findStaging(transferDirectory)) !== undefined) {
-    return;
-  }
   const canRename =
     real === existing &&
     !mounts.some(({ point }) => point === real) &&
     (await lstat(real)).dev === (await lstat(dirname(real))).dev;
-  const path = join(
-    canRename ? dirname(real) : existing,
-    `${STAGING_PREFIX}${randomBytes(8).toString('hex')}`,
-  );
+  await createStagingIn(transferDirectory, canRename ? dirname(real) : existing);
+}
+
+/** Returns the staging directory of a transfer. If it has none, one is created in `parent`. */
+export async function createStagingIn(transferDirectory: string, parent: string): Promise<string> {
+  const found = await findStaging(transferDirectory);
+  if (found !== undefined) {
+    return found;
+  }
+  const path = join(parent, `${STAGING_PREFIX}${randomBytes(8).toString('hex')}`);
   const link = join(transferDirectory, STAGING_LINK);
   await rm(link, { force: true });
   await symlink(path, link);
   await syncDirectory(transferDirectory);
   await mkdir(path, { mode: 0o700 });
+  return path;
 }
 
 export async function removeStaging(transferDirectory: string): Promise<void> {

@@ -1,0 +1,47 @@
+// What becomes of the volumes of a former primary.
+import type { CopyLineage } from '@skep/model';
+
+import type { SetRecord } from './set-record.ts';
+
+const BASE_CHARS_MAX = 200;
+
+export interface FormerPrimary extends Pick<SetRecord, 'replicated' | 'promotion'> {
+  /** The version of the live subvolume. */
+  readonly version: number;
+  readonly reasons: readonly CopyLineage['stale'][];
+  /** The node of which it becomes a standby. */
+  readonly successorId: string | undefined;
+}
+
+/**
+ * Whether the files may be deleted, because another node has them. Copies that were `replaced` may have lost their tasks
+ * to an older standby or to unrelated data, so only the confirmation of their successor counts.
+ */
+export function isReplicated({
+  replicated,
+  promotion,
+  version,
+  reasons,
+  successorId,
+}: FormerPrimary): boolean {
+  const isUnwritten = promotion?.version === version;
+  if (reasons.every((reason) => reason === 'moved' || reason === 'incomplete')) {
+    return isUnwritten || Object.values(replicated).some((snapshot) => snapshot.version === version);
+  }
+  return successorId !== undefined && (isUnwritten || replicated[successorId]?.version === version);
+}
+
+/** Returns a free volume name such as `pgdata.diverged-20270104-153000`, with the time in UTC. */
+export function divergedName(name: string, atMs: number, isTaken: (name: string) => boolean): string {
+  const base = name
+    .replaceAll(/[^\w.-]+/g, '-')
+    .slice(-BASE_CHARS_MAX)
+    .replace(/^[_.-]+/, '');
+  const time = new Date(atMs).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-');
+  const first = `${base || 'directory'}.diverged-${time}`;
+  let candidate = first;
+  for (let count = 2; isTaken(candidate); count += 1) {
+    candidate = `${first}-${String(count)}`;
+  }
+  return candidate;
+}
