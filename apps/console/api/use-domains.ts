@@ -70,6 +70,10 @@ export function useProxy(): PollingResult<ProxyView> {
   return usePolling('proxy', (signal) => call('getProxy', { signal }), INTERVAL_MS);
 }
 
+export function useFloatingIp(): PollingResult<ResponseOf<'getFloatingIp'>> {
+  return usePolling('floating-ip', (signal) => call('getFloatingIp', { signal }), INTERVAL_MS);
+}
+
 export function useDnsProgram(): PollingResult<ResponseOf<'getDnsProgram'>> {
   return usePolling('dns-program', (signal) => call('getDnsProgram', { signal }), INTERVAL_MS);
 }

@@ -9,6 +9,7 @@ import { noticesEn } from './notices-en.ts';
 import { POLICIES_EN } from './policies-en.ts';
 import { quotasEn } from './quotas-en.ts';
 import { readinessEn } from './readiness-en.ts';
+import { replicationEn } from './replication-en.ts';
 import { rolloutsEn } from './rollouts-en.ts';
 import { schedulesEn } from './schedules-en.ts';
 import { setupEn } from './setup-en.ts';
@@ -32,6 +33,7 @@ export const en = {
     ...schedulesEn.problems,
     ...setupEn.problems,
     ...volumesEn.problems,
+    ...replicationEn.problems,
     ...domainsEn.problems,
     ...floatingIpEn.problems,
     ...healthEn.problems,
@@ -188,6 +190,7 @@ export const en = {
     ...schedulesEn.next,
     ...setupEn.next,
     ...volumesEn.next,
+    ...replicationEn.next,
     ...domainsEn.next,
     ...floatingIpEn.next,
     ...healthEn.next,
@@ -354,9 +357,11 @@ export const en = {
     ...failoverEn.events,
     ...autoscaleEn.events,
     ...certificatesEn.events,
+    ...floatingIpEn.events,
     ...rolloutsEn.events,
     ...schedulesEn.events,
     ...volumesEn.events,
+    ...replicationEn.events,
     'node.ready': 'Node {name} is ready.',
     'node.down': 'Node {name} is down.',
     'node.active': '{by} activated node {name}.',

@@ -41,4 +41,5 @@ export const floatingIpEn = {
       'Read log/floating-ip.log in the data root of that host. The node retries automatically.',
     'node.floatingIpBlocked': 'Allow IP protocol 112 from the other proxy nodes. See docs/firewalls.md.',
   },
+  events: { 'floating-ip.moved': 'Floating IP {address} moved to node {name}.' },
 } as const;

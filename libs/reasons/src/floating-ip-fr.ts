@@ -44,4 +44,5 @@ export const floatingIpFr = {
     'node.floatingIpBlocked':
       'Autorisez le protocole IP 112 depuis les autres nœuds proxy. Voir docs/firewalls.md.',
   },
+  events: { 'floating-ip.moved': 'L’IP flottante {address} est passée sur le nœud {name}.' },
 } as const;

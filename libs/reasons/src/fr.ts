@@ -9,6 +9,7 @@ import { noticesFr } from './notices-fr.ts';
 import { POLICIES_FR } from './policies-fr.ts';
 import { quotasFr } from './quotas-fr.ts';
 import { readinessFr } from './readiness-fr.ts';
+import { replicationFr } from './replication-fr.ts';
 import { rolloutsFr } from './rollouts-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import { setupFr } from './setup-fr.ts';
@@ -28,6 +29,7 @@ export const fr: Texts = {
     ...schedulesFr.problems,
     ...setupFr.problems,
     ...volumesFr.problems,
+    ...replicationFr.problems,
     ...domainsFr.problems,
     ...floatingIpFr.problems,
     ...healthFr.problems,
@@ -192,6 +194,7 @@ export const fr: Texts = {
     ...schedulesFr.next,
     ...setupFr.next,
     ...volumesFr.next,
+    ...replicationFr.next,
     ...domainsFr.next,
     ...floatingIpFr.next,
     ...healthFr.next,
@@ -367,9 +370,11 @@ export const fr: Texts = {
     ...failoverFr.events,
     ...autoscaleFr.events,
     ...certificatesFr.events,
+    ...floatingIpFr.events,
     ...rolloutsFr.events,
     ...schedulesFr.events,
     ...volumesFr.events,
+    ...replicationFr.events,
     'node.ready': 'Le nœud {name} est prêt.',
     'node.down': 'Le nœud {name} est hors ligne.',
     'node.active': '{by} a activé le nœud {name}.',

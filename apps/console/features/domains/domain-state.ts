@@ -28,6 +28,16 @@ const PROXY: Styles = {
   idle: OFF,
 };
 
+const FLOATING_IP: Styles = {
+  holding: OK,
+  standby: { family: 'wait', glyph: 'running' },
+  pending: PENDING,
+  unhealthy: FAILED,
+  unreachable: { family: 'bad', glyph: 'unknown' },
+  drained: OFF,
+  excluded: OFF,
+};
+
 /** A newer manager can report a state that this console does not know. It is shown as it is. */
 function stateIn(group: string, styles: Styles, state: string): ViewState {
   const style = styles[state];
@@ -42,6 +52,10 @@ export function certificateState({ state }: Pick<CertificateView, 'state'>): Vie
 
 export function proxyState({ state }: Pick<ProxyNodeView, 'state'>): ViewState {
   return stateIn('proxy', PROXY, state);
+}
+
+export function floatingIpState({ state }: { readonly state: string }): ViewState {
+  return stateIn('floatingIp', FLOATING_IP, state);
 }
 
 export function usesCertificate({ route }: Pick<DomainView, 'route'>): boolean {

@@ -10,17 +10,17 @@ import { useCertificates } from '../../api/use-domains.ts';
 import { useMutation } from '../../api/use-request.ts';
 import { routes } from '../../navigation/routes.ts';
 import { download } from '../../ui/browser/download.ts';
-import { lazyDialog } from '../../ui/browser/lazy.tsx';
+import { LazyBoundary, lazyDialog, lazyNamed } from '../../ui/browser/lazy.tsx';
 import { Button } from '../../ui/controls/button.tsx';
 import { Page, Tabs } from '../../ui/layout/page.tsx';
 import { Banner } from '../../ui/layout/panel.tsx';
 import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { AcmePanels } from './acme-panels.tsx';
 import { CertificateList } from './certificate-list.tsx';
 import { DomainList } from './domain-list.tsx';
-import { ProxyPanels } from './proxy-panels.tsx';
 
+const AcmePanels = lazyNamed(async () => (await import('./acme-panels.tsx')).AcmePanels);
+const ProxyPanels = lazyNamed(async () => (await import('./proxy-panels.tsx')).ProxyPanels);
 const UploadDialog = lazyDialog(async () => (await import('./upload-dialog.tsx')).UploadDialog);
 
 const TABS = ['domains', 'certificates', 'acme', 'proxy'] as const;
@@ -91,8 +91,10 @@ export function DomainsScreen() {
             <CertificateList query={certificates} />
           </>
         ) : null}
-        {tab === 'acme' ? <AcmePanels /> : null}
-        {tab === 'proxy' ? <ProxyPanels /> : null}
+        <LazyBoundary>
+          {tab === 'acme' ? <AcmePanels /> : null}
+          {tab === 'proxy' ? <ProxyPanels /> : null}
+        </LazyBoundary>
       </div>
       {isUploading ? (
         <UploadDialog

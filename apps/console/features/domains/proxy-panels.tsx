@@ -17,6 +17,7 @@ import { InlineProblem } from '../../ui/status/problem.tsx';
 import { StateBadge } from '../../ui/status/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { proxyState } from './domain-state.ts';
+import { FloatingIpPanel } from './floating-ip-panel.tsx';
 
 const ProxyDialog = lazyDialog(async () => (await import('./proxy-dialog.tsx')).ProxyDialog);
 
@@ -31,7 +32,10 @@ export function ProxyPanels() {
     <>
       <InlineProblem error={query.error} padding="px-4 pb-3 sm:px-6" />
       <div className="grid items-start gap-4 px-4 pt-1 pb-4 sm:px-6 lg:grid-cols-2">
-        <Settings settings={query.data.settings} onSaved={query.reload} />
+        <div className="min-w-0 space-y-4">
+          <Settings settings={query.data.settings} onSaved={query.reload} />
+          <FloatingIpPanel />
+        </div>
         <Panel title={t('nodes')} isFlush>
           <ul className="divide-y divide-line/60">
             {query.data.nodes.map((node) => (

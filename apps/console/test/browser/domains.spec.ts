@@ -129,6 +129,34 @@ test('uploads and removes a certificate, and changes the proxy settings', async 
   });
 });
 
+test('sets and removes a floating IP, and shows a rejected value at its field', async ({ page, manager }) => {
+  const { id, description } = manager.world.node('manager-1');
+  const labels = {
+    [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL),
+    'skep.host-addresses': '192.168.1.2',
+    'skep.host-networks': '192.168.1.0/24',
+  };
+  manager.world.changeInBatches(
+    (tx) => void tx.patch('node', id, { description: { ...description!, engine: { version: '1', labels } } }),
+  );
+  await openLive(page, '/domains?tab=proxy');
+  await page.getByRole('button', { name: 'Add', exact: true }).click();
+  const address = page.getByLabel('Address', { exact: true });
+  await address.fill('192.168.2.50');
+  await page.keyboard.press('Enter');
+  await expect(address).toHaveAccessibleDescription(/outside the subnet/);
+  await page.getByLabel('Failover method').selectOption('hook');
+  await expect(page.getByLabel('Assign body')).toHaveAccessibleDescription(/\{server-id\}/);
+  expect(await axeViolations(page)).toEqual([]);
+  await page.getByLabel('Failover method').selectOption('vrrp');
+  await address.fill('192.168.1.50');
+  await page.keyboard.press('Enter');
+  await expect(page.getByText('No node holds the floating IP 192.168.1.50 yet')).toBeVisible();
+  await page.getByRole('button', { name: 'Remove', exact: true }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Remove', exact: true }).click();
+  await expect(page.getByText('A floating IP follows a healthy proxy node')).toBeVisible();
+});
+
 test('changes the certificate settings, and shows a rejected value at its field', async ({
   page,
   manager,

@@ -94,16 +94,14 @@ export function recordFloatingIp(tx: WriteTx, floatingIp: FloatingIp): void {
     return;
   }
   const name = nodeTitle(tx, holderId);
+  const from = formerId === undefined ? '' : ` from node ${nodeTitle(tx, formerId)}`;
   tx.record({
     type: 'event',
     atMs: tx.nowMs,
     action: 'floating-ip.moved',
     severity: 'info',
     target: { kind: 'node', id: holderId, name },
-    message:
-      formerId === undefined
-        ? `Floating IP ${address} is on node ${name}`
-        : `Floating IP ${address} moved from node ${nodeTitle(tx, formerId)} to node ${name}`,
+    message: `Floating IP ${address} moved${from} to node ${name}`,
     attributes: { address },
   });
 }
