@@ -1,8 +1,9 @@
 import {
   compareTaskStates,
   failoverSettingsOf,
-  runsOncePerSlot,
+  hasAutomaticFailover,
   isLostTask,
+  runsOncePerSlot,
   type Service,
   type Task,
   type TaskReason,
@@ -12,6 +13,7 @@ import type { ReadTx } from '@skep/store';
 import { nodeTitle } from '../nodes/node-name.ts';
 import type { Explanation } from '../scheduler/explain.ts';
 import { scheduleSettingsOf } from '../schedules/settings.ts';
+import { targetServiceOf } from '../tasks/sidecars.ts';
 import { isActive, isAlive, isNodeReachable } from '../tasks/slot.ts';
 import { exclusiveClaims, isGlobal } from '../volumes/claims.ts';
 
@@ -23,6 +25,8 @@ export function runsAtMostOnce(tx: ReadTx, service: Service): boolean {
   }
   return (
     runsOncePerSlot(service.spec) ||
+    // A sidecar can outlive its target on a node that is cut off, until its own lease ends.
+    hasAutomaticFailover(targetServiceOf(tx, service.spec)?.spec ?? {}) ||
     (service.schedule !== undefined && scheduleSettingsOf(service.spec.labels).concurrency === 'forbid') ||
     isWriterWithoutFailover(tx, service)
   );

@@ -83,6 +83,25 @@ test('tasks with a lease avoid older nodes, and their sidecars have one too', ()
   expect(tasks.filter(({ isLeased, nodeId = 'n6' }) => isLeased === true && nodeId !== 'n6')).toHaveLength(8);
 });
 
+test('a sidecar that has outlived its target is replaced only when its lease has expired', () => {
+  const { cluster, current, fence } = start();
+  const id = deploy(
+    cluster,
+    aSpec('agent', 1, { task: { container, networks: [{ target: sidecarNetwork('db') }] } }),
+  );
+  cluster.pass(10_000);
+  const { id: taskId, nodeId = '' } = cluster.running(id)[0]!;
+  cluster.killNode(nodeId, 0, { state: 'disconnected' });
+  cluster.pass(1_000);
+  fence();
+  cluster.pass(10_000);
+  expect(current().nodeId).not.toBe(nodeId);
+  expect(cluster.running(id)).toEqual([]);
+  cluster.run((tx) => expireLease(tx, taskId));
+  cluster.pass(5_000);
+  expect(cluster.running(id)).toHaveLength(1);
+});
+
 test('adding or removing the label replaces the tasks', () => {
   const { cluster, id, current } = start({});
   for (const [changes, isLeased] of [
