@@ -87,9 +87,6 @@ export const fr: Texts = {
     'run.oom': 'Mémoire insuffisante (OOM) : le conteneur a dépassé sa limite de {limit}.',
     'run.oomNode':
       'Mémoire insuffisante (OOM) : la mémoire de {node} est saturée, le noyau a tué le conteneur.',
-    'run.health': 'Le health check a échoué {n} fois de suite. Dernière sortie : {last}',
-    'run.healthSilent': 'Le health check a échoué {n} fois de suite, sans message.',
-    'run.healthUnknown': 'Le health check a échoué trop de fois.',
     'run.hook': '{hook} s’est terminé avec le code {exit} : {last}',
     'run.hookSilent': '{hook} s’est terminé avec le code {exit}, sans message.',
     'run.hookLate': '{hook} a dépassé le délai de {late} : {last}',
@@ -122,8 +119,6 @@ export const fr: Texts = {
       'La mise à jour de la dépendance {service} a été annulée par un rollback.',
     'service.dependency.cycle': 'Le service {service} dépend de lui-même.',
     'service.jobFailed': 'Le job a échoué, tâches terminées : {healthy} sur {desired}.',
-    'task.checking': 'Le conteneur tourne, mais son health check n’a pas encore réussi.',
-    'task.checkingNamed': 'Le conteneur tourne, mais son health check ({check}) n’a pas encore réussi.',
     'service.jobRunning': 'Le job est retardé, tâches terminées : {healthy} sur {desired}.',
     'service.pausedBy': 'Mise à jour suspendue par {by}.',
     'service.paused': 'Mise à jour suspendue.',
@@ -250,8 +245,6 @@ export const fr: Texts = {
     'run.exit': 'Cherchez la cause dans les logs.',
     'run.oom': 'Augmentez la limite mémoire de {self}, ou réduisez sa consommation.',
     'run.oomNode': 'Repérez les tâches qui consomment le plus de mémoire et fixez-leur une limite.',
-    'run.health':
-      'Corrigez la cause de l’échec. Si l’application démarre lentement, allongez la période de démarrage.',
     'run.hook': 'Corrigez la commande du hook de {self}.',
     'run.crashloop': 'Cherchez la cause dans les logs.',
     'run.maxattempts': 'Corrigez la cause, puis redémarrez {self}.',
@@ -280,8 +273,6 @@ export const fr: Texts = {
       'Corrigez {service}, puis redéployez. Le déploiement de {self} reprendra alors.',
     'service.dependency.cycle': 'Supprimez le cycle dans les dépendances de {service}.',
     'service.jobFailed': 'Corrigez la cause, puis relancez le job.',
-    'task.checking':
-      'Attendez le health check. S’il ne réussit jamais, consultez les logs et testez sa commande dans le conteneur.',
     'service.jobRunning': 'Examinez les tâches du job.',
     'service.pausedBy': 'Reprenez la mise à jour, ou lancez un rollback.',
     'service.paused': 'Corrigez la cause et relancez la mise à jour, ou lancez un rollback.',
