@@ -52,7 +52,7 @@ const expectTraffic = (hosts: string): Promise<void> =>
 test('a task leaves every path of traffic while it is not ready, and is never restarted', async () => {
   await swarm('network create back');
   const common = 'service create --detach --network back --stop-signal SIGKILL';
-  await swarm(common, '--name client --constraint node.hostname==h1', fixture.image, 'sleep', '1000');
+  await swarm(`${common} --name client --constraint node.hostname==h1`, fixture.image, 'sleep', '1000');
   await swarm(
     `${common} --name web --mode global --hostname {{.Node.Hostname}} --publish 8080:80`,
     ...[
@@ -74,6 +74,7 @@ test('a task leaves every path of traffic while it is not ready, and is never re
 
   await inside('h1', 'web', 'echo cache is cold >/problem');
   await expectTraffic('');
+  expect(await swarm('domain ls')).toContain('domain.noTasks');
   await vi.waitFor(
     async () => expect((await fixture.swarm('h1', 'why web')).stdout).toContain('No task is ready'),
     WAIT,

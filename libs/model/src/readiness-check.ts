@@ -1,4 +1,5 @@
 import { settingValue } from './settings/labels.ts';
+import { isServingTask } from './task-state.ts';
 import type { Task } from './task.ts';
 
 type Labelled = Pick<Task, 'labels' | 'oneOff'>;
@@ -48,6 +49,11 @@ export function haveSameReadinessCheck(a: Labelled, b: Labelled): boolean {
 /** Whether a task passes its readiness check, or has none. A task without a result does not pass. */
 export function passesReadiness(task: Labelled & Pick<Task, 'status'>): boolean {
   return task.status.readiness === 'ready' || readinessCheckOf(task) === undefined;
+}
+
+/** Whether load balancing includes a task. */
+export function isReadyTask(task: Labelled & Pick<Task, 'status' | 'desiredState'>): boolean {
+  return isServingTask(task) && passesReadiness(task);
 }
 
 /** Whether a running task is neither ready nor a standby. */

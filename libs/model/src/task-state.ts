@@ -42,7 +42,7 @@ export function hasExited(task: { readonly status: { readonly state: TaskState }
   return state === 'failed' || state === 'rejected' || state === 'complete';
 }
 
-/** Whether a task receives new traffic. */
+/** Whether a task runs and is not being stopped. It receives new traffic if it also passes its readiness check. */
 export function isServingTask(task: {
   readonly status: { readonly state: TaskState };
   readonly desiredState: TaskState;

@@ -5,7 +5,7 @@ export const domainsEn = {
     'start.listen': 'The task is waiting for its port {port} to accept connections.',
     'domain.conflict': '{domain} is not served, because it conflicts with {other} of {holder}.',
     'domain.incoming': '{holder} serves {domain} until {service} is ready.',
-    'domain.noTasks': 'Requests to {domain} fail, because no task of {service} is running.',
+    'domain.noTasks': 'Requests to {domain} fail, because no task of {service} is running and ready.',
     'domain.refused':
       'Requests to {domain} fail, because the tasks of {service} accept no connections on port {port}.',
     'domain.failing':

@@ -5,8 +5,7 @@ export const domainsFr = {
     'start.listen': 'La tâche attend que son port {port} accepte les connexions.',
     'domain.conflict': '{domain} n’est pas servi, car il est en conflit avec {other} de {holder}.',
     'domain.incoming': '{holder} sert {domain} jusqu’à ce que {service} soit prêt.',
-    'domain.noTasks':
-      'Les requêtes vers {domain} échouent, car aucune tâche de {service} n’est en cours d’exécution.',
+    'domain.noTasks': 'Les requêtes vers {domain} échouent, car aucune tâche de {service} n’est prête.',
     'domain.refused':
       'Les requêtes vers {domain} échouent, car les tâches de {service} n’acceptent aucune connexion sur le port {port}.',
     'domain.failing':

@@ -11,6 +11,7 @@ import {
   type Task,
 } from '@skep/model';
 import { isAwaitingPort } from '@skep/model/port-readiness';
+import { isReadyTask } from '@skep/model/readiness-check';
 import { routeOwnersOf, routeTargetOf, trafficSpecOf, type StoredRouteOwner } from '@skep/orchestrator';
 import { stackOf, type Reason } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
@@ -108,7 +109,7 @@ function listensOn(tx: ReadTx, { owner: { service }, route }: Claim): boolean | 
 function countTargets(tx: ReadTx, { service }: StoredRouteOwner): number {
   return service === undefined
     ? tx.list('node').filter(({ manager }) => manager?.reachability === 'reachable').length
-    : tx.tasksByService(service.id).filter((task) => isServingTask(task) && task.networks.length > 0).length;
+    : tx.tasksByService(service.id).filter((task) => isReadyTask(task) && task.networks.length > 0).length;
 }
 
 /** Returns the reason code for a route whose latest requests all failed. */
@@ -124,7 +125,7 @@ function failureOf(
     return undefined;
   }
   // Errors from before the current tasks started do not describe them.
-  const serving = tx.tasksByService(owner.id).filter(isServingTask);
+  const serving = tx.tasksByService(owner.id).filter(isReadyTask);
   return serving.some(({ startedAtMs = 0 }) => startedAtMs <= failingAtMs) ? 'domain.failing' : undefined;
 }
 

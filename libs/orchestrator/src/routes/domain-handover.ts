@@ -13,6 +13,7 @@ import {
   type ServiceSpec,
   type Task,
 } from '@skep/model';
+import { isReadyTask } from '@skep/model/readiness-check';
 import { settingValue } from '@skep/model/settings';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -113,7 +114,7 @@ export function nextHandover(
 /** Whether a service's spec has proved itself, and a task accepts the requests of each of `routes`. */
 function isReady(tx: ReadTx, service: Service, routes: readonly Route[]): boolean {
   const accepts = (task: Task): boolean =>
-    isServingTask(task) &&
+    isReadyTask(task) &&
     isTaskCurrent(service, task) &&
     routes.every((route) => !routeTargetOf(route, service.spec, task).isFallback);
   return service.lastGood === undefined && tx.tasksByService(service.id).some(accepts);

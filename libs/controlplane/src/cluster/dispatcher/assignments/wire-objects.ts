@@ -9,7 +9,6 @@ import {
   isEncryptedNetwork,
   isIpv6Pool,
   isLostTask,
-  isServingTask,
   isTerminalState,
   originServiceIdOf,
   liveSpecs,
@@ -26,7 +25,7 @@ import {
 } from '@skep/model';
 import { hasNetworkPolicy } from '@skep/model/network-policy';
 import { dataPathAddressOf, otherAddressesOf } from '@skep/model/node-addresses';
-import { passesReadiness } from '@skep/model/readiness-check';
+import { isReadyTask } from '@skep/model/readiness-check';
 import { servedRoutesOf } from '@skep/orchestrator';
 import { addressOf } from '@skep/store';
 import type { WireEndpoint, WireNetwork, WirePeer, WireService, WireTask } from '@skep/wire';
@@ -252,7 +251,7 @@ export function toWireEndpoint(task: Task, networkId: string): WireEndpoint | un
     nodeId: task.nodeId,
     networkId,
     address: addressOf(address),
-    isServing: task.oneOff === undefined && isServingTask(task) && passesReadiness(task),
+    isServing: task.oneOff === undefined && isReadyTask(task),
   };
 }
 
