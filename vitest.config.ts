@@ -19,7 +19,7 @@ const ISOLATED = [
 const TRANSFORMED = [
   'agent/src/supervise/membership/certificate-renewer.test.ts',
   'apps/{manager,console}/**/*.test.{ts,tsx}',
-  'apps/cli/src/{commands/volume/volume,migrate/apply/lock}.test.ts',
+  'apps/cli/src/{commands/volume/{volume,standbys},migrate/apply/lock}.test.ts',
 ];
 
 /**

@@ -34,6 +34,7 @@ import { PackageStore } from '@skep/controlplane/upgrades';
 import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, newObjectId } from '@skep/kernel';
 import { defaultClusterSpec, type AuditHead, type HistoryEntry } from '@skep/model';
+import type { SetReport } from '@skep/orchestrator';
 import { createCluster } from '@skep/orchestrator/control/cluster';
 import { updateNode } from '@skep/orchestrator/control/node';
 import {
@@ -374,8 +375,11 @@ export class FakeManager implements ControlPlane {
     };
   }
 
+  /** By node ID. Set by tests that have volume sets. */
+  readonly reportedSets = new Map<string, readonly SetReport[]>();
+
   setReports(): ReturnType<ControlPlane['setReports']> {
-    return Promise.resolve(new Map());
+    return Promise.resolve(this.reportedSets);
   }
 
   transferProgress(): undefined {

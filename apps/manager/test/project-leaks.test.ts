@@ -67,6 +67,10 @@ beforeAll(async () => {
         error: `volume ${stack}_data failed`,
       });
       tx.create('backup', { id: mark, name: mark, place: '/b', nodeId: 'one', endedAtMs: 1, stack });
+      tx.create('volumeSet', {
+        ...{ id: `${mark}set`, volumes: [`${stack}_data`], primaryId: 'one', term: 0, revision: 0 },
+        ...{ standbys: [], standbysWanted: 1, maxLagMs: 60_000, problems: [{ code: 'noStandbyNode' }] },
+      });
       const moved = [{ name: `${stack}_data`, sourceName: `${stack}_data` }];
       tx.create('volumeTransfer', {
         id: mark,
@@ -184,6 +188,7 @@ test('the planted stacks are visible to an administrator', async () => {
         'listImages',
         'listVolumes',
         'listVolumePlacements',
+        'listVolumeSets',
         'listVolumeTransfers',
         'listBuilds',
         'planPrune',

@@ -45,6 +45,7 @@ import { usageTrendEndpoints } from './endpoints/usage-trends.ts';
 import { usageEndpoints } from './endpoints/usage.ts';
 import { volumeImportEndpoints } from './endpoints/volume-imports.ts';
 import { volumePlacementEndpoints } from './endpoints/volume-placements.ts';
+import { volumeSetEndpoints } from './endpoints/volume-sets.ts';
 import { volumeTransferEndpoints } from './endpoints/volume-transfers.ts';
 import { volumeEndpoints } from './endpoints/volumes.ts';
 
@@ -82,6 +83,7 @@ export type Endpoints = typeof sessionEndpoints &
   typeof volumeImportEndpoints &
   typeof volumePlacementEndpoints &
   typeof volumeTransferEndpoints &
+  typeof volumeSetEndpoints &
   typeof pruneEndpoints &
   typeof networkEndpoints &
   typeof secretEndpoints &
@@ -134,6 +136,7 @@ export const ENDPOINTS: Endpoints = {
   ...volumeImportEndpoints,
   ...volumePlacementEndpoints,
   ...volumeTransferEndpoints,
+  ...volumeSetEndpoints,
   ...pruneEndpoints,
   ...networkEndpoints,
   ...secretEndpoints,

@@ -186,6 +186,7 @@ export {
 export { ExplainView, WhyView } from './schemas/why.ts';
 export { SOCKETS } from './sockets/sockets.ts';
 export { VolumePlacementView } from './endpoints/volume-placements.ts';
+export { StandbyView, VolumeSetView } from './endpoints/volume-sets.ts';
 export { SkippedVolume, VolumeTransferView } from './endpoints/volume-transfers.ts';
 export type { LOGIN_TOKEN_PREFIX } from '@skep/model';
 export { CaStatusView } from './endpoints/ca.ts';

@@ -1,5 +1,6 @@
 export type { Check, CheckResult, ClusterState, Observations, ServiceState } from './check.ts';
 export { CHECKS } from './checks/index.ts';
+export { setProblemReason } from './checks/replication.ts';
 export type { UsageMetric } from './checks/usage.ts';
 export { domainStates } from './domains/domain-states.ts';
 export { floatingIpStateOf } from './domains/floating-ip-state.ts';

@@ -207,4 +207,12 @@ export {
 export { planSets, usesVolumeSets } from './replication/plan-sets.ts';
 export { FAILOVER_DELAY_MS } from './replication/promotion.ts';
 export { dueRoles, type RoleAssignment } from './replication/set-roles.ts';
-export { reportOf, servicesOfSet, setOf, type SetReport, type SetReports } from './replication/sets.ts';
+export {
+  activeStandbys,
+  reportOf,
+  servicesOfSet,
+  setOf,
+  transferOfSet,
+  type SetReport,
+  type SetReports,
+} from './replication/sets.ts';

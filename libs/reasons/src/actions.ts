@@ -179,6 +179,7 @@ const NOUNS: Readonly<Record<string, Localized>> = {
   volumeFiles: text('the files in a volume', 'les fichiers d’un volume'),
   volumePlacements: text('volume locations', 'les emplacements des volumes'),
   volumeRestore: text('a volume restore', 'une restauration de volume'),
+  volumeSets: text('replicated volumes', 'les volumes répliqués'),
   volumeTransfer: text('a volume transfer', 'un transfert de volume'),
   volumeTransfers: text('volume transfers', 'les transferts de volume'),
   volumes: text('volumes', 'les volumes'),

@@ -37,6 +37,8 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'sched.port': ['sched.port', 'sched.portUnnamed'],
   'sched.network': ['sched.network', 'sched.networkUnnamed'],
   'sched.after': ['sched.after', 'sched.afterUnnamed'],
+  'sched.volumeNodeDown': ['sched.volumeStandby', 'sched.volumeNodeDown'],
+  'sched.volumeNodeRemoved': ['sched.volumeStandby', 'sched.volumeNodeRemoved'],
   'start.command': ['start.command', 'start.commandUnnamed'],
   'start.permission': ['start.permission', 'start.permissionUnnamed'],
   'start.runtime': ['start.runtime', 'start.runtimeSilent'],

@@ -60,3 +60,4 @@ export { formatNames, formatNodeNames } from './name-lists.ts';
 export { principalName } from './principal-name.ts';
 export { servicePortConflict } from './port-conflicts.ts';
 export { describeStayReason } from './rebalance.ts';
+export { formatStateTime, isPromotable } from './replication.ts';

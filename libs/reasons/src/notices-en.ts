@@ -1,11 +1,13 @@
 import { autoscaleEn } from './autoscale-en.ts';
 import { failoverEn } from './failover-en.ts';
+import { replicationEn } from './replication-en.ts';
 import { schedulesEn } from './schedules-en.ts';
 import { USAGE_EN } from './usage-en.ts';
 
 /** The English titles of notifications. */
 export const noticesEn = {
   ...failoverEn.notices,
+  ...replicationEn.notices,
   service: '{count} services are unhealthy',
   rollout: '{count} updates are stalled',
   node: '{count} nodes are down',

@@ -1,11 +1,13 @@
 import { autoscaleFr } from './autoscale-fr.ts';
 import { failoverFr } from './failover-fr.ts';
+import { replicationFr } from './replication-fr.ts';
 import { schedulesFr } from './schedules-fr.ts';
 import { USAGE_FR } from './usage-fr.ts';
 
 /** The French titles of notifications. */
 export const noticesFr = {
   ...failoverFr.notices,
+  ...replicationFr.notices,
   service: '{count} services sont défaillants',
   rollout: '{count} mises à jour sont bloquées',
   node: '{count} nœuds sont hors ligne',

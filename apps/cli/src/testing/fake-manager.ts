@@ -49,6 +49,7 @@ export async function fakeManager(routes: Routes): Promise<FakeManager> {
         detail: result.message,
         code: result.code,
         requestId: '',
+        details: result.details,
       };
       response.writeHead(status).end(JSON.stringify(problem));
     } else {

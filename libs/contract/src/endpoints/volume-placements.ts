@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { DirectoryOwner, StaleVolume, VolumeStorage } from '@skep/model';
+import { DirectoryOwner, StaleVolume, StandbyState, VolumeStorage } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { nodeShape } from '../schemas/host-lists.ts';
@@ -9,12 +9,14 @@ import { QueryList, Ref, Removed, changed } from '../schemas/query.ts';
 /** The name of a volume, or the absolute path of a data directory. */
 const VolumeName = z.string().min(1).max(4096);
 
+export const CopyNodeState = z.enum(['ready', 'paused', 'drained', 'down', 'removed']);
+
 /** One copy of a named volume or data directory, as the replicated store knows it. The node may be down or removed. */
 export const VolumePlacementView = z.object({
   name: z.string(),
   type: z.enum(['volume', 'directory']),
   ...nodeShape,
-  nodeState: z.enum(['ready', 'paused', 'drained', 'down', 'removed']),
+  nodeState: CopyNodeState,
   storage: VolumeStorage,
   /**
    * `bound`: slots of services return to it. `unused`: no existing service is bound to it. `stale`: no task may use it.
@@ -39,6 +41,12 @@ export const VolumePlacementView = z.object({
   users: z.array(z.object({ service: z.string(), slot: z.int(), serviceId: z.string().optional() })),
   /** The active move or restore that involves it. */
   transferId: z.string().optional(),
+  /** The volume set of which it is the primary. */
+  setId: z.string().optional(),
+  /** Present if it is replicated, even while it has no standby. */
+  standbys: z.array(z.object({ ...nodeShape, state: StandbyState })).optional(),
+  /** It holds the writes of a former primary that no standby received: the name of the volume that they went to. */
+  divergedFrom: z.string().optional(),
   /** The newest intact backup of its data, on whichever node the data was at the time. */
   lastBackup: z.object({ name: z.string(), atMs: z.int(), generation: z.int().optional() }).optional(),
 });

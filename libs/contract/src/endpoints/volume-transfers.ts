@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { TransferPhase } from '@skep/model';
+import { SetTransfer, TransferPhase } from '@skep/model';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { nodeShape } from '../schemas/host-lists.ts';
@@ -10,6 +10,8 @@ import { Ref, Removed, changed, page } from '../schemas/query.ts';
 export const VolumeTransferView = z.object({
   id: z.string(),
   type: z.enum(['move', 'restore']),
+  /** Set if the move is a conversion, switchover or failover of replicated volumes. */
+  set: z.object(SetTransfer.shape).optional(),
   /** The requested volume, and those that must stay on one node with it. */
   volumes: z.array(z.string()),
   /** The source of a move, or the lost node that a restore replaces. */

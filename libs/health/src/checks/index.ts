@@ -15,6 +15,7 @@ import { checkDataPath, checkNodes } from './nodes.ts';
 import { checkHeartbeat, checkNotifications } from './notifications.ts';
 import { checkRebalance, checkTransfers, checkUpgrade } from './operations.ts';
 import { checkQuotas } from './quotas.ts';
+import { checkReplication } from './replication.ts';
 import { checkImageWatches, checkServices } from './services.ts';
 import { checkSettings } from './settings.ts';
 import { checkSso } from './sso.ts';
@@ -41,6 +42,7 @@ export const CHECKS = {
   CA: checkClusterCa,
   'Docker API': checkDockerCertificates,
   volumes: checkVolumes,
+  replication: checkReplication,
   transfers: checkTransfers,
   backups: checkBackups,
   subnets: checkSubnets,

@@ -77,10 +77,10 @@ export function checkTransfers({ tx, nowMs, nodeOf }: ClusterState): CheckResult
     }));
   const ofVolumes = transfers
     .filter(({ phase }) => phase === 'failed')
-    .map(({ name, backup, toNodeId, error, updatedAtMs }): Finding => {
+    .map(({ name, backup, set, toNodeId, error, updatedAtMs }): Finding => {
       const node = nodeOf(toNodeId);
       const params = { volume: name, node: node ? nodeName(node) : toNodeId, why: error };
-      const code = backup === undefined ? 'volume.move-failed' : 'volume.restore-failed';
+      const code = `volume.${set?.kind ?? (backup === undefined ? 'move' : 'restore')}-failed`;
       const reason = { code, params, sinceMs: updatedAtMs };
       return { subject: { kind: 'volume', id: name, name }, severity: 'info', reason };
     });

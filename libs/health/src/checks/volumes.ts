@@ -1,4 +1,12 @@
-import { isDataDirectory, isNodeLocal, supports, type Service, type Subject, type Volume } from '@skep/model';
+import {
+  isDataDirectory,
+  isNodeLocal,
+  supports,
+  type Service,
+  type Subject,
+  type Volume,
+  type VolumeSet,
+} from '@skep/model';
 import {
   VolumeIndex,
   explainProblem,
@@ -7,8 +15,9 @@ import {
   newestBackupsOf,
   problemOf,
   recordedBackups,
+  setOf,
 } from '@skep/orchestrator';
-import { formatNames, formatNodeNames, stackOf } from '@skep/reasons';
+import { formatNames, formatNodeNames, isPromotable, stackOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import type { CheckResult, ClusterState } from '../check.ts';
@@ -24,9 +33,15 @@ interface Copy extends Volume {
   readonly services: readonly Service[];
   readonly problem: ReturnType<typeof problemOf>;
   readonly isLost: boolean;
+  /** The set of which it is the primary. */
+  readonly set: VolumeSet | undefined;
 }
 
 const isBound = ({ services, stale }: Copy): boolean => services.length > 0 && stale === undefined;
+
+const isReplicated = ({ set }: Copy): boolean => (set?.standbysWanted ?? 0) > 0;
+
+const hasStandby = ({ set }: Copy): boolean => set?.standbys.some(isPromotable) === true;
 
 /** An older node examines a directory only before its first use. */
 const mayHaveData = ({ name, observed, users = [] }: Copy): boolean =>
@@ -51,12 +66,14 @@ export function checkVolumes({ tx }: Pick<ClusterState, 'tx'>): CheckResult {
       services: index.boundServices(copy),
       problem: problemOf(index, copy),
       isLost: isCopyLost(tx, copy),
+      set: setOf(tx, copy),
     }));
   const bound = copies.filter(isBound);
   const groups = [...Map.groupBy(copies, ({ name }) => name).values()];
   const findings = [
     ...copies.flatMap(heldCopy),
-    ...bound.filter(({ isLost }) => isLost).map((copy) => unavailableCopy(index, copy)),
+    // The check of the replication reports the others.
+    ...bound.filter((copy) => copy.isLost && !hasStandby(copy)).map((copy) => unavailableCopy(index, copy)),
     ...groups.flatMap(duplicateCopies),
     ...groups.flatMap(staleCopies),
     ...unprotectedData(
@@ -119,7 +136,10 @@ function duplicateCopies(group: readonly Copy[]): Finding[] {
 /** Suggests no removal while the current data is at risk, because a stale copy may be the best one that is left. */
 function staleCopies(group: readonly Copy[]): Finding[] {
   const isAtRisk = group.some((copy) => copy.problem !== undefined || (isBound(copy) && copy.isLost));
+  // A former primary removes its copy when it becomes a standby.
+  const standbyIds = group.flatMap(({ set }) => set?.standbys ?? []).map(({ nodeId }) => nodeId);
   return group
+    .filter(({ nodeId, observed }) => observed?.setId === undefined || !standbyIds.includes(nodeId))
     .filter((copy) => !isAtRisk && copy.stale !== undefined && mayHaveData(copy) && !copy.isLost)
     .map((copy) => ({
       subject: subjectOf(copy),
@@ -135,6 +155,7 @@ function staleCopies(group: readonly Copy[]): Finding[] {
 function unprotectedData(index: VolumeIndex, bound: readonly Copy[]): Finding[] {
   // A global service has a copy on each node, so it never fails over.
   const movable = (isFailoverEnabled(index.tx) ? bound : [])
+    .filter((copy) => !isReplicated(copy))
     .flatMap(({ services }) => services)
     .filter(({ spec }) => !spec.mode.type.startsWith('global'));
   const unsaved = bound.filter((copy) => !hasBackup(index, copy));
@@ -144,7 +165,8 @@ function unprotectedData(index: VolumeIndex, bound: readonly Copy[]): Finding[] 
   };
   return [
     ...hint('volume.failoverEnabled', [...new Set(movable)].map(serviceSubject)),
-    ...hint('volume.noBackup', unsaved.map(subjectOf)),
+    ...hint('volume.noBackup', unsaved.filter((copy) => !isReplicated(copy)).map(subjectOf)),
+    ...hint('volume.noBackupReplicated', unsaved.filter(isReplicated).map(subjectOf)),
   ];
 }
 

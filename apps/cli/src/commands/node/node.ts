@@ -12,6 +12,7 @@ import { addTaskListOptions, printTasks, type TaskListOptions } from '../task/ta
 import { followTransfers } from '../volume/follow.ts';
 import { confirmNodeData } from '../volume/node-data.ts';
 import { requirePlacements } from '../volume/placements.ts';
+import { followSwitchovers } from '../volume/switchovers.ts';
 import { registerNodeAdd } from './add.ts';
 import { registerNodeFailover } from './failover.ts';
 import { printNodes, warnOnEvenManagers } from './list.ts';
@@ -118,7 +119,11 @@ function registerUpdate(node: Command): void {
         labels[key] = null;
       }
       if (options.availability === 'drain') {
-        await confirmNodeData(connection, [name], { question: `Drain ${name} anyway?`, yes: options.yes });
+        await confirmNodeData(connection, [name], {
+          question: `Drain ${name} anyway?`,
+          yes: options.yes,
+          isDrain: true,
+        });
       }
       await connection.client.call('patchNode', {
         params: { node: name },
@@ -145,7 +150,7 @@ function registerDrain(node: Command): void {
     .option('--to <node>', 'with --move-volumes: target node (default: chosen by the scheduler)')
     .option('--replace', 'with --move-volumes: overwrite unused copies on the target node')
     .option('-y, --yes', YES_HELP)
-    .waitOptions('for the tasks to stop')
+    .waitOptions('for the tasks to stop and replicated volumes to switch over')
     .handle<DrainOptions>(async ({ connection, options, args }) => {
       await (options.moveVolumes === true ? drainWithVolumes : drainTasks)(connection, args, options);
       const tasks = () => listWithOneOffTasks(connection.client, { node: [...args] });
@@ -176,13 +181,15 @@ async function drainTasks(
   if (options.to !== undefined || options.replace === true) {
     throw new SwarmError('invalid_argument', '--to and --replace require --move-volumes');
   }
-  await confirmNodeData(connection, names, {
+  const switching = await confirmNodeData(connection, names, {
     question: `Drain ${names.join(', ')} anyway?`,
     yes: options.yes,
+    isDrain: true,
   });
   for (const node of names) {
     await connection.client.call('patchNode', { params: { node }, body: { availability: 'drain' } });
   }
+  await followSwitchovers(connection, switching, options);
 }
 
 /** The leader drains each node when its moves have completed, even if this command has exited. */

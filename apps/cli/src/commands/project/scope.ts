@@ -19,7 +19,8 @@ const OF_CLUSTER =
 /** These lists get `--all-projects`. */
 const LISTS =
   commands(`service ls, service autoscale ls, schedule ls, stack ls, deployment ls, task ls, ps, secret ls,
-  config ls, domain ls, network ls, certificate ls, volume ls, volume transfers, builds ls, events, top`);
+  config ls, domain ls, network ls, certificate ls, volume ls, volume standbys, volume transfers, builds ls,
+  events, top`);
 
 /** The managers resolve these arguments, which can also be IDs or the names of shared objects. */
 const REFERENCES = commands(

@@ -1,6 +1,7 @@
 import { LINEARIZABLE, type ServiceView, type VolumeTransferView } from '@skep/contract';
 import { SwarmError, formatBytes, formatDurationMs } from '@skep/kernel';
 import { isTransferActive } from '@skep/model';
+import { formatStateTime } from '@skep/reasons';
 
 import type { Connection } from '../../connection/connection.ts';
 import { ignoreNotFound } from '../../connection/errors.ts';
@@ -18,9 +19,13 @@ const PHASES: Readonly<Record<string, string>> = {
   switching: 'switching to the new copy',
 };
 
+export const transferNoun = ({ type, set }: Transfer): string =>
+  set?.kind === 'convert' ? 'conversion' : (set?.kind ?? type);
+
 /** Returns a title such as `move of data to h2`. */
-export function transferTitle({ type, volumes, to }: Transfer): string {
-  return `${type} of ${volumes.join(', ')} to ${to.node}`;
+export function transferTitle(transfer: Transfer): string {
+  const { set, volumes, to } = transfer;
+  return `${transferNoun(transfer)} of ${volumes.join(', ')} ${set?.kind === 'convert' ? 'on' : 'to'} ${to.node}`;
 }
 
 /**
@@ -127,20 +132,38 @@ function failureText(transfer: Transfer): string {
   return `the ${transferTitle(transfer)} ${outcome}`;
 }
 
-function resultText({ volumes, backup, from, to, bytes, totalBytes = bytes }: Transfer): string {
+function resultText({ volumes, backup, set, from, to, bytes, totalBytes = bytes }: Transfer): string {
+  const subject = `Volume ${volumes.join(', ')}`;
   const size = totalBytes > 0 ? ` (${formatBytes(totalBytes)})` : '';
-  return backup === undefined
-    ? `Volume ${volumes.join(', ')} was moved from ${from?.node ?? ''} to ${to.node}${size}.`
-    : `Volume ${volumes.join(', ')} was restored from ${backup} to ${to.node}${size}.`;
+  const nodes = `${from === undefined ? '' : `from ${from.node} `}to ${to.node}`;
+  switch (set?.kind) {
+    case 'convert':
+      return `${subject} on ${to.node} was converted for replication${size}.`;
+    case 'switchover':
+      return `${subject} switched over ${nodes} without loss.`;
+    case 'failover':
+      return `${subject} failed over ${nodes} with the state of ${formatStateTime(set.stateAtMs ?? 0)}. Later writes are not in it.`;
+    case undefined:
+      return backup === undefined
+        ? `${subject} was moved ${nodes}${size}.`
+        : `${subject} was restored from ${backup} to ${to.node}${size}.`;
+  }
 }
 
 async function printSummary(connection: Connection, transfer: Transfer): Promise<void> {
-  const { type, from, to, volumes, services } = transfer;
+  const { type, set, from, to, volumes, services } = transfer;
   const downtimeMs = await downtimeOf(connection, transfer);
   if (downtimeMs !== undefined) {
     print(`Downtime of ${services.join(', ')}: ${formatDurationMs(downtimeMs)}.`);
   }
-  if (from !== undefined && from.nodeId !== to.nodeId) {
+  if (from === undefined || from.nodeId === to.nodeId) {
+    return;
+  }
+  if (set?.kind === 'failover') {
+    print(
+      `Once ${from.node} is available, it keeps any later writes in a separate volume, and becomes a standby.`,
+    );
+  } else if (set === undefined) {
     const what = type === 'move' ? 'The source copy stays on' : 'The replaced copy is still recorded on';
     const node = from.node === to.node ? from.nodeId : from.node;
     print(`${what} ${from.node}. To remove it: swarm volume rm ${volumes.join(' ')} --node ${node}`);
@@ -151,8 +174,8 @@ async function printSummary(connection: Connection, transfer: Transfer): Promise
  * Returns the time from the stop of the tasks to the start of the last new one, or undefined if no service was stopped.
  */
 async function downtimeOf({ client }: Connection, transfer: Transfer): Promise<number | undefined> {
-  const { type, from, to, services, stoppedAtMs, endedAtMs = 0 } = transfer;
-  const wasLost = type === 'restore' && from !== undefined;
+  const { type, set, from, to, services, stoppedAtMs, endedAtMs = 0 } = transfer;
+  const wasLost = set?.kind === 'failover' || (type === 'restore' && from !== undefined);
   if (stoppedAtMs === undefined || services.length === 0 || wasLost) {
     return undefined;
   }

@@ -139,15 +139,25 @@ const PROBLEM_NOTES = {
   superseded: 'current copy not found',
 } as const;
 
-function stateText({ state, stale, nodeState = 'ready', transferId, problem, generation }: Copy): string {
+function stateText(copy: Copy): string {
+  const { state, stale, nodeState = 'ready', transferId, problem, generation } = copy;
   const notes = [
     ...(stale === undefined ? [] : [stale.reason]),
     ...(problem === undefined ? [] : [PROBLEM_NOTES[problem]]),
     ...(problem === 'diverged' ? [`generation ${String(generation)}`] : []),
+    ...replicationNotes(copy),
     ...(nodeState === 'ready' ? [] : [`node ${nodeState}`]),
     ...(transferId === undefined ? [] : ['in transfer']),
   ];
   return notes.length === 0 ? state : `${state} (${notes.join(', ')})`;
+}
+
+function replicationNotes({ standbys, divergedFrom }: Copy): string[] {
+  if (standbys === undefined) {
+    return divergedFrom === undefined ? [] : [`diverged from ${divergedFrom}`];
+  }
+  const nodes = standbys.map(({ node, state }) => `standby ${node}${state === 'current' ? '' : ` ${state}`}`);
+  return nodes.length === 0 ? ['no standby yet'] : nodes;
 }
 
 /** Returns one object per name. Its Docker fields describe the local copy, or else the one that services use. */

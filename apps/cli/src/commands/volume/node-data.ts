@@ -7,7 +7,14 @@ import { hostInfo } from '../../connection/host-info.ts';
 import { note, noteWarnings } from '../../terminal/output.ts';
 import { confirmOnTerminal } from '../../terminal/prompts.ts';
 import { listEngineVolumes, resolveNodes } from './copies.ts';
-import { WARNING_TIMEOUT_MS, boundServices, copyTitle, isNodeLost, readPlacements } from './placements.ts';
+import {
+  WARNING_TIMEOUT_MS,
+  boundServices,
+  copyTitle,
+  isNodeLost,
+  promotableNodes,
+  readPlacements,
+} from './placements.ts';
 
 export interface NodeDeparture {
   /** The prompt, such as `Drain h2 anyway?`. */
@@ -15,25 +22,35 @@ export interface NodeDeparture {
   readonly yes?: boolean | undefined;
   /** The volumes of the node will be deleted. */
   readonly isPurge?: boolean | undefined;
+  /** The nodes stay in the cluster, so the leader switches their replicated volumes over. */
+  readonly isDrain?: boolean;
+}
+
+interface NodeData {
+  readonly warning: readonly string[];
+  /** The copies that switch over to a standby. */
+  readonly switching: readonly VolumePlacementView[];
 }
 
 /**
  * Warns about the services whose data is on nodes that are about to lose their tasks, and prompts on a terminal.
+ * Returns the copies that need no warning, because they switch over to a standby.
  * @throws SwarmError `cancelled` when the user declines.
  */
 export async function confirmNodeData(
   connection: Connection,
   refs: readonly string[],
   departure: NodeDeparture,
-): Promise<void> {
-  const lines = await clusterWarning(connection, refs, departure).catch((error: unknown) => {
+): Promise<NodeData['switching']> {
+  const data = await readNodeData(connection, refs, departure).catch((error: unknown) => {
     // The command itself reports a node that does not exist, and a missing permission.
     if (isSwarmError(error) && error.temporary) {
       noteWarnings([`cannot check for volumes on ${refs.join(', ')}: ${errorMessage(error)}`]);
     }
-    return [];
+    return undefined;
   });
-  await warnAndConfirm(lines ?? [], departure);
+  await warnAndConfirm(data?.warning ?? [], departure);
+  return data?.switching ?? [];
 }
 
 /**
@@ -45,11 +62,11 @@ export async function confirmHostData(connection: Connection, departure: NodeDep
   if (state !== 'active' || nodeId === undefined) {
     return;
   }
-  const clusterLines =
+  const data =
     role === 'manager'
-      ? await clusterWarning(connection, [nodeId], departure).catch(() => undefined)
+      ? await readNodeData(connection, [nodeId], departure).catch(() => undefined)
       : undefined;
-  await warnAndConfirm(clusterLines ?? (await hostWarning(connection).catch(() => [])), departure);
+  await warnAndConfirm(data?.warning ?? (await hostWarning(connection).catch(() => [])), departure);
 }
 
 async function warnAndConfirm(lines: readonly string[], { question, yes }: NodeDeparture): Promise<void> {
@@ -60,11 +77,11 @@ async function warnAndConfirm(lines: readonly string[], { question, yes }: NodeD
 }
 
 /** Returns undefined if the manager is too old to have volume records. */
-async function clusterWarning(
+async function readNodeData(
   { client }: Connection,
   refs: readonly string[],
-  { isPurge = false }: NodeDeparture,
-): Promise<string[] | undefined> {
+  { isPurge = false, isDrain = false }: NodeDeparture,
+): Promise<NodeData | undefined> {
   const placements = await readPlacements(client, AbortSignal.timeout(WARNING_TIMEOUT_MS));
   if (placements === undefined) {
     return undefined;
@@ -73,11 +90,21 @@ async function clusterWarning(
     (copy) => isNodeLocal(copy) && copy.stale === undefined && boundServices(copy, !isPurge).length > 0,
   );
   const nodes = bound.length === 0 ? undefined : await resolveNodes(client, refs, bound);
-  const copies = bound.filter(({ nodeId }) => nodes?.all.has(nodeId));
-  if (copies.length === 0) {
-    return [];
-  }
-  const outcome = placements.isFailoverEnabled
+  const isLeaving = ({ nodeId }: { readonly nodeId: string }): boolean => nodes?.all.has(nodeId) === true;
+  const switching = bound.filter(
+    (copy) => isDrain && isLeaving(copy) && !isNodeLost(copy) && !promotableNodes(copy).every(isLeaving),
+  );
+  const copies = bound.filter((copy) => isLeaving(copy) && !switching.includes(copy));
+  // The task of a replicated volume never starts without its data.
+  const startsEmpty = placements.isFailoverEnabled && copies.some(({ standbys }) => standbys === undefined);
+  return { warning: copies.length === 0 ? [] : clusterWarning(copies, { isPurge, startsEmpty }), switching };
+}
+
+function clusterWarning(
+  copies: readonly VolumePlacementView[],
+  { isPurge, startsEmpty }: { readonly isPurge: boolean; readonly startsEmpty: boolean },
+): string[] {
+  const outcome = startsEmpty
     ? 'Volume failover is enabled, so they will start on other nodes with EMPTY volumes'
     : 'They will not run until the node is active again or their data is on another node';
   return [
@@ -90,6 +117,9 @@ async function clusterWarning(
 }
 
 function remedyOf(copy: VolumePlacementView): string {
+  if (promotableNodes(copy).length > 0) {
+    return `To continue on a standby: swarm volume promote ${copy.name}`;
+  }
   if (copy.type === 'directory') {
     return `To move ${copy.name}, stop its services, copy it, then run: swarm volume use ${copy.name} --node NODE`;
   }

@@ -1,5 +1,12 @@
-import type { Client, ResponseOf, ServiceView, VolumePlacementView } from '@skep/contract';
+import type {
+  Client,
+  ResponseOf,
+  ServiceView,
+  VolumePlacementView,
+  VolumeTransferView,
+} from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
+import { isPromotable } from '@skep/reasons';
 
 import { ignoreMissingEndpoint } from '../../connection/errors.ts';
 import { note } from '../../terminal/output.ts';
@@ -34,6 +41,13 @@ export function boundServices({ users }: Pick<VolumePlacementView, 'users'>, isM
 
 export function isNodeLost({ nodeState }: { readonly nodeState?: string | undefined }): boolean {
   return nodeState === 'down' || nodeState === 'removed';
+}
+
+/** Returns the nodes whose standby of a copy can be promoted. */
+export function promotableNodes({
+  standbys = [],
+}: Pick<VolumePlacementView, 'standbys'>): VolumeTransferView['to'][] {
+  return standbys.filter(isPromotable);
 }
 
 /** Returns `volume data on h2` or `data directory /srv/data on h2`. */

@@ -5,6 +5,7 @@ import {
   type BodyOf,
   type Client,
   type ResponseOf,
+  type SkippedVolume,
   type VolumePlacementView,
 } from '@skep/contract';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
@@ -23,7 +24,13 @@ import {
 } from './backup-jobs.ts';
 import { resolveNodes } from './copies.ts';
 import { followTransfers } from './follow.ts';
-import { boundServices, copyTitle, requirePlacements, type Placements } from './placements.ts';
+import {
+  boundServices,
+  copyTitle,
+  promotableNodes,
+  requirePlacements,
+  type Placements,
+} from './placements.ts';
 
 type Plan = ResponseOf<'recoverVolumes'>;
 type Backups = ResponseOf<'listBackups'>['items'];
@@ -177,14 +184,26 @@ function printPlan({ items, skipped, warnings }: Plan, backups: Backups, placeme
     print(renderTable(['VOLUMES', 'NODE', 'SERVICES', 'BACKUP', 'BACKUP AGE', 'RESTORE TO'], rows));
     print('Changes made after these backups are not restored.');
   }
-  skipped.forEach((each) => print(`Cannot restore ${skippedTitle(each)}: ${each.reason}`));
+  skipped.forEach((each) => print(skippedText(each, placements)));
   if (items.length === 0 && skipped.length === 0) {
     print('No volumes are unavailable.');
   }
   noteWarnings(warnings);
 }
 
-const skippedTitle = ({ volume, node }: Plan['skipped'][number]): string => `${volume} on ${node}`;
+const skippedTitle = ({ volume, node }: SkippedVolume): string => `${volume} on ${node}`;
+
+/** A standby has newer data than any backup. */
+function skippedText(skipped: SkippedVolume, { items }: Placements): string {
+  const copy = items.find(({ name, nodeId }) => name === skipped.volume && nodeId === skipped.nodeId);
+  const [standby] = promotableNodes(copy ?? {});
+  if (standby === undefined) {
+    return `Cannot restore ${skippedTitle(skipped)}: ${skipped.reason}`;
+  }
+  return copy?.transferId === undefined
+    ? `Volume ${skippedTitle(skipped)} has a standby on ${standby.node}, and needs no backup: swarm volume promote ${skipped.volume}`
+    : `Volume ${skippedTitle(skipped)} is failing over to a standby.`;
+}
 
 async function checkResult(
   client: Client,
@@ -204,13 +223,19 @@ async function checkResult(
   );
 }
 
-function failIfLost(titles: readonly string[], { recoverySinceMs }: Placements): void {
+function failIfLost(titles: readonly string[], { items, recoverySinceMs }: Placements): void {
   if (titles.length === 0) {
     return;
   }
+  const replicated = items.filter(
+    (copy) => titles.includes(`${copy.name} on ${copy.node}`) && promotableNodes(copy).length > 0,
+  );
   const lines = [
     `still unavailable: ${titles.join(', ')}`,
-    'Bring the node back, or start without the data: swarm volume use NAME --node NODE --empty',
+    ...replicated.map(({ name }) => `To continue on a standby: swarm volume promote ${name}`),
+    ...(replicated.length < titles.length
+      ? ['Bring the node back, or start without the data: swarm volume use NAME --node NODE --empty']
+      : []),
     ...(recoverySinceMs === undefined ? [] : ['To resume scheduled backups anyway: swarm recover --finish']),
   ];
   throw new SwarmError('failed_precondition', lines.join('\n'));

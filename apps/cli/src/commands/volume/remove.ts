@@ -6,7 +6,7 @@ import { note, noteWarnings, print } from '../../terminal/output.ts';
 import { confirmOnTerminal, isInteractive } from '../../terminal/prompts.ts';
 import type { Command } from '../command.ts';
 import { enginePath, readInventory, type Copy, type Inventory } from './copies.ts';
-import { copyTitle, isNodeLost, readPlacements } from './placements.ts';
+import { copyTitle, isNodeLost, promotableNodes, readPlacements } from './placements.ts';
 
 interface RemoveOptions {
   readonly node?: string;
@@ -163,13 +163,18 @@ function chooseCopy(
 
 /** Returns the reasons to prompt before deleting a copy. */
 async function risksOf({ client }: Connection, copy: Copy): Promise<string[]> {
-  const { name, nodeId, storage, services, hasData, lastBackup, state } = copy;
-  const bound =
+  const { name, nodeId, storage, services, hasData, lastBackup, state, standbys = [] } = copy;
+  const risks =
     state === 'bound'
       ? [`${copyTitle(copy)} holds the data of ${services.join(', ')}, which would start without it`]
       : [];
+  if (standbys.length > 0) {
+    const nodes = standbys.map(({ node }) => node).join(', ');
+    const backup = lastBackup === undefined ? ', and it has no backup' : '';
+    return [...risks, `the standbys of ${name} on ${nodes} are deleted too${backup}`];
+  }
   if (storage === undefined || !isNodeLocal({ storage }) || hasData === false || lastBackup !== undefined) {
-    return bound;
+    return risks;
   }
   const hasOther = (await readPlacements(client))?.items.some(
     (other) =>
@@ -179,7 +184,7 @@ async function risksOf({ client }: Connection, copy: Copy): Promise<string[]> {
       other.hasData !== false &&
       !isNodeLost(other),
   );
-  return hasOther === true ? bound : [...bound, `${copyTitle(copy)} is the only copy and has no backup`];
+  return hasOther === true ? risks : [...risks, `${copyTitle(copy)} is the only copy and has no backup`];
 }
 
 async function removeRecord(
@@ -189,11 +194,19 @@ async function removeRecord(
 ): Promise<void> {
   const { name, nodeId, node, services, lastBackup, state } = copy;
   const isLost = isNodeLost(copy) && state !== 'stale';
+  const [standby] = promotableNodes(copy);
+  if (isLost && standby !== undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `${copyTitle(copy)} has a standby on ${standby.node}; run "swarm volume promote ${name}" first`,
+    );
+  }
   noteWarnings([
     ...(isLost
       ? [`${node} is ${copy.nodeState ?? ''}; the record of its copy of ${name} will be removed`]
       : []),
     ...(services.length === 0 ? [] : [`${services.join(', ')} may start without the data of ${name}`]),
+    ...(copy.standbys?.length ? [`the standbys of ${name} are deleted too`] : []),
     ...(isLost && lastBackup !== undefined ? [`to restore it instead: swarm volume restore ${name}`] : []),
   ]);
   if (!force && isLost && !isInteractive()) {

@@ -6,7 +6,7 @@ import { qualify } from '../../connection/project.ts';
 import { ago, noteWarnings, print, printList, shortId, type ListOptions } from '../../terminal/output.ts';
 import type { WaitFlags } from '../../wait/flags.ts';
 import type { Command } from '../command.ts';
-import { followTransfers, transferTitle, waitForTransfers, waitForServices } from './follow.ts';
+import { followTransfers, transferNoun, transferTitle, waitForTransfers, waitForServices } from './follow.ts';
 import { boundServices, copyTitle, requirePlacements } from './placements.ts';
 
 interface MoveOptions extends WaitFlags {
@@ -26,7 +26,7 @@ interface UseOptions extends WaitFlags {
 export function registerVolumeMove(volume: Command): void {
   volume
     .command('move <volume>')
-    .description('move a volume and its services to another node')
+    .description('move a volume and its services to another node; a replicated volume switches over')
     .examples('swarm volume move shop_pgdata --to worker-3', 'swarm volume move --detach shop_pgdata')
     .option('--to <node>', 'target node (default: chosen by the scheduler)')
     .option('--from <node>', 'source node; required when several nodes have a current copy')
@@ -74,7 +74,9 @@ export function registerVolumeMove(volume: Command): void {
 export function registerVolumeTransfers(volume: Command): void {
   volume
     .command('transfers')
-    .description('list active volume moves and restores, and those of the last 24 hours')
+    .description(
+      'list active volume moves, restores, conversions and promotions, and those of the last 24 hours',
+    )
     .examples('swarm volume transfers')
     .listOptions()
     .handle<ListOptions>(async ({ connection, options }) => {
@@ -84,7 +86,7 @@ export function registerVolumeTransfers(volume: Command): void {
     });
   volume
     .command('cancel <volume-or-id...>')
-    .description('cancel volume moves or restores; services stay on their original nodes')
+    .description('cancel volume transfers; services stay on their original nodes')
     .examples('swarm volume cancel shop_pgdata')
     .waitOptions('for the transfers to stop')
     .handle<WaitFlags>(async ({ connection, options, args }) => {
@@ -131,11 +133,11 @@ function findTransfer(all: readonly VolumeTransferView[], ref: string, volume: s
 }
 
 function transferRow(transfer: VolumeTransferView): string[] {
-  const { id, type, volumes, backup, from, to, phase, bytes, totalBytes, createdAtMs, error = '' } = transfer;
+  const { id, volumes, backup, from, to, phase, bytes, totalBytes, createdAtMs, error = '' } = transfer;
   const total = totalBytes === undefined ? '' : ` of ${formatBytes(totalBytes)}`;
   return [
     shortId(id),
-    type,
+    transferNoun(transfer),
     volumes.join(', '),
     backup ?? from?.node ?? '',
     to.node,

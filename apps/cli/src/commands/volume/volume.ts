@@ -8,6 +8,7 @@ import { registerVolumeList } from './list.ts';
 import { registerRecover } from './recover.ts';
 import { registerVolumeRemove } from './remove.ts';
 import { registerVolumeRestore } from './restore.ts';
+import { registerVolumeStandbys } from './standbys.ts';
 import { registerVolumeMove, registerVolumeTransfers } from './transfers.ts';
 
 /** Registers `swarm volume` and `swarm recover`. */
@@ -17,6 +18,7 @@ export function registerVolume(program: Command): void {
   registerVolumeRemove(volume);
   registerVolumeCreate(volume);
   registerVolumeMove(volume);
+  registerVolumeStandbys(volume);
   registerVolumeRestore(volume, 'restore', [
     'swarm volume restore shop_pgdata --to worker-3',
     'swarm volume restore worker-2/shop_pgdata --as pgdata_yesterday',

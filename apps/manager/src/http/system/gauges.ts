@@ -6,6 +6,7 @@ import type { UsageMetrics } from './usage-metrics.ts';
 const NODE = ['node', 'node_id'] as const;
 const TASK = ['service', 'task', 'task_id', 'node'] as const;
 const ROUTE = ['service', 'domain'] as const;
+const VOLUME_SET = ['volume', 'set_id'] as const;
 
 /**
  * The metrics that are collected on each scrape: help text, then labels. Names and units follow Prometheus conventions.
@@ -57,6 +58,13 @@ const GAUGES = {
   skep_backup_overdue: [
     'Whether a scheduled backup is overdue (1) or not (0). The stack is empty for the cluster.',
     'stack',
+  ],
+  skep_volume_standbys_wanted: ['Desired number of standbys of the replicated volume.', ...VOLUME_SET],
+  skep_volume_standbys: ['Number of standbys of the replicated volume by state.', ...VOLUME_SET, 'state'],
+  skep_volume_standby_lag_seconds: [
+    'Age of the state of the standby, in seconds. Only the leader reports it.',
+    ...VOLUME_SET,
+    'node',
   ],
   skep_manager_ready: [
     'Whether this manager has a leader and accepts changes (1) or not (0), as in /readyz.',

@@ -8,6 +8,7 @@ import { certificateExpiryMs, type ControlPlane, type ControlPlaneStatus } from 
 import { Mutex } from '@skep/io/concurrency';
 import { ERROR_CODES, isFromFuture, type Clock } from '@skep/kernel';
 import { usedCertificates } from '@skep/orchestrator';
+import type { SetReports } from '@skep/orchestrator';
 import { caRotationProgress } from '@skep/orchestrator/control/ca-rotation';
 import type { ReadTx } from '@skep/store';
 
@@ -18,6 +19,7 @@ import { HealthService } from '../../health/health.service.ts';
 import { SocketAdapter } from '../../ws/socket-adapter.ts';
 import { clusterSamples } from './cluster-samples.ts';
 import { GaugeSet, type Sample } from './gauges.ts';
+import { replicationSamples } from './replication-samples.ts';
 import { firstByName } from './series-limit.ts';
 import { FAILURE_REASONS, FailureWatch } from './task-failures.ts';
 import { UsageMetricsService } from './usage-metrics.service.ts';
@@ -111,14 +113,22 @@ export class MetricsService implements OnApplicationShutdown {
 
   /** Returns the metrics of the cluster, and of the projects that the principal may read. */
   async text(principal: Principal, selected?: string): Promise<string> {
-    const [disk, usage] = await Promise.all([this.#diskSamples(), this.usage.metrics()]);
+    const [disk, usage, reports] = await Promise.all([
+      this.#diskSamples(),
+      this.usage.metrics(),
+      this.controlPlane.setReports(),
+    ]);
     // All scrapes fill the same gauges.
     return this.#scraping.run(() => {
       this.#failures.poll();
       const health = this.health.view();
       this.controlPlane.view((complete) => {
         const tx = metricsStateOf(complete, principal, selected);
-        const samples = [...this.#managerSamples(health), ...disk, ...this.#clusterSamples(tx, health)];
+        const samples = [
+          ...this.#managerSamples(health),
+          ...disk,
+          ...this.#clusterSamples(tx, health, reports),
+        ];
         this.#gauges.replace(
           samples,
           usage.filter(({ labels }) => seesSeries(tx, labels)),
@@ -128,13 +138,14 @@ export class MetricsService implements OnApplicationShutdown {
     });
   }
 
-  #clusterSamples(tx: ReadTx, { quorum, managers }: HealthView): Sample[] {
+  #clusterSamples(tx: ReadTx, { quorum, managers }: HealthView, reports: SetReports): Sample[] {
     if (!quorum) {
       return [];
     }
     const samples = [
       ...clusterSamples(tx, this.clock.nowMs()),
       ...certificateSamples(tx, this.clock.nowMs()),
+      ...replicationSamples(tx, reports),
       ...caSamples(tx.cluster()?.ca.certificatePem ?? ''),
       {
         name: 'skep_ca_rotation_pending_nodes' as const,

@@ -3,6 +3,7 @@ import { defined } from '@skep/kernel';
 import { generationOf, isDataDirectory, type Volume, type VolumeTransfer } from '@skep/model';
 import {
   VolumeIndex,
+  activeStandbys,
   copyNodeState,
   lastNodeName,
   newestBackupsOf,
@@ -12,10 +13,16 @@ import {
   repinWarnings,
   restoreWarnings,
   servicesOfTransfer,
+  setOf,
   type BackedUpVolume,
 } from '@skep/orchestrator';
 import type { StartedTransfers } from '@skep/orchestrator/control/volumes/volume-transfer';
 import type { ReadTx } from '@skep/store';
+
+export const nodeFields = (tx: ReadTx, nodeId: string): VolumeTransferView['to'] => ({
+  nodeId,
+  node: lastNodeName(tx, nodeId),
+});
 
 function lastBackupOf(index: VolumeIndex, copy: Volume): VolumePlacementView['lastBackup'] {
   const [newest] = newestBackupsOf(index, copy, recordedBackups(index.tx, copy.name));
@@ -42,6 +49,21 @@ function dataOf({
   return { dataId, generation: generationOf(clock), owner, hasData: observed.hasData };
 }
 
+function replicationOf(
+  tx: ReadTx,
+  copy: Volume,
+): Pick<VolumePlacementView, 'setId' | 'standbys' | 'divergedFrom'> {
+  const set = setOf(tx, copy);
+  const isReplicated = set !== undefined && set.standbysWanted > 0;
+  return {
+    setId: set?.id,
+    standbys: isReplicated
+      ? activeStandbys(set).map(({ nodeId, state }) => ({ ...nodeFields(tx, nodeId), state }))
+      : undefined,
+    divergedFrom: copy.observed?.divergedFrom,
+  };
+}
+
 export function toPlacementView(index: VolumeIndex, copy: Volume): VolumePlacementView {
   const { name, nodeId, nodeName, observed, stale } = copy;
   const nodeState = copyNodeState(index.tx, copy);
@@ -59,6 +81,7 @@ export function toPlacementView(index: VolumeIndex, copy: Volume): VolumePlaceme
     state: stale === undefined ? used : 'stale',
     stale,
     ...dataOf(copy),
+    ...replicationOf(index.tx, copy),
     problem: problemOf(index, copy),
     users: (copy.users ?? []).map((user) => defined({ ...user, serviceId: bound.get(user.service) })),
     transferId: overlappingTransfer(index.activeTransfers(), { volumes, fromNodeId: nodeId })?.id,
@@ -72,16 +95,13 @@ export function toTransferView(
   progress: Pick<VolumeTransferView, 'bytes' | 'totalBytes'> = { bytes: 0 },
 ): VolumeTransferView {
   const { id, backup, fromNodeId, toNodeId, phase, isCancelRequested, error } = transfer;
-  const nodeOf = (nodeId: string): VolumeTransferView['to'] => ({
-    nodeId,
-    node: lastNodeName(index.tx, nodeId),
-  });
   return defined<VolumeTransferView>({
     id,
     type: backup === undefined ? 'move' : 'restore',
+    set: transfer.set,
     volumes: transfer.volumes.map(({ name }) => name),
-    from: fromNodeId === undefined ? undefined : nodeOf(fromNodeId),
-    to: nodeOf(toNodeId),
+    from: fromNodeId === undefined ? undefined : nodeFields(index.tx, fromNodeId),
+    to: nodeFields(index.tx, toNodeId),
     backup: backup?.name,
     services: servicesOfTransfer(index, transfer),
     phase,
