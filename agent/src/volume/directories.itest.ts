@@ -17,7 +17,7 @@ import {
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 
-import { encodeTreeRecord } from '@skep/wire';
+import { HOST_RESPONSES, encodeTreeRecord } from '@skep/wire';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { mount, unmount } from '../engine/runtime/system-calls.ts';
@@ -73,9 +73,10 @@ test('a directory is tracked, listed, frozen and forgotten', async () => {
   await a.fixture.inside(id, 'echo row > /data/rows');
   await expect.poll(() => a.reported(path)?.hasData, POLL).toBe(true);
   for (const node of [a, b]) {
-    expect({ name: path, ...(await node.volumes.handle({ ask: 'findDirectory', path })) }).toEqual(
-      a.reported(path),
+    const found = HOST_RESPONSES.findDirectory.parse(
+      await node.volumes.handle({ ask: 'findDirectory', path }),
     );
+    expect({ name: path, ...found }).toEqual(a.reported(path));
   }
   const host = new HostQueryHandler(a.fixture.engine, undefined, { volumes: a.volumes });
   expect(await host.handle({ ask: 'volumes', measure: true, withDirectories: true })).toMatchObject([

@@ -218,7 +218,7 @@ export class NodeVolumes {
       }
       case 'forgetDirectory':
         await this.#checkUnused(request.path, { allowTasks: false });
-        await this.#inventory.withholding([request.path], () => directories.forget(request.path));
+        await this.#forget(request.path);
         return null;
       case 'offerVolume':
         return this.#source.offer(request);
@@ -279,6 +279,12 @@ export class NodeVolumes {
     return found === null || sessionSupports(this.#session?.managerLevel ?? 0, 'copyLineage')
       ? found
       : { storage: found.storage, copyId: found.copyId, hasData: found.hasData };
+  }
+
+  /** No container starts while the files of a directory are copied out of its volume set. */
+  #forget(path: string): Promise<void> {
+    const { gate, directories } = this.#options.engine.volumes;
+    return this.#inventory.withholding([path], () => gate.alone(path, () => directories.forget(path)));
   }
 
   async #commit(request: Extract<VolumeRequest, { readonly ask: 'commitVolume' }>): Promise<void> {

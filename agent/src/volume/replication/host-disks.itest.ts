@@ -80,7 +80,10 @@ test("a set uses the host's own Btrfs, as a standby and as a primary with a limi
 
 test('a set loses no acknowledged write when the disk fills under its image, and recovers', async () => {
   const setId = await prepareTask(small, ['full']);
-  const container = await small.fixture.start(containerOn('full'));
+  const container = await small.fixture.start({ ...containerOn('full'), stopSignal: 'SIGKILL' });
+  await pair(small, native, setId, 1);
+  await sync(native, setId);
+  await sync(native, setId);
   const content = randomBytes(64 * 1024);
   const ballast = join(volumeRoot(small), '.ballast');
   const acknowledged: string[] = [];
@@ -100,6 +103,7 @@ test('a set loses no acknowledged write when the disk fills under its image, and
     freeBytes: 0,
     error: expect.stringContaining('read-only') as unknown,
   });
+  await expect(sync(native, setId)).rejects.toThrow('read-only');
 
   rmSync(ballast);
   await expect.poll(async () => (await statusOf(small, setId))?.error).toBeUndefined();

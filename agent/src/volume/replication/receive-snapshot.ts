@@ -3,9 +3,13 @@ import { pipeline } from 'node:stream/promises';
 import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
+import { mountContaining } from '../../engine/volume/plugin/mount-table.ts';
 import { flushFileSystem, inspectSubvolume, programError } from '../../engine/volume/set/btrfs.ts';
 import type { VolumeSet } from '../../engine/volume/set/volume-set.ts';
 import { noSpace } from '../sync/disk-space.ts';
+
+/** A stream can create a device node and write to it, so the program runs in a mount namespace without devices. */
+const RECEIVE_SCRIPT = 'mount -o remount,bind,nodev "$0" && exec btrfs receive -q --chroot "$1"';
 
 /**
  * Applies the output of `btrfs send` in the directory of a new, pinned snapshot, and flushes it. The program is confined
@@ -21,7 +25,8 @@ export async function receiveSnapshot(
   // Not measured again: the writes reach the host's disk much later.
   const freeBytes = await set.disk.hostFreeBytes();
   const directory = await set.snapshots.prepare(name);
-  const child = spawn('btrfs', ['receive', '-q', '--chroot', directory], {
+  const script = ['sh', '-c', RECEIVE_SCRIPT, mountContaining(directory)?.point ?? '/', directory];
+  const child = spawn('unshare', ['--mount', '--propagation', 'slave', ...script], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
   const exited = waitForExit(child);

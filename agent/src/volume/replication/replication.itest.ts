@@ -1,8 +1,11 @@
+import { execFileSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 
+import { present } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
 import { DIVERGED_FROM_LABEL } from '@skep/model';
 import { HOST_RESPONSES } from '@skep/wire';
@@ -10,6 +13,7 @@ import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 
 import { startTask } from '../testing/copy-steps.ts';
 import { destroyNodes, startNodePair } from '../testing/node-pair.ts';
+import { sendStream, type SendCommand } from '../testing/send-stream.ts';
 import {
   childrenRunning,
   configure,
@@ -24,6 +28,7 @@ import {
   sync,
 } from '../testing/set-steps.ts';
 import type { TestNode } from '../testing/test-node.ts';
+import { receiveSnapshot } from './receive-snapshot.ts';
 
 const MIB = 1024 * 1024;
 let a: TestNode;
@@ -127,18 +132,42 @@ test('after a failover, the former primary keeps its unreplicated writes as anot
   expect(existsSync(setPath(a, setId))).toBe(false);
 });
 
+test.each([
+  ['keeps the writes that only the log of Btrfs had', true],
+  ['keeps nothing if the standby has all writes', false],
+])('after a power loss, the former primary %s', async (_title, hasWrites) => {
+  const name = `power-${String(hasWrites)}`;
+  const setId = await replicated(name);
+  await sync(b, setId);
+  await configure(b, setId, 1, { type: 'standby' });
+  if (hasWrites) {
+    writeFileSync(a.path(name, 'f'), 'two', { flag: 'r+', flush: true });
+  }
+  const image = setPath(a, setId, 'image');
+  execFileSync('cp', [image, `${image}.crashed`]);
+  await a.restart(() => {
+    runHostScript(a, 'unmount_volume_sets');
+    renameSync(`${image}.crashed`, image);
+  });
+  await mark(a, [name], { epoch: 1, stale: 'replaced' });
+  await configure(a, setId, 2, standbyOf(b));
+  const kept = a.reports.at(-1)?.volumes.filter(({ divergedFrom }) => divergedFrom === name);
+  expect(kept?.map((volume) => read(a, volume.name))).toEqual(hasWrites ? ['two'] : []);
+  await Promise.all([a, b].map((node) => configure(node, setId, 3, { type: 'none' })));
+});
+
 test('replication resumes after a restart, and an idle set only confirms its state', async () => {
   const setId = await replicated('idle');
   await b.restart(() => runHostScript(b, 'unmount_volume_sets'));
   writeFileSync(a.path('idle', 'f'), 'two');
   await sync(b, setId);
   await sync(b, setId);
+  await expect.poll(() => snapshotsOf(a, setId)).toHaveLength(1);
   const snapshots = snapshotsOf(a, setId);
   const atMs = (await statusOf(b, setId))?.snapshot?.atMs ?? Infinity;
 
   await until(async () => ((await statusOf(b, setId))?.snapshot?.atMs ?? 0) > atMs);
   expect((await statusOf(b, setId))?.snapshot?.ageMs).toBeLessThanOrEqual(Date.now() - atMs);
-  expect(snapshots).toHaveLength(1);
   expect([snapshotsOf(a, setId), snapshotsOf(b, setId)]).toEqual([snapshots, snapshots]);
   await configure(b, setId, 2, { type: 'none' });
 });
@@ -230,4 +259,23 @@ test('a primary whose data is missing takes no snapshot', async () => {
   await expect(sync(b, setId)).rejects.toThrow('is missing');
   await b.volumes.handle(promotion(setId, 2, ['gone']));
   expect(read(b, 'gone')).toBe('one');
+});
+
+test('a stream cannot write outside its snapshot, through a symbolic link or a device', async () => {
+  await configure(b, 'confined', 1, { type: 'standby' });
+  const set = present(b.fixture.engine.volumes.sets.get('confined'), 'the set');
+  const receive = (create: SendCommand): Promise<void> => {
+    const stream = sendStream([create, ['write', { path: 'exit', offset: 0, data: 'new' }]]);
+    return receiveSnapshot(set, 'crafted', Readable.from([stream]), () => undefined);
+  };
+  const outside = join(b.fixture.root, 'outside');
+  writeFileSync(outside, 'old');
+  await expect(receive(['symlink', { path: 'exit', inode: 257, link: outside }])).rejects.toThrow(
+    'No such file',
+  );
+  expect(readFileSync(outside, 'utf8')).toBe('old');
+  const { mode, rdev } = statSync('/dev/null');
+  await expect(receive(['mknod', { path: 'exit', inode: 257, mode, rdev }])).rejects.toThrow(
+    'Permission denied',
+  );
 });

@@ -5,7 +5,7 @@ import { SwarmError, isDeepEqual } from '@skep/kernel';
 
 import { describeCopy } from '../../engine/volume/copies/copy-names.ts';
 import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
-import { createSnapshot, inspectSubvolume } from '../../engine/volume/set/btrfs.ts';
+import { createSnapshot } from '../../engine/volume/set/btrfs.ts';
 import type { Manifest } from '../../engine/volume/set/set-record.ts';
 import type { StoredSnapshot } from '../../engine/volume/set/set-snapshots.ts';
 import type { VolumeSet } from '../../engine/volume/set/volume-set.ts';
@@ -97,6 +97,7 @@ export class SetHistory {
   async #observe(term: number): Promise<SetState> {
     const set = this.#set;
     const times = { atMs: Date.now(), monotonicMs: performance.now() };
+    set.assertWritable();
     const members = await this.#describeMembers();
     const origins = this.#origins();
     const latest = this.#latest(term);
@@ -116,14 +117,11 @@ export class SetHistory {
       if (this.#origins() !== origins) {
         throw new SwarmError('unavailable', 'the volumes changed during the snapshot');
       }
-      this.#isBusy = !isSame((await inspectSubvolume(set.snapshots.subvolume(name))).version);
-      if (latest !== undefined && !this.#isBusy) {
-        await set.snapshots.remove(name);
-        return { snapshot: latest, ...times };
-      }
       const manifest = { name, term, sequence, atMs: times.atMs, members: after };
       const confirmed = { atMs: times.atMs, localMs: times.atMs };
-      return { snapshot: await set.snapshots.save({ manifest, confirmed }), ...times };
+      const snapshot = await set.snapshots.save({ manifest, confirmed });
+      this.#isBusy = !isSame(snapshot.version);
+      return { snapshot, ...times };
     } finally {
       unpin();
     }

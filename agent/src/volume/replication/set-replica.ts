@@ -5,7 +5,7 @@ import type { SetRole, SetStatus } from '@skep/wire';
 
 import type { Engine } from '../../engine/engine.ts';
 import { demote, promote, type PromoteRequest } from '../../engine/volume/set/set-roles.ts';
-import type { VolumeSet } from '../../engine/volume/set/volume-set.ts';
+import { READ_ONLY, type VolumeSet } from '../../engine/volume/set/volume-set.ts';
 import { withContainersStopped } from './set-containers.ts';
 import { SetPrimary } from './set-primary.ts';
 import { SetStandby, type StandbyPorts } from './set-standby.ts';
@@ -17,8 +17,6 @@ export interface ReplicaPorts extends StandbyPorts {
 }
 
 const DISK_FULL = 'the disk of the node is full; free some space';
-const READ_ONLY =
-  'the volume set is read-only after a write error, usually on a full disk; when the disk has space, the node restarts its containers';
 
 /** This node's part in one volume set. It follows the stored role. */
 export class SetReplica {
@@ -169,10 +167,10 @@ export class SetReplica {
 
   /** Why a promotion would fail. The leader knows about the named volumes of each node, but not about its paths. */
   async #obstacle(): Promise<string | undefined> {
-    const { members, copies } = this.#ports.engine.volumes;
+    const { members } = this.#ports.engine.volumes;
     try {
       for (const path of this.standby.snapshot()?.volumes.filter((name) => isDataDirectory(name)) ?? []) {
-        if ((await members.plan(path)).hasData && copies.get(path)?.lineage.stale === undefined) {
+        if ((await members.plan(path)).hasData) {
           return `directory ${path} has other files on this node, so the standby cannot be promoted; move them away`;
         }
       }

@@ -10,7 +10,14 @@ import { syncFilesystem } from '@skep/io/syscalls';
 import { SwarmError } from '@skep/kernel';
 
 /** `struct btrfs_ioctl_get_subvol_info_args` of linux/btrfs.h. */
-const SUBVOLUME_INFO = { request: 0x81f8943c, bytes: 504, id: 0, flags: 288, ctransid: 344 } as const;
+const SUBVOLUME_INFO = {
+  request: 0x81f8943c,
+  bytes: 504,
+  id: 0,
+  generation: 280,
+  flags: 288,
+  ctransid: 344,
+} as const;
 const READ_ONLY = 1n;
 const MESSAGE_CHARS_MAX = 300;
 
@@ -18,6 +25,8 @@ export interface Subvolume {
   readonly id: number;
   /** The transaction that last changed a file, as of the last commit. A snapshot starts with that of its source. */
   readonly version: number;
+  /** The transaction that last wrote its tree for any reason, such as a snapshot of it. */
+  readonly generation: number;
   readonly isReadOnly: boolean;
 }
 
@@ -85,6 +94,7 @@ export function inspectSubvolume(path: string): Promise<Subvolume> {
     return {
       id: Number(info.readBigUInt64LE(SUBVOLUME_INFO.id)),
       version: Number(info.readBigUInt64LE(SUBVOLUME_INFO.ctransid)),
+      generation: Number(info.readBigUInt64LE(SUBVOLUME_INFO.generation)),
       isReadOnly: (info.readBigUInt64LE(SUBVOLUME_INFO.flags) & READ_ONLY) !== 0n,
     };
   });

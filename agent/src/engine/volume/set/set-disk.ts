@@ -17,7 +17,8 @@ const RESERVE = { bytesMax: 256 * MIB, share: 0.05 } as const;
 /** Blocks that are free inside the image stay allocated up to this size, because overwriting them is faster. */
 const SLACK_BYTES = { usual: 2048 * MIB, whenFull: 32 * MIB } as const;
 const MKFS_OPTIONS = ['--quiet', '--nodiscard', '--metadata', 'single', '--data', 'single'];
-const MOUNT_OPTIONS = 'loop,noatime,nodiscard';
+/** Many virtual disks claim to rotate. Without `ssd`, Btrfs then delays concurrent fsyncs to batch them. */
+const MOUNT_OPTIONS = 'loop,noatime,nodiscard,ssd';
 
 const usedBytesOf = async (path: string): Promise<number> => {
   const { blocks, bfree, bsize } = await statfs(path);

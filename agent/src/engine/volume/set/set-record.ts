@@ -1,7 +1,10 @@
 // What a node stores about a volume set. A change of several steps is recorded first, so it can be finished after a crash.
-import { CopyMark, DataClock, DirectoryOwner, Labels } from '@skep/model';
+import { CopyMark, DataClock, DirectoryOwner } from '@skep/model';
 import { NodeVolume, SET_VOLUMES_MAX, SetRole } from '@skep/wire';
 import { z } from 'zod';
+
+/** The engine accepts any labels on a volume. */
+const Labels = z.record(z.string(), z.string());
 
 /** The files of an entry are not in place yet. */
 const Arrival = z.object({

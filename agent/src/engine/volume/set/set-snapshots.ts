@@ -44,9 +44,7 @@ export class SetSnapshots {
     const found: StoredSnapshot[] = [];
     for (const name of await this.#names()) {
       const text = await readFile(join(this.#directory, name, DESCRIPTION), 'utf8').catch(nullIfAbsent);
-      if (text !== null) {
-        found.push(StoredSnapshot.parse(JSON.parse(text)));
-      }
+      found.push(...(existsSync(this.subvolume(name)) ? parseDescription(text ?? '') : []));
     }
     this.#complete = newestFirst(found);
   }
@@ -129,6 +127,15 @@ export class SetSnapshots {
 
   async #names(): Promise<string[]> {
     return (await readdir(this.#directory).catch(nullIfAbsent)) ?? [];
+  }
+}
+
+/** A damaged description must not keep the volumes from being mounted. Its snapshot counts as partial. */
+function parseDescription(text: string): StoredSnapshot[] {
+  try {
+    return [StoredSnapshot.parse(JSON.parse(text))];
+  } catch {
+    return [];
   }
 }
 

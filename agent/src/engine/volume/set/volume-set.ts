@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, rename, rm, symlink } from 'node:fs/promises';
+import { mkdir, readFile, rename, rm, symlink, utimes } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
 import { Mutex } from '@skep/io/concurrency';
@@ -22,6 +22,9 @@ const LIVE = 'live';
 export const ASIDE_PREFIX = 'aside-';
 /** A symbolic link to the path of each data directory, for the scripts that clean a host. */
 const LINKS = 'directories';
+
+export const READ_ONLY =
+  'the volume set is read-only after a write error, usually on a full disk; when the disk has space, the node restarts its containers';
 
 /** The same on every node. */
 export const directoryNameOf = (name: string): string =>
@@ -125,8 +128,16 @@ export class VolumeSet {
     return readDirectoryOrEmpty(this.live).some((name) => isStagingName(name));
   }
 
+  /** A read-only file system no longer commits, so its versions and snapshots lack the last writes. */
+  assertWritable(): void {
+    if (this.disk.isReadOnly()) {
+      throw new SwarmError('unavailable', READ_ONLY);
+    }
+  }
+
   /** The version of the live subvolume, with all writes so far. */
   async liveVersion(): Promise<number> {
+    this.assertWritable();
     await flushFileSystem(this.live);
     return (await inspectSubvolume(this.live)).version;
   }
@@ -155,6 +166,7 @@ export class VolumeSet {
     if (!this.#isLoaded) {
       await this.snapshots.createDirectory();
       await this.snapshots.load();
+      await this.#countReplayedWrites();
       this.#isLoaded = true;
       // Partial snapshots, and those of backups. On a full disk, the next deletion of a snapshot removes them.
       await this.snapshots.retain((name) => this.snapshots.find(name) !== undefined).catch(() => undefined);
@@ -258,6 +270,24 @@ export class VolumeSet {
     this.#reserve.release();
     await rename(this.#directory, temporary);
     await rm(temporary, { recursive: true, force: true });
+  }
+
+  /**
+   * After a power loss, Btrfs replays the last fsyncs from its log without raising the version. A generation that neither
+   * a write nor a snapshot explains shows that.
+   */
+  async #countReplayedWrites(): Promise<void> {
+    if (!existsSync(this.live)) {
+      return;
+    }
+    const { version, generation } = await inspectSubvolume(this.live);
+    const snapshots = await Promise.all(
+      this.snapshots.list().map(({ manifest }) => inspectSubvolume(this.snapshots.subvolume(manifest.name))),
+    );
+    if (generation > Math.max(version, ...snapshots.map((snapshot) => snapshot.generation))) {
+      // The version rises even if the size limit rejects the change.
+      await utimes(this.live, new Date(), new Date()).catch(() => undefined);
+    }
   }
 
   #linkOf({ directory }: SetEntry): string {

@@ -113,6 +113,9 @@ export class VolumeSets {
 
   /** Deletes what a set no longer needs, or all of it. */
   async tidy(set: VolumeSet): Promise<void> {
+    if (this.#sets.get(set.id) !== set) {
+      return;
+    }
     // Only the mounted image shows whether a transfer stages files in it. A damaged one can still be deleted.
     await set.lock.run(() => set.mount()).catch(() => undefined);
     await this.#deleteIfUnused(set.id);
@@ -237,7 +240,11 @@ export class VolumeSets {
         departures: [...departures, departure],
       }));
       await this.depart(set, departure);
-      await this.tidy(set);
+      await this.#deleteIfUnused(set.id);
+      // Deleting many files takes long. The garbage is recorded, so a failed attempt is repeated.
+      this.tidy(set).catch((error: unknown) => {
+        this.#log.warn({ setId: set.id, err: errorMessage(error) }, 'failed to delete the files of a volume');
+      });
     }
   }
 
