@@ -25,8 +25,8 @@ import { ClusterAttachments } from './network/attachable/cluster-attachments.ts'
 import { connectInNamespace } from './network/kernel/namespace-connect.ts';
 import { NetworkManager } from './network/network-manager.ts';
 import { ensureServiceUser, type ServiceUser } from './process/service-user.ts';
-import { NodeFloatingIp } from './proxy/floating-ip/node-floating-ip.ts';
-import { NodeProxy } from './proxy/node-proxy.ts';
+import type { NodeProxy } from './proxy/node-proxy.ts';
+import { openProxy } from './proxy/open-proxy.ts';
 import { imagePortOf } from './supervise/address/cluster-ports.ts';
 import { nodePortsOf, portLabels } from './supervise/address/node-ports.ts';
 import { DiskMonitor } from './supervise/host/disk-monitor.ts';
@@ -56,7 +56,6 @@ import { WorkerStore } from './worker/state/worker-store.ts';
 import { Worker } from './worker/worker.ts';
 
 const DEFAULT_MANAGER_USER = 'skep';
-const PROXY_USER = 'skep-proxy';
 const SOCKET_MODE = 0o660;
 const MANAGER_START_MS = 60_000;
 
@@ -86,8 +85,7 @@ export class Swarmd {
   #local: LocalApiServer | undefined;
   #manager: ManagerProcess | undefined;
   #worker: Worker | undefined;
-  #proxy: NodeProxy | undefined;
-  #floatingIp: NodeFloatingIp | undefined;
+  #ingress: ReturnType<typeof openProxy> | undefined;
   #cgroup: ServiceCgroup | undefined;
   #upgrade: ManagerUpgrade | undefined;
   #client: ReturnType<typeof managerClient> | undefined;
@@ -224,26 +222,14 @@ export class Swarmd {
   }
 
   #newProxy(): NodeProxy {
-    const { proxyRunDir, floatingIpRunDir, logDir } = agentPaths(this.#config);
-    const common = {
-      logDir,
-      adopt: (pid: number) => this.#cgroup?.move(pid),
+    this.#ingress = openProxy(agentPaths(this.#config), {
+      adopt: (pid) => this.#cgroup?.move(pid),
+      send: async (report) => this.#client?.call('reportFloatingIp', report),
       conditions: this.#conditions,
       timers: processTimers,
       log: this.#log.child({ component: 'proxy' }),
-    };
-    this.#floatingIp = new NodeFloatingIp({
-      ...common,
-      runDir: floatingIpRunDir,
-      send: async (report) => this.#client?.call('reportFloatingIp', report),
     });
-    this.#proxy = new NodeProxy({
-      ...common,
-      runDir: proxyRunDir,
-      user: () => ensureServiceUser(PROXY_USER, 'for the proxy'),
-      floatingIp: this.#floatingIp,
-    });
-    return this.#proxy;
+    return this.#ingress.proxy;
   }
 
   async #listen(socket: { readonly gid: number; readonly mode: number }): Promise<void> {
@@ -321,13 +307,13 @@ export class Swarmd {
     this.#attachments?.close();
     this.#stopEvents?.();
     const steps: readonly (readonly [string, () => Promise<void> | undefined])[] = [
-      ['floating IP', () => this.#floatingIp?.close({ isHostShutdown: withContainers })],
+      ['floating IP', () => this.#ingress?.floatingIp.close({ isHostShutdown: withContainers })],
       ['local API', () => this.#local?.close()],
       ['Docker API', () => this.#docker?.close()],
       ['Docker API socket', () => this.#releaseSocket()],
       ['manager connection', () => this.#swarm?.close()],
       ['membership', () => this.#membership?.stop({ isRestart: !withContainers })],
-      ['proxy', () => this.#proxy?.close()],
+      ['proxy', () => this.#ingress?.proxy.close()],
       ['service cgroup', () => this.#cgroup?.close()],
       [
         'containers',

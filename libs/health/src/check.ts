@@ -1,13 +1,13 @@
 import type {
   AuditCursor,
   AutoscaleStatus,
-  FloatingIpHookStatus,
   HeartbeatStatus,
   ManagerReport,
   Node,
   Service,
   SsoStatus,
 } from '@skep/model';
+import type { FloatingIpHookStatus } from '@skep/model/floating-ip';
 import type { NodeLookup, QuorumLoss, ServiceSummary } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 

@@ -32,7 +32,7 @@ export const MemberState = z.enum(['holding', 'standby', 'unhealthy']);
 export type MemberState = z.infer<typeof MemberState>;
 
 /** A proxy node that can get the address. */
-export const FloatingIpMember = z.strictObject({
+const FloatingIpMember = z.strictObject({
   nodeId: z.string(),
   /** With VRRP, its own address in the subnet of the floating IP. */
   peerAddress: z.string().optional(),

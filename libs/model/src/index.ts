@@ -175,16 +175,6 @@ export {
 } from './notification.ts';
 export { GOOGLE_ISSUER, SsoGroup, SsoOptions, SsoSettings, SsoStatus } from './sso.ts';
 export { SsoAccount } from './sso-account.ts';
-export {
-  FLOATING_IP_MEMBERS_MAX,
-  FloatingIp,
-  FloatingIpHook,
-  MemberState,
-  SERVER_ID_LABEL,
-  SERVER_ID_PLACEHOLDER,
-  type FloatingIpHookStatus,
-  type FloatingIpMember,
-} from './floating-ip.ts';
 export { Heartbeat, HeartbeatStatus } from './heartbeat.ts';
 export { SILENCES_MAX, Silence, SilenceMatcher, activeSilences, formatSilenceMatcher } from './silence.ts';
 export { nextCount, toCounter64 } from './counter.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { MemberState } from '@skep/model';
+import { MemberState } from '@skep/model/floating-ip';
 
 /** Makes a proxy node a member of the floating IP. The addresses are written to keepalived's configuration. */
 export const WireFloatingIp = z.strictObject({

@@ -36,6 +36,7 @@ export function keepalivedConfig(instance: VrrpInstance, checkScriptPath: string
   vrrp_version 3
   vrrp_priority -10
   vrrp_garp_master_refresh 60
+  enable_script_security
   script_user root
   max_auto_priority -1
 }

@@ -3,7 +3,7 @@ import { get } from 'node:http';
 import type { Logger } from 'pino';
 
 import { errorMessage } from '@skep/kernel';
-import type { MemberState } from '@skep/model';
+import type { MemberState } from '@skep/model/floating-ip';
 import type { WireFloatingIp } from '@skep/wire';
 
 import { HEALTH_PATH } from '../plan/health-check.ts';

@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 import { z } from 'zod';
 
 import { errorMessage, isDeepEqual, tryParseJson, type Timers } from '@skep/kernel';
-import type { MemberState } from '@skep/model';
+import type { MemberState } from '@skep/model/floating-ip';
 import { WireFloatingIp } from '@skep/wire';
 
 import { chainsDroppingVrrp } from '../../network/firewall/vrrp-filter.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { FloatingIpHook } from '@skep/model';
+import { FloatingIpHook } from '@skep/model/floating-ip';
 
 import { endpoint } from '../schemas/endpoint.ts';
 import { Removed, changed } from '../schemas/query.ts';

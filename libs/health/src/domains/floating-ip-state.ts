@@ -1,11 +1,11 @@
+import type { Node } from '@skep/model';
 import {
   FLOATING_IP_MEMBERS_MAX,
   SERVER_ID_LABEL,
   type FloatingIp,
   type FloatingIpHookStatus,
   type MemberState,
-  type Node,
-} from '@skep/model';
+} from '@skep/model/floating-ip';
 import { decideHook, exclusionOf, proxyNodesOf, routeOwnersOf } from '@skep/orchestrator';
 import { conditionReasons, formatNodeNames, nodeName, type Reason } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';

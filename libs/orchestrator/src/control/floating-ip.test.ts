@@ -1,13 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import {
-  FLOATING_IP_MEMBERS_MAX,
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  type FloatingIp,
-  type MemberState,
-  type Node,
-} from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type Node } from '@skep/model';
+import { FLOATING_IP_MEMBERS_MAX, type FloatingIp, type MemberState } from '@skep/model/floating-ip';
 
 import { decideHook, nextVrrpHolderId } from '../floating-ip/holder.ts';
 import { planMembers } from '../floating-ip/members.ts';

@@ -9,15 +9,14 @@ import {
   tryParseJson,
   type IpAddress,
 } from '@skep/kernel';
+import { supports, type Node } from '@skep/model';
 import {
   SERVER_ID_LABEL,
   SERVER_ID_PLACEHOLDER,
-  supports,
   type FloatingIp,
   type FloatingIpHook,
   type MemberState,
-  type Node,
-} from '@skep/model';
+} from '@skep/model/floating-ip';
 import { dataPathAddressOf, otherAddressesOf } from '@skep/model/node-addresses';
 import type { ReadTx, WriteTx } from '@skep/store';
 

@@ -1,4 +1,5 @@
-import type { FloatingIp, MemberState, Node } from '@skep/model';
+import type { Node } from '@skep/model';
+import type { FloatingIp, MemberState } from '@skep/model/floating-ip';
 import type { ReadTx } from '@skep/store';
 
 import { serverIdOf } from './members.ts';

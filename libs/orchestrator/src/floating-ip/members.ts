@@ -1,15 +1,11 @@
 import { containsIp, defined, parseIp, parsePrefix, requireIp, type IpPrefix } from '@skep/kernel';
+import { HOST_NETWORKS_LABEL, isProxyNode, proxySettingsOf, supports, type Node } from '@skep/model';
 import {
   FLOATING_IP_MEMBERS_MAX,
-  HOST_NETWORKS_LABEL,
   SERVER_ID_LABEL,
-  isProxyNode,
-  proxySettingsOf,
-  supports,
   type FloatingIp,
   type FloatingIpMember,
-  type Node,
-} from '@skep/model';
+} from '@skep/model/floating-ip';
 import { interfaceAddressesOf } from '@skep/model/node-addresses';
 import type { ReadTx } from '@skep/store';
 

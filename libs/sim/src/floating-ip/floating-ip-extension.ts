@@ -1,13 +1,8 @@
 import { floatingIpLoop, type HookClient } from '@skep/controlplane/floating-ip';
 import { encryptCredentials } from '@skep/controlplane/notifications';
 import { SwarmError } from '@skep/kernel';
-import {
-  SERVER_ID_LABEL,
-  SESSION_LEVEL,
-  SESSION_LEVEL_LABEL,
-  type MemberState,
-  type NodeDescription,
-} from '@skep/model';
+import { SESSION_LEVEL, SESSION_LEVEL_LABEL, type NodeDescription } from '@skep/model';
+import { SERVER_ID_LABEL, type MemberState } from '@skep/model/floating-ip';
 import { Violation } from '@skep/orchestrator/checkers';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { recordMemberState } from '@skep/orchestrator/control/floating-ip';

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { ControlPlane } from '@skep/controlplane';
 import { floatingIpLoop, httpHookClient, type FloatingIpLoop } from '@skep/controlplane/floating-ip';
-import type { FloatingIpHookStatus } from '@skep/model';
+import type { FloatingIpHookStatus } from '@skep/model/floating-ip';
 
 import { AuditLog } from '../../audit/audit-log.ts';
 import { Duties } from '../../core/duties.ts';

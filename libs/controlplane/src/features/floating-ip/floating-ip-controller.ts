@@ -1,5 +1,5 @@
 import { backoffMs, defined, errorMessage, isDeepEqual } from '@skep/kernel';
-import type { FloatingIp, FloatingIpHook, FloatingIpHookStatus } from '@skep/model';
+import type { FloatingIp, FloatingIpHook, FloatingIpHookStatus } from '@skep/model/floating-ip';
 import { decideHook, nextVrrpHolderId, planMembers, serverIdOf } from '@skep/orchestrator';
 import { requireCluster } from '@skep/orchestrator/control/cluster';
 import { recordFloatingIp } from '@skep/orchestrator/control/floating-ip';

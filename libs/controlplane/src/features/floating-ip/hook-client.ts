@@ -1,5 +1,5 @@
 import { SwarmError, isRecord, tryParseJson } from '@skep/kernel';
-import { SERVER_ID_LABEL, SERVER_ID_PLACEHOLDER, type FloatingIpHook } from '@skep/model';
+import { SERVER_ID_LABEL, SERVER_ID_PLACEHOLDER, type FloatingIpHook } from '@skep/model/floating-ip';
 
 import { DEFAULT_EGRESS, callUrl } from '../notifications/index.ts';
 
