@@ -33,6 +33,8 @@ const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   group: ['video', ''],
   'hh:mm': ['03:30', '3 am'],
   'host:port': ['mail.example.com:587', ''],
+  'http-url': ['http://api.example.com/ips/7', 'api.example.com'],
+  json: ['{}', ''],
   'https-url': ['https://ca.example.com/acme/directory', 'http://ca.example.com'],
   'host/path': ['example.com/api', 'https://example.com'],
   hostname: ['skep.example.com', 'skep.example.com/a'],

@@ -111,6 +111,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
     text.split(',').every((one) => parsePrefix(one)?.family === 4)
       ? undefined
       : 'expected an IPv4 subnet such as 10.80.0.0/13',
+  json: nonEmpty,
   key: nonEmpty,
   'key=value': pair,
   kind: nonEmpty,

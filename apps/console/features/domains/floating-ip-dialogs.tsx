@@ -42,7 +42,7 @@ export function SetFloatingIpDialog(props: DialogProps & { readonly current: Flo
   const rejected = action.error === undefined ? [] : (toProblem(action.error).errors ?? []);
   const field = (name: keyof typeof form) => ({
     label: t(`labels.${name}`),
-    hint: t(`hints.${name}`, { placeholder: '{server-id}' }),
+    hint: t(`hints.${name}`, { variable: '{server-id}' }),
     error: rejected.find(({ path }) => path.split('.').at(-1) === name)?.message,
     value: form[name],
     onChange: (text: string) => {
