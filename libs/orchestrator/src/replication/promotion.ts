@@ -49,7 +49,13 @@ export function failOver(context: PromotionContext, set: VolumeSet): VolumeSetPr
   const isInDoubt = copiesOfSet(tx, set).some(
     ({ expectedDataId, stale }) => expectedDataId !== undefined || stale,
   );
-  if (isInDoubt || !services.every(({ spec }) => hasAutomaticFailover(spec))) {
+  // A task from before the label has no lease.
+  const live = liveTasksOn(tx, primaryId, set.volumes);
+  if (
+    isInDoubt ||
+    live.some(({ isLeased }) => isLeased !== true) ||
+    !services.every(({ spec }) => hasAutomaticFailover(spec))
+  ) {
     return { code: 'failoverManual', stateAtMs };
   }
   const idleMs = Math.min(silentMs, stoppedMs(tx, set) + expiryDelayMs('normal'));
@@ -61,7 +67,7 @@ export function failOver(context: PromotionContext, set: VolumeSet): VolumeSetPr
     return { code: 'failoverLag', stateAtMs };
   }
   // Fencing: a task is alive until its node, its lease or a user has confirmed its end.
-  if (liveTasksOn(tx, primaryId, set.volumes).length > 0) {
+  if (live.length > 0) {
     return undefined;
   }
   const detail = promote(context, set, { kind: 'failover', candidates: recent, retryMs: FAILOVER_RETRY_MS });
