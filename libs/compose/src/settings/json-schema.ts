@@ -21,6 +21,7 @@ function formsOf({ type: { kind, words } }: Setting): object[] {
     ],
     duration: [{ type: 'string' }, { const: 0 }],
     usage: [{ type: ['string', 'number'] }],
+    bytes: [{ type: ['string', 'integer'] }],
     text: [SCALAR],
     command: list,
     list,

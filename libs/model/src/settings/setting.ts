@@ -7,7 +7,7 @@ export type LabelTarget = 'service' | 'container' | 'volume' | 'secret' | 'confi
 
 export interface ValueType<T> {
   /** Selects the placeholder of the flag, and the YAML forms under `x-skep`. */
-  readonly kind: 'text' | 'boolean' | 'choice' | 'count' | 'usage' | 'duration' | 'list' | 'command';
+  readonly kind: 'text' | 'boolean' | 'choice' | 'count' | 'usage' | 'bytes' | 'duration' | 'list' | 'command';
   /** Describes the valid values, such as "a duration from 1s to 7d". */
   readonly expected: string;
   /** The values that editors offer. */

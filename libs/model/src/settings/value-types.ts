@@ -70,7 +70,7 @@ export const standbys = valueType('count', 'an integer from 0 to 4', (text) =>
   text.includes('.') ? undefined : decimalIn(text, 0, 4),
 );
 
-export const volumeSize = valueType('usage', 'a size of at least 64m', (text) => bytesFrom(text, 2 ** 26));
+export const volumeSize = valueType('bytes', 'a size of at least 64m', (text) => bytesFrom(text, 2 ** 26));
 
 /** Higher codes come from the shell and from signals. */
 export const exitCode = valueType('count', 'an integer from 1 to 125', (text) =>
