@@ -39,6 +39,7 @@ const TESTS = {
   tcpdump: 'tcpdump',
   skopeo: 'skopeo',
   oathtool: 'oathtool',
+  sqlite3: 'sqlite3',
   gpg: 'gpg',
   'gpg-agent': 'gpg-agent',
   'apt-ftparchive': 'apt-utils',

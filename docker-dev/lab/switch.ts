@@ -84,7 +84,7 @@ export class Switch {
   }
 
   /** Drops the packets of one direction that match any of the nftables expressions. */
-  protected async drop(
+  async drop(
     from: readonly string[],
     to: readonly string[],
     filters: readonly string[],

@@ -12,7 +12,7 @@ export function postgresBinaries(): string {
   return `${VERSIONS}/${newest ?? ''}/bin`;
 }
 
-const HOST_MOUNTS = ['/usr', '/lib', '/lib64']
+export const HOST_MOUNTS = ['/usr', '/lib', '/lib64']
   .filter((path) => existsSync(path))
   .map((path) => `${path}:${path}:ro`);
 
@@ -46,7 +46,7 @@ while :; do
   sleep 0.25
 done`;
 
-const shell = (script: string): string[] => ['/bin/sh', '-c', script.replaceAll('$', '$$$$')];
+export const shell = (script: string): string[] => ['/bin/sh', '-c', script.replaceAll('$', '$$$$')];
 
 /** Returns the Compose service of a server that uses the volume `data`. */
 export function databaseService(image: string): object {
