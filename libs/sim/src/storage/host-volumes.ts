@@ -26,6 +26,7 @@ export interface SimVolume extends Copy {
   readonly writes: number[];
   /** The transfer that created it. */
   readonly transferId?: string;
+  setId?: string | undefined;
 }
 
 export interface HostVolumesPorts {
@@ -63,6 +64,7 @@ const keyOf = ({ transferId, volume }: { readonly transferId: string; readonly v
 export class HostVolumes {
   readonly volumes = new Map<string, SimVolume>();
   isDiskFull = false;
+  setIds: () => string[] = () => [];
   readonly #ports: HostVolumesPorts;
   /** By transfer, then by volume. */
   readonly #staged = new Map<string, Map<string, readonly number[]>>();
@@ -75,16 +77,18 @@ export class HostVolumes {
   }
 
   get report(): VolumeReport {
+    const setIds = this.setIds();
     return {
       t: 'volumes',
       volumes: [...this.volumes.values()].map((volume) => ({ name: volume.name, ...this.#observe(volume) })),
       transferIds: [...this.#staged.keys()],
+      ...(setIds.length > 0 && { setIds }),
     };
   }
 
   /** Returns a volume, and creates an empty one if there is none, as the engine does for a mount. */
   open(name: string): SimVolume {
-    return this.volumes.get(name) ?? this.#put({ name, writes: [] });
+    return this.volumes.get(name) ?? this.put({ name, writes: [] });
   }
 
   /** Starts a new generation, as the agent does for a container and for a snapshot. */
@@ -167,12 +171,13 @@ export class HostVolumes {
     return this.#ports.hasLineage ? this.volumes.get(name)?.lineage : undefined;
   }
 
-  #observe({ name, copyId, storage, writes }: SimVolume): ObservedVolume {
+  #observe({ name, copyId, storage, writes, setId }: SimVolume): ObservedVolume {
     return defined<ObservedVolume>({
       copyId,
       storage,
       hasData: writes.length > 0,
       lineage: this.#lineageOf(name),
+      setId,
     });
   }
 
@@ -190,9 +195,10 @@ export class HostVolumes {
     this.#ports.onChanged();
   }
 
-  #put(
-    content: Pick<SimVolume, 'name' | 'writes' | 'transferId'>,
-    commit?: RequestOf<'commitVolume'>,
+  /** Creates a volume, or replaces its files. */
+  put(
+    content: Pick<SimVolume, 'name' | 'writes' | 'transferId' | 'setId'>,
+    commit?: Pick<RequestOf<'commitVolume'>, 'dataId' | 'clock' | 'mark' | 'labels'>,
   ): SimVolume {
     const { nodeId } = this.#ports.host;
     this.#created += 1;
@@ -267,7 +273,9 @@ export class HostVolumes {
     if (this.isInUse(name) || (old !== undefined && old.writes.length > 0 && !replace && !isOwn)) {
       throw new SwarmError('failed_precondition', `volume ${name} is in use or has data`);
     }
-    this.#put({ name, writes: [...writes], transferId }, request);
+    const converted = request.setId === undefined ? undefined : old?.lineage;
+    const volume = this.put({ name, writes: [...writes], transferId, setId: request.setId }, request);
+    volume.lineage = converted ?? volume.lineage;
     this.#staged.get(transferId)?.delete(name);
     if (old !== undefined) {
       this.#ports.onDeleted(old);

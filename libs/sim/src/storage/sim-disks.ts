@@ -1,10 +1,11 @@
 import { Prng } from '@skep/kernel';
-import type { HostResponse } from '@skep/wire';
+import type { HostResponse, VolumeSetRequest } from '@skep/wire';
 
 import type { Copy } from '../checkers/anytime-data-is-kept.ts';
 import type { ManagerParts } from '../swarm/manager-extension.ts';
 import type { SimHost } from '../swarm/sim-host.ts';
 import type { ExtensionContext } from '../swarm/swarm-world.ts';
+import { HostSets } from './host-sets.ts';
 import { HostVolumes, type DiskRequest, type SimVolume } from './host-volumes.ts';
 import type { StorageScenario } from './storage-scenario.ts';
 import { VolumeSessions } from './volume-sessions.ts';
@@ -12,10 +13,16 @@ import { VolumeSessions } from './volume-sessions.ts';
 /** How long a node holds a request that follows a pass. */
 const PULL_WAIT_MS = 200;
 
+const isSetRequest = (request: DiskRequest | VolumeSetRequest): request is VolumeSetRequest =>
+  ['inspectSets', 'configureSet', 'syncSet', 'promoteSet'].includes(request.ask);
+
 /** The volumes of all hosts, and the leader's access to them. */
 export class SimDisks {
   readonly all: ReadonlyMap<string, HostVolumes>;
   readonly sessions: VolumeSessions;
+  readonly #sets: ReadonlyMap<string, HostSets>;
+  /** Until when no standby receives snapshots from a node. */
+  readonly #stalls = new Map<string, number>();
   readonly #context: ExtensionContext;
   readonly #scenario: StorageScenario;
 
@@ -36,6 +43,55 @@ export class SimDisks {
         this.#newDisk(host, root.fork(`disk ${host.nodeId}`), onDeleted),
       ]),
     );
+    this.#sets = new Map(
+      world.hosts.map((host) => [host.nodeId, this.#newSets(host, root.fork(`sets ${host.nodeId}`))]),
+    );
+  }
+
+  /** Every list of writes in a volume, a snapshot or a diverged copy. */
+  allWrites(): (readonly number[])[] {
+    const volumes = [...this.all.values()].flatMap((disk) => [...disk.volumes.values()]);
+    return [
+      ...volumes.map(({ writes }) => writes),
+      ...[...this.#sets.values()].flatMap((sets) => sets.savedWrites),
+    ];
+  }
+
+  pullSnapshots(): void {
+    for (const { nodeId, agent } of this.#context.world.hosts) {
+      if (agent.process.isUp && !agent.process.isPaused) {
+        this.#sets.get(nodeId)?.pullAll();
+      }
+    }
+  }
+
+  stallReplication(nodeId: string, durationMs: number): void {
+    this.#stalls.set(nodeId, this.#context.world.queue.nowMs + durationMs);
+  }
+
+  #newSets(host: SimHost, random: Prng): HostSets {
+    const { plant, world } = this.#context;
+    const isStalled = (nodeId: string): boolean => world.queue.nowMs < (this.#stalls.get(nodeId) ?? 0);
+    return new HostSets({
+      nodeId: host.nodeId,
+      disk: this.of(host.nodeId),
+      plant,
+      nowMs: () => world.queue.nowMs,
+      afterTransfer: (run) => host.agent.process.post(1 + random.nextInt(this.#scenario.passMsMax), run),
+      reach: (nodeId) =>
+        this.#reaches(host, nodeId) && !isStalled(nodeId) ? this.#sets.get(nodeId) : undefined,
+      onChanged: () => this.sessions.report(host.nodeId),
+    });
+  }
+
+  #reaches(host: SimHost, nodeId: string): boolean {
+    const { network, hosts } = this.#context.world;
+    const other = hosts.find((each) => each.nodeId === nodeId);
+    return (
+      other?.agent.process.isUp === true &&
+      !other.agent.process.isPaused &&
+      network.areConnected(host.number, other.number)
+    );
   }
 
   copies(name: string): SimVolume[] {
@@ -43,7 +99,6 @@ export class SimDisks {
   }
 
   #newDisk(host: SimHost, random: Prng, onDeleted: (copy: Copy) => void): HostVolumes {
-    const { network, hosts } = this.#context.world;
     return new HostVolumes({
       host,
       random,
@@ -51,14 +106,7 @@ export class SimDisks {
       plant: this.#context.plant,
       hasLineage:
         this.#context.plant !== 'forgetLineage' && this.#scenario.olderHosts?.includes(host.number) !== true,
-      reach: (nodeId) => {
-        const other = hosts.find((each) => each.nodeId === nodeId);
-        const isReachable =
-          other?.agent.process.isUp === true &&
-          !other.agent.process.isPaused &&
-          network.areConnected(host.number, other.number);
-        return isReachable ? this.of(nodeId) : undefined;
-      },
+      reach: (nodeId) => (this.#reaches(host, nodeId) ? this.of(nodeId) : undefined),
       onChanged: () => this.sessions.report(host.nodeId),
       onDeleted,
     });
@@ -72,17 +120,19 @@ export class SimDisks {
     return disk;
   }
 
-  request<R extends DiskRequest>(
+  request<R extends DiskRequest | VolumeSetRequest>(
     manager: ManagerParts,
     nodeId: string,
     request: R,
   ): Promise<HostResponse<R['ask']>> {
     return this.sessions.call(manager, {
       nodeId,
-      workMs: request.ask === 'pullVolume' ? PULL_WAIT_MS : 0,
+      workMs: request.ask === 'pullVolume' || request.ask === 'syncSet' ? PULL_WAIT_MS : 0,
       effect: () => {
         this.#context.world.trace.record(this.#context.world.queue.nowMs, nodeId, request.ask);
-        return this.of(nodeId).handle(request) as HostResponse<R['ask']>;
+        return (
+          isSetRequest(request) ? this.#sets.get(nodeId)?.handle(request) : this.of(nodeId).handle(request)
+        ) as HostResponse<R['ask']>;
       },
     });
   }
