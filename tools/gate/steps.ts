@@ -104,12 +104,15 @@ const SEEDS = {
   schedules: { from: 5, test: 0, full: 4, soak: 500 },
   stacks: { from: 5, test: 0, full: 4, soak: 500 },
   sidecars: { from: 21, test: 0, full: 2, soak: 500 },
+  leases: { from: 9, test: 0, full: 16, soak: 1000 },
+  replication: { from: 5, test: 0, full: 12, soak: 1000 },
   prestart: { from: 5, test: 0, full: 2, soak: 500 },
   moves: { from: 3, test: 0, full: 4, soak: 500 },
   quotas: { from: 3, test: 0, full: 2, soak: 500 },
   sso: { from: 3, test: 0, full: 2, soak: 500 },
   pools: { from: 3, test: 0, full: 2, soak: 500 },
   outages: { from: 3, test: 0, full: 4, soak: 500 },
+  floating: { from: 5, test: 0, full: 4, soak: 500 },
   audit: { from: 3, test: 0, full: 2, soak: 500 },
   oneoff: { from: 3, test: 0, full: 2, soak: 500 },
   rebalance: { from: 3, test: 0, full: 2, soak: 500 },
@@ -240,6 +243,7 @@ const SUITES: readonly Suite[] = [
     // It then has 30 hosts.
     inSoak: { load: 'exclusive' },
   },
+  { ...IN_LAB, step: 'cluster', id: 'cluster-replication', paths: ['tests/integration/replication'] },
   { ...IN_LAB, step: 'cluster', id: 'cluster-copies', paths: itests('tests/integration', 'copies') },
   // It saturates the machine's CPUs and disk.
   { ...IN_LAB, step: 'cluster', load: 'exclusive', paths: itests('tests/integration', 'saturation') },
@@ -266,6 +270,7 @@ const SUITES: readonly Suite[] = [
   { step: 'images', id: 'images', paths: ['libs/oci'] },
   { step: 'host', id: 'host', needs: ['programs'], inputs: ['docker-dev'], paths: [] },
   { step: 'network', paths: ['agent/src/network'] },
+  { step: 'network', paths: ['agent/src/proxy/floating-ip'], prefix: ['unshare', '--net'] },
   // Like swarmd, the engine needs a private mount namespace.
   {
     step: 'engine',

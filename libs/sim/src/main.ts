@@ -20,10 +20,13 @@ const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [-
                 rebalance: a cluster that moves tasks;
                 ca: a cluster that rotates its root CA;
                 sso: users of an identity provider that fails and rotates tokens;
+                leases: services with automatic failover, whose nodes are cut off;
+                replication: databases with standbys, which switch and fail over;
                 sidecars: services that share a network namespace;
                 prestart: releases with pre_start steps;
                 oneoff: a cluster with one-off tasks;
                 outages: a cluster that loses its quorum;
+                floating: a floating IP that moves through a provider's API;
                 audit: a cluster that forwards its audit log;
                 releases: a cluster with good and bad releases;
                 pools: an ingress network that grows and changes its subnets;

@@ -8,6 +8,8 @@ import { AuditExtension } from './audit/audit-extension.ts';
 import { CA_EXTENSIONS, drawCaScenario } from './ca-rotation/ca-rotation-world.ts';
 import { CONTROLLER_EXTENSIONS, drawControllersScenario } from './controllers/controllers-world.ts';
 import { isRaftPlant, type PLANTS, type Plant } from './core/plants.ts';
+import { FloatingIpExtension } from './floating-ip/floating-ip-extension.ts';
+import { drawLeaseScenario, leaseExtensions } from './leases/leases-world.ts';
 import { ONE_OFF_EXTENSIONS, drawOneOffScenario } from './one-off/one-off-world.ts';
 import { POOL_EXTENSIONS } from './pools/pools-world.ts';
 import { PRE_START_EXTENSIONS } from './pre-start/pre-start-world.ts';
@@ -16,6 +18,7 @@ import { RaftWorld, type RaftRun } from './raft/raft-world.ts';
 import { drawScenario } from './raft/scenario.ts';
 import { REBALANCE_EXTENSIONS, drawRebalanceScenario } from './rebalance/rebalance-world.ts';
 import { RELEASE_WORLD_EXTENSIONS, drawReleasesScenario } from './releases/releases-world.ts';
+import { drawReplicationScenario, replicationExtensions } from './replication/replication-world.ts';
 import { SCHEDULE_EXTENSIONS, drawSchedulesScenario } from './schedules/schedules-world.ts';
 import { SIDECAR_EXTENSIONS } from './sidecars/sidecars-world.ts';
 import { SsoExtension } from './sso/sso-extension.ts';
@@ -78,9 +81,14 @@ const DEFINITIONS: Readonly<Record<World, WorldDefinition>> = {
   outages: cluster('outages', drawOutageScenario, () => ({
     outages: (context) => new OutageExtension(context),
   })),
+  floating: cluster('floating', drawControllersScenario, () => ({
+    floatingIp: (context) => new FloatingIpExtension(context),
+  })),
   audit: cluster('audit', drawControllersScenario, () => ({
     audit: (context) => new AuditExtension(context),
   })),
+  leases: cluster('leases', drawLeaseScenario, leaseExtensions),
+  replication: cluster('replication', drawReplicationScenario, replicationExtensions),
   combined: cluster('combined', drawCombinedScenario, combinedExtensions),
 };
 

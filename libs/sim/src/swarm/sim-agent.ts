@@ -12,6 +12,7 @@ import type { ManagerAddress } from '@skep/wire';
 import type { AssignedNetworks } from '../checkers/anytime-network-outlives-task.ts';
 import type { Plant } from '../core/plants.ts';
 import type { SimProcess } from '../core/sim-process.ts';
+import { plantedGuard } from './lease-plants.ts';
 import { silentLog } from './silent-log.ts';
 import type { SimEngine } from './sim-engine.ts';
 import { SimLeaseGuard } from './sim-lease-guard.ts';
@@ -86,7 +87,7 @@ export class SimAgent {
       },
       ...this.#dataPath(),
       store: this.#storage,
-      leaseGuard: this.#guard,
+      leaseGuard: plantedGuard(this.#options.plant, this.#guard),
       log: silentLog,
       runtime: { nowMs, random: () => random.nextFloat(), timers: process, dial },
       parallelStarts: 4,

@@ -37,7 +37,7 @@ export class SimLeaseGuard implements LeaseGuard {
   }
 
   watch(taskId: string, containerId: string): Promise<void> {
-    const { engine } = this.#host;
+    const { engine, process, plant } = this.#host;
     const bootCount = this.#bootCount;
     const poll = (): void => {
       if (
@@ -46,7 +46,8 @@ export class SimLeaseGuard implements LeaseGuard {
       ) {
         return;
       }
-      if (this.nowMs() < (this.#deadlines.get(taskId) ?? 0)) {
+      const isBlocked = plant === 'guardNeedsAgent' && (!process.isUp || process.isPaused);
+      if (isBlocked || this.nowMs() < (this.#deadlines.get(taskId) ?? 0)) {
         engine.after(POLL_MS, poll);
       } else {
         this.#killed.add(taskId);

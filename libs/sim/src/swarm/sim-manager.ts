@@ -193,7 +193,7 @@ export class SimManager implements MemberApplication {
       confirmLeadership: () => this.#port.catchUp(),
       onRequest: (callback) => this.#dispatcher.leaseRequests.add(callback),
     });
-    return new ControllerLoop(base, (term) => new LeaseController(ports, term));
+    return new ControllerLoop(ports, (term) => new LeaseController(ports, term));
   }
 
   onRead(context: number, logIndex: number): void {

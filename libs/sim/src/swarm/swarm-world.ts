@@ -1,7 +1,7 @@
 import { Prng, assert } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 import type { Message } from '@skep/raft';
-import { Store, type ReadTx } from '@skep/store';
+import type { ReadTx } from '@skep/store';
 import { SimDataPath } from './sim-data-path.ts';
 
 import { RaftSafety } from '../checkers/raft-safety.ts';
@@ -19,6 +19,7 @@ import { requestJoin, type JoinNetwork } from './joining.ts';
 import { ManagerProcess } from './manager-process.ts';
 import { startNemesis } from './nemesis.ts';
 import { Requests } from './requests.ts';
+import { restoredStore } from './restored-store.ts';
 import { followRole } from './roles.ts';
 import { SimAgent } from './sim-agent.ts';
 import { SimConnections } from './sim-connections.ts';
@@ -411,8 +412,7 @@ export class SwarmWorld implements WorldContext {
 
   /** Discards all managers, and restores a backup on the first. The others join it again. Returns the restored state. */
   restore(backup: Uint8Array): ReadTx {
-    const store = new Store();
-    store.restore(backup);
+    const store = restoredStore(backup);
     this.trace.record(this.queue.nowMs, 'restore', store.logIndex);
     this.#safety = new RaftSafety();
     this.#checkers = this.#checkers.afterRestore(store.view());
@@ -425,7 +425,7 @@ export class SwarmWorld implements WorldContext {
         manager.restore(
           { raftId: this.#lastRaftId, nodeId, addr: addressOf(number) },
           store.logIndex,
-          backup,
+          store.snapshot(),
         );
       } else {
         manager.start();
