@@ -81,7 +81,7 @@ export class NodeVolumes {
       checkUnused: (name, how) => this.#checkUnused(name, how),
     });
     this.#target = new TransferTarget({ volumes, store, sync, identity });
-    this.imports = new VolumeImports(store, sync);
+    this.imports = new VolumeImports(volumes, store, sync);
     const transferIds = (): string[] => store.ids().filter((id) => !isImport(id));
     this.#inventory = new VolumeInventory({
       volumes,

@@ -216,7 +216,11 @@ test('a promotion that a crash has interrupted is finished at the next start', a
   );
   vi.spyOn(b.fixture.engine.volumes, 'install').mockRejectedValue(new Error('crash'));
   await expect(b.volumes.handle(request)).rejects.toThrow('crash');
+  writeFileSync(join(directory, 'foreign'), '');
   await b.restart(() => runHostScript(b, 'unmount_volume_sets'));
+  expect((await statusOf(b, setId))?.error).toContain('has other files');
+  rmSync(join(directory, 'foreign'));
+  await b.restart();
 
   expect([read(b, 'crash'), readFileSync(join(directory, 'f'), 'utf8')]).toEqual(['one', 'one']);
   expect(b.reported(directory)).toMatchObject({ setId, lineage: { epoch: 2, stale: 'incomplete' } });

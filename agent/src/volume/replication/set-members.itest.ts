@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 
 import { isDataDirectory } from '@skep/model';
 import { encodeTreeRecord } from '@skep/wire';
@@ -139,6 +140,17 @@ test.each(['volume', 'directory'])('a %s stays in its set when its files are rep
   await a.volumes.handle({ ask: 'discardTransfer', transferId: id.transferId });
   expect([read(name), a.reported(name)?.setId]).toEqual(['backup', setId]);
   expect(readdirSync(setPath(a, setId, 'fs/live'))).toHaveLength(1);
+});
+
+test('an import fills a member', async () => {
+  const setId = await prepareTask(a, ['imported']);
+  await plain('origin');
+  const records = (await snapshot(a, 'origin')).filter(({ type }) => type !== 'volume' && type !== 'summary');
+  const id = { transferId: 'import-1', volume: 'imported' };
+  await buffer(await a.volumes.imports.list(id));
+  await a.volumes.imports.write(id, Readable.from(records.map(encodeTreeRecord)));
+  await a.volumes.handle({ ask: 'commitVolume', ...id, replace: false, labels: {} });
+  expect([read('imported'), a.reported('imported')?.setId]).toEqual(['old', setId]);
 });
 
 test('a member is backed up without a freeze, measured, and moved like a plain volume', async () => {

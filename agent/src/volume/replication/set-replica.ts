@@ -221,7 +221,8 @@ export class SetReplica {
     const { volumes } = this.#ports.engine;
     const names = set.members.map(({ name }) => name);
     if (names.length > 0) {
-      const kept = await this.#ports.withholding(names, () => demote(volumes, set, { role, revision }));
+      const { withholding } = this.#ports;
+      const kept = await withholding(names, () => demote(volumes, set, { role, revision }, withholding));
       if (kept.length > 0) {
         this.#ports.log.warn(
           { setId: set.id, volumes: kept },

@@ -5,8 +5,10 @@ import { readTextIfPresent, writeFileAtomically } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 import { IMPORT_ID_PREFIX } from '@skep/wire';
 
+import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
 import {
   isStaged,
+  stagingPaths,
   type StagingPaths,
   type TransferredVolume,
 } from '../../engine/volume/local/volume-layout.ts';
@@ -19,16 +21,24 @@ const readBootId = (): Promise<string> => readFile('/proc/sys/kernel/random/boot
 
 /** Builds the staged copy of a volume from outside the cluster. In each pass, the client lists it and sends the changes. */
 export class VolumeImports {
+  readonly #volumes: Pick<LocalVolumes, 'root' | 'sets'>;
   readonly #store: TransferStore;
   readonly #sync: Pick<TreeSync, 'list' | 'apply'>;
 
-  constructor(store: TransferStore, sync: Pick<TreeSync, 'list' | 'apply'>) {
+  constructor(
+    volumes: Pick<LocalVolumes, 'root' | 'sets'>,
+    store: TransferStore,
+    sync: Pick<TreeSync, 'list' | 'apply'>,
+  ) {
+    this.#volumes = volumes;
     this.#store = store;
     this.#sync = sync;
   }
 
   list(id: TransferredVolume): Promise<Readable> {
-    return this.#store.replaceJob(id, async (paths) => {
+    return this.#store.replaceJob(id, async () => {
+      await this.#volumes.sets.prepareStaging(id);
+      const paths = stagingPaths(this.#volumes.root, id);
       if (!(await isIntact(paths))) {
         await rm(paths.data, { recursive: true, force: true });
         await writeFileAtomically(paths.bootId, await readBootId());

@@ -150,7 +150,7 @@ export class SetMembers {
       if (!copies.isTracked(name)) {
         throw new SwarmError('not_found', `this node has no local copy of ${describeCopy(name)}`);
       }
-      const arrival = { transferId, staged: relative(set.disk.root, staged) };
+      const arrival = { transferId, replaces: true, staged: relative(set.disk.root, staged) };
       await this.#add(setId, [{ ...(await this.plan(name)).entry, arrival }], undefined);
     });
   }
@@ -241,7 +241,8 @@ export class SetMembers {
     }
   }
 
-  async #arrive(set: VolumeSet, entry: SetEntry, { transferId, staged, commit }: Arrival): Promise<void> {
+  async #arrive(set: VolumeSet, entry: SetEntry, arrival: Arrival): Promise<void> {
+    const { transferId, staged, commit } = arrival;
     const { sets } = this.#volumes;
     const { name } = entry;
     if (staged !== undefined && existsSync(set.filesOf({ directory: staged }))) {
@@ -255,7 +256,7 @@ export class SetMembers {
     for (const former of sets.list().filter((each) => each !== set)) {
       await sets.remove(name, former);
     }
-    await this.#displace(set.mountPointOf(entry), { transferId, volume: name });
+    await this.#displace(set.mountPointOf(entry), name, arrival);
     if (commit !== undefined) {
       await this.#volumes.install({ ...commit, transferId, volume: name });
     }
@@ -265,11 +266,14 @@ export class SetMembers {
   }
 
   /** Makes the plain files at a path part of the temporary files of a transfer. */
-  async #displace(path: string, id: TransferredVolume): Promise<void> {
+  async #displace(path: string, volume: string, { transferId, replaces }: Arrival): Promise<void> {
     if ((await readFacts(path).catch(nullIfAbsent))?.hasData !== true) {
       return;
     }
-    const { displaced } = stagingPaths(this.#volumes.root, id);
+    if (replaces !== true) {
+      throw new SwarmError('already_exists', `${path} has other files; move them away`);
+    }
+    const { displaced } = stagingPaths(this.#volumes.root, { transferId, volume });
     await mkdir(displaced, { recursive: true, mode: 0o700 });
     await rename(path, join(await createStagingIn(displaced, dirname(path)), newCopyId()));
     await syncDirectory(dirname(path));

@@ -10,6 +10,8 @@ const Labels = z.record(z.string(), z.string());
 const Arrival = z.object({
   /** The transfer whose temporary files receive what is at the entry's path now. */
   transferId: z.string(),
+  /** Files at that path may be replaced. Otherwise they hold up the arrival. */
+  replaces: z.boolean().optional(),
   /** The directory that becomes the entry's, relative to the root of the set. */
   staged: z.string().optional(),
   /** The record and lineage of the copy. Absent: they stay as they are. */

@@ -94,17 +94,19 @@ async function promotedEntry(
   const { labels, dataId, clock, owner } = member;
   const mark = { epoch: existing?.lineage.epoch ?? 0, ...volume.mark, owner: volume.mark?.owner ?? owner };
   commitLineage(existing?.lineage, { dataId, clock, mark }, newWriter());
-  return { ...entry, arrival: { transferId, commit: { labels, dataId, clock, mark } } };
+  return { ...entry, arrival: { transferId, replaces: replace, commit: { labels, dataId, clock, mark } } };
 }
 
 /**
  * Gives up the members of a set for another role. If they have writes that no other node has, all become volumes with
- * new names, because they are consistent only with each other. Returns those names.
+ * new names, because they are consistent only with each other. Returns those names. `whileCreating` runs the step
+ * that creates them.
  */
 export async function demote(
   volumes: LocalVolumes,
   set: VolumeSet,
   { role, revision }: { readonly role: Exclude<SetRole, { type: 'primary' }>; readonly revision: number },
+  whileCreating: (names: readonly string[], work: () => Promise<void>) => Promise<void>,
 ): Promise<string[]> {
   await volumes.members.finish(set);
   const { members } = set;
@@ -133,10 +135,10 @@ export async function demote(
         replicated: {},
         promotion: undefined,
       }));
-      return kept;
+      return kept.map(({ name }) => name);
     });
-    await volumes.members.finish(set);
-    return asides.map(({ name }) => name);
+    await whileCreating(asides, () => volumes.members.finish(set));
+    return asides;
   });
 }
 

@@ -220,7 +220,7 @@ export class VolumeSet {
   /** A restore needs room for the old and the new files, so the limit is twice as high while a transfer stages files. */
   async applyLimit(): Promise<void> {
     const { role, hasQuota = false } = this.#record;
-    const sizeBytes = role.type === 'primary' ? role.sizeBytes : undefined;
+    const sizeBytes = role.type === 'primary' && this.members.length > 0 ? role.sizeBytes : undefined;
     if (sizeBytes !== undefined) {
       if (!hasQuota) {
         await this.update(() => ({ hasQuota: true }));
