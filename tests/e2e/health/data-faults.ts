@@ -47,6 +47,18 @@ export const DATA_FAULTS: readonly Fault[] = [
     },
   },
   {
+    title: 'no node is suitable for a standby',
+    check: 'replication',
+    controllers: ['ReplicationController'],
+    code: 'replication.noStandbyNode',
+    subject: 'orders_data',
+    inject: async (cluster) => {
+      await runWithVolume(cluster, 'orders');
+      await cluster.swarm('service update --label-add skep.standbys=1 orders');
+      return () => cluster.swarm('node update --label-add orders=yes h3');
+    },
+  },
+  {
     title: 'the destination of backups is read-only',
     check: 'backups',
     controllers: ['BackupController'],

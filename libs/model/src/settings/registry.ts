@@ -94,16 +94,19 @@ export const SETTINGS = {
     type: standbys,
     default: '0',
     help: 'number of other nodes that keep a replicated copy of the volumes',
+    effect: 'standbys',
   },
   'skep.failover.max-lag': {
     // A healthy standby lags by a few seconds, and a new leader needs some more to notice that a node is lost.
     type: duration('15s', '7d'),
     default: '1m',
     help: 'highest lag of a standby that automatic failover accepts',
+    effect: 'maxLag',
   },
   'skep.volume-size': {
     type: volumeSize,
     help: 'size limit for all volumes of a task together, such as 20g',
+    effect: 'volumeSize',
   },
   'skep.plugin.storage': {
     type: oneOf(['shared', 'node', 'directory']),

@@ -7,7 +7,16 @@ export type LabelTarget = 'service' | 'container' | 'volume' | 'secret' | 'confi
 
 export interface ValueType<T> {
   /** Selects the placeholder of the flag, and the YAML forms under `x-skep`. */
-  readonly kind: 'text' | 'boolean' | 'choice' | 'count' | 'usage' | 'bytes' | 'duration' | 'list' | 'command';
+  readonly kind:
+    | 'text'
+    | 'boolean'
+    | 'choice'
+    | 'count'
+    | 'usage'
+    | 'bytes'
+    | 'duration'
+    | 'list'
+    | 'command';
   /** Describes the valid values, such as "a duration from 1s to 7d". */
   readonly expected: string;
   /** The values that editors offer. */
@@ -32,7 +41,14 @@ export interface SettingOptions {
   /** For a label that has further labels below it: the key of its value under `x-skep`. */
   readonly valueKey?: string;
   /** Names the plan's messages in `libs/reasons`. If absent, plans use general ones. */
-  readonly effect?: 'imageWatch' | 'beforeBackup' | 'afterBackup' | 'failover';
+  readonly effect?:
+    | 'imageWatch'
+    | 'beforeBackup'
+    | 'afterBackup'
+    | 'failover'
+    | 'standbys'
+    | 'maxLag'
+    | 'volumeSize';
   /** The Compose key from which a deploy sets the label. Such a setting has no flag and no message in plans. */
   readonly composeKey?: string;
 }

@@ -89,8 +89,13 @@ async function uninstall(
   for (const target of targets) {
     const name = target.node ?? (target.address === undefined ? '' : renderSshAddress(target.address));
     const report = (line: string): void => note(`${name}: ${line}`);
-    const confirm = (nodeId: string): Promise<void> =>
-      confirmNodeData(connection, [nodeId], { question: `Remove ${name} anyway?`, yes, isPurge: purge });
+    const confirm = async (nodeId: string): Promise<void> => {
+      await confirmNodeData(connection, [nodeId], {
+        question: `Remove ${name} anyway?`,
+        yes,
+        isPurge: purge,
+      });
+    };
     try {
       await removeHost(target, {
         connection,

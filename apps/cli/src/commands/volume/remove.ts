@@ -187,13 +187,9 @@ async function risksOf({ client }: Connection, copy: Copy): Promise<string[]> {
   return hasOther === true ? risks : [...risks, `${copyTitle(copy)} is the only copy and has no backup`];
 }
 
-async function removeRecord(
-  { client }: Connection,
-  copy: Copy,
-  { force = false }: RemoveOptions,
-): Promise<void> {
-  const { name, nodeId, node, services, lastBackup, state } = copy;
-  const isLost = isNodeLost(copy) && state !== 'stale';
+/** @throws SwarmError `failed_precondition` if a standby can replace the lost copy. */
+function recordWarnings(copy: Copy, isLost: boolean): string[] {
+  const { name, node, nodeState = '', services, lastBackup, standbys = [] } = copy;
   const [standby] = promotableNodes(copy);
   if (isLost && standby !== undefined) {
     throw new SwarmError(
@@ -201,14 +197,22 @@ async function removeRecord(
       `${copyTitle(copy)} has a standby on ${standby.node}; run "swarm volume promote ${name}" first`,
     );
   }
-  noteWarnings([
-    ...(isLost
-      ? [`${node} is ${copy.nodeState ?? ''}; the record of its copy of ${name} will be removed`]
-      : []),
+  return [
+    ...(isLost ? [`${node} is ${nodeState}; the record of its copy of ${name} will be removed`] : []),
     ...(services.length === 0 ? [] : [`${services.join(', ')} may start without the data of ${name}`]),
-    ...(copy.standbys?.length ? [`the standbys of ${name} are deleted too`] : []),
+    ...(standbys.length === 0 ? [] : [`the standbys of ${name} are deleted too`]),
     ...(isLost && lastBackup !== undefined ? [`to restore it instead: swarm volume restore ${name}`] : []),
-  ]);
+  ];
+}
+
+async function removeRecord(
+  { client }: Connection,
+  copy: Copy,
+  { force = false }: RemoveOptions,
+): Promise<void> {
+  const { name, nodeId, services, state } = copy;
+  const isLost = isNodeLost(copy) && state !== 'stale';
+  noteWarnings(recordWarnings(copy, isLost));
   if (!force && isLost && !isInteractive()) {
     throw new SwarmError(
       'failed_precondition',

@@ -109,7 +109,7 @@ test('a move is reported only when it keeps the service stopped for more than 15
   expect(whileWaiting('sched.volumeMoving').map(({ afterS }) => afterS)).toEqual([17 * 60]);
 });
 
-test('a failover and a failed move are reported once, and a cancelled move is not', () => {
+test('a failover, a promotion and a failed move are reported once, and a cancelled move is not', () => {
   const event = { type: 'event', atMs: START, message: '' } as const;
   const move = { ...event, action: 'volume.move-failed', target: { kind: 'volume', name: 'shop_data' } };
   const records: EventRecord[] = [
@@ -122,6 +122,12 @@ test('a failover and a failed move are reported once, and a cancelled move is no
     },
     { ...move, severity: 'error', attributes: { node: 'h2', why: 'no space left' } },
     { ...move, severity: 'info', attributes: { node: 'h2', why: 'cancelled by a user' } },
+    {
+      ...move,
+      action: 'volume.promoted',
+      severity: 'warning',
+      attributes: { node: 'h2', from: 'h3', stateAt: '10:00' },
+    },
   ];
   const history = records.map((record, seq) => ({ id: '', logIndex: 7, seq, record }));
   const entries = [{ logIndex: 7, entryId: '', events: [], history }];
@@ -144,6 +150,10 @@ test('a failover and a failed move are reported once, and a cancelled move is no
       objects: [{ stack: 'shop' }],
     },
     { title: 'shop_db: The move of volume shop_data to h2 failed: no space left' },
+    {
+      title:
+        'shop_db: Volume shop_data failed over from h3 to h2 with the state of 10:00. Later writes are not in it.',
+    },
   ]);
   expect(events.recent(START + EVENT_MAX_AGE_MS + 1)).toEqual([]);
 });

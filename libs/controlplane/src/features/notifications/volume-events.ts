@@ -13,6 +13,10 @@ const ACTIONS: ReadonlySet<string> = new Set([
   'volume.removed',
   'volume.move-failed',
   'volume.restore-failed',
+  'volume.convert-failed',
+  'volume.switchover-failed',
+  'volume.failover-failed',
+  'volume.promoted',
   'stack.restoreFailed',
 ]);
 

@@ -40,6 +40,8 @@ test.each<[Labels, Labels, string[]]>([
     { 'backup.before': '' },
     ['The command before each backup will no longer run.'],
   ],
+  [{ standbys: '1' }, { standbys: '0' }, ['The volumes will no longer be replicated.']],
+  [{}, { 'volume-size': '20g' }, ['The volumes of each task will be limited to 20g in total.']],
   [{}, { 'mesh.80': 'even' }, ['The setting mesh.80 will be "even".']],
   [
     { 'at-most-once': 'true' },
