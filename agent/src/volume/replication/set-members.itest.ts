@@ -212,3 +212,17 @@ test('the size limit stops the application but not replication, and changes onli
   await limit(4);
   write('three')();
 });
+
+test('the purge of a host gives a data directory its files back, and leaves nothing mounted or immutable', async () => {
+  const directory = join(b.fixture.root, 'my shop/data');
+  const setId = await prepareTask(b, ['purged', directory]);
+  writeFileSync(join(directory, 'f'), 'kept');
+  await b.restart(() => {
+    runHostScript(b, 'dissolve_volume_sets');
+    expect(readFileSync('/proc/self/mountinfo', 'utf8')).not.toContain(volumeRoot(b));
+    rmSync(volumeRoot(b), { recursive: true });
+  });
+  expect(readFileSync(join(directory, 'f'), 'utf8')).toBe('kept');
+  await expect.poll(() => execFileSync('losetup', ['--list']).toString()).not.toContain(setId);
+  rmSync(directory, { recursive: true });
+});

@@ -125,5 +125,5 @@ export function childrenRunning(command: string): number[] {
 
 /** Runs a function of the package's scripts on the volumes of a node. */
 export function runHostScript(node: TestNode, name: 'unmount_volume_sets' | 'dissolve_volume_sets'): void {
-  execFileSync('sh', ['-euc', `. "$0"; ${name} "$1"`, HOST_SCRIPT, volumeRoot(node)]);
+  execFileSync('sh', ['-euc', `. "$0"; ${name} "$1"`, HOST_SCRIPT, volumeRoot(node)], { stdio: 'pipe' });
 }
