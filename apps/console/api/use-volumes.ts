@@ -10,9 +10,11 @@ import { usePolling, type PollingResult } from './use-polling.ts';
 
 export type Placements = PollingResult<ResponseOf<'listVolumePlacements'>>;
 export type Transfers = PollingResult<ResponseOf<'listVolumeTransfers'>>;
+export type VolumeSets = PollingResult<ResponseOf<'listVolumeSets'>>;
 
 const IDLE_INTERVAL_MS = 10_000;
 const ACTIVE_INTERVAL_MS = 1_000;
+const LAG_INTERVAL_MS = 2_000;
 
 export const isActive = ({ phase }: VolumeTransferView): boolean =>
   phase !== 'completed' && phase !== 'failed' && phase !== 'cancelled';
@@ -59,4 +61,20 @@ export function useTransfers(onPhaseChange: () => void): Transfers {
   );
   useOnChange(transfers.data?.items.map(({ id, phase }) => id + phase).join(), onPhaseChange);
   return transfers;
+}
+
+/** Polls the volume sets, or those of one volume. Calls `onChange` when a primary, a standby's state or a transfer changes. */
+export function useVolumeSets(onChange: () => void, volume = ''): VolumeSets {
+  const sets: VolumeSets = usePolling(
+    `sets/${volume}`,
+    (signal) => call('listVolumeSets', { query: volume === '' ? {} : { volume }, signal }),
+    (data) => (data?.items.length === 0 ? IDLE_INTERVAL_MS : LAG_INTERVAL_MS),
+  );
+  const roles = sets.data?.items.map(({ primary, standbys, transfer }) => [
+    primary?.nodeId,
+    transfer?.id,
+    standbys.map(({ nodeId, state }) => nodeId + state),
+  ]);
+  useOnChange(roles?.join(), onChange);
+  return sets;
 }

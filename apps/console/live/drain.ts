@@ -1,5 +1,5 @@
 import type { VolumePlacementView } from '@skep/contract';
-import { isEnded } from '@skep/reasons';
+import { isEnded, isPromotable } from '@skep/reasons';
 
 import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
 
@@ -45,7 +45,10 @@ export function drainImpact(
     (task) => task.nodeId === node.id && !isEnded(task) && task.desiredState !== 'shutdown',
   );
   const counts = Map.groupBy(nodeTasks, (task) => task.serviceId);
-  const copies = cluster.placements.filter(({ nodeId }) => nodeId === node.id);
+  // A replicated volume switches over, so its tasks move like any other.
+  const copies = cluster.placements.filter(
+    ({ nodeId, standbys = [] }) => nodeId === node.id && !standbys.some(isPromotable),
+  );
   const services = cluster.services.flatMap((service): DrainedService[] => {
     const tasks = counts.get(service.id);
     return tasks === undefined ? [] : [serviceImpact(service, tasks, copies)];

@@ -19,8 +19,11 @@ export interface CopyDialogProps {
   readonly onDone: () => void;
 }
 
-interface CopyActionDialogProps extends CopyDialogProps {
-  readonly verb: 'move' | 'use' | 'restore' | 'startEmpty';
+interface CopyActionDialogProps extends Pick<CopyDialogProps, 'onClose' | 'onDone'> {
+  readonly verb: 'move' | 'use' | 'restore' | 'startEmpty' | 'switchOver' | 'promote';
+  readonly copy: Pick<VolumeCopy, 'name' | 'node'>;
+  /** Replaces the text of the verb. */
+  readonly description?: string | undefined;
   readonly command: string;
   readonly blocked?: string | undefined;
   /** The action overwrites data, so the user has to type the name. */
@@ -61,7 +64,7 @@ export function CopyActionDialog(props: CopyActionDialogProps) {
   return (
     <ActionDialog
       title={t(`titles.${verb}`, { name, node })}
-      description={t(`texts.${verb}`)}
+      description={props.description ?? t(`texts.${verb}`)}
       confirm={t(`verbs.${verb}`)}
       tone={isDestructive ? 'danger' : 'primary'}
       blocked={blocked}

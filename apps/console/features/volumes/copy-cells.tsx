@@ -58,6 +58,15 @@ export function CopyUsers({
   );
 }
 
+/** Marks a copy that is replicated, or that a failover has set aside. */
+export function ReplicationMark({ copy: { placement } }: CellProps) {
+  const t = useTranslations('storage');
+  if (placement?.divergedFrom !== undefined) {
+    return <span className="text-muted"> {t('divergedMark', { name: placement.divergedFrom })}</span>;
+  }
+  return placement?.standbys === undefined ? null : <span className="text-muted"> {t('replicated')}</span>;
+}
+
 export function LastBackup({ copy: { placement } }: CellProps) {
   const t = useTranslations('common');
   return placement?.lastBackup === undefined ? (
@@ -72,6 +81,9 @@ export function CopyWarning({ copy: { placement, node } }: CellProps) {
   const t = useTranslations('storage');
   if (placement?.problem !== undefined) {
     return <Banner tone="bad">{t(`problems.${placement.problem}`, { node })}</Banner>;
+  }
+  if (placement?.divergedFrom !== undefined) {
+    return <Banner tone="warn">{t('divergedText', { name: placement.divergedFrom, node })}</Banner>;
   }
   return placement?.stale === undefined ? null : (
     <Banner tone="warn">{t(`stale.${placement.stale.reason}`)}</Banner>

@@ -37,6 +37,7 @@ function MoveDialog(props: CopyDialogProps) {
     <CopyActionDialog
       {...props}
       verb="move"
+      description={placement?.standbys === undefined ? undefined : t('texts.switchOver')}
       isDestructive={replace}
       command={withFlags(`swarm volume move ${name}`, { from: node, to, replace })}
       act={() =>
@@ -110,12 +111,16 @@ function RemovalWarnings({ copy, others }: Pick<CopyDialogProps, 'copy' | 'other
   const t = useTranslations('storage');
   const services = boundServices(copy.placement);
   const backup = copy.placement?.lastBackup;
+  const standbys = copy.placement?.standbys?.map(({ node }) => node) ?? [];
   const isCurrent =
     copy.placement !== undefined && isNodeLocal(copy.placement) && copy.placement.state !== 'stale';
   return (
     <>
       {services.length === 0 ? null : (
         <Banner tone="bad">{t('boundWarning', { count: services.length, list: services.join(', ') })}</Banner>
+      )}
+      {standbys.length === 0 ? null : (
+        <Banner tone="bad">{t('standbysDeleted', { list: standbys.join(', ') })}</Banner>
       )}
       {isOnlyCopy(copy, others) ? (
         <Banner tone={backup === undefined ? 'bad' : 'warn'}>

@@ -27,12 +27,20 @@ const ENDED: Partial<Record<VolumeTransferView['phase'], Omit<ViewState, 'label'
   cancelled: { family: 'off', glyph: 'stopped' },
 };
 
+const ROUTES = {
+  move: 'moveRoute',
+  restore: 'restoreRoute',
+  convert: 'convertRoute',
+  switchover: 'switchoverRoute',
+  failover: 'failoverRoute',
+} as const;
+
 interface TransferListProps {
   readonly transfers: Transfers;
   readonly filter?: (transfer: VolumeTransferView) => boolean;
 }
 
-/** Panel that lists active moves and restores, then recent ones. Hidden if there are none. */
+/** Panel that lists active transfers, then recent ones. Hidden if there are none. */
 export function TransferList({ transfers, filter = () => true }: TransferListProps) {
   const t = useTranslations('storage');
   const [areAllShown, setAllShown] = useState(false);
@@ -94,9 +102,7 @@ function TransferLine({ transfer, onCancelled }: TransferLineProps) {
           </EntityLink>
         ))}
         <span className="min-w-40 flex-1 text-muted">
-          {transfer.type === 'move'
-            ? t('moveRoute', { from: from?.node ?? '', to: to.node })
-            : t('restoreRoute', { to: to.node })}
+          {t(ROUTES[transfer.set?.kind ?? transfer.type], { from: from?.node ?? '', to: to.node })}
           {services.length === 0 ? null : ` · ${services.join(', ')}`}
         </span>
         <span className="text-xs text-muted">

@@ -4,9 +4,11 @@ import { useRouter, useSearchParams } from 'next/navigation';
 import { useCallback, useMemo, type ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
+import type { VolumePlacementView } from '@skep/contract';
+
 import { call } from '../../api/call.ts';
 import { usePolling } from '../../api/use-polling.ts';
-import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
+import { usePlacements, useTransfers, useVolumeSets } from '../../api/use-volumes.ts';
 import { RemovedBanner } from '../../components/cluster/absent.tsx';
 import { HealthBadge, FindingBanners } from '../../components/cluster/findings.tsx';
 import { isProblem } from '../../live/health.ts';
@@ -25,6 +27,7 @@ import { CopyButtons, useCopyActions } from './copy-actions.tsx';
 import { CopyCards } from './copy-cards.tsx';
 import { CopyNode, CopyUsers, CopyWarning, DataFacts } from './copy-cells.tsx';
 import { VolumeFiles } from './files/volume-files.tsx';
+import { ReplicationPanel } from './replication/replication-panel.tsx';
 import { TransferList } from './transfer-list.tsx';
 import { VolumeBackupPanel } from './volume-backup-panel.tsx';
 import { volumeLocation } from './volume-location.ts';
@@ -80,6 +83,10 @@ export function VolumeScreen() {
   const node = search.get('node') ?? '';
   const { copies, records, missing, error, reload } = useCopies(name, node);
   const transfers = useTransfers(reload);
+  const reloadAll = () => {
+    reload();
+    transfers.reload();
+  };
   const found = copies.find(({ nodeId }) => nodeId === node) ?? copies.find((each) => each.node === node);
   const copy = useLastKnown(found, `${node}/${name}`);
   const { actionsOf, dialog } = useCopyActions(records, (verb, target) => {
@@ -87,8 +94,7 @@ export function VolumeScreen() {
     if ((verb === 'remove' || verb === 'forget') && isPageGone) {
       router.push(routes.volumes());
     }
-    reload();
-    transfers.reload();
+    reloadAll();
   });
   // Diverged copies appear side by side, including the one of this page.
   const others = copies.filter(
@@ -98,6 +104,7 @@ export function VolumeScreen() {
   const isComplete = name === '' || (missing?.length === 0 && error === undefined);
   const below = (
     <>
+      <VolumeReplication name={name} placements={records} shown={found?.placement} onChange={reloadAll} />
       <TransferList transfers={transfers} filter={({ volumes }) => volumes.includes(name)} />
       {copy === undefined && others.length > 1 ? <p className="text-muted">{s('severalCopies')}</p> : null}
       {others.length === 0 ? null : <CopyCards copies={others} actionsOf={actionsOf} />}
@@ -135,6 +142,41 @@ export function VolumeScreen() {
       {dialog}
     </Page>
   );
+}
+
+interface VolumeReplicationProps {
+  readonly name: string;
+  readonly placements: readonly VolumePlacementView[];
+  /** The copy whose findings the page shows. */
+  readonly shown: VolumePlacementView | undefined;
+  readonly onChange: () => void;
+}
+
+function VolumeReplication({ name, placements, shown, onChange }: VolumeReplicationProps) {
+  const t = useTranslations('replication');
+  const router = useRouter();
+  const { data, error, reload } = useVolumeSets(onChange, name);
+  if (data === undefined) {
+    return placements.some(({ setId }) => setId !== undefined) ? <InlineProblem error={error} /> : null;
+  }
+  const onPromoted = () => {
+    reload();
+    // The copy in the URL is about to become a standby.
+    router.replace(routes.volume({ name }));
+  };
+  return data.items
+    .filter(({ volumes }) => volumes.includes(name))
+    .map((set) => (
+      <ReplicationPanel
+        key={set.id}
+        set={set}
+        placements={placements}
+        title={t('title')}
+        error={error}
+        showsProblems={shown?.setId !== set.id}
+        onPromoted={onPromoted}
+      />
+    ));
 }
 
 interface NoCopyProps {

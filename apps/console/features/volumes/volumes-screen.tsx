@@ -25,7 +25,7 @@ import { HostList, POLL_INTERVAL_MS } from '../hosts/host-list.tsx';
 import { PruneButton } from '../hosts/prune-button.tsx';
 import { copyKey, copyState, copyStateName, mergeCopies, type VolumeCopy } from './copies.ts';
 import { useCopyActions } from './copy-actions.tsx';
-import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
+import { CopyNode, CopyUsers, LastBackup, ReplicationMark } from './copy-cells.tsx';
 import { ProblemBanner, RecoveryBanner } from './recovery-notice.tsx';
 import { TransferList } from './transfer-list.tsx';
 import { volumeLocation } from './volume-location.ts';
@@ -152,7 +152,10 @@ export function VolumesScreen() {
               </EntityLink>
               <p className="flex gap-3 text-xs text-muted">
                 <HealthBadge kind="volume" id={copyKey(copy)} observed={copyState(copy)} />
-                <span className="flex-1">{copy.node}</span>
+                <span className="flex-1">
+                  {copy.node}
+                  <ReplicationMark copy={copy} />
+                </span>
                 {copy.host?.sizeBytes === undefined ? null : <VolumeSize volume={copy.host} />}
               </p>
               <p className="text-xs">
@@ -197,6 +200,7 @@ function useColumns(): readonly Column<VolumeCopy>[] {
             {copy.placement?.owner === undefined ? null : (
               <span className="text-muted"> {s('ownedBy', copy.placement.owner)}</span>
             )}
+            <ReplicationMark copy={copy} />
           </span>
         ),
         sort: ({ name, node }) => `${name} ${node}`,

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 
-import { isTransferActive, type VolumeTransfer } from '@skep/model';
+import { isTransferActive, type ObservedVolume, type VolumeTransfer } from '@skep/model';
 import { applyInventories, enterPhase, nextTransferStep } from '@skep/orchestrator';
 import { recordBackup } from '@skep/orchestrator/control/backup';
 import type { WriteTx } from '@skep/store';
@@ -11,12 +11,20 @@ const STEP_MS = 100;
 const MIB = 1024 ** 2;
 const NEXT_PHASE = { copy: 'stopping', sync: 'switching', commit: 'completed' } as const;
 
-function report(tx: WriteTx, nodeId: string, names: readonly string[]): void {
+const SET_ID = 'set00001';
+
+function report(
+  tx: WriteTx,
+  nodeId: string,
+  names: readonly string[],
+  more: Partial<ObservedVolume> = {},
+): void {
   const volumes = names.map((name) => ({
     name,
     storage: 'local' as const,
     copyId: randomUUID(),
     hasData: true,
+    ...more,
   }));
   applyInventories(tx, [{ nodeId, volumes, transferIds: [], isComplete: false }]);
 }
@@ -43,9 +51,9 @@ export class Volumes {
     Object.assign(manager, { transferProgress: () => ({ bytes: 300 * MIB, totalBytes: 734 * MIB }) });
   }
 
-  addVolume(name: string, node: string): void {
+  addVolume(name: string, node: string, more: Partial<ObservedVolume> = {}): void {
     this.#world.changeInBatches((tx) => {
-      report(tx, this.#world.node(node).id, [name]);
+      report(tx, this.#world.node(node).id, [name], more);
     });
   }
 
@@ -68,6 +76,36 @@ export class Volumes {
       mode: { type: 'replicated', replicas: 1 },
     });
     world.pass(2_000);
+  }
+
+  /** Gives a volume a current standby. */
+  replicate(name: string, primary: string, standby: string): void {
+    const world = this.#world;
+    const [primaryId, nodeId] = [world.node(primary).id, world.node(standby).id];
+    this.addVolume(name, primary, { setId: SET_ID });
+    world.changeInBatches((tx) => {
+      tx.create('volumeSet', {
+        ...{ id: SET_ID, volumes: [name], primaryId, term: 0, revision: 1, maxLagMs: 60_000 },
+        ...{
+          standbysWanted: 1,
+          sizeBytes: 2048 * MIB,
+          standbys: [{ nodeId, state: 'current', sinceMs: tx.nowMs }],
+        },
+      });
+    });
+    const usage = { usedBytes: 734 * MIB, freeBytes: 1314 * MIB };
+    world.cluster.first.reportedSets.set(primaryId, [
+      { setId: SET_ID, revision: 1, role: 'primary', ...usage },
+    ]);
+    this.reportLag(name, standby, 3_000);
+  }
+
+  reportLag(name: string, standby: string, ageMs: number): void {
+    const world = this.#world;
+    const snapshot = { volumes: [name], term: 0, atMs: world.nowMs - ageMs, ageMs };
+    world.cluster.first.reportedSets.set(world.node(standby).id, [
+      { setId: SET_ID, revision: 1, role: 'standby', snapshot },
+    ]);
   }
 
   /** Reports copies of the same data that each have their own writes. */
@@ -130,6 +168,7 @@ export class Volumes {
           tx,
           transfer.toNodeId,
           transfer.volumes.map(({ name }) => name),
+          transfer.set === undefined ? {} : { setId: transfer.set.id },
         );
       }
     });

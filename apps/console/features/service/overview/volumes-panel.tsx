@@ -1,24 +1,35 @@
 'use client';
 
+import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { VolumePlacementView } from '@skep/contract';
+import { isNodeLocal } from '@skep/model/volume-storage';
 
 import { usePlacements } from '../../../api/use-volumes.ts';
 import { NodeLink } from '../../../components/cluster/entity-links.tsx';
 import type { ServiceRow } from '../../../live/rows.ts';
 import { routes } from '../../../navigation/routes.ts';
+import { lazyDialog } from '../../../ui/browser/lazy.tsx';
+import { Button } from '../../../ui/controls/button.tsx';
 import { RelTime } from '../../../ui/format/quantity.tsx';
 import { EntityLink } from '../../../ui/layout/page.tsx';
 import { Panel } from '../../../ui/layout/panel.tsx';
 import { Pending } from '../../../ui/layout/states.tsx';
 import { InlineProblem } from '../../../ui/status/problem.tsx';
+import { useBlocked } from '../../session/blocked.ts';
+
+const ReplicationDialog = lazyDialog(
+  async () => (await import('./replication-dialog.tsx')).ReplicationDialog,
+);
 
 /** Lists the copies of a service's volumes and data directories, with their nodes and last backups. */
 export function VolumesPanel({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service.volumes');
   const query = usePlacements({ service: service.id });
   const copies = query.data?.items;
+  const blocked = useBlocked('service.write');
+  const [isEditing, setEditing] = useState(false);
   if (copies === undefined) {
     return (
       <Panel title={t('title')} isFlush>
@@ -32,8 +43,23 @@ export function VolumesPanel({ service }: { readonly service: ServiceRow }) {
     ({ type, source = '' }) =>
       type === 'volume' && !copies.some(({ name }) => name === source || source.includes('{{')),
   );
+  // A global service keeps a separate copy on each node.
+  const canReplicate = !service.spec.mode.type.startsWith('global') && copies.some(isNodeLocal);
   return copies.length + unplaced.length === 0 ? null : (
-    <Panel title={t('title')} isFlush>
+    <Panel
+      title={t('title')}
+      isFlush
+      actions={
+        canReplicate ? (
+          <Button tone="ghost" blocked={blocked} onClick={() => setEditing(true)}>
+            {t('replication')}
+          </Button>
+        ) : null
+      }
+    >
+      {isEditing ? (
+        <ReplicationDialog service={service} onClose={() => setEditing(false)} onDone={query.reload} />
+      ) : null}
       <InlineProblem error={query.error} padding="px-4 pt-2" />
       <ul className="max-h-60 divide-y divide-line/60 overflow-y-auto">
         {copies.map((copy) => (
@@ -53,7 +79,7 @@ export function VolumesPanel({ service }: { readonly service: ServiceRow }) {
 }
 
 function CopyLine({
-  copy: { name, node, nodeId, state, problem, lastBackup },
+  copy: { name, node, nodeId, state, problem, lastBackup, standbys },
 }: {
   readonly copy: VolumePlacementView;
 }) {
@@ -65,6 +91,7 @@ function CopyLine({
         {name}
       </EntityLink>
       <NodeLink name={node} id={nodeId} className="py-0.5 font-normal! text-muted" />
+      {standbys === undefined ? null : <span className="text-xs text-muted">{t('replicated')}</span>}
       {problem !== undefined || state === 'unavailable' || state === 'stale' ? (
         <span className="font-medium text-bad">{states(problem ?? state)}</span>
       ) : null}

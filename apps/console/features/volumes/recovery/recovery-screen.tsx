@@ -3,10 +3,12 @@
 import { useSearchParams } from 'next/navigation';
 import { useTranslations } from 'use-intl';
 
+import { isPromotable } from '@skep/reasons';
+
 import { call } from '../../../api/call.ts';
 import { useBackupJob } from '../../../api/use-backup-job.ts';
 import { useQuery } from '../../../api/use-request.ts';
-import { usePlacements, useTransfers } from '../../../api/use-volumes.ts';
+import { usePlacements, useTransfers, useVolumeSets } from '../../../api/use-volumes.ts';
 import { routes } from '../../../navigation/routes.ts';
 import { Button, LinkButton } from '../../../ui/controls/button.tsx';
 import { useConfirmation } from '../../../ui/dialogs/use-confirmation.tsx';
@@ -19,19 +21,31 @@ import { BackupJobStatus } from '../../backups/backup-job-status.tsx';
 import { useBlocked } from '../../session/blocked.ts';
 import { useCan } from '../../session/session.tsx';
 import { ProblemBanner } from '../recovery-notice.tsx';
+import { ReplicationPanel, isPrimaryLost } from '../replication/replication-panel.tsx';
 import { TransferList } from '../transfer-list.tsx';
 import { RecoveryPlan } from './recovery-plan.tsx';
 
-/** Page that guides the recovery of a lost node or cluster: restore volumes, restore images, resume backups. */
+/** Page that guides the recovery of a lost node or cluster: promote standbys, restore volumes, restore images, resume backups. */
 export function RecoveryScreen() {
   const t = useTranslations('storage');
   const v = useTranslations('volumes');
+  const r = useTranslations('replication');
   const node = useSearchParams().get('node') ?? '';
   const placements = usePlacements();
   const transfers = useTransfers(placements.reload);
   const { data, error, reload } = placements;
+  const reloadAll = () => {
+    reload();
+    transfers.reload();
+  };
+  const sets = useVolumeSets(reloadAll);
   const allLost = data?.items.filter(({ state }) => state === 'unavailable') ?? [];
   const lost = allLost.filter((copy) => node === '' || copy.nodeId === node || copy.node === node);
+  // A standby has newer data than any backup.
+  const unreplicated = lost.filter(({ standbys = [] }) => !standbys.some(isPromotable));
+  const promotable = (sets.data?.items ?? [])
+    .filter((set) => isPrimaryLost(set) && set.standbys.some(isPromotable))
+    .filter(({ primary }) => node === '' || primary?.nodeId === node || primary?.node === node);
   return (
     <Page
       title={t('recovery')}
@@ -47,21 +61,28 @@ export function RecoveryScreen() {
         <div className="space-y-4 px-4 pb-4 sm:px-6">
           <InlineProblem error={error} />
           <ProblemBanner placements={data} />
-          {lost.length === 0 ? (
+          <InlineProblem error={unreplicated.length < lost.length ? sets.error : undefined} />
+          {promotable.map((set) => (
+            <ReplicationPanel
+              key={set.id}
+              set={set}
+              placements={data.items}
+              title={r('recoveryTitle', { name: set.volumes.join(', ') })}
+              onPromoted={sets.reload}
+            />
+          ))}
+          {lost.length + promotable.length > 0 ? null : (
             <Banner tone="ok" role="status">
               {node === '' ? t('noneLost') : t('noneLostOnNode')}
             </Banner>
-          ) : (
-            <RecoveryPlan
-              lost={lost}
-              node={node}
-              onStarted={() => {
-                reload();
-                transfers.reload();
-              }}
-            />
           )}
-          <TransferList transfers={transfers} filter={({ type }) => type === 'restore'} />
+          {unreplicated.length === 0 ? null : (
+            <RecoveryPlan lost={unreplicated} node={node} onStarted={reloadAll} />
+          )}
+          <TransferList
+            transfers={transfers}
+            filter={({ type, set }) => type === 'restore' || set?.kind === 'failover'}
+          />
           <RestoreImages />
           {data.recoverySinceMs === undefined ? null : (
             <ResumeBackups sinceMs={data.recoverySinceMs} lost={allLost.length} onDone={reload} />
