@@ -190,6 +190,19 @@ const SINGLE = {
       files: integer('number of small files', 100_000, { max: 10_000_000 }),
     },
   },
+  replication: {
+    entry: 'docker-dev/bench/replication-bench.ts',
+    summary:
+      'Compare pgbench on a replicated and a plain volume; measure the lag, a switchover and a failover',
+    needsRoot: true,
+    options: {
+      json,
+      mb: positive('size of each database, in MB', 5000),
+      seconds: integer('duration of each pgbench round', 60),
+      clients: integer('number of pgbench clients', 16),
+      rounds: integer('number of pgbench rounds', 3),
+    },
+  },
   network: {
     entry: 'docker-dev/bench/network-bench.ts',
     summary: 'Compare the overlay with plain VXLAN; measure latency, DNS and changes in large networks',
