@@ -103,7 +103,7 @@ export class RoutedNetwork extends Switch {
   }
 
   /** Filters at the sender's router, because a private address identifies a member only within its site. */
-  protected override async drop(
+  override async drop(
     from: readonly string[],
     to: readonly string[],
     filters: readonly string[],
