@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { errorMessage, type Timers } from '@skep/kernel';
-import type { LatencyHistogram, RouteMetrics } from '@skep/wire';
+import type { LatencyHistogram, RouteMetrics, WireProxy } from '@skep/wire';
 
 import { CoalescingRunner } from '../process/coalescing-runner.ts';
 import type { ServiceUser } from '../process/service-user.ts';
@@ -202,7 +202,7 @@ export class NodeProxy {
     if (assignment === undefined) {
       this.#cancelCheck?.();
       this.#cancelCheck = undefined;
-      await this.#options.floatingIp?.follow(undefined);
+      await this.#followFloatingIp(undefined);
       await this.#stop();
       return undefined;
     }
@@ -218,9 +218,7 @@ export class NodeProxy {
       this.#process.pid === undefined ? undefined : this.#held,
     );
     const conflict = portConflictOf(assignment, listeners);
-    const { floatingIp, httpPort, isDraining } = assignment.settings;
-    const isEligible = isDraining !== true && conflict === undefined;
-    await this.#options.floatingIp?.follow(floatingIp && { floatingIp, httpPort, isEligible });
+    await this.#followFloatingIp(assignment.settings, conflict);
     if (listeners.http === undefined && listeners.https === undefined) {
       await this.#stop();
       return conflict;
@@ -229,6 +227,13 @@ export class NodeProxy {
     const problem = await this.#apply(assignment, listeners);
     await this.#endRevokedSessions();
     return problem ?? conflict;
+  }
+
+  async #followFloatingIp(settings: WireProxy | undefined, conflict?: Problem): Promise<void> {
+    const isEligible = settings?.isDraining !== true && conflict === undefined;
+    await this.#options.floatingIp?.follow(
+      settings?.floatingIp && { floatingIp: settings.floatingIp, httpPort: settings.httpPort, isEligible },
+    );
   }
 
   async #endRevokedSessions(): Promise<void> {

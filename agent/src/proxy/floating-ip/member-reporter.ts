@@ -1,7 +1,6 @@
-import { get } from 'node:http';
-
 import type { Logger } from 'pino';
 
+import { sendRequest } from '@skep/io/http';
 import { errorMessage } from '@skep/kernel';
 import type { MemberState } from '@skep/model/floating-ip';
 import type { WireFloatingIp } from '@skep/wire';
@@ -56,11 +55,10 @@ export class MemberReporter {
   }
 }
 
-function respondsHealthy(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
-    get({ host: '127.0.0.1', port, path: HEALTH_PATH, agent: false, signal }, (response) => {
-      resolve(response.resume().statusCode === 200);
-    }).on('error', () => resolve(false));
-  });
+async function respondsHealthy(port: number): Promise<boolean> {
+  const url = new URL(`http://127.0.0.1:${String(port)}${HEALTH_PATH}`);
+  const response = await sendRequest(url, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) }).catch(
+    () => undefined,
+  );
+  return response?.resume().statusCode === 200;
 }

@@ -184,9 +184,10 @@ export class NodeFloatingIp {
       await this.#release(before.address);
     }
     this.#record(wanted);
-    if (wanted === undefined) {
-      return undefined;
-    }
+    return wanted && this.#setUp(wanted);
+  }
+
+  async #setUp(wanted: Membership): Promise<Problem | undefined> {
     const { address, vrrp } = wanted.floatingIp;
     if (vrrp === undefined) {
       if (!isLocalAddress(address)) {
