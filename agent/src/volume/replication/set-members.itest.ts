@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
 import {
   chownSync,
@@ -211,6 +211,23 @@ test('the size limit stops the application but not replication, and changes onli
   expect(write('three')).toThrow(QUOTA_EXCEEDED);
   await limit(4);
   write('three')();
+});
+
+test('a replicated set has a quota only near its limit', async () => {
+  const sizeBytes = 3072 * MIB;
+  const setId = await prepareTask(a, ['roomy'], sizeBytes);
+  const hasQuota = (): boolean => spawnSync('btrfs', ['qgroup', 'show', a.path('roomy')]).status === 0;
+  const allocate = (file: string, size: string): string =>
+    spawnSync('fallocate', ['-l', size, a.path('roomy', file)], { encoding: 'utf8' }).stderr;
+  // A new role starts the maintenance at once.
+  const maintain = (term: number): Promise<void> =>
+    configure(a, setId, term, { type: 'primary', term, standbyIds: ['b'], sizeBytes });
+  expect(hasQuota()).toBe(true);
+  await maintain(1);
+  expect([hasQuota(), allocate('one', '2500M')]).toEqual([false, '']);
+  await maintain(2);
+  await expect.poll(async () => (await statusOf(a, setId))?.usedBytes).toBeGreaterThan(2400 * MIB);
+  expect(allocate('two', '1G')).toContain('quota exceeded');
 });
 
 test('the purge of a host gives a data directory its files back, and leaves nothing mounted or immutable', async () => {

@@ -16,7 +16,9 @@ const IMAGE_BYTES = { min: 256 * MIB, max: 8 * MIB * MIB } as const;
 const RESERVE = { bytesMax: 256 * MIB, share: 0.05 } as const;
 /** Blocks that are free inside the image stay allocated up to this size, because overwriting them is faster. */
 const SLACK_BYTES = { usual: 2048 * MIB, whenFull: 32 * MIB } as const;
-const MKFS_OPTIONS = ['--quiet', '--nodiscard', '--metadata', 'single', '--data', 'single'];
+/** Each fsync writes some tree nodes, so small ones are faster. Other architectures can have larger pages. */
+const NODE_OPTIONS = process.arch === 'x64' ? ['--nodesize', '4k'] : [];
+const MKFS_OPTIONS = ['--quiet', '--nodiscard', '--metadata', 'single', ...NODE_OPTIONS];
 /** Many virtual disks claim to rotate. Without `ssd`, Btrfs then delays concurrent fsyncs to batch them. */
 const MOUNT_OPTIONS = 'loop,noatime,nodiscard,ssd';
 

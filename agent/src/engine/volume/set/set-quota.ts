@@ -6,6 +6,17 @@ import type { SetDisk } from './set-disk.ts';
 /** Btrfs has usually freed a deleted subvolume by then. Only then can its quota group go. */
 const CLEANUP_DELAY_MS = 120_000;
 
+const MARGIN = { bytesMin: 1024 ** 3, share: 0.1, hysteresis: 1.5 } as const;
+
+/**
+ * Whether a set is so close to its limit that it needs the quota. With quotas, the deletion of a snapshot walks all
+ * extents, so a replicated set does without them for as long as it can.
+ */
+export function isNearLimit(usedBytes: number, sizeBytes: number, hasQuota: boolean): boolean {
+  const marginBytes = Math.max(MARGIN.bytesMin, sizeBytes * MARGIN.share);
+  return sizeBytes - usedBytes < marginBytes * (hasQuota ? MARGIN.hysteresis : 1);
+}
+
 /** The size limit of a set, as a Btrfs quota on its live subvolume. Snapshots do not count, so replication continues. */
 export class SetQuota {
   readonly #disk: SetDisk;

@@ -13,7 +13,7 @@ import { isStagingName } from '../disk/staging-name.ts';
 import { createSubvolume, deleteSubvolume, flushFileSystem, inspectSubvolume } from './btrfs.ts';
 import { isMountedOn, mountMember, uncover, unmountMember } from './member-mount.ts';
 import { SetDisk } from './set-disk.ts';
-import { SetQuota } from './set-quota.ts';
+import { SetQuota, isNearLimit } from './set-quota.ts';
 import { SetRecord, membersOf, newSetRecord, type Departure, type SetEntry } from './set-record.ts';
 import { SetSnapshots } from './set-snapshots.ts';
 
@@ -217,15 +217,14 @@ export class VolumeSet {
     await rm(this.#linkOf(departure), { force: true });
   }
 
-  /** A restore needs room for the old and the new files, so the limit is twice as high while a transfer stages files. */
   async applyLimit(): Promise<void> {
-    const { role, hasQuota = false } = this.#record;
-    const sizeBytes = role.type === 'primary' && this.members.length > 0 ? role.sizeBytes : undefined;
-    if (sizeBytes !== undefined) {
+    const { hasQuota = false } = this.#record;
+    const quotaBytes = await this.#quotaBytes();
+    if (quotaBytes !== undefined) {
       if (!hasQuota) {
         await this.update(() => ({ hasQuota: true }));
       }
-      await this.quota.limit(sizeBytes * (this.hasStaging() ? 2 : 1));
+      await this.quota.limit(quotaBytes);
     } else if (hasQuota) {
       if (this.disk.isImage || existsSync(this.live)) {
         await this.quota.remove();
@@ -288,6 +287,17 @@ export class VolumeSet {
       // The version rises even if the size limit rejects the change.
       await utimes(this.live, new Date(), new Date()).catch(() => undefined);
     }
+  }
+
+  async #quotaBytes(): Promise<number | undefined> {
+    const { role, hasQuota = false } = this.#record;
+    if (role.type !== 'primary' || role.sizeBytes === undefined || this.members.length === 0) {
+      return undefined;
+    }
+    // A restore needs room for the old and the new files.
+    const bytes = role.sizeBytes * (this.hasStaging() ? 2 : 1);
+    const usedBytes = role.standbyIds.length > 0 ? await this.disk.usedBytes() : undefined;
+    return usedBytes === undefined || isNearLimit(usedBytes, bytes, hasQuota) ? bytes : undefined;
   }
 
   #linkOf({ directory }: SetEntry): string {
