@@ -122,7 +122,7 @@ export class ContainerManager implements ContainerApi {
 
   async restart(ref: string, options?: StopOptions): Promise<void> {
     const entry = this.#resolve(ref);
-    await this.#lifecycle.restart(entry, options);
+    await withGuard(entry, undefined, () => this.#lifecycle.restart(entry, options));
     publishContainerEvent(this.#context, entry, 'restart');
   }
 

@@ -40,7 +40,7 @@ export async function armGuard(context: EngineContext, entry: ContainerEntry): P
 }
 
 /** @throws SwarmError `failed_precondition` for a container that only its task may start. */
-export function refuseIfGuarded({ record }: ContainerEntry): void {
+function refuseIfGuarded({ record }: ContainerEntry): void {
   if (record.config.needsGuard === true) {
     throw conflict(
       'the container belongs to a service with automatic failover, and runs only with a lease; use "docker service update --force" to restart the service',
