@@ -219,6 +219,7 @@ describe('backup and restore', () => {
     const after = restored.view((tx) => tx.cluster());
     expect([after?.ca, after?.joinTokens]).toEqual([before?.ca, before?.joinTokens]);
     expect(restored.view((tx) => tx.get('node', first.nodeId)?.spec.role)).toBe('worker');
+    expect(restored.view((tx) => tx.cluster()?.hasUnknownLeases)).toBe(true);
     expect(restored.nodeId).not.toBe(first.nodeId);
     expect(restored.appliedRev()).toBeGreaterThan(rev);
     await addConfig(restored, 'new');
