@@ -19,7 +19,7 @@ const MAINTENANCE_MS = 5_000;
 
 export const SETS_PREFIX = `${PATH_PREFIX}${SETS_PATH}/`;
 
-export interface NodeSetsPorts extends ReplicaPorts {
+interface NodeSetsPorts extends ReplicaPorts {
   readonly port: () => Promise<number | undefined>;
   readonly timers: Timers;
 }

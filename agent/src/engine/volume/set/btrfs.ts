@@ -21,7 +21,7 @@ const SUBVOLUME_INFO = {
 const READ_ONLY = 1n;
 const MESSAGE_CHARS_MAX = 300;
 
-export interface Subvolume {
+interface Subvolume {
   readonly id: number;
   /** The transaction that last changed a file, as of the last commit. A snapshot starts with that of its source. */
   readonly version: number;
