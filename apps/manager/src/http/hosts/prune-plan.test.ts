@@ -29,6 +29,7 @@ const volume = (name: string, users: readonly string[], isAnonymous = false): Ho
   ({
     name,
     isAnonymous,
+    labels: {},
     usedBy: users.map((containerId) => ({ containerId, name: containerId, isRunning: false })),
   }) as unknown as HostVolume;
 
@@ -51,6 +52,11 @@ test('keeps task containers and running containers, with their images and volume
 test('keeps the volumes of plugins', () => {
   const volumes = ['local', 'rclone'].map((driver) => ({ ...volume(driver, []), driver }));
   expect(names(planPruneOf(at, { containers: [], images: [], volumes }, ALL))).toEqual(['local']);
+});
+
+test('keeps a volume that a failover has set aside', () => {
+  const volumes = [volume('old', []), { ...volume('aside', []), labels: { 'skep.diverged-from': 'data' } }];
+  expect(names(planPruneOf(at, { containers: [], images: [], volumes }, ALL))).toEqual(['old']);
 });
 
 test('counts a shared layer once, and not while a remaining image uses it', () => {

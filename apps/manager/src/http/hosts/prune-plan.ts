@@ -1,6 +1,6 @@
 import type { PruneItem } from '@skep/contract';
 import { defined } from '@skep/kernel';
-import { isPluginDriver } from '@skep/model';
+import { DIVERGED_FROM_LABEL, isPluginDriver } from '@skep/model';
 import type { VolumeNeed } from '@skep/orchestrator';
 import type { HostContainer, HostImage, ContainerReference, HostResponse, HostVolume } from '@skep/wire';
 
@@ -49,9 +49,11 @@ export function planPruneOf(at: NodeRef, content: HostContent, options: PruneOpt
       options.imageNeed(image) === undefined,
   );
   const volumes = content.volumes.filter(
-    ({ name, driver, usedBy, isAnonymous }) =>
+    ({ name, driver, labels, usedBy, isAnonymous }) =>
       // The plugin could delete the data, which other nodes or clusters may use.
       !isPluginDriver(driver) &&
+      // It has the only copy of the writes that a failover left behind.
+      labels[DIVERGED_FROM_LABEL] === undefined &&
       isFree(usedBy) &&
       (isAnonymous || options.withNamed) &&
       options.volumeNeed(at.nodeId, name) === undefined,
