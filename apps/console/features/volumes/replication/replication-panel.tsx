@@ -151,7 +151,7 @@ function StandbyLine({ standby }: { readonly standby: StandbyView }) {
   const bytes = useBytesText();
   const { node, nodeId, state, lagMs, receivedBytes = 0, error } = standby;
   return (
-    <div className="flex min-h-6 flex-wrap items-baseline gap-x-3">
+    <div className="flex flex-wrap items-center gap-x-3">
       <NodeLink name={node} id={nodeId} className="font-normal!" />
       <StateBadge state={{ ...STATES[state], label: `standby.${state}` }} />
       {lagMs === undefined ? null : (
