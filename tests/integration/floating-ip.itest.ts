@@ -150,7 +150,7 @@ describe('with VRRP', { timeout: TIMEOUT_MS }, () => {
     });
     expect(gapMs).toBeLessThan(3000);
     const events = () => fixture.swarmOk('h1', 'events');
-    await expect.poll(events, WAIT).toContain(`moved from node ${holder} to node ${next}`);
+    await expect.poll(events, WAIT).toContain(`Floating IP ${address} moved to node ${next}`);
     await fixture.waitReplicas('h1', 'web', '3/3');
   });
 

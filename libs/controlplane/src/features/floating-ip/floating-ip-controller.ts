@@ -166,9 +166,9 @@ class FloatingIpController implements Controller {
   }
 
   async #call<T>({ hook }: HookRun, request: (token: string) => Promise<T>): Promise<T> {
-    const { view, auditCredentialUse } = this.#ports;
+    const { auditCredentialUse } = this.#ports;
     this.#term.signal.throwIfAborted();
-    const { token = '' } = decryptCredentials(view(requireCluster), hook.encryptedToken);
+    const { token = '' } = decryptCredentials(this.#ports.view(requireCluster), hook.encryptedToken);
     const use = { target: { kind: 'floatingIp' }, sentTo: new URL(hook.statusUrl).host };
     try {
       const result = await request(token);
@@ -181,9 +181,10 @@ class FloatingIpController implements Controller {
   }
 
   async #record(): Promise<void> {
-    const { view, update, nodeId, newId } = this.#ports;
-    if (view((tx) => !isDeepEqual(this.#observe(tx), activeFloatingIp(tx)))) {
-      await update({ actor: { name: 'system', from: nodeId, via: 'system' }, requestId: newId() }, (tx) => {
+    const { nodeId, newId } = this.#ports;
+    if (this.#ports.view((tx) => !isDeepEqual(this.#observe(tx), activeFloatingIp(tx)))) {
+      const actor = { name: 'system', from: nodeId, via: 'system' } as const;
+      await this.#ports.update({ actor, requestId: newId() }, (tx) => {
         const observed = this.#observe(tx);
         if (observed !== undefined) {
           recordFloatingIp(tx, observed);
