@@ -1,5 +1,6 @@
 import { defined, every, type Timers } from '@skep/kernel';
-import { DIVERGED_FROM_LABEL, volumeOptionsDigest, volumeStorageOf, sessionSupports } from '@skep/model';
+import { volumeOptionsDigest, volumeStorageOf, sessionSupports } from '@skep/model';
+import { DIVERGED_FROM_LABEL } from '@skep/model/replication';
 import { NodeVolume, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
 
 import type { EngineEvent, EventApi } from '../engine/api/engine-api.ts';

@@ -420,16 +420,6 @@ export {
   VolumeSetProblem,
 } from './volume-set.ts';
 export {
-  DEFAULT_MAX_LAG_MS,
-  DIVERGED_FROM_LABEL,
-  MAX_LAG_LABEL,
-  STANDBYS_LABEL,
-  VOLUME_SIZE_LABEL,
-  replicationSettingsOf,
-  wantsVolumeSet,
-  type ReplicationSettings,
-} from './replication.ts';
-export {
   DATA_DIRECTORIES_LABEL,
   DATA_SOURCES_LABEL,
   dataDirectoryOf,

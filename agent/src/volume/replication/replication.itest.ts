@@ -7,7 +7,7 @@ import { setImmediate } from 'node:timers/promises';
 
 import { present } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
-import { DIVERGED_FROM_LABEL } from '@skep/model';
+import { DIVERGED_FROM_LABEL } from '@skep/model/replication';
 import { HOST_RESPONSES } from '@skep/wire';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 

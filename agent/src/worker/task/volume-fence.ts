@@ -1,11 +1,5 @@
-import {
-  isNodeLocal,
-  replicationSettingsOf,
-  volumeClaimsOf,
-  wantsVolumeSet,
-  type Task,
-  type VolumeClaim,
-} from '@skep/model';
+import { isNodeLocal, volumeClaimsOf, type Task, type VolumeClaim } from '@skep/model';
+import { replicationSettingsOf, wantsVolumeSet } from '@skep/model/replication';
 
 import type { NodeVolumes } from '../../volume/node-volumes.ts';
 import type { SetClaims } from '../../volume/replication/node-sets.ts';

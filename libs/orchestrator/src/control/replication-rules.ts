@@ -1,13 +1,10 @@
+import { isNodeLocal, volumeClaimsOf, type ServiceSpec, type VolumeClaim } from '@skep/model';
 import {
   STANDBYS_LABEL,
   VOLUME_SIZE_LABEL,
-  isNodeLocal,
   replicationSettingsOf,
-  volumeClaimsOf,
   wantsVolumeSet,
-  type ServiceSpec,
-  type VolumeClaim,
-} from '@skep/model';
+} from '@skep/model/replication';
 import type { ReadTx } from '@skep/store';
 
 import { assertManagersSupport } from '../nodes/manager-level.ts';

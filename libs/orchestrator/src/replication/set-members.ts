@@ -1,13 +1,6 @@
 // Derives the primary, the volumes and the settings of each set from the volume records and the services.
-import {
-  DEFAULT_MAX_LAG_MS,
-  isNodeLocal,
-  replicationSettingsOf,
-  wantsVolumeSet,
-  type Service,
-  type Volume,
-  type VolumeSet,
-} from '@skep/model';
+import { isNodeLocal, type Service, type Volume, type VolumeSet } from '@skep/model';
+import { DEFAULT_MAX_LAG_MS, replicationSettingsOf, wantsVolumeSet } from '@skep/model/replication';
 import type { WriteTx } from '@skep/store';
 
 import { isGlobal } from '../volumes/claims.ts';

@@ -1,13 +1,7 @@
 // What a change of the replication settings means for the data and for the tasks.
 import { formatDurationMs } from '@skep/kernel';
-import {
-  FAILOVER_LABEL,
-  STANDBYS_LABEL,
-  hasAutomaticFailover,
-  isNodeLocal,
-  replicationSettingsOf,
-  type Service,
-} from '@skep/model';
+import { FAILOVER_LABEL, hasAutomaticFailover, isNodeLocal, type Service } from '@skep/model';
+import { STANDBYS_LABEL, replicationSettingsOf } from '@skep/model/replication';
 
 import { isBinding, mayHaveData } from '../volumes/locate.ts';
 import type { VolumeIndex } from '../volumes/volume-index.ts';

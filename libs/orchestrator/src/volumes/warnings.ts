@@ -2,10 +2,10 @@ import {
   CONCURRENT_WRITES_LABEL,
   isLabelSet,
   isNodeLocal,
-  replicationSettingsOf,
   type Service,
   type VolumeClaim,
 } from '@skep/model';
+import { replicationSettingsOf } from '@skep/model/replication';
 import type { ReadTx } from '@skep/store';
 
 import { removedStandbyWarnings, replicationWarnings } from '../replication/warnings.ts';

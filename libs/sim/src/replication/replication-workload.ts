@@ -1,12 +1,6 @@
 import { newObjectId, type Prng } from '@skep/kernel';
-import {
-  FAILOVER_LABEL,
-  MAX_LAG_LABEL,
-  STANDBYS_LABEL,
-  isTransferActive,
-  type ServiceSpec,
-  type Volume,
-} from '@skep/model';
+import { FAILOVER_LABEL, isTransferActive, type ServiceSpec, type Volume } from '@skep/model';
+import { MAX_LAG_LABEL, STANDBYS_LABEL } from '@skep/model/replication';
 import { problemOf, VolumeIndex, type SetReports } from '@skep/orchestrator';
 import { updateNode } from '@skep/orchestrator/control/node';
 import { createService, updateService } from '@skep/orchestrator/control/service';

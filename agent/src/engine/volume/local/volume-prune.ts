@@ -1,4 +1,5 @@
-import { DIVERGED_FROM_LABEL, isPluginDriver } from '@skep/model';
+import { isPluginDriver } from '@skep/model';
+import { DIVERGED_FROM_LABEL } from '@skep/model/replication';
 
 import type { VolumeApi } from '../../api/volume-api.ts';
 

@@ -3,7 +3,8 @@ import { lstat, readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
-import { DIVERGED_FROM_LABEL, commitLineage, type CopyMark } from '@skep/model';
+import { commitLineage, type CopyMark } from '@skep/model';
+import { DIVERGED_FROM_LABEL } from '@skep/model/replication';
 import type { SetRole, VolumeSetRequest } from '@skep/wire';
 
 import { describeCopy } from '../copies/copy-names.ts';

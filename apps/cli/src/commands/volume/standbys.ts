@@ -1,6 +1,6 @@
 import type { BodyOf, Client, ResponseOf, StandbyView, VolumeSetView } from '@skep/contract';
 import { SwarmError, defined, formatBytes, formatDurationMs, isSwarmError } from '@skep/kernel';
-import { STANDBYS_LABEL } from '@skep/model';
+import { STANDBYS_LABEL } from '@skep/model/replication';
 import { formatStateTime } from '@skep/reasons';
 
 import { ignoreMissingEndpoint } from '../../connection/errors.ts';

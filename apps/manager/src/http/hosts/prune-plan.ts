@@ -1,6 +1,7 @@
 import type { PruneItem } from '@skep/contract';
 import { defined } from '@skep/kernel';
-import { DIVERGED_FROM_LABEL, isPluginDriver } from '@skep/model';
+import { isPluginDriver } from '@skep/model';
+import { DIVERGED_FROM_LABEL } from '@skep/model/replication';
 import type { VolumeNeed } from '@skep/orchestrator';
 import type { HostContainer, HostImage, ContainerReference, HostResponse, HostVolume } from '@skep/wire';
 
