@@ -1,10 +1,11 @@
 import { settingValue } from './settings/labels.ts';
+import { READINESS_COMMAND_LABEL, passesReadiness } from './task-readiness.ts';
 import { isServingTask } from './task-state.ts';
 import type { Task } from './task.ts';
 
 type Labelled = Pick<Task, 'labels' | 'oneOff'>;
 
-export const READINESS_COMMAND_LABEL = 'skep.readiness.command';
+export { READINESS_COMMAND_LABEL, isFailingReadiness, passesReadiness } from './task-readiness.ts';
 
 export const READINESS_LABELS = [
   READINESS_COMMAND_LABEL,
@@ -46,17 +47,7 @@ export function haveSameReadinessCheck(a: Labelled, b: Labelled): boolean {
   return READINESS_LABELS.every((label) => a.labels?.[label] === b.labels?.[label]);
 }
 
-/** Whether a task passes its readiness check, or has none. A task without a result does not pass. */
-export function passesReadiness(task: Labelled & Pick<Task, 'status'>): boolean {
-  return task.status.readiness === 'ready' || readinessCheckOf(task) === undefined;
-}
-
 /** Whether load balancing includes a task. */
 export function isReadyTask(task: Labelled & Pick<Task, 'status' | 'desiredState'>): boolean {
   return isServingTask(task) && passesReadiness(task);
-}
-
-/** Whether a running task is neither ready nor a standby. */
-export function isFailingReadiness({ status }: Pick<Task, 'status'>): boolean {
-  return status.readiness === 'failing';
 }

@@ -1,4 +1,4 @@
-import { isFailingReadiness, passesReadiness } from '@skep/model/readiness-check';
+import { isFailingReadiness, passesReadiness } from '@skep/model/task-readiness';
 
 import type { NodeLookup, TaskFacts } from './facts.ts';
 import { isActive, taskState } from './view-state.ts';
