@@ -305,7 +305,10 @@ describe('a failover', () => {
       return updateService(tx, { service: 'db', spec: { ...spec, task: { ...spec.task, placement: {} } } });
     });
     cluster.losePrimary();
-    expect(cluster.reasonOf('db')?.code).toBe('sched.volumeNodeDown');
+    expect(cluster.reasonOf('db')).toMatchObject({
+      code: 'sched.volumeNodeDown',
+      params: { standby: 'host-b' },
+    });
   });
 
   test('that a restored state has missed holds the tasks of the old primary', () => {
@@ -321,6 +324,8 @@ describe('a switchover', () => {
     const cluster = protectedDatabase(REPLICATED);
     cluster.setNode('a', 'drain');
     expect(cluster.plan()).toMatchObject({ toNodeId: 'b', set: { kind: 'switchover', isAutomatic: true } });
+    cluster.settle();
+    expect(cluster.reasonOf('db')?.code).toBe('sched.volumeMoving');
   });
 
   test('is how a replicated volume moves, also to a node without a standby', () => {

@@ -1,6 +1,7 @@
 import { isNodeLocal, type Service, type Task, type Volume, type VolumeClaim } from '@skep/model';
 
-import { hasStandbys } from '../replication/sets.ts';
+import { nodeTitle } from '../nodes/node-name.ts';
+import { hasStandbys, setOf, transferOfSet } from '../replication/sets.ts';
 import type { Demand } from '../scheduler/demand.ts';
 import type { Explanation } from '../scheduler/explain.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
@@ -8,7 +9,7 @@ import { scheduleGroup, schedulePreassigned, type GroupResult } from '../schedul
 import { claimsOf, identityOf, isGlobal, serviceClaims, type SlotSpec } from './claims.ts';
 import { hadData, isBinding, locate, meetsConstraints, type Location } from './locate.ts';
 import { isFailoverEnabled, type VolumeIndex } from './volume-index.ts';
-import { WAIT, copyNodeState } from './wait-reasons.ts';
+import { WAIT, copyNodeState, type CopyNodeState } from './wait-reasons.ts';
 
 export interface PlaceContext {
   readonly index: VolumeIndex;
@@ -117,13 +118,28 @@ function placeUnassigned(context: PlaceContext, task: PlacedTask, located: Locat
   const [candidate = copy] = usable;
   const state = copyNodeState(tx, candidate);
   if (state !== 'ready') {
-    return unplaced(task, WAIT.nodeUnavailable(candidate, state));
+    return unplaced(task, explainUnavailable(index, candidate, state));
   }
   const result = placeAmong(context, task, located, (nodeId) => hasCopyOn(usable, nodeId));
   const { explanation } = result;
   return explanation === undefined || explanation.reason.code === 'sched.volumeStale'
     ? result
     : unplaced(task, WAIT.nodeUnfit(candidate, explanation));
+}
+
+/** The reason of a replicated volume names its switchover, or the standby that can take over. */
+function explainUnavailable(
+  index: VolumeIndex,
+  copy: Volume,
+  state: Exclude<CopyNodeState, 'ready'>,
+): Explanation {
+  const set = setOf(index.tx, copy);
+  const transfer = set && transferOfSet(index, set);
+  if (transfer?.set?.kind === 'switchover') {
+    return WAIT.moving(copy.name, nodeTitle(index.tx, transfer.toNodeId));
+  }
+  const standby = set?.standbys.find((each) => each.state === 'current' || each.state === 'lagging');
+  return WAIT.nodeUnavailable(copy, state, standby && nodeTitle(index.tx, standby.nodeId));
 }
 
 /** Explains a placement that fails because no node has all required volumes. */

@@ -243,7 +243,7 @@ function endEvent(tx: WriteTx, transfer: VolumeTransfer, phase: TransferPhase, e
   const why = error ?? 'cancelled by a user';
   return {
     ...base,
-    action: `volume.${verb}-failed`,
+    action: `volume.${set?.kind ?? verb}-failed`,
     severity: phase === 'failed' ? 'error' : 'info',
     message: `The ${set === undefined ? verb : TRANSFER_NOUNS[set.kind]} of volume ${name} to ${node} did not complete: ${why}`,
     attributes: { node, why: why.slice(0, 1_000) },

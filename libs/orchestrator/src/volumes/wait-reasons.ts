@@ -56,9 +56,14 @@ export const explainProblem = (copy: Volume, problem: CopyProblem): Explanation 
 
 /** Builders for the reasons why a task waits for a volume. Each names the volume and, if applicable, the node. */
 export const WAIT = {
-  nodeUnavailable({ name, nodeName }: Volume, state: keyof typeof UNAVAILABLE): Explanation {
+  nodeUnavailable(
+    { name, nodeName }: Volume,
+    state: keyof typeof UNAVAILABLE,
+    standby?: string,
+  ): Explanation {
     const [code, text] = UNAVAILABLE[state];
-    return waiting(code, { volume: name, node: nodeName }, `volume ${name} is on ${nodeName}, which ${text}`);
+    const params = { volume: name, node: nodeName, ...(standby !== undefined && { standby }) };
+    return waiting(code, params, `volume ${name} is on ${nodeName}, which ${text}`);
   },
   /** The node has the volume, but fails another filter of the scheduler. */
   nodeUnfit({ name, nodeName }: Volume, { text, reason, causes = [] }: Explanation): Explanation {
