@@ -84,11 +84,7 @@ export class Switch {
   }
 
   /** Drops the packets of one direction that match any of the nftables expressions. */
-  async drop(
-    from: readonly string[],
-    to: readonly string[],
-    filters: readonly string[],
-  ): Promise<void> {
+  async drop(from: readonly string[], to: readonly string[], filters: readonly string[]): Promise<void> {
     const match = `iifname ${portSetOf(from)} oifname ${portSetOf(to)}`;
     await must(['ip', 'netns', 'exec', this.netns, 'nft', '-f', '-'], {
       input: [

@@ -7,8 +7,8 @@ import { defined, errorMessage, every, type Timers } from '@skep/kernel';
 import { isDataDirectory } from '@skep/model';
 import type { HostResponse, SetStatus, VolumeSetRequest } from '@skep/wire';
 
-import { createSnapshot } from '../../engine/volume/set/btrfs.ts';
-import { directoryNameOf, type VolumeSet } from '../../engine/volume/set/volume-set.ts';
+import { createSnapshot } from '../../engine/volume/local/set/btrfs.ts';
+import { directoryNameOf, type VolumeSet } from '../../engine/volume/local/set/volume-set.ts';
 import type { InstantCopy } from '../sync/snapshot.ts';
 import { HEADERS, PATH_PREFIX, encodeError } from '../transfer/transfer-protocol.ts';
 import { SETS_PATH } from './replication-protocol.ts';

@@ -3,9 +3,9 @@ import { pipeline } from 'node:stream/promises';
 import { spawn, waitForExit } from '@skep/io/process';
 import { SwarmError } from '@skep/kernel';
 
+import { flushFileSystem, inspectSubvolume, programError } from '../../engine/volume/local/set/btrfs.ts';
+import type { VolumeSet } from '../../engine/volume/local/set/volume-set.ts';
 import { mountContaining } from '../../engine/volume/plugin/mount-table.ts';
-import { flushFileSystem, inspectSubvolume, programError } from '../../engine/volume/set/btrfs.ts';
-import type { VolumeSet } from '../../engine/volume/set/volume-set.ts';
 import { noSpace } from '../sync/disk-space.ts';
 
 /** A stream can create a device node and write to it, so the program runs in a mount namespace without devices. */

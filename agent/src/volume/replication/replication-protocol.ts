@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
-import { Manifest, SnapshotName } from '../../engine/volume/set/set-record.ts';
+import { Manifest, SnapshotName } from '../../engine/volume/local/set/set-record.ts';
 
 /*
  * A standby sends `POST /volumes/v1/.sets/<set ID>/poll` with a `Poll` to its primary. The response is a series of

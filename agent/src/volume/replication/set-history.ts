@@ -5,10 +5,10 @@ import { SwarmError, isDeepEqual } from '@skep/kernel';
 
 import { describeCopy } from '../../engine/volume/copies/copy-names.ts';
 import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
-import { createSnapshot } from '../../engine/volume/set/btrfs.ts';
-import type { Manifest } from '../../engine/volume/set/set-record.ts';
-import type { StoredSnapshot } from '../../engine/volume/set/set-snapshots.ts';
-import type { VolumeSet } from '../../engine/volume/set/volume-set.ts';
+import { createSnapshot } from '../../engine/volume/local/set/btrfs.ts';
+import type { Manifest } from '../../engine/volume/local/set/set-record.ts';
+import type { StoredSnapshot } from '../../engine/volume/local/set/set-snapshots.ts';
+import type { VolumeSet } from '../../engine/volume/local/set/volume-set.ts';
 
 /** How long a new primary keeps the snapshots that let the former primary catch up incrementally. */
 const INHERITED_MS = 24 * 3_600_000;

@@ -20,7 +20,7 @@ import { encodeTreeRecord } from '@skep/wire';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 
 import { recordEvents } from '../../engine/testing/engine-fixture.ts';
-import { VolumeSet } from '../../engine/volume/set/volume-set.ts';
+import { VolumeSet } from '../../engine/volume/local/set/volume-set.ts';
 import { containerOn, copyTo, snapshot, startTask } from '../testing/copy-steps.ts';
 import { destroyNodes, startNodePair } from '../testing/node-pair.ts';
 import {

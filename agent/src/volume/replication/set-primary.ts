@@ -7,8 +7,8 @@ import { sleep } from '@skep/io/timers';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import type { LocalVolumes } from '../../engine/volume/local/local-volumes.ts';
-import { programError } from '../../engine/volume/set/btrfs.ts';
-import type { VolumeSet } from '../../engine/volume/set/volume-set.ts';
+import { programError } from '../../engine/volume/local/set/btrfs.ts';
+import type { VolumeSet } from '../../engine/volume/local/set/volume-set.ts';
 import { HEADERS } from '../transfer/transfer-protocol.ts';
 import {
   KEEPALIVE_MS,

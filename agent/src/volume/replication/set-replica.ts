@@ -4,8 +4,8 @@ import { isDataDirectory } from '@skep/model';
 import type { SetRole, SetStatus } from '@skep/wire';
 
 import type { Engine } from '../../engine/engine.ts';
-import { demote, promote, type PromoteRequest } from '../../engine/volume/set/set-roles.ts';
-import { READ_ONLY, type VolumeSet } from '../../engine/volume/set/volume-set.ts';
+import { demote, promote, type PromoteRequest } from '../../engine/volume/local/set/set-roles.ts';
+import { READ_ONLY, type VolumeSet } from '../../engine/volume/local/set/volume-set.ts';
 import { withContainersStopped } from './set-containers.ts';
 import { SetPrimary } from './set-primary.ts';
 import { SetStandby, type StandbyPorts } from './set-standby.ts';

@@ -4,8 +4,8 @@ import type { HostResponse, StandbySnapshot } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { NodeTls } from '../../cluster/identity-store.ts';
-import type { Manifest } from '../../engine/volume/set/set-record.ts';
-import type { VolumeSet } from '../../engine/volume/set/volume-set.ts';
+import type { Manifest } from '../../engine/volume/local/set/set-record.ts';
+import type { VolumeSet } from '../../engine/volume/local/set/volume-set.ts';
 import { sourceNode } from '../../images/node-identity.ts';
 import { TransferClient } from '../transfer/transfer-client.ts';
 import { PollResponse } from './poll-response.ts';

@@ -4,6 +4,7 @@ import { STACK_LABEL, isHostVolume } from '@skep/model';
 import type { ContainerConfig, VolumeMountConfig } from '../../api/container-config.ts';
 import { TASK_ID_LABEL } from '../../api/task-label.ts';
 import type { VolumeSpec } from '../../api/volume-api.ts';
+import { hasOptions } from './mount-options.ts';
 import type { VolumeRecord } from './volume-records.ts';
 
 const COMPOSE_LABEL = 'com.docker.compose.project';
@@ -11,9 +12,6 @@ const COMPOSE_LABEL = 'com.docker.compose.project';
 /** The node sets this label on the container of each task, after the labels of the spec. */
 export const isTaskContainer = ({ labels }: Pick<ContainerConfig, 'labels'>): boolean =>
   labels?.[TASK_ID_LABEL] !== undefined;
-
-export const hasOptions = (options: VolumeMountConfig['driverOptions']): boolean =>
-  Object.keys(options ?? {}).length > 0;
 
 /** The origin to record for a request. Docker Compose creates the volumes of a project as a user would. */
 export function originOf({ options, labels }: VolumeSpec, creator: 'mount' | 'user'): VolumeRecord['origin'] {

@@ -208,3 +208,6 @@ function deviceOf(options: VolumeOptions, address: string | undefined): string {
   const server = isNamed && address !== undefined ? serverOfDevice(options) : undefined;
   return server === undefined ? device : device.replace(server, address ?? server);
 }
+
+export const hasOptions = (options: Readonly<Record<string, string>> = {}): boolean =>
+  Object.keys(options).length > 0;

@@ -11,8 +11,8 @@ import { newCopyId, type CommittedLineage, type CopyRecord } from '../copies/cop
 import type { LineageCommit } from '../copies/copy-tracker.ts';
 import { lineagePath, readLineageFile } from '../copies/saved-lineage.ts';
 import type { VolumePlugin } from '../plugin/plugin-storage.ts';
-import type { VolumeSets } from '../set/volume-sets.ts';
-import { hasOptions } from './host-volumes.ts';
+import { hasOptions } from './mount-options.ts';
+import type { VolumeSets } from './set/volume-sets.ts';
 import {
   completeSwap,
   isStaged,

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { PLUGIN_STORAGE_LABEL, isPluginDriver, volumeDriverProblem } from '@skep/model';
 import { volumeLabelError } from '@skep/model/settings';
 import type { VolumeSpec } from '../../api/volume-api.ts';
-import { hasOptions } from './host-volumes.ts';
+import { hasOptions } from './mount-options.ts';
 import type { VolumeOptions } from './mount-options.ts';
 import type { VolumeRecord } from './volume-records.ts';
 

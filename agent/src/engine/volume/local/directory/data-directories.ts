@@ -10,8 +10,8 @@ import { isWithin } from '../../copies/copy-names.ts';
 import { newCopyId, type CommittedLineage, type CopyDisk, type CopyRecord } from '../../copies/copy-state.ts';
 import type { CopyTracker, LineageCommit } from '../../copies/copy-tracker.ts';
 import { HostPaths, type LocalPath } from '../../disk/host-paths.ts';
-import type { VolumeSets } from '../../set/volume-sets.ts';
 import { directoryDisk } from '../copy-disks.ts';
+import type { VolumeSets } from '../set/volume-sets.ts';
 import { isStaged, stagingPaths, type TransferredVolume } from '../volume-layout.ts';
 import type { CommitRequest } from '../volume-records.ts';
 import {

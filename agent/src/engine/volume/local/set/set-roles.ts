@@ -7,10 +7,10 @@ import { commitLineage, type CopyMark } from '@skep/model';
 import { DIVERGED_FROM_LABEL } from '@skep/model/replication';
 import type { SetRole, VolumeSetRequest } from '@skep/wire';
 
-import { describeCopy } from '../copies/copy-names.ts';
-import { newCopyId, newWriter } from '../copies/copy-state.ts';
-import { nullIfAbsent } from '../disk/path-facts.ts';
-import type { LocalVolumes } from '../local/local-volumes.ts';
+import { describeCopy } from '../../copies/copy-names.ts';
+import { newCopyId, newWriter } from '../../copies/copy-state.ts';
+import { nullIfAbsent } from '../../disk/path-facts.ts';
+import type { LocalVolumes } from '../local-volumes.ts';
 import { createSnapshot, inspectSubvolume } from './btrfs.ts';
 import { divergedName, isReplicated } from './divergence.ts';
 import type { Manifest, SetEntry } from './set-record.ts';

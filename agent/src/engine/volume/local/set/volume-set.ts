@@ -7,9 +7,9 @@ import { Mutex } from '@skep/io/concurrency';
 import { isDiskFull, syncDirectory, writeFileAtomically } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 
-import { readDirectoryOrEmpty } from '../../../process/optional-files.ts';
-import { DiskReserve } from '../../state/disk-reserve.ts';
-import { isStagingName } from '../disk/staging-name.ts';
+import { readDirectoryOrEmpty } from '../../../../process/optional-files.ts';
+import { DiskReserve } from '../../../state/disk-reserve.ts';
+import { isStagingName } from '../../disk/staging-name.ts';
 import { createSubvolume, deleteSubvolume, flushFileSystem, inspectSubvolume } from './btrfs.ts';
 import { isMountedOn, mountMember, uncover, unmountMember } from './member-mount.ts';
 import { SetDisk } from './set-disk.ts';

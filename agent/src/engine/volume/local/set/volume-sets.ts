@@ -8,12 +8,12 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import { VolumeSetId, isDataDirectory } from '@skep/model';
 import type { Logger } from 'pino';
 
-import { readDirectoryOrEmpty } from '../../../process/optional-files.ts';
-import { describeCopy } from '../copies/copy-names.ts';
-import type { CopyDisk } from '../copies/copy-state.ts';
-import { STAGING_PREFIX } from '../disk/staging-name.ts';
-import { createStagingIn } from '../local/directory/directory-staging.ts';
-import { stagingPaths, type TransferredVolume } from '../local/volume-layout.ts';
+import { readDirectoryOrEmpty } from '../../../../process/optional-files.ts';
+import { describeCopy } from '../../copies/copy-names.ts';
+import type { CopyDisk } from '../../copies/copy-state.ts';
+import { STAGING_PREFIX } from '../../disk/staging-name.ts';
+import { createStagingIn } from '../directory/directory-staging.ts';
+import { stagingPaths, type TransferredVolume } from '../volume-layout.ts';
 import { flushFileSystem, runProgram } from './btrfs.ts';
 import type { Departure, SetEntry } from './set-record.ts';
 import { VolumeSet, directoryNameOf } from './volume-set.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { syncFile } from '@skep/io/fs';
 import { SwarmError } from '@skep/kernel';
 
-import { mountFlagsOf, unmountInBackground } from '../../runtime/system-calls.ts';
+import { mountFlagsOf, unmountInBackground } from '../../../runtime/system-calls.ts';
 import { btrfs, runProgram } from './btrfs.ts';
 
 const MIB = 1024 * 1024;

@@ -5,9 +5,9 @@ import { mkdir, realpath, stat } from 'node:fs/promises';
 import { ioctl } from '@skep/io/libc/socket';
 import { SwarmError } from '@skep/kernel';
 
-import { MS_BIND, mount, unmountInBackground } from '../../runtime/system-calls.ts';
-import { nullIfAbsent } from '../disk/path-facts.ts';
-import { mountContaining } from '../plugin/mount-table.ts';
+import { MS_BIND, mount, unmountInBackground } from '../../../runtime/system-calls.ts';
+import { nullIfAbsent } from '../../disk/path-facts.ts';
+import { mountContaining } from '../../plugin/mount-table.ts';
 import { withDirectory } from './btrfs.ts';
 
 const FS_IOC_GETFLAGS = 0x80086601;

@@ -6,7 +6,7 @@ import { Mutex } from '@skep/io/concurrency';
 import { writeFileAtomically } from '@skep/io/fs';
 import { z } from 'zod';
 
-import { nullIfAbsent } from '../disk/path-facts.ts';
+import { nullIfAbsent } from '../../disk/path-facts.ts';
 import { deleteSubvolume, inspectSubvolume } from './btrfs.ts';
 import type { SetQuota } from './set-quota.ts';
 import { Manifest } from './set-record.ts';

@@ -9,31 +9,50 @@ import { isDataDirectory } from '@skep/model';
 import { SET_VOLUMES_MAX } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { hasEntries } from '../../../process/optional-files.ts';
-import { describeCopy, isWithin } from '../copies/copy-names.ts';
-import { newCopyId } from '../copies/copy-state.ts';
-import { nullIfAbsent, readFacts } from '../disk/path-facts.ts';
-import { createStagingIn } from '../local/directory/directory-staging.ts';
-import type { LocalVolumes } from '../local/local-volumes.ts';
-import { isStaged, stagingPaths, type TransferredVolume } from '../local/volume-layout.ts';
-import { mountContaining } from '../plugin/mount-table.ts';
+import { hasEntries } from '../../../../process/optional-files.ts';
+import { describeCopy, isWithin } from '../../copies/copy-names.ts';
+import { newCopyId, type CopyRecord } from '../../copies/copy-state.ts';
+import type { CopyTracker } from '../../copies/copy-tracker.ts';
+import { nullIfAbsent, readFacts } from '../../disk/path-facts.ts';
+import { mountContaining } from '../../plugin/mount-table.ts';
+import type { DataDirectories } from '../directory/data-directories.ts';
+import { createStagingIn } from '../directory/directory-staging.ts';
+import type { VolumeGate } from '../volume-gate.ts';
+import { isStaged, stagingPaths, type TransferredVolume } from '../volume-layout.ts';
+import type { InstallRequest, VolumeRecord } from '../volume-records.ts';
 import { flushFileSystem } from './btrfs.ts';
 import type { Arrival, SetEntry } from './set-record.ts';
 import { memberDirectory, type VolumeSet } from './volume-set.ts';
+import type { VolumeSets } from './volume-sets.ts';
 
 /** After a failure, such as that of a damaged image, the periodic recovery of a set pauses for this long. */
 const RETRY_MS = 10_000;
 
 const NEVER = new AbortController().signal;
 
+/** The volumes of the host, as a change of members needs them. */
+interface HostVolumes {
+  readonly root: string;
+  readonly sets: VolumeSets;
+  readonly gate: VolumeGate;
+  readonly copies: CopyTracker;
+  readonly directories: DataDirectories;
+  record(name: string): VolumeRecord | undefined;
+  mountpoint(name: string): string;
+  isHeld(name: string): boolean;
+  interrupted(): readonly CopyRecord[];
+  install(request: InstallRequest): Promise<void>;
+  drop(name: string): Promise<void>;
+}
+
 /** Moves volumes into and out of sets. Each change is recorded in the set first, and {@link finish} performs it. */
 export class SetMembers {
-  readonly #volumes: LocalVolumes;
+  readonly #volumes: HostVolumes;
   readonly #log: Logger;
   readonly #finishing = new KeyedMutex();
   readonly #failures = new WeakMap<VolumeSet, { readonly atMs: number; readonly message: string }>();
 
-  constructor(volumes: LocalVolumes, log: Logger) {
+  constructor(volumes: HostVolumes, log: Logger) {
     this.#volumes = volumes;
     this.#log = log;
   }
