@@ -41,6 +41,12 @@ test('sso set sends only the given settings, and reports a failed test', async (
   expect((await swarm('sso set --role-mapping ops=root')).stderr).toContain('must be GROUP=ROLE');
 });
 
+test('sso set accepts an issuer with a path', async () => {
+  const { swarm, writes } = await fakeManager({ 'PATCH /sso': { rev: 1, item } });
+  await swarm('sso set --issuer https://id.test/realms/staff');
+  expect(writes[0]).toContain('https://id.test/realms/staff');
+});
+
 test('sso status is not healthy before the first check', async () => {
   const { swarm } = await fakeManager({ 'GET /sso': { item } });
   expect((await swarm('sso status')).stdout).toMatch(/^Status: +pending\n/);

@@ -77,7 +77,7 @@ function registerSet(group: Command): void {
       'swarm sso set --issuer https://login.example.com/realms/company --client-id skep --client-secret',
       'swarm sso set --role-mapping platform=admin --role-mapping developers=viewer',
     )
-    .option('--issuer <url>', 'issuer URL of the provider')
+    .option('--issuer <http-url>', 'issuer URL of the provider')
     .option('--client-id <name>', 'client ID')
     .option('--client-secret', 'set the client secret (prompts for it, or reads it from stdin)')
     .option('--no-client-secret', 'remove the client secret, for a public client')
