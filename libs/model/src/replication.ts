@@ -7,8 +7,6 @@ export const VOLUME_SIZE_LABEL = 'skep.volume-size';
 /** On a volume that holds the writes of a former primary: the name of the volume that they were written to. */
 export const DIVERGED_FROM_LABEL = 'skep.diverged-from';
 
-export const DEFAULT_MAX_LAG_MS = 60_000;
-
 export interface ReplicationSettings {
   readonly standbys: number;
   readonly maxLagMs: number;
@@ -19,8 +17,8 @@ type Labels = Readonly<Record<string, string>>;
 
 export function replicationSettingsOf(labels: Labels = {}): ReplicationSettings {
   return {
-    standbys: settingValue(labels, STANDBYS_LABEL) ?? 0,
-    maxLagMs: settingValue(labels, MAX_LAG_LABEL) ?? DEFAULT_MAX_LAG_MS,
+    standbys: settingValue(labels, STANDBYS_LABEL),
+    maxLagMs: settingValue(labels, MAX_LAG_LABEL),
     sizeBytes: settingValue(labels, VOLUME_SIZE_LABEL),
   };
 }

@@ -102,6 +102,7 @@ test('marks the kinds that older managers do not know as ignorable', () => {
     'stackRestore',
     'auditCursor',
     'stackMove',
+    'volumeSet',
   ]);
 });
 

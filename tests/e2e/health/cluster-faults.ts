@@ -51,7 +51,7 @@ export const CLUSTER_FAULTS: readonly Fault[] = [
   {
     title: 'a manager loses power',
     check: 'managers',
-    controllers: ['QuorumNotifier'],
+    controllers: ['QuorumNotifier', 'LeaseController'],
     code: 'manager.lost',
     subject: 'h3',
     inject: crash('h3'),

@@ -1,6 +1,6 @@
 // Derives the primary, the volumes and the settings of each set from the volume records and the services.
 import { isNodeLocal, type Service, type Volume, type VolumeSet } from '@skep/model';
-import { DEFAULT_MAX_LAG_MS, replicationSettingsOf, wantsVolumeSet } from '@skep/model/replication';
+import { replicationSettingsOf, wantsVolumeSet } from '@skep/model/replication';
 import type { WriteTx } from '@skep/store';
 
 import { isGlobal } from '../volumes/claims.ts';
@@ -14,7 +14,7 @@ export const wantsSet = (service: Service): boolean =>
 
 const isCurrent = ({ stale }: Volume): boolean => stale === undefined;
 
-const NEW_SET = { term: 0, revision: 0, standbys: [], maxLagMs: DEFAULT_MAX_LAG_MS };
+const NEW_SET = { term: 0, revision: 0, standbys: [], maxLagMs: replicationSettingsOf().maxLagMs };
 
 /** Creates the records of the sets that services ask for. */
 export function createWantedSets(tx: WriteTx, index: VolumeIndex, newId: () => string): void {

@@ -208,16 +208,17 @@ function isSamePeer(before: Node | undefined, after: Node | undefined): boolean 
 
 /** Whether the cluster settings that nodes receive are unchanged. */
 function hasSameSettings(before: Cluster | undefined, after: Cluster | undefined): boolean {
-  return (
-    isDeepEqual(before?.proxy, after?.proxy) &&
-    isDeepEqual(before?.floatingIp, after?.floatingIp) &&
-    before?.portReadiness === after?.portReadiness &&
-    before?.acmeThumbprint === after?.acmeThumbprint &&
-    before?.ca.consoleProxyKey === after?.ca.consoleProxyKey &&
-    isDeepEqual(portSettingsOf(before), portSettingsOf(after)) &&
-    isDeepEqual(keyRotationOf(before), keyRotationOf(after)) &&
-    isDeepEqual(logSettingsOf(before), logSettingsOf(after))
-  );
+  const settingsOf = (cluster: Cluster | undefined): unknown[] => [
+    cluster?.proxy,
+    cluster?.floatingIp,
+    cluster?.portReadiness,
+    cluster?.acmeThumbprint,
+    cluster?.ca.consoleProxyKey,
+    portSettingsOf(cluster),
+    keyRotationOf(cluster),
+    logSettingsOf(cluster),
+  ];
+  return isDeepEqual(settingsOf(before), settingsOf(after));
 }
 
 const ASSIGNED_FIELDS = [

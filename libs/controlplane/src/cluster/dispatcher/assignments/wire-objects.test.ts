@@ -66,8 +66,10 @@ test('sends an agent only the task fields of 0.1.0, because released agents reje
     `id version createdAtMs updatedAtMs serviceId serviceName slot nodeId spec specVersion labels status
     desiredState networks endpointPorts assignedGenericResources jobIteration startAfterMs startedAtMs endedAtMs restarts
     requestId`.split(/\s+/);
-  // The scheduler keeps one-off tasks and sidecars away from older nodes.
-  const fields = Object.keys(Task.shape).filter((field) => field !== 'oneOff' && field !== 'targetTaskId');
+  // The scheduler keeps one-off tasks, sidecars and tasks with a lease away from older nodes.
+  const fields = Object.keys(Task.shape).filter(
+    (field) => !['oneOff', 'targetTaskId', 'isLeased'].includes(field),
+  );
   const task = { ...Object.fromEntries(fields.map((field) => [field, 1])), spec: { container: {} } } as Task;
   for (const sessionLevel of [0, SESSION_LEVEL]) {
     const sent = toWireTask(task, { service: undefined, sessionLevel });
