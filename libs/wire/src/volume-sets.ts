@@ -8,6 +8,9 @@ export const SET_VOLUMES_MAX = 100;
 
 const Counter = z.int().nonnegative();
 
+/** The project in which a former primary names the volumes that it keeps aside. Absent: the default project. */
+const project = z.string().max(64).optional();
+
 /** The part that a node plays in a volume set. The node stores it, and continues without a leader. */
 export const SetRole = z.discriminatedUnion('type', [
   /** Serves snapshots to the listed nodes, and keeps the last snapshot of each as the base of the next. */
@@ -21,9 +24,10 @@ export const SetRole = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('standby'),
     from: z.strictObject({ nodeId: z.string(), addr: z.string() }).optional(),
+    project,
   }),
   /** Deletes its snapshots. */
-  z.strictObject({ type: z.literal('none') }),
+  z.strictObject({ type: z.literal('none'), project }),
 ]);
 export type SetRole = z.infer<typeof SetRole>;
 

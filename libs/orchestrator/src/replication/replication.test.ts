@@ -328,6 +328,13 @@ describe('a switchover', () => {
     expect(cluster.reasonOf('db')?.code).toBe('sched.volumeMoving');
   });
 
+  test('is preferred to an accepted loss, unless replication fails', () => {
+    expect(protectedDatabase().promote({ acceptLoss: true }).set?.kind).toBe('switchover');
+    const cluster = protectedDatabase();
+    cluster.reports.set('a', [{ setId: SET, role: 'primary', revision: 0, error: 'read-only' }]);
+    expect(cluster.promote({ acceptLoss: true }).set?.kind).toBe('failover');
+  });
+
   test('is how a replicated volume moves, also to a node without a standby', () => {
     const cluster = protectedDatabase();
     const transfer = cluster.run((tx) => moveVolume(tx, { volume: 'wal', to: 'c' }, cluster));

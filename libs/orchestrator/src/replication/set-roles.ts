@@ -1,6 +1,6 @@
 // The roles that the nodes of each set should get now.
 import type { Standby, VolumeSet } from '@skep/model';
-import type { ReadTx } from '@skep/store';
+import { ownershipOf, projectOf, type ReadTx } from '@skep/store';
 
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { activeStandbys, copiesOfSet, isMember, isPrimaryHealthy, transferOfSet } from './sets.ts';
@@ -13,8 +13,8 @@ export type PlannedRole =
       readonly sizeBytes?: number;
     }
   /** Without a primary, the node only undoes a promotion that did not complete. */
-  | { readonly type: 'standby'; readonly primaryId?: string }
-  | { readonly type: 'none' };
+  | { readonly type: 'standby'; readonly primaryId?: string; readonly project: string }
+  | { readonly type: 'none'; readonly project: string };
 
 export interface RoleAssignment {
   readonly setId: string;
@@ -58,13 +58,15 @@ function roleOf(tx: ReadTx, set: VolumeSet, standby: Standby, isHealthy: boolean
   if (members.some(({ stale, pendingMark }) => stale === undefined || pendingMark !== undefined)) {
     return undefined;
   }
+  const [copy] = [...copiesOfSet(tx, set), ...members];
+  const project = projectOf(tx, (copy && ownershipOf(tx, 'volume', copy)?.name) ?? '');
   const isRetired = set.primaryId === undefined && set.standbysWanted === 0;
   if (standby.state === 'removing') {
-    return isHealthy || isRetired ? { type: 'none' } : undefined;
+    return isHealthy || isRetired ? { type: 'none', project } : undefined;
   }
   if (isHealthy) {
-    return { type: 'standby', primaryId: set.primaryId ?? '' };
+    return { type: 'standby', primaryId: set.primaryId ?? '', project };
   }
   const isHalfPromoted = members.length > 0 && members.every(({ stale }) => stale?.reason === 'incomplete');
-  return isHalfPromoted ? { type: 'standby' } : undefined;
+  return isHalfPromoted ? { type: 'standby', project } : undefined;
 }

@@ -87,12 +87,12 @@ export class RoleSender {
     if (role.type !== 'standby' || role.primaryId === undefined) {
       return role;
     }
-    const { primaryId: nodeId } = role;
+    const { primaryId: nodeId, project } = role;
     const port = this.#attempts.get(keyOf(setId, nodeId))?.port;
     const addr = this.#ports.view((tx) => tx.get('node', nodeId)?.status.addr);
     return port === undefined || addr === undefined
       ? undefined
-      : { type: 'standby', from: { nodeId, addr: formatHostPort(hostOf(addr), port) } };
+      : { type: 'standby', project, from: { nodeId, addr: formatHostPort(hostOf(addr), port) } };
   }
 
   async #send(attempt: Attempt, role: SetRole): Promise<void> {

@@ -10,7 +10,13 @@ import {
   startSetTransfer,
   type Candidate,
 } from '../../replication/set-transfers.ts';
-import { formatStateTime, isPrimaryHealthy, transferOfSet, type SetReports } from '../../replication/sets.ts';
+import {
+  formatStateTime,
+  isPrimaryHealthy,
+  reportOf,
+  transferOfSet,
+  type SetReports,
+} from '../../replication/sets.ts';
 import { isNodeReachable } from '../../tasks/slot.ts';
 import { liveTasksOn } from '../../volumes/holds.ts';
 import { lastNodeName, precondition } from '../../volumes/transfer-plan.ts';
@@ -24,7 +30,7 @@ export interface PromoteVolumeInput {
   readonly volume: string;
   /** Defaults to the standby with the newest state on which the services fit. */
   readonly to?: string | undefined;
-  /** Promote the standby's last state without the primary, and accept the loss of later writes. */
+  /** If the primary cannot send its last writes, promote the standby's state without them. */
   readonly acceptLoss?: boolean | undefined;
   readonly reports: SetReports;
 }
@@ -59,7 +65,11 @@ export function promoteVolume(tx: WriteTx, input: PromoteVolumeInput, env: Contr
     candidates.map(({ node }) => node),
   );
   const isHealthy = isPrimaryHealthy(index, set);
-  if (isHealthy && input.acceptLoss !== true) {
+  const hasError = [set.primaryId, toNodeId].some(
+    (id) => reportOf(input.reports, set, id)?.error !== undefined,
+  );
+  // Consent to a loss does not cause one while replication works.
+  if (isHealthy && !(hasError && input.acceptLoss === true)) {
     return startSetTransfer(tx, set, { id: env.newId(), kind: 'switchover', toNodeId });
   }
   const fromNodeId = sources[0]?.nodeId ?? set.primaryId;

@@ -21,9 +21,20 @@ test.each<[string, Partial<FormerPrimary>, boolean]>([
 
 test('the name of a diverged copy is a free volume name', () => {
   const atMs = Date.UTC(2027, 0, 4, 15, 30);
-  expect(divergedName('/srv/my shop/data', atMs, () => false)).toBe(
+  expect(divergedName({ name: '/srv/my shop/data' }, atMs, () => false)).toBe(
     'srv-my-shop-data.diverged-20270104-153000',
   );
-  expect(divergedName('db', atMs, (name) => name.endsWith('000'))).toBe('db.diverged-20270104-153000-2');
-  expect(divergedName('x'.repeat(255), atMs, () => false).length).toBeLessThan(255);
+  expect(divergedName({ name: 'db' }, atMs, (name) => name.endsWith('000'))).toBe(
+    'db.diverged-20270104-153000-2',
+  );
+  expect(divergedName({ name: 'x'.repeat(255) }, atMs, () => false).length).toBeLessThan(255);
+});
+
+test.each([
+  [{ name: '/srv/data', project: 'team' }, 'team--srv-data.'],
+  [{ name: 'team--db', project: 'team' }, 'team--db.'],
+  [{ name: `team--${'x'.repeat(249)}`, project: 'team' }, 'team--xxx'],
+  [{ name: '/team--data' }, 'team-data.'],
+])('a diverged copy stays in its project (%#)', (copy, start) => {
+  expect(divergedName(copy, 0, () => false).slice(0, start.length)).toBe(start);
 });

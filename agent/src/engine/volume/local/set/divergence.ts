@@ -1,5 +1,6 @@
 // What becomes of the volumes of a former primary.
-import type { CopyLineage } from '@skep/model';
+import { isDataDirectory, type CopyLineage } from '@skep/model';
+import { DEFAULT_PROJECT, qualifiedName } from '@skep/model/project-names';
 
 import type { SetRecord } from './set-record.ts';
 
@@ -32,13 +33,16 @@ export function isReplicated({
 }
 
 /** Returns a free volume name such as `pgdata.diverged-20270104-153000`, with the time in UTC. */
-export function divergedName(name: string, atMs: number, isTaken: (name: string) => boolean): string {
-  const base = name
-    .replaceAll(/[^\w.-]+/g, '-')
-    .slice(-BASE_CHARS_MAX)
-    .replace(/^[_.-]+/, '');
+export function divergedName(
+  { name, project = DEFAULT_PROJECT }: { readonly name: string; readonly project?: string | undefined },
+  atMs: number,
+  isTaken: (name: string) => boolean,
+): string {
+  // The prefix of a name decides its project, so a path must not look like one.
+  const short = isDataDirectory(name) ? name.replaceAll(/[^\w.]+/g, '-').replace(/^[_.-]+/, '') : name;
+  const base = qualifiedName(project, short || 'directory').slice(0, BASE_CHARS_MAX);
   const time = new Date(atMs).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-');
-  const first = `${base || 'directory'}.diverged-${time}`;
+  const first = `${base}.diverged-${time}`;
   let candidate = first;
   for (let count = 2; isTaken(candidate); count += 1) {
     candidate = `${first}-${String(count)}`;

@@ -127,7 +127,7 @@ export async function demote(
       }
       const successorId = role.type === 'standby' ? role.from?.nodeId : undefined;
       const isKept = !isReplicated({ ...set.record, version: await set.liveVersion(), reasons, successorId });
-      const kept = isKept ? await setAside(volumes, set, names) : [];
+      const kept = isKept ? await setAside(volumes, set, names, role.project) : [];
       await set.update(({ entries, departures }) => ({
         role,
         revision,
@@ -148,6 +148,7 @@ async function setAside(
   volumes: LocalVolumes,
   set: VolumeSet,
   names: readonly string[],
+  project: string | undefined,
 ): Promise<SetEntry[]> {
   const subvolume = ASIDE_PREFIX + newCopyId();
   await createSnapshot(set.live, set.filesOf({ directory: subvolume }), 'writable');
@@ -158,7 +159,7 @@ async function setAside(
   for (const name of names) {
     const commit = { labels: { [DIVERGED_FROM_LABEL]: name }, dataId: newCopyId(), clock: {} };
     entries.push({
-      name: divergedName(name, nowMs, isTaken),
+      name: divergedName({ name, project }, nowMs, isTaken),
       directory: join(subvolume, directoryNameOf(name)),
       isAside: true,
       arrival: { transferId: subvolume, commit },
